@@ -22,6 +22,9 @@ constexpr int events = ZMQ_EVENT_CONNECTED | ZMQ_EVENT_HANDSHAKE_SUCCEEDED | ZMQ
 constexpr Duration greeting_timeout_min = std::chrono::milliseconds{300};
 constexpr Duration greeting_timeout_max = std::chrono::seconds{10};
 constexpr int silences_max = 20;
+/// Keeps libzmq from reconnecting. Each attempt queues monitor events, and if nobody reads them for a few minutes,
+/// libzmq 4.3 blocks its I/O thread and close(). With -1, it would also remove the pipe that holds the last reply.
+constexpr std::chrono::milliseconds reconnect_interval = std::chrono::weeks{1};
 
 }  // namespace
 
@@ -32,6 +35,7 @@ void Dealer::open(const std::string& endpoint, const std::function<void(zmq::soc
     socket_ = zmq::socket_t{context_, zmq::socket_type::dealer};
     socket_.set(zmq::sockopt::linger, 0);
     socket_.set(zmq::sockopt::ipv6, endpoint.find('[') != std::string::npos);
+    socket_.set(zmq::sockopt::reconnect_ivl, static_cast<int>(reconnect_interval.count()));
     if (key_) {
         socket_.set(zmq::sockopt::curve_serverkey, key_->server_key);
         socket_.set(zmq::sockopt::curve_publickey, key_->public_key);
@@ -75,7 +79,7 @@ std::optional<Dealer::Event> Dealer::next_event() {
         }
         if (connection_) connection_ = -1;
         const auto took = now() - opened_at_;
-        opened_at_ += took;  // libzmq reconnects automatically
+        opened_at_ += took;  // the caller may have let libzmq reconnect
         if (probe_) continue;
         const bool node_ended_it =
             event == ZMQ_EVENT_HANDSHAKE_FAILED_NO_DETAIL && (value == EPIPE || value == ECONNRESET);

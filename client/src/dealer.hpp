@@ -15,7 +15,7 @@
 namespace anel::client {
 
 /// Each open() creates a new socket, so nothing can arrive from an earlier connection. The address must be numeric,
-/// because libzmq would otherwise resolve it on its I/O thread on every reconnect.
+/// because libzmq would otherwise resolve it on its I/O thread. By default, the socket does not reconnect.
 class Dealer {
 public:
     /// @param key  if set, all connections are encrypted

@@ -2,6 +2,7 @@
 
 import asyncio
 import os
+import select
 import socket
 import subprocess
 import threading
@@ -82,6 +83,16 @@ class Outages(unittest.TestCase):
             asyncio.run(wait_beside_a_client())
         self.assertNotEqual(send.returncode, 0)
         check_timing("seconds for a wait of 4 s", time.monotonic() - begun, 8)
+
+    def test_a_reader_that_is_not_called_does_not_keep_reconnecting(self):
+        listener = self.enterContext(socket.create_server(("127.0.0.1", 0)))
+        reader = self.enterContext(anel.Reader(f"127.0.0.1:{listener.getsockname()[1]}"))
+        wait_until(lambda: not reader.read(0.01) and select.select([listener], [], [], 0)[0], "the reader connects")
+        connections = 0
+        while select.select([listener], [], [], 0.6)[0]:  # by default, libzmq reconnects within 0.2 s
+            listener.accept()[0].close()
+            connections += 1
+            self.assertLess(connections, 10)
 
     def test_an_outage_costs_few_descriptors(self):
         def descriptors():

@@ -27,6 +27,10 @@ GONE = (
     | zmq.EVENT_HANDSHAKE_FAILED_PROTOCOL
     | zmq.EVENT_HANDSHAKE_FAILED_AUTH
 )
+# Keeps libzmq from reconnecting, which is the dialer's job. Each attempt queues monitor events, and if nobody reads them
+# for a few minutes, libzmq 4.3 blocks its I/O thread and `close`. With -1, it would also remove the pipe that holds the
+# last reply.
+RECONNECT_MS = 7 * 86_400_000
 _READABLE = int(zmq.POLLIN)
 _EVENT_HEAD = struct.Struct("=Hi")
 _MECHANISM_MISMATCH = 0x11000002  # ZMQ_PROTOCOL_ERROR_ZMTP_MECHANISM_MISMATCH in zmq.h
@@ -56,7 +60,8 @@ class Link:
     def open(self, context: zmq.Context[Any], endpoint: str, options: Mapping[int, int]) -> None:
         """Starts connecting. Raises zmq.ZMQError if the endpoint is unusable."""
         socket = self._socket = context.socket(zmq.DEALER)
-        for option, value in (zmq.LINGER, 0), (zmq.IPV6, int("[" in endpoint)), *options.items():
+        own = {zmq.LINGER: 0, zmq.IPV6: int("[" in endpoint), zmq.RECONNECT_IVL: RECONNECT_MS}
+        for option, value in *own.items(), *options.items():
             socket.setsockopt(option, value)
         if self._key is not None:
             self._key.encrypt(socket)

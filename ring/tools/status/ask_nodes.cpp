@@ -47,7 +47,7 @@ Asked ask(zmq::context_t& context, const std::string& address, int timeout_ms, c
     if (!endpoint) return {{address, std::nullopt, endpoint.error().message()}};
     try {
         client::Dealer dealer{context, key};
-        dealer.open(*endpoint, [](zmq::socket_t&) {});
+        dealer.open(*endpoint, [](zmq::socket_t& socket) { socket.set(zmq::sockopt::reconnect_ivl, 100); });
         const auto request = encode(StatusRequest{});
         const auto asked_at = steady_now();
         const std::chrono::milliseconds timeout{timeout_ms};

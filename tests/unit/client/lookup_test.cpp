@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "anel/client.hpp"
+#include "client/src/dealer.hpp"
 #include "client/src/resolver.hpp"
 #include "common/descriptor.hpp"
 #include "tests/unit/wait_until.hpp"
@@ -130,3 +131,15 @@ BOOST_AUTO_TEST_CASE(a_client_ends_without_waiting_for_a_lookup_and_the_lookup_w
 }
 
 BOOST_AUTO_TEST_SUITE_END()
+
+BOOST_AUTO_TEST_CASE(a_link_that_nobody_polls_does_not_pile_up_events) {
+    zmq::context_t context;
+    Dealer dealer{context};
+    dealer.open("tcp://127.0.0.1:1", [](zmq::socket_t&) {});
+    int events = 0;
+    // By default, libzmq reconnects within 200 ms, and reports two events each time.
+    for (zmq::pollitem_t item{dealer.monitor().handle(), 0, ZMQ_POLLIN, 0}; zmq::poll(&item, 1, 400ms) > 0;) {
+        while (dealer.next_event()) ++events;
+        BOOST_REQUIRE_LE(events, 2);
+    }
+}
