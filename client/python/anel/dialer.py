@@ -4,7 +4,8 @@ As in the C++ library, the algorithm is modeled on Happy Eyeballs (RFC 8305). No
 stays open while the next one starts, and the caller chooses the first link that responds. Times are in seconds.
 
 A node that has accepted the TCP connection is overloaded or frozen, and another connection would only add to its load.
-Its next turns therefore reuse that attempt.
+Its next turns therefore reuse that attempt. But if there is only one address, it may be a load balancer with healthy nodes
+behind it, so it also gets a new connection after 1, 2, 4, 8, ... turns.
 """
 
 from __future__ import annotations
@@ -117,11 +118,13 @@ class Dialer:
             self._turn = self.nodes.index(node)
 
     def _link_for_turn(self, now: float) -> int:
+        distinct = len(set(self.nodes))
+        may_reuse = distinct > 1 or bin(self.failed_turns).count("1") != 1
         for link, attempt in self.attempts.items():
             is_recent = now < attempt.opened_at + ANSWER_TIMEOUTS_PER_REDIAL * self._timing.answer_timeout
-            if attempt.node == self.node and link != self.link and attempt.is_accepted and is_recent:
+            if may_reuse and attempt.node == self.node and link != self.link and attempt.is_accepted and is_recent:
                 return link
-        while len(self.attempts) >= min(len(set(self.nodes)) + 1, self.links_max):
+        while len(self.attempts) >= min(distinct + 1, self.links_max):
             self._make_room(now)
         self._last_opened += 1
         self.attempts[self._last_opened] = Attempt(self.node, now, 0, 0)

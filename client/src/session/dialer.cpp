@@ -1,6 +1,7 @@
 #include "client/src/session/dialer.hpp"
 
 #include <algorithm>
+#include <bit>
 #include <set>
 #include <tuple>
 #include <utility>
@@ -48,11 +49,13 @@ void Dialer::dial(Instant now, Actions& actions) {
 }
 
 Dialer::Attempt& Dialer::attempt_for_turn(Instant now, Actions& actions) {
+    const auto distinct = std::set<std::string_view>{nodes_.begin(), nodes_.end()}.size();
+    const bool may_reuse = distinct > 1 || !std::has_single_bit(failed_turns_);
     for (auto& attempt : attempts_) {
         const bool is_recent = now < attempt.opened_at + answer_timeouts_per_redial * timing_.answer_timeout;
-        if (attempt.node == node() && attempt.link != chosen_ && attempt.is_accepted && is_recent) return attempt;
+        if (may_reuse && attempt.node == node() && attempt.link != chosen_ && attempt.is_accepted && is_recent)
+            return attempt;
     }
-    const auto distinct = std::set<std::string_view>{nodes_.begin(), nodes_.end()}.size();
     while (attempts_.size() >= std::min(distinct + 1, links_max_)) make_room(now, actions);
     actions.emplace_back(OpenLink{++last_opened_, node()});
     return attempts_.emplace_back(Attempt{last_opened_, node(), now, 0, 0, "the connection timed out"});

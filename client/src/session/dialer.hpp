@@ -5,7 +5,8 @@
 // timeouts, and an unresponsive node does not block the others.
 //
 // A node that has accepted the TCP connection is overloaded or frozen, and another connection would only add to its
-// load. Its next turns therefore reuse that attempt.
+// load. Its next turns therefore reuse that attempt. But if there is only one address, it may be a load balancer with
+// healthy nodes behind it, so it also gets a new connection after 1, 2, 4, 8, ... turns.
 //
 // For example, node 0 is frozen and node 1 is far away. Links to nodes 0, 1 and 2 are opened at 0, 0.5 and 1 s. If node
 // 1 is the first to respond, after 3 s, its link is chosen.
