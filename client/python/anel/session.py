@@ -289,12 +289,13 @@ class Session(SessionLink):
         self._fail_over(f"{text}; {HINTS['other_ledger']}", now, "other_ledger")
 
     def _lose_session(self, reject: wire.Reject, now: float) -> None:
-        """Handles a lost session. An expired one is replaced, unless one of its unacked messages may be written."""
+        """Handles a lost session. An expired one is replaced if it was ephemeral, or if no outcome is in doubt."""
         self.backlog.take_back(reject.sequence)  # messages from this sequence onward will never be written
         if reject.code == "conflict" and self.backlog.sent == 0:
             # Another instance sent its first hello in the same round and won. Retry, since it may have exited.
             self._fail_over(reject.text, now, reject.code)
-        elif reject.code == "session_retired" and self.backlog.numbered == 0 and not self._claim:
+        elif reject.code == "session_retired" and (self._is_ephemeral or self.backlog.numbered == 0 and not self._claim):
+            self._actions += self.backlog.settle_sent(Unknown(reject.code, reject.text))
             self._renew_instance(now)
         else:
             self._end(Unknown(reject.code, reject.text), Refused(reject.code, reject.text))

@@ -231,11 +231,13 @@ void Session::lose_session(const Reject& reject, Instant now, Actions& actions) 
     leave_session(error_of(reject), now, actions);
 }
 
-/// Opens a new session if the old one simply expired and no sent message is still unacked. Otherwise, stops the client
-/// and reports the unacked messages as Unknown.
+/// Reports the unacked messages as Unknown. Opens a new session if the old one simply expired and there are no such
+/// messages, or if it was ephemeral, because those can expire within seconds. Otherwise, stops the client.
 void Session::leave_session(const ClientError& error, Instant now, Actions& actions) {
-    if (error.code == Code::session_retired && !has_numbered() && !claim_) renew_instance(now, actions);
-    else end(error, actions);
+    const bool goes_on = error.code == Code::session_retired && !claim_ && (options_.ephemeral || !has_numbered());
+    if (!goes_on) return end(error, actions);
+    settle_unknown(error, actions);
+    renew_instance(now, actions);
 }
 
 /// Handles a node that is missing acked messages. It may be running on an old backup while the real ring still exists,
