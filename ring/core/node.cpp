@@ -119,7 +119,8 @@ public:
                 .pending_bytes = clients_.pending_bytes(),
                 .sessions = context_.sessions.size(),
                 .clients = clients_.known(),
-                .resumable_sessions = context_.sessions.size() - context_.sessions.ephemeral().size()};
+                .resumable_sessions =
+                    context_.sessions.resumable_since(context_.now.wall_us - context_.config.session_idle_us)};
     }
 
     [[nodiscard]] NodeWaits waits() const {

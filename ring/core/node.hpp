@@ -53,7 +53,7 @@ struct NodeStatus {
     std::size_t pending_bytes = 0;
     std::size_t sessions = 0;
     std::size_t clients = 0;
-    std::size_t resumable_sessions = 0;  ///< those that are not ephemeral
+    std::size_t resumable_sessions = 0;  ///< those that are neither ephemeral nor idle enough to be evicted
 };
 
 /// What a node is waiting for.

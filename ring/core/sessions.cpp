@@ -3,6 +3,11 @@
 #include "common/client_protocol.hpp"
 
 namespace anel {
+namespace {
+
+constexpr WallTime minute_us = 60'000'000;
+
+}  // namespace
 
 const SessionEntry* SessionTable::find(std::string_view client_id) const {
     const auto found = by_id_.find(client_id);
@@ -20,13 +25,13 @@ void SessionTable::change(const SessionChange& change) {
     if (found == by_id_.end()) {
         if (!change.session) return;
         entries_.emplace_back(change.client_id, *change.session);
-        track_if_ephemeral(by_id_[entries_.back().first] = {std::prev(entries_.end())});
+        track(by_id_[entries_.back().first] = {std::prev(entries_.end())});
         if (change.client_id.starts_with(anonymous_prefix)) anonymous_.insert(change.client_id);
         if (!family.empty()) ++families_[std::string{family}];
         return;
     }
     const auto entry = found->second.entry;
-    if (entry->second.is_ephemeral()) ephemeral_.erase(found->second.ephemeral);
+    untrack(found->second);
     if (!change.session || change.session->session_epoch != entry->second.session_epoch) end(*entry, change.session);
     if (!change.session) {
         anonymous_.erase(change.client_id);
@@ -39,12 +44,29 @@ void SessionTable::change(const SessionChange& change) {
     }
     entry->second = *change.session;
     entries_.splice(entries_.end(), entries_, entry);
-    track_if_ephemeral(found->second);
+    track(found->second);
 }
 
-void SessionTable::track_if_ephemeral(Position& position) {
-    if (position.entry->second.is_ephemeral())
-        position.ephemeral = ephemeral_.insert(ephemeral_.end(), &*position.entry);
+void SessionTable::track(Position& position) {
+    const auto& session = position.entry->second;
+    if (session.is_ephemeral()) position.ephemeral = ephemeral_.insert(ephemeral_.end(), &*position.entry);
+    else ++resumable_[session.used_us() / minute_us];
+}
+
+void SessionTable::untrack(const Position& position) {
+    const auto& session = position.entry->second;
+    if (session.is_ephemeral()) {
+        ephemeral_.erase(position.ephemeral);
+        return;
+    }
+    const auto counted = resumable_.find(session.used_us() / minute_us);
+    if (--counted->second == 0) resumable_.erase(counted);
+}
+
+std::size_t SessionTable::resumable_since(WallTime time) const {
+    std::size_t sum = 0;
+    for (auto one = resumable_.lower_bound(time / minute_us); one != resumable_.end(); ++one) sum += one->second;
+    return sum;
 }
 
 /// @param heir  the session that replaces this one, or nullopt if it was retired or its client sent `bye`
@@ -65,6 +87,7 @@ void SessionTable::reset(const Snapshot& snapshot) {
     families_.clear();
     by_id_.clear();
     ephemeral_.clear();
+    resumable_.clear();
     entries_.clear();
     for (const auto& [client_id, session] : snapshot.sessions) change({client_id, session, {}});
 }

@@ -43,6 +43,8 @@ public:
     [[nodiscard]] const std::list<Entry>& by_idleness() const { return entries_; }
     /// Returns the ephemeral sessions, least recently used first.
     [[nodiscard]] const std::list<const Entry*>& ephemeral() const { return ephemeral_; }
+    /// Returns how many sessions are not ephemeral, and were last used in the minute of `time` or later.
+    [[nodiscard]] std::size_t resumable_since(WallTime time) const;
     /// Returns the client ids of the sessions that nodes use for plain text messages (own_client.hpp).
     [[nodiscard]] const std::set<std::string>& anonymous() const { return anonymous_; }
 
@@ -59,11 +61,13 @@ private:
         std::list<const Entry*>::iterator ephemeral{};  ///< only valid if the session is ephemeral
     };
 
-    void track_if_ephemeral(Position& position);
+    void track(Position& position);
+    void untrack(const Position& position);
     void end(Entry entry, const std::optional<SessionEntry>& heir);
 
     std::list<Entry> entries_;
     std::list<const Entry*> ephemeral_;
+    std::map<std::int64_t, std::size_t> resumable_;  ///< counts the other sessions by the minute of their last use
     std::set<std::string> anonymous_;
     std::map<std::string, std::size_t, std::less<>> families_;
     std::vector<Entry> ended_;

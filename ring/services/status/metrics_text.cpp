@@ -101,7 +101,8 @@ void put_state(Families& out, const Report& report, const ProcessInfo& process) 
     out.gauge("pending_bytes", "Total size of the messages accepted by this node but not yet written.",
               node.pending_bytes);
     out.gauge("sessions", "Number of client sessions in the ledger.", node.sessions);
-    out.gauge("sessions_resumable", "Sessions that cannot be evicted until they have been idle for a day.",
+    out.gauge("sessions_resumable",
+              "Sessions that are not ephemeral and were used within the last day, so they cannot be evicted.",
               node.resumable_sessions);
     out.gauge("sessions_limit", "Maximum number of sessions.", process.settings.node.sessions);
     out.gauge("clients", "Number of client ids tracked by this node.", node.clients);

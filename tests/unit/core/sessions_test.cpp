@@ -40,6 +40,24 @@ BOOST_AUTO_TEST_CASE(a_changed_session_becomes_the_least_idle) {
     BOOST_TEST((*table.find("a") == at_round(4)));
 }
 
+BOOST_AUTO_TEST_CASE(only_recent_sessions_that_are_not_ephemeral_count_as_resumable) {
+    constexpr WallTime hour = 3'600'000'000;
+    SessionTable table;
+    const auto use = [&](const std::string& id, WallTime time, bool ephemeral) {
+        auto session = at_round(1);
+        session.set_used(time, ephemeral);
+        table.change({id, session, {}});
+    };
+    use("leaked", hour, false);
+    use("follower", hour, false);
+    use("follower", 30 * hour, false);
+    use("job", 30 * hour, true);
+    BOOST_TEST(table.resumable_since(0) == 2U);
+    BOOST_TEST(table.resumable_since(6 * hour) == 1U);
+    table.change({"follower", std::nullopt, {}});
+    BOOST_TEST(table.resumable_since(6 * hour) == 0U);
+}
+
 BOOST_AUTO_TEST_CASE(a_retired_session_is_gone_and_retiring_it_again_changes_nothing) {
     SessionTable table;
     table.change({"a", at_round(1), {}});
