@@ -239,6 +239,12 @@ class WithKeys(ReadingTest):
         self.follow_hint(r"reader remove \w+", self.manage("key remove NAME"))
         self.assertNotIn(b"billing", self.must("reader", "list", self.ring.data))
 
+    def test_opening_the_ring_keeps_its_readers_without_a_warning(self):
+        self.manage("key new alice")
+        self.assertEqual(self.read_as("alice")[:2], (0, b"message 1\n"))
+        self.assertNotIn("no key left", self.manage("key remove alice --open"))
+        self.assertEqual(self.must("read", self.ring.data, "--reader", "billing", "--raw", "--count", 1), b"message 2\n")
+
 
 if __name__ == "__main__":
     main()

@@ -231,6 +231,7 @@ Result<int> remove_from_ring(FileSystem& files, const Folders& folders, const Ke
 /// Warns about the named readers that only the removed key could use. `before` still includes that key.
 void warn_of_orphaned_readers(FileSystem& files, const Folders& folders, const std::vector<ClientFile>& before,
                               const std::string& removed) {
+    if (!keys_are_needed(folders).value_or(true)) return;  // in an open ring, anyone can use any reader
     const auto readers = list_readers(files, folders);
     if (!readers) return fmt::print(stderr, "warning: cannot check the named readers: {}\n", readers.error().message());
     for (const auto& reader : *readers) {
