@@ -56,12 +56,13 @@ def threads(count, slow=False):
 
 def processes(count, divisor):
     clients = count // divisor
+    seconds_to_settle = warm_up(2 * clients)  # on two cores, 1,000 processes need 9 s to start and reach the holder
 
     def on(server):
         @contextlib.contextmanager
         def side(bench):
             with server(bench.place) as (kind, ports, _):
-                yield lambda seconds: measure.load(bench.place, kind, 2 * seconds, ports, clients=clients, warm_up=warm_up(clients))
+                yield lambda seconds: measure.load(bench.place, kind, 2 * seconds, ports, clients=clients, warm_up=seconds_to_settle)
         return side
     return Pair(f"callers-processes-{count}", f"{clients} waiting processes", "the floor",
                 on(steady.ring_of_three), on(steady.floor)).row("callers")
