@@ -53,6 +53,7 @@ bool Client::flush(std::chrono::milliseconds timeout) { return shell_->flush(tim
 bool Client::close(std::chrono::milliseconds timeout, OnClose on_close) { return shell_->close(timeout, on_close); }
 const std::string& Client::client_id() const { return shell_->client_id(); }
 Instance Client::instance() const { return shell_->instance(); }
+LedgerId Client::ledger() const { return shell_->ledger(); }
 std::size_t Client::unsettled() const { return shell_->unsettled(); }
 std::size_t Client::max_message_bytes() const { return shell_->session_state().message_bytes; }
 bool Client::ended() const { return shell_->ended(); }

@@ -251,6 +251,11 @@ Instance Shell::instance() {
     return session_.instance();
 }
 
+LedgerId Shell::ledger() {
+    const std::lock_guard lock{mutex_};
+    return session_.ledger();
+}
+
 std::size_t Shell::unsettled() {
     const std::lock_guard lock{mutex_};
     return session_.unsettled_messages();

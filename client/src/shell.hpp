@@ -49,6 +49,7 @@ public:
 
     const std::string& client_id() const { return options_.client_id; }
     Instance instance();
+    LedgerId ledger();
     std::size_t unsettled();
     bool ended();
     std::optional<ClientError> last_error();

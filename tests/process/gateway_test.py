@@ -23,6 +23,7 @@ from tests.support.reading import payload_of
 
 GZIP = {"Content-Encoding": "gzip"}
 ZSTD = {"Content-Encoding": "zstd"}
+LIKE_POST = "/lines?sequences=all"  # the URL that Gateway.post uses
 ALICE, BOB = "a" * 16, "b" * 16
 
 
@@ -201,6 +202,46 @@ class Holding(GatewayTest):
         self.assertEqual([answer_on(one)[0] for one in (retry, on_purpose, *others)], [200] * 7)
         gateway.post("/message", b"x", bearer(ALICE))
         self.assertEqual(sorted(self.messages()), ["first", *"xxxxxxx", "y"])
+
+    def store_unanswered(self, gateway, *bodies):
+        """Abandons these requests during an outage, which ends before any retry."""
+        self.node.stop()
+        for body in bodies:
+            self.hold(gateway, LIKE_POST, body).close()
+        wait_until(lambda: gateway.metric("connections") == len(bodies) + 1, "only these connections are left")
+        self.node.start()
+        gateway.wait_for_metric("connections", 1)
+
+    def test_only_the_first_late_retry_gets_the_receipt_of_an_unanswered_request(self):
+        gateway = self.start()
+        self.store_unanswered(gateway, b"a\nb", b"c")
+        self.assertEqual(gateway.post("/message", b"a\nb"), [4])
+        self.assertEqual(gateway.post("/lines", gzip.compress(b"a\nb"), GZIP), [1, 2])
+        self.assertEqual([gateway.post("/lines", body) for body in (b"a\nb", b"d", b"c")], [[5, 6], [7], [3]])
+        self.assertEqual(gateway.metric("joined_requests_total"), 2)
+
+    def test_a_sender_that_only_stopped_writing_is_answered_and_its_next_request_is_stored(self):
+        gateway = self.start()
+        self.node.pause()
+        half_closed = self.hold(gateway, LIKE_POST, b"x")
+        half_closed.shutdown(socket.SHUT_WR)
+        self.node.resume()
+        self.assertEqual((answer_on(half_closed)[0], half_closed.recv(1)), (200, b""))
+        gateway.wait_for_metric("connections", 1)
+        self.assertEqual(gateway.post("/lines", b"x"), [2])
+
+    def test_a_receipt_is_not_given_out_once_the_ledger_has_changed(self):
+        gateway, backup = self.start(), self.ring.folder + "/backup"
+        gateway.post("/lines", b"first")
+        self.ring.anel("backup", self.ring.data, backup).check_returncode()
+        self.store_unanswered(gateway, b"lost")
+        self.node.stop()
+        wait_until(lambda: gateway.request("GET", "/readyz").status == 503, "the gateway misses the ring")
+        retry = self.hold(gateway, LIKE_POST, b"lost")
+        self.ring.restore(backup)
+        if answer_on(retry)[0] != 200:  # a 502 reports the restore
+            gateway.post("/lines", b"lost")
+        self.assertEqual(self.messages(), ["first", "lost"])
 
     def test_a_retry_may_be_compressed_differently_but_needs_the_same_body_and_stored_headers(self):
         gateway, path, body = self.start(), "/array/a?headers=id", b'{"a":[1],"page":1}'

@@ -106,6 +106,8 @@ public:
     [[nodiscard]] const std::string& client_id() const;
     /// Returns the current instance: a random number that changes with each new session.
     [[nodiscard]] Instance instance() const;
+    /// Returns the id of the ring's ledger, or 0 until a node has responded. A restore or an adoption changes it.
+    [[nodiscard]] LedgerId ledger() const;
     /// Returns the number of messages whose outcome is not yet known.
     [[nodiscard]] std::size_t unsettled() const;
     /// Returns the maximum message size in bytes. This is Options::message_bytes, or the node's limit if that is known

@@ -78,6 +78,7 @@ public:
 
     [[nodiscard]] LinkState state() const { return state_; }
     [[nodiscard]] Instance instance() const { return instance_; }
+    [[nodiscard]] LedgerId ledger() const { return ledger_; }
     /// Returns the address of the node that the session is using or trying to reach.
     [[nodiscard]] const std::string& node() const { return dialer_.node(); }
     /// Returns the active link, or 0 while connecting.

@@ -1,6 +1,7 @@
 #include "ring/services/http/connection.hpp"
 
 #include <fmt/format.h>
+#include <netinet/tcp.h>
 
 #include <array>
 #include <boost/asio/post.hpp>
@@ -26,6 +27,7 @@ constexpr std::size_t upload_step_bytes = 131'072;
 constexpr std::chrono::seconds upload_step_timeout{4};
 /// The shorter timeout that applies to peers during shutdown.
 constexpr std::chrono::seconds drain_timeout{2};
+constexpr std::chrono::milliseconds delivery_poll_interval{10};
 
 }  // namespace
 
@@ -86,6 +88,7 @@ public:
         stream_.socket().close(ignored);
     }
     [[nodiscard]] bool is_abandoned() const override { return has_input_ended_; }
+    void on_undelivered(std::function<void()> callback) override { on_undelivered_ = std::move(callback); }
 
     /// Responds to a request that was not fully read, and then closes the connection.
     void refuse(const HttpResponse& why) {
@@ -267,14 +270,40 @@ private:
 
     void written(error_code error) {
         std::string{}.swap(sending_);
-        if (error && phase_ != Phase::handled) return hang_up();
+        if (error && phase_ != Phase::handled) return hang_up_after(error.value());
         if (!unsent_.empty()) return write({});
         if (phase_ != Phase::answering) return;
         if (const auto part = rest_ ? rest_() : ""; !part.empty()) return write(part);
         rest_ = {};
+        if (!input_.empty()) on_undelivered_ = {};  // the peer has sent another request, so keep serving it
+        if (on_undelivered_) keep_alive_ = false;
         if (!keep_alive_) stream_.socket().shutdown(Socket::shutdown_send, error);
         enter(keep_alive_ ? Phase::headers : Phase::lingering);
-        advance();
+        if (on_undelivered_) watch_delivery();
+        else advance();
+    }
+
+    /// Both sides are shut down, so the connection ends as soon as the peer acknowledges or rejects the response. We have
+    /// to poll, because such a socket is always ready.
+    void watch_delivery() {
+        if (phase_ == Phase::closed) return;
+        const int socket = stream_.socket().native_handle();
+        tcp_info info{};
+        if (socklen_t size = sizeof info;
+            ::getsockopt(socket, IPPROTO_TCP, TCP_INFO, &info, &size) != 0 || info.tcpi_state == TCP_CLOSE) {
+            int error = 0;
+            size = sizeof error;
+            ::getsockopt(socket, SOL_SOCKET, SO_ERROR, &error, &size);
+            return hang_up_after(error);
+        }
+        auto timer = std::make_shared<asio::steady_timer>(stream_.socket().get_executor(), delivery_poll_interval);
+        timer->async_wait([timer, self = shared_from_this()](error_code) { self->watch_delivery(); });
+    }
+
+    /// @param error  an errno value. After a timeout, for example, the peer may still have received the response.
+    void hang_up_after(int error) {
+        if (on_undelivered_ && (error == EPIPE || error == ECONNRESET)) std::exchange(on_undelivered_, {})();
+        hang_up();
     }
 
     Connections& all_;
@@ -303,6 +332,7 @@ private:
     std::string sending_;
     std::string unsent_;
     std::function<std::string()> rest_;  ///< generates the rest of the response
+    std::function<void()> on_undelivered_;
 };
 
 Connections::Connections(asio::io_context& io, HttpOptions options, HttpRouter router)

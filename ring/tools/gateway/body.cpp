@@ -136,4 +136,8 @@ bool Body::is_same(const Body& other) const {
     return json_hash_ == other.json_hash_ && format_.headers == other.format_.headers && text_ == other.text_;
 }
 
+std::pair<std::string, std::string_view> Body::identity() const {
+    return {fmt::format("\n{} {}\n", json_hash_, format_.headers), text_};
+}
+
 }  // namespace anel::command

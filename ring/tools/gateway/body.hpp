@@ -48,6 +48,8 @@ public:
 
     /// Whether the decompressed bodies and the headers to store are equal.
     [[nodiscard]] bool is_same(const Body& other) const;
+    /// Returns what is_same() compares, as two strings of which the first shows where it ends.
+    [[nodiscard]] std::pair<std::string, std::string_view> identity() const;
     [[nodiscard]] std::size_t bytes() const { return text_.size() + format_.headers.size(); }
     [[nodiscard]] const Irregular& irregular() const { return irregular_; }
 

@@ -24,7 +24,21 @@ std::string error_text_of(const client::Outcome& outcome) {
     return {};
 }
 
+/// Returns the client's error if the ring is unavailable. A rate limit is not an outage.
+std::optional<client::ClientError> outage_of(const client::Client& client) {
+    auto error = client.last_error();
+    return error && error->code == client::Code::busy ? std::nullopt : error;
+}
+
 }  // namespace
+
+const signing::Hash& Outbox::Held::get_digest() {
+    if (!digest) {
+        const auto [details, text] = request.body.identity();
+        digest = signing::sha256({request.head, details, text});
+    }
+    return *digest;
+}
 
 Outbox::Outbox(HttpServer& server, client::Options client, Limits limits, OnStored on_stored)
     : server_{server}, client_options_{std::move(client)}, limits_{limits}, on_stored_{std::move(on_stored)} {}
@@ -98,11 +112,34 @@ void Outbox::push_waiting(Sender& sender) {
             break;
         }
         const auto next = sender.waiting.begin();
-        if (const auto refusal = push_batch(client, *next)) release(sender.waiting, next, *refusal);
-        else if (next->request.body.is_taken() || !next->error.empty())
+        const bool is_outage = outage_of(client).has_value();
+        if (const auto kept = find_receipt(client, *next)) {
+            if (is_outage) {  // the ring may return from a backup that lacks the messages
+                poll_later();
+                break;
+            }
+            release(sender.waiting, next,
+                    (*kept)->receipt.answer((*kept)->irregular, next->request.wants_all_sequences));
+            receipts_.erase(*kept);
+            ++joined_requests_;
+        } else if (const auto refusal = push_batch(client, *next)) {
+            release(sender.waiting, next, *refusal);
+        } else if (next->request.body.is_taken() || !next->error.empty()) {
             sender.pushed.splice(sender.pushed.end(), sender.waiting, next);
+        }
     }
     answer_settled(sender);
+}
+
+/// Finds the undelivered receipt of the request that this one repeats.
+std::optional<KeptReceipts::List::const_iterator> Outbox::find_receipt(const client::Client& client, Held& held) {
+    const auto& all = receipts_.all();
+    if (all.empty() || held.pushed > 0 || client.ended()) return std::nullopt;
+    const std::pair origin{client.instance(), client.ledger()};
+    const auto found = std::ranges::find_if(all, [&](const KeptReceipts::Kept& kept) {
+        return kept.origin == origin && kept.request_bytes == held.bytes && kept.digest == held.get_digest();
+    });
+    return found == all.end() ? std::nullopt : std::optional{found};
 }
 
 /// Pushes the request's next batch of messages. Returns an error response only if the request is rejected before any of
@@ -151,8 +188,16 @@ void Outbox::settle(const std::string& name, const client::Settled& run) {
 void Outbox::answer_settled(Sender& sender) {
     auto& pushed = sender.pushed;
     while (!pushed.empty() && pushed.front().receipt.count() == pushed.front().pushed) {
-        const auto& held = pushed.front();
+        auto& held = pushed.front();
         if (held.error.empty()) on_stored_(held.request, held.pushed);
+        if (held.error.empty() && held.request.exchange->is_abandoned()) {
+            const KeptReceipts::Kept kept{{sender.client->instance(), sender.client->ledger()},
+                                          held.bytes,
+                                          held.get_digest(),
+                                          held.receipt,
+                                          held.request.body.irregular()};
+            held.request.exchange->on_undelivered([this, kept] { receipts_.add(kept); });
+        }
         // Report an unknown outcome as 502. A 503 would imply that nothing was written, and some senders do not retry
         // after a 500 or 504.
         release(pushed, pushed.begin(),
@@ -174,8 +219,7 @@ std::optional<std::string> Outbox::probe(const std::string& sender) {
     if (!own) return to_text(own.error());
     // Check the other clients too, because an idle client does not learn about errors such as a full disk.
     for (const auto& [name, other] : senders_) {
-        const auto error = other.client->last_error();
-        if (error && error->code != client::Code::busy) return to_text(*error);  // a rate limit is not an outage
+        if (const auto error = outage_of(*other.client)) return to_text(*error);
     }
     if ((*own)->client->max_message_bytes() == unknown_limit) return "no node has answered yet";
     return std::nullopt;

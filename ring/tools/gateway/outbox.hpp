@@ -3,6 +3,7 @@
 // 1. A request can be rejected only before its first message is pushed.
 // 2. A request is kept even if its connection closes, because a push cannot be undone.
 // 3. Each pushed request gets at most one 200 response, even if retries were merged into it.
+// 4. If that response cannot be delivered, the first retry gets it instead (kept_receipts.hpp).
 #pragma once
 
 #include <list>
@@ -10,6 +11,7 @@
 
 #include "anel/client.hpp"
 #include "ring/services/http/server.hpp"
+#include "ring/tools/gateway/kept_receipts.hpp"
 #include "ring/tools/gateway/receipt.hpp"
 
 namespace anel::command {
@@ -60,10 +62,13 @@ private:
         PostedRequest request;
         std::size_t bytes = 0;  ///< counted in `held_bytes_`
         std::chrono::steady_clock::time_point since = std::chrono::steady_clock::now();
-        client::Ordinal first{};   ///< the ordinal of the first message; the rest are consecutive
-        std::uint64_t pushed = 0;  ///< the number of messages pushed
-        Receipt receipt{};         ///< the outcomes received so far
-        std::string error{};       ///< set if any message is not known to be durable
+        client::Ordinal first{};                ///< the ordinal of the first message; the rest are consecutive
+        std::uint64_t pushed = 0;               ///< the number of messages pushed
+        Receipt receipt{};                      ///< the outcomes received so far
+        std::string error{};                    ///< set if any message is not known to be durable
+        std::optional<signing::Hash> digest{};  ///< computed on demand
+
+        [[nodiscard]] const signing::Hash& get_digest();
     };
     using HeldList = std::list<Held>;
     struct Sender {
@@ -75,6 +80,8 @@ private:
     [[nodiscard]] client::Expected<Sender*> sender_named(const std::string& name);
     [[nodiscard]] bool join(Sender& sender, PostedRequest& retry);
     void push_waiting(Sender& sender);
+    [[nodiscard]] std::optional<KeptReceipts::List::const_iterator> find_receipt(const client::Client& client,
+                                                                                 Held& held);
     [[nodiscard]] static std::optional<HttpResponse> push_batch(client::Client& client, Held& held);
     void poll_later();
     void settle(const std::string& name, const client::Settled& run);
@@ -86,6 +93,7 @@ private:
     const Limits limits_;
     const OnStored on_stored_;
     std::map<std::string, Sender> senders_;
+    KeptReceipts receipts_;
     std::size_t held_requests_ = 0;
     std::size_t held_bytes_ = 0;
     bool is_poll_due_ = false;
