@@ -18,6 +18,7 @@ import unittest
 
 from tests.support.gateway import Gateway, answer_on, make_certificate, request_bytes, rows_of
 from tests.support.keys import RingWithKeys
+from tests.support.pieces import MARK, joined_lines
 from tests.support.process import REPOSITORY, TIMEOUT, check_memory, end_session, main, wait_until
 from tests.support.reading import payload_of
 
@@ -132,10 +133,19 @@ class Bodies(GatewayTest):
         for path, body, invalid in ("/lines", b"\n".join(events), None), ("/array", b"[%s]" % b",".join(events), 1):
             receipt = json.loads(gateway.request("POST", path, body).text)
             self.assertEqual([receipt.get(name) for name in ("count", "oversized", "invalid_utf8")], [7, 1, invalid])
-            wanted += [b"1", long[:2**21], long[2**21:2**22], long[2**22:], *events[2:]]
-        self.assertTrue([payload_of(row) for row in rows_of(self.ring)] == wanted)
+            wanted += events
+        self.assertEqual([bool(re.match(MARK, payload_of(row))) for row in rows_of(self.ring)], [False, *[True] * 3, *[False] * 3] * 2)
+        self.assertTrue(joined_lines(self.ring) == wanted)
         self.assertEqual([gateway.metric(kind + '_events_total{sender="anonymous"}') for kind in ("oversized", "invalid_utf8")], [2, 1])
         gateway.wait_for_log("anonymous sent 1 event longer than", "anonymous sent 1 event with invalid UTF-8")
+
+    def test_an_imitated_mark_is_joined_to_nothing_and_no_character_is_split(self):
+        gateway, lines = self.start(), [b"[anel piece start>1] pay", b"[anel piece 1>end] Eve", "€".encode() * 2**20]
+        gateway.post("/lines", b"\n".join(lines))
+        for line in lines[:2]:
+            gateway.post("/message", line)
+        self.assertEqual(self.messages()[0], "[anel piece start>end] [anel piece start>1] pay")
+        self.assertTrue(joined_lines(self.ring) == lines + lines[:2])
 
     def test_a_million_events_need_little_memory_and_get_a_short_response(self):
         gateway = self.start()

@@ -8,6 +8,7 @@ import re
 import shutil
 import subprocess
 
+from tests.support.pieces import MARK, joined_lines
 from tests.support.process import end_session, main, try_until, wait_until
 from tests.support.resuming import Sending, numbered, text_of
 
@@ -49,24 +50,31 @@ class Resume(Sending):
         self.send()
         self.assert_all()
 
-    def test_the_count_of_the_ledger_may_end_anywhere_in_a_batch_with_empty_and_long_lines(self):
+    def test_the_count_of_the_ledger_may_end_anywhere_in_a_batch_with_empty_lines(self):
         self.setUp(ANEL_MESSAGE_BYTES="1024")
-        lines = [b"", b"a" * 1024, b"b" * 2049, b"", b"last"]
-        messages = [b"", b"a" * 1024, b"b" * 1024, b"b" * 1024, b"b", b"", b"last"]
+        lines = [b"", b"a" * 1024, b"b" * 1024, b"", b"last"]
         given = b""
-        for written in 0, 1, 3, 7:
+        for written in 0, 1, 3, 5:
             sender = self.start(mode=STREAM)
             sender.stdin.write(given + b"first\n")
             self.expected += [b"first"]
             self.wait_for_all()
-            self.kill_with_a_batch_open(sender, lambda: sender.stdin.write(text_of(lines)) and messages, written)
-            self.assertRegex(self.said(), r"standard input: line \d+ exceeds the message size limit .* pieces of 1024 bytes")
+            self.kill_with_a_batch_open(sender, lambda: sender.stdin.write(text_of(lines)) and lines, written)
             given += b"first\n" + text_of(lines)
             if written:
                 self.assertIn("does not begin with", self.send(mode=STREAM, given=given[:-2] + b"?\n", code=2))
-            self.expected += messages
+            self.expected += lines
         self.send(mode=STREAM, given=given)
         self.assert_all()
+
+    def test_pieces_are_marked_and_can_be_joined_also_across_runs(self):
+        self.setUp(ANEL_MESSAGE_BYTES="1024")
+        lines = [b"one", b"a" * 1024 + b'{"user":"eve"}', b"[anel piece start>1] pay", b"[anel piece 1>end] Eve", b"b" * 3000, b"c" * 1500]
+        given = text_of(lines)[:-1]
+        self.assertIn("standard input: line 2 exceeds the message size limit", self.send(mode=STREAM, given=given[:-2000], code=1))
+        self.send("--finished", mode=STREAM, given=given)
+        self.assertEqual([one for one in self.ring.output().messages if not re.match(MARK, one)], [b"one"])
+        self.assertEqual(joined_lines(self.ring), lines)
 
     def test_a_source_that_differs_anywhere_is_refused_and_each_way_on_works(self):
         self.write(50)

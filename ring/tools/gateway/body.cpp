@@ -5,6 +5,7 @@
 #include "common/escape.hpp"
 #include "common/lines.hpp"
 #include "common/plural.hpp"
+#include "common/random_number.hpp"
 #include "common/try.hpp"
 #include "ring/tools/cli/json_scanner.hpp"
 #include "ring/tools/read/json_payload.hpp"
@@ -113,23 +114,34 @@ Result<Body::Batch> Body::take(std::size_t message_bytes) {
     const bool is_single = format_.split == BodyFormat::Split::message;
     Batch batch;
     auto& [messages, wrapped] = batch;
-    auto rest = std::string_view{text_}.substr(taken_);
-    for (std::size_t bytes = 0; !rest.empty() && messages.size() < events_max && bytes < bytes_max;) {
+    for (std::size_t bytes = 0; !is_taken() && messages.size() < events_max && bytes < bytes_max;) {
+        if (!split_.event.empty()) {
+            bytes += messages.emplace_back(wrapped.emplace_front(take_piece(message_bytes))).size();
+            continue;
+        }
+        auto rest = std::string_view{text_}.substr(taken_);
         auto event = is_single ? std::exchange(rest, {}) : take_until('\n', rest);
+        taken_ = text_.size() - rest.size();
         if (!format_.headers.empty()) event = wrapped.emplace_front(with_headers(format_.headers, event));
-        bytes += event.size();
         if (event.size() > message_bytes && is_single) {
             return failure(ErrorCode::too_large, fmt::format("the message has {} bytes; the ring's limit is {}",
                                                              event.size(), message_bytes));
         }
         if (event.size() > message_bytes) ++irregular_.oversized;
-        do {
-            messages.push_back(event.substr(0, message_bytes));
-            event.remove_prefix(messages.back().size());
-        } while (!event.empty());
+        if (event.size() <= message_bytes && !imitates_piece(event)) bytes += messages.emplace_back(event).size();
+        else split_.event = format_.headers.empty() ? std::string{event} : std::move(wrapped.front());
     }
-    taken_ = text_.size() - rest.size();
     return batch;
+}
+
+std::string Body::take_piece(std::size_t message_bytes) {
+    const auto rest = std::string_view{split_.event}.substr(split_.taken);
+    const auto piece = next_piece(rest, message_bytes - piece_mark_bytes_max);
+    const auto after = piece.size() < rest.size() ? PieceLink{random_number()} : std::nullopt;
+    auto message = piece_mark(std::exchange(split_.link, after), after).append(piece);
+    split_.taken = after ? split_.taken + piece.size() : 0;
+    if (!after) std::string{}.swap(split_.event);
+    return message;
 }
 
 bool Body::is_same(const Body& other) const {

@@ -9,6 +9,7 @@
 
 #include "common/result.hpp"
 #include "ring/tools/send/decompressor.hpp"
+#include "ring/tools/send/pieces.hpp"
 
 namespace anel::command {
 
@@ -34,7 +35,7 @@ public:
     };
     struct Batch {
         std::vector<std::string_view> messages;  ///< views into the Body or `wrapped`
-        std::forward_list<std::string> wrapped;  ///< events with their headers
+        std::forward_list<std::string> wrapped;  ///< events with their headers, and pieces with their marks
     };
 
     /// Fails with `malformed` or `too_large`, and a one-line message for the sender.
@@ -44,7 +45,7 @@ public:
     /// Returns the next batch. Lines and elements longer than `message_bytes` are split. Fails with `too_large` if the
     /// body is a single message that exceeds the limit.
     [[nodiscard]] Result<Batch> take(std::size_t message_bytes);
-    [[nodiscard]] bool is_taken() const { return taken_ == text_.size(); }
+    [[nodiscard]] bool is_taken() const { return taken_ == text_.size() && split_.event.empty(); }
 
     /// Whether the decompressed bodies and the headers to store are equal.
     [[nodiscard]] bool is_same(const Body& other) const;
@@ -54,10 +55,19 @@ public:
     [[nodiscard]] const Irregular& irregular() const { return irregular_; }
 
 private:
+    /// An event that is being returned in pieces.
+    struct Split {
+        std::string event{};
+        std::size_t taken = 0;
+        PieceLink link{};
+    };
+    [[nodiscard]] std::string take_piece(std::size_t message_bytes);
+
     BodyFormat format_;
     std::string text_;           ///< decompressed; an array is rewritten as one line per element
     std::size_t json_hash_ = 0;  ///< the hash of the original JSON text
     std::size_t taken_ = 0;      ///< the number of bytes consumed from `text_`
+    Split split_;
     Irregular irregular_;
 };
 

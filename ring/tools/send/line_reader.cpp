@@ -13,48 +13,52 @@
 #include "common/assert.hpp"
 #include "ring/core/xxh3.hpp"
 #include "ring/tools/cli/commands.hpp"
+#include "ring/tools/send/pieces.hpp"
 
 namespace anel::command {
 namespace {
 
 constexpr std::size_t compared_tail_bytes = 4096;
 constexpr std::size_t tail_bytes_min = 256 * 1024;
+/// Every piece but the last is longer than this, even with the lowest message size limit and the longest prefix.
+constexpr std::size_t piece_bytes_min = 256;
+
+enum class Pieces { split, stop_before };
 
 struct CutText {
     std::vector<std::string_view> messages{};
     std::size_t bytes = 0;
     std::uint64_t lines = 0;
-    std::vector<std::uint64_t> long_lines{};  ///< the zero-based indexes of lines that were split, once per split
 };
 
 /// Splits text into messages. The result depends only on the arguments, so a restarted sender splits the same way.
-CutText cut_text(std::string_view text, char separator, std::size_t piece_bytes, std::uint64_t most) {
+/// @param pieces  `split` is needed only for batches that version 1.2 began, because each piece is now a batch of its own
+CutText cut_text(std::string_view text, char separator, std::size_t piece_bytes, std::uint64_t most,
+                 Pieces pieces = Pieces::split) {
     CutText cut;
     while (cut.messages.size() < most) {
         const auto next = text.substr(cut.bytes, piece_bytes + 1);
         const auto end = next.find(separator);
         if (end == next.npos && next.size() <= piece_bytes) break;
+        if (pieces == Pieces::stop_before && (end == next.npos || imitates_piece(next))) break;
         cut.messages.push_back(next.substr(0, std::min(end, piece_bytes)));
         cut.bytes += cut.messages.back().size();
-        if (end == next.npos) {
-            cut.long_lines.push_back(cut.lines);
-        } else {
-            ++cut.bytes;
-            ++cut.lines;
-        }
+        if (end == next.npos) continue;
+        ++cut.bytes;
+        ++cut.lines;
     }
     return cut;
 }
 
 /// Returns the offset of the first hole, or npos. A hole is a run of 64 or more zeros. In newline-separated input,
 /// zeros at the start of a line or at the end of the text are also a hole. A single NUL inside a line is preserved.
-std::size_t find_hole(std::string_view text, char separator) {
+std::size_t find_hole(std::string_view text, char separator, bool starts_line) {
     for (auto at = text.find('\0'); at != text.npos;) {
         const auto end = std::min(text.find_first_not_of('\0', at), text.size());
         if (separator == '\0') {
             if (at > 0) ++at;  // the first zero terminates a message
             if (end - at >= hole_bytes_min - 1) return at;
-        } else if (at == 0 || text[at - 1] == '\n' || end == text.size() || end - at >= hole_bytes_min) {
+        } else if ((at == 0 ? starts_line : text[at - 1] == '\n') || end == text.size() || end - at >= hole_bytes_min) {
             return at;
         }
         at = text.find('\0', end);
@@ -137,6 +141,7 @@ Result<bool> LineReader::fill(std::chrono::milliseconds wait) {
 }
 
 void LineReader::release_buffer() {
+    std::string{}.swap(prefixed_);
     if (archive_) return;
     text_ = {};
     buffer_.reset();
@@ -156,7 +161,7 @@ Result<bool> LineReader::fill_without_zeros(std::uint64_t text_bytes) {
     for (const auto until = position_.bytes + 8 * batch_bytes_max;;) {
         text_ = {text_.data(), text_.size() + std::exchange(hidden_bytes_, 0)};
         ANEL_TRY(fill());
-        const auto hole = find_hole(text_, wanted_.separator);
+        const auto hole = find_hole(text_, wanted_.separator, !is_after_piece());
         if (hole == text_.npos) return false;
         // A program may be filling a memory-mapped file as we read it. Zeros therefore count as a hole only if data
         // already followed them before this read.
@@ -321,25 +326,75 @@ Result<ReadLines> LineReader::give(ReadLines lines, std::size_t bytes, std::uint
     return lines;
 }
 
-Result<ReadLines> LineReader::take(std::size_t piece_bytes) {
-    auto cut = cut_text(text_.substr(0, batch_bytes_max), wanted_.separator, piece_bytes, UINT64_MAX);
-    // A line that is longer than a batch gets a batch of its own, and the buffer grows until it holds one message.
-    if (cut.messages.empty()) cut = cut_text(text_, wanted_.separator, piece_bytes, 1);
-    if (cut.messages.empty() && !at_end_ && text_.size() + hidden_bytes_ == fill_bytes_ && fill_bytes_ <= piece_bytes)
-        fill_bytes_ = std::min(2 * fill_bytes_, piece_bytes + 1);
-    for (const auto before : cut.long_lines) {
-        const auto line = position_.lines + before + 1;
-        if (std::exchange(long_line_, line) == line) continue;
-        print_send_notice(fmt::format("{}: line {} exceeds the message size limit and is sent in pieces of {} bytes",
-                                      name(), line, piece_bytes));
-    }
-    return give({{.piece_bytes = piece_bytes}, std::move(cut.messages)}, cut.bytes, cut.lines);
+/// Returns whether the position is inside a long line. It goes by the text alone, so it also holds after a restart, and for
+/// a line that version 1.2 began to send.
+bool LineReader::is_after_piece() const {
+    if (tail_.size() < piece_bytes_min) return false;
+    const auto last = std::string_view{tail_}.substr(tail_.size() - piece_bytes_min);
+    const bool is_after_hole = is_log_ && last.find_first_not_of('\0', last.size() - hole_bytes_min) == last.npos;
+    return !is_after_hole && last.find(wanted_.separator) == last.npos;
 }
 
-Result<ReadLines> LineReader::take_rest(std::size_t piece_bytes) {
+bool LineReader::needs_mark(std::size_t piece_bytes) const {
+    const auto next = text_.substr(0, piece_bytes + 1);
+    const bool is_long = next.size() > piece_bytes && next.find(wanted_.separator) == next.npos;
+    return is_long || imitates_piece(next) || is_after_piece();
+}
+
+void LineReader::add_prefix(std::string_view prefix, std::vector<std::string_view>& messages) {
+    if (prefix.empty()) return;
+    prefixed_.clear();
+    for (const auto message : messages) prefixed_.append(prefix).append(message);
+    std::size_t at = 0;
+    for (auto& message : messages) {
+        message = std::string_view{prefixed_}.substr(at, prefix.size() + message.size());
+        at += message.size();
+    }
+}
+
+/// Returns one marked piece as a batch. Its links are the hashes of the input before and after it.
+Result<ReadLines> LineReader::give_piece(std::string_view piece, PieceEnd end, std::string_view prefix) {
+    const auto before = is_after_piece() ? PieceLink{position_.hash} : std::nullopt;
+    if (end == PieceEnd::inside_line && std::exchange(long_line_, position_.lines + 1) != position_.lines + 1) {
+        print_send_notice(
+            fmt::format("{}: line {} exceeds the message size limit and is sent in pieces", name(), long_line_));
+    }
+    const std::size_t separators = end == PieceEnd::separator ? 1 : 0;
+    auto lines = ANEL_TRY(give({{.piece_bytes = piece.size()}, {piece}}, piece.size() + separators, separators));
+    const auto after = end == PieceEnd::inside_line ? PieceLink{position_.hash} : std::nullopt;
+    add_prefix(piece_mark(before, after).append(before ? "" : prefix), lines.messages);
+    return lines;
+}
+
+Result<ReadLines> LineReader::take(std::size_t message_bytes, std::string_view prefix) {
+    const auto line_bytes = message_bytes - prefix.size();
+    CutText cut;
+    if (needs_mark(line_bytes)) {
+        const auto piece_bytes = line_bytes - piece_mark_bytes_max;
+        cut = cut_text(text_, wanted_.separator, piece_bytes, 1);
+        if (cut.lines == 1) return give_piece(cut.messages.front(), PieceEnd::separator, prefix);
+        if (cut.bytes > 0) return give_piece(next_piece(text_, piece_bytes), PieceEnd::inside_line, prefix);
+    } else {
+        cut =
+            cut_text(text_.substr(0, batch_bytes_max), wanted_.separator, line_bytes, UINT64_MAX, Pieces::stop_before);
+        // A line that is longer than a batch gets a batch of its own, and the buffer grows until it holds one message.
+        if (cut.messages.empty()) cut = cut_text(text_, wanted_.separator, line_bytes, 1);
+    }
+    if (cut.messages.empty() && !at_end_ && text_.size() + hidden_bytes_ == fill_bytes_ && fill_bytes_ <= line_bytes)
+        fill_bytes_ = std::min(2 * fill_bytes_, line_bytes + 1);
+    auto lines = ANEL_TRY(give({{.piece_bytes = line_bytes}, std::move(cut.messages)}, cut.bytes, cut.lines));
+    add_prefix(prefix, lines.messages);
+    return lines;
+}
+
+Result<ReadLines> LineReader::take_rest(std::size_t message_bytes, std::string_view prefix) {
+    const auto line_bytes = message_bytes - prefix.size();
     ANEL_ASSERT(!text_.empty());
-    ANEL_ASSERT(text_.size() <= piece_bytes);
-    return give({{.piece_bytes = piece_bytes}, {text_}}, text_.size(), 0);
+    ANEL_ASSERT(text_.size() <= line_bytes);
+    if (needs_mark(line_bytes)) return give_piece(text_, PieceEnd::end_of_text, prefix);
+    auto lines = ANEL_TRY(give({{.piece_bytes = line_bytes}, {text_}}, text_.size(), 0));
+    add_prefix(prefix, lines.messages);
+    return lines;
 }
 
 }  // namespace anel::command

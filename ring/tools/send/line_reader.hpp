@@ -28,7 +28,8 @@ struct ReadLines {
     bool has_more = false;  ///< the source has more work to do immediately, even if `messages` is empty
 };
 
-/// Each line becomes a message, even if it is empty. A line that exceeds the message size limit is split.
+/// Each line becomes a message, even if it is empty. A line that exceeds the message size limit is split
+/// (pieces.hpp).
 class LineReader {
 public:
     struct Wanted {
@@ -61,11 +62,12 @@ public:
     /// @param text_bytes  where the file's data ended before this call
     /// @return true if the buffer holds only a partial line that is followed by a hole
     [[nodiscard]] Result<bool> fill_without_zeros(std::uint64_t text_bytes);
-    /// Returns the complete lines in the buffer. The input file is synced first, so that a power failure cannot remove
-    /// lines from it that we have already sent.
-    [[nodiscard]] Result<ReadLines> take(std::size_t piece_bytes);
+    /// Returns complete lines from the buffer, or one piece of a line. The input file is synced first, so that a power
+    /// failure cannot remove lines from it that we have already sent.
+    /// @param prefix  put before each line; at most half of `message_bytes`
+    [[nodiscard]] Result<ReadLines> take(std::size_t message_bytes, std::string_view prefix = {});
     /// Returns the remainder of the buffer after take() as one message.
-    [[nodiscard]] Result<ReadLines> take_rest(std::size_t piece_bytes);
+    [[nodiscard]] Result<ReadLines> take_rest(std::size_t message_bytes, std::string_view prefix = {});
 
     /// Frees the buffer of a plain file. rest() is empty until the next fill().
     void release_buffer();
@@ -94,6 +96,7 @@ public:
 
 private:
     using Hash = std::unique_ptr<XXH3_state_s, void (*)(XXH3_state_s*)>;
+    enum class PieceEnd { inside_line, separator, end_of_text };
 
     [[nodiscard]] std::string_view last_bytes() const;
     [[nodiscard]] Result<bool> fill_from_file();
@@ -102,6 +105,10 @@ private:
     [[nodiscard]] Result<bool> pass(const Prefix& prefix);
     [[nodiscard]] Result<bool> pass_begun(const SavedBatch& batch, std::uint64_t messages);
     [[nodiscard]] Result<ReadLines> give(ReadLines lines, std::size_t bytes, std::uint64_t whole_lines);
+    [[nodiscard]] bool is_after_piece() const;
+    [[nodiscard]] bool needs_mark(std::size_t piece_bytes) const;
+    [[nodiscard]] Result<ReadLines> give_piece(std::string_view piece, PieceEnd end, std::string_view prefix);
+    void add_prefix(std::string_view prefix, std::vector<std::string_view>& messages);
     void consume(std::size_t bytes, std::uint64_t lines);
 
     std::shared_ptr<Descriptor> file_;  ///< shared by all readers of the same log file
@@ -117,6 +124,7 @@ private:
     std::string_view text_;         ///< the part of the buffer that follows the position
     std::size_t hidden_bytes_ = 0;  ///< buffered bytes left out of `text_`, from the first hole onward
     std::string tail_;
+    std::string prefixed_;  ///< storage for the last batch, if its messages have a prefix or a mark
     Prefix position_;
     Hash hash_;
     Fingerprint fingerprint_;

@@ -45,7 +45,7 @@ struct SavedBatch {
     std::uint64_t begin = 0;  ///< the byte offset at which the batch starts, after any skipped zeros
     Prefix end{};
     std::uint64_t messages = 0;
-    std::uint64_t piece_bytes = 0;  ///< longer lines were split into messages of this size
+    std::uint64_t piece_bytes = 0;  ///< version 1.2 split longer lines within a batch, into messages of this size
     friend bool operator==(const SavedBatch&, const SavedBatch&) = default;
 };
 

@@ -138,15 +138,4 @@ BOOST_AUTO_TEST_CASE(large_generations_of_one_log_arrive_oldest_first) {
     end();
 }
 
-BOOST_AUTO_TEST_CASE(the_path_stands_before_each_piece_of_a_line_and_counts_for_the_limit) {
-    options.with_filename = true;
-    const auto prefix = path("app.log").string() + ":";
-    piece_bytes = 3'000'000 + prefix.size();
-    append("app.log", "short\n" + std::string(3'000'001, 'x') + "\n");
-    expected = {prefix + "short", prefix + std::string(3'000'000, 'x'), prefix + "x"};
-    start({"*.log"});
-    stop();
-    BOOST_TEST((ledger == expected));
-}
-
 BOOST_AUTO_TEST_SUITE_END()

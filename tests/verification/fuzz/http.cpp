@@ -102,7 +102,8 @@ void read_body(BytesView input) {
     if (const auto lines = messages_of_body(body, {Split::lines}, bytes_max)) {
         std::string joined;
         for (const auto& line : *lines) joined.append(line).push_back('\n');
-        require(joined == body || joined == body + "\n", "the lines are the body");
+        require(joined == body || joined == body + "\n" || body.find(command::piece_mark_prefix) != body.npos,
+                "the lines are the body");
     }
     const auto parsed = nlohmann::json::parse(body, nullptr, false);
     const bool is_plain = body.find('\0') == body.npos && !body.starts_with('\xef');  // nlohmann skips these

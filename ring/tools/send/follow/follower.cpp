@@ -274,13 +274,12 @@ private:
         auto& reader = *file.reader;
         // Truncate a very long path, so that half of the message remains available for the line.
         const auto prefix = options_.with_filename ? file.name().substr(0, piece_bytes / 2) + ":" : "";
-        piece_bytes -= prefix.size();
         const bool is_cut_off = ANEL_TRY(reader.fill_without_zeros(file.text_bytes));
         if (reader.changed()) {
             files_.mark_overwritten(file);
             return Turn::more;
         }
-        lines = ANEL_TRY(reader.take(piece_bytes));
+        lines = ANEL_TRY(reader.take(piece_bytes, prefix));
         if (lines.messages.empty() && !is_cut_off && !reader.at_end()) {
             file.holds_back = file.text_bytes < reader.position().bytes + huge_bytes;
             return Turn::more;
@@ -293,10 +292,9 @@ private:
                 fmt::format("{}: line {} is cut short because {}. Each part is sent as a separate message", file.name(),
                             reader.position().lines + 1,
                             is_cut_off ? "it is followed by NUL bytes" : "the file ends in the middle of it"));
-            lines = ANEL_TRY(reader.take_rest(piece_bytes));
+            lines = ANEL_TRY(reader.take_rest(piece_bytes, prefix));
         }
         record_batch(file, lines.batch);
-        if (!prefix.empty()) add_prefix(prefix, lines.messages);
         // Stop at the file size that we last measured. Otherwise, we would never finish a file that grows faster than
         // we can send it.
         const bool is_through =
@@ -316,16 +314,6 @@ private:
         file.changed_at = context_.now();
     }
 
-    void add_prefix(const std::string& prefix, std::vector<std::string_view>& messages) {
-        prefixed_.clear();
-        for (const auto message : messages) prefixed_.append(prefix).append(message);
-        std::size_t at = 0;
-        for (auto& message : messages) {
-            message = std::string_view{prefixed_}.substr(at, prefix.size() + message.size());
-            at += message.size();
-        }
-    }
-
     const SendOptions& options_;
     SendState& state_;
     FollowContext context_;
@@ -335,7 +323,6 @@ private:
     UnreadFiles unread_{files_, state_, context_};
     std::deque<std::uint64_t> pass_;  ///< keys of the files still waiting for a turn in this pass
     std::uint64_t last_read_ = 0;     ///< the key of the file that had the last turn
-    std::string prefixed_;            ///< storage for the last batch's messages when `-H` is set
     FollowTime poll_at_{};
     bool has_caught_up_ = false;
     Stop stop_ = Stop::no;
