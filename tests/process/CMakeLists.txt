@@ -63,6 +63,7 @@ foreach(name journal names)
 endforeach()
 # A sanitizer multiplies the memory that these are about.
 anel_test(bounds TIER full)
+anel_test(gateway_flood TIER full)
 anel_test(large TIER full TIMED)
 
 add_executable(senders senders.cpp)

@@ -293,7 +293,7 @@ class Holding(GatewayTest):
         self.assertTrue(select.select(uploads, [], [], 0)[0], "no upload was closed to make room")
 
     def test_memory_is_bounded_and_uploads_that_stall_starve_nobody(self):
-        gateway = self.start()
+        gateway = self.start("--body-bytes", "16MiB")
         body = (b"x" * 999_999 + b"\n") * 16
         stalled = [self.enterContext(gateway.connect(request_bytes("/lines", body)[:-1])) for _ in range(8)]
         for _ in range(50):
@@ -314,7 +314,7 @@ class Holding(GatewayTest):
         self.assertEqual(gateway.post("/lines", iter([b"x" * 200_000])), [1])
 
     def test_more_uploads_than_fit_into_memory_all_finish(self):
-        gateway, request = self.start(), request_bytes("/array", b"[1]".ljust(12_000_000))
+        gateway, request = self.start("--body-bytes", "16MiB"), request_bytes("/array", b"[1]".ljust(12_000_000))
         begun = [self.enterContext(gateway.connect(request[:70_000])) for _ in range(24)]
         with concurrent.futures.ThreadPoolExecutor(len(begun)) as pool:
             statuses = pool.map(lambda one: one.sendall(memoryview(request)[70_000:]) or answer_on(one)[0], begun)

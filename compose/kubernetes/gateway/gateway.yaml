@@ -32,7 +32,7 @@ spec:
               [ ! -e gateway.key_secret ] || set -- "$@" --key gateway.key_secret
               exec anel gateway "$@"
           ports: [{name: http, containerPort: 8090}]
-          resources: {requests: {cpu: 50m, memory: 64Mi}, limits: {memory: 512Mi}}
+          resources: {requests: {cpu: 50m, memory: 64Mi}, limits: {memory: 2Gi}}
           securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
           # It stays ready while the ring is down, because it holds requests then.
           readinessProbe: {tcpSocket: {port: http}, periodSeconds: 2}

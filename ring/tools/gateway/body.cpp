@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "common/base64.hpp"
 #include "common/escape.hpp"
 #include "common/lines.hpp"
 #include "common/plural.hpp"
@@ -73,9 +74,18 @@ Result<std::string> take_array_member(JsonScanner& json, const std::string& key)
 /// events use different field names, so that each field always has the same type.
 std::string with_headers(std::string_view headers, std::string_view event) {
     auto json = fmt::format(R"({{"headers":{},)", headers);
-    if (is_json_object(event)) json.append(R"("body":)").append(event);
-    else append_json_member(json, is_utf8(event) ? "body_text" : "body", event);
-    return json + "}";
+    // JSON needs six bytes for a control character, so a million of them make an event binary.
+    const auto is_control = [](char byte) { return static_cast<unsigned char>(byte) < ' '; };
+    if (is_json_object(event)) {
+        json.append(R"("body":)").append(event);
+    } else if (is_utf8(event) && std::ranges::count_if(event, is_control) < 1'000'000) {
+        append_json_member(json, "body_text", event);
+    } else {
+        append_base64(json.append(R"("body_base64":")"), event);
+        json += '"';
+    }
+    json += '}';
+    return json;
 }
 
 }  // namespace

@@ -25,7 +25,7 @@ struct GatewayArguments {
     bool allow_anonymous = false;
     std::string tls_cert;
     std::string tls_key;
-    std::string body_bytes = "16MiB";
+    std::string body_bytes = "64MiB";
     std::string nodes;
     std::string key_file;
 };
