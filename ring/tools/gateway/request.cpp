@@ -12,6 +12,9 @@
 namespace anel::command {
 namespace {
 
+constexpr const char* opentelemetry_hint =
+    "for OpenTelemetry, put Fluent Bit in front of the gateway: see docs/guides/SHIPPERS.md#opentelemetry";
+
 /// The comma-separated values of all query parameters with this name, in lower case.
 std::set<std::string> query_values(const HttpRequest& request, std::string_view name) {
     auto query = ascii_lower(request.query);
@@ -73,16 +76,21 @@ std::string token_of(const HttpRequest& request) {
 }
 
 tl::expected<BodyFormat, HttpResponse> body_format_of(const HttpRequest& request) {
-    const auto refusal = [](int status, const char* why, HttpHeaders headers = {}) {
+    const auto refusal = [](int status, std::string_view why, HttpHeaders headers = {}) {
         return tl::unexpected{plain_answer(status, why, std::move(headers))};
     };
     auto format = format_of_path(request.path);
+    if (request.path == "/v1/logs") return refusal(404, std::string{"OTLP is not supported; "} + opentelemetry_hint);
     if (!format) return refusal(404, "not found; post to /message, /lines, /array or /array/KEY");
     if (request.method != "POST") return refusal(405, "this URL accepts only POST", {{"Allow", "POST"}});
     // Reject requests from browsers, so that a malicious web page cannot post messages. Browsers add these headers to
     // every POST, even in a DNS rebinding attack.
     if (request.header("Origin") || request.header("Sec-Fetch-Site"))
         return refusal(403, "requests from web pages are refused");
+    const auto type = ascii_lower(request.header("Content-Type").value_or(""));
+    if (format->split != BodyFormat::Split::message &&
+        (type.find("protobuf") != type.npos || type.starts_with("application/grpc")))
+        return refusal(415, std::string{"Protobuf cannot be split into events; "} + opentelemetry_hint);
     const auto encoding = ascii_lower(request.header("Content-Encoding").value_or(""));
     if (encoding == "gzip" || encoding == "x-gzip") format->compression = Compression::gzip;
     else if (encoding == "zstd") format->compression = Compression::zstd;
