@@ -165,6 +165,13 @@ class Bodies(GatewayTest):
             {"headers": {"x-event-key": 'p"'} | {name.lower(): "(redacted)" for name in secrets}, "body": {"a": 1}},
             {"headers": {"a": "1"}, "body_text": '{},"headers":1'}, {"headers": {"a": "1"}, "body_base64": "/w=="}])
 
+    def test_a_cloud_event_without_data_is_stored_with_its_actor(self):
+        gateway, event = self.start(), {"ce-type": "order.deleted", "ce-authid": "ana", "ce-authtype": "user"}
+        path = re.search(r"/message\?headers=ce-\S+", (REPOSITORY / "docs/guides/HTTP.md").read_text(encoding="utf-8"))[0]
+        gateway.post(path, b"", event)
+        self.assert_refused(gateway.request("POST", path, b""), 400, "empty")
+        self.assertEqual(list(map(json.loads, self.messages())), [{"headers": event, "body_text": ""}])
+
     def test_one_connection_carries_many_requests(self):
         gateway = self.start()
         with gateway.connect(request_bytes("/message", b"one", "Expect: 100-continue")[:-3]) as connection:

@@ -29,8 +29,9 @@ std::set<std::string> query_values(const HttpRequest& request, std::string_view 
 }
 
 bool names_credential(std::string_view header) {
-    // These header names contain "key", but their values are event ids rather than secrets.
-    if (header == "x-event-key" || header.ends_with("idempotency-key")) return false;
+    // These headers identify an event or its actor. Those that begin with "ce-" are attributes of CloudEvents.
+    constexpr std::array harmless{"x-event-key", "ce-authid", "ce-authtype", "ce-partitionkey"};
+    if (std::ranges::count(harmless, header) > 0 || header.ends_with("idempotency-key")) return false;
     constexpr std::array words{"auth", "cookie", "token", "secret", "passw", "credential", "jwt", "key"};
     return std::ranges::any_of(words, [&](const char* word) { return header.find(word) != header.npos; });
 }
