@@ -51,13 +51,13 @@ class ParsedJson(ReadingTest):
 class Receiver(http.server.ThreadingHTTPServer):
     """Stores the rows of each POST by their keys. `answer()` gives the status, or holds the request."""
 
-    def __init__(self, answer):
+    def __init__(self, answer, parse=json_rows):
         self.rows, self.repeats = {}, 0
         receiver = self
 
         class Handler(http.server.BaseHTTPRequestHandler):
             def do_POST(self):
-                rows = json_rows(self.rfile.read(int(self.headers["Content-Length"])))
+                rows = parse(self.rfile.read(int(self.headers["Content-Length"])))
                 status = answer() if self.headers["Content-Type"] == "application/json" else 415
                 for row in rows if status == 200 else []:
                     receiver.repeats += row["key"] in receiver.rows

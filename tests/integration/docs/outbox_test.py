@@ -148,6 +148,14 @@ class SQLite(Outbox, Recipe):
         self.db = self.enterContext(contextlib.closing(sqlite3.connect(self.database, isolation_level=None, timeout=TIMEOUT)))
         self.db.executescript(CODE["sql"].replace(*re.search(r"replace `(.*?)` with `(.*?)`", player.page("OUTBOX")).groups()))
 
+    def test_a_row_that_is_not_utf_8_is_sent_as_it_is(self):
+        (self.folder / "relay.py").write_text(CODE["python"])
+        bodies = [b"before", "José".encode("latin-1"), b"after"]
+        self.db.executemany("INSERT INTO outbox (body) VALUES (CAST(? AS TEXT))", zip(bodies))
+        relay = self.relay()
+        wait_until(lambda: relay.poll() is not None or not self.rows("SELECT 1 FROM outbox"), "the outbox is empty", step=0.05)
+        self.assertEqual(self.ring.output().messages, [b"before", rb"Jos\xe9", b"after"])
+
     def is_waiting_for_lock(self, relay):
         return re.search(rf"-> FLOCK +ADVISORY +WRITE {relay.pid} ", pathlib.Path("/proc/locks").read_text())
 

@@ -173,7 +173,7 @@ class Sinks(WithPostgreSQL):
         return [json.loads(row)["message"] for row in subprocess.run(command, capture_output=True, check=False).stdout.splitlines()]
 
     def test_http(self):
-        receiver = self.enterContext(Receiver(lambda: 200))
+        receiver = self.enterContext(Receiver(lambda: 200, json.loads))  # like Fluentd, it reads JSON as one document
         self.addCleanup(receiver.shutdown)
         self.environment.update(SIEM_URL=f"http://127.0.0.1:{receiver.server_port}/", no_proxy="*")
         self.check("HTTP", lambda: [payload.decode() for payload in list(receiver.rows.values())])
