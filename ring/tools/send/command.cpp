@@ -1,4 +1,5 @@
 // `anel send`: pushes messages and waits until they are durable.
+#include <cmath>
 #include <memory>
 #include <string>
 #include <utility>
@@ -81,7 +82,12 @@ Result<client::Options> client_options(const SendOptions& options) {
 
 Command send_command() {
     auto options = std::make_shared<SendOptions>();
-    Command command{"send", "Send messages and wait until they are durable", [options] { return run_send(*options); }};
+    auto timeout = std::make_shared<double>(NAN);  // the parser accepts only finite numbers
+    Command command{"send", "Send messages and wait until they are durable", [options, timeout] {
+                        options->has_timeout = !std::isnan(*timeout);
+                        if (options->has_timeout) options->timeout_s = *timeout;
+                        return run_send(*options);
+                    }};
     command.add("messages", &options->messages, "Messages to send; - reads lines from standard input", "TEXT");
     command.add("--file", &options->file, "Send each line of this file, which may be compressed with gzip or zstd",
                 "FILE");
@@ -93,7 +99,9 @@ Command send_command() {
     add_key_option(command, options->key_file);
     command.add("--first-node", &options->first_node, "Index of the node to try first, from 0");
     command.add("--stay", &options->stay, "Stay on that node instead of moving to the token holder");
-    add_timeout_option(command, options->timeout_s, "Give up after waiting this long for an ack");
+    command.add("--timeout", timeout.get(),
+                "Give up after waiting this long for an ack (default: 30, but never while the input is an open pipe)",
+                "SECONDS");
     command.add("--json", &options->json, "Print the summary as one JSON object");
     command.add("--quiet", &options->quiet, "Print only failures");
     command

@@ -24,6 +24,7 @@ struct SendOptions {
     std::string key_file;
     std::size_t first_node = 0;
     double timeout_s = 30;
+    bool has_timeout = false;  ///< `--timeout` was given
     double grace_period_s = 4;
     bool stay = false;
     bool split_at_nul = false;

@@ -15,6 +15,7 @@
 #include "common/try.hpp"
 #include "ring/os/clock.hpp"
 #include "ring/tools/cli/commands.hpp"
+#include "ring/tools/send/ack_timeout.hpp"
 #include "ring/tools/send/decompressor.hpp"
 #include "ring/tools/send/options.hpp"
 #include "ring/tools/send/sequence_lines.hpp"
@@ -33,11 +34,12 @@ using std::chrono::steady_clock;
 class PlainSender {
 public:
     /// @param lines  null without --sequences
-    PlainSender(const SendOptions& options, Client& client, Tally& tally, SequenceLines* lines)
+    PlainSender(const SendOptions& options, Client& client, Tally& tally, SequenceLines* lines, AckTimeout timeout)
         : options_{options},
           client_{client},
           tally_{tally},
           lines_{lines},
+          timeout_{timeout},
           terminal_{isatty(STDERR_FILENO) == 1 && !options.json && !options.sequences} {}
 
     /// Returns false if the sender gave up.
@@ -114,12 +116,7 @@ private:
         tally_.not_taken(message, refused);
         if (lines_) lines_->not_taken();
     }
-    bool given_up() {
-        if (signalled()) return true;
-        const auto since =
-            std::chrono::duration<double>(steady_clock::now() - std::max(tally_.last_progress(), last_push_));
-        return since.count() >= options_.timeout_s;
-    }
+    bool given_up() { return signalled() || timeout_.has_expired(std::max(tally_.last_progress(), last_push_)); }
     void show_progress() {
         print_sequences();
         const auto now = steady_clock::now();
@@ -135,6 +132,7 @@ private:
     Client& client_;
     Tally& tally_;
     SequenceLines* lines_;
+    AckTimeout timeout_;
     bool terminal_;
     steady_clock::time_point begun_ = steady_clock::now();
     steady_clock::time_point last_push_ = begun_;
@@ -226,8 +224,8 @@ int send_plainly(const SendOptions& options) {
     if (!options.file.empty() && !file.valid()) {
         return fail("send", fmt::format("--file {}: cannot be read", options.file), exit_usage);
     }
-    const bool read_once =
-        std::ranges::count(options.messages, "-") > 0 || (file.valid() && ::lseek(file.get(), 0, SEEK_SET) < 0);
+    const bool reads_stdin = std::ranges::count(options.messages, "-") > 0;
+    const bool read_once = reads_stdin || (file.valid() && ::lseek(file.get(), 0, SEEK_SET) < 0);
     if (options.repeat > 1 && read_once) {
         return fail("send", "--repeat: standard input or a pipe can be read only once; pass a regular file with --file",
                     exit_usage);
@@ -252,7 +250,7 @@ int send_plainly(const SendOptions& options) {
     if (!started) return fail("send", started.error().text, exit_usage);
     auto& client = **started;
 
-    PlainSender sender{options, client, tally, lines.get()};
+    PlainSender sender{options, client, tally, lines.get(), {options, reads_stdin ? STDIN_FILENO : file.get()}};
     const auto pushed = push_all(options, file, sender);
     sender.finish();
     const std::chrono::duration<double> took = steady_clock::now() - begun;

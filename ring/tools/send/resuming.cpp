@@ -1,5 +1,6 @@
 // `anel send --resume` and `--follow`: records each batch of the source in the state file, and then pushes it.
 #include <fmt/format.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <chrono>
@@ -15,6 +16,7 @@
 #include "common/plural.hpp"
 #include "ring/os/clock.hpp"
 #include "ring/tools/cli/commands.hpp"
+#include "ring/tools/send/ack_timeout.hpp"
 #include "ring/tools/send/follow/follower.hpp"
 #include "ring/tools/send/resume_errors.hpp"
 #include "ring/tools/send/summary.hpp"
@@ -197,8 +199,7 @@ private:
         const auto time_after_signal_s = options_.resume ? time_for_acks_s : options_.grace_period_s;
         while (!producer_->flush(ring_wait) && record_acks()) {
             if (signalled() && !signal_seen) signal_seen = Clock::now();
-            if (signal_seen ? seconds_since(*signal_seen) >= time_after_signal_s
-                            : seconds_since(last_progress_) >= options_.timeout_s)
+            if (signal_seen ? seconds_since(*signal_seen) >= time_after_signal_s : timeout_.has_expired(last_progress_))
                 break;
         }
         const auto ended = producer_->ended();
@@ -232,8 +233,8 @@ private:
 
     /// Called while waiting for the ring. `--follow` never gives up, but prints one warning per outage.
     bool gives_up() {
+        if (options_.resume) return timeout_.has_expired(last_progress_);
         const auto waited = seconds_since(last_progress_);
-        if (options_.resume) return waited >= options_.timeout_s;
         if (waited >= std::min(warn_after_s, options_.timeout_s) && !std::exchange(has_warned_, true))
             print_send_notice("waiting for the ring" + why_stuck());
         return false;
@@ -277,6 +278,7 @@ private:
     StateFile& file_;
     SendState& state_;
     LineSource& source_;
+    AckTimeout timeout_{options_, options_.resume&& options_.file.empty() ? STDIN_FILENO : -1};
     std::optional<client::Producer> producer_;
     std::size_t piece_bytes_ = 0;
     Sequence last_sequence_;
