@@ -102,7 +102,8 @@ class Proxies(Shipping):
     def check(self, heading, frame, *command):
         gateway, (port,) = self.start_gateway(), free_ports(1)
         settings = self.folder / "proxy.conf"
-        settings.write_text(frame % (port, recipe("SHIPPERS", heading).replace("8090", str(gateway.port))))
+        text = (frame % recipe("SHIPPERS", heading)).replace(":8080", " 127.0.0.1:PORT").replace("8090", str(gateway.port))
+        settings.write_text(text.replace("PORT", str(port)))
         self.start(*command, settings)
 
         def listens():
@@ -112,18 +113,33 @@ class Proxies(Shipping):
         events = ["x" * 999_999] * 16
         self.retry_during_an_outage(gateway, port, "/lines", ["\n".join(events).encode()] * 4)
         self.assertTrue(self.messages() == events)
+        self.retry_after_an_outage(gateway, port)
+
+    def retry_after_an_outage(self, gateway, port):
+        login = {"Authorization": f"Bearer {TOKEN}"}
+        request = request_bytes("/lines", b"late", "Host: example.org", f"Authorization: Bearer {TOKEN}")
+        self.ring.stop()
+        with socket.create_connection(("127.0.0.1", port), TIMEOUT) as connection:
+            connection.sendall(request)
+            gateway.wait_for_metric("held_requests", 1, login)
+            connection.shutdown(socket.SHUT_WR)
+            self.assertEqual(connection.recv(1), b"")  # the proxy has given up too
+        self.ring.start()
+        gateway.wait_for_metric("connections", 1, login)
+        with socket.create_connection(("127.0.0.1", port), TIMEOUT) as connection:
+            connection.sendall(request)
+            self.assertEqual((answer_on(connection)[0], self.messages().count("late")), (200, 1))
 
     def test_nginx(self):
         paths = "".join(f"{kind}_temp_path {kind};" for kind in ("client_body", "proxy", "fastcgi", "uwsgi", "scgi"))
         self.check("nginx", "daemon off; master_process off; pid pid; events {} http { access_log off;" + paths +
-                   "server { listen 127.0.0.1:%d; %s } }",
+                   "server { listen :8080; %s } }",
                    from_debian(f"nginx-{RELEASE}", RELEASE, "nginx") / "usr/sbin/nginx", "-p", self.folder, "-e", "stderr", "-c")
 
     def test_haproxy(self):
         root = from_debian(f"haproxy-{RELEASE}", RELEASE, "haproxy", "^liblua5.[34]-0$", "^libopentracing(-c-wrapper)?[0-9]", "libjemalloc2")
         self.environment["LD_LIBRARY_PATH"] = libraries_in(root)
-        self.check("HAProxy", "frontend all\n mode http\n bind 127.0.0.1:%d\n timeout client 1m\n default_backend anel\n%s",
-                   root / "usr/sbin/haproxy", "-n", "100", "-f")
+        self.check("HAProxy", "%s", root / "usr/sbin/haproxy", "-n", "100", "-f")
 
 
 class WithPostgreSQL(Recipe):
