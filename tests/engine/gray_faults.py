@@ -9,9 +9,8 @@ from tests.support.harness import BINARIES, TIMEOUT
 
 
 @contextlib.contextmanager
-def altered_syncs(programs, effect):
+def altered_calls(programs, calls, effect):
     """strace works on Go programs too, unlike LD_PRELOAD. effect: for example "delay_exit=1s" or "error=EIO"."""
-    calls = "fsync,fdatasync,msync"
     command = ["strace", "-fqq", "-o", os.devnull, "-e", f"trace={calls}", "-e", f"inject={calls}:{effect}"]
     tracers = [subprocess.Popen([*command, "-p", str(program.pid)]) for program in programs]
     try:
@@ -21,6 +20,10 @@ def altered_syncs(programs, effect):
         for tracer in tracers:
             tracer.terminate()
             tracer.wait(TIMEOUT)
+
+
+def altered_syncs(programs, effect):
+    return altered_calls(programs, "fsync,fdatasync,msync", effect)
 
 
 def slow_syncs(programs, seconds):

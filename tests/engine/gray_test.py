@@ -9,7 +9,7 @@ import unittest
 
 from tests.engine.disks import Disk, skip_without_disks
 from tests.engine.engine import EngineRing, ring_with_feeds
-from tests.engine.gray_faults import SteppedClock, altered_syncs, cut_routes, slow_syncs
+from tests.engine.gray_faults import SteppedClock, altered_calls, altered_syncs, cut_routes, slow_syncs
 from tests.engine.judge import finish
 from tests.engine.machines import BINARIES, MachineRing, enter_machines
 from tests.engine.night_test import findings, wait_green
@@ -33,12 +33,12 @@ def seconds_until_ack(load):
 
 
 class GrayTest(unittest.TestCase):
-    def start(self, ring):
+    def start(self, ring, nodes=(0, 1, 2)):
         """Starts the ring, and a client that sends a few messages a second. @return its Load"""
         self.enterContext(ring)
         load = self.enterContext(Load(ring))
         ring.wait_healthy()
-        pusher = load.start("client", [0, 1, 2], batch=1, pause=0.1)
+        pusher = load.start("client", nodes, batch=1, pause=0.1)
         pusher.waits = pusher.NEXT_NODE_AFTER = 5
         load.wait_acks(1)
         return load
@@ -215,6 +215,20 @@ class OwnDisk(GrayTest):
         hung.syncs_take(0)
         wait_green(ring)
         self.assertNotIn("has hung", ring.log_tail(1, 1000))
+        finish(self, ring, load)
+
+    def test_a_view_change_neither_waits_for_a_slow_folder_nor_drops_its_node(self):
+        ring = EngineRing(BINARIES, settings=Ring.DEFAULTS)
+        load = self.start(ring, nodes=[0])
+        with altered_calls([ring.nodes[2]], "pwritev", "delay_exit=2s"):
+            wait_status(ring, "the folder of node 2 is more than 8 s behind the ring, because its disk is slow")
+            load.pushers[0].rejects.clear()
+            ring.nodes[1].kill()
+            check_timing("seconds without an ack", max(seconds_until_ack(load) for _ in range(5)), 2)
+            ring.wait_healthy([0, 2])
+            ring.nodes[1].start()
+            ring.wait_healthy()
+            check_timing("rejections that blame the servers", int("ledger_away" in load.pushers[0].rejects), 0)
         finish(self, ring, load)
 
 

@@ -19,8 +19,8 @@ constexpr std::uint64_t for_clients_least = std::uint64_t{64} << 20U;
 /// A round can use eight times its size in memory. The received and sent tokens each hold one copy, and escaping can
 /// make the output text six times as large.
 constexpr std::uint64_t times_round = 8;
-/// The extra memory that a replicated ledger needs for unread log entries, rounds queued for the replica, and the round
-/// being appended.
+/// The extra memory that a replicated ledger needs for unread log entries, rounds queued for the replica, recent
+/// results, and the round being appended.
 constexpr std::uint64_t replicated_bytes = std::uint64_t{256 + 16 + 48} << 20U;
 
 /// Descriptors reserved for the ledger, for other nodes, and for client connections that are about to be closed.

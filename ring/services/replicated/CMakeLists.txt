@@ -7,7 +7,7 @@ add_subdirectory(nats)
 # transit (docs/decisions/0021).
 add_library(ring_replicated STATIC replica_thread.cpp find_start.cpp local_replica.cpp log_entry.cpp log_ledger.cpp
                                    log_ledger_trust.cpp log_search.cpp own_log.cpp reader_homes.cpp refetch.cpp
-                                   round_parts.cpp shared_rotation.cpp)
+                                   recent_rounds.cpp round_parts.cpp shared_rotation.cpp)
 target_link_libraries(ring_replicated PUBLIC anel_common ring_core ring_engines ring_ledger
                                       PRIVATE ring_inspect PkgConfig::xxhash PkgConfig::zstd fmt::fmt)
 

@@ -178,8 +178,10 @@ Result<void> LogLedger::take_part(const LogEntry& part) {
     if (next_part_ < part.parts) return {};
     next_part_ = 0;
     received_ = next;
-    if (own_) replica_.add(*std::exchange(own_, std::nullopt));
-    else replica_.add(ANEL_TRY(decode_round(pieces_, replica_.end(), part.begins_file)));
+    auto round = std::exchange(own_, std::nullopt);
+    if (!round) round = ANEL_TRY(decode_round(pieces_, replica_.end(), part.begins_file));
+    recent_.add(*round);
+    replica_.add(std::move(*round));
     return {};
 }
 
@@ -380,7 +382,7 @@ Result<void> LogLedger::await_entry(Lock& lock, const std::function<bool()>& has
 Result<History> LogLedger::read(Round applied) {
     Lock lock{mutex_};
     ANEL_TRY(catch_up(lock));
-    return history_after(applied);
+    return read_replica(applied);
 }
 
 Result<History> LogLedger::read_until(Round applied, Epoch epoch) {
@@ -388,10 +390,11 @@ Result<History> LogLedger::read_until(Round applied, Epoch epoch) {
     ANEL_TRY(await_entry(lock, [&] { return epoch_ >= epoch; }));
     sure_at_.reset();  // force a verification, because a restored log may have reused this epoch number
     ANEL_TRY(verify_log_identity(lock));
-    return history_after(applied);
+    if (auto recent = recent_.after(applied)) return with_log_numbers(std::move(*recent));
+    return read_replica(applied);
 }
 
-Result<History> LogLedger::history_after(Round applied) {
+Result<History> LogLedger::read_replica(Round applied) {
     auto history = ANEL_TRY(replica_.read(applied));
     // The history is read from the local disk. If the disk has lost rounds that are in the log, fail so that the core
     // does not decide those rounds a second time.
@@ -399,7 +402,10 @@ Result<History> LogLedger::history_after(Round applied) {
         fail(round_was_lost(history.tip.round.next()).value());
         return tl::unexpected{check().error()};
     }
-    // The core uses the log's segment numbers, not the replica's.
+    return with_log_numbers(std::move(history));
+}
+
+History LogLedger::with_log_numbers(History history) const {
     for (auto& round : history.rounds) round.segment = {granted_};
     history.tip.segment = {granted_};
     history.tip.epoch = epoch_;

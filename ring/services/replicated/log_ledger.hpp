@@ -16,6 +16,7 @@
 
 #include "ring/services/replicated/find_start.hpp"
 #include "ring/services/replicated/log_entry.hpp"
+#include "ring/services/replicated/recent_rounds.hpp"
 #include "ring/services/replicated/replica_thread.hpp"
 
 namespace anel {
@@ -92,7 +93,10 @@ private:
     /// Waits for an entry that another node has already seen. If it does not arrive, appends a barrier to find the end
     /// of the log.
     [[nodiscard]] Result<void> await_entry(Lock& lock, const std::function<bool()>& has_come);
-    [[nodiscard]] Result<History> history_after(Round applied);
+    /// Waits until the replica has written all rounds, and reads them from its folder.
+    [[nodiscard]] Result<History> read_replica(Round applied);
+    /// Sets the log's segment and epoch, which the core uses instead of the replica's.
+    [[nodiscard]] History with_log_numbers(History history) const;
     /// Waits until this position has been read or the ledger fails. Returns false if the log no longer has it.
     [[nodiscard]] bool read_up_to(Lock& lock, std::uint64_t end);
     /// Returns the replica's error if it has failed, or `cancelled` after stop().
@@ -122,6 +126,7 @@ private:
     Mutex mutex_;      ///< guards the members below
     Condition moved_;
     ReplicaThread replica_;
+    RecentRounds recent_{replica_.end()};
     std::uint64_t position_ = 0;  ///< the position of the last applied entry
     Epoch epoch_;                 ///< the epoch of the last applied grant
     std::uint64_t granted_ = 0;   ///< the log position of the last grant; the core uses it as the segment number

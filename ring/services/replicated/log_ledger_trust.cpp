@@ -69,6 +69,7 @@ Result<void> LogLedger::check_contains(const Tip& known) {
     Lock lock{mutex_};
     ANEL_TRY(await_entry(lock, [&] { return replica_.end().round >= known.round; }));
     ANEL_TRY(replica_.check());
+    if (recent_.contains(known)) return {};
     const auto same = replica_.check_contains(known);
     if (same || same.error().code != ErrorCode::modified_externally) return same;
     fail({ErrorCode::unreachable,

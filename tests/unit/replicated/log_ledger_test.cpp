@@ -287,6 +287,58 @@ BOOST_FIXTURE_TEST_CASE(rounds_are_decided_while_the_copy_waits_for_its_disk, Tw
     BOOST_TEST(one.folder.output() == texts(30));
 }
 
+BOOST_FIXTURE_TEST_CASE(a_view_change_does_not_wait_for_the_disk_and_gets_the_same_rounds_as_from_it, TwoMachines) {
+    one.lead();
+    one.must_write();
+    const auto known = two.tip();
+    BOOST_TEST((one.tip() == known));
+    std::vector<History> histories;
+    {
+        const HangingDisk disk;
+        for (int count = 0; count < 5; ++count) one.must_write();
+        const auto epoch = one.ledger->grant(known.epoch).value().epoch;
+        for (auto* machine : {&one, &two}) {
+            BOOST_TEST(machine->ledger->check_contains(known).has_value());
+            histories.push_back(machine->ledger->read_until(known.round, epoch).value());
+        }
+    }
+    const auto stored = two.ledger->read(known.round).value();
+    BOOST_TEST(stored.rounds.size() == 5U);
+    for (const auto& history : histories) {
+        BOOST_TEST((history.rounds == stored.rounds));
+        BOOST_TEST((history.tip == stored.tip));
+    }
+}
+
+BOOST_FIXTURE_TEST_CASE(rounds_from_before_a_restart_are_read_from_the_disk, TwoMachines) {
+    one.lead();
+    one.must_write();
+    const auto known = two.tip();
+    one.must_write();
+    BOOST_TEST(two.tip().round.value == 2U);
+    two.stop();
+    two.must_start();
+    BOOST_TEST(two.ledger->check_contains(known).has_value());
+    BOOST_TEST(two.ledger->read_until(known.round, known.epoch).value().rounds.size() == 1U);
+}
+
+BOOST_AUTO_TEST_CASE(only_the_newest_results_stay_in_memory) {
+    RecentRounds recent{Position{}};
+    for (std::uint64_t number = 1; number <= 5; ++number) {
+        LoggedRound round{{}, make_round(number), false};
+        round.record.changes.front().runs.resize(RecentRounds::bytes_max / 3 / sizeof(SequenceRun));
+        recent.add(round);
+    }
+    BOOST_TEST(!recent.after({2}).has_value());
+    BOOST_TEST(recent.after({3}).value().rounds.front().round.value == 4U);
+    BOOST_TEST(recent.after({5}).value().rounds.empty());
+    BOOST_TEST(!recent.after({6}).has_value());
+    Tip oldest{.segment = {}, .epoch = {}, .round = {3}, .sequence = {3}, .wall_us = make_round(3).wall_us};
+    BOOST_TEST(recent.contains(oldest));
+    oldest.sequence = {4};
+    BOOST_TEST(!recent.contains(oldest));
+}
+
 BOOST_FIXTURE_TEST_CASE(not_more_than_a_limit_waits_for_the_disk, TwoMachines) {
     two.stop();
     one.lead();
