@@ -23,6 +23,11 @@ std::int64_t DiskWatch::call(const FileCall& what, const std::function<std::int6
     return result;
 }
 
+int DiskWatch::status(int fd, const char* name, int flags, unsigned mask, struct statx& into) {
+    const auto make = [&] { return Env::status(fd, name, flags, mask, into); };
+    return static_cast<int>(call({.kind = FileCall::read, .fd = fd}, std::cref(make)));
+}
+
 bool DiskWatch::poll_is_hung() {
     const std::lock_guard guard{mutex_};
     ++polls_;

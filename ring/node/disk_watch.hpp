@@ -22,6 +22,7 @@ public:
     ~DiskWatch() override { set_env(nullptr); }
 
     std::int64_t call(const FileCall& what, const std::function<std::int64_t()>& make) override;
+    int status(int fd, const char* name, int flags, unsigned mask, struct statx& into) override;
     /// Call this once a second. Returns true from when an operation counts as hung until it completes.
     [[nodiscard]] bool poll_is_hung();
 

@@ -231,6 +231,15 @@ class OwnDisk(GrayTest):
             check_timing("rejections that blame the servers", int("ledger_away" in load.pushers[0].rejects), 0)
         finish(self, ring, load)
 
+    def test_a_hang_is_named_even_if_it_blocks_stat(self):
+        ring = EngineRing(BINARIES, settings=Ring.DEFAULTS)
+        load = self.start(ring)
+        with altered_calls([ring.nodes[2]], "statx", "delay_enter=1000s"):
+            wait_status(ring, "paused, because the disk of node 2 has hung")
+            ring.wait_healthy([0, 1])
+        wait_green(ring)
+        finish(self, ring, load)
+
 
 if __name__ == "__main__":
     skip_without_disks()

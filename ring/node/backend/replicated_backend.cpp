@@ -2,6 +2,8 @@
 // a replica in its data folder.
 #include <fmt/format.h>
 
+#include <future>
+
 #include "common/endpoint.hpp"
 #include "common/try.hpp"
 #include "ring/ledger/register_files.hpp"
@@ -79,7 +81,16 @@ public:
     Ledger& ledger() override { return *ledger_; }
     NodeRegister& nodes() override { return *nodes_; }
 
-    Result<void> check_path() override { return replica_->check_path(); }
+    /// Checks in the background and returns the previous result, because the main loop must be able to report a hung
+    /// disk. The delay is safe, since the log has all acked messages.
+    Result<void> check_path() override {
+        if (path_check_.valid()) {
+            if (path_check_.wait_for(std::chrono::seconds{0}) == std::future_status::timeout) return {};
+            ANEL_TRY(path_check_.get());
+        }
+        path_check_ = std::async([this] { return replica_->check_path(); });
+        return {};
+    }
     /// A node reads the ring's rotation policy only at startup.
     OutputRotation reload_rotation() override { return rotation_; }
     OutputRotation rotation_for(const OutputSettings&) const override { return rotation_; }
@@ -182,6 +193,7 @@ private:
     std::unique_ptr<SharedValue> readers_;
     std::optional<ReaderHomes> reader_homes_;
     std::optional<RegisterFiles> in_folder_;
+    std::future<Result<void>> path_check_;  ///< declared last because it uses the ledger
 };
 
 }  // namespace
