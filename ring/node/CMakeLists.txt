@@ -14,7 +14,8 @@ target_link_libraries(ring_settings PUBLIC anel_common ring_core ring_keys ring_
                       PRIVATE ring_engines fmt::fmt ${toml_library})
 
 add_library(ring_daemon STATIC ack_timer.cpp daemon.cpp ledger_calls.cpp ledger_queue.cpp observer.cpp
-                               cursor_checks.cpp disk_watch.cpp progress_watch.cpp slow_acks.cpp space_check.cpp)
+                               cursor_checks.cpp disk_watch.cpp disk_watchdog.cpp progress_watch.cpp slow_acks.cpp
+                               space_check.cpp)
 target_link_libraries(ring_daemon PUBLIC anel_common ring_core ring_transport ring_settings PRIVATE ring_reading fmt::fmt)
 
 add_executable(aneld main.cpp backend/backends.cpp backend/folder_backend.cpp backend/replicated_backend.cpp)

@@ -106,7 +106,7 @@ void Daemon::check_folder() {
 
 void Daemon::check_progress() {
     check_progress_at_ = steady_now() + std::chrono::seconds{1};
-    const bool is_hung = parts_.disk != nullptr && parts_.disk->poll_is_hung();
+    const bool is_hung = parts_.disk != nullptr && parts_.disk->is_hung();
     if (exit_) return;
     if (pause_) {
         if (is_hung || (pause_->is_full && !space_check_->has_space())) return;

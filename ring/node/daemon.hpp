@@ -15,7 +15,7 @@
 #include "ring/core/token/shortcuts/spilled_bids.hpp"
 #include "ring/node/backend.hpp"
 #include "ring/node/cursor_checks.hpp"
-#include "ring/node/disk_watch.hpp"
+#include "ring/node/disk_watchdog.hpp"
 #include "ring/node/ledger_queue.hpp"
 #include "ring/node/observer.hpp"
 #include "ring/node/progress_watch.hpp"
@@ -38,7 +38,7 @@ public:
         LedgerQueue& ledger;
         CursorChecks& cursor_checks;
         ProgressWatch& progress;
-        DiskWatch* disk;  ///< null if all nodes share one disk
+        const DiskWatchdog* disk;  ///< null if all nodes share one disk
         Transport& transport;
         std::function<void(const ClientKeys&)> set_feed_keys;
         std::atomic<Round>& known_durable;  ///< see publish_durable_round()

@@ -145,8 +145,10 @@ Result<OwnAddress> find_own_address(const Settings& settings, Signals& signals) 
 /// Owns a node's components until it exits or restarts. They stop in reverse declaration order.
 class RunningNode {
 public:
-    RunningNode(Settings settings, DiskWatch* disk)
-        : settings_{std::move(settings)}, disk_{disk}, backend_{make_backend(settings_)} {}
+    explicit RunningNode(Settings settings)
+        : settings_{std::move(settings)},
+          disk_{settings_.node.remote_ledger ? std::make_unique<DiskWatchdog>() : nullptr},
+          backend_{make_backend(settings_)} {}
 
     /// Starts and runs the node. Normal startup also recovers from a crash or power loss (docs/internals/RECOVERY.md).
     /// @return an error if the node could not start
@@ -254,7 +256,7 @@ private:
                        .ledger = *ledger_queue_,
                        .cursor_checks = cursor_checks,
                        .progress = progress,
-                       .disk = disk_,
+                       .disk = disk_.get(),
                        .transport = *transport_,
                        .set_feed_keys = set_feed_keys,
                        .known_durable = known_durable_,
@@ -270,17 +272,26 @@ private:
                       {.status = [this](const Report& report) { return status_json(report, *process_); },
                        .metrics = [this](const Report& report) { return metrics_json(report, *process_); }}};
         notify_ready();
-        auto status = daemon.run();
+        auto status = begin_shutdown(daemon.run());
         if (status.exit_code != 0 || why_paused_ != nullptr) return status;
         const auto finished = backend_->ledger().finish(node.status().tip.round);
-        if (!finished) return exit_status_of(finished.error());
+        if (!finished) return begin_shutdown(exit_status_of(finished.error()));
         log_info("left the ring");
         return status;
     }
 
+    /// Stopping the other threads waits for the disk, so make sure that the process can end even if the disk hangs.
+    ExitStatus begin_shutdown(ExitStatus status) {
+        if (status.exit_code == exit_code_restart) exit_on_signal_.emplace(signals_);
+        else if (disk_) disk_->exit_if_hung(status);
+        return status;
+    }
+
     Settings settings_;
-    DiskWatch* disk_;
     Signals signals_;  ///< must be constructed before any thread starts
+    /// Null unless the folder is a replica. After a restart, it learns the disk's speed anew from the startup's syncs.
+    std::unique_ptr<DiskWatchdog> disk_;
+    std::optional<ExitOnSignal> exit_on_signal_;
     SharedHistogram sync_us_;
     Mailbox<Result<Input>> answers_;
     TimedFiles files_{[this](Duration took) { answers_.put(Input{SyncEnded{took}}); }};
@@ -320,12 +331,11 @@ void wait_for_space(const Settings& settings, const SpaceCheck& space_check) {
 ExitStatus run_with_restarts(const Settings& settings) {
     keep_freed_memory();
     const auto space_check = make_backend(settings)->space_check();
-    const auto disk = settings.node.remote_ledger ? std::make_unique<DiskWatch>() : nullptr;
     while (true) {
         start_log(settings.log_level);
         name_in_log(settings.id);
         for (const auto& line : unknown_variables(own_variables())) log_warning("{}", line);
-        const auto ran = RunningNode{settings, disk.get()}.run();
+        const auto ran = RunningNode{settings}.run();
         if (ran && ran->exit_code == exit_code_restart) continue;
         if (ran) return *ran;
         const auto code = ran.error().code;

@@ -4,6 +4,7 @@ import json
 import os
 import re
 import shutil
+import signal
 import time
 import unittest
 
@@ -238,6 +239,21 @@ class OwnDisk(GrayTest):
             wait_status(ring, "paused, because the disk of node 2 has hung")
             ring.wait_healthy([0, 1])
         wait_green(ring)
+        finish(self, ring, load)
+
+    def test_sigterm_ends_a_node_whose_disk_hangs_before_and_during_its_pause(self):
+        ring = EngineRing(BINARIES, settings=Ring.DEFAULTS)
+        early, late = ring.nodes[1:]
+        disk = SlowDisk(early, late)
+        load = self.start(ring)
+        disk.syncs_take(FOREVER)
+        load.wait_acks(3)
+        early.signal(signal.SIGTERM)
+        wait_status(ring, "paused, because the disk of node 2 has hung")
+        self.assertEqual([early.stop(), late.stop()], [0, 0])
+        disk.syncs_take(0)
+        early.start()
+        late.start()
         finish(self, ring, load)
 
 

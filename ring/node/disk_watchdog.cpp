@@ -1,0 +1,29 @@
+#include "ring/node/disk_watchdog.hpp"
+
+#include <condition_variable>
+#include <cstdlib>
+
+#include "ring/os/log.hpp"
+
+namespace anel {
+
+DiskWatchdog::DiskWatchdog() : thread_{[this](const std::stop_token& stop) { run(stop); }} {}
+
+void DiskWatchdog::exit_if_hung(const ExitStatus& status) {
+    const std::lock_guard lock{mutex_};
+    exit_ = status;
+}
+
+void DiskWatchdog::run(const std::stop_token& stop) {
+    std::unique_lock lock{mutex_};
+    std::condition_variable_any never;
+    while (!never.wait_for(lock, stop, std::chrono::seconds{1}, [&] { return stop.stop_requested(); })) {
+        is_hung_ = watch_.poll_is_hung();
+        if (!is_hung_ || !exit_) continue;
+        log_warning(
+            "exiting although the disk has hung: this folder lacks the newest rounds until the node runs again");
+        std::_Exit(report_exit(*exit_));
+    }
+}
+
+}  // namespace anel
