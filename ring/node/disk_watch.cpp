@@ -16,7 +16,8 @@ std::int64_t DiskWatch::call(const FileCall& what, const std::function<std::int6
     if (operation->is_sync) {
         last_sync_ = polls_;
         std::shift_right(sync_times_.begin(), sync_times_.end(), 1);
-        sync_times_.front() = polls_ - operation->begun;
+        // The length of an outage says nothing about the disk's speed.
+        sync_times_.front() = operation->hung_at.value_or(polls_) - operation->begun;
     }
     running_.erase(operation);
     errno = error;
@@ -33,9 +34,9 @@ bool DiskWatch::poll_is_hung() {
     ++polls_;
     const auto limit = std::max(hung_after_polls, 3 * std::ranges::max(sync_times_));
     for (auto& one : running_) {
-        if (polls_ > std::max(one.begun, one.is_sync ? last_sync_ : 0) + limit) one.is_hung = true;
+        if (!one.hung_at && polls_ > std::max(one.begun, one.is_sync ? last_sync_ : 0) + limit) one.hung_at = polls_;
     }
-    return std::ranges::any_of(running_, &Operation::is_hung);
+    return std::ranges::any_of(running_, [](const Operation& one) { return one.hung_at.has_value(); });
 }
 
 }  // namespace anel

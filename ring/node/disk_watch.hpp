@@ -8,6 +8,7 @@
 #include <array>
 #include <list>
 #include <mutex>
+#include <optional>
 
 #include "ring/os/env.hpp"
 
@@ -30,7 +31,7 @@ private:
     struct Operation {
         std::uint64_t begun = 0;
         bool is_sync = false;
-        bool is_hung = false;
+        std::optional<std::uint64_t> hung_at{};
     };
 
     std::mutex mutex_;         ///< guards the members below

@@ -38,6 +38,12 @@ BOOST_FIXTURE_TEST_CASE(a_slow_disk_gets_more_time_until_it_is_quick_again, Watc
     BOOST_TEST(hangs(FileCall::sync, 16));
 }
 
+BOOST_FIXTURE_TEST_CASE(a_long_hang_raises_the_limit_no_more_than_a_short_one, WatchedDisk) {
+    BOOST_TEST(hangs(FileCall::sync, 3600));
+    BOOST_TEST(!hangs(FileCall::write, 3 * 16));
+    BOOST_TEST(hangs(FileCall::write, 3 * 16 + 1));
+}
+
 /// A frozen file system blocks writes, but completes syncs.
 BOOST_FIXTURE_TEST_CASE(other_syncs_excuse_a_long_sync_but_not_a_blocked_write, WatchedDisk) {
     const auto quick_sync = [&] { hangs(FileCall::sync, 0); };
