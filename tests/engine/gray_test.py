@@ -76,6 +76,24 @@ class Routes(GrayTest):
             ring.nodes[1].start()  # it cannot start without the keys
             finish(self, ring, load)
 
+    def test_the_ring_goes_on_and_the_status_names_the_routes_if_two_followers_lose_each_other(self):
+        ring = MachineRing(BINARIES, ping_ms=0.2)
+        load = self.start(ring)
+        for stream in LOG, KEYS:
+            ring.engine.make_leader(ring.engine.servers[2], stream)
+
+        def is_explained_or_complete():
+            """Either node may be left out. If one of them has moved to another server, they do hear each other."""
+            said = ring.anel("status").stdout
+            return re.search("does not hear node [01] through the NATS servers.* a route", said) or ring.is_healthy()
+        with cut_routes(ring, 0, peers=[1]):
+            ring.nodes[1].kill()
+            ring.nodes[1].start()
+            wait_until(is_explained_or_complete, "the status names the routes", step=0.5)
+            check_timing("seconds without an ack", max(seconds_until_ack(load) for _ in range(20)), 20)
+        wait_green(ring)
+        finish(self, ring, load)
+
 
 class Clock(GrayTest):
     def test_a_frozen_server_and_a_killed_node_are_noticed_after_the_clock_has_stepped_back(self):

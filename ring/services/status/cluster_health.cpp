@@ -37,10 +37,12 @@ void ClusterHealth::saw(Round durable) {
     if (std::exchange(durable_, durable) < durable) failed_polls_ = 0;
 }
 
-void ClusterHealth::saw(const std::map<NodeId, NodeOutsideView>& outsiders, const std::string& own_address,
-                        bool lacks_ring) {
+void ClusterHealth::saw(const std::map<NodeId, NodeOutsideView>& outsiders, const std::set<NodeId>& unheard,
+                        const std::string& own_address, bool lacks_ring) {
+    std::erase_if(polls_unheard_, [&](const auto& one) { return !unheard.contains(one.first); });
+    for (const auto node : unheard) ++polls_unheard_[node];
     auto before = std::exchange(polls_unreached_, {});
-    bool all_talk = !outsiders.empty();
+    bool all_talk = !outsiders.empty() && unheard.empty();
     for (const auto& [node, outsider] : outsiders) {
         if (!outsider.answers) polls_unreached_[node] = before[node] + 1;
         all_talk = all_talk && outsider.answers && outsider.reaches_us;
@@ -156,11 +158,19 @@ void ClusterHealth::add_node_warnings(std::vector<std::string>& lines) const {
             fmt::format("other nodes cannot reach this one at {}, its advertised address. On this machine, {}",
                         own_address_, hint));
     }
+    for (const auto& [node, polls] : polls_unheard_) {
+        if (polls < polls_before_warning) continue;
+        lines.push_back(
+            fmt::format("this node does not hear node {} through the NATS servers. If that node is running, check its "
+                        "connection to "
+                        "them, and that each server has a route to every other one",
+                        node.value));
+    }
     if (polls_without_links_ >= polls_to_blame_links) {
         lines.emplace_back(
             "the other nodes respond, but this node cannot form a ring with them. If there is a firewall, set "
             "ANEL_LINK_PORTS on all nodes and open those ports; if the machines are far apart, raise "
-            "ANEL_TOKEN_TIMEOUT_MS. Also check that each NATS server has a route to every other one");
+            "ANEL_TOKEN_TIMEOUT_MS");
     }
 }
 

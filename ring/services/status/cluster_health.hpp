@@ -33,9 +33,11 @@ public:
     /// Whether the last poll found a problem that the servers themselves might explain.
     [[nodiscard]] bool suspects_servers() const { return failed_polls_ > 0 || !polls_behind_.empty(); }
     void saw(const std::vector<ServerHealth>& servers) { servers_ = servers; }
+    /// @param unheard  nodes that are missing from our register, although they are members or an outsider lists them
     /// @param own_address  this node's advertised address
     /// @param lacks_ring  whether this node is rejecting clients because it is not in a ring
-    void saw(const std::map<NodeId, NodeOutsideView>& outsiders, const std::string& own_address, bool lacks_ring);
+    void saw(const std::map<NodeId, NodeOutsideView>& outsiders, const std::set<NodeId>& unheard,
+             const std::string& own_address, bool lacks_ring);
 
     /// Each warning describes a problem and suggests a fix.
     [[nodiscard]] std::vector<std::string> warnings() const;
@@ -68,6 +70,7 @@ private:
     std::map<std::string, unsigned> polls_behind_;
     std::map<NodeId, NodeOutsideView> outsiders_;
     std::map<NodeId, unsigned> polls_unreached_;
+    std::map<NodeId, unsigned> polls_unheard_;
     unsigned polls_without_links_ = 0;
     std::string own_address_;
 };

@@ -15,13 +15,16 @@ constexpr std::chrono::seconds poll_period{1};
 constexpr std::chrono::milliseconds outsider_timeout_min{800};
 constexpr std::chrono::milliseconds stop_noticed_within{20};
 
-/// Returns true if a peer's metrics list this node as unreachable.
-bool names_unreached(const std::string& metrics, NodeId self) {
+/// Returns a list of nodes from a peer's metrics. It is empty if the peer did not respond, or has no such list.
+std::set<NodeId> nodes_listed(const std::string& metrics, const std::string& path) {
     const auto document = nlohmann::ordered_json::parse(metrics, nullptr, false);
-    const nlohmann::ordered_json::json_pointer pointer{"/status/unreached"};
-    if (!document.contains(pointer)) return false;
-    const auto& nodes = document[pointer];
-    return std::find(nodes.begin(), nodes.end(), nlohmann::ordered_json(self.value)) != nodes.end();
+    const nlohmann::ordered_json::json_pointer pointer{path};
+    std::set<NodeId> nodes;
+    if (!document.contains(pointer)) return nodes;
+    for (const auto& node : document[pointer]) {
+        if (node.is_number_unsigned()) nodes.insert(NodeId{node.get<std::uint64_t>()});
+    }
+    return nodes;
 }
 
 }  // namespace
@@ -76,19 +79,26 @@ void HealthMonitor::ask_servers() {
 void HealthMonitor::ask_outsiders(const Report& report) {
     const auto own = report.living.find(parts_.self);
     // Skip the probes if this node has deregistered, because its peers no longer recognize it.
-    if (own == report.living.end()) return health_.saw({}, {}, false);
-    const auto& view = report.node.view;
+    if (own == report.living.end()) return health_.saw({}, {}, {}, false);
+    std::set<NodeId> members;
+    if (report.node.phase == Phase::operational && report.node.view) {
+        for (const auto& member : report.node.view->members) members.insert(member.id);
+    }
     auto others = report.living;
     std::erase_if(others, [&](const auto& one) {
         if (!can_talk_to(one.second)) return true;  // the main loop already warns about incompatible versions
-        return one.first == parts_.self || (report.node.phase == Phase::operational && view && view->find(one.first));
+        return one.first == parts_.self || members.contains(one.first);
     });
     std::map<NodeId, ClusterHealth::NodeOutsideView> outsiders;
+    auto unheard = members;
     const auto timeout = metrics_timeout(outsider_timeout_min, report.node.overdue_after);
     for (const auto& [node, metrics] : ask_metrics(parts_.context, parts_.key, others, timeout)) {
-        outsiders[node] = {others.at(node).nodes, !metrics.empty(), !names_unreached(metrics, parts_.self)};
+        outsiders[node] = {others.at(node).nodes, !metrics.empty(),
+                           !nodes_listed(metrics, "/status/unreached").contains(parts_.self)};
+        unheard.merge(nodes_listed(metrics, "/living"));
     }
-    health_.saw(outsiders, own->second.nodes, report.node.readiness == Readiness::no_ring);
+    std::erase_if(unheard, [&](NodeId node) { return report.living.contains(node); });
+    health_.saw(outsiders, unheard, own->second.nodes, report.node.readiness == Readiness::no_ring);
 }
 
 }  // namespace anel

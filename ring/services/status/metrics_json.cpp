@@ -52,7 +52,10 @@ std::string metrics_json(const Report& report, const ProcessInfo& process) {
     auto status = status_object(report, process);
     status.erase("timing");
     status.erase("living");
+    auto living = nlohmann::ordered_json::array();
+    for (const auto& [node, registration] : report.living) living.push_back(node.value);
     return as_text({{"status", status},
+                    {"living", living},
                     {"token", token_of(report.token)},
                     {"written", {ring.written_first.value, ring.written_last.value}},
                     {"views", views_of(report.views)},

@@ -93,15 +93,28 @@ BOOST_AUTO_TEST_CASE(a_log_that_grows_has_a_majority_however_slow_its_replicas_a
 
 BOOST_AUTO_TEST_CASE(links_are_blamed_only_if_all_nodes_reach_each_other) {
     using Outsiders = std::map<NodeId, ClusterHealth::NodeOutsideView>;
+    const std::set<NodeId> none;
     const std::string own = "10.0.0.1:6";
     ClusterHealth health;
-    see_often(health, Outsiders{{NodeId{2}, {"10.0.2.15:6", false, true}}}, own, true);
+    see_often(health, Outsiders{{NodeId{2}, {"10.0.2.15:6", false, true}}}, none, own, true);
     BOOST_TEST(says(health, "node 2 is running, but cannot be reached at 10.0.2.15:6"));
-    see_often(health, Outsiders{{NodeId{2}, {"10.0.0.3:6", true, false}}}, own, true);
+    see_often(health, Outsiders{{NodeId{2}, {"10.0.0.3:6", true, false}}}, none, own, true);
     BOOST_TEST(says(health, "cannot reach this one at 10.0.0.1:6"));
-    see_often(health, Outsiders{{NodeId{2}, {"10.0.0.3:6", true, true}}}, own, true);
+    see_often(health, Outsiders{{NodeId{2}, {"10.0.0.3:6", true, true}}}, none, own, true);
     BOOST_TEST(says(health, "ANEL_LINK_PORTS"));
-    health.saw(Outsiders{}, own, false);
+    health.saw(Outsiders{}, none, own, false);
+    BOOST_TEST(health.warnings().empty());
+}
+
+BOOST_AUTO_TEST_CASE(a_node_that_only_others_hear_points_to_the_routes_and_not_to_the_links) {
+    const std::map<NodeId, ClusterHealth::NodeOutsideView> outsiders{{NodeId{2}, {"10.0.0.3:6", true, true}}};
+    const std::set unheard{NodeId{0}};
+    ClusterHealth health;
+    health.saw(outsiders, unheard, "", true);
+    BOOST_TEST(health.warnings().empty());
+    for (int turn = 0; turn < 2; ++turn) see_often(health, outsiders, unheard, "", true);
+    BOOST_TEST(says(health, "does not hear node 0 through the NATS servers"));
+    health.saw(outsiders, {}, "", false);
     BOOST_TEST(health.warnings().empty());
 }
 
