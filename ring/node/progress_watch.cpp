@@ -38,16 +38,16 @@ void ProgressWatch::poll(const std::optional<ReplicaProgress>& replica) {
 
 void ProgressWatch::check_lag(const ReplicaProgress& replica) {
     constexpr std::size_t lag_seconds_max = 8;
+    const Round received_earlier = std::exchange(received_, replica.received);
     known_rounds_.push_back(std::max(replica.received, node_.waits().durable));
     if (known_rounds_.size() <= lag_seconds_max) return;
     const Round due = known_rounds_.front();
     known_rounds_.pop_front();
-    const Round received_earlier = std::exchange(received_, replica.received);
     // A slow disk catches up in steps, so keep the warning between them.
     if (replica.stored < due) {
         lag_polls_left_ = lag_seconds_max;
         disk_lags_ = replica.stored < received_earlier;
-    } else if (lag_polls_left_ > 1) {
+    } else if (lag_polls_left_ > 0) {
         --lag_polls_left_;
     } else {
         disk_lags_ = false;
