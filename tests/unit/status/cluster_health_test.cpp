@@ -91,6 +91,19 @@ BOOST_AUTO_TEST_CASE(a_log_that_grows_has_a_majority_however_slow_its_replicas_a
     }
 }
 
+BOOST_AUTO_TEST_CASE(a_leader_that_stores_rounds_is_working_even_if_it_is_too_slow_for_our_polls) {
+    const std::optional<LogReplicas> no_response;
+    ClusterHealth health;
+    for (std::uint64_t poll = 0; poll < 12; ++poll) {
+        health.saw(no_response);
+        health.saw(Round{poll / 2});
+        BOOST_TEST(health.warnings().empty());
+    }
+    see_often(health, no_response);
+    health.saw(Round{5});
+    BOOST_TEST(says(health, "no working leader"));
+}
+
 BOOST_AUTO_TEST_CASE(links_are_blamed_only_if_all_nodes_reach_each_other) {
     using Outsiders = std::map<NodeId, ClusterHealth::NodeOutsideView>;
     const std::set<NodeId> none;

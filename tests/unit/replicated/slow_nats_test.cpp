@@ -1,0 +1,61 @@
+// A slow NATS server is waited for. It makes a node neither switch servers nor repeat a write forever.
+#include <boost/test/unit_test.hpp>
+
+#include "ring/services/replicated/nats/nats_probe.hpp"
+#include "ring/services/replicated/nats/nats_value.hpp"
+#include "tests/unit/replicated/fake_nats.hpp"
+#include "tests/unit/wait_until.hpp"
+
+namespace anel::testing {
+namespace {
+
+using namespace std::chrono_literals;
+
+/// What a server with a working leader and without any keys responds.
+std::string healthy_response(std::string_view subject) {
+    if (subject.starts_with("$JS.API.STREAM.INFO.")) return R"({"config":{"num_replicas":1},"state":{"last_seq":1}})";
+    if (subject.starts_with("$JS.API.STREAM.MSG.GET.")) return R"({"error":{"err_code":10037}})";
+    return R"({"seq":1})";
+}
+
+}  // namespace
+
+BOOST_AUTO_TEST_SUITE(slow_nats)
+
+BOOST_AUTO_TEST_CASE(a_server_that_responds_within_the_request_timeout_is_kept_until_it_loses_the_leader) {
+    std::atomic<bool> has_leader = true;
+    // This is too slow for the regular probe, so the node keeps comparing the two servers.
+    const FakeNats slow{[&](std::string_view subject) {
+        return has_leader ? FakeNats::Response{healthy_response(subject), 1500ms}
+                          : FakeNats::Response{R"({"error":{"err_code":10008}})"};
+    }};
+    const FakeNats quick{[](std::string_view subject) { return FakeNats::Response{healthy_response(subject)}; }};
+    const auto address = parse_engine_address(fmt::format("nats://{},{}/orders", slow.address(), quick.address()));
+    const NatsConnection connection{*address, std::make_shared<Warnings>(), timeout};
+    wait_until([&] { return quick.closed_connections() > 0 || connection.openings() > 1; });
+    BOOST_TEST(connection.openings() == 1U);
+    has_leader = false;
+    wait_until([&] { return connection.openings() > 1; });
+}
+
+BOOST_AUTO_TEST_CASE(a_leader_that_is_slow_to_hear_its_followers_looks_no_better_through_another_server) {
+    const NatsReach complete{.leader = "s1", .log = true, .keys = true};
+    BOOST_TEST(!complete.is_better_than({.leader = "s1", .log = false, .keys = true}));
+    BOOST_TEST(complete.is_better_than({.leader = "s0", .log = false, .keys = true}));
+    BOOST_TEST(complete.is_better_than({.leader = "s1", .log = true, .keys = false}));
+}
+
+/// The trap: each renewal of the key lease reads quickly, and then abandons its write just before the ack arrives.
+BOOST_AUTO_TEST_CASE(a_write_of_the_keys_succeeds_in_the_end_if_it_always_outlasts_the_initial_timeout) {
+    const FakeNats server{[](std::string_view subject) {
+        return FakeNats::Response{healthy_response(subject), subject.starts_with("anel.") ? 6s : 0s};
+    }};
+    const auto address = parse_engine_address(fmt::format("nats://{}/orders", server.address()));
+    const auto connection = std::make_shared<NatsConnection>(*address, std::make_shared<Warnings>());
+    NatsValue keys{connection, *address, LedgerId{1}, ""};
+    wait_until([&] { return keys.read().has_value() && keys.replace(0, "lease").value_or(false); });
+}
+
+BOOST_AUTO_TEST_SUITE_END()
+
+}  // namespace anel::testing
