@@ -10,8 +10,8 @@
 #include <deque>
 #include <future>
 
+#include "ring/services/reading/message_filter.hpp"
 #include "ring/services/reading/word_index.hpp"
-#include "ring/tools/read/message_filter.hpp"
 
 namespace anel::command {
 

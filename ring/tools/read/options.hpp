@@ -6,10 +6,10 @@
 #include <optional>
 
 #include "common/reading/tailer.hpp"
+#include "ring/services/reading/message_filter.hpp"
 #include "ring/tools/read/context.hpp"
 #include "ring/tools/read/cursor_file.hpp"
 #include "ring/tools/read/forwarder.hpp"
-#include "ring/tools/read/message_filter.hpp"
 #include "ring/tools/read/rows.hpp"
 
 namespace anel::command {

@@ -1,7 +1,7 @@
 // `--short`: one human-readable line per message, with its local time, sequence, sender and text.
 #pragma once
 
-#include "ring/tools/read/message_filter.hpp"
+#include "ring/services/reading/message_filter.hpp"
 
 namespace anel::command {
 

@@ -10,7 +10,7 @@
 #include "common/text_scan.hpp"
 #include "ring/services/reading/word_index.hpp"
 
-namespace anel::command {
+namespace anel {
 
 struct FilterOptions {
     /// If not empty, the client id must match one of these shell patterns, in which `*` also matches `/`.
@@ -71,4 +71,4 @@ private:
     bool last_passed_ = false;
 };
 
-}  // namespace anel::command
+}  // namespace anel

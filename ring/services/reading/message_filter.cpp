@@ -1,4 +1,4 @@
-#include "ring/tools/read/message_filter.hpp"
+#include "ring/services/reading/message_filter.hpp"
 
 #include <fnmatch.h>
 
@@ -6,7 +6,7 @@
 
 #include "ring/services/reading/search_text.hpp"
 
-namespace anel::command {
+namespace anel {
 namespace {
 
 std::string_view longest_plain_part(std::string_view text) {
@@ -113,4 +113,4 @@ WordQuery MessageFilter::query() const {
     return query;
 }
 
-}  // namespace anel::command
+}  // namespace anel
