@@ -17,7 +17,7 @@ add_library(anel_streams STATIC
   cli/json_scanner.cpp
   export/export_folder.cpp
   gateway/body.cpp gateway/receipt.cpp gateway/request.cpp
-  read/cursor_file.cpp read/filtered_source.cpp read/forwarder.cpp read/json_payload.cpp
+  read/cursor_file.cpp read/filtered_source.cpp read/forwarder.cpp read/json_payload.cpp read/searcher.cpp
   read/context.cpp read/rows.cpp read/short_rows.cpp read/time_text.cpp
   send/decompressor.cpp send/line_reader.cpp send/one_source.cpp
   send/follow/endings.cpp send/follow/first_scan.cpp send/follow/follower.cpp send/follow/log_files.cpp

@@ -6,23 +6,11 @@
 #include <string_view>
 #include <vector>
 
-#include "common/reading/round_text.hpp"
+#include "common/reading/matches.hpp"
 #include "common/text_scan.hpp"
 #include "ring/services/reading/word_index.hpp"
 
 namespace anel {
-
-struct FilterOptions {
-    /// If not empty, the client id must match one of these shell patterns, in which `*` also matches `/`.
-    std::vector<std::string> clients{};
-    std::vector<std::string> excluded_clients{};
-    std::vector<std::string> texts{};  ///< all must occur in the payload, either raw or after without_json_escapes()
-    std::vector<std::string> excluded_texts{};
-    bool whole_words = false;
-    bool ignores_case = false;  ///< applies only to the text patterns
-
-    [[nodiscard]] bool names_clients() const { return !clients.empty() || !excluded_clients.empty(); }
-};
 
 /// A single `--grep` or `--exclude` pattern.
 class TextPattern {

@@ -1,29 +1,31 @@
-// Speeds up a filtered read of a data folder by skipping messages that do not match.
+// Speeds up a filtered read by skipping messages that do not match. Batches can have gaps, and an empty batch advances
+// the cursor past skipped messages.
 //
-// The word indexes rule out most archived rounds. The rest are read, verified and searched on all cores, a few chunks
-// ahead of the caller. Batches can have gaps, and an empty batch advances the cursor past skipped messages.
-//
-// On any failure, this class falls back to the underlying source. The caller therefore sees the same messages and
-// errors in the same order, except that corruption goes unnoticed in rounds that the index lets us skip.
+// Whatever the searcher cannot search is read from the underlying source, so the caller must still apply the filter.
 #pragma once
 
-#include <deque>
-#include <future>
+#include <map>
 
-#include "ring/services/reading/message_filter.hpp"
-#include "ring/services/reading/word_index.hpp"
+#include "ring/tools/read/searcher.hpp"
 
 namespace anel::command {
 
 class FilteredSource final : public MessageSource {
 public:
+    /// Whether the caller is going to read the same messages again.
+    enum class Pass { preview, final };
+
     /// @param source  must outlive this object
-    FilteredSource(MessageSource& source, MessageFilter filter) : source_{source}, filter_{std::move(filter)} {}
+    /// @param searcher  null to forward all reads to the source
+    FilteredSource(MessageSource& source, std::unique_ptr<Searcher> searcher)
+        : source_{source}, searcher_{std::move(searcher)} {}
 
     /// Enables the fast search for messages up to sequence `last`, which must be durable. All other reads are forwarded
-    /// to the source unchanged.
-    /// @param folder  the folder that the source reads
-    void search_up_to(Sequence last, const std::filesystem::path& folder);
+    /// to the source unchanged. The newest matches of previews are kept, so that the final pass need not search again.
+    void search_up_to(Sequence last, Pass pass) {
+        last_ = last;
+        pass_ = pass;
+    }
 
     [[nodiscard]] ReadResult<std::optional<ReadBatch>> read(const Cursor& cursor, std::size_t bytes,
                                                             std::chrono::milliseconds wait) override;
@@ -37,45 +39,17 @@ public:
     }
 
 private:
-    /// A range of messages for one thread to search. The search starts at `scan_from`, because the word index shows
-    /// that nothing between `begin` and that point can match.
-    struct Chunk {
-        Cursor begin;
-        Cursor scan_from;
-        Cursor end;
-    };
-    /// The matching messages found in one chunk. If a read failed, only the results before the failure are included.
-    struct Answers {
-        Cursor at;  ///< where the first batch starts
-        std::deque<ReadBatch> batches{};
-        std::deque<std::string> texts{};  ///< owns the text of the batches' rounds
-    };
-    struct Task {
-        Cursor begin;
-        std::future<Answers> answers;
-    };
-
-    /// Starts tasks until each reader has one.
-    void start_tasks();
-    [[nodiscard]] ReadResult<Chunk> plan_chunk(const Cursor& begin);
-    /// Advances the cursor past blocks that cannot match. Returns the sequence number at which the next run of possibly
-    /// matching blocks ends.
-    [[nodiscard]] Sequence skip_blocks(Cursor& cursor);
-    [[nodiscard]] static Answers scan(FolderReader& reader, MessageFilter filter, const Chunk& chunk, Sequence last);
+    /// Returns the step that has examined the message after this one, or null.
+    [[nodiscard]] const MatchList* step_after(Sequence sequence) const;
+    /// Drops the steps that the final pass has left behind, and the oldest ones while they use too much memory.
+    void drop_steps(Sequence reached);
 
     MessageSource& source_;
-    MessageFilter filter_;
-    WordQuery query_ = filter_.query();
+    std::unique_ptr<Searcher> searcher_;
     Sequence last_;
-    std::optional<FolderReader> planner_;  ///< used on the caller's thread
-    Sequence planner_end_;                 ///< the last durable message known to `planner_`
-    std::uint64_t indexed_file_ = 0;
-    std::optional<WordIndex> index_;  ///< the current file's word index
-    Cursor planned_;                  ///< where the last task ends
-    Answers answers_;
-    std::deque<FolderReader> readers_;  ///< assigned to tasks round-robin
-    std::size_t started_ = 0;
-    std::deque<Task> tasks_;  ///< declared after `readers_`, because destroying a task waits for its thread
+    Pass pass_ = Pass::final;
+    std::map<Sequence, MatchList> steps_;  ///< the searcher's results, by the sequence after which each one starts
+    std::size_t kept_bytes_ = 0;           ///< the size of their text
 };
 
 }  // namespace anel::command

@@ -11,6 +11,7 @@
 #include "ring/tools/read/cursor_file.hpp"
 #include "ring/tools/read/forwarder.hpp"
 #include "ring/tools/read/rows.hpp"
+#include "ring/tools/read/searcher.hpp"
 
 namespace anel::command {
 
@@ -23,6 +24,7 @@ struct ReadOptions {
     std::optional<std::uint64_t> messages_max;
     std::optional<std::uint64_t> rounds_max;
     FilterOptions filter;
+    std::unique_ptr<Searcher> searcher;  ///< null if there is no faster way than to read every message
     std::optional<MatchContext> context;
     ForwardOptions forward;
     bool retries_command = false;  ///< retry the `forward` command if it fails

@@ -36,7 +36,10 @@ constexpr std::chrono::milliseconds command_backoff_max = 30s;
 class Reading {
 public:
     explicit Reading(ReadOptions options)
-        : options_{std::move(options)}, selection_{options_.selection}, filter_{options_.filter} {
+        : options_{std::move(options)},
+          selection_{options_.selection},
+          filter_{options_.filter},
+          source_{*options_.source, std::move(options_.searcher)} {
         if (!options_.forward.command.empty()) forwarder_.emplace(options_.forward);
         if (options_.is_short) short_rows_.emplace(filter_, options_.context.has_value());
         if (!options_.reader.empty()) named_.emplace(*options_.source, options_.reader);
@@ -97,13 +100,11 @@ private:
         return retry([&] { return options_.source->find(search, read_slice); });
     }
     /// Returns false if the program must stop.
-    /// @param last  the end of the tailer's selection
-    ReadResult<bool> start(Tailer& tailer, FilteredSource& source, std::optional<Sequence> last) {
-        if (!ANEL_TRY(retry([&] { return tailer.start(read_slice); }))) return false;
-        const Sequence found = std::min(tailer.bounds().last, tailer.bounds().end);
-        if (options_.folder && !filter_.passes_all())
-            source.search_up_to(std::min(found, last.value_or(found)), *options_.folder);
-        return true;
+    ReadResult<bool> start(Tailer& tailer) {
+        return retry([&] { return tailer.start(read_slice); });
+    }
+    void search_up_to(const Tailer& tailer, Sequence last, FilteredSource::Pass pass) {
+        source_.search_up_to(std::min({last, tailer.bounds().last, tailer.bounds().end}), pass);
     }
     /// Returns the next rounds, which may be empty, or nullopt if the program must stop.
     ReadResult<std::optional<std::span<const RoundText>>> next(Tailer& tailer) {
@@ -135,7 +136,7 @@ private:
 
     ReadResult<void> print_position() {
         Tailer tailer{*options_.source, {.start = Selection::End{}}};
-        if (!ANEL_TRY(retry([&] { return tailer.start(read_slice); }))) return {};
+        if (!ANEL_TRY(start(tailer))) return {};
         const auto& bounds = tailer.bounds();
         const auto cursor = to_text(tailer.cursor());
         if (options_.format == RowFormat::json || options_.format == RowFormat::parsed_json) {
@@ -172,9 +173,9 @@ private:
         if (named_ && !ANEL_TRY(retry([&] { return named_->fetch(read_slice); }))) return {};
         if (named_) selection_.resume(named_->committed());
         const auto missed = ANEL_TRY(choose_start());
-        FilteredSource source{*options_.source, filter_};
-        Tailer tailer{source, selection_};
-        if (!ANEL_TRY(start(tailer, source, selection_.last))) return {};
+        Tailer tailer{source_, selection_};
+        if (!ANEL_TRY(start(tailer))) return {};
+        search_up_to(tailer, selection_.last.value_or(tailer.bounds().last), FilteredSource::Pass::final);
         if (named_ && !ANEL_TRY(take_name(tailer.cursor(), tailer.bounds()))) return {};
         shown_ = examined_ = tailer.cursor();
         const auto& found = tailer.bounds();
@@ -237,11 +238,12 @@ private:
         const Sequence lowest = has_limit ? std::max(bounds->first, named ? *named : Sequence{}) : bounds->oldest;
         const bool all_pass = filter_.passes_all() && search == Search{};
         Sequence begin = std::max(lowest, std::min(bounds->last, selection_.last.value_or(bounds->last)).next());
+        Tailer tailer{source_, {.start = begin, .search = search, .last = Sequence{begin.value - 1}}};
         for (std::uint64_t range = count; count > 0 && begin > lowest; range *= 2) {
             range = std::min(range, begin.value - lowest.value);
             const Sequence first{begin.value - range};
             const auto passing =
-                all_pass ? std::deque<Sequence>{} : ANEL_TRY(last_passing(first, {begin.value - 1}, count));
+                all_pass ? std::deque<Sequence>{} : ANEL_TRY(last_passing(tailer, first, {begin.value - 1}, count));
             count -= all_pass ? range : passing.size();
             begin = count == 0 && !all_pass ? passing.front() : first;
         }
@@ -250,17 +252,17 @@ private:
     }
 
     /// Returns the sequence numbers of the last `count` messages between `first` and `last` that pass the filter.
-    ReadResult<std::deque<Sequence>> last_passing(Sequence first, Sequence last, std::uint64_t count) {
+    ReadResult<std::deque<Sequence>> last_passing(Tailer& tailer, Sequence first, Sequence last, std::uint64_t count) {
         std::deque<Sequence> found;
-        FilteredSource source{*options_.source, filter_};
-        Tailer tailer{source, {.start = first, .search = selection_.search, .last = last}};
-        if (!ANEL_TRY(start(tailer, source, last))) return found;
-        while (!tailer.is_done()) {
+        if (!ANEL_TRY(start(tailer))) return found;
+        search_up_to(tailer, last, FilteredSource::Pass::preview);
+        tailer.skip_to(first);
+        while (!tailer.is_done() && tailer.cursor().sequence < last) {
             const auto rounds = ANEL_TRY(next_over_losses(tailer, Losses::ignored));
             if (!rounds) break;
             for (const auto& round : *rounds) {
                 for (MessageParser parser{round}; const auto* message = parser.next();) {
-                    if (filter_.passes(*message)) found.push_back(message->sequence);
+                    if (message->sequence <= last && filter_.passes(*message)) found.push_back(message->sequence);
                     if (found.size() > count) found.pop_front();
                 }
             }
@@ -485,6 +487,7 @@ private:
     ReadOptions options_;
     Selection& selection_;
     MessageFilter filter_;
+    FilteredSource source_;
     std::optional<ShortRows> short_rows_;
     std::optional<Forwarder> forwarder_;
     std::string undelivered_;  ///< why the last command failed; empty on success

@@ -1,0 +1,35 @@
+// The filter of a search, and its results.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "common/reading/cursor.hpp"
+#include "common/reading/round_text.hpp"
+
+namespace anel {
+
+struct FilterOptions {
+    /// If not empty, the client id must match one of these shell patterns, in which `*` also matches `/`.
+    std::vector<std::string> clients{};
+    std::vector<std::string> excluded_clients{};
+    std::vector<std::string> texts{};  ///< all must occur in the payload, either raw or after without_json_escapes()
+    std::vector<std::string> excluded_texts{};
+    bool whole_words = false;
+    bool ignores_case = false;  ///< applies only to the text patterns
+
+    [[nodiscard]] bool names_clients() const { return !clients.empty() || !excluded_clients.empty(); }
+    friend bool operator==(const FilterOptions&, const FilterOptions&) = default;
+};
+
+/// The result of one step of a search: all matching messages between the step's cursor and `next`.
+struct Matches {
+    /// In order, with gaps. A round that cannot be parsed is included whole, so that the reader reports the error.
+    std::vector<RoundText> parts{};
+    /// Where the search continues. A step ends inside a round only after a match, or at the end of the searched range.
+    Cursor next{};
+    Sequence end{};  ///< the last durable message
+    friend bool operator==(const Matches&, const Matches&) = default;
+};
+
+}  // namespace anel

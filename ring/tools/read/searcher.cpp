@@ -1,0 +1,79 @@
+#include "ring/tools/read/searcher.hpp"
+
+#include <algorithm>
+#include <future>
+#include <thread>
+
+namespace anel::command {
+namespace {
+
+constexpr unsigned scan_threads_max = 16;
+
+class FolderSearcher final : public Searcher {
+public:
+    FolderSearcher(const std::filesystem::path& folder, const FilterOptions& filter)
+        : folder_{folder}, filter_{filter}, planning_{folder} {}
+
+    ReadResult<std::optional<MatchList>> search(const Cursor& cursor, Sequence last,
+                                                std::chrono::milliseconds) override {
+        if (!tasks_.empty() && tasks_.front().begin != cursor) tasks_.clear();
+        if (tasks_.empty()) planned_ = cursor;
+        start_tasks(last);
+        if (tasks_.empty()) return MatchList{cursor, {}};
+        auto found = tasks_.front().found.get();
+        tasks_.pop_front();
+        return found;
+    }
+
+    void close() override {
+        tasks_.clear();
+        readers_.clear();
+        planner_.close();
+        planning_.close();
+    }
+
+private:
+    struct Task {
+        Cursor begin;
+        std::future<MatchList> found;
+    };
+
+    /// Starts tasks until each reader has one.
+    void start_tasks(Sequence last) {
+        // Results are consumed in order, so one extra reader helps keep all cores busy while we wait for the oldest task.
+        while (readers_.size() <= threads_) readers_.emplace_back(folder_);
+        while (tasks_.size() < readers_.size() && planned_.sequence < last) {
+            const auto chunk = planner_.plan(planned_, last, query_);
+            if (!chunk) return;
+            auto& reader = readers_[started_++ % readers_.size()];
+            // If std::async cannot start a thread, it runs the task later, when we ask for the result.
+            tasks_.push_back({planned_, std::async(scan, std::ref(reader), filter_, *chunk, planning_.end())});
+            planned_ = chunk->end;
+        }
+    }
+
+    static MatchList scan(FolderReader& reader, MessageFilter filter, const SearchChunk& chunk, Sequence end) {
+        MatchList found{chunk.scan_from, end};
+        (void)scan_chunk(reader, filter, chunk, found);
+        return found;
+    }
+
+    std::filesystem::path folder_;
+    MessageFilter filter_;
+    WordQuery query_ = filter_.query();
+    unsigned threads_ = std::clamp(std::thread::hardware_concurrency(), 1U, scan_threads_max);
+    FolderReader planning_;  ///< used on the caller's thread
+    ChunkPlanner planner_{planning_};
+    Cursor planned_;                    ///< where the last task ends
+    std::deque<FolderReader> readers_;  ///< assigned to tasks round-robin
+    std::size_t started_ = 0;
+    std::deque<Task> tasks_;  ///< declared after `readers_`, because destroying a task waits for its thread
+};
+
+}  // namespace
+
+std::unique_ptr<Searcher> folder_searcher(const std::filesystem::path& folder, const FilterOptions& filter) {
+    return std::make_unique<FolderSearcher>(folder, filter);
+}
+
+}  // namespace anel::command
