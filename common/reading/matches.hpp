@@ -16,7 +16,8 @@ struct FilterOptions {
     std::vector<std::string> texts{};  ///< all must occur in the payload, either raw or after without_json_escapes()
     std::vector<std::string> excluded_texts{};
     bool whole_words = false;
-    bool ignores_case = false;  ///< applies only to the text patterns
+    bool ignores_case = false;   ///< applies only to the text patterns
+    bool unicode_words = false;  ///< for `whole_words`: letters and digits outside ASCII are part of a word too
 
     [[nodiscard]] bool names_clients() const { return !clients.empty() || !excluded_clients.empty(); }
     friend bool operator==(const FilterOptions&, const FilterOptions&) = default;

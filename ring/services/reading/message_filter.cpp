@@ -4,8 +4,6 @@
 
 #include <algorithm>
 
-#include "ring/services/reading/search_text.hpp"
-
 namespace anel {
 namespace {
 
@@ -28,6 +26,7 @@ std::string with_escaped_quotes(std::string_view text) {
 
 TextPattern::TextPattern(std::string_view text, const FilterOptions& options)
     : whole_words_{options.whole_words},
+      letters_{options.unicode_words ? Letters::unicode : Letters::ascii},
       folds_unicode_{options.ignores_case && longest_plain_part(text) != text},
       needle_{folds_unicode_ ? fold_case(text) : std::string{text}, options.ignores_case},
       in_classic_{longest_plain_part(text), options.ignores_case},
@@ -38,7 +37,7 @@ bool TextPattern::any_match(std::string_view text, const auto& stops) const {
     if (folds_unicode_) text = folded;
     for (auto at = needle_.find_in(text); at != text.npos; at = needle_.find_in(text, at + 1)) {
         const auto end = at + needle_.text.size();
-        if ((!whole_words_ || is_whole_word(text, at, end)) && stops(at, end)) return true;
+        if ((!whole_words_ || is_whole_word(text, at, end, letters_)) && stops(at, end)) return true;
     }
     return false;
 }

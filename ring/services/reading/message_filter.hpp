@@ -8,6 +8,7 @@
 
 #include "common/reading/matches.hpp"
 #include "common/text_scan.hpp"
+#include "ring/services/reading/search_text.hpp"
 #include "ring/services/reading/word_index.hpp"
 
 namespace anel {
@@ -29,6 +30,7 @@ private:
     bool any_match(std::string_view text, const auto& stops) const;
 
     bool whole_words_;
+    Letters letters_;
     bool folds_unicode_;
     Needle needle_;
     // The longest run of plain ASCII in the pattern, as it would appear in each output format.

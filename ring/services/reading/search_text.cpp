@@ -19,19 +19,37 @@ std::wint_t code_point_of(std::string_view character) {
     return point;
 }
 
-/// Whether the user's locale uses UTF-8 and classifies this character as alphanumeric.
+/// Returns null if the locale is not installed, or does not use UTF-8.
+locale_t utf8_locale(const char* name) {
+    const locale_t locale = ::newlocale(LC_CTYPE_MASK, name, nullptr);
+    if (locale == nullptr || std::string_view{::nl_langinfo_l(CODESET, locale)} == "UTF-8") return locale;
+    ::freelocale(locale);
+    return nullptr;
+}
+
+locale_t users_locale() {
+    static const locale_t locale = utf8_locale("");
+    return locale;
+}
+
+locale_t unicode_locale() {
+    static const locale_t locale = utf8_locale("C.UTF-8");
+    return locale;
+}
+
 /// @param character  a valid multibyte UTF-8 character
 bool is_foreign_letter(std::string_view character) {
-    static const locale_t locale = ::newlocale(LC_CTYPE_MASK, "", nullptr);
-    if (locale == nullptr || std::string_view{::nl_langinfo_l(CODESET, locale)} != "UTF-8") return false;
-    return ::iswalnum_l(code_point_of(character), locale) != 0;
+    const locale_t locale = users_locale() != nullptr ? users_locale() : unicode_locale();
+    return locale != nullptr && ::iswalnum_l(code_point_of(character), locale) != 0;
 }
 
 /// @param nearest  returns the `size` bytes adjacent to one side of the match
-bool is_word_next(std::size_t bytes_there, const auto& nearest) {
+bool is_word_next(std::size_t bytes_there, Letters letters, const auto& nearest) {
     for (std::size_t size = 1; size <= std::min<std::size_t>(bytes_there, 4); ++size) {
         const std::string_view character = nearest(size);
-        if (is_utf8(character)) return size == 1 ? is_word_byte(character.front()) : is_foreign_letter(character);
+        if (!is_utf8(character)) continue;
+        return size == 1 ? is_word_byte(character.front())
+                         : letters == Letters::unicode && is_foreign_letter(character);
     }
     return false;
 }
@@ -84,7 +102,7 @@ std::optional<std::string> without_json_escapes(std::string_view payload, std::v
 }
 
 std::string fold_case(std::string_view text) {
-    static const locale_t unicode = ::newlocale(LC_CTYPE_MASK, "C.UTF-8", nullptr);
+    const locale_t unicode = unicode_locale();
     auto folded = ascii_lower(text);
     for (std::size_t at = 0; unicode != nullptr && at < text.size(); ++at) {
         at += text_scan().plain_length(text.substr(at));
@@ -98,9 +116,13 @@ std::string fold_case(std::string_view text) {
     return folded;
 }
 
-bool is_whole_word(std::string_view text, std::size_t begin, std::size_t end) {
-    return !is_word_next(begin, [&](std::size_t size) { return text.substr(begin - size, size); }) &&
-           !is_word_next(text.size() - end, [&](std::size_t size) { return text.substr(end, size); });
+bool has_utf8_locale() { return users_locale() != nullptr; }
+
+bool knows_unicode() { return unicode_locale() != nullptr; }
+
+bool is_whole_word(std::string_view text, std::size_t begin, std::size_t end, Letters letters) {
+    return !is_word_next(begin, letters, [&](std::size_t size) { return text.substr(begin - size, size); }) &&
+           !is_word_next(text.size() - end, letters, [&](std::size_t size) { return text.substr(end, size); });
 }
 
 }  // namespace anel

@@ -21,8 +21,13 @@ namespace anel {
 /// part of an ASCII word.
 [[nodiscard]] std::string fold_case(std::string_view text);
 
-/// Returns true if [begin, end) is neither preceded nor followed by a letter, a digit or `_`. As in grep, the user's
-/// locale defines what a letter is.
-[[nodiscard]] bool is_whole_word(std::string_view text, std::size_t begin, std::size_t end);
+/// Whether the user's locale uses UTF-8. As in grep, that decides whether letters outside ASCII are part of a word.
+[[nodiscard]] bool has_utf8_locale();
+/// Whether the locale C.UTF-8 is installed. Without it, fold_case() changes only ASCII letters.
+[[nodiscard]] bool knows_unicode();
+
+enum class Letters { ascii, unicode };
+/// Returns true if [begin, end) is neither preceded nor followed by a letter, a digit or `_`.
+[[nodiscard]] bool is_whole_word(std::string_view text, std::size_t begin, std::size_t end, Letters letters);
 
 }  // namespace anel

@@ -143,6 +143,7 @@ Result<void> choose_source(const ReadFlags& flags, ReadOptions& options) {
 
 int run(ReadFlags& flags) {
     auto options = std::move(flags.options);
+    options.filter.unicode_words = options.filter.whole_words && has_utf8_locale();
     const auto chosen = choose_output(flags, options)
                             .and_then([&] { return check_filter(options.filter); })
                             .and_then([&] { return choose_messages(flags, options); })
