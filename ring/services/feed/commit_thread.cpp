@@ -6,37 +6,17 @@
 
 namespace anel {
 
-CommitThread::CommitThread(const FeedOptions& options)
-    : options_{options},
-      reader_{options.folder, options.known_durable},
-      thread_{[this](const std::stop_token& stop) { run(stop); }} {}
-
 void CommitThread::start(CommitCursor request, NameUser user) {
-    const std::lock_guard lock{mutex_};
-    job_ = Job{std::move(request), std::move(user)};
-    started_.notify_one();
+    thread_.submit([this, request = std::move(request), user = std::move(user)](FolderReader& reader) {
+        results_.put(commit(reader, request, user));
+    });
 }
 
-void CommitThread::run(const std::stop_token& stop) {
-    while (const auto job = next_job(stop)) results_.put(commit(*job));
-}
-
-std::optional<CommitThread::Job> CommitThread::next_job(const std::stop_token& stop) {
-    const auto has_job = [this] { return job_.has_value(); };
-    std::unique_lock lock{mutex_};
-    if (!started_.wait_for(lock, stop, close_folder_after, has_job)) {
-        lock.unlock();  // closing a deleted file can be slow
-        reader_.close();
-        lock.lock();
-        started_.wait(lock, stop, has_job);
-    }
-    return std::exchange(job_, std::nullopt);
-}
-
-ReadResult<CommittedCursor> CommitThread::commit(const Job& job) {
+ReadResult<CommittedCursor> CommitThread::commit(FolderReader& reader, const CommitCursor& request,
+                                                 const NameUser& user) const {
     std::unique_lock<std::mutex> claim;
-    if (options_.admit_reader) claim = ANEL_TRY(options_.admit_reader(job.request));
-    return reader_.commit_cursor(job.request, job.user);
+    if (options_.admit_reader) claim = ANEL_TRY(options_.admit_reader(request));
+    return reader.commit_cursor(request, user);
 }
 
 }  // namespace anel

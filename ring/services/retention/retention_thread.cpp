@@ -1,7 +1,6 @@
 #include "ring/services/retention/retention_thread.hpp"
 
 #include <fcntl.h>
-#include <sys/resource.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -11,6 +10,7 @@
 
 #include "ring/ledger/last_backup.hpp"
 #include "ring/os/log.hpp"
+#include "ring/os/priority.hpp"
 #include "ring/services/reading/word_index.hpp"
 
 namespace anel {
@@ -26,8 +26,6 @@ constexpr auto check_every = 5s;
 /// A grace period before we warn about deleted files that are still open. Nodes close such files within a second.
 constexpr auto closed_within = 5s;
 constexpr std::string_view held_back = "retention is held back: ";
-/// Use a low priority, but not so low that a busy machine never frees disk space.
-constexpr int retention_niceness = 10;
 
 std::vector<std::int64_t> times_of(const Folders& folders) {
     std::vector<std::int64_t> times;
@@ -57,8 +55,7 @@ RetentionThread::Seen RetentionThread::seen() const {
 }
 
 void RetentionThread::run(const std::stop_token& stop) {
-    constexpr id_t self = 0;  // the calling thread, because on Linux each thread has its own priority
-    ::setpriority(PRIO_PROCESS, self, std::max(retention_niceness, ::getpriority(PRIO_PROCESS, self)));
+    lower_thread_priority();
     do {
         tend(stop);
         make_archives(stop);
