@@ -5,6 +5,7 @@
 #include <array>
 
 #include "common/escape.hpp"
+#include "common/feed_search.hpp"
 #include "common/msgpack/field_reader.hpp"
 #include "common/msgpack/later_fields.hpp"
 #include "common/msgpack/msgpack_writer.hpp"
@@ -67,11 +68,13 @@ Result<FeedRequest> read_commit(FieldReader& reader) {
     return CommitCursor{std::string{*name}, cursor, *make != 0};
 }
 
+/// Reads `read`, `fetch` and `search`, which all start with a cursor.
 Result<FeedRequest> read_read(FieldReader& reader, std::string_view kind, std::uint32_t fields) {
     const auto text = reader.text();
     if (!text) return reader.wrong("the cursor", cursor_form);
     const auto cursor = parse_cursor(*text);
     if (!cursor) return bad_frame(fmt::format("the cursor cannot be read; allowed: {}", cursor_form));
+    if (kind == "search") return ANEL_TRY(read_search(reader, *cursor));
     const auto bytes = reader.number();
     if (!bytes) return reader.wrong("bytes", whole_number);
     const auto files = fields == 3 ? reader.number() : std::optional<std::uint64_t>{0};
@@ -128,6 +131,13 @@ std::optional<FeedAnswer> read_batch(FieldReader& reader, bool has_begins) {
     if (!begins) return std::nullopt;
     batch.begins_file = *begins != 0;
     return batch;
+}
+
+std::optional<FeedAnswer> read_matches(FieldReader& reader) {
+    auto answer = read_batch(reader, false);
+    if (!answer) return std::nullopt;
+    auto& batch = std::get<ReadBatch>(*answer);
+    return Matches{std::move(batch.rounds), batch.next, batch.end};
 }
 
 std::optional<FeedAnswer> read_committed(FieldReader& reader) {
@@ -233,6 +243,7 @@ Bytes encode(const FeedRequest& request) {
         return message(feed_protocol_version, "commit", commit_cursor->name, text_if_any(commit_cursor->done),
                        one_if(commit_cursor->may_make));
     }
+    if (const auto* filtered = std::get_if<FeedSearch>(&request)) return encode_search(*filtered);
     const auto& search = std::get<Search>(request);
     return message(feed_protocol_version, "find", Signed{search.since}, Signed{search.until}, search.offset);
 }
@@ -252,6 +263,8 @@ Bytes encode(const FeedAnswer& answer) {
         return message(feed_protocol_version, "committed", text_if_any(committed->cursor),
                        one_if(committed->is_replica));
     }
+    if (const auto* matches = std::get_if<Matches>(&answer))
+        return message(feed_protocol_version, "matches", to_text(matches->next), matches->end, matches->parts);
     const auto& bounds = std::get<Bounds>(answer);
     constexpr std::uint64_t supports_fetch = 1;
     return message(feed_protocol_version, "bounds", hash_text(bounds.ledger.value), name_of(bounds.format),
@@ -260,16 +273,23 @@ Bytes encode(const FeedAnswer& answer) {
 }
 
 Result<FeedRequest> decode_feed_request(BytesView frame) {
-    if (frame.size() > limits::feed_request_bytes_max) {
+    FieldReader reader{frame};
+    const auto head = reader.head(feed_protocol_version, "a feed message");
+    if (frame.size() > limits::feed_request_bytes_max && !(head && head->kind == "search")) {
         return bad_frame(
             fmt::format("the request has {} bytes; the limit is {}", frame.size(), limits::feed_request_bytes_max));
     }
-    FieldReader reader{frame};
-    const auto [kind, fields] = ANEL_TRY(reader.head(feed_protocol_version, "a feed message"));
+    const auto [kind, fields] = ANEL_TRY(head);
     if (kind == "hello" || kind == "push" || kind == "bye" || kind == "nodes" || kind == "status")
         return bad_frame(is_a_feed_port);
-    if (kind != "find" && kind != "fetch" && kind != "read" && kind != "commit")
-        return bad_frame("unknown kind; the feed accepts find, fetch, read and commit");
+    if (kind != "find" && kind != "fetch" && kind != "read" && kind != "search" && kind != "commit")
+        return bad_frame("unknown kind; the feed accepts find, fetch, read, search and commit");
+    if (kind == "search" && fields != 9) {
+        return bad_frame(
+            fmt::format("search has 9 fields: cursor, last, grep, exclude, client, exclude_client, "
+                        "ignore_case, whole_words, unicode_words; this one has {}",
+                        fields));
+    }
     if (kind == "fetch" && fields != 2) {
         return bad_frame(fmt::format("fetch has 2 fields: cursor, bytes; this one has {}", fields));
     }
@@ -302,6 +322,7 @@ Result<FeedAnswer> decode_feed_answer(BytesView frame) {
     if (is("bounds", 8)) answer = read_bounds(reader);
     else if (is("batch", 4)) answer = read_batch(reader, true);
     else if (is("batch", 3)) answer = read_batch(reader, false);
+    else if (is("matches", 3)) answer = read_matches(reader);
     else if (is("committed", 2)) answer = read_committed(reader);
     else if (is("reject", 3)) answer = read_reject(reader);
     if (!answer || !are_whole_values(reader.rest(), later))

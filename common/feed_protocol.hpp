@@ -7,6 +7,7 @@
 #include <variant>
 
 #include "common/blob.hpp"
+#include "common/reading/matches.hpp"
 #include "common/reading/source.hpp"
 
 namespace anel {
@@ -15,10 +16,12 @@ inline constexpr std::uint64_t feed_protocol_version = 1;
 
 namespace limits {
 
-inline constexpr std::size_t feed_request_bytes_max = 256;
-/// The node closes the connection if a request exceeds this size. A request between feed_request_bytes_max and this
-/// size gets an error response instead.
+/// The node closes the connection if a request exceeds this size.
 inline constexpr std::size_t feed_frame_bytes_max = 64 * 1024;
+inline constexpr std::size_t feed_request_bytes_max = 256;  ///< for every request but `search`
+inline constexpr std::size_t filter_patterns_max = 32;      ///< in all lists of a filter together
+inline constexpr std::size_t filter_bytes_max = 4096;       ///< the total size of those patterns
+static_assert(2 * filter_bytes_max < feed_frame_bytes_max);
 /// The target size of a response. Messages are never split, so a response can be larger.
 inline constexpr std::uint64_t feed_answer_bytes_max = 256 * 1024;
 inline constexpr std::size_t feed_readers_max = 1024;  ///< waiting readers per node
@@ -41,8 +44,18 @@ struct FeedRead {
     bool asks_rows = false;   ///< true for a `fetch` request, which returns parsed messages instead of raw text
     friend bool operator==(const FeedRead&, const FeedRead&) = default;
 };
-using FeedRequest = std::variant<Search, FeedRead, CommitCursor>;
-using FeedAnswer = std::variant<Bounds, ReadBatch, CommittedCursor, ReadError>;
+/// Asks for the Matches of the next step of a search.
+struct FeedSearch {
+    Cursor cursor;
+    Sequence last;  ///< the search ends after this message, or at the end of the ledger
+    FilterOptions filter;
+    friend bool operator==(const FeedSearch&, const FeedSearch&) = default;
+};
+using FeedRequest = std::variant<Search, FeedRead, CommitCursor, FeedSearch>;
+using FeedAnswer = std::variant<Bounds, ReadBatch, CommittedCursor, ReadError, Matches>;
+
+/// Fails with `malformed` if nodes do not accept this filter. The error never quotes a pattern.
+[[nodiscard]] Result<void> check_filter_limits(const FilterOptions& filter);
 
 [[nodiscard]] Bytes encode(const FeedRequest& request);
 [[nodiscard]] Bytes encode(const FeedAnswer& answer);

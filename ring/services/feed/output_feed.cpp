@@ -3,14 +3,16 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <atomic>
 #include <thread>
 
 #include "common/try.hpp"
+#include "ring/os/clock.hpp"
 #include "ring/os/log.hpp"
+#include "ring/services/feed/bytes_in_flight.hpp"
 #include "ring/services/feed/commit_thread.hpp"
 #include "ring/services/feed/waiting_readers.hpp"
 #include "ring/services/reading/folder_reader.hpp"
+#include "ring/services/reading/node_search.hpp"
 #include "ring/services/reading/round_watch.hpp"
 #include "ring/transport/guard/public_port.hpp"
 #include "ring/transport/mailbox.hpp"
@@ -38,18 +40,11 @@ void shorten(ReadBatch& batch, std::size_t bytes) {
     }
 }
 
-/// The number of bytes queued in libzmq for one group of readers (see sender.hpp). The counter is a shared_ptr because
-/// queued responses may outlive the feed.
-using BytesInFlight = std::shared_ptr<std::atomic<std::uint64_t>>;
-
-Blob counted(Bytes bytes, BytesInFlight& in_flight) {
-    if (!in_flight) in_flight = std::make_shared<BytesInFlight::element_type>(0);
-    *in_flight += bytes.size();
-    const std::shared_ptr<const Bytes> owner{new Bytes{std::move(bytes)}, [in_flight](const Bytes* one) {
-                                                 *in_flight -= one->size();
-                                                 delete one;
-                                             }};
-    return Blob{owner, BytesView{*owner}};
+ReadResult<MatchList> search_step(FolderSearch& folder, const FeedSearch& search) {
+    ANEL_TRY(folder.prepare(search.filter));
+    MessageFilter filter{search.filter};
+    return folder.search(search.cursor, search.last, filter,
+                         {limits::feed_answer_bytes_max, steady_now() + search_step_time});
 }
 
 class Feeder final : public OutputFeed {
@@ -80,6 +75,7 @@ private:
             if (readers_.waiting() > 0 && options_.now() >= refresh_at_) refresh();
             answer_due();
             start_commit();
+            start_search();
             options_.metrics.waiting = readers_.waiting();
         }
         refuse(readers_.refuse_all({ReadFault::shutting_down, "this node is leaving: read from another one"}));
@@ -100,10 +96,12 @@ private:
         bool woken = false;
         bool news = false;
         bool committed = false;
+        bool searched = false;
         polled_.clear();
         port_.watch(polled_);
         polled_.add(news_.descriptor(), news);
         polled_.add(commits_.results().descriptor(), committed);
+        polled_.add(found_.descriptor(), searched);
         polled_.add(stop_.descriptor(), stop);
         auto wakeup = readers_.next_wakeup();
         if (wakeup && options_.now() < refresh_at_) {
@@ -122,6 +120,7 @@ private:
         polled_.wait(at_most);
         if (news || !last_error_.empty()) take_news();
         if (committed) finish_commit();
+        if (searched) finish_search();
         return !stop;
     }
 
@@ -226,6 +225,37 @@ private:
         committing_.reset();
     }
 
+    /// Only one step runs at a time, so searches need the memory of one response, however many readers are waiting.
+    void start_search() {
+        if (searching_) return;
+        searching_ = readers_.next_search();
+        if (!searching_) return;
+        const auto& sender = searching_->sender;
+        if (auto allowed = check_access(sender); !allowed) return found_.put(forward_error(allowed));
+        searches_.submit(fmt::format("{} {} at the feed", sender.is_key ? "key" : "address", sender.name),
+                         [this, search = std::get<FeedSearch>(searching_->request)](FolderSearch& folder) {
+                             found_.put(search_step(folder, search));
+                         });
+    }
+
+    /// The step may have outlasted its request. The reader has then repeated that request, or has abandoned the search.
+    void finish_search() {
+        const auto results = found_.take();
+        if (results.empty() || !searching_) return;
+        const auto reader = readers_.take_newest_equal(*searching_);
+        searching_.reset();
+        if (!reader) return;
+        const auto& found = results.front();
+        if (!found) return refuse_at(std::get<FeedSearch>(reader->request).cursor, *reader, found.error());
+        count_answer(found->parts);
+        send(reader->from, encode(FeedAnswer{Matches{found->parts, found->next, found->end}}), reader->sender);
+    }
+
+    void count_answer(const std::vector<RoundText>& parts) {
+        if (!parts.empty()) ++options_.metrics.answers;
+        for (const auto& part : parts) options_.metrics.bytes += part.text.size();
+    }
+
     ReadResult<Bytes> answer_to(const WaitingReaders::Waiting& reader) {
         ANEL_TRY(check_access(reader.sender));
         if (const auto* search = std::get_if<Search>(&reader.request)) {
@@ -233,6 +263,8 @@ private:
             const auto bounds = ANEL_TRY(reader_.find(*search));
             return encode(FeedAnswer{bounds});
         }
+        if (const auto* unfinished = std::get_if<FeedSearch>(&reader.request))
+            return encode(FeedAnswer{Matches{.next = unfinished->cursor, .end = end_}});
         const auto& [cursor, bytes, asks_files, asks_rows] = std::get<FeedRead>(reader.request);
         auto batch = ANEL_TRY(reader_.read(cursor, bytes));
         if (cursor.sequence > batch.end && ahead_.is_lost(cursor, reader_.last_round(), options_.now())) {
@@ -241,8 +273,7 @@ private:
         if (batch.rounds.empty()) ANEL_TRY(check_end_is_known(reader));
         shorten(batch, bytes);
         if (!asks_files) batch.begins_file.reset();
-        if (!batch.rounds.empty()) ++options_.metrics.answers;
-        for (const auto& round : batch.rounds) options_.metrics.bytes += round.text.size();
+        count_answer(batch.rounds);
         if (asks_rows) return encode_rows(batch);
         return encode(FeedAnswer{std::move(batch)});
     }
@@ -251,10 +282,15 @@ private:
         auto answer = answer_to(reader);
         if (answer) return send(reader.from, std::move(*answer), reader.sender);
         const auto* read = std::get_if<FeedRead>(&reader.request);
-        if (read != nullptr && answer.error().fault == ReadFault::damaged)
-            options_.found_damage(read->cursor.sequence.next());
-        refuse({{reader.from, answer.error()}});
+        if (read != nullptr) refuse_at(read->cursor, reader, answer.error());
+        else refuse({{reader.from, answer.error()}});
         return 0;
+    }
+
+    /// Rejects a reader that cannot continue from its cursor, and lets the node heal any damage there.
+    void refuse_at(const Cursor& cursor, const WaitingReaders::Waiting& reader, const ReadError& why) {
+        if (why.fault == ReadFault::damaged) options_.found_damage(cursor.sequence.next());
+        refuse({{reader.from, why}});
     }
 
     void refuse(const std::vector<Refusal>& refusals) {
@@ -278,6 +314,9 @@ private:
     WaitingReaders readers_;
     CommitThread commits_{options_};
     std::optional<WaitingReaders::Waiting> committing_;  ///< the request that `commits_` is working on
+    Mailbox<ReadResult<MatchList>> found_;
+    SearchThread searches_{options_.folder, options_.known_durable};
+    std::optional<WaitingReaders::Waiting> searching_;  ///< the request that `searches_` is working on
     PublicPort port_;
     std::string last_error_;  ///< why the port is closed, or empty if it is open
     Mailbox<std::monostate> stop_;

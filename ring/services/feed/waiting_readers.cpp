@@ -44,11 +44,14 @@ std::vector<Refusal> WaitingReaders::serve_due(Sequence end, std::uint64_t capac
     lacks_capacity_ = false;
     for (auto& one : std::exchange(waiting_, {})) {
         auto* read = std::get_if<FeedRead>(&one.request);
-        const bool wants_text = read != nullptr && read->bytes > 0;
-        const bool has_news = wants_text && read->cursor.sequence < end;
-        if (one.is_commit() || (now < one.until && is_folder_behind(one, now))) {
+        const bool is_search = std::holds_alternative<FeedSearch>(one.request);
+        const std::uint64_t bytes = is_search ? limits::feed_answer_bytes_max : read != nullptr ? read->bytes : 0;
+        const bool has_news = is_search || (bytes > 0 && read->cursor.sequence < end);
+        const bool can_send = bytes == 0 || (has_news && bytes + in_flight[one.sender] <= capacity);
+        one.may_search = is_search && can_send;
+        if (one.is_commit() || (now < one.until && (one.may_search || is_folder_behind(one, now)))) {
             waiting_.push_back(std::move(one));
-        } else if (!wants_text || (has_news && read->bytes + in_flight[one.sender] <= capacity)) {
+        } else if (can_send) {
             const std::uint64_t sent = serve(one);
             capacity -= std::min(capacity, sent);
             in_flight[one.sender] += sent;
@@ -75,12 +78,33 @@ std::optional<WaitingReaders::Waiting> WaitingReaders::oldest_commit() const {
 }
 
 std::vector<WaitingReaders::Waiting> WaitingReaders::take_equal(const Waiting& served) {
-    const auto is_same = [&](const Waiting& one) {
-        return one.request == served.request && one.sender == served.sender;
-    };
+    const auto is_same = [&](const Waiting& one) { return one.repeats(served); };
     std::vector<Waiting> taken;
     std::ranges::copy_if(waiting_, std::back_inserter(taken), is_same);
     std::erase_if(waiting_, is_same);
+    return taken;
+}
+
+std::optional<WaitingReaders::Waiting> WaitingReaders::next_search() {
+    // The groups take turns in the order of their names, so a group gains nothing by opening more connections.
+    const auto turn = [&](const Waiting& one) {
+        return std::pair<bool, const Sender&>{one.sender <= searched_last_, one.sender};
+    };
+    const Waiting* next = nullptr;
+    for (const auto& one : waiting_) {
+        if (one.may_search && (next == nullptr || turn(one) < turn(*next))) next = &one;
+    }
+    if (next == nullptr) return std::nullopt;
+    searched_last_ = next->sender;
+    return *next;
+}
+
+std::optional<WaitingReaders::Waiting> WaitingReaders::take_newest_equal(const Waiting& served) {
+    const auto newest =
+        std::find_if(waiting_.rbegin(), waiting_.rend(), [&](auto& one) { return one.repeats(served); });
+    if (newest == waiting_.rend()) return std::nullopt;
+    auto taken = std::move(*newest);
+    waiting_.erase(std::next(newest).base());
     return taken;
 }
 

@@ -5,7 +5,7 @@
 //
 // Readers are grouped by key or by address (see Sender in sender.hpp), and no group can starve another. A group is
 // served only while it occupies less buffer space than remains free. If too many readers are waiting, we reject one
-// from the largest group.
+// from the largest group. The groups also take turns to search.
 #pragma once
 
 #include <deque>
@@ -33,9 +33,13 @@ public:
         Sender sender;
         FeedRequest request;
         Instant until;
-        Round known{};  ///< the last round that the node had heard of when the request arrived
+        Round known{};            ///< the last round that the node had heard of when the request arrived
+        bool may_search = false;  ///< this is a search, and the last serve_due() found capacity for its response
 
         [[nodiscard]] bool is_commit() const { return std::holds_alternative<CommitCursor>(request); }
+        [[nodiscard]] bool repeats(const Waiting& other) const {
+            return request == other.request && sender == other.sender;
+        }
     };
     using BytesOf = std::map<Sender, std::uint64_t>;
     /// Answers a request, and returns the size of the response in bytes.
@@ -56,6 +60,7 @@ public:
     [[nodiscard]] bool is_folder_behind(Instant now) const;
 
     /// Serves the requests that are due, in order of arrival, and removes them. Commits stay in the queue.
+    /// A search is due only at its deadline, when the reader must be told to ask again.
     /// @param end  the sequence number of the last durable message
     /// @param capacity  how many bytes may be sent now
     /// @param in_flight  the size of the earlier responses that are still buffered for each group of readers
@@ -65,6 +70,11 @@ public:
     [[nodiscard]] std::optional<Waiting> oldest_commit() const;
     /// Removes and returns the readers with the same sender and request as `served`, on any connection.
     [[nodiscard]] std::vector<Waiting> take_equal(const Waiting& served);
+    /// Returns the oldest search of the group whose turn it is, and leaves it in the queue. Call serve_due() first.
+    [[nodiscard]] std::optional<Waiting> next_search();
+    /// Removes and returns the newest reader with the same sender and request as `served`. An older one may be a
+    /// connection that the reader has given up.
+    [[nodiscard]] std::optional<Waiting> take_newest_equal(const Waiting& served);
     /// Rejects all waiting readers with this error.
     [[nodiscard]] std::vector<Refusal> refuse_all(const ReadError& why);
 
@@ -77,6 +87,7 @@ public:
 private:
     std::size_t readers_max_;
     Round folder_round_;
+    Sender searched_last_;
     bool lacks_capacity_ = false;
     std::deque<Waiting> waiting_;  ///< in order of arrival, which is also the order of `until`
 };

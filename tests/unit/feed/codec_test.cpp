@@ -118,7 +118,8 @@ BOOST_AUTO_TEST_CASE(the_refusal_of_a_feed_request_says_what_is_wrong) {
     const auto text_of = [](const Bytes& frame) { return decode_feed_request(frame).error().message(); };
     const auto request = encode(FeedRequest{FeedRead{}});
     BOOST_TEST(text_of(with_byte(request, 1, 2)) == "version 2 is not supported, only version 1");
-    BOOST_TEST(text_of(with_byte(request, 3, 'l')) == "unknown kind; the feed accepts find, fetch, read and commit");
+    BOOST_TEST(text_of(with_byte(request, 3, 'l')) ==
+               "unknown kind; the feed accepts find, fetch, read, search and commit");
     BOOST_TEST(text_of(with_byte(request, 8, 'x')) ==
                "the cursor cannot be read; allowed: a string of the form ledger:sequence:hash");
     BOOST_TEST(text_of(Bytes(257)) == "the request has 257 bytes; the limit is 256");

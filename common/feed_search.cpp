@@ -1,0 +1,86 @@
+#include "common/feed_search.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "common/msgpack/msgpack_writer.hpp"
+#include "common/try.hpp"
+
+namespace anel {
+namespace {
+
+std::vector<Binary> as_binaries(const std::vector<std::string>& patterns) {
+    std::vector<Binary> fields;
+    for (const auto& pattern : patterns) fields.push_back({pattern});
+    return fields;
+}
+
+Result<std::vector<std::string>> read_patterns(FieldReader& reader, std::string_view field) {
+    const auto count = reader.array(0, limits::filter_patterns_max);
+    if (!count) return reader.wrong(field, fmt::format("an array of up to {} strings", limits::filter_patterns_max));
+    std::vector<std::string> patterns;
+    while (patterns.size() < *count) {
+        const auto pattern = reader.payload();
+        if (!pattern) return reader.wrong(fmt::format("an element of {}", field), "a string");
+        patterns.emplace_back(*pattern);
+    }
+    return patterns;
+}
+
+Result<bool> read_flag(FieldReader& reader, std::string_view field) {
+    const auto flag = reader.number();
+    if (!flag) return reader.wrong(field, "0 or 1");
+    return *flag != 0;
+}
+
+}  // namespace
+
+Result<void> check_filter_limits(const FilterOptions& filter) {
+    const auto refuse = [](std::string why) {
+        return failure(ErrorCode::malformed, "the filter has " + std::move(why));
+    };
+    std::size_t patterns = 0;
+    std::size_t bytes = 0;
+    for (const auto* list : {&filter.texts, &filter.excluded_texts, &filter.clients, &filter.excluded_clients}) {
+        const bool has_ids = list == &filter.clients || list == &filter.excluded_clients;
+        patterns += list->size();
+        for (const auto& pattern : *list) {
+            if (pattern.empty()) return refuse("an empty pattern; allowed: at least 1 byte");
+            if (has_ids && pattern.find('\0') != pattern.npos)
+                return refuse("a client pattern with a NUL byte; use ? to match that byte");
+            bytes += pattern.size();
+        }
+    }
+    if (patterns > limits::filter_patterns_max)
+        return refuse(fmt::format("{} patterns; the limit is {}", patterns, limits::filter_patterns_max));
+    if (bytes > limits::filter_bytes_max)
+        return refuse(fmt::format("{} bytes of patterns; the limit is {}", bytes, limits::filter_bytes_max));
+    return {};
+}
+
+Bytes encode_search(const FeedSearch& search) {
+    const auto& filter = search.filter;
+    return message(feed_protocol_version, "search", to_text(search.cursor), search.last, as_binaries(filter.texts),
+                   as_binaries(filter.excluded_texts), as_binaries(filter.clients),
+                   as_binaries(filter.excluded_clients), std::uint64_t{filter.ignores_case},
+                   std::uint64_t{filter.whole_words}, std::uint64_t{filter.unicode_words});
+}
+
+Result<FeedSearch> read_search(FieldReader& reader, const Cursor& cursor) {
+    const auto last = reader.number();
+    if (!last) return reader.wrong("last", "a sequence number");
+    FeedSearch search{cursor, {*last}, {}};
+    auto& filter = search.filter;
+    filter.texts = ANEL_TRY(read_patterns(reader, "grep"));
+    filter.excluded_texts = ANEL_TRY(read_patterns(reader, "exclude"));
+    filter.clients = ANEL_TRY(read_patterns(reader, "client"));
+    filter.excluded_clients = ANEL_TRY(read_patterns(reader, "exclude_client"));
+    filter.ignores_case = ANEL_TRY(read_flag(reader, "ignore_case"));
+    filter.whole_words = ANEL_TRY(read_flag(reader, "whole_words"));
+    filter.unicode_words = ANEL_TRY(read_flag(reader, "unicode_words"));
+    ANEL_TRY(check_filter_limits(filter));
+    return search;
+}
+
+}  // namespace anel

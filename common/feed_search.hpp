@@ -1,0 +1,13 @@
+// The wire format of the feed's `search` request. Only feed_protocol.cpp needs this header.
+#pragma once
+
+#include "common/feed_protocol.hpp"
+#include "common/msgpack/field_reader.hpp"
+
+namespace anel {
+
+[[nodiscard]] Bytes encode_search(const FeedSearch& search);
+/// Reads and validates the fields that follow the cursor.
+[[nodiscard]] Result<FeedSearch> read_search(FieldReader& reader, const Cursor& cursor);
+
+}  // namespace anel
