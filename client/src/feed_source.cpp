@@ -15,6 +15,19 @@ namespace {
 constexpr std::chrono::milliseconds look_up_pause{10};
 constexpr std::size_t committer_links_max = 4;  ///< these are in addition to the links for reading
 
+constexpr auto wrong_response = "the response does not match the request";
+
+/// Returns true if the matches are in order, and lie in the range that the step was asked to search.
+bool continues(const Matches& matches, const FeedSearch& request) {
+    if (request.cursor.ledger != LedgerId{} && request.cursor.ledger != matches.next.ledger) return false;
+    Sequence last = request.cursor.sequence;
+    for (const auto& part : matches.parts) {
+        if (part.first <= last || part.last() < part.first) return false;
+        last = part.last();
+    }
+    return last <= matches.next.sequence && matches.next.sequence <= std::max(request.last, request.cursor.sequence);
+}
+
 /// Nodes do not send heartbeats to readers. Instead, the reader sends them, so that the node can detect a frozen
 /// reader.
 void set_reader_heartbeats(zmq::socket_t& socket) {
@@ -53,7 +66,9 @@ FeedSource::FeedSource(std::vector<std::string> feeds, std::optional<Key> key, s
 
 ReadResult<std::optional<Bounds>> FeedSource::find(const Search& search, std::chrono::milliseconds wait) {
     const auto answer = ANEL_TRY(ask(search, wait));
-    return answer ? std::optional{std::get<Bounds>(*answer)} : std::nullopt;
+    if (!answer) return std::nullopt;
+    if (const auto* bounds = std::get_if<Bounds>(&*answer)) return *bounds;
+    return read_failure(ReadFault::unreadable, wrong_response);
 }
 
 ReadResult<std::optional<ReadBatch>> FeedSource::read(const Cursor& cursor, std::size_t bytes,
@@ -61,6 +76,14 @@ ReadResult<std::optional<ReadBatch>> FeedSource::read(const Cursor& cursor, std:
     auto answer = ANEL_TRY(ask(FeedRead{.cursor = cursor, .bytes = bytes, .asks_files = true}, wait));
     if (!answer) return std::nullopt;
     return std::get<ReadBatch>(std::move(*answer));
+}
+
+ReadResult<std::optional<Matches>> FeedSource::search(const FeedSearch& request, std::chrono::milliseconds wait) {
+    auto answer = ANEL_TRY(ask(request, wait));
+    if (!answer) return std::nullopt;
+    if (auto* matches = std::get_if<Matches>(&*answer); matches != nullptr && continues(*matches, request))
+        return std::move(*matches);
+    return read_failure(ReadFault::unreadable, wrong_response);
 }
 
 ReadResult<std::optional<CommittedCursor>> FeedSource::commit_cursor(const CommitCursor& request,

@@ -19,6 +19,9 @@ public:
     [[nodiscard]] ReadResult<std::optional<Bounds>> find(const Search& search, std::chrono::milliseconds wait) override;
     [[nodiscard]] ReadResult<std::optional<ReadBatch>> read(const Cursor& cursor, std::size_t bytes,
                                                             std::chrono::milliseconds wait) override;
+    /// Asks a node for the next step of a search. If the node is busy, the step may make no progress. Nodes before 1.3
+    /// fail with `malformed`. The text is valid until the next call.
+    [[nodiscard]] ReadResult<std::optional<Matches>> search(const FeedSearch& request, std::chrono::milliseconds wait);
     /// Commits use a separate connection. With a replicated ledger, they go only to the first feed, because the
     /// reader's cursor is stored in that node's data folder. A commit fails with `unreachable` after a minute, even if
     /// the feed still responds to other requests.

@@ -23,7 +23,7 @@ add_library(anel_streams STATIC
   send/follow/endings.cpp send/follow/first_scan.cpp send/follow/follower.cpp send/follow/log_files.cpp
   send/follow/log_folder.cpp send/follow/log_names.cpp send/follow/origin.cpp send/follow/unread_files.cpp
   send/follow/identity.cpp send/follow/verdict.cpp)
-target_link_libraries(anel_streams PUBLIC anel_tools PRIVATE ZLIB::ZLIB PkgConfig::zstd)
+target_link_libraries(anel_streams PUBLIC anel_tools PRIVATE ZLIB::ZLIB PkgConfig::zmq PkgConfig::zstd)
 
 add_executable(anel
   main.cpp cli/completion.cpp cli/help.cpp

@@ -33,7 +33,8 @@ Result<ChosenSource> open_source(const std::vector<std::string>& arguments, cons
     }
     const auto key = key_file.empty() ? std::nullopt : std::optional<std::filesystem::path>{key_file};
     auto source = ANEL_TRY(client::FeedSource::open(*feeds, key));
-    return ChosenSource{std::move(source), std::nullopt};
+    auto* same = source.get();
+    return ChosenSource{std::move(source), std::nullopt, same};
 }
 
 }  // namespace anel::command

@@ -10,11 +10,16 @@
 #include "common/reading/source.hpp"
 #include "ring/tools/cli/command_line.hpp"
 
+namespace anel::client {
+class FeedSource;
+}
+
 namespace anel::command {
 
 struct ChosenSource {
     std::unique_ptr<MessageSource> source;
     std::optional<std::filesystem::path> folder;  ///< unset when reading from feeds
+    client::FeedSource* feeds = nullptr;          ///< the same object as `source`, or null when reading from a folder
 };
 
 /// Adds the positional arguments that name a folder or feeds.

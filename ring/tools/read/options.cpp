@@ -129,10 +129,9 @@ Result<void> choose_output(const ReadFlags& flags, ReadOptions& options) {
 
 Result<void> choose_source(const ReadFlags& flags, ReadOptions& options) {
     auto chosen = ANEL_TRY(open_source(flags.where, flags.key_file));
+    options.searcher = make_searcher(chosen, options.filter);
     options.source = std::move(chosen.source);
     options.folder = std::move(chosen.folder);
-    if (options.folder && !MessageFilter{options.filter}.passes_all())
-        options.searcher = folder_searcher(*options.folder, options.filter);
     const auto before = flags.before.value_or(flags.around);
     const auto after = flags.after.value_or(flags.around);
     if (before > 0 || after > 0)

@@ -285,8 +285,12 @@ private:
             // Once the --until time has passed, no new round can match. Allow one extra second in case the ring's clock
             // is behind ours.
             const bool is_over = selection_.search.is_late(moment_now().wall_us - WallTime{1'000'000});
+            const Sequence reached = tailer.cursor().sequence;
             const auto rounds = ANEL_TRY(next_over_losses(tailer, Losses::reported));
             if (!rounds) return {};
+            // If a search skips ahead without a match, the last round has no more matches either.
+            if (rounds->empty() && tailer.cursor().sequence > reached) is_inside_round_ = false;
+            if (has_enough()) break;
             const auto took_all = print(writer, *rounds);
             if (is_cut_) return {};
             if (took_all == true) examined_ = tailer.cursor();

@@ -4,11 +4,14 @@
 #include <future>
 #include <thread>
 
+#include "client/src/feed_source.hpp"
+
 namespace anel::command {
 namespace {
 
 constexpr unsigned scan_threads_max = 16;
 
+/// Searches a few chunks ahead of the caller. It leaves any error for the caller's own read to report.
 class FolderSearcher final : public Searcher {
 public:
     FolderSearcher(const std::filesystem::path& folder, const FilterOptions& filter)
@@ -70,10 +73,40 @@ private:
     std::deque<Task> tasks_;  ///< declared after `readers_`, because destroying a task waits for its thread
 };
 
+class FeedSearcher final : public Searcher {
+public:
+    FeedSearcher(client::FeedSource& feeds, FilterOptions filter) : feeds_{feeds}, filter_{std::move(filter)} {}
+
+    ReadResult<std::optional<MatchList>> search(const Cursor& cursor, Sequence last,
+                                                std::chrono::milliseconds wait) override {
+        if (cursor.sequence >= searchable_) return MatchList{cursor, {}};
+        auto answer = feeds_.search({cursor, last, filter_}, wait);
+        if (!answer && answer.error().fault == ReadFault::malformed) {  // the nodes are too old, or lack a locale
+            searchable_ = {};
+            return std::nullopt;
+        }
+        const auto matches = ANEL_TRY(std::move(answer));
+        if (!matches) return std::nullopt;
+        // We may have failed over to a replica that is behind. Unlike a search, a read waits for it or moves on.
+        if (matches->end <= cursor.sequence) searchable_ = cursor.sequence;
+        if (matches->next.sequence == cursor.sequence) return std::nullopt;
+        MatchList found{matches->next, matches->end};
+        for (const auto& part : matches->parts) found.add(part);
+        return found;
+    }
+
+private:
+    client::FeedSource& feeds_;
+    FilterOptions filter_;
+    Sequence searchable_{UINT64_MAX};  ///< the messages after this one must be read instead
+};
+
 }  // namespace
 
-std::unique_ptr<Searcher> folder_searcher(const std::filesystem::path& folder, const FilterOptions& filter) {
-    return std::make_unique<FolderSearcher>(folder, filter);
+std::unique_ptr<Searcher> make_searcher(const ChosenSource& chosen, const FilterOptions& filter) {
+    if (MessageFilter{filter}.passes_all()) return nullptr;
+    if (chosen.folder) return std::make_unique<FolderSearcher>(*chosen.folder, filter);
+    return check_filter_limits(filter) ? std::make_unique<FeedSearcher>(*chosen.feeds, filter) : nullptr;
 }
 
 }  // namespace anel::command

@@ -4,6 +4,7 @@
 #include <memory>
 
 #include "ring/services/reading/chunk_search.hpp"
+#include "ring/tools/read/chosen_source.hpp"
 
 namespace anel::command {
 
@@ -22,8 +23,9 @@ public:
     virtual void close() {}
 };
 
-/// Searches on all cores, a few chunks ahead of the caller. It leaves any error for the caller's own read to report.
-[[nodiscard]] std::unique_ptr<Searcher> folder_searcher(const std::filesystem::path& folder,
-                                                        const FilterOptions& filter);
+/// Returns a searcher that uses all cores for a folder, or that lets the nodes search. Returns null if all messages
+/// match, or if the filter is too large for nodes.
+/// @param chosen  its source must outlive the searcher
+[[nodiscard]] std::unique_ptr<Searcher> make_searcher(const ChosenSource& chosen, const FilterOptions& filter);
 
 }  // namespace anel::command
