@@ -1,8 +1,7 @@
-"""The filters of `anel read` give what a full scan gives, whatever state the word indexes are in."""
+"""The filters of `anel read` give what a full scan gives, in a folder and through a feed, whatever state the word indexes are in."""
 
 import contextlib
 import ctypes
-import fnmatch
 import json
 import os
 import pathlib
@@ -15,6 +14,7 @@ from tests.support.harness import SEED, crc32c
 from tests.support.process import TIMEOUT, main, wait_until
 from tests.support.readers import ANEL
 from tests.support.reading import FORMATS, KnownRing, ReadingTest, json_rows, lines, numbered, run
+from tests.support.relay import as_release_1_2, relayed
 
 ASCII = os.environ | {"LC_ALL": "C"}
 CLIENTS = ("orders/1", "orders/22", "orders", "billing-eu", 'a"b')
@@ -51,6 +51,10 @@ def has(payload, text, flags):
         return data.lower().replace("Ã".encode(), "ã".encode()) if "-i" in flags else data
     edges = (rb"(?<!\w)", rb"(?!\w)") if "-w" in flags else (b"", b"")
     return any(re.search(re.escape(fold(text)).join(edges), fold(form)) for form in (payload, unescaped(payload)))
+
+
+def is_like(sender, glob):
+    return ctypes.CDLL(None).fnmatch(glob.encode(), sender.encode(), 0) == 0
 
 
 def on_a_terminal(*arguments):
@@ -101,12 +105,16 @@ class Matches(Searching):
             if number % 10 == 0:
                 ring.rotate()
         wait_for_indexes(ring, 1, 2, 3, 4)
+        globs = (*CLIENTS, "orders/*", "ord*", "*2", "[^o]*", r"order\s/?") * (output_format == "jsonl")
+        with relayed(ring.feed(0), as_release_1_2) as (old_feed, _):
+            for number in range(120):
+                self.check_one_search(ring, sent, globs, dice, old_feed if number % 4 == 0 else None)
         ring.stop()
         words(ring, 2).unlink()
-        for _ in range(200):
-            self.check_one_search(ring, sent, (*CLIENTS, "orders/*", "ord*", "*2") * (output_format == "jsonl"), dice)
+        for _ in range(80):
+            self.check_one_search(ring, sent, globs, dice, None)
 
-    def check_one_search(self, ring, sent, globs, dice):
+    def check_one_search(self, ring, sent, globs, dice, old_feed):
         def part_of(source):
             source = dice.choice((source, unescaped(source)))
             edges = [edge.start() for edge in re.finditer(rb"\b|^|\Z", source)] if dice.random() < 0.7 else range(len(source) + 1)
@@ -119,7 +127,7 @@ class Matches(Searching):
         def passes(sender, message):
             message = message[:2000]  # a longer one has only dots
             return (all(has(message, text, flags) for text in texts) and not any(has(message, text, flags) for text in excluded) and
-                    any(fnmatch.fnmatch(sender, glob) for glob in clients or "*") and not any(fnmatch.fnmatch(sender, glob) for glob in others))
+                    any(is_like(sender, glob) for glob in clients or "*") and not any(is_like(sender, glob) for glob in others))
         flags = [flag for flag in ("-w", "-i") if dice.random() < 0.5]
         short = [message for _, message in sent if 0 < len(message) < 1000]
         texts, excluded = [*map(part_of, [dice.choice(short)] * dice.choice((1, 1, 2)))], [*map(part_of, some(short))]
@@ -131,11 +139,13 @@ class Matches(Searching):
             options += [f"{name}={os.fsdecode(value)}" for value in values]
         matches = [at for at in range(first - 1, last) if passes(*sent[at])]
         matches = {None: matches, "-n": matches[-2:], "--count": matches[:2]}[limit]
-        if dice.random() < 0.1:
-            self.assertEqual(run("read", ring.data, "-c", *options, env=ASCII), (int(not matches), b"%d\n" % len(matches), ""), options)
+        counts = dice.random() < 0.1
         wanted = [message for at, (_, message) in enumerate(sent) if any(-before <= at - match <= after for match in matches)]
-        self.assertEqual(self.must("read", ring.data, "--raw", "-B", before, "-A", after, *options, env=ASCII), lines(wanted),
-                         (options, before, after))
+        for where in filter(None, (*ring.places(), old_feed)):
+            if counts:
+                self.assertEqual(run("read", where, "-c", *options, env=ASCII), (int(not matches), b"%d\n" % len(matches), ""), options)
+            self.assertEqual(self.must("read", where, "--raw", "-B", before, "-A", after, *options, env=ASCII), lines(wanted),
+                             (where, options, before, after))
 
     def test_context_works_on_a_feed_and_in_a_watch(self):
         ring = self.filled(1)
@@ -183,6 +193,8 @@ class Matches(Searching):
             of_grep = subprocess.check_output(["grep", "-wF", "S"], input=lines(messages), env=environment, timeout=TIMEOUT)
             for where in ring.places():
                 self.assertEqual(self.must("read", where, "--raw", "--grep", "S", "-w", env=environment), of_grep)
+                others = self.must("read", where, "--raw", "--exclude", "S", "-w", env=environment)
+                self.assertCountEqual((of_grep + others).splitlines(), messages)
         self.assert_fails(run("read", ring.data, "--grep", ""), 2, "--grep '': allowed")
         self.assert_fails(run("read", ring.data, "-w"), 2, "-w requires --grep")
 
@@ -193,33 +205,40 @@ class Matches(Searching):
 
     def test_cursors_pass_what_does_not_match_and_a_watch_goes_on_after_the_archives(self):
         ring = self.indexed()
-        cursor = pathlib.Path(ring.folder, "cursor")
-        self.assertEqual(self.found(ring, "--grep", "user0002", "-w", "--rounds", 1, "--cursor-file", cursor), [2])
-        self.assertEqual(cursor.read_text().split(":")[1], "2")
-        self.assertEqual(self.found(ring, "--grep", "user0002", "-w", "--cursor-file", cursor, "--reader", "one"), [])
-        self.assertEqual(cursor.read_text(), self.must("read", ring.data, "--position").decode().split()[2] + "\n")
-        self.assertRegex(self.must("reader", "list", ring.data), rb"one +9 +0")
-        watch = self.start("watch", ring.data, "--from", "start", "--grep", "user0005", "-w", "--json", "--count", 2)
-        self.assertEqual(json.loads(watch.stdout.readline())["sequence"], 5)
+        for name, where in zip(("folder", "feed"), ring.places()):
+            cursor = pathlib.Path(ring.folder, name)
+            search = ("read", where, "--json", "--grep", "user0002", "-w", "--cursor-file", cursor)
+            self.assertEqual([row["sequence"] for row in json_rows(self.must(*search, "--rounds", 1))], [2])
+            self.assertEqual(cursor.read_text().split(":")[1], "2")
+            self.assertEqual(self.must(*search, "--reader", name), b"")
+            self.assertEqual(cursor.read_text(), self.must("read", ring.data, "--position").decode().split()[2] + "\n")
+            self.assertRegex(self.must("reader", "list", ring.data).decode(), f"{name} +9 +0")
+        watches = [self.start("watch", where, "--from", "start", "--grep", "user0005", "-w", "--json", "--count", 2) for where in ring.places()]
+        self.assertEqual([json.loads(watch.stdout.readline())["sequence"] for watch in watches], [5, 5])
         ring.write([b"user00055", b"user0005"])
-        self.assertEqual(json.loads(watch.stdout.readline())["sequence"], 11)
+        self.assertEqual([json.loads(watch.stdout.readline())["sequence"] for watch in watches], [11, 11])
 
 
 class Indexes(Searching):
     def test_damage_is_reported_if_and_only_if_the_search_has_to_read_it(self):
+        def found(*options):
+            code, out, said = self.everywhere(ring, "--json", *options)
+            self.assertEqual(code, 0, said)
+            return [row["sequence"] for row in json_rows(out)]
         ring = self.indexed()
-        ring.stop()
         flip(archive(ring, 2), 1000)
         for options in ["user0006", "-w"], ["USER0006", "-iw"], ["10.0.0.6", "-w"], ["0.0.0.6"]:
-            self.assertEqual(self.found(ring, "--grep", *options), [6])
-        self.assertEqual(self.found(ring, "--client", "sender/1", "--client", "sender/8", "-A", 1), [1, 2, 8, 9])
-        self.assertEqual(self.found(ring, "--client", "sender/9"), [9])
+            self.assertEqual(found("--grep", *options), [6])
+        self.assertEqual(found("--client", "sender/1", "--client", "sender/8", "-A", 1), [1, 2, 8, 9])
+        self.assertEqual(found("--client", "sender/9"), [9])
         for options in (["--grep", "user0004", "-w"], ["--grep", "user0006"], ["--client", "sender/4"], ["--client", "*9"], ["-c"]):
-            self.assert_fails(run("read", ring.data, *options), 1, "sequence 4 cannot be read")
+            self.assert_fails(self.everywhere(ring, *options), 1, "sequence 4 cannot be read")
+        self.assertEqual(found("--grep", "user000", "-n", 3), [7, 8, 9])
+        self.assertEqual(found("--grep", "user0006", "-w", "--sequence", "4..6"), [6])  # the node has now cached this index
         os.truncate(archive(ring, 2), 1000)
-        self.assert_fails(run("read", ring.data, "--grep", "user0009", "-w"), 1, "sequences 4 to 6 cannot be read")
+        self.assert_fails(self.everywhere(ring, "--grep", "user0009", "-w", "--sequence", "4.."), 1, "sequences 4 to 6 cannot be read")
         archive(ring, 2).unlink()
-        self.assert_fails(run("read", ring.data, "--grep", "user0009", "-w"), 1, "output.000002.txt is not there")
+        self.assert_fails(self.everywhere(ring, "--grep", "user0009", "-w"), 1, "output.000002.txt is not there")
 
     def test_a_damaged_or_foreign_index_means_a_scan_and_verify_repair_and_a_node_deal_with_it(self):
         ring = self.indexed()

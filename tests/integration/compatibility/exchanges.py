@@ -1,7 +1,6 @@
 """What the clients of a release said to its node, and what they were told. An exchange is a list of [request, answer]."""
 
 import contextlib
-import threading
 
 import msgpack
 import zmq
@@ -60,26 +59,3 @@ def asking(workplace, ring, client):
             socket.send(request)
             return socket.recv()
         yield ask
-
-
-@contextlib.contextmanager
-def serving(answer):
-    """The address of a port that answers each request with answer(request), unless that is None."""
-    is_over = threading.Event()
-    with zmq.Context() as context, context.socket(zmq.ROUTER) as socket:
-        socket.linger = 0
-        port = socket.bind_to_random_port("tcp://127.0.0.1")
-
-        def serve():
-            while not is_over.is_set():
-                if socket.poll(20):
-                    *envelope, request = socket.recv_multipart()
-                    if frame := answer(request):
-                        socket.send_multipart([*envelope, frame])
-        thread = threading.Thread(target=serve)
-        thread.start()
-        try:
-            yield f"127.0.0.1:{port}"
-        finally:
-            is_over.set()
-            thread.join()

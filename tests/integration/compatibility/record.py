@@ -11,9 +11,10 @@ import sys
 import tarfile
 import tempfile
 
-from tests.integration.compatibility.exchanges import CLIENTS, asking, serving
+from tests.integration.compatibility.exchanges import CLIENTS, asking
 from tests.integration.compatibility.workplace import FORMATS, HERE, RING_MESSAGES, Workplace, documents, interface
 from tests.support.process import REPOSITORY, wait_until
+from tests.support.relay import serving
 
 # Their exit codes and their JSON are recorded, while no node runs.
 REPORTS = [

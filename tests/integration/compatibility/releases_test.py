@@ -9,9 +9,10 @@ import subprocess
 import tempfile
 import unittest
 
-from tests.integration.compatibility.exchanges import CLIENTS, asking, decoded, serving
+from tests.integration.compatibility.exchanges import CLIENTS, asking, decoded
 from tests.integration.compatibility.workplace import FORMATS, RELEASES, RING_MESSAGES, Workplace, documents, interface
 from tests.support.process import BINARIES, Ring, free_ports
+from tests.support.relay import serving
 
 THIS_BOOT = pathlib.Path("/proc/sys/kernel/random/boot_id").read_text(encoding="ascii").strip()
 # The places in an answer whose values depend on the time, the port or the process.

@@ -49,6 +49,20 @@ BOOST_AUTO_TEST_CASE(an_answer_reads_back) {
     }
 }
 
+BOOST_AUTO_TEST_CASE(a_search_with_the_largest_filter_and_its_matches_read_back) {
+    const FilterOptions filter{.clients = {"a/*"},
+                               .excluded_clients = {"a/b"},
+                               .texts = {std::string(limits::filter_bytes_max - 9, 'x'), "\xff"},
+                               .excluded_texts = {std::string{"\0z", 2}},
+                               .whole_words = true,
+                               .unicode_words = true};
+    const FeedRequest request = FeedSearch{{{0xabc}, {7}, 5}, {largest}, filter};
+    BOOST_TEST((decode_feed_request(encode(request)).value() == request));
+    const FeedAnswer answer = Matches{{{{3}, 99, 5, {9}, 1, "abc"}}, {{0xabc}, {20}, 6}, {30}};
+    const auto frame = encode(answer);
+    BOOST_TEST((decode_feed_answer(frame).value() == answer));
+}
+
 BOOST_AUTO_TEST_CASE(the_question_whether_a_batch_begins_a_file_and_both_answers_read_back) {
     const FeedRequest request = FeedRead{.cursor = {}, .bytes = 1, .asks_files = true};
     BOOST_TEST((decode_feed_request(encode(request)).value() == request));

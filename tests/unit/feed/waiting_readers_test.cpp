@@ -176,4 +176,35 @@ BOOST_FIXTURE_TEST_CASE(a_search_waits_for_the_rounds_that_were_known_when_it_ar
     BOOST_TEST(due(0) == "b:0 ");
 }
 
+BOOST_FIXTURE_TEST_CASE(senders_take_turns_to_search_however_many_connections_they_have, World) {
+    for (const auto* who : {"a1", "a2", "b"}) BOOST_REQUIRE_EQUAL(ask(who, FeedSearch{{}, {9}, {.texts = {who}}}), "");
+    std::string turns;
+    for (int step = 0; step < 5; ++step) {
+        BOOST_TEST(due(30) == "");
+        const auto served = readers.take_newest_equal(readers.next_search().value()).value();
+        turns += served.from.routing_id + " ";
+        BOOST_REQUIRE_EQUAL(ask(served.from.routing_id, served.request), "");
+    }
+    BOOST_TEST(turns == "a1 b a2 b a1 ");
+}
+
+BOOST_FIXTURE_TEST_CASE(a_search_is_answered_at_its_deadline_and_then_no_longer_runs, World) {
+    BOOST_REQUIRE_EQUAL(ask("a", FeedSearch{}), "");
+    must_ask("b", 29, 5);
+    BOOST_TEST(due(30) == "b:5 ");
+    const auto running = readers.next_search().value();
+    now += feed_heartbeat;
+    BOOST_TEST(due(30) == "a:0 ");
+    BOOST_TEST(!readers.next_search().has_value());
+    BOOST_TEST(!readers.take_newest_equal(running).has_value());
+}
+
+BOOST_FIXTURE_TEST_CASE(a_search_does_not_run_while_there_is_no_capacity_for_its_response, World) {
+    BOOST_REQUIRE_EQUAL(ask("a", FeedSearch{}), "");
+    BOOST_TEST(due(30, limits::feed_answer_bytes_max - 1) == "");
+    BOOST_TEST(!readers.next_search().has_value());
+    now += feed_heartbeat;
+    BOOST_TEST(due(30, limits::feed_answer_bytes_max - 1) == "a:too_many_readers ");
+}
+
 BOOST_AUTO_TEST_SUITE_END()

@@ -1,5 +1,5 @@
 # Readers of bytes from outside, under libFuzzer. It comes with clang alone: the preset `fuzz`, which `./dev fuzz` builds.
-add_library(fuzzed_parsers OBJECT EXCLUDE_FROM_ALL conversations.cpp files.cpp http.cpp messages.cpp signing.cpp)
+add_library(fuzzed_parsers OBJECT EXCLUDE_FROM_ALL conversations.cpp files.cpp http.cpp messages.cpp search.cpp signing.cpp)
 target_link_libraries(fuzzed_parsers PUBLIC anel_client anel_streams ring_feed ring_status ring_settings ring_ledger
   ring_replicated ring_signing ring_transport PkgConfig::xxhash fmt::fmt nlohmann_json::nlohmann_json)
 

@@ -120,6 +120,7 @@ std::vector<Bytes> feed_messages() {
             encode(FeedAnswer{CommittedCursor{cursor, true}}),
             encode(FeedAnswer{Bounds{cursor.ledger, OutputFormat::jsonl, {1}, {100}, {5}, {9}}}),
             encode(FeedAnswer{ReadBatch{{{{3}, 99, 7, {100}, 1, "hello\n"}}, cursor, {106}}}),
+            encode(FeedAnswer{Matches{{{{3}, 99, 7, {100}, 1, "hello\n"}}, cursor, {106}}}),
             encode(FeedAnswer{ReadError{ReadFault::removed, "gone", {101}}})};
 }
 

@@ -1,0 +1,56 @@
+// The feed's `search` request, from its bytes to the filter that a node runs.
+#include "common/escape.hpp"
+#include "common/feed_protocol.hpp"
+#include "ring/services/reading/message_filter.hpp"
+#include "tests/verification/fuzz/target.hpp"
+
+namespace anel::fuzz {
+namespace {
+
+/// Returns the text of one message in each output format.
+std::vector<std::string> texts_of(std::string_view payload) {
+    std::string classic = "Container 1 \nMensagem: ";
+    append_escaped(classic, payload);
+    std::string jsonl =
+        R"({"sequence":1,"round":1,"time":"t","node":1,"client":"orders/1","client_sequence":1,"timestamp":0,)";
+    append_json_member(jsonl, "message", payload);
+    return {classic + "\n", jsonl + "}\n"};
+}
+
+/// Besides some fixed text, the filter meets its own patterns, so that there are matches.
+void run_filter(const FilterOptions& options) {
+    std::string payload = R"({"user":"Jos\u00e9 São","from":"10.0.0.7"})";
+    for (const auto& text : options.texts) payload += " " + text;
+    MessageFilter filter{options};
+    static_cast<void>(filter.query());
+    require(filter.matches_in(payload).size() == payload.size(), "each byte is marked or not");
+    for (const auto& text : texts_of(payload)) {
+        const RoundText round{.round = {1}, .first = {1}, .count = 1, .text = text};
+        MessageParser parser{round};
+        const bool passes = filter.passes(*parser.next());
+        require(!passes || filter.may_pass(round), "the quick test never hides a match");
+        require(passes || options.names_clients() || !options.excluded_texts.empty(), "a text is found in itself");
+    }
+}
+
+void read_search_request(BytesView input) {
+    const auto request = decode_feed_request(input);
+    const auto* search = request ? std::get_if<FeedSearch>(&*request) : nullptr;
+    if (search == nullptr) return;
+    require(check_filter_limits(search->filter).has_value(), "an accepted filter is within the limits");
+    require(decode_feed_request(encode(*request)) == *request, "a search is the same after packing it again");
+    run_filter(search->filter);
+}
+
+std::vector<Bytes> search_requests() {
+    const Cursor cursor{{0x5d1c07a9}, {100}, 7};
+    return {
+        encode(FeedSearch{cursor, {200}, {.texts = {"josé", "10.0.0.7"}, .whole_words = true, .ignores_case = true}}),
+        encode(FeedSearch{{}, {1}, {{"orders/*"}, {"[a-c]?"}, {R"("user":)"}, {"S"}, true, false, true}})};
+}
+
+}  // namespace
+
+Target search_target() { return {"search", read_search_request, search_requests}; }
+
+}  // namespace anel::fuzz
