@@ -12,6 +12,7 @@ from typing import Any, Iterable, Iterator
 import zmq
 
 from .events import Accepted, Disconnected, LookedUp
+from .filters import Filter, Patterns
 from .key import Key, KeyFile, read_key
 from .link import Links
 from .messages import Message
@@ -108,7 +109,8 @@ class ReaderShell:
     """The base of the threaded and asyncio readers, which differ only in how they wait."""
 
     def __init__(self, feeds: str | Iterable[str], *, start: Start = "oldest", key: KeyFile | None = None,
-                 name: str | None = None) -> None:
+                 name: str | None = None, grep: Patterns = (), exclude: Patterns = (), client: Patterns = (),
+                 exclude_client: Patterns = (), ignore_case: bool = False, whole_words: bool = False) -> None:
         """Creates a reader, which connects on the first read.
 
         feeds: the "host:port" of each node's ANEL_FEED_PORT, in the same syntax as a client's nodes.
@@ -117,9 +119,17 @@ class ReaderShell:
         key: the key file that `anel key new` created, if the ring uses keys.
         name: commits the cursor under this name, so that retention keeps all unread messages. If the name already
             exists, `start` is ignored unless it is a cursor. A message counts as handled once you read the next one.
+        grep, exclude: a literal string (str or bytes), or a list of them. A payload must contain all of `grep`, and none
+            of `exclude`. `ignore_case` and `whole_words` apply to both, like -i and -w of `anel read`.
+        client, exclude_client: a pattern such as "orders/*", or a list of them. The sender's id must match one of
+            `client`, and none of `exclude_client`. In the `classic` format, reading raises Unreadable.
+
+        Raises ValueError if a pattern is empty, or if there are more than 32 patterns or 4,096 bytes of them.
         """
         addresses = parse_nodes(feeds)
-        self._tailer = Tailer(addresses, start)
+        only = Filter(grep=grep, exclude=exclude, client=client, exclude_client=exclude_client, ignore_case=ignore_case,
+                      whole_words=whole_words)
+        self._tailer = Tailer(addresses, start, None if only.is_empty else only)
         self._name = None if name is None else Name(addresses, name)
         secret = None if key is None else read_key(key)
         self._reading = _Line(self._tailer, secret)

@@ -17,6 +17,7 @@ import msgpack
 from .adaptive_timeout import AdaptiveTimeout
 from .dialer import Dialer
 from .events import CloseLink, OpenLink, Send
+from .filters import Filter
 from .messages import Message, RoundText
 from .options import Address, Timing
 from .outcome import Unreadable
@@ -32,6 +33,7 @@ EMPTY_ANSWERS_MAX = 5  # each takes one heartbeat interval
 BATCH_BYTES = 256 * 1024
 FINAL = ("malformed", "other_ledger", "other_history", "name_refused", "removed", "damaged")
 
+_TEXT_EXCHANGES = (("read", "batch"), ("search", "matches"))  # the requests that are answered with parts
 _HEADER_BYTES = 128  # enough for the fields that precede the rows of a response
 _EPOCH = datetime.fromtimestamp(0, timezone.utc)
 _MICROSECOND = timedelta(microseconds=1)
@@ -63,9 +65,11 @@ class Cursor(NamedTuple):
 class Position:
     """Tracks a reader's position. It looks up the starting cursor, has a node verify it, and reads from there."""
 
-    def __init__(self, start: Start) -> None:
+    def __init__(self, start: Start, only: Filter | None = None) -> None:
         """Raises ValueError or TypeError if `start` is invalid."""
         self.can_fetch = False  # the current node sends decoded rows; nodes before 1.2 only send text
+        self.only = only
+        self._search_to: int | None = None  # nodes search up to this sequence; later messages are filtered here
         self._start = start
         self._since: datetime | None = None
         self._cursor: Cursor | None = None  # None until the start has been looked up
@@ -102,12 +106,20 @@ class Position:
 
     @property
     def given(self) -> Cursor | None:
-        """The position after the last message returned by next(), or None until the start has been verified."""
+        """The position after the last message that was returned or filtered out, or None until the start has been verified."""
+        if self.only and self.begun and not self.received and not self._broken:
+            return self._cursor
         return Cursor.parse(self._last.cursor) if self._last else self.begun
+
+    @property
+    def is_searching(self) -> bool:
+        return self._cursor is not None and self._cursor.sequence < (self._search_to or 0)
 
     def request(self) -> list[Any]:
         if not self._knows_format or self._removed:
             return [VERSION, "find", (self._since - _EPOCH) // _MICROSECOND if self._since else 0, 0, 0]
+        if self.only and self.begun and self.is_searching:
+            return [VERSION, "search", str(self._cursor), self._search_to, *self.only.fields]
         return [VERSION, "fetch" if self.can_fetch else "read", str(self._cursor), BATCH_BYTES if self.begun else 0]
 
     def take(self, answer: Any) -> bool:
@@ -115,19 +127,22 @@ class Position:
 
         @return False if another node should be tried, because this one is behind or has had nothing new for a while.
         @raise ValueError, OverflowError: the response is invalid. The position is unchanged.
-        @raise Unreadable: the next messages have been removed.
+        @raise Unreadable: the next messages have been removed, or the output has no client ids to filter by.
         """
         asked = self.request()[1]
         match answer:
             case [1, "bounds", _, str(), *_] if answer[3] not in ("classic", "jsonl"):
                 raise NewerFormat
+            case [1, "bounds", _, "classic", *_] if self.only and self.only.names_clients:
+                raise Unreadable("malformed", "this output uses the classic format, which does not record client ids; "
+                                 "filtering by client requires jsonl")
             case [1, "bounds", str(ledger), _, int(oldest), int(end), int(first), _, _, _, *_] if asked == "find":
                 self._take_bounds(ledger, oldest, end, first)
                 return True
             case [1, "messages", str(after), int(end), list(rows), *_] if asked == "fetch":
                 messages = _messages(rows)
                 return self._take_messages(Cursor.parse(after), end, list(map(itemgetter(0), rows)), messages)
-            case [1, "batch", str(after), int(end), list(parts), *_] if asked == "read":
+            case [1, _, str(after), int(end), list(parts), *_] if (asked, answer[1]) in _TEXT_EXCHANGES:
                 cursor, rounds = Cursor.parse(after), list(map(_round_text, parts))
                 sequences = [sequence for one in rounds for sequence in range(one.first, one.last + 1)]
                 parsed = (message for one in rounds for message in one.messages(cursor.ledger))
@@ -136,9 +151,12 @@ class Position:
 
     def refused(self, error: Unreadable) -> None:
         """Called with a permanent error after all nodes have failed. Raises it unless the reader can recover."""
-        if error.code != "removed" or not self._wants_oldest or self._removed:
+        if error.code == "malformed" and self.request()[1] == "search":
+            self._search_to = 0  # the nodes are too old, or lack a locale
+        elif error.code == "removed" and self._wants_oldest and not self._removed:
+            self._removed = error
+        else:
             raise error
-        self._removed = error
 
     def _take_bounds(self, ledger: str, oldest: int, end: int, first: int) -> None:
         if self._cursor is None:
@@ -153,13 +171,23 @@ class Position:
                 raise removed  # older messages still exist, so this is a gap in the ledger
             self._cursor = Cursor(self._cursor.ledger, oldest - 1)
         self._knows_format = True
+        if self.only and self._search_to is None:
+            self._search_to = end
 
     def _take_messages(self, after: Cursor, end: int, sequences: list[int], messages: Iterable[Message]) -> bool:
         assert self._cursor is not None
         expected = range(self._cursor.sequence + 1, after.sequence + 1)
-        has_gap = after.sequence - self._cursor.sequence != len(sequences) or sequences != list(expected)
+        is_search = self.request()[1] == "search"
+        if is_search:
+            has_gap = after.sequence < self._cursor.sequence or sequences != sorted({one for one in sequences if one in expected})
+        else:
+            has_gap = after.sequence - self._cursor.sequence != len(sequences) or sequences != list(expected)
         if has_gap or self._cursor.ledger not in ("", after.ledger):
             raise ValueError("the response does not start at the cursor")
+        if is_search and end <= self._cursor.sequence:
+            self._search_to = 0  # this replica is behind, and only a read can wait for it
+        if self.only:
+            messages = filter(self.only.passes, messages)
         received: deque[Message] = deque()
         broken = None
         try:
@@ -169,8 +197,8 @@ class Position:
         # Update the cursor last, so that Ctrl-C during parsing cannot skip messages.
         self._cursor, self.received, self._broken, self.begun = after, received, broken, self.begun or after
         self._wants_oldest = self._wants_oldest and not sequences
-        self._empty_answers = 0 if sequences else (self._empty_answers + 1) % EMPTY_ANSWERS_MAX
-        return end >= after.sequence and bool(sequences or self._empty_answers)
+        self._empty_answers = 0 if expected else (self._empty_answers + 1) % EMPTY_ANSWERS_MAX
+        return end >= after.sequence and bool(expected or self._empty_answers)
 
 
 def _messages(rows: list[Any]) -> list[Message]:
@@ -381,14 +409,18 @@ class Asker:
 class Tailer(Asker):
     """Fetches messages from the feeds."""
 
-    def __init__(self, feeds: list[Address], start: Start) -> None:
-        self.position = Position(start)
+    def __init__(self, feeds: list[Address], start: Start, only: Filter | None = None) -> None:
+        self.position = Position(start, only)
         super().__init__(feeds, self.position)
 
     def resume(self, cursor: Cursor) -> None:
         """Starts at `cursor`, unless the reader already has one. Must be called before the first request."""
         if not self.position.has_cursor:
-            self._questions = self.position = Position(str(cursor))
+            self._questions = self.position = Position(str(cursor), self.position.only)
+
+    def read_ahead(self, link: int, frame: bytes, now: float) -> None:
+        if not self.position.is_searching:
+            super().read_ahead(link, frame, now)
 
     def _connected(self, frame: bytes) -> None:
         self.position.can_fetch = False
