@@ -3,6 +3,7 @@
 
 #include <fmt/format.h>
 
+#include "anel/options.hpp"
 #include "common/lines.hpp"
 #include "common/reading/named_reader.hpp"
 #include "common/try.hpp"
@@ -128,14 +129,20 @@ Result<void> choose_output(const ReadFlags& flags, ReadOptions& options) {
 }
 
 Result<void> choose_source(const ReadFlags& flags, ReadOptions& options) {
-    auto chosen = ANEL_TRY(open_source(flags.where, flags.key_file));
+    auto where = flags.where;
+    if (const auto feeds = variable("ANEL_FEEDS"); where.empty() && !feeds.empty()) {
+        if (!client::parse_nodes(feeds))
+            return misuse("ANEL_FEEDS '{}': allowed: the host:port of each feed, separated by commas", feeds);
+        where = {feeds};
+    }
+    auto chosen = ANEL_TRY(open_source(where, flags.key_file));
     options.searcher = make_searcher(chosen, options.filter);
     options.source = std::move(chosen.source);
     options.folder = std::move(chosen.folder);
     const auto before = flags.before.value_or(flags.around);
     const auto after = flags.after.value_or(flags.around);
     if (before > 0 || after > 0)
-        options.context.emplace(ANEL_TRY(open_source(flags.where, flags.key_file)).source, before, after,
+        options.context.emplace(ANEL_TRY(open_source(where, flags.key_file)).source, before, after,
                                 options.selection.follow);
     return {};
 }
@@ -262,6 +269,7 @@ Command reading_command(const char* name, const char* summary, bool follow) {
         .excludes = {"--reader"};
     add_key_option(command, flags->key_file);
     command.footer =
+        "Without FOLDER or HOST:PORT, reads from the feeds in ANEL_FEEDS if that is set.\n"
         "Only durable messages are shown. Without --short, --raw, -z or --json, they appear as in output.txt.\n"
         "Exit codes: 0 all messages were printed, or Ctrl-C was pressed while waiting for more, 1 reading failed\n"
         "or was interrupted (causes include missing or damaged messages, a cursor from a different history, a\n"
