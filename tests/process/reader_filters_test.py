@@ -1,0 +1,98 @@
+"""The Python reader's filters give what `anel read` gives, and ANEL_FEEDS names the feeds."""
+
+import asyncio
+import os
+import random
+
+import anel
+import anel.aio
+from tests.support.process import SEED, TIMEOUT, main, wait_until
+from tests.support.reading import KnownRing, ReadingTest, change, json_rows, lines, numbered, run
+from tests.support.relay import as_release_1_2, relayed
+
+UNICODE = os.environ | {"LC_ALL": "C.UTF-8"}
+WORDS = [*"alice Alice_ são SÃO ς Σ ß ẞ İ i µ 7 ٣ - \" \\ \\n \n \\u00e3 \\u00C3 \\ud83d\\ude00 \\ud83d 😀 \\/ / 10.0.0.7".split(" "), " ", " "]
+CLIENTS = ("orders/1", "orders/22", "billing", "a*b")
+GLOBS = (*CLIENTS, "orders/*", "*[12]", "[^o]*", "[!b]*", r"a\*b", r"billin\g", "orders/?")
+
+
+def until_idle(reader, end):
+    """The sequences of the messages that the reader returns, up to the ledger's end."""
+    def has_passed_the_end():
+        while message := reader.read(0.005):
+            found.append(message.sequence)
+        given = reader._tailer.position.given
+        return given and given.sequence == end
+    found = []
+    wait_until(has_passed_the_end, "the reader is at the end", step=0)
+    return found
+
+
+class Python(ReadingTest):
+    def test_random_filters_equal_those_of_the_command_on_a_new_node_and_on_an_old_one(self):
+        def text(most):
+            return "".join(dice.choices(WORDS, k=dice.randint(1, most)))
+
+        def some(choose):
+            return [choose() for _ in range(dice.choice((0, 0, 1, 2)))]
+        dice = random.Random(SEED)
+        ring = self.enterContext(KnownRing("jsonl"))
+        for client in CLIENTS:
+            ring.write([text(9).encode() + dice.choice((b"", b"", b"\xc3")) for _ in range(100)], client)
+        old_feed, _ = self.enterContext(relayed(ring.feed(0), as_release_1_2))
+        for _ in range(80):
+            lists = {"grep": [dice.choice((str, str.swapcase))(text(1))], "exclude": some(lambda: text(2)),
+                     "client": some(lambda: dice.choice(GLOBS)), "exclude_client": some(lambda: dice.choice(GLOBS))[:1]}
+            flags = {"ignore_case": dice.random() < 0.5, "whole_words": dice.random() < 0.5}
+            options = [f"--{name.replace('_', '-')}={value}" for name, values in lists.items() for value in values]
+            options += ["-i"] * flags["ignore_case"] + ["-w"] * flags["whole_words"]
+            wanted = [row["sequence"] for row in json_rows(self.must("read", ring.data, "--json", *options, env=UNICODE))]
+            for feed in ring.feed(0), old_feed:
+                with anel.Reader(feed, **lists, **flags) as reader:
+                    self.assertEqual(until_idle(reader, 400), wanted, (feed, options, SEED))
+
+    def test_the_node_searches_old_messages_and_the_reader_then_follows_and_commits_past_what_it_skipped(self):
+        ring = self.filled(2)
+        with relayed(ring.feed(0)) as (feed, exchanges), anel.Reader(feed, grep="e 3", name="alerts") as reader:
+            self.assertEqual(reader.read(TIMEOUT).payload, b"message 3")
+            ring.write([b"other", b"the 3rd", b"another"])
+            self.assertEqual((reader.read(TIMEOUT).payload, reader.done(TIMEOUT)), (b"the 3rd", True))
+        self.assertEqual(sum(len(response[3]) for _, response in exchanges if response[0] in ("matches", "messages")), 1 + 3)
+        self.assertRegex(self.must("reader", "list", ring.data), rb"alerts +17 +0")
+
+    def test_damage_is_raised_after_the_matches_before_it_and_the_search_can_resume(self):
+        async def payloads(start):
+            async with anel.aio.Reader(ring.feed(0), start=start, grep="message 1") as reader:
+                found.append((await reader.read(TIMEOUT)).payload)
+                await reader.read(TIMEOUT)
+        ring, found = self.filled(2), []
+        change(ring.file(1), b"message 3", b"massage 3")
+        with self.assertRaisesRegex(anel.Unreadable, "sequences 3 to 4 cannot be read") as raised:
+            asyncio.run(payloads("oldest"))
+        asyncio.run(payloads(raised.exception.resume))
+        self.assertEqual(found, [b"message 1", b"message 10"])
+
+    def test_a_bad_filter_is_refused_with_what_is_allowed(self):
+        for options, error, why in (({"grep": ""}, ValueError, "grep has an empty pattern"),
+                                    ({"exclude": [3]}, TypeError, "exclude is .3.; allowed: a str or bytes"),
+                                    ({"grep": "x" * 4097}, ValueError, "allowed: 32 patterns with 4096 bytes"),
+                                    ({"client": ["x"] * 33}, ValueError, "allowed: 32 patterns"),
+                                    ({"client": "[[:digit:]]"}, ValueError, r"sets such as \[0-9\]"),
+                                    ({"client": "x", "ignore_case": True}, ValueError, "ignore_case requires grep or exclude")):
+            self.assertRaisesRegex(error, why, anel.Reader, "127.0.0.1:1", **options)
+        with anel.Reader(self.filled(0).feed(0), client="writer") as reader:
+            self.assertRaisesRegex(anel.Unreadable, "requires jsonl", reader.read, TIMEOUT)
+
+
+class Variable(ReadingTest):
+    def test_anel_feeds_names_the_feeds_unless_the_command_line_names_a_source(self):
+        ring = self.filled(0)
+        good, bad = (os.environ | {"ANEL_FEEDS": feeds, "ANEL_DATA": "/nonexistent"} for feeds in (ring.feed(0), ring.data))
+        for words, environment in (["read"], good), (["watch", "-n", 2, "--count", 2], good), (["read", ring.data], bad):
+            self.assertEqual(run(*words, "--raw", env=environment), (0, lines(numbered(1, 2)), ""))
+        self.assertEqual(run("read", "--grep", "2", "-B", 1, "--raw", env=good)[1], lines(numbered(1, 2)))
+        self.assert_fails(run("read", env=bad), 2, "ANEL_FEEDS '.*': allowed: the host:port of each feed")
+
+
+if __name__ == "__main__":
+    main()
