@@ -1,7 +1,10 @@
 #include "ring/services/status/http_access.hpp"
 
+#include <fmt/format.h>
+
 #include "common/endpoint.hpp"
 #include "common/lines.hpp"
+#include "ring/os/crc32c.hpp"
 #include "ring/transport/address.hpp"
 
 namespace anel {
@@ -25,12 +28,36 @@ bool is_for_another_site(const HttpRequest& request) {
     return (site == "cross-site" || site == "same-site") && request.header("Sec-Fetch-Mode") != "navigate";
 }
 
-/// @param list  for example `theme=dark; anel_token=4f1c...`, where the separator is `;`
-bool has_entry(std::string_view list, char separator, std::string_view entry) {
-    while (!list.empty()) {
-        if (same_token(trimmed(take_until(separator, list)), entry)) return true;
+constexpr std::string_view cookie_prefix = "anel_";
+
+bool has_in_query(std::string_view query, const std::string& token) {
+    while (!query.empty()) {
+        if (same_token(take_until('&', query), "token=" + token)) return true;
     }
     return false;
+}
+
+bool has_in_headers(const HttpRequest& request, const std::string& token) {
+    for (auto cookies = request.header("Cookie").value_or(""); !cookies.empty();) {
+        auto cookie = trimmed(take_until(';', cookies));
+        if (take_until('=', cookie).starts_with(cookie_prefix) && same_token(cookie, token)) return true;
+    }
+    return same_token(request.header("Authorization").value_or(""), "Bearer " + token);
+}
+
+/// Moves the token from the URL into a cookie, so that it disappears from the address bar.
+HttpResponse store_in_cookie(const HttpRequest& request, const std::string& token) {
+    std::string location{request.path};
+    for (auto query = request.query; !query.empty();) {
+        const auto parameter = take_until('&', query);
+        if (!parameter.starts_with("token=")) location.append(location == request.path ? "?" : "&").append(parameter);
+    }
+    // Browsers share cookies between all ports of a host, so each token needs a cookie name of its own. Behind a TLS
+    // proxy, mark the cookie as Secure so that the browser never sends it over plain HTTP.
+    const auto cookie =
+        fmt::format("{}{:08x}={}; Path=/; HttpOnly; SameSite=Lax{}", cookie_prefix, crc32c(as_bytes(token)), token,
+                    request.header("X-Forwarded-Proto") == "https" ? "; Secure" : "");
+    return plain_answer(303, "the token has been stored in a cookie", {{"Set-Cookie", cookie}, {"Location", location}});
 }
 
 }  // namespace
@@ -42,19 +69,9 @@ std::optional<HttpResponse> check_access(const HttpRequest& request, const std::
         refusals.add(&RefusalCounters::http_other_site, request.address, "cross-site request for the status page");
         return plain_answer(403, "cross-site requests are not allowed");
     }
-    const auto cookie = "anel_token=" + token;
-    if (has_entry(request.query, '&', "token=" + token)) {
-        // Move the token into a cookie, so that it disappears from the address bar. Behind a TLS proxy, mark the cookie
-        // as Secure so that the browser never sends it over plain HTTP.
-        const auto* secure = request.header("X-Forwarded-Proto") == "https" ? "; Secure" : "";
-        return plain_answer(303, "the token has been stored in a cookie",
-                            {{"Set-Cookie", cookie + "; Path=/; HttpOnly; SameSite=Lax" + secure},
-                             {"Location", std::string{request.path}}});
-    }
-    const bool knows_token = same_token(request.header("Authorization").value_or(""), "Bearer " + token) ||
-                             has_entry(request.header("Cookie").value_or(""), ';', cookie);
+    if (has_in_query(request.query, token)) return store_in_cookie(request, token);
     const bool is_open_here = local == LocalAccess::all || request.path == "/metrics";
-    if (knows_token || (is_open_here && is_from_here(request))) return std::nullopt;
+    if (has_in_headers(request, token) || (is_open_here && is_from_here(request))) return std::nullopt;
     refusals.add(&RefusalCounters::http_without_token, request.address, "the status page requires a token");
     return plain_answer(401, "a token is required: run anel status --page to get a link that includes it",
                         {{"WWW-Authenticate", "Bearer"}});
