@@ -193,12 +193,30 @@ private:
         key_ = ANEL_TRY(new_key_pair());
         auto options = transport_options(settings_, process_->incarnation, key_, address.host);
         options.client_keys = backend_->read_keys();
+        note_keys(options.client_keys);
         options.landmark = address.landmark;
         bind_host_ = options.bind_host;
         transport_ = ANEL_TRY(Transport::open(context_, options));
         ANEL_TRY(backend_->record_address(bind_host_, transport_->registration()));
         page_.emplace(*process_, report_requests_, context_, key_);
-        return settings_.http_port != 0 ? page_->start(transport_->refusals()) : Result<void>{};
+        if (settings_.http_port == 0) return {};
+        return page_->start(transport_->refusals(),
+                            {.folder = settings_.data,
+                             .known_durable = known_durable_,
+                             .needs_token = [this] { return std::chrono::steady_clock::now() >= open_until_.load(); },
+                             .why_stale = [this] { return why_stale(); }});
+    }
+
+    /// The search view is open to all viewers of the status page exactly as long as the feed is open to everyone.
+    void note_keys(const ClientKeys& keys) {
+        using Time = std::chrono::steady_clock::time_point;
+        const bool is_open = !keys.needed && settings_.read_access == ReadAccess::open;
+        open_until_ = is_open ? keys.until.value_or(Time::max()) : Time::min();
+    }
+
+    std::string_view why_stale() const {
+        if (const char* why = why_paused_) return why;
+        return health_.now().reaches_quorum() ? "" : "it finds no working leader among the servers";
     }
 
     /// Returns null unless the data folder is a replica of a remote ledger.
@@ -228,10 +246,7 @@ private:
                 .guard = transport_->guard(),
                 .known_durable = known_durable_,
                 .known_round = [this] { return known_round(); },
-                .why_stale = [this]() -> std::string_view {
-                    if (const char* why = why_paused_) return why;
-                    return health_.now().reaches_quorum() ? "" : "it finds no working leader among the servers";
-                },
+                .why_stale = [this] { return why_stale(); },
                 .found_damage = [this](Sequence first) { retention_->check_again(first); },
                 .admit_reader = [this](const CommitCursor& request) { return backend_->admit_reader(request); }};
     }
@@ -246,6 +261,7 @@ private:
                  process_->incarnation.value, at.clients, at.nodes, settings_.data, history.tip.round.value);
         CursorChecks cursor_checks{settings_.data, backend_->ledger().id(), remote_ledger()};
         const auto set_feed_keys = [this](const ClientKeys& keys) {
+            note_keys(keys);
             if (feed_) feed_->clients_are(keys);
         };
         std::function<std::string()> slow_servers;
@@ -301,6 +317,7 @@ private:
     SharedHealth health_;
     std::atomic<const char*> why_paused_ = nullptr;
     std::atomic<Round> known_durable_ = unknown_round;
+    std::atomic<std::chrono::steady_clock::time_point> open_until_{};  ///< see note_keys()
     std::optional<RetentionThread> retention_;
     std::optional<ProcessInfo> process_;
     KeyPair key_;

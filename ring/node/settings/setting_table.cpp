@@ -218,6 +218,8 @@ const std::vector<Setting>& setting_table() {
                "HTTP port for the status page, metrics and health checks; 0: off"),
         address({"http_bind", "ANEL_HTTP_BIND"}, &S::http_bind,
                 "HTTP listen address; change it to allow remote access"),
+        one_of<bool>({"http_search", "ANEL_HTTP_SEARCH"}, {{"on", true}, {"off", false}}, at(&S::http_search),
+                     "whether the status page has a search view"),
         number({"feed_port", "ANEL_FEED_PORT"}, {0, port_max}, at(&S::feed_port),
                "port from which readers fetch messages; 0: off"),
         one_of<ReadAccess>({"read_access", "ANEL_READ_ACCESS"},

@@ -35,6 +35,7 @@ struct Settings {
     std::uint16_t http_port = 0;     ///< 0 disables the status page
     /// The status page has its own listen address because it displays the contents of messages.
     std::string http_bind = "localhost";
+    bool http_search = true;      ///< the status page has a search view
     std::uint16_t feed_port = 0;  ///< 0 disables the feed
     ReadAccess read_access = ReadAccess::open;
     std::string data = "shared_data";

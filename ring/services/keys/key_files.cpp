@@ -16,7 +16,6 @@ namespace anel {
 namespace {
 
 constexpr std::string_view ending = ".key";
-constexpr const char* page_secret = "page.token";
 constexpr std::size_t token_letters = 32;
 
 Result<void> copy_key(FileSystem& files, int from, const Folders& to, int folder, const std::string& name) {
@@ -196,28 +195,28 @@ std::optional<Certificate> read_status_certificate(const std::filesystem::path& 
     return std::move(*own);
 }
 
-Result<std::string> page_token(FileSystem& files, const std::filesystem::path& data) {
-    if (std::error_code ignored; std::filesystem::exists(secret_page_token, ignored)) {
-        const auto text = ANEL_TRY(read_key_file(files, AT_FDCWD, secret_page_token));
+Result<std::string> http_token(FileSystem& files, const std::filesystem::path& data, const HttpTokenFile& file) {
+    if (std::error_code ignored; std::filesystem::exists(file.secret, ignored)) {
+        const auto text = ANEL_TRY(read_key_file(files, AT_FDCWD, file.secret));
         const auto token = text.substr(0, text.find_first_of("\r\n"));
         // The token must be valid in both a URL and a cookie.
         const auto fits = [](char letter) {
             return std::isalnum(static_cast<unsigned char>(letter)) != 0 || letter == '-' || letter == '_';
         };
         if (token.size() >= token_letters && std::ranges::all_of(token, fits)) return token;
-        return failure(ErrorCode::bad_configuration,
-                       fmt::format("{} must have at least {} characters (letters, digits, - and _)", secret_page_token,
-                                   token_letters),
-                       "openssl rand -hex 16 generates a suitable token");
+        return failure(
+            ErrorCode::bad_configuration,
+            fmt::format("{} must have at least {} characters (letters, digits, - and _)", file.secret, token_letters),
+            "openssl rand -hex 16 generates a suitable token");
     }
     const auto folders = ANEL_TRY(open_key_folders(data));
-    ANEL_TRY(write_missing_key(files, folders.anel.get(), page_secret, new_token() + "\n"));
-    auto text = ANEL_TRY(read_key_file(files, folders.anel.get(), page_secret));
+    ANEL_TRY(write_missing_key(files, folders.anel.get(), file.name, new_token() + "\n"));
+    auto text = ANEL_TRY(read_key_file(files, folders.anel.get(), file.name));
     text.resize(std::min(text.find('\n'), text.size()));
     if (text.size() >= token_letters) return text;
     return failure(ErrorCode::malformed,
-                   fmt::format("{} is too short", (folders.path / ledger_folder / page_secret).string()),
-                   damaged_key_hint(folders, page_secret));
+                   fmt::format("{} is too short", (folders.path / ledger_folder / file.name).string()),
+                   damaged_key_hint(folders, file.name));
 }
 
 Result<bool> keys_are_needed(const Folders& folders) {
@@ -277,7 +276,7 @@ Result<bool> revoke_key(FileSystem& files, const Folders& folders, const std::st
 }
 
 Result<void> copy_keys(FileSystem& files, const Folders& from, const Folders& to) {
-    for (const auto* name : {server_secret, server_public, page_secret}) {
+    for (const auto* name : {server_secret, server_public, page_token_file.name}) {
         ANEL_TRY(copy_key(files, from.anel.get(), to, to.anel.get(), name));
     }
     const auto names = ANEL_TRY(clients_with_keys(from));

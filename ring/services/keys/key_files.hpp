@@ -1,5 +1,5 @@
 // The credentials stored with the ledger: the ring's key pair, the public keys of authorized clients, the status key,
-// and the status page token. docs/reference/DISK.md lists the files.
+// and the status page tokens. docs/reference/DISK.md lists the files.
 #pragma once
 
 #include <filesystem>
@@ -14,8 +14,15 @@ namespace anel {
 inline constexpr const char* server_secret = "server.key_secret";
 /// A Compose or Kubernetes secret that overrides the ring's key pair.
 inline constexpr const char* secret_ring_key = "/run/secrets/anel_ring/server.key_secret";
-/// A mounted secret that overrides the token for the status page and metrics.
-inline constexpr const char* secret_page_token = "/run/secrets/anel_http/token";
+/// Where a token for a node's HTTP port is stored.
+struct HttpTokenFile {
+    const char* name;    ///< in `.anel`
+    const char* secret;  ///< a mounted secret that overrides it
+};
+/// The token for the status page and metrics.
+inline constexpr HttpTokenFile page_token_file{"page.token", "/run/secrets/anel_http/token"};
+/// The token that also opens the search view, and thus all messages. Backups do not contain it.
+inline constexpr HttpTokenFile search_token_file{"search.token", "/run/secrets/anel_http/search_token"};
 /// The ring's public key, in `.anel`.
 inline constexpr const char* server_public = "server.key";
 /// A key pair in `.anel` that permits only status requests. Anyone who can read the folder can use it.
@@ -67,8 +74,9 @@ inline constexpr const char* nobody_has_a_key =
 /// ledger, the ring has no keys, or no node has run since the first key was created.
 [[nodiscard]] std::optional<Certificate> read_status_certificate(const std::filesystem::path& data);
 
-/// The token that the status pages require from browsers on other machines. It is created on first use.
-[[nodiscard]] Result<std::string> page_token(FileSystem& files, const std::filesystem::path& data);
+/// Reads a token, and creates it on first use.
+[[nodiscard]] Result<std::string> http_token(FileSystem& files, const std::filesystem::path& data,
+                                             const HttpTokenFile& file);
 
 /// Whether clients need a key. This is true as long as `.anel/clients` exists, even if it is empty, because deleting
 /// the last key file must not open the ring to everyone.

@@ -1,6 +1,6 @@
 # Writes the status page's files into a C++ source. Usage: cmake -D FOLDER=... -D OUT=... -P embed_page.cmake
 set(source "// Generated from ring/services/status/page/ by the build.\n#include \"ring/services/status/page.hpp\"\n\nnamespace anel::page {\n")
-foreach(pair "html;index.html" "script;page.js" "style;page.css")
+foreach(pair "html;index.html" "script;page.js" "style;page.css" "search_html;search.html" "search_script;search.js")
   list(GET pair 0 name)
   list(GET pair 1 file)
   file(READ "${FOLDER}/${file}" text)

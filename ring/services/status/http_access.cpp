@@ -63,17 +63,24 @@ HttpResponse store_in_cookie(const HttpRequest& request, const std::string& toke
 }  // namespace
 
 std::optional<HttpResponse> check_access(const HttpRequest& request, const std::string& token, RefusalLog& refusals,
-                                         LocalAccess local) {
+                                         LocalAccess local, const SearchAccess& search) {
     if (request.path == "/healthz" || request.path == "/readyz") return std::nullopt;
     if (is_for_another_site(request)) {
         refusals.add(&RefusalCounters::http_other_site, request.address, "cross-site request for the status page");
         return plain_answer(403, "cross-site requests are not allowed");
     }
+    if (!search.token.empty() && has_in_query(request.query, search.token))
+        return store_in_cookie(request, search.token);
     if (has_in_query(request.query, token)) return store_in_cookie(request, token);
+    if (!search.token.empty() && has_in_headers(request, search.token)) return std::nullopt;
+    const bool is_search = !search.token.empty() && request.path.starts_with(search_path);
     const bool is_open_here = local == LocalAccess::all || request.path == "/metrics";
-    if (has_in_headers(request, token) || (is_open_here && is_from_here(request))) return std::nullopt;
+    const bool may_see_page = has_in_headers(request, token) || (is_open_here && is_from_here(request));
+    if (may_see_page && !(is_search && search.is_required)) return std::nullopt;
     refusals.add(&RefusalCounters::http_without_token, request.address, "the status page requires a token");
-    return plain_answer(401, "a token is required: run anel status --page to get a link that includes it",
+    return plain_answer(401,
+                        fmt::format("a token is required: run anel status {} to get a link that includes it",
+                                    is_search ? "--search" : "--page"),
                         {{"WWW-Authenticate", "Bearer"}});
 }
 

@@ -31,13 +31,16 @@ HttpOptions page_options(RefusalLog& refusals) {
 
 Result<std::unique_ptr<PageServer>> PageServer::start(const std::vector<std::string>& hosts, std::uint16_t port,
                                                       std::string token, RefusalLog& refusals, Handler handler,
-                                                      LocalAccess local) {
+                                                      LocalAccess local, std::unique_ptr<SearchView> search) {
     auto started = std::make_unique<PageServer>();
     auto* page = started.get();
+    page->search_ = std::move(search);
     const auto route = [page, token = std::move(token), &refusals, local](const HttpRequest& request) -> HttpRoute {
         if (request.method != "GET" && request.method != "HEAD")
             return {plain_answer(405, "GET only", {{"Allow", "GET, HEAD"}})};
-        if (auto refusal = check_access(request, token, refusals, local)) return {std::move(*refusal)};
+        const auto for_search = page->search_ ? page->search_->access() : SearchAccess{};
+        if (auto refusal = check_access(request, token, refusals, local, for_search)) return {std::move(*refusal)};
+        if (page->search_ && request.path == "/search/results") return {page->pass_to_search(request)};
         return {page->queue_for_handler(std::string{request.path})};
     };
     page->server_ = ANEL_TRY(HttpServer::listen(hosts, port, page_options(refusals), route));
@@ -52,6 +55,15 @@ HttpHandler PageServer::queue_for_handler(std::string path) {
         const std::lock_guard lock{mutex_};
         jobs_.push_back({path, std::move(exchange)});
         has_job_.notify_one();
+    };
+}
+
+HttpHandler PageServer::pass_to_search(const HttpRequest& request) {
+    return [this, address = request.address, query = std::string{request.query}](
+               const std::string&, std::shared_ptr<HttpExchange> exchange) {
+        search_->search(address, query, [this, exchange = std::move(exchange)](HttpResponse answer) mutable {
+            server_->post([exchange = std::move(exchange), answer = std::move(answer)] { exchange->answer(answer); });
+        });
     };
 }
 

@@ -7,7 +7,7 @@
 #include <thread>
 
 #include "ring/services/http/server.hpp"
-#include "ring/services/status/http_access.hpp"
+#include "ring/services/status/search_view.hpp"
 
 namespace anel {
 
@@ -20,10 +20,12 @@ public:
     ///     send it as a bearer token or a cookie. Opening a link with `?token=` sets the cookie.
     /// @param handler  called on a worker thread, for one request at a time.
     /// @param refusals  must outlive the server.
+    /// @param search  answers `/search/results`; null if there is no search view.
     [[nodiscard]] static Result<std::unique_ptr<PageServer>> start(const std::vector<std::string>& hosts,
                                                                    std::uint16_t port, std::string token,
                                                                    RefusalLog& refusals, Handler handler,
-                                                                   LocalAccess local = LocalAccess::all);
+                                                                   LocalAccess local = LocalAccess::all,
+                                                                   std::unique_ptr<SearchView> search = nullptr);
     /// Waits for the handler if it is running.
     ~PageServer() {
         if (server_) server_->stop();
@@ -36,10 +38,12 @@ private:
     };
 
     [[nodiscard]] HttpHandler queue_for_handler(std::string path);
+    [[nodiscard]] HttpHandler pass_to_search(const HttpRequest& request);
     void run_jobs(const std::stop_token& stop, const Handler& handler);
 
     std::unique_ptr<HttpServer> server_;
-    std::mutex mutex_;  ///< guards `jobs_`
+    std::unique_ptr<SearchView> search_;  ///< destroyed after `serving_`, which calls it, and before `server_`
+    std::mutex mutex_;                    ///< guards `jobs_`
     std::condition_variable_any has_job_;
     std::deque<Job> jobs_;
     std::jthread worker_;   ///< runs the handler, which may block

@@ -19,6 +19,8 @@ constexpr std::chrono::milliseconds picture_lasts{400};
 constexpr std::chrono::milliseconds answer_timeout_min{400};
 constexpr std::chrono::seconds report_timeout{2};
 constexpr std::size_t lines_shown = 15;
+/// As it appears in page/index.html.
+constexpr std::string_view search_link = R"(<a href="/search">Search</a>)";
 
 }  // namespace
 
@@ -31,14 +33,19 @@ StatusPage::StatusPage(const ProcessInfo& process, Mailbox<ReportRequest>& reque
       ring_{process.settings.node.self, process.settings.nodes_expected,
             [&process](Sequence newest) { return read_last_round(process.settings.data, newest); }} {}
 
-Result<void> StatusPage::start(RefusalLog& refusals) {
+Result<void> StatusPage::start(RefusalLog& refusals, SearchViewOptions search) {
     const auto& settings = process_.settings;
     FileSystem files;
-    const auto token = ANEL_TRY(page_token(files, settings.data));
+    const auto token = ANEL_TRY(http_token(files, settings.data, page_token_file));
     const auto local = settings.read_access == ReadAccess::open ? LocalAccess::all : LocalAccess::metrics;
+    std::unique_ptr<SearchView> view;
+    if (settings.http_search) {
+        auto search_token = ANEL_TRY(http_token(files, settings.data, search_token_file));
+        view = std::make_unique<SearchView>(std::move(search), std::move(search_token));
+    }
     http_ = ANEL_TRY(PageServer::start(
         listening_hosts(settings.http_bind), settings.http_port, token, refusals,
-        [this](std::string_view path) { return answer(path); }, local));
+        [this](std::string_view path) { return answer(path); }, local, std::move(view)));
     return {};
 }
 
@@ -54,10 +61,27 @@ std::optional<Report> StatusPage::ask_loop() {
     return std::nullopt;
 }
 
+std::optional<HttpResponse> StatusPage::static_file(std::string_view path) const {
+    const auto file = [](const char* type, std::string_view text) {
+        return HttpResponse{200, fmt::format("text/{}; charset=utf-8", type), std::string{text}};
+    };
+    const bool has_search = process_.settings.http_search;
+    if (path == "/") {
+        auto start = file("html", page::html);
+        if (!has_search) start.body.erase(start.body.find(search_link), search_link.size());
+        return start;
+    }
+    if (path == "/page.js") return file("javascript", page::script);
+    if (path == "/page.css") return file("css", page::style);
+    if (path.starts_with(search_path) && !has_search)
+        return plain_answer(404, "the search view is turned off on this node, because ANEL_HTTP_SEARCH is off");
+    if (path == search_path) return file("html", page::search_html);
+    if (path == "/search.js") return file("javascript", page::search_script);
+    return std::nullopt;
+}
+
 HttpResponse StatusPage::answer(std::string_view path) {
-    if (path == "/") return {200, "text/html; charset=utf-8", std::string{page::html}};
-    if (path == "/page.js") return {200, "text/javascript; charset=utf-8", std::string{page::script}};
-    if (path == "/page.css") return {200, "text/css; charset=utf-8", std::string{page::style}};
+    if (auto file = static_file(path)) return std::move(*file);
 
     // All other paths query the main loop, so health checks fail if the loop is stuck.
     const auto report = ask_loop();
@@ -69,7 +93,7 @@ HttpResponse StatusPage::answer(std::string_view path) {
     const auto why = refuses_because(report->node.readiness);
     if (path == "/readyz" && why) return plain_answer(503, fmt::format("{}: {}", state, *why));
     if (path == "/readyz" || path == "/healthz") return plain_answer(200, state);
-    return plain_answer(404, "not found; the paths are /, /status, /metrics, /healthz, /readyz and /picture");
+    return plain_answer(404, "not found; the paths are /, /search, /status, /metrics, /healthz, /readyz and /picture");
 }
 
 const std::string& StatusPage::picture(const Report& own) {

@@ -22,10 +22,12 @@ public:
     StatusPage& operator=(const StatusPage&) = delete;
 
     /// Starts listening on the configured HTTP port. `refusals` must outlive the page.
-    [[nodiscard]] Result<void> start(RefusalLog& refusals);
+    [[nodiscard]] Result<void> start(RefusalLog& refusals, SearchViewOptions search);
 
 private:
     [[nodiscard]] HttpResponse answer(std::string_view path);
+    /// Returns the static file at this path, if there is one.
+    [[nodiscard]] std::optional<HttpResponse> static_file(std::string_view path) const;
     /// Requests a report from the main loop. Returns nullopt on timeout.
     [[nodiscard]] std::optional<Report> ask_loop();
     /// Returns the cached snapshot of the ring, refreshing it if it has expired.

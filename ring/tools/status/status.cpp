@@ -29,6 +29,7 @@ struct StatusOptions {
     bool healthy = false;
     bool watch = false;
     bool page = false;
+    bool search = false;
     std::string data = default_data_folder();
     std::string key_file;
     double timeout_s = 2;
@@ -177,17 +178,17 @@ int watch(const StatusOptions& options, const StatusAccess& access) {
     return exit_success;
 }
 
-/// Prints the URL of each node's status page, including the token for remote access.
+/// Prints the URL of each node's status page or its search view, including the token for remote access.
 int print_pages(const StatusOptions& options, const std::vector<NodeAnswer>& answers) {
     FileSystem files;
-    const auto token = page_token(files, options.data);
+    const auto token = http_token(files, options.data, options.search ? search_token_file : page_token_file);
     if (!token) return fail("status", token.error().message(), exit_usage);
     auto links = nlohmann::json::array();
     for (const auto& answer : answers) {
         const auto port = answer.status ? answer.status->value("http_port", 0) : 0;
         if (port == 0) continue;
         const auto host = answer.address.substr(0, answer.address.rfind(':'));
-        links.push_back(fmt::format("http://{}:{}/?token={}", host, port, *token));
+        links.push_back(fmt::format("http://{}:{}/{}?token={}", host, port, options.search ? "search" : "", *token));
         if (!options.json) fmt::print("{}\n", links.back().get<std::string>());
     }
     if (options.json) print_json({{"pages", links}});
@@ -227,7 +228,7 @@ int run(const StatusOptions& options) {
     if (!access) return fail("status", access.error().message(), exit_usage);
     if (options.watch) return watch(options, *access);
     const auto answers = ask_ring(options, *access).value_or(std::vector<NodeAnswer>{});
-    if (options.page) return print_pages(options, answers);
+    if (options.page || options.search) return print_pages(options, answers);
     const auto health = health_of(answers);
     if (options.json) print_json(answers_as_json(answers, health));
     else
@@ -248,6 +249,10 @@ Command status_command() {
     command.add("--watch", &options->watch, "Refresh until Ctrl-C").excludes = {"--healthy"};
     command.add("--page", &options->page, "Print the status page URLs, including the access token").excludes = {
         "--healthy", "--watch"};
+    command
+        .add("--search", &options->search,
+             "Print the URLs of the search view, including the token that can read all messages")
+        .excludes = {"--healthy", "--watch", "--page"};
     add_folder_argument(command, options->data);
     add_key_option(command, options->key_file);
     auto& interval = command.add("--interval-ms", &options->interval_ms, "Refresh interval for --watch", "MS");
