@@ -16,7 +16,7 @@ HOSTILE = "asan:process.*"
 STORAGE = ("unit.ledger.* asan:unit.ledger* asan:unit.replicated simulation.* kernels.* process.disk process.full_disk "
            "process.lost_volume process.journal process.rotation process.put_back process.stalls process.retention")
 RING = "unit.core.* simulation.* chaos.* process.* bench.* engine.* compatibility.*"
-CLIENTS = "interop.* install.* chaos.processes process.slow_link process.names process.outages process.client_manners"
+CLIENTS = "interop.* install.* chaos.processes process.slow_link process.names process.outages process.client_manners process.reader_filters"
 ARCHIVES = "process.archives process.search process.removal"
 # The tests of `full` that a path selects. The first matching pattern counts, and a path without one selects all tests.
 AFFECTED = {
@@ -42,7 +42,7 @@ AFFECTED = {
     "ring/ledger/*": f"{HOSTILE} {STORAGE}",
     "ring/os/*": f"asan:* tsan:* {STORAGE} process.* package.*",
     "ring/services/replicated/*": "asan:* engine.* simulation.* compatibility.* compose.three_machines tsan:unit.replicated",
-    "ring/services/status/*": "asan:* page.* engine.probes tsan:unit.status",
+    "ring/services/status/*": "asan:* page.* process.page_search engine.probes tsan:unit.status",
     "ring/services/*": "asan:* tsan:* unit.* simulation.* process.* engine.* chaos.operator page.proxy interop.reader",
     "ring/tools/*": "asan:* process.* docs.recipe_* chaos.* install.manual compose.demo",
     "client/python/*": f"{CLIENTS} docs.recipe_logging docs.outbox_*",

@@ -50,6 +50,7 @@ anel_test(backup_killed TIER full PACKAGES strace COMMAND ${PROJECT_SOURCE_DIR}/
 anel_test(search TIER full SANITIZED)
 anel_test(feed_search TIER full SANITIZED TSAN)
 anel_test(reader_filters TIER full SANITIZED)
+anel_test(page_search TIER full SANITIZED TSAN)
 anel_test(put_back TIER full SANITIZED)
 anel_test(settings SANITIZED)
 anel_test(privilege TIER full PACKAGES iproute2)  # it starts two thousand programs

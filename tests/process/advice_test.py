@@ -23,7 +23,7 @@ from tests.support.zmtp import speaks_curve
 DAMAGED = """output.txt output.*.txt output.*.txt.zst .anel/ledger .anel/settings .anel/journal/* .anel/spare/*
     .anel/checkpoint/* .anel/index/* .anel/words2/* .anel/manifest.* .anel/readers/* .anel/lock .anel/nodes/*
     .anel/server.key_secret .anel/server.key .anel/status.key .anel/page.token .anel/clients/* .anel/backup
-    .anel/last-backup .anel/verified .anel/tail/* .anel.discarded/*""".split()
+    .anel/search.token .anel/last-backup .anel/verified .anel/tail/* .anel.discarded/*""".split()
 # So must every file in the reference, unless it is listed here.
 NOT_DAMAGED = {
     "exists only while a command runs, or after one was interrupted":

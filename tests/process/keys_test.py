@@ -322,7 +322,7 @@ class Keys(unittest.TestCase):
             modes = {str(path.relative_to(ring.data)): path.stat().st_mode & 0o7777
                      for path in pathlib.Path(ring.data).rglob("*") if path.is_file()}
         self.assertEqual({name: mode for name, mode in modes.items() if mode != 0o644},
-                         {".anel/page.token": 0o600, ".anel/server.key_secret": 0o600})
+                         {".anel/page.token": 0o600, ".anel/search.token": 0o600, ".anel/server.key_secret": 0o600})
         self.assertIn(".anel/index/1", modes)
 
     def test_a_key_with_a_rate_is_slowed_down_and_loses_nothing(self):
