@@ -126,6 +126,16 @@ def callers_musts(results):
                    at_least=False, scale=0.001)]
 
 
+def search_musts(results):
+    return [figure(results, what, limit, unit, "search-feed", key, at_least=False, scale=scale) for what, limit, unit, key, scale in (
+        ("one user with `-w`: CPU time of node and reader (aim: 1.1)", 1.5, "times a local search", "user_cpu", 1),
+        ("a JSON field, the same (aim: 1.1)", 1.5, "times a local search", "field_cpu", 1),
+        ("bytes sent for one user", 1000, "millionths of the log", "bytes", 1e6),
+        ("one user at a round trip of 20 ms (aim: 2)", 8, "% of the time to download the log", "distant", 100),
+        ("a writer's p50 beside continuous searches (aim: 1)", 1.2, "times alone", "p50", 1),
+        ("its p99 (only an aim)", 1.5, "times alone", "p99", 1))]
+
+
 def gateway_musts(results):
     return [figure(results, "one event a request, against 50 threads that share one `Client`", 0.7, "times", "gateway", "events_ratio"),
             figure(results, "1,000 lines a request, against `anel send -`", 0.5, "times", "gateway", "bodies_ratio"),

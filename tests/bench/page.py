@@ -3,7 +3,7 @@
 import re
 
 # Users do not need these tables, so they stand in the README of this folder. All others are in docs/internals/PERFORMANCE.md.
-NOTEBOOK = ("musts", "bare", "callers")
+NOTEBOOK = ("musts", "bare", "callers", "search")
 
 
 class NoMarkers(Exception):

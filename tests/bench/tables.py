@@ -218,6 +218,7 @@ def all_tables(results):
         "events": must_table(musts.events_musts(results)),
         "steady": must_table(musts.steady_musts(results)),
         "callers": must_table(musts.callers_musts(results)),
+        "search": must_table(musts.search_musts(results)),
         "peers": peer_table(results),
         "bare": bare_table(results),
         "latency": ack_table(results, "ack of a message, us",

@@ -6,11 +6,12 @@ import threading
 
 
 @contextlib.contextmanager
-def slow_link(port, round_trip, host="127.0.0.1"):
-    """Gives the address of a proxy for that port, which delays every byte. round_trip: in seconds"""
+def slow_link(port, round_trip, host="127.0.0.1", on_answer=lambda data: None):
+    """Gives the address of a proxy for that port, which delays every byte. round_trip: in seconds.
+    on_answer() sees all bytes that come from the port."""
     loop = asyncio.new_event_loop()
 
-    async def forward(reader, writer):
+    async def forward(reader, writer, on_data=lambda data: None):
         under_way = asyncio.Queue()
 
         async def deliver():
@@ -23,6 +24,7 @@ def slow_link(port, round_trip, host="127.0.0.1"):
         async def collect():
             with contextlib.suppress(OSError):
                 while data := await reader.read(65536):
+                    on_data(data)
                     under_way.put_nowait((loop.time() + round_trip / 2, data))
             under_way.put_nowait((loop.time() + round_trip / 2, b""))
         await asyncio.gather(deliver(), collect())
@@ -31,7 +33,7 @@ def slow_link(port, round_trip, host="127.0.0.1"):
         with contextlib.closing(near_writer), contextlib.suppress(asyncio.CancelledError):
             far_reader, far_writer = await asyncio.open_connection(host, port)
             with contextlib.closing(far_writer):
-                await asyncio.gather(forward(near_reader, far_writer), forward(far_reader, near_writer))
+                await asyncio.gather(forward(near_reader, far_writer), forward(far_reader, near_writer, on_answer))
 
     async def finish():
         server.close()
