@@ -60,7 +60,7 @@ void remove_abandoned(FileSystem& files, int folder, std::string_view kind) {
 }
 
 Result<NewFile> NewFile::create(FileSystem& files, int folder, Options options) {
-    if (!options.is_folder_new) remove_abandoned(files, folder, options.kind);
+    if (options.sweeps) remove_abandoned(files, folder, options.kind);
     for (int attempt = 0; attempt < attempts_max; ++attempt) {
         NewFile file{files, folder, options};
         file.hidden_ =
@@ -170,7 +170,7 @@ Result<void> copy_bytes(FileSystem& files, const ReadAt& read, std::uint64_t end
                         const std::string& name, mode_t permissions) {
     const mode_t mode = permissions | S_IRUSR | S_IWUSR;
     auto copy =
-        ANEL_TRY(NewFile::create(files, folder, {.kind = "backup", .what = name, .mode = mode, .is_folder_new = true}));
+        ANEL_TRY(NewFile::create(files, folder, {.kind = "backup", .what = name, .mode = mode, .sweeps = false}));
     constexpr std::uint64_t part_bytes = 1024 * 1024;
     Bytes buffer;
     for (std::uint64_t at = 0; at < end; at += buffer.size()) {

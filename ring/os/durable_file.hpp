@@ -22,7 +22,9 @@ public:
         std::string kind;  ///< the KIND in the hidden name, and in the fail points KIND.write and KIND.before_link
         std::string what;  ///< describes the file in error messages
         mode_t mode = 0666;
-        bool is_folder_new = false;  ///< skips the scan for abandoned files
+        /// Whether to delete abandoned files first, which lists the folder. A caller that creates many files turns this
+        /// off, and calls remove_abandoned() once instead.
+        bool sweeps = true;
     };
     /// @param folder  must stay open for the lifetime of this object
     [[nodiscard]] static Result<NewFile> create(FileSystem& files, int folder, Options options);

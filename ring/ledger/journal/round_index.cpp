@@ -16,6 +16,7 @@ namespace {
 
 constexpr std::uint64_t index_entry_bytes = offsetof(IndexEntry, round);
 constexpr std::uint64_t entries_at_once = 256;
+constexpr const char* last_kind = "index.last";
 
 std::uint32_t crc_of_entry(IndexEntry entry) {
     entry.crc = 0;
@@ -32,6 +33,11 @@ Result<Descriptor> open_index(FileSystem& files, const Folders& folders, const s
 /// Returns an invalid descriptor if the folder does not exist yet.
 Result<Descriptor> open_index_folder(FileSystem& files, const Folders& folders) {
     return open_existing(files, folders.anel.get(), index_folder, O_RDONLY | O_DIRECTORY);
+}
+
+Result<void> remove_from_index_folder(FileSystem& files, int folder, const std::string& name) {
+    if (files.unlink(folder, name.c_str()) == 0 || errno == ENOENT) return {};
+    return io_failure("remove .anel/index/" + name, errno);
 }
 
 }  // namespace
@@ -129,20 +135,32 @@ Result<void> drop_index(FileSystem& files, const Folders& folders, const OutputF
     const auto folder = ANEL_TRY(open_index_folder(files, folders));
     if (!folder.valid()) return {};
     const auto last = ANEL_TRY(last_with_messages(files, folders, file, next));
-    ANEL_TRY(create_file(files, folder.get(), last_name(file.number), {.kind = "index.last", .what = ".anel/index"},
+    ANEL_TRY(create_file(files, folder.get(), last_name(file.number),
+                         {.kind = last_kind, .what = ".anel/index", .sweeps = false},
                          {last ? bytes_of(*last) : BytesView{}}));
-    std::vector<std::string> unneeded{std::to_string(file.number)};
-    if (last) {
-        const auto names = ANEL_TRY(list_names(folder.get(), ".anel/index"));
-        for (const auto& name : names) {
-            const auto number = parse_number(std::string_view{name}.substr(0, name.find('.')));
-            if (number && *number < file.number && name == last_name(*number)) unneeded.push_back(name);
-        }
+    ANEL_TRY(remove_from_index_folder(files, folder.get(), std::to_string(file.number)));
+    return fsync_folder(files, folder.get(), ".anel/index");
+}
+
+Result<void> trim_last_entries(FileSystem& files, const Folders& folders) {
+    const auto folder = ANEL_TRY(open_index_folder(files, folders));
+    if (!folder.valid()) return {};
+    const auto names = ANEL_TRY(list_names(folder.get(), ".anel/index"));
+    if (std::ranges::any_of(names, is_hidden_name)) remove_abandoned(files, folder.get(), last_kind);
+    std::vector<std::uint64_t> superseded;
+    std::uint64_t newest = 0;  // the highest number whose `.last` file is not empty
+    for (const auto& name : names) {
+        if (!name.ends_with(last_ending)) continue;
+        const auto number = parse_number(std::string_view{name}.substr(0, name.find('.')));
+        if (!number || name != last_name(*number)) continue;
+        superseded.push_back(*number);
+        if (status_at(folder.get(), name.c_str()).value_or(FileStatus{}).bytes > 0) newest = std::max(newest, *number);
     }
-    for (const auto& name : unneeded) {
-        if (files.unlink(folder.get(), name.c_str()) == 0 || errno == ENOENT) continue;
-        return io_failure("remove .anel/index/" + name, errno);
-    }
+    std::erase_if(superseded, [&](std::uint64_t number) { return number >= newest; });
+    if (superseded.empty()) return {};
+    // Another process may have created the newest file without syncing the folder yet.
+    ANEL_TRY(fsync_folder(files, folder.get(), ".anel/index"));
+    for (const auto number : superseded) ANEL_TRY(remove_from_index_folder(files, folder.get(), last_name(number)));
     return fsync_folder(files, folder.get(), ".anel/index");
 }
 

@@ -81,10 +81,13 @@ private:
 [[nodiscard]] Result<std::optional<IndexEntry>> last_with_messages(FileSystem& files, const Folders& folders,
                                                                    const OutputFile& file, const OutputFile& next);
 
-/// Durably deletes the index of an expired file, and any superseded `.last` files. On `disk_full`, the index is kept.
+/// Durably replaces the index of an expired file with its `.last` file. On `disk_full`, the index is kept.
 /// @param next  the output file that follows `file`
 [[nodiscard]] Result<void> drop_index(FileSystem& files, const Folders& folders, const OutputFile& file,
                                       const OutputFile& next);
+/// Deletes the `.last` files that a later one supersedes. This lists the index folder, so call it once after a series of
+/// drop_index() calls. Until then, the superseded files are harmless.
+[[nodiscard]] Result<void> trim_last_entries(FileSystem& files, const Folders& folders);
 
 /// Opens a file's index so that it stays readable if retention deletes it. Returns an invalid descriptor if it is
 /// missing.

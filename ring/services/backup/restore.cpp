@@ -188,7 +188,8 @@ private:
         if (left_out_ >= manifest.back().number) return manifest_is_cut(options_.backup);
         if (manifest.is_trimmed(left_out_)) return {};
         ANEL_TRY(make_folder(files_, folder_, folder_.anel.get(), index_folder));
-        return drop_index(files_, folder_, manifest.file(left_out_), manifest.after(left_out_));
+        ANEL_TRY(drop_index(files_, folder_, manifest.file(left_out_), manifest.after(left_out_)));
+        return trim_last_entries(files_, folder_);
     }
 
     /// A replica's node adopts the folder later. Until then, the list of contents would only keep the operator from

@@ -48,8 +48,8 @@ public:
     Result<void> run(bool& waits_for_others) {
         ANEL_TRY(take_plain());
         ANEL_TRY(check_other_archive());
-        archive_.emplace(
-            ANEL_TRY(NewFile::create_like(plain_.get(), files_, data_, {.kind = "archive", .what = archive_name_})));
+        archive_.emplace(ANEL_TRY(NewFile::create_like(plain_.get(), files_, data_,
+                                                       {.kind = "archive", .what = archive_name_, .sweeps = false})));
         ANEL_TRY(write_archive());
         ANEL_TRY(check_text());
         ANEL_TRY(name_archive());
@@ -214,10 +214,11 @@ private:
     std::uint64_t written_back_ = 0;
 };
 
-/// Returns the numbers of the uncompressed rotated files, newest first. Also deletes temporary archives whose source
-/// file no longer exists, so that a frozen node cannot resurrect a file that was deleted with `rm`.
+/// Returns the numbers of the uncompressed rotated files, newest first. Also deletes abandoned archives, and temporary
+/// archives whose source file no longer exists, so that a frozen node cannot resurrect a file that was deleted with `rm`.
 Result<std::set<std::uint64_t, std::greater<>>> list_plain_files(FileSystem& files, int data) {
     const auto names = ANEL_TRY(list_names(data, "the data folder"));
+    if (std::ranges::any_of(names, is_hidden_name)) remove_abandoned(files, data, "archive");
     std::set<std::uint64_t, std::greater<>> plain;
     for (const auto& name : names) {
         const auto number = rotated_number(name);

@@ -286,7 +286,11 @@ Result<void> allow_removal(FileSystem& files, const Folders& folders, std::uint6
 
 Result<PruneReport> prune(FileSystem& files, const std::filesystem::path& folder, const PruneOptions& options) {
     const auto ledger = ANEL_TRY(open_to_read(files, folder));
-    return Pruner{files, ledger, ANEL_TRY(read_settings(files, ledger.folders)), options}.run();
+    auto report = Pruner{files, ledger, ANEL_TRY(read_settings(files, ledger.folders)), options}.run();
+    if (!report || options.dry_run) return report;
+    auto trimmed = trim_last_entries(files, ledger.folders);
+    if (!trimmed && trimmed.error().code != ErrorCode::disk_full) return forward_error(trimmed);
+    return report;
 }
 
 Result<DueText> count_due(FileSystem& files, const std::filesystem::path& folder, RetentionLimits limits,

@@ -39,6 +39,7 @@ private:
     std::filesystem::path path_;
     Descriptor descriptor_;
     RowFormat format_;
+    mutable bool is_swept_ = false;  ///< add() has deleted what earlier exports abandoned
 };
 
 }  // namespace anel::command
