@@ -169,7 +169,11 @@ Result<void> CheckpointThread::finish(const Walk& walk, const std::optional<Chec
     // Another node may have been first to write a checkpoint for this round, and with another end.
     const auto newest = ANEL_TRY(view_.newest_mark());
     ANEL_TRY(LastBlock(view_.files, view_.folders, output_, newest).trim_older());
-    return trim_waiting_outputs(view_.files, view_.folders, walk.segment->header().output);
+    // Only rotations leave hidden files, and finding them means listing every rotated file. Do it once per output file.
+    const auto& file = walk.segment->header().output;
+    if (file.number != swept_file_) ANEL_TRY(trim_waiting_outputs(view_.files, view_.folders, file));
+    swept_file_ = file.number;
+    return {};
 }
 
 Result<bool> CheckpointThread::is_stored(const Walk& walk) {

@@ -88,6 +88,7 @@ private:
     OutputWriter output_;
     Bytes buffer_;
     ReadAhead ahead_;
+    std::uint64_t swept_file_ = 0;  ///< the output file for which trim_waiting_outputs() last succeeded
     Mutex mutex_;
     Condition changed_;
     std::optional<Job> waiting_;

@@ -3,6 +3,7 @@
 #include <fcntl.h>
 
 #include <cerrno>
+#include <utility>
 
 #include "common/assert.hpp"
 #include "common/lines.hpp"
@@ -129,6 +130,18 @@ Result<Manifest> read_manifest(FileSystem& files, int anel) {
         auto manifest = read_chunks(files, anel, chunks);
         // Retry if the chunks changed. Retention may have deleted one, and a paused node may have partly recreated it.
         if (const auto before = std::exchange(chunks, ANEL_TRY(list_chunks(anel))); before == chunks) return manifest;
+    }
+    return failure(ErrorCode::io_failed, ".anel/manifest changes faster than it can be read");
+}
+
+Result<ManifestRange> read_manifest_range(FileSystem& files, int anel) {
+    auto chunks = anel < 0 ? Chunks{} : ANEL_TRY(list_chunks(anel));
+    if (chunks.last == 0) return ManifestRange{};
+    for (int attempt = 0; attempt < attempts_max; ++attempt) {
+        const auto entries = ANEL_TRY(read_manifest_chunk(files, anel, chunks.last));
+        if (const auto before = std::exchange(chunks, ANEL_TRY(list_chunks(anel))); before != chunks) continue;
+        return ManifestRange{.first = chunks.first > first_chunk ? chunks.first : 1,
+                             .newest = entries && !entries->empty() ? entries->back().number : chunks.last - 1};
     }
     return failure(ErrorCode::io_failed, ".anel/manifest changes faster than it can be read");
 }

@@ -60,6 +60,14 @@ private:
 /// Fails with `ledger_damaged` if a damaged or missing entry is followed by valid ones.
 [[nodiscard]] Result<Manifest> read_manifest(FileSystem& files, int anel);
 
+/// The numbers of the output files that a manifest describes.
+struct ManifestRange {
+    std::uint64_t first = 1;  ///< all earlier files were deleted, and their entries trimmed
+    std::uint64_t newest = 1;
+};
+/// Reads only the last chunk, so unlike read_manifest(), it does not detect damage to earlier ones.
+[[nodiscard]] Result<ManifestRange> read_manifest_range(FileSystem& files, int anel);
+
 /// Returns the entries that are intact in a damaged manifest.
 [[nodiscard]] Result<std::vector<OutputFile>> intact_manifest_entries(FileSystem& files, int anel);
 /// Returns the number of the first entry that a manifest needs if all files before `oldest` have been deleted.

@@ -6,6 +6,7 @@
 #include <fcntl.h>
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <cstdio>
 
@@ -134,8 +135,9 @@ std::optional<OutputFile> waiting_file(const std::string& name) {
 }
 
 Result<void> trim_waiting_outputs(FileSystem& files, const Folders& folders, const OutputFile& file) {
-    remove_abandoned(files, folders.data.get(), "archive");
     auto names = ANEL_TRY(list_names(folders.data.get(), "the data folder"));
+    std::erase_if(names, [](const std::string& name) { return !name.starts_with('.'); });
+    if (std::ranges::any_of(names, is_hidden_name)) remove_abandoned(files, folders.data.get(), "archive");
     for (const auto& one : names) {
         const auto hidden = waiting_file(one);
         if (hidden && hidden->number <= file.number && one != waiting_name(file)) {

@@ -155,9 +155,9 @@ Result<bool> OutputReader::open_newest() {
         }
         // A rotation updates the manifest before it replaces output.txt. Check that neither step happened while we were
         // opening the file, so that we know which manifest entry describes it.
-        const auto manifest_now = ANEL_TRY(stored_manifest());
+        const auto newest_now = ANEL_TRY(read_manifest_range(*files_, anel_)).newest;
         const bool waiting_now = ANEL_TRY(waits(manifest.back()));
-        if (waiting != waiting_now || manifest.back() != manifest_now.back()) continue;
+        if (waiting != waiting_now || manifest.back().number != newest_now) continue;
         if (waiting) manifest.pop_back();  // the last entry's file has not become output.txt yet
         set_manifest(std::move(manifest));
         // If the file is already open, keep the old descriptor, because a new one would not report earlier write
