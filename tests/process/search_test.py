@@ -8,7 +8,9 @@ import pathlib
 import random
 import re
 import select
+import struct
 import subprocess
+import time
 
 from tests.support.harness import SEED, crc32c
 from tests.support.process import TIMEOUT, main, wait_until
@@ -300,6 +302,37 @@ class AtRest(Searching):
             wait_until(is_quiet, "the node no longer lists its files each second")
         self.must("read", ring.data, "--reader", "slow")
         wait_until(lambda: not archive(ring, 1).exists(), "retention has removed the oldest file")
+
+    def test_checkpoints_do_not_make_a_node_list_its_files_but_it_still_notices_changes_to_old_ones(self):
+        ring = self.filled(6, ANEL_COMPRESS="zstd", ANEL_SEGMENT_BYTES="65536", ANEL_RETENTION_BYTES="1G")
+        wait_for_indexes(ring, *range(1, 7))
+        checkpoints = pathlib.Path(ring.data, ".anel", "checkpoint")
+        libc, accessed, of_folder = ctypes.CDLL(None), 1, 0x40000000
+        with open(libc.inotify_init1(os.O_NONBLOCK), "rb", buffering=0) as events:
+            for folder in (pathlib.Path(ring.data), ring.index(1).parent, words(ring, 1).parent):
+                self.assertGreater(libc.inotify_add_watch(events.fileno(), bytes(folder), accessed), 0)
+
+            def has_listed():
+                """An event without a name is about the watched folder itself."""
+                data, found = events.read() or b"", False
+                while data:
+                    _, mask, _, name_bytes = struct.unpack_from("iIII", data)
+                    found, data = found or (mask & of_folder and name_bytes == 0), data[16 + name_bytes:]
+                return found
+
+            def lists_nothing_for_a_while():
+                has_listed()
+                until = time.monotonic() + 2.5  # a node looks at its folder every second
+                while time.monotonic() < until:
+                    before = os.listdir(checkpoints)
+                    for _ in range(2):
+                        ring.write([b"x" * 40_000])
+                    wait_until(lambda: os.listdir(checkpoints) != before, "there is a new checkpoint")
+                return not has_listed()
+            wait_until(lists_nothing_for_a_while, "the node lists no files for a checkpoint")
+        words(ring, 2).unlink()
+        subprocess.run(["zstd", "-qd", "--rm", archive(ring, 3)], check=True)
+        wait_until(lambda: words(ring, 2).exists() and not ring.file(3).exists(), "the node has reviewed the old files")
 
 
 if __name__ == "__main__":

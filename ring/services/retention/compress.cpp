@@ -241,7 +241,6 @@ Result<CompressReport> compress_rotated(FileSystem& files, const std::filesystem
     const auto plain = ANEL_TRY(list_plain_files(files, folders.data.get()));
     std::erase_if(backoff, [&](const auto& one) { return !plain.contains(one.first) || one.second <= env().now(); });
     CompressReport report;
-    report.has_plain_files = !plain.empty();
     if (plain.size() == backoff.size()) return report;
     const auto ledger = ANEL_TRY(open_to_read(files, folder));
     const auto& manifest = ledger.output.manifest();

@@ -17,7 +17,6 @@ using Backoff = std::map<std::uint64_t, Env::Time>;
 struct CompressReport {
     std::vector<std::uint64_t> archived;    ///< file numbers
     std::map<std::uint64_t, Error> failed;  ///< files that remain uncompressed, with the reason
-    bool has_plain_files = false;           ///< whether any uncompressed files were found
 };
 
 /// Compresses the rotated files whose rounds have all been checkpointed and are no longer in the journal. Starts with

@@ -15,6 +15,7 @@
 #include "ring/services/reading/word_index.hpp"
 #include "ring/services/retention/disk_space.hpp"
 #include "ring/services/retention/free_in_steps.hpp"
+#include "ring/services/retention/inventory.hpp"
 
 namespace anel {
 namespace {
@@ -23,12 +24,6 @@ namespace {
 std::optional<ReaderName> slowest_before(const std::vector<ReaderName>& readers, Sequence last) {
     const auto slowest = std::ranges::min_element(readers, {}, &ReaderName::committed_to);
     return slowest != readers.end() && slowest->committed_to < last ? std::optional{*slowest} : std::nullopt;
-}
-
-/// Rounds up to whole blocks, because a quiet ring that rotates often can fill a disk with tiny files.
-std::uint64_t in_blocks(std::uint64_t bytes) {
-    constexpr std::uint64_t disk_block_bytes = 4096;
-    return (bytes + disk_block_bytes - 1) / disk_block_bytes * disk_block_bytes;
 }
 
 std::string permission_text(std::uint64_t file, std::uint64_t limit) { return fmt::format("{} {}\n", file, limit); }
@@ -171,6 +166,7 @@ private:
         auto numbers = ANEL_TRY(list_indexed(files_, folders_));
         const auto names = ANEL_TRY(list_names(folders_.data.get(), "the data folder"));
         for (const auto& name : names) numbers.push_back(rotated_number(name).value_or(0));
+        std::ranges::sort(numbers);
         std::map<std::uint64_t, Rotated> rotated;
         for (const auto number : numbers) {
             if (number == 0 || number >= newest || rotated.contains(number)) continue;
@@ -179,6 +175,7 @@ private:
             rotated[number] = file;
             report_.retained_bytes += file.bytes;
             compressible_ += file.compressible;
+            if (!options_.needs_total && number > old_files_) break;
         }
         const auto text = bytes_of_file(output_name).value_or(0);
         report_.retained_bytes += text + bytes_of_file(index_name(newest)).value_or(0);

@@ -20,6 +20,9 @@ struct PruneOptions {
     RetentionLimits limits{};  ///< if neither limit is set, the ledger's limits apply
     WallTime now_us = 0;       ///< the wall-clock time, needed only for `days`
     bool dry_run = false;
+    /// Set this to false if the output is known to be within the size limit. Files that are within the age limit are then
+    /// not measured, so `retained_bytes` is too low.
+    bool needs_total = true;
     /// If this callback is set, large files are freed in small steps, because freeing blocks stalls all syncs on the
     /// disk. The callback runs between steps and should sleep for about 10 ms. If it returns false, the rest of the
     /// file is freed at once and pruning stops.

@@ -1,7 +1,6 @@
 #include "ring/services/retention/retention_thread.hpp"
 
 #include <fcntl.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -22,22 +21,20 @@ constexpr auto rest_min = 50ms;
 constexpr auto rest_max = 1000ms;
 /// An upper bound on what a ring can write within `rest_max`.
 constexpr std::uint64_t written_per_rest_max = std::uint64_t{2} << 30U;
+/// File sizes are rounded up to whole blocks, so writing a single byte can increase the total by a block.
+constexpr std::uint64_t block_bytes = in_blocks(1);
 constexpr auto check_every = 5s;
+/// The pace of the background pass over the old files. At this pace, a year of daily files takes three minutes.
+constexpr auto review_every = 2s;
+constexpr std::uint64_t files_per_review = 4;
 /// A grace period before we warn about deleted files that are still open. Nodes close such files within a second.
 constexpr auto closed_within = 5s;
 constexpr std::string_view held_back = "retention is held back: ";
 
 std::vector<std::int64_t> times_of(const Folders& folders) {
-    std::vector<std::int64_t> times;
-    const auto add = [&](const Descriptor& folder, const char* name) {
-        struct stat status{};
-        ::fstatat(folder.get(), name, &status, AT_EMPTY_PATH | AT_SYMLINK_NOFOLLOW);  // a missing entry gets the time 0
-        times.push_back(std::int64_t{status.st_ctim.tv_sec} * 1'000'000'000 + status.st_ctim.tv_nsec);
-    };
-    add(folders.data, "");
-    add(folders.checkpoint, "");
-    for (const char* name : {"", index_folder, words_folder}) add(folders.anel, name);
-    return times;
+    const int anel = folders.anel.get();
+    return {change_time(folders.data.get()), change_time(folders.checkpoint.get()), change_time(anel),
+            change_time(anel, index_folder), change_time(anel, words_folder)};
 }
 
 }  // namespace
@@ -79,7 +76,7 @@ void RetentionThread::tend(const std::stop_token& stop) {
     if (!(has_grown && limit != 0) && begun < poll_at_) return;
     output_ = output;
     Seen seen;
-    const auto report = inspect(seen).and_then([&] { return scan(seen, stop); });
+    const auto report = inspect(seen).and_then([&] { return take_stock(); }).and_then([&] { return scan(seen, stop); });
     if (!report) {
         seen.warnings.push_back("retention failed: " + report.error().message());
         prune_gate_.reopen();
@@ -132,20 +129,45 @@ Result<void> RetentionThread::inspect(Seen& seen) {
     return {};
 }
 
+Result<void> RetentionThread::take_stock() {
+    auto folders = ANEL_TRY(open_folder_to_read(folder_));
+    if (!ANEL_TRY(open_inner_folders(folders))) return {};
+    if (inventory_gate_.opens(times_, Clock::now())) {
+        if (auto updated = inventory_.update(files_, folders); !updated) {
+            inventory_gate_.reopen();
+            return updated;
+        }
+    }
+    if (Clock::now() < review_at_) return {};
+    review_at_ = Clock::now() + review_every;
+    indexer_.add(inventory_.review_next(folders, files_per_review));
+    return {};
+}
+
+void RetentionThread::examine(const FileNumbers& numbers) {
+    if (numbers.empty()) return;
+    const auto folders = open_folder_to_read(folder_);
+    if (!folders) return;  // the next scan reports the error
+    for (const auto number : numbers) inventory_.examine(*folders, number);
+}
+
 Result<PruneReport> RetentionThread::scan(Seen& seen, const std::stop_token& stop) {
     // Scan even if no retention limit is set, so that we can report a reader that would block `anel prune`.
     if (!settings_.retention.any() && seen.readers.empty()) return PruneReport{};
     const auto now = std::chrono::floor<std::chrono::microseconds>(std::chrono::system_clock::now().time_since_epoch());
-    PruneOptions options{.now_us = now.count(), .pause = [&] { return rest(10ms, stop); }};
+    PruneOptions options{
+        .now_us = now.count(), .needs_total = is_near_limit(block_bytes), .pause = [&] { return rest(10ms, stop); }};
     for (const auto& [file, why] : not_compressed_) options.not_compressible.insert(file);
+    const bool needs_manifest = settings_.retention.days != 0 || !seen.readers.empty();
+    if (needs_manifest && manifest_.back().number != inventory_.range().newest) {
+        manifest_ = ANEL_TRY(open_to_read(files_, folder_)).output.manifest();
+        old_files_ = {};
+    }
     if (prune_gate_.opens(prune_inputs(seen, options), Clock::now())) {
         pruned_ = ANEL_TRY(prune(files_, folder_, options));
-        pruned_output_ = output_.bytes;
         for (const auto& file : pruned_.removed) {
             log_info("retention has removed {}, up to sequence {}", rotated_name(file.number), file.last.value);
         }
-        manifest_ = ANEL_TRY(open_to_read(files_, folder_)).output.manifest();
-        old_files_ = {};
     }
     const auto& report = pruned_;
     if (report.slowest) seen.held = report.held_text();
@@ -158,10 +180,10 @@ Result<PruneReport> RetentionThread::scan(Seen& seen, const std::stop_token& sto
 }
 
 RetentionThread::PruneInputs RetentionThread::prune_inputs(const Seen& seen, const PruneOptions& options) {
-    PruneInputs inputs{times_, settings_, options.not_compressible, seen.disk.has_room(), old_files_at(options.now_us)};
-    // File sizes are rounded up to whole blocks, so writing a single byte can increase the total by a block.
-    constexpr std::uint64_t block_bytes = 4096;
+    PruneInputs inputs{settings_, options.not_compressible, seen.disk.has_room(), old_files_at(options.now_us),
+                       inventory_.oldest()};
     if (is_near_limit(block_bytes)) inputs.output_bytes = output_.bytes;
+    if (is_near_limit(block_bytes) || pruned_.obstacle != PruneReport::Obstacle::none) inputs.times = times_;
     const auto slowest = std::ranges::min_element(seen.readers, {}, &ReaderName::committed_to);
     if (slowest != seen.readers.end() && slowest->committed_to < manifest_.back().base_sequence) {
         inputs.slowest_file = manifest_.with_sequence(slowest->committed_to.next()).number;
@@ -172,7 +194,7 @@ RetentionThread::PruneInputs RetentionThread::prune_inputs(const Seen& seen, con
 
 bool RetentionThread::is_near_limit(std::uint64_t bytes) const {
     const auto limit = settings_.retention.bytes;
-    return limit != 0 && pruned_.retained_bytes + output_.bytes + bytes > limit + pruned_output_;
+    return limit != 0 && inventory_.bytes() + output_.bytes + bytes > limit;
 }
 
 std::uint64_t RetentionThread::old_files_at(WallTime now_us) {
@@ -205,18 +227,19 @@ void RetentionThread::make_word_indexes(const std::stop_token& stop) {
         make_archives(stop);  // compression frees space, so it must not wait for a long indexing backlog
         return !stop.stop_requested();
     };
-    if (index_gate_.opens(times_, Clock::now()) && !indexer_.run(go_on)) index_gate_.reopen();
+    indexer_.add(inventory_.take_unindexed());
+    examine(indexer_.run(inventory_.range().first, go_on));
 }
 
 void RetentionThread::make_archives(const std::stop_token& stop) {
     if (settings_.compress == Compress::off || Clock::now() < compress_at_) return;
     compress_at_ = Clock::now() + rest_max / 2;
-    if (!compress_gate_.opens(times_, Clock::now())) return;
+    if (inventory_.plain().empty()) return compress_error_.clear();
     const auto report = compress_rotated(files_, folder_, backoff_, [&] {
         tend(stop);
         return !stop.stop_requested() && settings_.compress != Compress::off;
     });
-    if (!report || report->has_plain_files) compress_gate_.reopen();
+    examine(FileNumbers{inventory_.plain()});  // pass a copy, because this changes the set
     compress_error_ = report ? "" : "cannot compress files: " + report.error().message();
     if (!report) return;
     for (const auto& [file, error] : report->failed) {

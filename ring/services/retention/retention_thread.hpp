@@ -20,6 +20,7 @@
 #include "ring/services/retention/compress.hpp"
 #include "ring/services/retention/disk_space.hpp"
 #include "ring/services/retention/folder_checks.hpp"
+#include "ring/services/retention/inventory.hpp"
 #include "ring/services/retention/prune.hpp"
 #include "ring/services/retention/removed_files.hpp"
 #include "ring/services/retention/word_indexer.hpp"
@@ -54,11 +55,13 @@ private:
     using FolderTimes = std::vector<std::int64_t>;
     /// The inputs that determine the result of prune().
     struct PruneInputs {
-        FolderTimes times;
         OutputSettings settings;
         std::set<std::uint64_t> not_compressible;
         bool has_room = false;
         std::uint64_t old_files = 0;
+        std::uint64_t oldest_file = 0;
+        /// Empty while the output is safely within its limits, because new files and checkpoints do not matter then.
+        FolderTimes times{};
         /// The size of output.txt, or 0 while the output is safely below the size limit.
         std::uint64_t output_bytes = 0;
         std::uint64_t slowest_file = 0;  ///< the rotated file that the slowest reader is reading, or 0
@@ -78,6 +81,10 @@ private:
     void tend(const std::stop_token& stop);
     /// Fills in the fields that do not require scanning the output.
     [[nodiscard]] Result<void> inspect(Seen& seen);
+    /// Updates the inventory, and continues the background pass over the old files.
+    [[nodiscard]] Result<void> take_stock();
+    /// Updates the inventory for files that may have been compressed or indexed.
+    void examine(const FileNumbers& numbers);
     [[nodiscard]] Result<PruneReport> scan(Seen& seen, const std::stop_token& stop);
     [[nodiscard]] PruneInputs prune_inputs(const Seen& seen, const PruneOptions& options);
     /// Whether the total output would exceed the retention limit if output.txt grew by `bytes`.
@@ -107,14 +114,14 @@ private:
     RemovedFiles files_;
     WordIndexer indexer_{files_, folder_};
     FolderTimes times_;  ///< updated by inspect()
-    ChangeGate<FolderTimes> compress_gate_;
-    ChangeGate<FolderTimes> index_gate_;
+    Inventory inventory_;
+    ChangeGate<FolderTimes> inventory_gate_;
+    Clock::time_point review_at_{};
     ChangeGate<PruneInputs> prune_gate_;
     OldFiles old_files_;
-    PruneReport pruned_;               ///< the result of the last prune()
-    Manifest manifest_;                ///< read after each call to prune()
-    std::uint64_t pruned_output_ = 0;  ///< the size of output.txt at the last prune()
-    FileStatus output_;                ///< the status of output.txt at the last scan
+    PruneReport pruned_;  ///< the result of the last prune()
+    Manifest manifest_;   ///< kept up to date if there is an age limit or a named reader
+    FileStatus output_;   ///< the status of output.txt at the last scan
     Clock::time_point poll_at_{};
     Clock::duration poll_after_{};
     Clock::time_point log_held_at_{};

@@ -2,7 +2,9 @@
 
 #include <fcntl.h>
 
-#include <set>
+#include <algorithm>
+#include <chrono>
+#include <utility>
 
 #include "ring/os/durable_file.hpp"
 #include "ring/os/file_lock.hpp"
@@ -11,63 +13,61 @@
 #include "ring/services/retention/disk_space.hpp"
 
 namespace anel {
-namespace {
 
-/// Returns the numbers of the files that exist only as archives, newest first.
-Result<std::set<std::uint64_t, std::greater<>>> list_archives(const Folders& folders) {
-    std::set<std::uint64_t, std::greater<>> archives;
-    const auto names = ANEL_TRY(list_names(folders.data.get(), "the data folder"));
-    for (const auto& name : names) {
-        if (const auto file = rotated_number(name); file && name == archive_name(*file)) archives.insert(*file);
+FileNumbers WordIndexer::run(std::uint64_t first, const std::function<bool()>& go_on) {
+    FileNumbers finished;
+    if (due_.empty()) return finished;
+    auto folders = open_folder_to_read(folder_);  // the retention thread reports any error
+    if (!folders || !open_inner_folders(*folders).value_or(false)) return finished;
+    if (env().now() >= sweep_at_) {
+        sweep_at_ = env().now() + std::chrono::hours{1};
+        if (const auto swept = sweep(*folders, first); !swept)
+            back_off(0, "cannot clean up word indexes: " + swept.error().message());
     }
-    for (const auto& name : names) {
-        if (const auto file = rotated_number(name); file && name == rotated_name(*file)) archives.erase(*file);
+    FolderReader reader{folder_};
+    for (const auto file : std::exchange(due_, {})) {
+        (check(reader, *folders, file, go_on) ? finished : due_).insert(file);
     }
-    return archives;
+    return finished;
 }
 
-}  // namespace
-
-bool WordIndexer::run(const std::function<bool()>& go_on) {
-    const auto done = index_all(go_on);
-    if (!done) back_off(0, "cannot build word indexes: " + done.error().message());
-    return done.value_or(false);
-}
-
-Result<bool> WordIndexer::index_all(const std::function<bool()>& go_on) {
-    auto folders = ANEL_TRY(open_folder_to_read(folder_));
-    if (!ANEL_TRY(open_inner_folders(folders))) return true;
-    const auto status_of_name = [&](const std::string& name) { return status_at(folders.data.get(), name.c_str()); };
-    const auto archives = ANEL_TRY(list_archives(folders));
+Result<void> WordIndexer::sweep(const Folders& folders, std::uint64_t first) {
+    done_.erase(done_.begin(), done_.lower_bound(first));
+    const auto words = ANEL_TRY(open_existing(files_, folders.anel.get(), words_folder, O_RDONLY | O_DIRECTORY));
+    if (words.valid()) remove_abandoned(files_, words.get(), "words");
     for (const auto file : ANEL_TRY(list_word_indexes(files_, folders))) {
-        if (!archives.contains(file) && !status_of_name(archive_name(file)))
-            ANEL_TRY(remove_word_index(files_, folders, file));
+        if (file < first) ANEL_TRY(remove_word_index(files_, folders, file));
     }
-    std::erase_if(done_, [&](const auto& one) { return !archives.contains(one.first); });
-    std::erase_if(failed_, [&](const auto& one) { return one.first != 0 && !archives.contains(one.first); });
-    const auto version_of = [&](std::uint64_t file) {
+    return {};
+}
+
+bool WordIndexer::check(FolderReader& reader, const Folders& folders, std::uint64_t file,
+                        const std::function<bool()>& go_on) {
+    if (const auto failed = failed_.find(file); failed != failed_.end() && env().now() < failed->second.retry_at)
+        return false;
+    const auto status_of_name = [&](const std::string& name) { return status_at(folders.data.get(), name.c_str()); };
+    if (!status_of_name(archive_name(file))) {
+        const auto removed =
+            status_of_name(word_index_name(file)) ? remove_word_index(files_, folders, file) : Result<void>{};
+        if (removed) failed_.erase(file);
+        else back_off(file, removed.error().message());
+        return removed.has_value();
+    }
+    const auto version = [&] {
         const auto archive = status_of_name(archive_name(file)).value_or(FileStatus{});
         const auto index = status_of_name(word_index_name(file)).value_or(FileStatus{});
         return Version{archive.inode, archive.bytes, index.inode, index.bytes};
     };
-    FolderReader reader{folder_};
-    bool is_done = true;
-    for (const auto file : archives) {
-        const auto version = version_of(file);
-        if (done_[file] == version) continue;
-        // Skip a file that failed recently. Leave `is_done` set, so that an idle node does not keep rescanning the
-        // folder just to retry this file.
-        if (const auto failed = failed_.find(file); failed != failed_.end() && env().now() < failed->second.retry_at)
-            continue;
-        if (!go_on()) return false;
-        const auto indexed = index_one(reader, file, go_on);
-        if (indexed && *indexed) done_[file] = version;
-        else if (indexed || indexed.error().fault == ReadFault::shutting_down) is_done = false;
-        else if (status_of_name(archive_name(file)))
-            back_off(file, fmt::format("{} has no word index, so searches read all of it: {}", archive_name(file),
-                                       indexed.error().text));
+    // While the plain file exists, readers use it instead of the archive.
+    if (status_of_name(rotated_name(file)) || done_[file] == version()) return true;
+    if (!go_on()) return false;
+    const auto indexed = index_one(reader, file, go_on);
+    if (indexed && *indexed) done_[file] = version();
+    if (!indexed && indexed.error().fault != ReadFault::shutting_down && status_of_name(archive_name(file))) {
+        back_off(file, fmt::format("{} has no word index, so searches read all of it: {}", archive_name(file),
+                                   indexed.error().text));
     }
-    return is_done;
+    return indexed.value_or(false);
 }
 
 ReadResult<bool> WordIndexer::index_one(FolderReader& reader, std::uint64_t file, const std::function<bool()>& go_on) {
@@ -97,8 +97,8 @@ ReadResult<bool> WordIndexer::index_one(FolderReader& reader, std::uint64_t file
     if (!archive.valid()) return false;
     const auto words = ANEL_TRY(make_folder(files_, folders(), folders().anel.get(), words_folder));
     // An index reveals which words the archive contains, so it gets the archive's permissions.
-    auto made = ANEL_TRY(
-        NewFile::create_like(archive.get(), files_, words.get(), {.kind = "words", .what = word_index_name(file)}));
+    auto made = ANEL_TRY(NewFile::create_like(archive.get(), files_, words.get(),
+                                              {.kind = "words", .what = word_index_name(file), .sweeps = false}));
     ANEL_TRY(made.append({index}));
     ANEL_TRY(made.replace(std::to_string(file)));
     ANEL_TRY(remove_word_index(files_, folders(), file, {old_words_folder}));

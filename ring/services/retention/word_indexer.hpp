@@ -2,12 +2,14 @@
 // concurrently, because the output is deterministic and stale indexes are harmless.
 #pragma once
 
+#include <array>
 #include <filesystem>
 #include <functional>
 #include <map>
 #include <string>
 
 #include "ring/services/reading/folder_reader.hpp"
+#include "ring/services/retention/inventory.hpp"
 
 namespace anel {
 
@@ -16,10 +18,14 @@ public:
     /// @param files  must outlive this object
     WordIndexer(FileSystem& files, std::filesystem::path folder) : files_{files}, folder_{std::move(folder)} {}
 
-    /// Builds missing or unusable indexes, newest first. Each failure is logged once per file.
-    /// @param go_on  called every few milliseconds; return false to cancel
-    /// @return false if work remains. The caller should then call run() again, even if the folder has not changed.
-    [[nodiscard]] bool run(const std::function<bool()>& go_on);
+    /// Schedules a check of these files' word indexes.
+    void add(FileNumbers files) { due_.merge(files); }
+    /// Checks the scheduled files, newest first. Builds missing or unusable indexes, and deletes orphaned ones. A file
+    /// that cannot be finished now stays scheduled. Each failure is logged once per file.
+    /// @param first  the number of the oldest file in the manifest
+    /// @param go_on  called every few milliseconds; return false to cancel. It may call add().
+    /// @return the files that were finished
+    [[nodiscard]] FileNumbers run(std::uint64_t first, const std::function<bool()>& go_on);
 
 private:
     /// Changes whenever the archive or its index is replaced.
@@ -28,7 +34,11 @@ private:
         Env::Time retry_at;
         std::chrono::seconds backoff{0};
     };
-    [[nodiscard]] Result<bool> index_all(const std::function<bool()>& go_on);
+    /// Deletes abandoned temporary files, and the indexes of files before `first`.
+    [[nodiscard]] Result<void> sweep(const Folders& folders, std::uint64_t first);
+    /// @return whether the file is finished
+    [[nodiscard]] bool check(FolderReader& reader, const Folders& folders, std::uint64_t file,
+                             const std::function<bool()>& go_on);
     /// @return whether the archive has a usable index now
     [[nodiscard]] ReadResult<bool> index_one(FolderReader& reader, std::uint64_t file,
                                              const std::function<bool()>& go_on);
@@ -36,6 +46,8 @@ private:
 
     FileSystem& files_;
     std::filesystem::path folder_;
+    FileNumbers due_;
+    Env::Time sweep_at_{};
     /// The versions already checked, by file number, to avoid reading an index twice.
     std::map<std::uint64_t, Version> done_;
     std::map<std::uint64_t, Failure> failed_;  ///< keyed by file number; 0 stands for the whole folder

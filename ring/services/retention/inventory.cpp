@@ -1,0 +1,53 @@
+#include "ring/services/retention/inventory.hpp"
+
+#include <algorithm>
+#include <string>
+
+#include "ring/services/reading/word_index.hpp"
+
+namespace anel {
+
+Result<void> Inventory::update(FileSystem& files, const Folders& folders) {
+    range_ = ANEL_TRY(read_manifest_range(files, folders.anel.get()));
+    // Go from newest to oldest, so that an index is measured after we have seen whether a newer one exists.
+    const std::uint64_t lowest = std::clamp(growing_, range_.first, std::max(range_.first, range_.newest));
+    for (auto number = range_.newest; number >= lowest; --number) {
+        examine(folders, number);
+        const auto found = entries_.find(number);
+        if (found != entries_.end() && found->second.index) growing_ = std::max(growing_, number);
+    }
+    for (std::uint64_t number = 0; number != oldest() && oldest() != 0;) {
+        number = oldest();
+        examine(folders, number);
+    }
+    return {};
+}
+
+void Inventory::examine(const Folders& folders, std::uint64_t number) {
+    const auto size_of = [&](const std::string& name) {
+        const auto status = status_at(folders.data.get(), name.c_str());
+        return status ? std::optional{in_blocks(status->bytes)} : std::nullopt;
+    };
+    // Compression creates the archive before it deletes the plain file, so this order finds at least one of them.
+    const Entry now{size_of(rotated_name(number)), size_of(archive_name(number)), size_of(index_name(number)),
+                    size_of(word_index_name(number))};
+    const Entry before = std::exchange(entries_[number], now);
+    if (now == Entry{}) entries_.erase(number);
+    if (now == before) return;
+    bytes_ = bytes_ - before.bytes() + now.bytes();
+    if (now.plain) plain_.insert(number);
+    else plain_.erase(number);
+    if (now.words ? !now.archive : now.archive && !now.plain) unindexed_.insert(number);
+}
+
+FileNumbers Inventory::review_next(const Folders& folders, std::uint64_t count) {
+    FileNumbers numbers;
+    for (count = std::min(count, range_.newest - std::min(range_.first, range_.newest)); count > 0; --count) {
+        reviewed_ = (reviewed_ > range_.first ? reviewed_ : range_.newest) - 1;
+        examine(folders, reviewed_);
+        numbers.insert(reviewed_);
+    }
+    return numbers;
+}
+
+}  // namespace anel
