@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <cerrno>
 #include <set>
+#include <tuple>
 #include <utility>
 
 #include "common/file_watch.hpp"
@@ -13,6 +14,7 @@
 #include "common/reading/named_reader.hpp"
 #include "ring/os/privilege.hpp"
 #include "ring/services/reading/folder_reader.hpp"
+#include "ring/services/retention/change_gate.hpp"
 #include "ring/tools/cli/commands.hpp"
 #include "ring/tools/cli/moved_folder.hpp"
 #include "ring/tools/cli/print_json.hpp"
@@ -46,6 +48,38 @@ public:
 
     /// Exports the rotated files that were not exported yet, in order. It stops at the first failure.
     ReadResult<void> export_rotated() {
+        ANEL_TRY(reader_.refresh());
+        const Changes changes{change_time(reader_.folders().data.get()), change_time(target_.descriptor()),
+                              reader_.manifest().with_round(reader_.last_round().next()).number};
+        if (!gate_.opens(changes, std::chrono::steady_clock::now())) return commit_cursor();
+        auto done = export_missing();
+        if (!done) gate_.reopen();
+        return done;
+    }
+
+    void say_what_is_left() const {
+        if (is_new_target_ && bounds_.oldest.value > 1) {
+            fmt::print(stderr, "anel export: left out, because their files were removed: {}\n",
+                       sequences_text({1}, {bounds_.oldest.value - 1}));
+        }
+        const Sequence first = manifest_.back().base_sequence.next();
+        if (first <= bounds_.end) {
+            fmt::print(stderr, "anel export: not exported until output.txt is rotated (anel rotate): {}\n",
+                       sequences_text(first, bounds_.end));
+        }
+        if (bounds_.unnumbered_bytes > 0) {
+            fmt::print(
+                stderr,
+                "anel export: left out: {} that anel repair --adopt accepted (adopted text has no sequence numbers)\n",
+                plural(bounds_.unnumbered_bytes, "byte"));
+        }
+    }
+
+private:
+    /// The change times of the data folder and the target, and the number of the file that the next round goes to.
+    using Changes = std::tuple<std::int64_t, std::int64_t, std::uint64_t>;
+
+    ReadResult<void> export_missing() {
         bounds_ = ANEL_TRY(reader_.find({}));
         manifest_ = reader_.manifest();
         // Ignore files created after find().
@@ -75,25 +109,6 @@ public:
         return {};
     }
 
-    void say_what_is_left() const {
-        if (is_new_target_ && bounds_.oldest.value > 1) {
-            fmt::print(stderr, "anel export: left out, because their files were removed: {}\n",
-                       sequences_text({1}, {bounds_.oldest.value - 1}));
-        }
-        const Sequence first = manifest_.back().base_sequence.next();
-        if (first <= bounds_.end) {
-            fmt::print(stderr, "anel export: not exported until output.txt is rotated (anel rotate): {}\n",
-                       sequences_text(first, bounds_.end));
-        }
-        if (bounds_.unnumbered_bytes > 0) {
-            fmt::print(
-                stderr,
-                "anel export: left out: {} that anel repair --adopt accepted (adopted text has no sequence numbers)\n",
-                plural(bounds_.unnumbered_bytes, "byte"));
-        }
-    }
-
-private:
     /// With --reader, commits the cursor after the newest exported file, so retention keeps all later files.
     ReadResult<void> commit_cursor() {
         if (flags_.reader.empty()) return {};
@@ -110,13 +125,20 @@ private:
         const std::filesystem::path folder{flags_.folder};
         const std::uint64_t bytes = manifest_.after(file).base - manifest_.file(file).base;
         const auto status = status_at(AT_FDCWD, (folder / rotated_name(file)).c_str());
-        if (status) return seen_removed_.contains(file) && status->bytes < bytes;
+        // A copy grows without changing its folder, so keep checking until it is complete.
+        const auto unless_complete = [&](bool is_complete) {
+            if (!is_complete) gate_.reopen();
+            return !is_complete;
+        };
+        if (status) return seen_removed_.contains(file) && unless_complete(status->bytes >= bytes);
         if (errno != ENOENT) return false;  // reading the file will report the error
         const Descriptor archive{open_at(AT_FDCWD, (folder / archive_name(file)).c_str(), O_RDONLY | O_NONBLOCK)};
         if (archive.valid()) {
             const auto is_complete = [&](ArchiveReader reader) { return reader.is_complete(archive.get()); };
             return seen_removed_.contains(file) &&
-                   !ArchiveReader::open(archive.get(), archive_name(file), bytes).and_then(is_complete).value_or(true);
+                   unless_complete(ArchiveReader::open(archive.get(), archive_name(file), bytes)
+                                       .and_then(is_complete)
+                                       .value_or(true));
         }
         if (errno != ENOENT) return false;
         seen_removed_.insert(file);
@@ -189,6 +211,7 @@ private:
     const ExportFlags& flags_;
     const ExportFolder& target_;
     FolderReader reader_;
+    ChangeGate<Changes> gate_;
     Bounds bounds_;
     Manifest manifest_;          ///< lists the output files; the last one is the current output.txt
     std::uint64_t checked_ = 0;  ///< the newest exported file, which is known to match the output

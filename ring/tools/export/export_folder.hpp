@@ -20,6 +20,7 @@ public:
     /// @param format  `json`, `parsed_json` or `csv`
     [[nodiscard]] static Result<ExportFolder> open(const std::filesystem::path& path, RowFormat format);
 
+    [[nodiscard]] int descriptor() const { return descriptor_.get(); }
     [[nodiscard]] std::filesystem::path path_of(std::uint64_t file) const;
     [[nodiscard]] bool has(std::uint64_t file) const;
     /// Returns the highest exported file number, or 0.
