@@ -21,6 +21,7 @@ struct BackupReport {
     std::uint64_t last_damaged = 0;          ///< the number of the newest such file
     /// A size limit with which `anel prune` deletes all those files, or 0 if there is none.
     std::uint64_t prune_bytes = 0;
+    bool is_unchanged = false;  ///< the update had nothing to copy
 
     /// Whether the backup's text is complete and unmodified.
     [[nodiscard]] bool sound() const { return check.has_all_text(); }

@@ -49,6 +49,12 @@ struct Healed {
 [[nodiscard]] Result<bool> copy_entries(const LedgerView& from, const OutputFile& file, Round first, Round last,
                                         const Folders& to, DurableRounds* preferred = nullptr);
 
+/// If the backup already has everything that the snapshot has, and appears intact, marks it as fresh and returns the
+/// report. Otherwise returns nullopt or an error, and the caller must do a full update. This checks the backup's journal
+/// and side files, but only the sizes of its other files.
+[[nodiscard]] Result<std::optional<BackupReport>> renew_if_unchanged(const LedgerSnapshot& snapshot,
+                                                                     const LedgerView& from, const DurableRounds& old);
+
 /// Builds the next version of a backup in its staging folder and audits the new data, without committing.
 /// @param old  the backup's rounds, which must be a prefix of the snapshot's history
 [[nodiscard]] Result<BackupReport> stage_update(const LedgerSnapshot& snapshot, const LedgerView& from,

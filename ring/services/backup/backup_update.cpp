@@ -252,8 +252,13 @@ Result<BackupReport> update(FileSystem& files, const fs::path& folder, const Fol
     auto old = ANEL_TRY(open_rounds(files, target.path));
     ANEL_TRY(check_continues(files, original, *old));
     ANEL_TRY(check_source_contents(original.snapshot, source.view(files), source.output));
-    narrow_permissions(source.folders, target);  // must happen before new text is copied
     const auto end = ANEL_TRY(end_of_last_round(files, old->ledger()));
+    if (!verifies && ANEL_TRY(old->output().size()) == end) {
+        // Leave any error to the full update, which either repairs its cause or explains it.
+        auto report = renew_if_unchanged(original.snapshot, source.view(files), *old).value_or(std::nullopt);
+        if (report) return std::move(*report);
+    }
+    narrow_permissions(source.folders, target);  // must happen before new text is copied
     // The update appends to output.txt, and must not destroy text that another program added there.
     const auto wrong_end = modified_externally(
         fmt::format("{} does not end where its last round does", (target.path / output_name).string()), new_target);
@@ -310,7 +315,7 @@ Result<BackupReport> update_backup(const fs::path& folder, const fs::path& targe
     const auto settled = settle_update(files, target);
     if (!report) return report;
     ANEL_TRY(Result<void>{settled});
-    narrow_permissions(source, folders);
+    if (!report->is_unchanged) narrow_permissions(source, folders);
     if (report->last_damaged != 0) {
         const auto sizes = ANEL_TRY(measure_text(folders));
         const auto rest = sizes.after(report->last_damaged);

@@ -21,7 +21,6 @@ namespace anel {
 namespace {
 
 constexpr std::string_view of_one_folder = "one folder\n";
-constexpr std::string_view readers_prefix = "readers/";
 
 std::string path_of(const ReaderName& reader) { return fmt::format("{}{}", readers_prefix, reader.name); }
 
@@ -33,22 +32,6 @@ Result<std::optional<std::string>> text_of_file(FileSystem& files, int folder, c
     Bytes bytes(std::min(ANEL_TRY(status_of(file.get(), name)).bytes, bytes_max));
     bytes.resize(ANEL_TRY(read_at(file.get(), bytes, 0, name)));
     return std::string{as_text(bytes)};
-}
-
-Result<BackupContents::Files> list_side_files(FileSystem& files, const Folders& backup) {
-    std::vector<std::string> names{"settings", "page.token", server_secret, server_public, shared_keys_file};
-    const auto clients = ANEL_TRY(clients_with_keys(backup));
-    for (const auto& client : clients) names.push_back(fmt::format("{}/{}.key", clients_folder, client));
-    const auto readers = ANEL_TRY(list_readers(files, backup));
-    for (const auto& reader : readers) names.push_back(path_of(reader));
-    BackupContents::Files listed;
-    if (ANEL_TRY(is_named(backup.anel.get(), clients_folder)))
-        listed[clients_folder] = {};  // even an empty clients folder makes the ring require keys
-    for (const auto& name : names) {
-        if (const auto text = ANEL_TRY(text_of_file(files, backup.anel.get(), name)))
-            listed[name] = {text->size(), crc32c(as_bytes(*text))};
-    }
-    return listed;
 }
 
 std::string with_checksum(std::string_view text) { return fmt::format("{}crc {}\n", text, crc32c(as_bytes(text))); }
@@ -128,6 +111,22 @@ Sequence start_of(FileSystem& files, const Folders& backup) {
 }
 
 }  // namespace
+
+Result<BackupContents::Files> list_side_files(FileSystem& files, const Folders& backup) {
+    std::vector<std::string> names{"settings", "page.token", server_secret, server_public, shared_keys_file};
+    const auto clients = ANEL_TRY(clients_with_keys(backup));
+    for (const auto& client : clients) names.push_back(fmt::format("{}/{}.key", clients_folder, client));
+    const auto readers = ANEL_TRY(list_readers(files, backup));
+    for (const auto& reader : readers) names.push_back(path_of(reader));
+    BackupContents::Files listed;
+    if (ANEL_TRY(is_named(backup.anel.get(), clients_folder)))
+        listed[clients_folder] = {};  // even an empty clients folder makes the ring require keys
+    for (const auto& name : names) {
+        if (const auto text = ANEL_TRY(text_of_file(files, backup.anel.get(), name)))
+            listed[name] = {text->size(), crc32c(as_bytes(*text))};
+    }
+    return listed;
+}
 
 Result<std::optional<BackupContents>> read_contents(FileSystem& files, const Folders& backup) {
     const auto text = ANEL_TRY(text_of_file(files, backup.anel.get(), name_of(Marker::backup)));

@@ -7,6 +7,7 @@
 #pragma once
 
 #include <map>
+#include <string_view>
 
 #include "ring/services/inspect/audit.hpp"
 #include "ring/services/reading/reader_names.hpp"
@@ -40,6 +41,11 @@ struct BackupContents {
 /// A marker file in `.anel` that indicates that the last verification found no damage in the backup's output. Only
 /// `anel backup --update` creates it.
 inline constexpr const char* verified_marker = "verified";
+
+/// The start of a named reader's path in `side_files`.
+inline constexpr std::string_view readers_prefix = "readers/";
+/// Reads the keys, settings and named readers of a backup or data folder.
+[[nodiscard]] Result<BackupContents::Files> list_side_files(FileSystem& files, const Folders& backup);
 
 /// Returns nullopt if the folder is not a backup. Fails with `ledger_damaged` if the list is corrupt.
 [[nodiscard]] Result<std::optional<BackupContents>> read_contents(FileSystem& files, const Folders& backup);
