@@ -50,6 +50,7 @@ public:
         ANEL_TRY(complete_output(files_, snapshot_, to_));
         ANEL_TRY(stage_journal());
         ANEL_TRY(stage_checkpoint());
+        ANEL_TRY(keep_unchanged_keys());
         ANEL_TRY(with_permissions_for(from_.folders.path, [&] { return copy_rest(snapshot_, from_, to_); }));
         ANEL_TRY(check_side_files());
         ANEL_TRY(fill_empty_folders(files_, to_));
@@ -169,7 +170,22 @@ private:
         return write_checkpoint(files_, to_, from_.id(), *checkpoint);
     }
 
-    /// Every update copies the keys and settings again. Fail if that would replace a good file in the backup with a
+    /// Links the clients' keys that have not changed, because writing a key takes two syncs.
+    Result<void> keep_unchanged_keys() {
+        Descriptor folder;
+        for (const auto& client : ANEL_TRY(clients_with_keys(backup_.folders))) {
+            const auto path = fmt::format("{}/{}.key", clients_folder, client);
+            const auto current = with_permissions_for(
+                from_.folders.path, [&] { return read_key_file(files_, from_.folders.anel.get(), path).value_or(""); });
+            if (current.empty() || current != read_key_file(files_, backup_.folders.anel.get(), path).value_or(""))
+                continue;
+            if (!folder.valid()) folder = ANEL_TRY(make_folder(files_, to_, to_.anel.get(), clients_folder));
+            ANEL_TRY(keep(backup_.folders.anel.get(), path, folder.get(), client + ".key"));
+        }
+        return folder.valid() ? fsync_folder(files_, folder.get(), ".anel/clients") : Result<void>{};
+    }
+
+    /// Every update takes the keys and settings from the source again. Fail if that would replace a good file in the backup with a
     /// damaged one.
     Result<void> check_side_files() {
         const auto damaged = [&](const std::string& name, Hint hint) {

@@ -18,16 +18,16 @@ namespace {
 constexpr std::string_view ending = ".key";
 constexpr std::size_t token_letters = 32;
 
-Result<void> copy_key(FileSystem& files, int from, const Folders& to, int folder, const std::string& name) {
-    const auto text = ANEL_TRY(read_key_file(files, from, name));
-    const PermissionsFor writing{to.path};
-    if (!text.empty()) ANEL_TRY(write_key_file(files, folder, name, text));
-    return {};
-}
-
 /// Creates the key file unless it exists. If another process creates the file first, that file is kept.
 Result<void> write_missing_key(FileSystem& files, int folder, const std::string& name, std::string_view text) {
     if (!ANEL_TRY(is_named(folder, name))) ANEL_TRY(write_key_file(files, folder, name, text));
+    return {};
+}
+
+Result<void> copy_key(FileSystem& files, int from, const Folders& to, int folder, const std::string& name) {
+    const auto text = ANEL_TRY(read_key_file(files, from, name));
+    const PermissionsFor writing{to.path};
+    if (!text.empty()) ANEL_TRY(write_missing_key(files, folder, name, text));
     return {};
 }
 
