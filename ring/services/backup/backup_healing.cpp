@@ -30,6 +30,7 @@ public:
         if (!faults.empty()) files_.unlink(folders_.anel.get(), verified_marker);
         for (const auto& fault : faults)
             (fault.kind == FindingKind::index_lost ? bad_indexes_ : bad_text_).insert(fault.file);
+        remove_abandoned(files_, folders_.data.get(), "backup");
         const auto oldest = ANEL_TRY(old_.output().oldest()).number;
         for (const auto& file : manifest_) {
             const auto known = healed_.damage.size();
@@ -69,6 +70,10 @@ private:
         ANEL_TRY(heal_index(file, std::min(end.round, mark_.round)));
         const std::string plain = is_newest ? output_name : rotated_name(file.number);
         const auto archive = archive_name(file.number);
+        if (!is_newest && size_of(plain) && has_archive(from_.folders, file.number)) {
+            old_.close_files();  // some shares cannot delete an open file
+            if (ANEL_TRY(swap_in_archive(from_, output_, folders_, file))) contents_.text.erase(archive);
+        }
         const auto archive_bytes = is_newest ? std::nullopt : size_of(archive);
         auto name = archive_bytes || (contents_.text.contains(archive) && !size_of(plain)) ? archive : plain;
         auto bytes = name == plain                      ? end.offset - file.base
@@ -134,7 +139,6 @@ private:
         const std::string name = is_newest ? output_name
                                  : archive ? archive_name(file.number)
                                            : rotated_name(file.number);
-        remove_abandoned(files_, data, "backup");
         ANEL_TRY(archive ? copy_whole(files_, *archive, data, name)
                          : copy_bytes(files_, original_from(file.base), bytes, {}, data, name,
                                       permissions_of(data, output_name)));

@@ -39,11 +39,19 @@ struct Healed {
     bool is_verified = true;         ///< false if damage remains that only a full check can detect
 };
 /// Repairs a backup's output and index files if they are missing or have the wrong size. A file can be repaired only if
-/// it is still intact in the source.
+/// it is still intact in the source. Also replaces plain files with the source's archives.
 /// @param output_end  the offset at which the backup's last round ends
 /// @param verifies  also read all text and replace corrupt files
 [[nodiscard]] Result<Healed> heal_backup(const LedgerView& from, OutputReader& output, DurableRounds& old,
                                          std::uint64_t output_end, bool verifies, const Progress& progress);
+/// Whether the source has an archive with this file number.
+[[nodiscard]] bool has_archive(const Folders& source, std::uint64_t number);
+/// Replaces a plain file of the backup with the source's archive, if that has exactly the same text and fits on the
+/// disk. The plain file is deleted only when the archive is durable, so an interruption leaves at least one of them.
+/// @param output  the source's output
+/// @return whether the file was replaced
+[[nodiscard]] Result<bool> swap_in_archive(const LedgerView& from, const OutputReader& output, const Folders& backup,
+                                           const OutputFile& file);
 /// Copies one file's index entries for rounds `first` to `last`. Returns false if any were missing.
 /// @param preferred  if set, used instead of `from` for the rounds that it contains
 [[nodiscard]] Result<bool> copy_entries(const LedgerView& from, const OutputFile& file, Round first, Round last,

@@ -43,8 +43,8 @@ bool is_as_private(const Folders& source, const Folders& backup) {
         });
 }
 
-/// Whether all listed files and their indexes have the right size.
-bool has_all_files(const OpenedLedger& backup, const BackupContents& contents) {
+/// Whether all listed files and their indexes have the right size, and no file awaits swap_in_archive().
+bool has_all_files(const Folders& source, const OpenedLedger& backup, const BackupContents& contents) {
     const int data = backup.folders.data.get();
     const auto& manifest = backup.output.manifest();
     const auto has_index = [&](const OutputFile& file, std::uint64_t last_round) {
@@ -57,6 +57,7 @@ bool has_all_files(const OpenedLedger& backup, const BackupContents& contents) {
         const auto number = rotated_number(name).value_or(0);
         const auto status = status_at(data, name.c_str());
         if (!status || status->bytes != listed.bytes || number == 0 || number >= manifest.back().number) return false;
+        if (name.ends_with(".txt") && has_archive(source, number)) return false;
         if (!has_index(manifest.file(number), std::min(indexed, manifest.after(number).base_round))) return false;
     }
     return has_index(manifest.back(), indexed);
@@ -83,7 +84,7 @@ Result<std::optional<BackupReport>> renew_if_unchanged(const LedgerSnapshot& sna
     if (!contents || !contents->readers || contents->end.round != snapshot.end.round) return std::nullopt;
     if (!ANEL_TRY(is_named(backup.folders.anel.get(), verified_marker)) ||
         !ANEL_TRY(has_same_side_files(from, backup.folders, *contents)) ||
-        !is_as_private(from.folders, backup.folders) || !has_all_files(backup, *contents)) {
+        !is_as_private(from.folders, backup.folders) || !has_all_files(from.folders, backup, *contents)) {
         return std::nullopt;
     }
     auto check = ANEL_TRY(audit(backup.folders.path, AuditScope::journal));
