@@ -58,9 +58,10 @@ ReadResult<SearchChunk> ChunkPlanner::plan(const Cursor& begin, Sequence last, c
 Sequence ChunkPlanner::skip_blocks(Cursor& cursor, Sequence last, const WordQuery& query) {
     if (!query.is_selective()) return last;
     for (int files = 0; files < skipped_files_max && cursor.sequence < last; ++files) {
-        const auto& index = index_of(reader_.manifest().with_sequence(cursor.sequence.next()));
+        auto& index = index_of(reader_.manifest().with_sequence(cursor.sequence.next()));
         if (!index) return last;
-        const auto& blocks = index->blocks();
+        const auto blocks = index->part_with(reader_, cursor.sequence.next());
+        if (blocks.empty()) return last;
         const auto must_read = [&](const WordIndex::Block& one) {
             return one.end.sequence > last || one.may_have(query);
         };
@@ -75,7 +76,7 @@ Sequence ChunkPlanner::skip_blocks(Cursor& cursor, Sequence last, const WordQuer
     return cursor.sequence;
 }
 
-const std::optional<WordIndex>& ChunkPlanner::index_of(const OutputFile& file) {
+std::optional<WordIndex>& ChunkPlanner::index_of(const OutputFile& file) {
     // Do not keep using the index of a file that has since been deleted or truncated, because that would hide the gap.
     const bool is_rotated = file.number < reader_.manifest().back().number;
     const auto bytes = is_rotated ? reader_.output().size_of(file).value_or(std::nullopt) : std::nullopt;

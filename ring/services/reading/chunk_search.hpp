@@ -60,7 +60,7 @@ private:
     /// Advances the cursor past blocks that cannot match. Returns the sequence number at which the next run of possibly
     /// matching blocks ends.
     [[nodiscard]] Sequence skip_blocks(Cursor& cursor, Sequence last, const WordQuery& query);
-    [[nodiscard]] const std::optional<WordIndex>& index_of(const OutputFile& file);
+    [[nodiscard]] std::optional<WordIndex>& index_of(const OutputFile& file);
 
     FolderReader& reader_;
     Indexed indexed_;  ///< the most recently searched file

@@ -205,22 +205,36 @@ std::optional<WordsHeader> header_for(const FolderReader& reader, std::uint64_t 
                        .base_sequence = file.base_sequence.value};
 }
 
-/// Returns nullopt if the index is missing or unreadable, and an empty buffer if it is implausibly large.
-std::optional<Bytes> read_word_index(const FolderReader& reader, std::uint64_t file) {
+struct StoredIndex {
+    Descriptor fd;
+    std::uint64_t bytes = 0;  ///< 0 if the file is implausibly large
+    WordsHeader header{};     ///< incomplete if the file is too short
+};
+
+/// Returns nullopt if the index is missing or unreadable.
+std::optional<StoredIndex> open_word_index(const FolderReader& reader, std::uint64_t file) {
     const auto name = word_index_name(file);
-    const Descriptor fd{open_at(reader.folders().data.get(), name.c_str(), O_RDONLY | O_NONBLOCK | O_CLOEXEC)};
-    const auto status = fd.valid() ? status_at(fd.get(), "") : std::nullopt;
+    StoredIndex index{
+        Descriptor{open_at(reader.folders().data.get(), name.c_str(), O_RDONLY | O_NONBLOCK | O_CLOEXEC)}};
+    const auto status = index.fd.valid() ? status_at(index.fd.get(), "") : std::nullopt;
     if (!status || !status->is_regular) return std::nullopt;
     const std::uint64_t text_bytes = reader.output().end_of(file) - reader.manifest().file(file).base;
-    Bytes bytes(status->bytes <= 2 * text_bytes + 4096 ? status->bytes : 0);
-    if (!read_at(fd.get(), bytes, 0, name)) return std::nullopt;
-    return bytes;
+    index.bytes = status->bytes <= 2 * text_bytes + 4096 ? status->bytes : 0;
+    if (!read_at(index.fd.get(), std::as_writable_bytes(std::span{&index.header, 1}), 0, name)) return std::nullopt;
+    return index;
 }
 
-std::uint32_t crc_of_index(BytesView index) { return crc32c(index.subspan(sizeof(WordsHeader::crc))); }
-
-bool is_intact(BytesView index) {
-    return index.size() >= sizeof(WordsHeader) && ByteReader{index}.number<std::uint32_t>() == crc_of_index(index);
+/// Returns nullopt if the file cannot be read.
+std::optional<bool> is_intact(const StoredIndex& index) {
+    if (index.bytes < sizeof(WordsHeader)) return false;
+    std::uint32_t crc = 0;
+    Bytes part(std::min<std::uint64_t>(index.bytes, word_index_part_bytes));
+    for (std::uint64_t at = sizeof crc; at < index.bytes; at += part.size()) {
+        const auto got = read_at(index.fd.get(), part, at, "a word index");
+        if (!got) return std::nullopt;
+        crc = crc32c(BytesView{part}.first(*got), crc);
+    }
+    return crc == index.header.crc;
 }
 
 /// Returns an invalid descriptor if the folder does not exist yet.
@@ -263,27 +277,51 @@ bool WordIndex::Block::may_have(const WordQuery& query) const {
     return std::ranges::all_of(query.all_of, has) && (query.any_of.empty() || std::ranges::any_of(query.any_of, has));
 }
 
-std::optional<WordIndex> WordIndex::load(FolderReader& reader, std::uint64_t file) {
-    auto header = header_for(reader, file);
-    auto bytes = header ? read_word_index(reader, file) : std::nullopt;
-    if (!bytes || !is_intact(*bytes)) return std::nullopt;
-    const auto stored = ByteReader{*bytes}.number<WordsHeader>();
-    header->crc = stored.crc;
-    if (stored != *header) return std::nullopt;
-    WordIndex index;
-    index.bytes_ = std::make_unique<Bytes>(std::move(*bytes));
-    Cursor end{{stored.ledger}, {stored.base_sequence}, 0};
-    for (auto rest = BytesView{*index.bytes_}.subspan(sizeof stored); !rest.empty();) {
-        ByteReader fields{rest};
-        const auto block = fields.number<BlockHeader>();
-        if (block.filter_bytes == 0 || block.filter_bytes > fields.left() || block.last <= end.sequence.value)
-            return std::nullopt;
+std::optional<WordIndex::Part> WordIndex::read_part(int fd, std::uint64_t offset, std::uint64_t file_bytes,
+                                                    const Cursor& begin) {
+    blocks_.clear();
+    const std::uint64_t left = file_bytes - offset;
+    BlockHeader block;
+    if (left < sizeof block || !read_at(fd, std::as_writable_bytes(std::span{&block, 1}), offset, "a word index") ||
+        block.filter_bytes > left - sizeof block) {
+        return std::nullopt;
+    }
+    bytes_->resize(std::clamp<std::uint64_t>(part_bytes_, sizeof block + block.filter_bytes, left));
+    BytesView rest{*bytes_};
+    if (read_at(fd, *bytes_, offset, "a word index").value_or(0) != rest.size()) return std::nullopt;
+    Cursor end = begin;
+    while (rest.size() >= sizeof block) {
+        block = ByteReader{rest}.number<BlockHeader>();
+        if (block.filter_bytes == 0 || block.last <= end.sequence.value) return std::nullopt;
+        if (block.filter_bytes > rest.size() - sizeof block) break;
         end = {end.ledger, {block.last}, block.hash};
-        index.blocks_.push_back({end, rest.subspan(sizeof block, block.filter_bytes)});
+        blocks_.push_back({end, rest.subspan(sizeof block, block.filter_bytes)});
         rest = rest.subspan(sizeof block + block.filter_bytes);
     }
-    if (end.sequence != reader.manifest().after(file).base_sequence) return std::nullopt;
-    if (index.blocks_.empty()) return index;
+    if (blocks_.empty()) return std::nullopt;
+    const auto used = BytesView{*bytes_}.first(bytes_->size() - rest.size());
+    return Part{offset, used.size(), crc32c(used), begin, end};
+}
+
+std::optional<WordIndex> WordIndex::load(FolderReader& reader, std::uint64_t file, std::size_t part_bytes) {
+    auto header = header_for(reader, file);
+    const auto stored = header ? open_word_index(reader, file) : std::nullopt;
+    if (!stored || stored->bytes < sizeof(WordsHeader)) return std::nullopt;
+    header->crc = stored->header.crc;
+    if (stored->header != *header) return std::nullopt;
+    WordIndex index;
+    index.file_ = file;
+    index.part_bytes_ = part_bytes;
+    Cursor end{{header->ledger}, {header->base_sequence}, 0};
+    std::uint32_t crc = crc32c(bytes_of(*header).subspan(sizeof header->crc));
+    for (std::uint64_t at = sizeof(WordsHeader); at < stored->bytes; at += index.parts_.back().bytes) {
+        const auto part = index.read_part(stored->fd.get(), at, stored->bytes, end);
+        if (!part) return std::nullopt;
+        crc = crc32c(BytesView{*index.bytes_}.first(part->bytes), crc);
+        end = index.parts_.emplace_back(*part).end;
+    }
+    if (crc != header->crc || end.sequence != reader.manifest().after(file).base_sequence) return std::nullopt;
+    if (index.parts_.empty()) return index;
     // Check that the index was built from these messages. Comparing the last round's hash is enough, because it depends
     // on all earlier rounds.
     const auto last = reader.round_of(end.sequence).value_or(std::nullopt);
@@ -291,13 +329,26 @@ std::optional<WordIndex> WordIndex::load(FolderReader& reader, std::uint64_t fil
     return index;
 }
 
-ReadResult<Bytes> make_word_index(FolderReader& reader, std::uint64_t file,
-                                  const std::function<bool()>& should_continue) {
+std::span<const WordIndex::Block> WordIndex::part_with(const FolderReader& reader, Sequence sequence) {
+    const auto part =
+        std::ranges::partition_point(parts_, [&](const Part& one) { return one.end.sequence < sequence; });
+    if (part == parts_.end()) return {};
+    if (!blocks_.empty() && blocks_.back().end == part->end) return blocks_;
+    const auto stored = open_word_index(reader, file_);
+    if (!stored || read_part(stored->fd.get(), part->offset, part->offset + part->bytes, part->begin) != *part)
+        blocks_.clear();
+    return blocks_;
+}
+
+ReadResult<std::uint32_t> make_word_index(FolderReader& reader, std::uint64_t file,
+                                          const std::function<bool()>& should_continue, const TakeIndexPart& take,
+                                          std::size_t part_bytes) {
     const auto header = header_for(reader, file);
     if (!header) return read_failure(ReadFault::removed, archive_name(file) + " is not there");
     const Sequence last = reader.manifest().after(file).base_sequence;
-    Bytes index;
-    ByteWriter{index}.number(*header);
+    ANEL_TRY(take(bytes_of(*header)));
+    std::uint32_t crc = crc32c(bytes_of(*header).subspan(sizeof header->crc));
+    Bytes part;
     FilterBuilder filter;
     std::size_t text_bytes = 0;
     for (Cursor cursor{{header->ledger}, {header->base_sequence}, 0}; cursor.sequence < last;) {
@@ -308,23 +359,35 @@ ReadResult<Bytes> make_word_index(FolderReader& reader, std::uint64_t file,
             ANEL_TRY(add_round(filter, round));
             text_bytes += round.text.size();
             if (text_bytes < word_block_bytes && round.last() < last) continue;
-            filter.finish(index, round);
+            filter.finish(part, round);
             text_bytes = 0;
         }
         cursor = batch.next;
+        if (part.size() < part_bytes && cursor.sequence < last) continue;
+        ANEL_TRY(take(part));
+        crc = crc32c(part, crc);
+        part.clear();
     }
-    const std::uint32_t crc = crc_of_index(index);
-    std::memcpy(index.data(), &crc, sizeof crc);
-    return index;
+    return crc;
 }
 
 bool has_wrong_word_index(FolderReader& reader, std::uint64_t file) {
-    const auto stored = header_for(reader, file) ? read_word_index(reader, file) : std::nullopt;
-    if (!stored) return false;
-    if (!is_intact(*stored)) return true;
-    const auto right = make_word_index(reader, file, [] { return true; });
-    const auto of_messages = [](BytesView index) { return as_text(index).substr(offsetof(WordsHeader, magic)); };
-    return right && of_messages(*right) != of_messages(*stored);
+    const auto stored = header_for(reader, file) ? open_word_index(reader, file) : std::nullopt;
+    const auto intact = stored ? is_intact(*stored) : std::nullopt;
+    if (!intact || !*intact) return intact.has_value();
+    std::uint64_t at = 0;
+    bool differs = false;
+    Bytes found;
+    const auto compare = [&](BytesView right) -> ReadResult<void> {
+        found.resize(right.size());
+        ANEL_TRY(read_at(stored->fd.get(), found, at, word_index_name(file)));
+        // The start of the header describes the archive, which may have been recompressed.
+        const std::size_t skipped = at == 0 ? offsetof(WordsHeader, magic) : 0;
+        differs = differs || as_text(found).substr(skipped) != as_text(right).substr(skipped);
+        at += right.size();
+        return {};
+    };
+    return make_word_index(reader, file, [] { return true; }, compare) && (differs || at != stored->bytes);
 }
 
 Result<std::vector<std::uint64_t>> list_word_indexes(FileSystem& files, const Folders& folders) {

@@ -5,6 +5,8 @@
 #pragma once
 
 #include <functional>
+#include <memory>
+#include <span>
 
 #include "ring/services/reading/folder_reader.hpp"
 
@@ -32,8 +34,8 @@ struct WordQuery {
     [[nodiscard]] bool is_selective() const { return !all_of.empty() || !any_of.empty(); }
 };
 
-/// Larger archives are not indexed, because nodes and readers hold the whole index in memory.
-inline constexpr std::uint64_t indexed_text_bytes_max = std::uint64_t{4} << 30U;
+/// An index is written and read in parts of about this size, so memory use does not depend on the size of the archive.
+inline constexpr std::size_t word_index_part_bytes = std::size_t{8} << 20U;
 
 /// The subfolder of `.anel` that contains the word indexes.
 inline constexpr const char* words_folder = "words2";
@@ -54,18 +56,43 @@ public:
 
     /// Loads a file's word index if it is intact and matches both the archive and the ledger. Returns nullopt
     /// otherwise, including on any error or if the file is not compressed.
-    [[nodiscard]] static std::optional<WordIndex> load(FolderReader& reader, std::uint64_t file);
-    [[nodiscard]] const std::vector<Block>& blocks() const { return blocks_; }
+    [[nodiscard]] static std::optional<WordIndex> load(FolderReader& reader, std::uint64_t file,
+                                                       std::size_t part_bytes = word_index_part_bytes);
+    /// Returns the blocks of the part that covers this message. They are valid until the next call. The result is empty
+    /// if the message comes after this file, or if the index has changed since load().
+    [[nodiscard]] std::span<const Block> part_with(const FolderReader& reader, Sequence sequence);
 
 private:
-    std::unique_ptr<Bytes> bytes_;  ///< backing storage for the blocks' filters
-    std::vector<Block> blocks_;
+    /// Consecutive whole blocks in the index file.
+    struct Part {
+        std::uint64_t offset = 0;
+        std::uint64_t bytes = 0;
+        std::uint32_t crc = 0;
+        Cursor begin;  ///< the position before the part's first message
+        Cursor end;
+        friend bool operator==(const Part&, const Part&) = default;
+    };
+    /// Loads as many blocks as fit in `part_bytes_`, but at least one. Returns nullopt if they are invalid.
+    /// @param file_bytes  the offset at which to stop reading
+    [[nodiscard]] std::optional<Part> read_part(int fd, std::uint64_t offset, std::uint64_t file_bytes,
+                                                const Cursor& begin);
+
+    std::uint64_t file_ = 0;
+    std::size_t part_bytes_ = 0;
+    std::vector<Part> parts_;
+    std::unique_ptr<Bytes> bytes_ = std::make_unique<Bytes>();  ///< backing storage for the blocks' filters
+    std::vector<Block> blocks_;                                 ///< the part that was read last
 };
 
-/// Reads all messages in an archive and returns the encoded index. Fails like FolderReader::read().
+/// Receives the next part of an encoded index.
+using TakeIndexPart = std::function<ReadResult<void>(BytesView)>;
+/// Reads all messages in an archive and encodes their index. Fails like FolderReader::read() or `take`.
 /// @param should_continue  polled every few milliseconds; returning false aborts with `shutting_down`
-[[nodiscard]] ReadResult<Bytes> make_word_index(FolderReader& reader, std::uint64_t file,
-                                                const std::function<bool()>& should_continue);
+/// @return the index's checksum. The caller must store it in the first four bytes, which `take` received as zeros.
+[[nodiscard]] ReadResult<std::uint32_t> make_word_index(FolderReader& reader, std::uint64_t file,
+                                                        const std::function<bool()>& should_continue,
+                                                        const TakeIndexPart& take,
+                                                        std::size_t part_bytes = word_index_part_bytes);
 
 /// Whether an archive's word index is damaged or does not match its messages. This reads the whole archive. Returns
 /// false if the messages are unreadable, or if the archive was merely recompressed.

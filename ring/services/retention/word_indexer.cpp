@@ -6,6 +6,7 @@
 #include <chrono>
 #include <utility>
 
+#include "ring/os/bytes.hpp"
 #include "ring/os/durable_file.hpp"
 #include "ring/os/file_lock.hpp"
 #include "ring/os/log.hpp"
@@ -75,7 +76,6 @@ ReadResult<bool> WordIndexer::index_one(FolderReader& reader, std::uint64_t file
     const auto& output = reader.output();
     // Skip files that the ledger does not manage.
     if (file == 0 || file >= output.newest().number || ANEL_TRY(output.is_expired(file))) return true;
-    if (output.end_of(file) - output.manifest().file(file).base > indexed_text_bytes_max) return true;
     if (WordIndex::load(reader, file)) return true;
 
     // The lock only keeps several nodes from building the same index. Lock the archive's round index file instead of
@@ -87,10 +87,6 @@ ReadResult<bool> WordIndexer::index_one(FolderReader& reader, std::uint64_t file
         return false;
     }
     if (WordIndex::load(reader, file)) return true;  // the previous lock holder just created the index
-    const auto index = ANEL_TRY(make_word_index(reader, file, go_on));
-    const auto disk = disk_space_at(folders().data.get());
-    if (disk.available < disk.reserve() + index.size())
-        return read_failure(ReadFault::unreadable, "the disk is nearly full");
 
     const auto archive =
         ANEL_TRY(open_existing(files_, folders().data.get(), archive_name(file), O_RDONLY | O_NONBLOCK));
@@ -99,7 +95,15 @@ ReadResult<bool> WordIndexer::index_one(FolderReader& reader, std::uint64_t file
     // An index reveals which words the archive contains, so it gets the archive's permissions.
     auto made = ANEL_TRY(NewFile::create_like(archive.get(), files_, words.get(),
                                               {.kind = "words", .what = word_index_name(file), .sweeps = false}));
-    ANEL_TRY(made.append({index}));
+    const auto append = [&](BytesView part) -> ReadResult<void> {
+        const auto disk = disk_space_at(words.get());
+        if (disk.available < disk.reserve() + part.size())
+            return read_failure(ReadFault::unreadable, "the disk is nearly full");
+        ANEL_TRY(made.append({part}));
+        return {};
+    };
+    const auto crc = ANEL_TRY(make_word_index(reader, file, go_on, append));
+    ANEL_TRY(write_all(files_, made.fd(), {bytes_of(crc)}, 0, "words.write", word_index_name(file)));
     ANEL_TRY(made.replace(std::to_string(file)));
     ANEL_TRY(remove_word_index(files_, folders(), file, {old_words_folder}));
     return true;

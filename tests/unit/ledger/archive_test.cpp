@@ -10,6 +10,7 @@
 #include "ring/services/backup/backup.hpp"
 #include "ring/services/healing/heal.hpp"
 #include "ring/services/inspect/audit.hpp"
+#include "ring/services/reading/word_index.hpp"
 #include "ring/services/retention/compress.hpp"
 #include "ring/services/retention/prune.hpp"
 #include "tests/unit/common/seed.hpp"
@@ -34,7 +35,7 @@ constexpr std::size_t large = 200'000;  ///< then a file has three frames
 
 /// A ledger whose rotated files have three rounds each, of one message. One more round is in output.txt.
 struct Ledger {
-    explicit Ledger(std::uint64_t finished, std::size_t filler = 100) {
+    explicit Ledger(std::uint64_t finished, std::size_t filler = 100, std::string_view sender = "a") : who{sender} {
         auto options = options_for(folder);
         options.files = &disk;
         node = must_open(options);
@@ -44,9 +45,9 @@ struct Ledger {
         must_checkpoint(*node, rounds);
     }
     void add(std::size_t filler) {
-        must_append(*node, segment, make_round(++rounds, "a", filler));
+        must_append(*node, segment, make_round(++rounds, who, filler));
         must_sync(*node, segment, rounds);
-        text += text_of(rounds, "a", filler);
+        text += text_of(rounds, who, filler);
     }
     void rotate_file(std::size_t filler) {
         add(filler);
@@ -83,6 +84,7 @@ struct Ledger {
     SegmentNumber segment;
     std::uint64_t rounds = 0;
     std::string text;
+    std::string who;
 };
 
 /// Freezes before one call that changes the folder. Something else happens meanwhile.
@@ -405,6 +407,39 @@ BOOST_AUTO_TEST_CASE(an_archive_with_the_number_of_the_newest_file_is_in_the_way
     std::ofstream{ledger.archive(2)} << "of another history";
     BOOST_TEST(why(ledger.node->rotate(ledger.segment, {ledger.rounds}, 1)).find(".zst is in the way") !=
                std::string::npos);
+}
+
+BOOST_AUTO_TEST_CASE(has_a_word_index_that_is_written_and_read_in_parts) {
+    Ledger ledger{1, 300'000, "0"};  // each round is a block, and parses as a message of node 0
+    ledger.compress();
+    FolderReader reader{ledger.folder.path()};
+    BOOST_REQUIRE(reader.refresh());
+    std::string bytes;
+    int parts = 0;
+    const auto take = [&](BytesView part) -> ReadResult<void> {
+        bytes += as_text(part);
+        ++parts;
+        return {};
+    };
+    const auto crc = make_word_index(reader, 1, [] { return true; }, take, 1).value();
+    BOOST_TEST(parts == 4);  // the header and three blocks
+    std::memcpy(bytes.data(), &crc, sizeof crc);
+    const auto path = ledger.folder.path() / word_index_name(1);
+    fs::create_directory(path.parent_path());
+    std::ofstream{path} << bytes;
+    BOOST_TEST(!has_wrong_word_index(reader, 1));
+    BOOST_TEST(WordIndex::load(reader, 1).value().part_with(reader, {2}).size() == 3U);
+
+    auto index = WordIndex::load(reader, 1, 1).value();
+    for (const std::uint64_t sequence : {2U, 3U, 1U}) {
+        const auto blocks = index.part_with(reader, {sequence});
+        BOOST_REQUIRE(blocks.size() == 1U);
+        BOOST_TEST(blocks.front().end.sequence.value == sequence);
+    }
+    overwrite(path, bytes.size() - 1, std::string(1, static_cast<char>(~bytes.back())));
+    BOOST_TEST(index.part_with(reader, {3}).empty());
+    BOOST_TEST(!WordIndex::load(reader, 1, 1));
+    BOOST_TEST(has_wrong_word_index(reader, 1));
 }
 
 BOOST_AUTO_TEST_SUITE_END()

@@ -65,6 +65,7 @@ std::string letters(std::size_t count) {
         for (char& letter : text) {
             number = number * 1'664'525 + 1'013'904'223;
             letter = static_cast<char>('@' + (number >> 26U));
+            if (letter == '\\') letter = '?';  // it would begin an escape
         }
         return text;
     }();
