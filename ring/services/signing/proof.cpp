@@ -2,8 +2,10 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <iterator>
 #include <map>
+#include <utility>
 
 #include "common/lines.hpp"
 #include "ring/services/signing/heads_folder.hpp"
@@ -46,10 +48,11 @@ Result<Proof> open_proof(std::string_view text, const PublicKey& key) {
     return proof;
 }
 
-Prover::Prover(const Head& head, const Tree& start, Sequence wanted)
+Prover::Prover(const Head& head, Permanent permanent, Sequence wanted)
     : proof_{.leaf = {}, .index = wanted.value - head.origin.first.value, .path = {}, .head = head},
-      first_{head.origin.first.value + start.size()},
-      finder_{start, proof_.index} {}
+      permanent_{std::move(permanent)},
+      finder_{stored_between(0, proof_.index + 1).value_or(Tree{}), proof_.index},
+      first_{head.origin.first.value + finder_.size()} {}
 
 Result<std::optional<Prover>> Prover::open(const std::filesystem::path& heads, Sequence wanted) {
     const auto paths = ANEL_TRY(list_heads(heads));
@@ -70,35 +73,61 @@ Result<std::optional<Prover>> Prover::open(const std::filesystem::path& heads, S
 }
 
 Result<Prover> Prover::open(const std::filesystem::path& heads, Sequence wanted, const Head& head) {
-    const auto permanent = permanent_among(ANEL_TRY(list_heads(heads)));
-    for (auto before = std::make_reverse_iterator(permanent.lower_bound(wanted)); before != permanent.rend();
-         ++before) {
-        const auto earlier = read_head(before->second, nullptr);
-        if (!earlier || earlier->origin != head.origin || earlier->last() >= wanted) continue;
-        if (const auto tree = read_tree(before->second, *earlier)) return Prover{head, *tree, wanted};
+    Permanent permanent;
+    for (const auto& [last, path] : permanent_among(ANEL_TRY(list_heads(heads)))) {
+        if (last >= head.origin.first && last <= head.last())
+            permanent[last.value - head.origin.first.value + 1] = path;
     }
-    return Prover{head, Tree{}, wanted};
+    return Prover{head, std::move(permanent), wanted};
+}
+
+std::optional<Tree> Prover::stored_between(std::uint64_t above, std::uint64_t below) const {
+    for (auto one = std::make_reverse_iterator(permanent_.lower_bound(below));
+         one != permanent_.rend() && one->first > above; ++one) {
+        const auto head = read_head(one->second, nullptr);
+        if (!head || head->origin != proof_.head.origin || head->size != one->first) continue;
+        if (auto tree = read_tree(one->second, *head)) return tree;
+    }
+    return std::nullopt;
+}
+
+std::optional<Prover::Range> Prover::next_range() {
+    const std::uint64_t size = proof_.head.size;
+    if (finder_.size() < asked_ || finder_.size() == size) return std::nullopt;
+    asked_ = proof_.index + 1;
+    if (finder_.size() > proof_.index) {
+        asked_ = finder_.end_of_subtree(finder_.size());
+        if (const auto tree = stored_between(finder_.size(), asked_)) finder_.skip_to(*tree);
+    }
+    // Include the following subtrees in the range, up to the first one in which something can be skipped.
+    for (; asked_ < size; asked_ = finder_.end_of_subtree(asked_)) {
+        const auto next = permanent_.upper_bound(asked_);
+        if (next != permanent_.end() && next->first < finder_.end_of_subtree(asked_)) break;
+    }
+    asked_ = std::min(asked_, size);
+    const std::uint64_t first = proof_.head.origin.first.value;
+    if (finder_.size() == size) return std::nullopt;
+    return Range{{first + finder_.size()}, {first + asked_ - 1}};
 }
 
 ReadResult<void> Prover::take(const RoundText& round) {
     return for_each_leaf(round, [&](Sequence sequence, std::string_view leaf) {
         if (sequence == proof_.sequence()) proof_.leaf = leaf;
         finder_.add(leaf_hash(leaf));
-        taken_ = sequence;
     });
 }
 
 ReadResult<Proof> Prover::finish() {
-    if (taken_ < last()) {
-        return read_failure(ReadFault::damaged,
-                            fmt::format("the proof needs {}, which were signed, but the ledger ends before that",
-                                        sequences_text(first(), last())));
+    const auto needed = sequences_text(first_, proof_.head.last());
+    if (finder_.size() < proof_.head.size) {
+        return read_failure(
+            ReadFault::damaged,
+            fmt::format("the proof needs {}, which were signed, but the ledger ends before that", needed));
     }
     proof_.path = finder_.path();
     if (proof_.holds()) return proof_;
     return read_failure(ReadFault::damaged,
-                        fmt::format("the proof needs {}, but they have changed since they were signed",
-                                    sequences_text(first(), last())));
+                        fmt::format("the proof needs {}, but they have changed since they were signed", needed));
 }
 
 }  // namespace anel::signing

@@ -68,11 +68,31 @@ bool Tree::contradicts(const Tree& other) const {
     return !std::equal(frontier_.begin(), frontier_.begin() + shared, other.frontier_.begin());
 }
 
+// The highest bit in which two indexes differ is the height at which their paths to the root meet.
+std::size_t PathFinder::height_of(std::uint64_t leaf) const {
+    return static_cast<std::size_t>(63 - std::countl_zero(leaf ^ index_));
+}
+
 void PathFinder::add(const Hash& leaf) {
     if (size_ < index_) left_.add(leaf);
-    // The highest bit in which two indexes differ is the height at which their paths to the root meet.
-    if (size_ > index_) right_.at(static_cast<std::size_t>(63 - std::countl_zero(size_ ^ index_))).add(leaf);
+    if (size_ > index_) right_.at(height_of(size_)).add(leaf);
     ++size_;
+}
+
+std::uint64_t PathFinder::end_of_subtree(std::uint64_t leaf) const {
+    ANEL_ASSERT(leaf > index_);
+    return ((leaf >> height_of(leaf)) + 1) << height_of(leaf);
+}
+
+void PathFinder::skip_to(const Tree& tree) {
+    ANEL_ASSERT(tree.size() >= size_);
+    ANEL_ASSERT(tree.size() < end_of_subtree(size_));
+    // For example, the subtree of leaves 8 to 15 has 5 leaves in a tree of 13. They are the frontier's last two hashes.
+    const std::size_t height = height_of(size_);
+    const std::uint64_t leaves = tree.size() % (std::uint64_t{1} << height);
+    const auto& hashes = tree.frontier();
+    right_.at(height) = *Tree::with_frontier(leaves, {hashes.end() - std::popcount(leaves), hashes.end()});
+    size_ = tree.size();
 }
 
 std::vector<Hash> PathFinder::path() const {

@@ -55,7 +55,7 @@ private:
 
 /// Computes the audit path of one leaf (RFC 6962, section 2.1.1) as leaves are added in order. The caller does not have
 /// to start at the first leaf. It can start from any tree that ends before the target leaf, because that tree's
-/// frontier summarizes all earlier leaves.
+/// frontier summarizes all earlier leaves. After the target, a frontier can likewise replace most leaves of a subtree.
 class PathFinder {
 public:
     /// @param start  a tree with at most `index` leaves
@@ -63,11 +63,20 @@ public:
     PathFinder(Tree start, std::uint64_t index) : left_{std::move(start)}, index_{index}, size_{left_.size()} {}
 
     void add(const Hash& leaf);
+    /// The number of leaves that were added or skipped.
+    [[nodiscard]] std::uint64_t size() const { return size_; }
+    /// Returns the size at which the path's subtree with this leaf is complete. The leaf must come after the target.
+    [[nodiscard]] std::uint64_t end_of_subtree(std::uint64_t leaf) const;
+    /// Skips the leaves from size() to the end of `tree`. The target must have been added, and `tree` must end before
+    /// end_of_subtree(size()). A complete subtree is of no use, because a frontier merges it with its left sibling.
+    void skip_to(const Tree& tree);
     /// Returns the path in the tree of all leaves added so far, which must include the target. The leaf's sibling comes
     /// first.
     [[nodiscard]] std::vector<Hash> path() const;
 
 private:
+    [[nodiscard]] std::size_t height_of(std::uint64_t leaf) const;
+
     Tree left_;
     std::array<Tree, 64> right_;  ///< the subtrees to the right of the target leaf, indexed by height
     std::uint64_t index_;

@@ -44,9 +44,11 @@ Result<signing::Prover> await_head(const ProveFlags& flags, std::uint64_t sequen
 }
 
 ReadResult<signing::Proof> make_proof(MessageSource& source, signing::Prover& prover) {
-    for (Tailer tailer{source, {.start = prover.first(), .last = prover.last()}}; !tailer.is_done();) {
-        const auto rounds = ANEL_TRY(tailer.next(std::chrono::seconds{1}));
-        for (const auto& round : rounds) ANEL_TRY(prover.take(round));
+    while (const auto range = as_caller([&] { return prover.next_range(); })) {
+        for (Tailer tailer{source, {.start = range->first, .last = range->last}}; !tailer.is_done();) {
+            const auto rounds = ANEL_TRY(tailer.next(std::chrono::seconds{1}));
+            for (const auto& round : rounds) ANEL_TRY(prover.take(round));
+        }
     }
     return prover.finish();
 }

@@ -58,6 +58,25 @@ BOOST_AUTO_TEST_CASE(each_proof_is_that_of_the_definition_and_holds_only_for_its
     }
 }
 
+BOOST_AUTO_TEST_CASE(a_frontier_can_stand_in_for_the_first_leaves_of_any_subtree_of_a_path) {
+    constexpr std::uint64_t size = 21;
+    for (std::uint64_t old_size = 1; old_size < size; ++old_size) {
+        for (auto stored = old_size + 1; stored <= size; ++stored) {
+            BOOST_TEST_INFO_SCOPE("from " << old_size << " with a frontier at " << stored);
+            PathFinder finder{tree_of(0, old_size), old_size};
+            while (finder.size() < size) {
+                const bool skips =
+                    finder.size() > old_size && finder.size() < stored && stored < finder.end_of_subtree(finder.size());
+                if (skips) finder.skip_to(tree_of(0, stored));
+                else finder.add(leaf_hash(std::to_string(finder.size())));
+            }
+            const auto proof =
+                consistency_before({std::to_string(old_size), old_size, finder.path(), head_of(tree_of(0, size))});
+            BOOST_REQUIRE(proof.path == defined_proof(old_size, 0, size));
+        }
+    }
+}
+
 BOOST_AUTO_TEST_CASE(a_head_continues_itself_and_no_larger_one) {
     const auto head = head_of(tree_of(0, 6));
     BOOST_TEST((ConsistencyProof{6, {}, head}.holds_for(head)));
