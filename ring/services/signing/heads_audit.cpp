@@ -139,7 +139,7 @@ private:
         if (const auto checked = has_messages ? check(file.head) : ReadResult<void>{}; !checked) {
             auto why = checked.error().text;
             if (why.ends_with(repair_hint)) why.resize(why.size() - repair_hint.size());
-            report_.differing.push_back({range.first, range.last, why});
+            report_.differing.push_back({range.first, range.last, why, checked.error().fault == ReadFault::unreadable});
             tree_.reset();
             accounted_.reset();
         } else if (has_messages && !report_.vouched.empty() && report_.vouched.back().last == judged_) {
@@ -153,20 +153,29 @@ private:
 
     ReadResult<void> check(const Head& head) {
         if (!tree_) {
-            return differs(fmt::format("cannot be checked without {:020}{} and its {}; restore these files",
-                                       judged_.value, head_extension, frontier_extension));
+            return read_failure(ReadFault::unreadable, needs_frontier_text(judged_));
         }
         constexpr std::uint64_t usual_message_bytes = 128;
         constexpr std::uint64_t messages_at_once = 2048;
         for (Sequence at = judged_; at < head.last();) {
             progress_("hashing", at.value - (bounds_.oldest.value - 1), bounds_.end.value - (bounds_.oldest.value - 1));
             const auto bytes = usual_message_bytes * std::min(messages_at_once, head.last().value - at.value);
-            const auto batch = ANEL_TRY(reader_.read({.sequence = at}, bytes));
+            const auto batch = ANEL_TRY(read_after(at, bytes));
             if (batch.rounds.empty() || batch.rounds.front().first != at.next()) return differs("cannot be read");
             at = ANEL_TRY(take(batch, head.last()));
         }
         if (tree_->root() == head.root) return {};
         return differs(fmt::format("a message was changed, removed or inserted{}", stranger()));
+    }
+
+    /// Fails with `unreadable` if the reader could not get at the text, which says nothing about the text itself.
+    ReadResult<ReadBatch> read_after(Sequence at, std::size_t bytes) {
+        auto batch = reader_.read({.sequence = at}, bytes);
+        if (batch || batch.error().fault != ReadFault::damaged) return batch;
+        const bool is_indexed = reader_.round_of(at.next()).value_or(std::nullopt).has_value();
+        const auto& file = reader_.manifest().with_sequence(at.next());
+        if (!is_indexed || !reader_.output().size_of(file)) batch.error().fault = ReadFault::unreadable;
+        return batch;
     }
 
     /// Adds the messages of a batch to the tree, up to `last`.
@@ -294,10 +303,22 @@ std::string SequenceRange::text() const {
 
 std::optional<std::string> HeadsReport::difference() const {
     if (!refused.empty()) return refused.front();
-    if (!differing.empty()) return differing.front().text();
+    const auto changed = std::ranges::find(differing, false, &SequenceRange::is_unknown);
+    if (changed != differing.end()) return changed->text();
     if (!strays.empty()) return strays.front();
+    if (!differing.empty()) return differing.front().text();
     if (vouched.empty()) return "the folder has none of the messages that these heads cover";
     return std::nullopt;
+}
+
+bool HeadsReport::is_inconclusive() const {
+    return difference() && refused.empty() && strays.empty() &&
+           std::ranges::all_of(differing, &SequenceRange::is_unknown);
+}
+
+std::string needs_frontier_text(Sequence last) {
+    return fmt::format("cannot be checked without {:020}{} and its {}; restore these files", last.value, head_extension,
+                       frontier_extension);
 }
 
 Result<HeadsReport> audit_heads(const std::filesystem::path& folder, const std::filesystem::path& heads,
@@ -314,7 +335,8 @@ Result<HeadsReport> audit_heads(const std::filesystem::path& folder, const std::
             {of_heads.newest->origin.first, of_heads.newest->last(),
              fmt::format(
                  "cannot be checked: {}{}", report.error().text,
-                 has_no_ledger ? "; an audit needs the whole folder, with .anel, as anel backup copies it" : "")});
+                 has_no_ledger ? "; an audit needs the whole folder, with .anel, as anel backup copies it" : ""),
+             true});
         return of_heads;
     }
     const auto strays = find_stray_text(folder, reader);
@@ -353,7 +375,11 @@ std::vector<std::string> describe(const HeadsReport& report) {
         lines.emplace_back("not verified: the times used by --since and exports, which classic lines do not contain");
     }
     list("not checked, because its messages were deleted", report.unchecked, std::identity{});
-    list("NOT AS SIGNED", report.differing, &SequenceRange::text);
+    std::vector<SequenceRange> unknown;
+    std::vector<SequenceRange> changed;
+    for (const auto& range : report.differing) (range.is_unknown ? unknown : changed).push_back(range);
+    list(inconclusive_label, unknown, &SequenceRange::text);
+    list("NOT AS SIGNED", changed, &SequenceRange::text);
     list("NOT AS SIGNED", report.strays, std::identity{});
     list("BAD HEAD", report.refused, std::identity{});
     return lines;

@@ -19,6 +19,7 @@ struct SequenceRange {
     Sequence first;
     Sequence last;
     std::string why{};
+    bool is_unknown = false;  ///< the messages could not be checked, so they may well be as signed
 
     [[nodiscard]] std::string text() const;
 };
@@ -45,6 +46,8 @@ struct HeadsReport {
 
     /// Returns the first reason why the audit failed, or nullopt if it passed.
     [[nodiscard]] std::optional<std::string> difference() const;
+    /// Whether the audit failed only because something could not be checked.
+    [[nodiscard]] bool is_inconclusive() const;
 };
 
 /// Read-only, so it is safe while the ring and the signer run. Fails with `bad_configuration` if the heads cannot be
@@ -53,6 +56,10 @@ struct HeadsReport {
 [[nodiscard]] Result<HeadsReport> audit_heads(const std::filesystem::path& folder, const std::filesystem::path& heads,
                                               const PublicKey& key, const Progress& progress = no_progress);
 
+/// Explains that the messages after `last` cannot be checked without the head that ends there.
+[[nodiscard]] std::string needs_frontier_text(Sequence last);
+
+inline constexpr const char* inconclusive_label = "COULD NOT BE CHECKED";
 /// Formats the report as human-readable lines, without the verdict.
 [[nodiscard]] std::vector<std::string> describe(const HeadsReport& report);
 

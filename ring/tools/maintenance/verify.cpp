@@ -71,8 +71,10 @@ int verify_folder(const VerifyFlags& flags, const std::optional<signing::PublicK
     const auto scope = flags.journal ? AuditScope::journal : key ? AuditScope::all_of_any_copy : AuditScope::checksums;
     auto report = audit(folder, scope, ProgressLine{"verify"}.callback());
     // The heads prove that a ledger existed, so a missing ledger means that all signed messages are lost.
-    if (std::error_code ignored; key && !report && report.error().code == ErrorCode::folder_unusable &&
-                                 std::filesystem::is_directory(reachable(folder), ignored)) {
+    std::error_code ignored;
+    const bool is_lost = key && !report && report.error().code == ErrorCode::folder_unusable &&
+                         std::filesystem::is_directory(reachable(folder), ignored);
+    if (is_lost) {
         AuditReport lost;
         lost.add({.text = report.error().cause});
         lost.difference = report.error().cause;
@@ -86,6 +88,7 @@ int verify_folder(const VerifyFlags& flags, const std::optional<signing::PublicK
         of_heads = std::move(*audited);
     }
     const auto not_as_signed = of_heads ? of_heads->difference() : std::nullopt;
+    const bool is_inconclusive = of_heads && of_heads->is_inconclusive() && (is_lost || !report->difference);
     const bool is_evidence = (key || report->is_backup) && (report->difference || not_as_signed);
     if (is_evidence) drop_hints(*report);
     if (not_as_signed) report->difference = not_as_signed;
@@ -95,6 +98,7 @@ int verify_folder(const VerifyFlags& flags, const std::optional<signing::PublicK
         print_json(json);
     } else if (!flags.quiet) {
         auto lines = describe(*report);
+        if (is_inconclusive) lines.back() = fmt::format("{}: {}", signing::inconclusive_label, *report->difference);
         auto more = of_heads ? signing::describe(*of_heads) : std::vector<std::string>{};
         if (is_evidence) more.emplace_back("keep this folder unchanged as evidence; work on a copy");
         lines.insert(lines.end() - 1, more.begin(), more.end());  // the verdict stays the last line

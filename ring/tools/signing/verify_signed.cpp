@@ -15,6 +15,7 @@ nlohmann::json ranges_as_json(const std::vector<signing::SequenceRange>& ranges)
     for (const auto& range : ranges) {
         all.push_back({{"first_sequence", range.first.value}, {"last_sequence", range.last.value}});
         if (!range.why.empty()) all.back()["error"] = range.why;
+        if (range.is_unknown) all.back()["inconclusive"] = true;
     }
     return all;
 }
