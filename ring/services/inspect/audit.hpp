@@ -46,8 +46,9 @@ struct AuditFinding {
     Sequence last{};
     Round first_round{};
     Round last_round{};
-    std::string text{};  ///< what is wrong
-    std::string hint{};  ///< how to fix it, unless `text` already explains that
+    std::string text{};              ///< what is wrong
+    std::string hint{};              ///< how to fix it, unless `text` already explains that
+    bool is_missing_secret = false;  ///< a backup lacks the ring's secret key or page token, which only a restore needs
 
     [[nodiscard]] std::string line() const { return hint.empty() ? text : text + ": " + hint; }
 };

@@ -225,6 +225,8 @@ Result<void> audit_contents(const LedgerView& view, const OutputReader& output, 
         if (!present.contains(name)) add(fmt::format(".anel/{} is missing from the backup", name));
         else if (!contents.side_files.contains(name)) add(fmt::format(".anel/{} is not part of this backup", name));
         else add(fmt::format(".anel/{} is damaged, or belongs to a different version of the backup", name));
+        report.findings.back().is_missing_secret =
+            !present.contains(name) && (name == server_secret || name == page_token_file.name);
     }
     return {};
 }

@@ -64,6 +64,19 @@ void drop_hints(AuditReport& report) {
     if (fault != report.findings.end()) report.difference = fault->line();
 }
 
+/// An auditor should not get the ring's secrets, so their absence is no fault in an audit. Returns a line for each.
+std::vector<std::string> excuse_missing_secrets(AuditReport& report) {
+    std::vector<std::string> lines;
+    for (auto& finding : report.findings) {
+        if (!finding.is_missing_secret) continue;
+        finding.is_fault = false;
+        lines.push_back(finding.text + "; an audit does not need it, but a restore does");
+    }
+    const auto fault = std::ranges::find_if(report.findings, &AuditFinding::is_fault);
+    report.difference = fault != report.findings.end() ? std::optional{fault->line()} : std::nullopt;
+    return lines;
+}
+
 /// @param key  if unset, only the ledger's checksums are verified
 int verify_folder(const VerifyFlags& flags, const std::optional<signing::PublicKey>& key) {
     const auto folder = flags.folder.empty() ? default_data_folder() : flags.folder;
@@ -81,6 +94,7 @@ int verify_folder(const VerifyFlags& flags, const std::optional<signing::PublicK
         report = std::move(lost);
     }
     if (!report) return fail("verify", report.error().message(), exit_usage);
+    const auto excused = key ? excuse_missing_secrets(*report) : std::vector<std::string>{};
     std::optional<signing::HeadsReport> of_heads;
     if (key) {
         auto audited = signing::audit_heads(folder, flags.heads, *key, ProgressLine{"verify"}.callback());
@@ -100,6 +114,7 @@ int verify_folder(const VerifyFlags& flags, const std::optional<signing::PublicK
         auto lines = describe(*report);
         if (is_inconclusive) lines.back() = fmt::format("{}: {}", signing::inconclusive_label, *report->difference);
         auto more = of_heads ? signing::describe(*of_heads) : std::vector<std::string>{};
+        more.insert(more.begin(), excused.begin(), excused.end());
         if (is_evidence) more.emplace_back("keep this folder unchanged as evidence; work on a copy");
         lines.insert(lines.end() - 1, more.begin(), more.end());  // the verdict stays the last line
         for (const auto& line : lines) fmt::print("{}\n", line);
