@@ -6,6 +6,7 @@
 #include "anel/options.hpp"
 #include "client/src/feed_source.hpp"
 #include "ring/os/privilege.hpp"
+#include "ring/services/reading/excerpt_source.hpp"
 #include "ring/services/reading/folder_source.hpp"
 #include "ring/tools/cli/commands.hpp"
 
@@ -24,6 +25,8 @@ Result<ChosenSource> open_source(const std::vector<std::string>& arguments, cons
     const auto folder = path.filename() == output_name ? (path.has_parent_path() ? path.parent_path() : ".") : path;
     if (std::error_code ignored; std::filesystem::is_directory(folder, ignored)) {
         ANEL_TRY(enter_data_folder(folder));
+        if (auto excerpt = ANEL_TRY(open_excerpt(folder)))
+            return ChosenSource{std::make_unique<ExcerptSource>(std::move(*excerpt)), std::nullopt};
         return ChosenSource{std::make_unique<FolderSource>(folder), folder};
     }
     const auto feeds = client::parse_nodes(where);

@@ -1,4 +1,4 @@
-// Selects a command's message source: a data folder or the nodes' feeds.
+// Selects a command's message source: a data folder, an excerpt, or the nodes' feeds.
 #pragma once
 
 #include <filesystem>
@@ -18,7 +18,7 @@ namespace anel::command {
 
 struct ChosenSource {
     std::unique_ptr<MessageSource> source;
-    std::optional<std::filesystem::path> folder;  ///< unset when reading from feeds
+    std::optional<std::filesystem::path> folder;  ///< unset unless reading from a data folder
     client::FeedSource* feeds = nullptr;          ///< the same object as `source`, or null when reading from a folder
 };
 

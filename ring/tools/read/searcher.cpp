@@ -106,7 +106,9 @@ private:
 std::unique_ptr<Searcher> make_searcher(const ChosenSource& chosen, const FilterOptions& filter) {
     if (MessageFilter{filter}.passes_all()) return nullptr;
     if (chosen.folder) return std::make_unique<FolderSearcher>(*chosen.folder, filter);
-    return check_filter_limits(filter) ? std::make_unique<FeedSearcher>(*chosen.feeds, filter) : nullptr;
+    return chosen.feeds != nullptr && check_filter_limits(filter)
+               ? std::make_unique<FeedSearcher>(*chosen.feeds, filter)
+               : nullptr;
 }
 
 }  // namespace anel::command

@@ -1,0 +1,54 @@
+// An excerpt is a folder with a run of whole rotated files or archives, but without output.txt and without a ledger.
+//
+// Each `jsonl` line contains its sequence, round and time, so the files describe themselves. They have no checksums or
+// index, so they are read from the start, and only signed heads can show that they are authentic.
+#pragma once
+
+#include <cstdint>
+#include <filesystem>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "common/reading/round_text.hpp"
+#include "ring/ledger/output/archive.hpp"
+#include "ring/os/folder.hpp"
+
+namespace anel {
+
+struct Excerpt {
+    Descriptor folder;
+    std::vector<std::string> names;  ///< the rotated files and archives, oldest first; never empty
+};
+
+/// Returns nullopt if the folder is not an excerpt, or cannot be listed. Fails with `bad_configuration` if its files use
+/// the `classic` format.
+[[nodiscard]] Result<std::optional<Excerpt>> open_excerpt(const std::filesystem::path& folder);
+
+/// Parses the start of a `jsonl` line. Returns the line as a round of one message without a hash, or nullopt if it is not
+/// a message.
+[[nodiscard]] std::optional<RoundText> parse_excerpt_line(std::string_view line);
+
+/// Reads one file of an excerpt line by line.
+class ExcerptLines {
+public:
+    /// Fails with `io_failed` if the file cannot be opened or is not a regular file.
+    [[nodiscard]] static Result<ExcerptLines> open(const Excerpt& excerpt, const std::string& name);
+    /// Returns the next line with its line feed, or an empty view at the end of the file. Skips the lines of spaces that
+    /// recovery leaves. The view is valid until the next call. Fails with `io_failed`, also for a damaged archive.
+    [[nodiscard]] Result<std::string_view> next();
+
+private:
+    /// Appends more text to `text_`. Returns false at the end of the file.
+    [[nodiscard]] Result<bool> fill();
+
+    std::string name_;
+    Descriptor file_;
+    std::optional<ArchiveReader> archive_;  ///< unset for a plain file
+    std::uint64_t offset_ = 0;              ///< the number of bytes of text that were read
+    std::string text_;
+    std::size_t used_ = 0;  ///< the number of bytes of `text_` that were returned
+};
+
+}  // namespace anel
