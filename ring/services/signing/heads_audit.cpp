@@ -241,6 +241,7 @@ std::optional<std::string> HeadsReport::difference() const {
     const auto changed = std::ranges::find(differing, false, &SequenceRange::is_unknown);
     if (changed != differing.end()) return changed->text();
     if (!strays.empty()) return strays.front();
+    if (!unreadable.empty()) return unreadable.front();
     if (!differing.empty()) return differing.front().text();
     if (vouched.empty()) return "the folder has none of the messages that these heads cover";
     return std::nullopt;
@@ -268,9 +269,10 @@ Result<HeadsReport> audit_heads(const std::filesystem::path& folder, const std::
         const bool has_no_ledger = report.error().fault == ReadFault::no_ledger;
         of_heads.differing.push_back(
             {of_heads.newest->origin.first, of_heads.newest->last(),
-             fmt::format(
-                 "cannot be checked: {}{}", report.error().text,
-                 has_no_ledger ? "; an audit needs the whole folder, with .anel, as anel backup copies it" : ""),
+             fmt::format("cannot be checked: {}{}", report.error().text,
+                         has_no_ledger
+                             ? "; an audit needs the whole folder, with .anel, or an excerpt from anel export --heads"
+                             : ""),
              true});
         return of_heads;
     }
@@ -309,10 +311,13 @@ std::vector<std::string> describe(const HeadsReport& report) {
     if (report.has_unsigned_times) {
         lines.emplace_back("not verified: the times used by --since and exports, which classic lines do not contain");
     }
-    list("not checked, because its messages were deleted", report.unchecked, std::identity{});
+    list(report.is_of_excerpt ? "not checked, because it ends outside this excerpt"
+                              : "not checked, because its messages were deleted",
+         report.unchecked, std::identity{});
     std::vector<SequenceRange> unknown;
     std::vector<SequenceRange> changed;
     for (const auto& range : report.differing) (range.is_unknown ? unknown : changed).push_back(range);
+    list(inconclusive_label, report.unreadable, std::identity{});
     list(inconclusive_label, unknown, &SequenceRange::text);
     list("NOT AS SIGNED", changed, &SequenceRange::text);
     list("NOT AS SIGNED", report.strays, std::identity{});

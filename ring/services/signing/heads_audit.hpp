@@ -38,6 +38,8 @@ struct HeadsReport {
     /// Errors for files that contain different text from what Anel's readers return, and for an index whose rounds are
     /// out of order.
     std::vector<std::string> strays;
+    std::vector<std::string> unreadable;  ///< errors for the files of an excerpt that cannot be read to their end
+    bool is_of_excerpt = false;
     /// The number of bytes of extra text before the first message and after the last message. Such text is not an
     /// error. It is measured only if the message next to it is signed; unsigned messages are reported in `unvouched`.
     std::uint64_t bytes_before = 0;

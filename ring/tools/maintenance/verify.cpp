@@ -1,10 +1,12 @@
 // `anel verify` checks the output against the ledger and, optionally, against signed heads. It also verifies proofs.
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <filesystem>
 
 #include "ring/os/privilege.hpp"
 #include "ring/services/inspect/audit.hpp"
+#include "ring/services/signing/excerpt_audit.hpp"
 #include "ring/tools/cli/commands.hpp"
 #include "ring/tools/cli/moved_folder.hpp"
 #include "ring/tools/cli/progress_line.hpp"
@@ -77,10 +79,48 @@ std::vector<std::string> excuse_missing_secrets(AuditReport& report) {
     return lines;
 }
 
+int verify_excerpt(const VerifyFlags& flags, const Excerpt& excerpt, const std::optional<signing::PublicKey>& key) {
+    if (!key) {
+        return fail(
+            "verify",
+            fmt::format("there is no ledger in {}, only an excerpt; to check it, specify --heads and --public-key",
+                        flags.folder),
+            exit_usage);
+    }
+    const auto report = signing::audit_excerpt(excerpt, flags.heads, &*key, ProgressLine{"verify"}.callback());
+    if (!report) return fail("verify", "--heads " + report.error().message(), exit_usage);
+    const auto difference = report->heads.difference();
+    if (flags.json) {
+        AuditReport files;
+        files.difference = difference;
+        files.last_sequence = report->last;
+        files.files = report->files;
+        files.archives = static_cast<std::uint64_t>(
+            std::ranges::count_if(excerpt.names, [](const auto& name) { return name.ends_with(".zst"); }));
+        auto json = report_as_json(files);
+        json["excerpt"] = true;
+        json["heads"] = heads_as_json(report->heads);
+        print_json(json);
+    } else if (!flags.quiet) {
+        fmt::print("excerpt: {}\n", report->contents());
+        for (const auto& line : signing::describe(report->heads)) fmt::print("{}\n", line);
+        const auto* label = report->heads.is_inconclusive() ? signing::inconclusive_label : "DIFFERS";
+        if (difference) fmt::print("{}: {}\n", label, *difference);
+        else
+            fmt::print("clean: this excerpt proves {}, with none missing\n",
+                       sequences_text(report->first, report->last));
+    }
+    return difference ? fail("verify", *difference, exit_differs) : exit_success;
+}
+
 /// @param key  if unset, only the ledger's checksums are verified
 int verify_folder(const VerifyFlags& flags, const std::optional<signing::PublicKey>& key) {
     const auto folder = flags.folder.empty() ? default_data_folder() : flags.folder;
     if (const auto entered = enter_data_folder(folder); !entered) return fail("verify", entered.error());
+    // The default folder is a ring's own, so the loss of its ledger must not turn it into an excerpt.
+    const auto excerpt = flags.folder.empty() ? Result<std::optional<Excerpt>>{} : open_excerpt(folder);
+    if (!excerpt) return fail("verify", excerpt.error());
+    if (*excerpt) return verify_excerpt(flags, **excerpt, key);
     const auto scope = flags.journal ? AuditScope::journal : key ? AuditScope::all_of_any_copy : AuditScope::checksums;
     auto report = audit(folder, scope, ProgressLine{"verify"}.callback());
     // The heads prove that a ledger existed, so a missing ledger means that all signed messages are lost.
@@ -161,7 +201,9 @@ Command verify_command() {
     command.footer =
         "Read-only, so it is safe while the ring runs. Checksums detect corruption; only signed heads detect "
         "tampering.\n"
-        "Exit codes: 0 everything matches, 1 differences found, 2 nothing to verify.\n\n"
+        "With --heads, the folder can also be an excerpt: rotated files without a ledger, as anel export --heads "
+        "copies them.\n"
+        "Exit codes: 0 everything matches, 1 differences found or the check is incomplete, 2 nothing to verify.\n\n"
         "Examples:\n"
         "  anel verify shared_data\n"
         "  anel verify shared_data --heads heads --public-key signing.key.pub\n"

@@ -49,6 +49,7 @@ nlohmann::json heads_as_json(const signing::HeadsReport& report) {
             {"refused", report.refused},
             {"unchecked", report.unchecked},
             {"strays", report.strays},
+            {"unreadable", report.unreadable},
             {"bytes_before", report.bytes_before},
             {"bytes_after", report.bytes_after},
             {"unsigned_times", report.has_unsigned_times}};
