@@ -28,7 +28,7 @@ target_link_libraries(anel_streams PUBLIC anel_tools PRIVATE ZLIB::ZLIB PkgConfi
 add_executable(anel
   main.cpp cli/completion.cpp cli/help.cpp
   doctor/command.cpp
-  export/export.cpp
+  export/export.cpp export/export_excerpt.cpp
   gateway/command.cpp gateway/gateway.cpp gateway/outbox.cpp gateway/tokens.cpp
   key/key.cpp key/key_change.cpp
   maintenance/backup.cpp maintenance/prune.cpp maintenance/reader_names.cpp maintenance/repair.cpp maintenance/reset.cpp

@@ -1,10 +1,12 @@
-// `anel export`: converts rotated output files to JSON Lines or CSV.
+// `anel export`: converts rotated output files to JSON Lines or CSV, or copies them for an audit.
 #include <fcntl.h>
 #include <fmt/format.h>
 #include <sys/inotify.h>
 
 #include <algorithm>
 #include <cerrno>
+#include <functional>
+#include <optional>
 #include <set>
 #include <tuple>
 #include <utility>
@@ -12,6 +14,7 @@
 #include "common/file_watch.hpp"
 #include "common/plural.hpp"
 #include "common/reading/named_reader.hpp"
+#include "ring/os/clock.hpp"
 #include "ring/os/privilege.hpp"
 #include "ring/services/reading/folder_reader.hpp"
 #include "ring/services/retention/change_gate.hpp"
@@ -19,7 +22,9 @@
 #include "ring/tools/cli/moved_folder.hpp"
 #include "ring/tools/cli/print_json.hpp"
 #include "ring/tools/cli/progress_line.hpp"
+#include "ring/tools/export/export_excerpt.hpp"
 #include "ring/tools/export/export_folder.hpp"
+#include "ring/tools/read/time_text.hpp"
 
 namespace anel::command {
 namespace {
@@ -32,6 +37,9 @@ struct ExportFlags {
     std::string target;
     std::string format = "jsonl";
     std::string reader;
+    std::optional<std::string> heads;
+    std::optional<std::string> since;
+    std::optional<std::string> until;
     bool follow = false;
     bool json = false;
     bool parse_json = false;
@@ -221,7 +229,24 @@ private:
     ProgressLine progress_{"export"};
 };
 
+Result<WallTime> period_end(const char* option, const std::optional<std::string>& text) {
+    if (!text) return 0;
+    if (const auto time = parse_time(*text, moment_now().wall_us)) return *time;
+    return failure(ErrorCode::bad_configuration, fmt::format("{} '{}': allowed: {}", option, *text, time_forms));
+}
+
+int run_with_heads(const ExportFlags& flags) {
+    const auto since = period_end("--since", flags.since);
+    const auto until = period_end("--until", flags.until);
+    if (!since || !until) return fail("export", (since ? until : since).error());
+    if (const auto folder = open_folder_to_read(flags.folder); !folder) return fail("export", folder.error());
+    restrict_umask_to(flags.folder);
+    return export_excerpt(
+        {.folder = flags.folder, .heads = *flags.heads, .target = flags.target, .period = {*since, *until}});
+}
+
 int run(const ExportFlags& flags) {
+    if (flags.heads) return run_with_heads(flags);
     catch_signals();
     if (flags.parse_json && flags.format == "csv")
         return fail("export", "--parse-json requires --format jsonl", exit_usage);
@@ -254,7 +279,8 @@ int run(const ExportFlags& flags) {
 
 Command export_command() {
     auto flags = std::make_shared<ExportFlags>();
-    Command command{"export", "Convert rotated output files to JSON Lines or CSV", [flags] { return run(*flags); }};
+    Command command{"export", "Convert rotated files to JSON Lines or CSV, or copy them for an audit",
+                    [flags] { return run(*flags); }};
     command.add("folder", &flags->folder, "The data folder", "FOLDER").required = true;
     command.add("target", &flags->target, "Destination folder, created if missing", "TARGET").required = true;
     auto& format = command.add("--format", &flags->format, "Export format");
@@ -267,13 +293,29 @@ Command export_command() {
     command.add("--reader", &flags->reader, "Register a named reader in FOLDER, so that retention waits for the export",
                 "NAME");
     command.add("--json", &flags->json, "Print one JSON object per exported file");
+    const auto text_into = [](std::optional<std::string>& value) -> std::function<void(const std::string&)> {
+        return [&value](const std::string& text) { value = text; };
+    };
+    command
+        .add("--heads", text_into(flags->heads),
+             "Copy the files unchanged, with the signed heads from DIR that their audit needs", "DIR")
+        .excludes = {"--format", "--parse-json", "--follow", "--reader", "--json"};
+    command.add("--since", text_into(flags->since), "Copy only files with messages at or after this time", "TIME")
+        .needs = "--heads";
+    command.add("--until", text_into(flags->until), "Copy only files with messages at or before this time", "TIME")
+        .needs = "--heads";
     command.footer =
         "Each rotated file (output.NNNNNN.txt, or its archive) becomes one file in TARGET, with the same rows as\n"
         "anel read --json. A file appears only once it is complete and durable. Existing files are never changed.\n"
+        "With --heads, TARGET must be new or empty, and becomes an excerpt: whole files that anel verify, read and "
+        "prove\n"
+        "accept without the ledger. It contains no keys. This requires the jsonl format.\n"
         "Exit codes: 0 success, 1 messages were deleted or damaged, TARGET contains rows from a different\n"
-        "history, or the export was interrupted (without --follow), 2 usage error or no ledger.\n\n"
-        "Example:\n"
-        "  anel export shared_data /srv/rows --format csv --follow";
+        "history, the export was interrupted (without --follow), or part of the period is not rotated or signed yet,\n"
+        "2 usage error or no ledger.\n\n"
+        "Examples:\n"
+        "  anel export shared_data /srv/rows --format csv --follow\n"
+        "  anel export shared_data second-quarter --heads heads --since 2026-04-01 --until 2026-07-01";
     return command;
 }
 
