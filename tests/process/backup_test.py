@@ -76,6 +76,47 @@ class Update(WithRing):
         record.write_text(f"{int(record.read_text()) + 100 * 3600}\n")
         wait_until(lambda: self.ring.metrics()["anel_backup_age_seconds"] > 90 * 3600, "a time in the future is not fresh")
 
+    def test_with_nothing_new_it_leaves_every_file_in_place_but_still_notices_a_key_or_a_cursor(self):
+        self.anel("send", "one", "two")
+        self.anel("rotate")
+        wait_until(lambda: not (self.data / "output.000001.txt").exists(), "the file is compressed")
+        self.ring.stop()
+        verified = self.backup / ".anel/verified"
+
+        def changes():
+            return {path: path.stat().st_ctime_ns for path in self.backup.rglob("*") if path != verified}
+        for words in (("key", "new", "alice", self.data, "--out", self.copy), ("read", self.data, "--reader", "billing", "--count", 1),
+                      ("read", self.data, "--reader", "billing"), ("key", "remove", "alice", self.data, "--open")):
+            self.update()
+            self.anel(*words)
+            listed = (self.backup / ".anel/backup").read_text()
+            self.update()
+            self.assertNotEqual((self.backup / ".anel/backup").read_text(), listed, words)
+            before = changes()
+            os.utime(verified, (0, 0))
+            self.update()
+            self.assertEqual(changes(), before, words)
+            self.assertGreater(verified.stat().st_mtime, 0)  # a restored ring takes the age of its backup from this
+        (self.data / ".anel/last-upload").write_text("1234\n")
+        self.update()
+        self.assertEqual((self.backup / ".anel/last-upload").read_text(), "1234\n")
+        self.anel("verify", self.backup)
+
+    def test_a_file_that_is_compressed_after_it_was_backed_up_becomes_an_archive_there_too(self):
+        self.anel("settings", self.data, "--compress", "off")
+        self.ring.stop()
+        self.ring.start()
+        self.anel("send", "one")
+        self.anel("rotate")
+        self.update()
+        self.assertTrue((self.backup / "output.000001.txt").exists())
+        self.anel("settings", self.data, "--compress", "zstd")
+        wait_until(lambda: not (self.data / "output.000001.txt").exists(), "the file is compressed")
+        self.update()
+        self.assertEqual([path.name for path in self.backup.glob("output.0*")], ["output.000001.txt.zst"])
+        self.anel("restore", self.backup, self.copy)
+        self.assertEqual(self.messages(self.copy), ["one"])
+
     def test_it_succeeds_if_its_time_cannot_be_recorded(self):
         (self.data / ".anel/last-backup").mkdir()
         self.assertIn("will not show its age", self.update())
@@ -435,6 +476,18 @@ class Killed(WithRing):
             self.anel("rotate")
         self.anel("send", "four")
         wait_until(lambda: not list(self.data.glob("output.0*.txt")), "the files are compressed")
+        self.check_each_kill()
+
+    def test_while_it_replaces_a_file_with_its_archive(self):
+        self.anel("settings", self.data, "--compress", "off")
+        self.ring.stop()
+        self.ring.start()
+        self.anel("send", "one")
+        self.anel("rotate")
+        self.update()
+        self.anel("settings", self.data, "--compress", "zstd")
+        self.anel("send", "two")
+        wait_until(lambda: not list(self.data.glob("output.0*.txt")), "the file is compressed")
         self.check_each_kill()
 
 

@@ -144,6 +144,8 @@ constexpr std::array stories{
     "araca|araa",            // one rotation
     "aca|aracz",             // with compression
     "aca|araczaraaracarac",  // several
+    "ara|cz",                // a plain file of the backup was compressed, and is still in the backup's journal
+    "araca|za",              // the same for an older file
     "aracza|racp",           // retention has removed all that the backup has
 };
 
@@ -201,14 +203,14 @@ BOOST_AUTO_TEST_CASE(can_be_restored_and_continued_after_a_power_cut_at_any_step
 }
 
 BOOST_AUTO_TEST_CASE(so_it_can_without_hard_links, *boost::unit_test::label("updates")) {
-    for (const auto* story : {"aca|acsa", "araca|araa"}) {
+    for (const auto* story : {"aca|acsa", "araca|araa", "araca|z"}) {
         BOOST_TEST_INFO_SCOPE(story);
         cut_the_power_at_each_step(Case{story}, false);
     }
 }
 
 BOOST_AUTO_TEST_CASE(and_after_the_disk_was_full_from_any_step_on, *boost::unit_test::label("updates")) {
-    for (const auto* story : {"aaraac", "aca|acsa", "aca|aracz"}) {
+    for (const auto* story : {"aaraac", "aca|acsa", "aca|aracz", "araca|za"}) {
         const Case one{story};
         RecordingDisk disk;
         disk.put(one.backup.path());
@@ -234,6 +236,16 @@ BOOST_AUTO_TEST_CASE(neither_reads_nor_writes_old_text) {
     BOOST_TEST(report.updated_from.value().value == 6U);
     BOOST_TEST(report.check.checked_from == 4 * text_of(1, "a", 300).size());
     one.check_update(one.backup.path());
+}
+
+BOOST_AUTO_TEST_CASE(replaces_a_plain_file_with_its_archive_only_if_that_has_the_same_text) {
+    const Case one{"araraca|z"};
+    const auto archive = one.original.path() / archive_name(2);
+    fs::copy_file(one.original.path() / archive_name(1), archive, fs::copy_options::overwrite_existing);
+    one.check_update(one.backup.path());
+    const auto files = files_in(one.backup.path());
+    BOOST_TEST((files.contains(archive_name(1)) && !files.contains(rotated_name(1))));
+    BOOST_TEST((files.contains(rotated_name(2)) && !files.contains(archive_name(2))));
 }
 
 BOOST_AUTO_TEST_CASE(keeps_its_files_and_their_checksums_when_the_manifest_of_the_original_is_trimmed) {
