@@ -1,5 +1,6 @@
 #include "ring/os/folder.hpp"
 
+#include <dirent.h>
 #include <fcntl.h>
 #include <fmt/format.h>
 #include <fnmatch.h>
@@ -10,6 +11,8 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <string>
+#include <vector>
 
 #include "ring/os/durable_file.hpp"
 #include "ring/os/errors.hpp"
@@ -20,6 +23,8 @@
 
 namespace anel {
 namespace {
+
+constexpr unsigned mount_root = 0x2000;  ///< STATX_ATTR_MOUNT_ROOT, which headers before Linux 5.8 lack
 
 struct Unfit {
     long magic;
@@ -66,24 +71,37 @@ Result<void> check_part(const Folders& folders, const std::filesystem::path& par
                     "move it away");
 }
 
+/// Lists the entries of a folder that check_part() has to look at, which are all but the regular files on the folder's
+/// own mount. This takes one system call for each entry, which matters with many archives. Errors are ignored, because
+/// the code that opens the folder reports them.
+std::vector<std::string> unusual_names(const std::filesystem::path& folder) {
+    std::vector<std::string> names;
+    DIR* listing = ::opendir(reachable(folder).c_str());
+    if (listing == nullptr) return names;
+    while (const dirent* entry = ::readdir(listing)) {
+        // Skip hidden names. Emacs, for example, creates a hidden symlink while a file is being edited.
+        if (entry->d_name[0] == '.') continue;
+        struct statx status{};
+        if (::statx(::dirfd(listing), entry->d_name, AT_SYMLINK_NOFOLLOW, STATX_TYPE, &status) != 0) continue;
+        if (!S_ISREG(status.stx_mode) || (status.stx_attributes & mount_root) != 0) names.emplace_back(entry->d_name);
+    }
+    ::closedir(listing);
+    return names;
+}
+
+/// Checks a file, or a folder with all that it contains.
+Result<void> check_tree(const Folders& folders, const std::filesystem::path& part) {
+    ANEL_TRY(check_part(folders, part));
+    for (const auto& name : unusual_names(part)) ANEL_TRY(check_tree(folders, part / name));
+    return {};
+}
+
 Result<void> check_parts(const Folders& folders) {
-    std::error_code problem;
-    std::filesystem::directory_iterator file{reachable(folders.path), problem};
-    for (; file != std::filesystem::directory_iterator{}; file.increment(problem)) {
-        const auto name = file->path().filename().string();  // output.txt, or a rotated one such as output.000001.txt
+    for (const auto& name : unusual_names(folders.path)) {  // output.txt, or a rotated one such as output.000001.txt
         if (name == "output.txt" || ::fnmatch("output.[0-9]*.txt?(.zst)", name.c_str(), FNM_EXTMATCH) == 0)
             ANEL_TRY(check_part(folders, folders.path / name));
     }
-    const auto anel = folders.path / ledger_folder;
-    ANEL_TRY(check_part(folders, anel));
-    const auto reached = reachable(anel);
-    std::filesystem::recursive_directory_iterator part{reached, problem};
-    for (; part != std::filesystem::recursive_directory_iterator{}; part.increment(problem)) {
-        // Skip hidden names. Emacs, for example, creates a hidden symlink while a file is being edited.
-        if (part->path().filename().string().starts_with('.')) continue;
-        ANEL_TRY(check_part(folders, anel / part->path().lexically_relative(reached)));
-    }
-    return {};
+    return check_tree(folders, folders.path / ledger_folder);
 }
 
 }  // namespace
@@ -93,7 +111,6 @@ tl::unexpected<Error> unusable(std::string cause, Hint hint) {
 }
 
 bool is_mount(int folder, const std::string& name) {
-    constexpr unsigned mount_root = 0x2000;  // STATX_ATTR_MOUNT_ROOT, which headers before Linux 5.8 lack
     struct statx status{};
     return ::statx(folder, name.c_str(), AT_SYMLINK_NOFOLLOW, STATX_TYPE, &status) == 0 &&
            (status.stx_attributes & mount_root) != 0;
