@@ -12,7 +12,7 @@ import os
 import sys
 import time
 
-from tests.bench import (archives, backups, callers, equal, events, gateway, longrun, machine, measure, page, pictures,
+from tests.bench import (age, archives, backups, callers, equal, events, gateway, longrun, machine, measure, page, pictures,
                          reading, remote_search, retention, rows, sending, signing, steady, tables, waiting, watching)
 from tests.bench.common import TimedOut
 from tests.bench.results import Results
@@ -100,8 +100,8 @@ def all_rows(options, bench):
     earlier = [waiting.fixed_rate(bench.with_binaries(options.before))] if options.before else []
     return [*waiting.rows(), *watching.rows(), *earlier, *rows.anel_rows(), *rows.peer_rows(), *rows.sweep_rows(options.quick),
             *reading.rows(gigabytes), *sending.rows(gigabytes), *retention.rows(), *archives.rows(gigabytes),
-            *backups.rows(2 * gigabytes), *signing.rows(options.quick), *events.rows(options.quick), *gateway.rows(),
-            *steady.rows(), *equal.rows(), *callers.rows(options.quick), *remote_search.rows(options.quick)]
+            *backups.rows(2 * gigabytes), *age.rows(options.quick), *signing.rows(options.quick), *events.rows(options.quick),
+            *gateway.rows(), *steady.rows(), *equal.rows(), *callers.rows(options.quick), *remote_search.rows(options.quick)]
 
 
 def chosen(options, bench):
@@ -135,8 +135,8 @@ def main():
             bench.take_in_turn(several)
         print(f"{len(picked)} rows in {(time.monotonic() - begun) / 60:.1f} minutes")
     made = tables.all_tables(bench.results)
-    for name in ("equal", "waiting", "watching", "lone", "musts", "peers", "reading", "sending", "retention", "backups", "events",
-                 "gateway", "steady", "callers", "search", "long" if options.long else "latency"):
+    for name in ("equal", "waiting", "watching", "lone", "musts", "peers", "reading", "sending", "retention", "backups", "age",
+                 "events", "gateway", "steady", "callers", "search", "long" if options.long else "latency"):
         print(f"\n{made[name]}")
     if options.before:
         print(f"\n{tables.before_table(bench.results)}")

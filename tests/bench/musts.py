@@ -2,7 +2,7 @@
 
 import dataclasses
 
-from tests.bench import backups, rows
+from tests.bench import age, backups, rows
 
 BYTES_WRITTEN_TWICE = 2  # the journal and output.txt
 WHOLE_ROUNDS_FROM = 4 * rows.KIB
@@ -81,6 +81,11 @@ def backup_musts(results):
     return [figure(results, f"{shape}: {what} of the next backup, against the first", limit, "%", name, f"{what}_vs_first",
                    at_least=False, scale=100)
             for name, shape in backups.SHAPES.items() for what, limit in (("time", 10), ("bytes", 2))]
+
+
+def age_musts(results):
+    return [figure(results, age.TITLES[what], limit, "times", "age", what, "ratio", at_least=False)
+            for what, limit in age.MUSTS.items()]
 
 
 def events_musts(results):

@@ -214,6 +214,7 @@ def all_tables(results):
         "musts": must_table(musts.all_musts(results)),
         "retention": must_table(musts.retention_musts(results)),
         "backups": must_table(musts.backup_musts(results)),
+        "age": must_table(musts.age_musts(results)),
         "gateway": must_table(musts.gateway_musts(results)),
         "events": must_table(musts.events_musts(results)),
         "steady": must_table(musts.steady_musts(results)),
