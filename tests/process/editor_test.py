@@ -260,6 +260,8 @@ class Editor(SigningTest):
         for damage in (lambda: None), edge.unlink, head.unlink:
             damage()
             self.assertEqual(self.assert_caught(ring.data, f"7 to 12: cannot be checked without {head.name}"), unchecked)
+            self.assertNotRegex(run("verify", ring.data, "--heads", self.heads, "--public-key", self.public)[1],
+                                b"NOT AS SIGNED|DIFFERS")
         ring.file(2).unlink()
         self.assert_caught(ring.data, "none of the messages that these heads cover", self.kept(12))
 

@@ -2,6 +2,7 @@
 
 import json
 import os
+import pathlib
 import random
 import select
 import shutil
@@ -57,7 +58,32 @@ class Heads(SigningTest):
         self.assert_passes(copy, vouched=[(1, 8)])
         shutil.rmtree(copy / ".anel")
         self.assertEqual(self.assert_caught(copy, "needs the whole folder, with .anel"), {"differing": [(1, 8)]})
+        printed = run("verify", copy, "--heads", self.heads, "--public-key", self.public)[1]
+        self.assertNotRegex(printed, b"NOT AS SIGNED|DIFFERS")
+        self.assertRegex(printed, b"\nCOULD NOT BE CHECKED: [^\n]*\n$")
         self.assert_fails(run("verify", self.desk / "typo", "--heads", self.heads, "--public-key", self.public), 2, "typo")
+
+    def test_a_backup_without_the_secrets_of_the_ring_passes_an_audit_but_is_not_restored(self):
+        ring = self.filled(0)
+        self.sign(ring.data, "--unnamed")
+        ring.stop()
+        self.must("key", "new", "orders", ring.data, "--out", self.desk / "orders.key_secret")
+        pathlib.Path(ring.data, ".anel/page.token").write_text("a token\n")
+        for name in "server.key_secret", "page.token", "clients/orders.key":
+            copy = self.desk / os.path.basename(name)
+            self.must("backup", ring.data, copy)
+            (copy / ".anel" / name).unlink()
+            self.assertEqual(self.audit(copy)[:2], (1 if name.startswith("clients") else 0, {"vouched": [(1, 2)]}))
+            self.assertEqual(run("verify", copy)[0], 1)
+            self.assertIn(f"{name} is missing", run("restore", copy, self.desk / "restored")[2])
+
+    def test_a_consistency_proof_needs_only_some_of_the_files_since_the_older_head(self):
+        ring = self.filled(5)
+        self.sign(ring.data, "--unnamed")
+        for number in 1, 4, 5:  # the subtrees of the path end at sequences 8, 16 and 32
+            ring.file(number).unlink()
+        proof = self.must("prove", ring.data, "--heads", self.heads, "--from", self.kept(6))
+        self.must("verify", "--proof", "-", "--from", self.kept(6), "--public-key", self.public, input=proof)
 
     def test_two_roots_for_one_size_fail_the_audit_after_their_messages_are_gone_and_a_head_without_messages_is_named(self):
         ring = self.filled(0)
