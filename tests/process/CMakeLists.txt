@@ -57,6 +57,9 @@ anel_test(privilege TIER full PACKAGES iproute2)  # it starts two thousand progr
 anel_test(reader_locks TIER full SANITIZED)
 anel_test(clocks TIER full PACKAGES libfaketime)  # a sanitizer has to be loaded before libfaketime
 anel_test(sign SANITIZED)
+set(excerpt ${python} ${CMAKE_CURRENT_SOURCE_DIR}/excerpt_test.py --verbose)
+anel_test(excerpt TIER full SANITIZED COMMAND ${excerpt} Excerpts Classic)
+anel_test(excerpt_forgeries TIER full SANITIZED PACKAGES python3-cryptography python3-zstandard COMMAND ${excerpt} Forgeries)
 anel_test(editor TIER full SANITIZED)
 anel_test(follow_log TIER full SANITIZED)
 anel_test(resume_steps TIER full PACKAGES strace)

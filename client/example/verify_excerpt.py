@@ -1,0 +1,144 @@
+"""Checks an excerpt from `anel export --heads`, like `anel verify`, on any system with Python 3.9 or later.
+
+    pip install cryptography zstandard        # Python 3.14 does not need zstandard
+    python verify_excerpt.py FOLDER HEADS PUBLIC_KEY_FILE
+
+Exit status: 0 if every line is a signed message and none is missing between the first and the last, otherwise 1.
+The tree is that of RFC 6962, section 2.1. A head is a c2sp.org/tlog-checkpoint in a c2sp.org/signed-note.
+"""
+
+import base64
+import hashlib
+import pathlib
+import re
+import sys
+
+from cryptography.exceptions import InvalidSignature
+from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PublicKey
+
+try:
+    from compression.zstd import ZstdDecompressor as frame_decoder, ZstdError
+except ImportError:
+    from zstandard import ZstdDecompressor, ZstdError
+
+    def frame_decoder():
+        return ZstdDecompressor().decompressobj()
+
+
+def fail(label, why):
+    sys.exit(f"{label}: {why}")
+
+
+def root_of(frontier):
+    """A frontier is a list of the roots of a tree's full subtrees, largest first."""
+    root = frontier[-1]
+    for left in reversed(frontier[:-1]):
+        root = hashlib.sha256(b"\1" + left + root).digest()
+    return root
+
+
+def add_leaf(frontier, size, line):
+    """Extends the frontier of a tree that has `size` leaves."""
+    frontier.append(hashlib.sha256(b"\0" + line).digest())
+    while size % 2 == 1:
+        frontier[-2:] = [root_of(frontier[-2:])]
+        size //= 2
+
+
+def read_heads(folder, public_key):
+    """Returns the sequence of the tree's first leaf, and {last sequence: (root, paths of its heads)}."""
+    name, key_id, encoded = public_key.strip().split("+", 2)
+    key, key_id = Ed25519PublicKey.from_public_bytes(base64.b64decode(encoded)[1:]), bytes.fromhex(key_id)
+    trees, heads = set(), {}
+    for path in sorted(folder.rglob("*")):
+        is_hidden = any(part.startswith(".") for part in path.relative_to(folder).parts)
+        if is_hidden or path.is_dir() or path.suffix == ".frontier" or path.name == "signer.state":
+            continue
+        head = re.fullmatch(rb"((anel/\w+/\w+/from/(\d+))\n(\d+)\n(\S+)\n)\n(.*)", path.read_bytes(), re.DOTALL)
+        signatures = re.findall(re.escape(f"\u2014 {name} ".encode()) + rb"(\S+)\n", head[6]) if head else []
+        signatures = [one[4:] for one in map(base64.b64decode, signatures) if one.startswith(key_id)]
+        try:
+            key.verify(signatures[0], head[1])
+        except (IndexError, InvalidSignature):
+            fail("BAD HEAD", f"{path} is not a head that was signed with this key")
+        first, root = int(head[3]), base64.b64decode(head[5])
+        trees.add(head[2])
+        known_root, paths = heads.setdefault(first + int(head[4]) - 1, (root, []))
+        paths.append(path)
+        if len(trees) > 1 or known_root != root:
+            fail("BAD HEAD", f"{path} contradicts another head")
+    if not heads:
+        fail("BAD HEAD", f"{folder} has no head")
+    return first, heads
+
+
+def read_frontier(heads, last, size):
+    """Returns the frontier after message `last`. The signed root authenticates it."""
+    root, paths = heads.get(last, (None, []))
+    for path in (path.with_suffix(".frontier") for path in paths):
+        frontier = [base64.b64decode(line) for line in path.read_bytes().split()] if path.is_file() else []
+        is_shaped = len(frontier) == bin(size).count("1") and all(len(one) == 32 for one in frontier)
+        if is_shaped and root_of(frontier) == root:
+            return frontier
+    return fail("COULD NOT BE CHECKED", f"{last:020}.head or its .frontier is missing or wrong")
+
+
+def chunks_of(path):
+    """Yields a file's text. An archive consists of many Zstandard frames, and must end with a whole one."""
+    with open(path, "rb") as file:
+        decoder = frame_decoder() if path.suffix == ".zst" else None
+        while data := file.read(65536):
+            while decoder and data:
+                decoder = frame_decoder() if decoder.eof else decoder
+                yield decoder.decompress(data)
+                data = decoder.unused_data
+            yield data
+        if decoder and not decoder.eof:
+            fail("COULD NOT BE CHECKED", f"{path} is truncated")
+
+
+def lines_of(path):
+    """Skips the lines of spaces that recovery can leave."""
+    rest = b""
+    for chunk in chunks_of(path):
+        *lines, rest = (rest + chunk).split(b"\n")
+        yield from (line + b"\n" for line in lines if line.strip(b" "))
+    if rest.strip(b" "):
+        yield rest
+
+
+def verify(folder, heads_folder, public_key):
+    """Returns the first and last sequence that are proven, or exits."""
+    tree_first, heads = read_heads(heads_folder, public_key)
+    if (folder / "output.txt").exists():
+        fail("COULD NOT BE CHECKED", f"{folder} has an output.txt, so it is not an excerpt")
+    names = (re.fullmatch(r"output\.(\d+)\.txt(\.zst)?", path.name) for path in folder.iterdir())
+    first = last = None
+    for _, name in sorted((int(name[1]), name[0]) for name in names if name):
+        for line in lines_of(folder / name):
+            if first is None and line.startswith(b"Container "):
+                fail("COULD NOT BE CHECKED", "lines in the classic format have no sequence numbers")
+            message = re.match(rb'\{"sequence":(\d+),', line)
+            if not message or (last is not None and int(message[1]) != last + 1):
+                fail("NOT AS SIGNED", f"{name} has a line that is not the next message, after sequence {last or 0}")
+            last = int(message[1])
+            if first is None:
+                first = last
+                frontier = [] if first == tree_first else read_frontier(heads, first - 1, first - tree_first)
+            add_leaf(frontier, last - tree_first, line)
+            if last in heads and root_of(frontier) != heads[last][0]:
+                fail("NOT AS SIGNED", f"a message was changed, at or before sequence {last}")
+    if last not in heads:
+        fail("COULD NOT BE CHECKED", f"no head ends at sequence {last}" if last else f"{folder} has no messages")
+    return first, last
+
+
+if __name__ == "__main__":
+    if len(sys.argv) != 4:
+        sys.exit(__doc__)
+    excerpt, signed_heads, key_file = map(pathlib.Path, sys.argv[1:])
+    try:
+        proven = verify(excerpt, signed_heads, key_file.read_text(encoding="ascii"))
+    except (OSError, ValueError, ZstdError) as error:
+        fail("COULD NOT BE CHECKED", error)
+    print("clean: this excerpt proves sequences %d to %d, with none missing" % proven)
