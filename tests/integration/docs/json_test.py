@@ -179,6 +179,9 @@ class Printed(unittest.TestCase):
         self.one("anel verify", "verify", self.data)
         self.one("anel verify", "verify", self.data, *signed)
         self.one("anel backup", "backup", self.data, "damaged")
+        (self.folder / "excerpt").mkdir()
+        (self.folder / "excerpt" / "output.000001.txt").write_bytes(output_bytes(self.data).split(b"\n", 1)[1])
+        self.one("anel verify", "verify", "excerpt", *signed, code=1)
         output = self.folder / "damaged" / "output.txt"
         output.write_bytes(output.read_bytes().replace(b'"two"', b'"owt"'))
         self.one("anel verify", "verify", "damaged", *signed, code=1)
