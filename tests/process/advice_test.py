@@ -380,6 +380,13 @@ class Journal(WithHistory):
         self.assertIn(f"{newer} cannot be read", self.anel("read", self.data).stderr)
         self.check_ring(self.acked, set(self.acked) - set(self.backed_up))
 
+    def test_a_backup_whose_last_manifest_entry_is_damaged_loses_no_message(self):
+        manifest = self.top / "backup/.anel/manifest.2"
+        manifest.write_bytes(flipped(manifest.read_bytes(), (NEWEST_FILE - 2) * 128))
+        shutil.rmtree(self.data)
+        self.must("restore", self.top / "backup", self.data, "--accept-loss")
+        self.assertEqual(self.served(), self.backed_up)
+
     def test_an_exact_copy_of_a_segment_works(self):
         segment = self.segment_with(max(self.acked))
         content = segment.read_bytes()

@@ -286,9 +286,12 @@ class Incomplete(WithRing):
                     (self.backup / name).write_bytes(good)
                     if done.returncode == 0:
                         restored = self.messages(self.copy)
+                        verified = self.ring.anel("verify", self.copy)
                         shutil.rmtree(self.copy)
-                        self.assertEqual(restored, self.WORDS)
-                        self.assertIn(str(name), dispensable)
+                        self.assertEqual((restored, verified.returncode), (self.WORDS, 0))
+                        # The stale manifest lacks only its last entry, which the journal has too.
+                        if (str(name), bad) != (".anel/manifest.2", self.stale.get(name)):
+                            self.assertIn(str(name), dispensable)
                     elif self.copy.exists():
                         self.assertEqual(os.listdir(self.copy), [".unfinished"])
         self.restore()

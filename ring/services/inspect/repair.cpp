@@ -145,8 +145,9 @@ private:
     RepairReport& report_;
 };
 
-/// Completes an interrupted rotation by renaming the pending file to output.txt.
-Result<void> finish_rotation(const LedgerView& view, OutputWriter& output, RepairMode mode) {
+/// Completes an interrupted rotation by renaming the pending file to output.txt. This also rewrites the manifest's last
+/// entry. If that entry was damaged, a writer that was opened earlier mistakes output.txt for the file before it.
+Result<void> finish_rotation(const LedgerView& view, RepairMode mode) {
     const auto untrimmed = ANEL_TRY(find_untrimmed_journal(view));
     if (untrimmed.newest.value == 0) return {};
     const auto newest = ANEL_TRY(view.open_segment(untrimmed.newest, Access::read));
@@ -154,6 +155,7 @@ Result<void> finish_rotation(const LedgerView& view, OutputWriter& output, Repai
     // After a reboot, the previous output file may be incomplete. Leave it to the ring to repair that file and finish
     // the rotation.
     if (newest->from_earlier_boot() && mode != RepairMode::adopt) return {};
+    auto output = ANEL_TRY(OutputWriter::reopen(view.files, view.folders));
     return output.rename_next(newest->header().output);
 }
 
@@ -173,8 +175,8 @@ Result<RepairReport> repair_ledger(const LedgerView& view, const RepairOptions& 
         return find_faults(view, *reader, options);
     }
     if (!reader) ANEL_TRY(OutputWriter::create(view.files, view.folders));
+    ANEL_TRY(finish_rotation(view, options.mode));
     auto output = ANEL_TRY(OutputWriter::reopen(view.files, view.folders));
-    ANEL_TRY(finish_rotation(view, output, options.mode));
     LastBlock block{view.files, view.folders, output, ANEL_TRY(view.newest_mark())};
     ANEL_TRY(block.restore_if_lost(view.file.identity().format));
     auto repaired_records = ANEL_TRY(repair_records(view, output, text_from(output)));
