@@ -133,7 +133,7 @@ class Releases(unittest.TestCase):
         present = set(interface())
         for name, _, needed in [line.rpartition(" needs ") for line in present if " needs " in line]:
             present.update(f"{name} needs {count}" for count in range(int(needed), 10))  # an argument may become optional
-        for release in RELEASES[1:]:  # of 0.9, which was never published, only the data is kept
+        for release in RELEASES:
             self.assertEqual(set((release / "interface.txt").read_text().splitlines()) - present, set(), release.name)
 
     def test_a_program_for_the_library_of_each_release_sends_and_reads(self):
