@@ -11,7 +11,7 @@ anel_test(rolling_machines TIER full NEEDS later_aneld COMMAND ${rolling} Severa
 # These need real earlier releases.
 set(with_release sh -ec "old=$(${CMAKE_CURRENT_SOURCE_DIR}/build_release.sh $0) && ANEL_PREVIOUS=$old/bin exec ${python} \"$@\"")
 anel_test(previous TIER release COMPILES PACKAGES earlier-releases
-          COMMAND ${with_release} 1.1 ${CMAKE_CURRENT_SOURCE_DIR}/previous_test.py --verbose)
+          COMMAND ${with_release} 1.2 ${CMAKE_CURRENT_SOURCE_DIR}/previous_test.py --verbose)
 # It restores an update of a backup that was killed at any step.
 anel_test(restore_by_1_0 TIER release COMPILES PACKAGES earlier-releases strace
           COMMAND ${with_release} 1.0 ${PROJECT_SOURCE_DIR}/tests/process/backup_test.py --verbose Killed)

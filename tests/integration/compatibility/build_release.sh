@@ -1,9 +1,9 @@
 #!/usr/bin/env bash
-# build_release.sh 1.0|1.1: builds that release and its Debian package from the history, once. Prints the build folder.
+# build_release.sh 1.0|1.2: builds that release and its Debian package from the history, once. Prints the build folder.
 # Exit code 77: the history does not have it.
 set -euo pipefail
 cd "$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")/../../.."
-declare -A commits=([1.0]=5aef3345 [1.1]=e90ead93)
+declare -A commits=([1.0]=5aef3345 [1.2]=cf95f99c)
 commit=${commits[$1]} source=$PWD/build/releases/$1
 
 mkdir -p "$source"
