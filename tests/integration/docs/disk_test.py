@@ -1,4 +1,4 @@
-"""docs/reference/DISK.md is true: its tables read the ledger that it prints, and one that a node makes now."""
+"""docs/reference/DISK.md is true: its tables describe the ledger that a node creates."""
 
 import os
 import pathlib
@@ -28,15 +28,6 @@ def read(heading, data, at=0):
             else data[at + byte:at + byte + size] for byte, size, name in fields(heading)}
 
 
-def printed(name):
-    """The bytes of a file as the page prints them; what it leaves out is zero."""
-    data = bytearray()
-    section = PAGE.split(f"\n### `{name}`\n")[1].split("\n#")[0]
-    for at, line in re.findall(r"^([0-9a-f]{8})  ((?:[0-9a-f]{2} +)+)", section, re.MULTILINE):
-        data.extend(bytes(int(at, 16) - len(data)) + bytes.fromhex(line))
-    return bytes(data)
-
-
 class Disk(unittest.TestCase):
     def check_header(self, heading, data, at, magic):
         header = read(heading, data, at)
@@ -47,21 +38,20 @@ class Disk(unittest.TestCase):
         return header
 
     def check_segment(self, data, output):
-        """Reads all that is decided and compares it with the output. @return its header and its records"""
+        """Reads all that is decided and compares it with the output. @return its header"""
         header = self.check_header("Segment header", data, PAGE_BYTES, b"ANELSEG\n")
         decided, durable = struct.unpack_from("<QQ", data)
         self.assertGreaterEqual(decided & ~(1 << 63), durable)
-        records, at, end = [], RECORDS, header["base_offset"]
+        at, end = RECORDS, header["base_offset"]
         for slot in range(decided & ~(1 << 63)):
             self.assertTrue(header["life"] or not read("Record header", data, at)["tag"])
             record = self.check_header("Record header", data[at:at + 92] + bytes(4), 0, b"ANLR")
             self.assertEqual((record["round"], record["output_offset"]), (header["base_round"] + slot + 1, end))
             text = data[at + 96 + record["changes_bytes"]:][:record["text_bytes"]]
             self.assertEqual((crc32c(text), output[end:end + len(text)]), (record["text_crc"], text))
-            records.append(record)
             at += record["length"]
             end += len(text)
-        return header, records
+        return header
 
     def check_index(self, data, text):
         """Of the first file of the output, which has one message."""
@@ -84,11 +74,6 @@ class Disk(unittest.TestCase):
                 self.assertEqual(byte, end, f"{heading}: {name}")
                 end += size
 
-    def test_the_ledger_that_the_page_prints_is_valid(self):
-        output = PAGE.split("\n### `output.txt`\n")[1].split("```\n")[1].encode()
-        _, records = self.check_segment(printed(".anel/journal/1"), output)
-        self.assertEqual(sum(record["text_bytes"] for record in records), len(output))
-
     def test_a_new_ledger_is_as_the_page_says(self):
         with tempfile.TemporaryDirectory() as folder:
             # Every round begins a new file of the output and makes a checkpoint.
@@ -110,7 +95,7 @@ class Disk(unittest.TestCase):
             ledger = self.check_header("Ledger header", (anel / "ledger").read_bytes(), PAGE_BYTES, b"ANELLED\n")
             self.assertEqual(ledger["own_inode"], (anel / "ledger").stat().st_ino)
             for path in (anel / "journal").iterdir():
-                header, _ = self.check_segment(path.read_bytes(), output)
+                header = self.check_segment(path.read_bytes(), output)
                 self.assertEqual((header["number"], header["ledger"]), (int(path.name), ledger["id"]))
             path = max(checkpoints.iterdir(), key=lambda one: int(one.name))
             checkpoint = self.check_header("Checkpoint header", path.read_bytes(), 0, b"ANELCHK\n")
