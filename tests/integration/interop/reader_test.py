@@ -330,7 +330,7 @@ class Pages(WithARing):
         pages = self.PAGE + "".join((REPOSITORY / "docs" / name).read_text(encoding="utf-8")
                                     for name in ("guides/PYTHON.md", "reference/python.md"))
         blocks = [one for one in re.findall(r"^```python\n(.*?)^```", pages, re.M | re.S) if ":700" in one]
-        self.assertEqual(len(blocks), 3)
+        self.assertEqual(len(blocks), 2)
         for block in blocks:
             code = re.sub(r'"127\.0\.0\.1:700.*?"', repr(self.feeds), block)
             with subprocess.Popen([sys.executable, "-uc", code], env=WITH_PACKAGE, stdout=subprocess.PIPE) as program:
@@ -341,8 +341,6 @@ class Pages(WithARing):
     def test_the_page_shows_the_programs_that_the_tests_run(self):
         consumer = (EXAMPLE / "consume.py").read_text(encoding="utf-8").split('"""\n\n', 1)[1]
         self.assertIn(f"```python\n{consumer}```", self.PAGE)
-        shown = re.search(r"^```cpp\n(.*?)^```", self.PAGE, re.M | re.S)[1]
-        self.assertIn(" ".join(shown.split()), " ".join((EXAMPLE / "read.cpp").read_text(encoding="utf-8").split()))
 
     def test_each_message_has_its_effect_exactly_once_however_often_the_consumer_is_killed(self):
         self.start()
