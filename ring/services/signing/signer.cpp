@@ -122,8 +122,9 @@ ReadResult<void> Signer::take(const ReadBatch& batch) {
     for (const auto& round : batch.rounds) {
         ANEL_ASSERT(round.first == state_.cursor.sequence.next());
         const auto wall_us = believable(round.wall_us);
-        const bool begins_range = std::exchange(begins_file, false) || state_.range_bytes >= range_bytes_max ||
-                                  is_an_hour_after(wall_us, state_.wall_us);
+        const bool completes_subtree = state_.tree.size() % large_subtree_leaves + round.count >= large_subtree_leaves;
+        const bool begins_range = std::exchange(begins_file, false) || completes_subtree ||
+                                  state_.range_bytes >= range_bytes_max || is_an_hour_after(wall_us, state_.wall_us);
         if (begins_range && !is_empty()) ANEL_TRY(end_range());
         grown = state_.tree;
         ANEL_TRY(for_each_leaf(round, [&](Sequence, std::string_view leaf) { grown.add(leaf_hash(leaf)); }));

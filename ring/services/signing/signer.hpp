@@ -18,6 +18,9 @@
 namespace anel::signing {
 
 inline constexpr std::uint64_t range_bytes_max = 16 * 1024 * 1024;
+/// A range also ends just before the round that completes a subtree with this many leaves, or a larger one. A
+/// consistency proof needs the roots of such subtrees, and can then compute each from one frontier and one round.
+inline constexpr std::uint64_t large_subtree_leaves = 128 * 1024;
 
 /// The state that a signer needs to resume.
 struct SignerState {

@@ -159,6 +159,18 @@ BOOST_FIXTURE_TEST_CASE(a_head_is_kept_after_16_mib_also_across_restarts, Desk) 
     BOOST_TEST((kept() == std::set<std::uint64_t>{2}));
 }
 
+BOOST_FIXTURE_TEST_CASE(a_head_is_kept_just_before_the_round_that_completes_a_large_subtree, Desk) {
+    constexpr std::uint64_t per_round = large_subtree_leaves / 4;
+    std::string text;
+    for (std::uint64_t count = 0; count < per_round; ++count) text += leaf_of("x");
+    auto signer = open();
+    for (int round = 0; round < 5; ++round) {
+        const Sequence next = signer.cursor().sequence.next();
+        BOOST_REQUIRE(signer.take({{{{next.value}, 0, 5, next, per_round, text}}, {}, {}, false}));
+    }
+    BOOST_TEST((kept() == std::set<std::uint64_t>{3 * per_round}));
+}
+
 BOOST_FIXTURE_TEST_CASE(nothing_is_signed_of_a_round_that_has_other_text_after_its_messages, Desk) {
     auto signer = open();
     BOOST_TEST((give(signer, leaf_of("one") + "more\n").error().fault == ReadFault::damaged));
