@@ -8,6 +8,8 @@
 #include <system_error>
 #include <thread>
 
+#include "common/thread_name.hpp"
+
 namespace anel::client {
 namespace {
 
@@ -64,7 +66,10 @@ std::optional<Result<std::string>> Resolver::endpoint_of(const Endpoint& address
         }
     }
     try {
-        std::thread{[lookups = lookups_, host = address.host] { lookups->answer(host, resolve_host(host)); }}.detach();
+        std::thread{[lookups = lookups_, host = address.host] {
+            name_this_thread("anel-resolver");
+            lookups->answer(host, resolve_host(host));
+        }}.detach();
     } catch (const std::system_error& error) {
         return failure(ErrorCode::io_failed,
                        fmt::format("the name '{}' cannot be resolved: {}", address.host, error.code().message()));

@@ -14,6 +14,7 @@
 #include "client/src/clock.hpp"
 #include "common/assert.hpp"
 #include "common/random_number.hpp"
+#include "common/thread_name.hpp"
 #include "common/try.hpp"
 
 namespace anel::client {
@@ -103,6 +104,7 @@ Shell::Shell(Options options, std::optional<Key> key, const std::optional<Claim>
       session_{options_, [] { return Instance{random_number()}; }, claim} {
     if (!wake_fd_.valid()) throw std::system_error{errno, std::generic_category()};
     thread_ = std::thread{[this] {
+        name_this_thread("anel-client");
         thread_id_ = std::this_thread::get_id();
         run();
         thread_id_ = std::thread::id{};

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "common/thread_name.hpp"
 #include "ring/ledger/journal/spares.hpp"
 #include "ring/ledger/last_block.hpp"
 #include "ring/ledger/output/unreadable.hpp"
@@ -79,6 +80,7 @@ void CheckpointThread::wait_idle() {
 }
 
 void CheckpointThread::run() {
+    name_this_thread("anel-checkpoint");
     std::unique_lock lock{mutex_};
     while (true) {
         const auto is_asked = [this] { return stop_ || has_work(); };

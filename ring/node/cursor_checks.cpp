@@ -5,17 +5,14 @@
 #include <algorithm>
 #include <chrono>
 #include <memory>
+#include <thread>
 #include <utility>
-
-#include "ring/services/reading/folder_reader.hpp"
 
 namespace anel {
 namespace {
 
 constexpr std::size_t shown_hellos_max = 4096;
 constexpr std::uint64_t show_again_after_ms = 100;
-/// How long the folder stays open after a check. This is short because a deleted file uses disk space while it is open.
-constexpr std::chrono::seconds folder_open_for{1};
 /// How long to wait for the replica to catch up with a client's cursor. After that, the client is told to try another
 /// node, since its cursor may still be valid.
 constexpr std::chrono::seconds catch_up_timeout{1};
@@ -83,10 +80,7 @@ std::optional<Reject> refusal_of_cursor(const HelloRequest& hello, FolderReader&
 }  // namespace
 
 CursorChecks::CursorChecks(std::filesystem::path folder, LedgerId ledger, LedgerQueue* remote)
-    : folder_{std::move(folder)},
-      ledger_{ledger},
-      remote_{remote},
-      thread_{[this](const std::stop_token& stop) { run(stop); }} {}
+    : folder_{std::move(folder)}, ledger_{ledger}, remote_{remote} {}
 
 bool CursorChecks::takes(const ClientArrived& arrived) {
     auto hello = decode_hello_with_cursor(arrived.frame.bytes());
@@ -100,27 +94,18 @@ bool CursorChecks::takes(const ClientArrived& arrived) {
     }
     if (hello->cursor.sequence == Sequence{}) return false;
     const std::lock_guard lock{mutex_};
+    if (waiting_.empty()) worker_.submit([this] { judge_waiting(); });
     if (waiting_.size() < shown_hellos_max) waiting_.push_back({arrived, std::move(*hello)});
     else verdicts_.put(ReplyClient{arrived.connection, Busy{hello->client_id, {}, show_again_after_ms}});
-    came_.notify_one();
     return true;
 }
 
-void CursorChecks::run(const std::stop_token& stop) {
-    const auto any_waits = [this] { return !waiting_.empty(); };
+void CursorChecks::judge_waiting() {
+    if (!reader_) reader_.emplace(folder_, Reach::decided);
     std::unique_lock lock{mutex_};
-    while (came_.wait(lock, stop, any_waits) && !stop.stop_requested()) {
-        auto reader = std::make_unique<FolderReader>(folder_, Reach::decided);
-        do {
-            auto hellos = std::exchange(waiting_, {});
-            lock.unlock();
-            judge(*reader, std::move(hellos));
-            lock.lock();
-        } while (came_.wait_for(lock, stop, folder_open_for, any_waits) && !stop.stop_requested());
-        lock.unlock();  // closing a deleted file can be slow
-        reader.reset();
-        lock.lock();
-    }
+    auto hellos = std::exchange(waiting_, {});
+    lock.unlock();
+    judge(*reader_, std::move(hellos));
 }
 
 void CursorChecks::judge(FolderReader& reader, std::vector<Shown> hellos) {

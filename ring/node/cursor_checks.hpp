@@ -6,23 +6,21 @@
 // "tea" is rejected with `other_history`.
 #pragma once
 
-#include <condition_variable>
 #include <filesystem>
 #include <future>
 #include <memory>
 #include <mutex>
 #include <optional>
-#include <thread>
 #include <variant>
 #include <vector>
 
 #include "ring/core/io.hpp"
 #include "ring/node/ledger_queue.hpp"
+#include "ring/os/worker.hpp"
+#include "ring/services/reading/folder_reader.hpp"
 #include "ring/transport/mailbox.hpp"
 
 namespace anel {
-
-class FolderReader;
 
 /// Reads the folder on a separate thread, so that connecting clients do not delay the token.
 class CursorChecks {
@@ -42,7 +40,7 @@ private:
         ClientArrived arrived;
         HelloRequest hello;
     };
-    void run(const std::stop_token& stop);
+    void judge_waiting();
     void judge(FolderReader& reader, std::vector<Shown> hellos);
     /// Waits until the replica contains every round decided so far. Returns false on timeout.
     [[nodiscard]] bool catch_up(FolderReader& reader);
@@ -55,9 +53,9 @@ private:
     std::future<Round> last_round_;  ///< valid while a query to the remote ledger is pending
     Mailbox<Verdict> verdicts_;
     std::mutex mutex_;  ///< guards `waiting_`
-    std::condition_variable_any came_;
     std::vector<Shown> waiting_;
-    std::jthread thread_;  ///< declared last because it uses the other members
+    std::optional<FolderReader> reader_;
+    Worker worker_{"anel-cursors", [this] { reader_.reset(); }};
 };
 
 }  // namespace anel

@@ -3,6 +3,7 @@
 #include <condition_variable>
 #include <cstdlib>
 
+#include "common/thread_name.hpp"
 #include "ring/os/log.hpp"
 
 namespace anel {
@@ -15,6 +16,7 @@ void DiskWatchdog::exit_if_hung(const ExitStatus& status) {
 }
 
 void DiskWatchdog::run(const std::stop_token& stop) {
+    name_this_thread("anel-watchdog");
     std::unique_lock lock{mutex_};
     std::condition_variable_any never;
     while (!never.wait_for(lock, stop, std::chrono::seconds{1}, [&] { return stop.stop_requested(); })) {

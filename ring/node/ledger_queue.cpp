@@ -3,16 +3,11 @@
 namespace anel {
 
 LedgerQueue::LedgerQueue(Ledger& ledger, Deliver deliver)
-    : ledger_{ledger}, calls_{ledger}, deliver_{std::move(deliver)}, thread_{[this] { run(); }} {}
+    : ledger_{ledger}, calls_{ledger}, deliver_{std::move(deliver)} {}
 
 LedgerQueue::~LedgerQueue() {
-    {
-        const std::lock_guard lock{mutex_};
-        stop_ = true;
-    }
-    changed_.notify_all();
-    ledger_.stop();
-    thread_.join();
+    worker_.stop();
+    ledger_.stop();  // interrupts the call in progress
 }
 
 LedgerCalls::Outcome LedgerQueue::call(LedgerAction action) {
@@ -24,37 +19,19 @@ LedgerCalls::Outcome LedgerQueue::call(LedgerAction action) {
     return std::nullopt;
 }
 
-bool LedgerQueue::is_idle() {
-    const std::lock_guard lock{mutex_};
-    return unanswered_ == 0 && queue_.empty() && !is_calling_;
-}
-
 void LedgerQueue::submit(LedgerAction action) {
-    {
-        const std::lock_guard lock{mutex_};
-        queue_.push_back(std::move(action));
-    }
-    changed_.notify_all();
+    ++unfinished_;
+    worker_.submit([this, action = std::move(action)]() mutable { run(std::move(action)); });
 }
 
-void LedgerQueue::run() {
-    while (true) {
-        std::unique_lock lock{mutex_};
-        changed_.wait(lock, [this] { return stop_ || !queue_.empty(); });
-        if (stop_) return;
-        auto action = std::move(queue_.front());
-        queue_.pop_front();
-        is_calling_ = true;
-        lock.unlock();
-        auto outcome = calls_.perform(std::move(action));
-        // After an error, leave `is_calling_` set so that no further calls run.
-        if (!outcome) return deliver_(tl::unexpected{std::move(outcome.error())});
-        // Mark the queue idle before delivering the result, so that the next call can run immediately.
-        lock.lock();
-        is_calling_ = false;
-        lock.unlock();
-        if (*outcome) deliver_(std::move(**outcome));
+void LedgerQueue::run(LedgerAction action) {
+    auto outcome = calls_.perform(std::move(action));
+    if (!outcome) {
+        worker_.stop();  // the queue never becomes idle again, so no call runs on the main loop either
+        return deliver_(tl::unexpected{std::move(outcome.error())});
     }
+    --unfinished_;  // before delivering the result, so that the next call can run immediately
+    if (*outcome) deliver_(std::move(**outcome));
 }
 
 }  // namespace anel

@@ -1,11 +1,11 @@
 // Lets the main loop call the ledger without blocking on a disk or a server.
 #pragma once
 
-#include <deque>
+#include <atomic>
 #include <functional>
 
 #include "ring/node/ledger_calls.hpp"
-#include "ring/os/env.hpp"
+#include "ring/os/worker.hpp"
 
 namespace anel {
 
@@ -27,19 +27,15 @@ public:
     void submit(LedgerAction action);
 
 private:
-    [[nodiscard]] bool is_idle();
-    void run();
+    [[nodiscard]] bool is_idle() const { return unanswered_ == 0 && unfinished_ == 0; }
+    void run(LedgerAction action);
 
     Ledger& ledger_;
     LedgerCalls calls_;
     Deliver deliver_;
-    int unanswered_ = 0;  ///< queued calls whose results the main loop has not consumed
-    Mutex mutex_;         ///< guards the next three members
-    std::deque<LedgerAction> queue_;
-    bool is_calling_ = false;
-    bool stop_ = false;
-    Condition changed_;
-    Thread thread_;  ///< declared last because it uses the other members
+    int unanswered_ = 0;               ///< queued calls whose results the main loop has not consumed
+    std::atomic<int> unfinished_ = 0;  ///< queued calls that have not succeeded yet
+    Worker worker_{"anel-ledger"};
 };
 
 }  // namespace anel

@@ -17,6 +17,7 @@
 
 #include "common/assert.hpp"
 #include "common/descriptor.hpp"
+#include "common/thread_name.hpp"
 #include "ring/os/log.hpp"
 #include "ring/transport/mailbox.hpp"
 
@@ -63,6 +64,7 @@ class ExitOnSignal {
 public:
     explicit ExitOnSignal(Signals& signals)
         : thread_{[this, &signals] {
+              name_this_thread("anel-signals");
               std::array<pollfd, 2> either{pollfd{signals.descriptor(), POLLIN, 0},
                                            pollfd{over_.descriptor(), POLLIN, 0}};
               while (poll(either.data(), either.size(), -1) < 0) {

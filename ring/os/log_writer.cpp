@@ -8,6 +8,8 @@
 #include <thread>
 #include <utility>
 
+#include "common/thread_name.hpp"
+
 namespace anel {
 namespace {
 
@@ -63,6 +65,7 @@ void LogWriter::finish(std::string last_line) {
 }
 
 void LogWriter::run() {
+    name_this_thread("anel-log");
     std::unique_lock lock{mutex_};
     while (true) {
         changed_.wait(lock, [this] { return !is_idle(); });

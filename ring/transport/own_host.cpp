@@ -3,6 +3,7 @@
 #include <system_error>
 #include <thread>
 
+#include "common/thread_name.hpp"
 #include "ring/transport/address.hpp"
 #include "ring/transport/route.hpp"
 
@@ -29,6 +30,7 @@ void OwnHost::look_up(Instant now) {
     if (is_numeric_host(name_)) return found(name_);
     try {
         std::thread{[answers = answers_, name = name_] {
+            name_this_thread("anel-resolver");
             answers->put(resolve_host(name).value_or(std::string{}));
         }}.detach();
         under_way_ = true;

@@ -7,6 +7,7 @@
 
 #include "common/assert.hpp"
 #include "common/slow_sync.hpp"
+#include "common/thread_name.hpp"
 #include "ring/os/errors.hpp"
 #include "ring/os/fail_points.hpp"
 
@@ -107,6 +108,7 @@ void SyncThread::fail(const Error& error) {
 }
 
 void SyncThread::run() {
+    name_this_thread("anel-sync");
     std::unique_lock lock{mutex_};
     while (true) {
         asked_.wait(lock, [this] { return stop_ || (!requests_.empty() && !error_ && !busy_); });

@@ -11,6 +11,7 @@
 #include "ring/node/backend/slow_start.hpp"
 #include "ring/node/settings/own_address.hpp"
 #include "ring/os/log.hpp"
+#include "ring/os/worker.hpp"
 #include "ring/services/replicated/engine.hpp"
 #include "ring/services/replicated/key_sync.hpp"
 #include "ring/services/replicated/log_ledger.hpp"
@@ -88,7 +89,9 @@ public:
             if (path_check_.wait_for(std::chrono::seconds{0}) == std::future_status::timeout) return {};
             ANEL_TRY(path_check_.get());
         }
-        path_check_ = std::async([this] { return replica_->check_path(); });
+        const auto result = std::make_shared<std::promise<Result<void>>>();
+        path_check_ = result->get_future();
+        path_worker_.submit([this, result] { result->set_value(replica_->check_path()); });
         return {};
     }
     /// A node reads the ring's rotation policy only at startup.
@@ -193,7 +196,8 @@ private:
     std::unique_ptr<SharedValue> readers_;
     std::optional<ReaderHomes> reader_homes_;
     std::optional<RegisterFiles> in_folder_;
-    std::future<Result<void>> path_check_;  ///< declared last because it uses the ledger
+    std::future<Result<void>> path_check_;
+    Worker path_worker_{"anel-path-check"};  ///< declared last because it uses the ledger
 };
 
 }  // namespace

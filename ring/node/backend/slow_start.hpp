@@ -7,6 +7,7 @@
 #include <mutex>
 #include <thread>
 
+#include "common/thread_name.hpp"
 #include "ring/os/log.hpp"
 
 namespace anel {
@@ -20,6 +21,7 @@ public:
 
 private:
     void run(const std::stop_token& stop) const {
+        name_this_thread("anel-startup");
         std::mutex mutex;
         std::unique_lock lock{mutex};
         std::condition_variable_any never;

@@ -7,16 +7,14 @@
 namespace anel {
 
 void CommitThread::start(CommitCursor request, NameUser user) {
-    thread_.submit([this, request = std::move(request), user = std::move(user)](FolderReader& reader) {
-        results_.put(commit(reader, request, user));
-    });
+    worker_.submit(
+        [this, request = std::move(request), user = std::move(user)] { results_.put(commit(request, user)); });
 }
 
-ReadResult<CommittedCursor> CommitThread::commit(FolderReader& reader, const CommitCursor& request,
-                                                 const NameUser& user) const {
+ReadResult<CommittedCursor> CommitThread::commit(const CommitCursor& request, const NameUser& user) {
     std::unique_lock<std::mutex> claim;
     if (options_.admit_reader) claim = ANEL_TRY(options_.admit_reader(request));
-    return reader.commit_cursor(request, user);
+    return reader_.commit_cursor(request, user);
 }
 
 }  // namespace anel

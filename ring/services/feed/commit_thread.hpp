@@ -2,8 +2,9 @@
 // must keep serving its other readers meanwhile.
 #pragma once
 
+#include "ring/os/worker.hpp"
 #include "ring/services/feed/output_feed.hpp"
-#include "ring/services/reading/folder_thread.hpp"
+#include "ring/services/reading/folder_reader.hpp"
 #include "ring/transport/mailbox.hpp"
 
 namespace anel {
@@ -13,19 +14,19 @@ class CommitThread {
 public:
     /// @param options  must outlive this object
     explicit CommitThread(const FeedOptions& options)
-        : options_{options}, thread_{options.folder, options.known_durable} {}
+        : options_{options}, reader_{options.folder, options.known_durable} {}
 
     /// Starts a commit. The result of the previous one must have arrived in results().
     void start(CommitCursor request, NameUser user);
     [[nodiscard]] Mailbox<ReadResult<CommittedCursor>>& results() { return results_; }
 
 private:
-    [[nodiscard]] ReadResult<CommittedCursor> commit(FolderReader& reader, const CommitCursor& request,
-                                                     const NameUser& user) const;
+    [[nodiscard]] ReadResult<CommittedCursor> commit(const CommitCursor& request, const NameUser& user);
 
     const FeedOptions& options_;
     Mailbox<ReadResult<CommittedCursor>> results_;
-    FolderThread<FolderReader> thread_;  ///< declared last, because it uses all other members
+    FolderReader reader_;
+    Worker worker_{"anel-commit", [this] { reader_.close(); }};
 };
 
 }  // namespace anel

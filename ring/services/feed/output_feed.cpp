@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <thread>
 
+#include "common/thread_name.hpp"
 #include "common/try.hpp"
 #include "ring/os/clock.hpp"
 #include "ring/os/log.hpp"
@@ -69,6 +70,7 @@ public:
 
 private:
     void run() {
+        name_this_thread("anel-feed");
         while (wait()) {
             receive();
             close_folder_if_idle();
@@ -83,7 +85,7 @@ private:
     }
 
     void close_folder_if_idle() {
-        if (readers_.waiting() > 0) close_at_ = options_.now() + close_folder_after;
+        if (readers_.waiting() > 0) close_at_ = options_.now() + Worker::idle_after;
         if (!close_at_ || options_.now() < *close_at_) return;
         close_at_.reset();
         reader_.close();

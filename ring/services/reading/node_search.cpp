@@ -60,15 +60,15 @@ void FolderSearch::close() {
 }
 
 SearchThread::SearchThread(const std::filesystem::path& folder, const std::atomic<Round>& known_durable)
-    : thread_{folder, known_durable} {
-    thread_.submit([](FolderSearch&) { lower_thread_priority(); });
+    : folder_{folder, known_durable} {
+    worker_.submit(lower_thread_priority);
 }
 
 void SearchThread::submit(const std::string& who, Step step) {
     const auto now = steady_now();
     std::erase_if(logged_, [&](const auto& one) { return now - one.second >= searcher_logged_every; });
     if (logged_.size() < searchers_logged_max && logged_.emplace(who, now).second) log_info("search by {}", who);
-    thread_.submit(std::move(step));
+    worker_.submit([this, step = std::move(step)] { step(folder_); });
 }
 
 }  // namespace anel

@@ -6,8 +6,9 @@
 
 #include <map>
 
+#include "ring/os/worker.hpp"
 #include "ring/services/reading/chunk_search.hpp"
-#include "ring/services/reading/folder_thread.hpp"
+#include "ring/services/reading/folder_reader.hpp"
 
 namespace anel {
 
@@ -37,18 +38,19 @@ private:
 /// Runs steps at a low priority, and logs who is searching.
 class SearchThread {
 public:
-    using Step = FolderThread<FolderSearch>::Job;
+    using Step = std::function<void(FolderSearch&)>;
 
     SearchThread(const std::filesystem::path& folder, const std::atomic<Round>& known_durable);
 
     /// Queues a step. Call this from one thread only.
     /// @param who  a description such as "key billing", which is logged at most once a minute
     void submit(const std::string& who, Step step);
-    [[nodiscard]] std::size_t queued() const { return thread_.queued(); }
+    [[nodiscard]] std::size_t queued() const { return worker_.queued(); }
 
 private:
     std::map<std::string, Instant> logged_;  ///< who was logged in the last minute, and when
-    FolderThread<FolderSearch> thread_;
+    FolderSearch folder_;
+    Worker worker_{"anel-search", [this] { folder_.close(); }};
 };
 
 }  // namespace anel

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "common/random_number.hpp"
+#include "common/thread_name.hpp"
 #include "common/try.hpp"
 #include "ring/ledger/journal/segment.hpp"
 #include "ring/os/log.hpp"
@@ -62,6 +63,7 @@ Result<std::unique_ptr<KeySync>> KeySync::start(SharedValue& value, Options opti
     for (; made->renew_at_ == Clock::time_point{}; pause = made->turn()) std::this_thread::sleep_for(pause);
     made->started_ = true;
     made->thread_ = std::thread{[&self = *made, pause]() mutable {
+        name_this_thread("anel-keys");
         std::unique_lock lock{self.mutex_};
         while (!self.moved_.wait_for(lock, pause, [&] { return self.stopped_; })) {
             lock.unlock();

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "common/plural.hpp"
+#include "common/thread_name.hpp"
 #include "common/try.hpp"
 #include "ring/ledger/markers.hpp"
 #include "ring/os/errors.hpp"
@@ -90,6 +91,7 @@ void LogLedger::stop() {
 // --- reading the log -----------------------------------------------------------------------------
 
 void LogLedger::replicate() {
+    name_this_thread("anel-consumer");
     Lock lock{mutex_};
     std::optional<PollStamp> asked;
     for (unsigned quiet_polls = 0; check();) {

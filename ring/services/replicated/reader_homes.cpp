@@ -6,6 +6,7 @@
 
 #include "common/lines.hpp"
 #include "common/reading/named_reader.hpp"
+#include "common/thread_name.hpp"
 #include "ring/services/reading/reader_names.hpp"
 
 namespace anel {
@@ -43,6 +44,7 @@ ReaderHomes::ReaderHomes(SharedValue& list, const Folders& folders, NodeId self)
     : list_{list}, folders_{folders}, self_{self}, thread_{[this](const std::stop_token& stop) { run(stop); }} {}
 
 void ReaderHomes::run(const std::stop_token& stop) {
+    name_this_thread("anel-readers");
     std::unique_lock lock{mutex_};
     while (!stop.stop_requested()) {
         (void)update({}, false);  // outages are reported elsewhere, and the next iteration retries

@@ -1,5 +1,7 @@
 #include "ring/services/replicated/replica_thread.hpp"
 
+#include "common/thread_name.hpp"
+
 namespace anel {
 namespace {
 
@@ -77,6 +79,7 @@ bool ReplicaThread::has_free_space(std::size_t bytes) {
 }
 
 void ReplicaThread::run() {
+    name_this_thread("anel-replica");
     auto sync_at = env().now();
     bool has_rested = true;
     Lock lock{mutex_};

@@ -7,6 +7,7 @@
 #include <functional>
 #include <utility>
 
+#include "common/thread_name.hpp"
 #include "ring/ledger/last_backup.hpp"
 #include "ring/os/log.hpp"
 #include "ring/os/priority.hpp"
@@ -52,6 +53,7 @@ RetentionThread::Seen RetentionThread::seen() const {
 }
 
 void RetentionThread::run(const std::stop_token& stop) {
+    name_this_thread("anel-retention");
     lower_thread_priority();
     do {
         tend(stop);

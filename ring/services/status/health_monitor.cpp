@@ -4,6 +4,7 @@
 #include <chrono>
 #include <future>
 
+#include "common/thread_name.hpp"
 #include "ring/core/version.hpp"
 #include "ring/os/log.hpp"
 #include "ring/transport/metrics_asker.hpp"
@@ -36,6 +37,7 @@ HealthMonitor::HealthMonitor(MonitorParts parts, AskReplicas ask_replicas, AskSe
       thread_{[this](const std::stop_token& stop) { run(stop); }} {}
 
 void HealthMonitor::run(const std::stop_token& stop) {
+    name_this_thread("anel-health");
     std::mutex mutex;
     std::unique_lock lock{mutex};
     std::condition_variable_any never;

@@ -1,5 +1,6 @@
 #include "ring/services/status/page_server.hpp"
 
+#include "common/thread_name.hpp"
 #include "common/try.hpp"
 
 namespace anel {
@@ -35,6 +36,7 @@ Result<std::unique_ptr<PageServer>> PageServer::start(const std::vector<std::str
     auto started = std::make_unique<PageServer>();
     auto* page = started.get();
     page->search_ = std::move(search);
+    page->handler_ = std::move(handler);
     const auto route = [page, token = std::move(token), &refusals, local](const HttpRequest& request) -> HttpRoute {
         if (request.method != "GET" && request.method != "HEAD")
             return {plain_answer(405, "GET only", {{"Allow", "GET, HEAD"}})};
@@ -44,17 +46,17 @@ Result<std::unique_ptr<PageServer>> PageServer::start(const std::vector<std::str
         return {page->queue_for_handler(std::string{request.path})};
     };
     page->server_ = ANEL_TRY(HttpServer::listen(hosts, port, page_options(refusals), route));
-    page->worker_ = std::jthread{
-        [page, handler = std::move(handler)](const std::stop_token& stop) { page->run_jobs(stop, handler); }};
-    page->serving_ = std::jthread{[page] { page->server_->run(); }};
+    page->serving_ = std::jthread{[page] {
+        name_this_thread("anel-http");
+        page->server_->run();
+    }};
     return started;
 }
 
 HttpHandler PageServer::queue_for_handler(std::string path) {
     return [this, path = std::move(path)](const std::string&, std::shared_ptr<HttpExchange> exchange) {
-        const std::lock_guard lock{mutex_};
-        jobs_.push_back({path, std::move(exchange)});
-        has_job_.notify_one();
+        worker_.submit(
+            [this, path, exchange = std::move(exchange)]() mutable { run_handler(path, std::move(exchange)); });
     };
 }
 
@@ -67,22 +69,14 @@ HttpHandler PageServer::pass_to_search(const HttpRequest& request) {
     };
 }
 
-void PageServer::run_jobs(const std::stop_token& stop, const Handler& handler) {
-    while (true) {
-        std::unique_lock lock{mutex_};
-        has_job_.wait(lock, stop, [&] { return !jobs_.empty(); });
-        if (stop.stop_requested()) return;
-        auto job = std::move(jobs_.front());
-        jobs_.pop_front();
-        lock.unlock();
-        HttpResponse answer;
-        try {
-            answer = handler(job.path);
-        } catch (const std::exception& error) {  // a failed request must not crash the node
-            answer = plain_answer(500, error.what());
-        }
-        server_->post([exchange = std::move(job.exchange), answer = std::move(answer)] { exchange->answer(answer); });
+void PageServer::run_handler(const std::string& path, std::shared_ptr<HttpExchange> exchange) {
+    HttpResponse response;
+    try {
+        response = handler_(path);
+    } catch (const std::exception& error) {  // a failed request must not crash the node
+        response = plain_answer(500, error.what());
     }
+    server_->post([exchange = std::move(exchange), response = std::move(response)] { exchange->answer(response); });
 }
 
 }  // namespace anel

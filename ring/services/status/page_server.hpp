@@ -1,11 +1,9 @@
 // The HTTP server for a node's status page. It checks access, and runs on its own threads.
 #pragma once
 
-#include <condition_variable>
-#include <deque>
-#include <mutex>
 #include <thread>
 
+#include "ring/os/worker.hpp"
 #include "ring/services/http/server.hpp"
 #include "ring/services/status/search_view.hpp"
 
@@ -32,22 +30,15 @@ public:
     }
 
 private:
-    struct Job {
-        std::string path;
-        std::shared_ptr<HttpExchange> exchange;
-    };
-
     [[nodiscard]] HttpHandler queue_for_handler(std::string path);
     [[nodiscard]] HttpHandler pass_to_search(const HttpRequest& request);
-    void run_jobs(const std::stop_token& stop, const Handler& handler);
+    void run_handler(const std::string& path, std::shared_ptr<HttpExchange> exchange);
 
     std::unique_ptr<HttpServer> server_;
     std::unique_ptr<SearchView> search_;  ///< destroyed after `serving_`, which calls it, and before `server_`
-    std::mutex mutex_;                    ///< guards `jobs_`
-    std::condition_variable_any has_job_;
-    std::deque<Job> jobs_;
-    std::jthread worker_;   ///< runs the handler, which may block
-    std::jthread serving_;  ///< performs all network I/O
+    Handler handler_;
+    Worker worker_{"anel-page"};  ///< runs the handler, which may block
+    std::jthread serving_;        ///< performs all network I/O
 };
 
 }  // namespace anel

@@ -5,6 +5,7 @@
 #include <thread>
 
 #include "client/src/feed_source.hpp"
+#include "common/thread_name.hpp"
 
 namespace anel::command {
 namespace {
@@ -56,6 +57,7 @@ private:
     }
 
     static MatchList scan(FolderReader& reader, MessageFilter filter, const SearchChunk& chunk, Sequence end) {
+        name_this_thread("anel-search");
         MatchList found{chunk.scan_from, end};
         (void)scan_chunk(reader, filter, chunk, found);
         return found;

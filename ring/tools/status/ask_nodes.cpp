@@ -10,6 +10,7 @@
 #include "client/src/resolver.hpp"
 #include "common/client_protocol.hpp"
 #include "common/lines.hpp"
+#include "common/thread_name.hpp"
 #include "ring/os/clock.hpp"
 #include "ring/os/privilege.hpp"
 #include "ring/services/keys/key_files.hpp"
@@ -96,6 +97,7 @@ std::vector<NodeAnswer> ask_all(const std::vector<std::string>& addresses, int t
     zmq::context_t context{1};
     const auto key = access.key ? access.key : key_in(access.data);
     const auto ask_one = [&](const std::string& address) {
+        name_this_thread("anel-status");
         auto asked = ask(context, address, timeout_ms, key);
         // The folder's key may belong to a different ring, so retry without it.
         if (asked.wrong_way && key && !access.key) asked = ask(context, address, timeout_ms, std::nullopt);

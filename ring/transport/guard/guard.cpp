@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "common/lines.hpp"
+#include "common/thread_name.hpp"
 #include "ring/transport/guard/guarded_port.hpp"
 
 namespace anel {
@@ -67,6 +68,7 @@ std::unique_lock<std::mutex> Guard::pause() {
 }
 
 void Guard::run() {
+    name_this_thread("anel-guard");
     PollSet set;
     auto check_at = Clock::now();
     auto check_handshakes_at = check_at;

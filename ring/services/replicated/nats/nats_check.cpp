@@ -9,6 +9,7 @@
 #include <map>
 #include <set>
 
+#include "common/thread_name.hpp"
 #include "common/try.hpp"
 #include "ring/services/replicated/nats/nats.hpp"
 #include "ring/services/replicated/nats/nats_login.hpp"
@@ -125,6 +126,7 @@ ServersVerdict judge_servers(NatsPages& pages, const EngineAddress& address, con
 
 std::vector<ServerHealth> ask_for_health(NatsPages& pages, const EngineAddress& address) {
     const auto ask = [&](const std::string& server) {
+        name_this_thread("anel-nats-check");
         auto health = pages.health_of(endpoint_of(server).value_or(Endpoint{}));
         if (health.answers) return health;
         const auto handle = nats_options_for(address).and_then(

@@ -5,6 +5,7 @@
 
 #include <algorithm>
 
+#include "common/thread_name.hpp"
 #include "common/try.hpp"
 #include "ring/services/replicated/nats/nats.hpp"
 #include "ring/services/replicated/nats/nats_login.hpp"
@@ -37,6 +38,7 @@ NatsConnection::NatsConnection(EngineAddress address, std::shared_ptr<Warnings> 
       thread_{[this](const std::stop_token& stop) { keep_open(stop); }} {}
 
 void NatsConnection::keep_open(const std::stop_token& stop) {
+    name_this_thread("anel-nats");
     for (Socket last, better; !stop.stop_requested();) {
         const auto opened =
             better ? Result<Socket>{better} : open(last && last->fell_silent() ? last->server() : "", stop);

@@ -4,6 +4,7 @@
 
 #include <future>
 
+#include "common/thread_name.hpp"
 #include "common/try.hpp"
 #include "ring/services/replicated/nats/nats_connection.hpp"
 
@@ -25,7 +26,10 @@ std::vector<Result<ServerFacts>> NatsPages::ask(const std::vector<Endpoint>& ser
     std::vector<std::future<Result<ServerFacts>>> asked;
     for (const auto& server : servers) {
         // If no thread can be started, the request runs on the calling thread.
-        asked.push_back(std::async([this, &server] { return facts_of(server); }));
+        asked.push_back(std::async([this, &server] {
+            name_this_thread("anel-nats-check");
+            return facts_of(server);
+        }));
     }
     std::vector<Result<ServerFacts>> answers;
     for (auto& one : asked) answers.push_back(one.get());

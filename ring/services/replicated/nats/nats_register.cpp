@@ -7,6 +7,7 @@
 
 #include "common/limits.hpp"
 #include "common/random_number.hpp"
+#include "common/thread_name.hpp"
 #include "ring/services/replicated/nats/nats_text.hpp"
 
 namespace anel {
@@ -30,6 +31,7 @@ NatsRegister::NatsRegister(std::shared_ptr<NatsConnection> connection, std::stri
 }
 
 void NatsRegister::run(const std::stop_token& stop) {
+    name_this_thread("anel-register");
     auto announced_at = Clock::time_point{};
     std::unique_lock lock{mutex_};
     while (!stop.stop_requested()) {

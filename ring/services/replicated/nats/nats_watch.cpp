@@ -6,6 +6,7 @@
 #include <mutex>
 #include <utility>
 
+#include "common/thread_name.hpp"
 #include "ring/os/log.hpp"
 #include "ring/services/replicated/nats/nats.hpp"
 
@@ -18,6 +19,7 @@ NatsWatch::NatsWatch(std::shared_ptr<NatsConnection> connection, EngineAddress a
       thread_{[this](const std::stop_token& stop) { run(stop); }} {}
 
 void NatsWatch::run(const std::stop_token& stop) {
+    name_this_thread("anel-nats-watch");
     constexpr std::chrono::seconds pause{4};
     std::mutex mutex;
     std::unique_lock lock{mutex};
