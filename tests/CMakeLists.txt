@@ -115,6 +115,6 @@ anel_profile(test -O0 <boost/test/unit_test.hpp> <boost/test/data/test_case.hpp>
 target_link_libraries(profile_test PRIVATE Boost::unit_test_framework)
 
 # In a new build tests begin in this order, so folders with long tests come first.
-foreach(folder support/fail_points compose engine verification integration unit process traces simulation bench)
+foreach(folder support/fail_points compose nats verification integration unit process traces simulation bench)
   add_subdirectory(${folder})
 endforeach()

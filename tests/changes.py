@@ -8,25 +8,25 @@ from dataclasses import dataclass
 
 ROOT = pathlib.Path(__file__).resolve().parents[1]
 ROTATION = 16  # one in this many of the unaffected tests runs anyway
-NOT_ROTATED = ("tsan:", "compose.first")  # each needs a build of its own, which costs more than a whole turn
+NOT_ROTATED = ("tsan:", "compose.quick_start")  # each needs a build of its own, which costs more than a whole turn
 WIDE_FILES = 200  # with more changed files, the tests below and lint together could exceed the time limit of CI
 NOT_IF_WIDE = (*NOT_ROTATED, "asan:")
-ALWAYS = "compatibility.releases layout.arrows layout.changes layout.style layout.lint"
+ALWAYS = "compatibility.releases layout.layering layout.changes layout.style layout.lint"
 HOSTILE = "asan:process.*"
-STORAGE = ("unit.ledger.* asan:unit.ledger* asan:unit.replicated simulation.* kernels.* process.disk process.full_disk "
-           "process.lost_volume process.journal process.rotation process.put_back process.stalls process.retention")
-RING = "unit.core.* simulation.* chaos.* process.* bench.* engine.* compatibility.*"
-CLIENTS = "interop.* install.* chaos.processes process.slow_link process.names process.outages process.client_manners process.reader_filters"
-ARCHIVES = "process.archives process.search process.removal"
+STORAGE = ("unit.ledger.* asan:unit.ledger* asan:unit.replicated simulation.* kernels.* process.disk_errors process.full_disk "
+           "process.lost_volume process.journal process.rotation process.rollback process.stalls process.retention")
+RING = "unit.core.* simulation.* chaos.* process.* bench.* nats.* compatibility.*"
+CLIENTS = "interop.* install.* chaos.processes process.slow_link process.dns_changes process.outages process.client_resources process.reader_filters"
+ARCHIVES = "process.archives process.search process.removed_files"
 # The tests of `full` that a path selects. The first matching pattern counts, and a path without one selects all tests.
 AFFECTED = {
     "ring/package/debian/*offsite*": "package.* docs.offsite",
-    "ring/package/*": "package.* compose.first",
+    "ring/package/*": "package.* compose.quick_start",
     "docs/manual/*": "install.manual package.*",
     "docs/guides/*": "docs.* kubernetes.* interop.* install.client process.gateway_killed",
-    "docs/start/*": "docs.* package.* compose.first",
-    "docs/reference/*": "docs.site engine.servers page.observe page.proxy",
-    "README.md": "docs.site compose.first",
+    "docs/start/*": "docs.* package.* compose.quick_start",
+    "docs/reference/*": "docs.site nats.server_settings page.observe page.proxy",
+    "README.md": "docs.site compose.quick_start",
     "docs/*": "docs.site docs.explained",
     "*.md": "docs.site",
     "mkdocs.yml": "docs.site",
@@ -41,9 +41,9 @@ AFFECTED = {
     "ring/ledger/read.*": f"{HOSTILE} {STORAGE} {ARCHIVES}",
     "ring/ledger/*": f"{HOSTILE} {STORAGE}",
     "ring/os/*": f"asan:* tsan:* {STORAGE} process.* package.*",
-    "ring/services/replicated/*": "asan:* engine.* simulation.* compatibility.* compose.three_machines tsan:unit.replicated",
-    "ring/services/status/*": "asan:* page.* process.page_search engine.probes tsan:unit.status",
-    "ring/services/*": "asan:* tsan:* unit.* simulation.* process.* engine.* chaos.operator page.proxy interop.reader",
+    "ring/services/replicated/*": "asan:* nats.* simulation.* compatibility.* compose.three_machines tsan:unit.replicated",
+    "ring/services/status/*": "asan:* page.* process.page_search nats.probes tsan:unit.status",
+    "ring/services/*": "asan:* tsan:* unit.* simulation.* process.* nats.* chaos.operator page.proxy interop.reader",
     "ring/tools/*": "asan:* process.* docs.recipe_* chaos.* install.manual compose.demo",
     "client/python/*": f"{CLIENTS} docs.recipe_logging docs.outbox_*",
     "client/example/*": "interop.* install.client",
@@ -55,7 +55,7 @@ AFFECTED = {
     "tests/traces/*": "simulation.*",
     "tests/simulation/*": "simulation.* *unit.ledger*",
     "tests/compose/*": "compose.* package.*",
-    "tests/engine/*": "engine.* compatibility.*",
+    "tests/nats/*": "nats.* compatibility.*",
     "tests/process/*": "*process.*",
     "tests/bench/*": "bench.* process.stalls",
     **{f"{folder.relative_to(ROOT)}/*": f"{folder.name}.*"

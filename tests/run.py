@@ -4,7 +4,7 @@
   ./dev test full       that, each real part once, lint, and the unit tests and hostile input with sanitizers
   ./dev test release    that, the other Debian, sanitizers, models, mutants, fuzzers and campaigns; see --part
 
-Names after the tier choose tests: `unit` is all unit tests, `process.life` is one test, `asan:unit.core` is one with the
+Names after the tier choose tests: `unit` is all unit tests, `process.lifecycle` is one test, `asan:unit.core` is one with the
 address sanitizer, and `asan:` is all of those. `limits:process.http` runs alone, and must meet its time limits.
 A test that is named runs whatever its tier is. Only what the chosen tests need is installed and built.
 
@@ -44,10 +44,10 @@ PRESETS = {"": "release", "asan:": "asan", "tsan:": "tsan", "limits:": "release"
 # What `release` adds, in parts that are meant to take half an hour at most on two cores.
 PARTS = {
     "compose": ["compose.audit", "compose.sidecars", "compose.campaign", "compose.share", "compose.secure",
-                "compose.three_machines", "compose.first.classic_store"],
-    "images": ["compose.from_sources", "compose.first.from_sources"],
+                "compose.three_machines", "compose.quick_start.classic_store"],
+    "images": ["compose.from_sources", "compose.quick_start.from_sources"],
     "kubernetes": ["kubernetes"],
-    "engine": ["engine"],
+    "nats": ["nats"],
     "power": ["kernels.power_campaign", "kernels.power_nats", "kernels.io_errors", "kernels.shares"],
     "arm64": ["kernels.arm64"],
     "chaos": ["chaos", "unit", "process", "simulation.many_large_rings", "simulation.more_months_of_one_epoch"],
@@ -336,7 +336,7 @@ def parse():
     if options.part:
         options.tier, options.rest, options.names = "release", True, PARTS[options.part]
     if options.repeat is not None and (options.repeat < 1 or not options.names):
-        parser.error("--repeat needs a count of 1 or more and the name of a test, as in: --repeat 20 process.life")
+        parser.error("--repeat needs a count of 1 or more and the name of a test, as in: --repeat 20 process.lifecycle")
     if options.changed and (options.tier != "full" or options.names):
         parser.error("--changed selects from the whole second tier: ./dev test full --changed")
     return options

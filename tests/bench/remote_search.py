@@ -10,7 +10,7 @@ from tests.bench import events, measure, reading
 from tests.bench.common import Ring, free_ports, wait_until
 from tests.bench.rows import Row
 from tests.bench.watching import feed_of, ports_of, processor_seconds
-from tests.support.distance import slow_link
+from tests.support.slow_link import slow_link
 
 ROUND_TRIP = 0.02  # seconds
 FIELD = ("--grep", '"outcome":"denied"')

@@ -153,7 +153,7 @@ class Nats(Servers):
 
     @staticmethod
     def program():
-        fetch = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "engine", "fetch.sh")
+        fetch = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "nats", "fetch.sh")
         found = subprocess.run([fetch], capture_output=True, text=True, check=False)
         if found.returncode != 0:
             raise NotHere(found.stderr.strip())

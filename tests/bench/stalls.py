@@ -19,7 +19,7 @@ import urllib.request
 import anel
 from tests.bench.common import BINARIES, REPOSITORY, Ring, wait_until
 from tests.bench.servers import Etcd, NotHere
-from tests.engine.engine import EngineRing
+from tests.nats.cluster import NatsRing
 from tests.support.harness import TIMEOUT, TimedOut
 from tests.support.slow_disk import SlowDisk
 
@@ -122,12 +122,12 @@ def on_etcd(seconds):
 
 def on_nats(nodes, seconds):
     """@return the acks of the slowest of five clients, divided by those of a direct publisher"""
-    with EngineRing(BINARIES, nodes, {"ANEL_SILENCE_MS": "0"}) as ring:
+    with NatsRing(BINARIES, nodes, {"ANEL_SILENCE_MS": "0"}) as ring:
         ring.wait_healthy()
         stream = json.dumps({"name": "direct", "num_replicas": 3}).encode()
-        wait_until(lambda: "config" in ring.engine.request("$JS.API.STREAM.CREATE.direct", stream), "a second stream")
-        with (clients_of(ring, 5) as senders, Sender(lambda: ring.engine.request("direct", b"x").get("seq")) as publisher,
-              concurrent.futures.ThreadPoolExecutor(100) as visitors, slow_servers(ring.engine.servers, seconds)):
+        wait_until(lambda: "config" in ring.nats.request("$JS.API.STREAM.CREATE.direct", stream), "a second stream")
+        with (clients_of(ring, 5) as senders, Sender(lambda: ring.nats.request("direct", b"x").get("seq")) as publisher,
+              concurrent.futures.ThreadPoolExecutor(100) as visitors, slow_servers(ring.nats.servers, seconds)):
             begun = time.monotonic() + 1  # strace has attached by then
             while time.monotonic() < begun + 10 + 50 * seconds:
                 visitors.submit(ring.anel, "send", "--timeout", TIMEOUT, "x")

@@ -67,13 +67,13 @@ redis_delays = on_redis(lambda place, server, seconds: delays(
 def three_machines(bench, sync_delay_us=0):
     """Three nodes and three servers on loopback. The servers also have a stream `bench` with three copies."""
     servers.Nats.program()
-    from tests.engine.engine import EngineRing
+    from tests.nats.cluster import NatsRing
 
-    class Machines(EngineRing):
+    class Machines(NatsRing):
         DEFAULTS = {}
 
-        def make_engine(self):
-            engine = super().make_engine()
+        def make_cluster(self):
+            engine = super().make_cluster()
             # The servers are written in Go, so a preloaded library would not see their syncs.
             for server in engine.servers if sync_delay_us else []:
                 server.command[:0] = ["strace", "-D", "-f", "--seccomp-bpf", "-o", "/dev/null", "-e", "trace=fsync,fdatasync",
@@ -85,7 +85,7 @@ def three_machines(bench, sync_delay_us=0):
     with ring:
         ring.wait_healthy()
         stream = json.dumps({"name": "bench", "subjects": ["bench"], "num_replicas": 3}).encode()
-        wait_until(lambda: "config" in ring.engine.request("$JS.API.STREAM.CREATE.bench", stream), "a stream is made")
+        wait_until(lambda: "config" in ring.nats.request("$JS.API.STREAM.CREATE.bench", stream), "a stream is made")
         yield ring
 
 
@@ -114,7 +114,7 @@ def on_machines(clients, sync_delay_us=0):
     return OnThreeMachines(
         f"machines-{clients}{name}", f"three machines, {clients} clients of the library{note}", "JetStream itself",
         lambda place, ring, seconds: measure.load(place, "library", seconds, ports_of(ring), **options),
-        lambda place, ring, seconds: measure.load(place, "nats", seconds, [4222], hosts=",".join(ring.engine.hosts),
+        lambda place, ring, seconds: measure.load(place, "nats", seconds, [4222], hosts=",".join(ring.nats.hosts),
                                                   **options), 0.9, sync_delay_us=sync_delay_us)
 
 

@@ -1,9 +1,9 @@
 #!/usr/bin/env bash
-# The four steps of docs/reference/audit.md on a real engine, with the commands as they stand on the page.
+# The four steps of docs/reference/audit.md on a real Docker engine, with the commands as they stand on the page.
 #
 #   audit_test.sh BIN_DIR    the programs of BIN_DIR put into the image
 #
-# Exit code 77: no engine answers and we may not start one.
+# Exit code 77: no Docker engine answers and we may not start one.
 set -euo pipefail
 
 [ $# -eq 1 ] || { echo "usage: audit_test.sh BIN_DIR" >&2; exit 2; }

@@ -163,7 +163,7 @@ load_image() {
     [ -z "$own" ] || docker tag "$own" localhost/anel:local
 }
 
-# build_image FOLDER_OF_PROGRAMS | --from-sources: the stage, an engine, and the image; that of $ANEL_IMAGE_FILE if it is set.
+# build_image FOLDER_OF_PROGRAMS | --from-sources: the stage, a Docker engine, and the image; that of $ANEL_IMAGE_FILE if it is set.
 build_image() {
     local version compose_limit=1800 # compilers take their time on a busy machine
     stage_clone "$1"

@@ -6,7 +6,7 @@
 #   demo_test.sh --from-sources        the image as people build it (target `runtime`)
 #   demo_test.sh BIN_DIR --chaos ARGS  chaos alone, with these arguments of tests/verification/chaos/chaos.py
 #
-# Exit code 77: no engine answers and we may not start one. Takes down whatever it started, and only that.
+# Exit code 77: no Docker engine answers and we may not start one. Takes down whatever it started, and only that.
 set -euo pipefail
 
 [ $# -eq 1 ] || [ "${2:-}" = --chaos ] || { echo "usage: demo_test.sh BIN_DIR [--chaos ARGS] | --from-sources" >&2; exit 2; }

@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # Sourced by `dev` and by the tests with containers: a Docker engine that answers, and the base image in it.
 #
-#   engine_start     uses the engine that answers; as root, installs and starts one if none does. 77: no engine.
+#   engine_start     uses the engine that answers; as root, installs and starts one if none does. 77: no Docker engine.
 #                    The base image is that of $ANEL_DEBIAN, or else of the release that compose/Dockerfile names.
 #   engine_own       takes the release that this machine runs instead: its programs need an image of the same
 #   engine_stop      ends the engine started by us, once nobody uses it and nothing runs in it
@@ -26,13 +26,13 @@ compose() {
     "$@"
 }
 
-# Everybody who uses an engine started here holds the lock `users` shared, so the last one can tell that it is.
+# Everybody who uses a Docker engine started here holds the lock `users` shared, so the last one can tell that it is.
 engine_start() {
     if ! engine_answers && [ "$(id -u)" -ne 0 ]; then
         echo "skipped: no Docker engine answers, and only root can start one" >&2
         return 77
     fi
-    "$engine_root/dev" install engine || return
+    "$engine_root/dev" install docker || return
     if [ "$(id -u)" -eq 0 ]; then
         mkdir -p "$engine_dir" || return
         exec 8>"$engine_dir/start.lock" 9>"$engine_dir/users.lock"

@@ -1,4 +1,4 @@
-"""What the files of compose/ must say, read without an engine. Needs python3-yaml."""
+"""What the files of compose/ must say, read without a Docker engine. Needs python3-yaml."""
 
 import re
 import unittest

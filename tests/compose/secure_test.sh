@@ -1,10 +1,10 @@
 #!/usr/bin/env bash
-# compose/docker-compose.secure.yml on a real engine: clients with keys write as ever, each kind of stranger is refused, counted
+# compose/docker-compose.secure.yml on a real Docker engine: clients with keys write as ever, each kind of stranger is refused, counted
 # and logged, and no container may do more than it needs.
 #
 #   secure_test.sh BIN_DIR    the programs of BIN_DIR put into the image, and used by the strangers
 #
-# Exit code 77: no engine answers and we may not start one.
+# Exit code 77: no Docker engine answers and we may not start one.
 set -euo pipefail
 
 [ $# -eq 1 ] || { echo "usage: secure_test.sh BIN_DIR" >&2; exit 2; }

@@ -1,10 +1,10 @@
 #!/usr/bin/env bash
-# The ways to share a ring's output (docs/reference/containers.md), each on a real engine: readers of a named volume and without it,
+# The ways to share a ring's output (docs/reference/containers.md), each on a real Docker engine: readers of a named volume and without it,
 # two rings and a reader of both, rotated files made into rows, and what a node says of a folder that it may not write.
 #
 #   share_test.sh BIN_DIR    the programs of BIN_DIR put into the image
 #
-# Exit code 77: no engine answers and we may not start one. Takes down whatever it started, and only that.
+# Exit code 77: no Docker engine answers and we may not start one. Takes down whatever it started, and only that.
 set -euo pipefail
 
 [ $# -eq 1 ] || { echo "usage: share_test.sh BIN_DIR" >&2; exit 2; }

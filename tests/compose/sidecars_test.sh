@@ -1,9 +1,9 @@
 #!/usr/bin/env bash
-# Lines from containers, on a real engine: the sidecars of compose/share/sidecars.yml, and the recipes for `docker logs`.
+# Lines from containers, on a real Docker engine: the sidecars of compose/share/sidecars.yml, and the recipes for `docker logs`.
 #
 #   sidecars_test.sh BIN_DIR    the programs of BIN_DIR put into the image
 #
-# Exit code 77: no engine answers and we may not start one. Takes down whatever it started, and only that.
+# Exit code 77: no Docker engine answers and we may not start one. Takes down whatever it started, and only that.
 set -euo pipefail
 
 [ $# -eq 1 ] || { echo "usage: sidecars_test.sh BIN_DIR" >&2; exit 2; }

@@ -1,14 +1,14 @@
 #!/usr/bin/env bash
-# compose/three-machines.yml on a real engine: three NATS servers and three nodes, of which one of each is killed. All folders
+# compose/three-machines.yml on a real Docker engine: three NATS servers and three nodes, of which one of each is killed. All folders
 # have the same output in the end.
 #
 #   three_machines_test.sh BIN_DIR    the programs of BIN_DIR put into the image
 #
-# Exit code 77: no engine answers and we may not start one, or no new NATS server can be had.
+# Exit code 77: no Docker engine answers and we may not start one, or no new NATS server can be had.
 set -euo pipefail
 
 [ $# -eq 1 ] || { echo "usage: three_machines_test.sh BIN_DIR" >&2; exit 2; }
-server=$("$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")/../engine/fetch.sh")
+server=$("$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")/../nats/fetch.sh")
 # shellcheck source=common.sh
 . "$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")/common.sh"
 

@@ -62,7 +62,7 @@ class Crashes(ReadingTest):
             end(watch, signal.SIGABRT)
 
     def test_a_process_that_no_rig_checks_fails_the_test_program(self):
-        program = "from tests.support.watched import Watched, reap; reap(Watched(['false']))"
+        program = "from tests.support.watched_process import Watched, reap; reap(Watched(['false']))"
         done = subprocess.run([sys.executable, "-c", program], capture_output=True, text=True, timeout=TIMEOUT, check=False)
         self.assertEqual((done.returncode, done.stderr), (1, "AssertionError: false exited with 1, which the test did not ask for\n"))
 

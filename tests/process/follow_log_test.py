@@ -10,7 +10,7 @@ import subprocess
 import types
 
 from tests.support.process import is_stopped, main, wait_until
-from tests.support.resuming import Sending, text_of
+from tests.support.resume import Sending, text_of
 
 
 class Follow(Sending):

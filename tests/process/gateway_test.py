@@ -18,7 +18,7 @@ import unittest
 
 from tests.support.gateway import Gateway, answer_on, make_certificate, request_bytes, rows_of
 from tests.support.keys import RingWithKeys
-from tests.support.pieces import MARK, joined_lines
+from tests.support.long_lines import MARK, joined_lines
 from tests.support.process import REPOSITORY, TIMEOUT, check_memory, end_session, main, wait_until
 from tests.support.reading import payload_of
 

@@ -8,9 +8,9 @@ import re
 import shutil
 import subprocess
 
-from tests.support.pieces import MARK, joined_lines
+from tests.support.long_lines import MARK, joined_lines
 from tests.support.process import end_session, main, try_until, wait_until
-from tests.support.resuming import Sending, numbered, text_of
+from tests.support.resume import Sending, numbered, text_of
 
 STREAM = ("--resume",)
 

@@ -1,4 +1,4 @@
-"""`anel sign`, `prove` and `verify --heads` beside a real ring. tests/process/editor_test.py has the forgeries."""
+"""`anel sign`, `prove` and `verify --heads` beside a real ring. tests/process/tampering_test.py has the forgeries."""
 
 import json
 import os

@@ -4,7 +4,7 @@ import unittest
 from concurrent.futures import ThreadPoolExecutor
 
 import anel
-from tests.support.distance import slow_link
+from tests.support.slow_link import slow_link
 from tests.support.keys import RingWithKeys
 from tests.support.process import TIMEOUT, free_ports, main, wait_until
 

@@ -14,7 +14,7 @@ from tests.support.process import BINARIES, IMPATIENT, TIMEOUT, Dealer, Ring, is
 from tests.support.reading import KnownRing, ReadingTest, run
 from tests.support.ring import HttpRing
 from tests.support.slow_disk import FOREVER, SlowDisk
-from tests.support.watched import Watched
+from tests.support.watched_process import Watched
 
 
 def log_of(node):

@@ -10,7 +10,7 @@ import subprocess
 
 from tests.support.process import TIMEOUT, free_ports, wait_until
 from tests.support.readers import ANEL
-from tests.support.watched import Watched, check_exits, reap
+from tests.support.watched_process import Watched, check_exits, reap
 
 
 def make_certificate(folder, name):

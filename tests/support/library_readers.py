@@ -40,14 +40,14 @@ class AsyncioReader:
 
 
 class CppReader:
-    """Runs driven_reader.cpp."""
+    """Runs reader_driver.cpp."""
 
     def __init__(self, feeds, start="oldest", key=None, name=None):
         if isinstance(start, datetime):
             words = ["time", (start - EPOCH) // MICROSECOND]
         else:
             words = ["sequence" if isinstance(start, int) else start if start in ("oldest", "end") else "cursor", start]
-        command = [os.path.join(BINARIES, "driven_reader"), feeds, *words, key or "", name or ""]
+        command = [os.path.join(BINARIES, "reader_driver"), feeds, *words, key or "", name or ""]
         self.program = subprocess.Popen(map(str, command), stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
         self.last_error = None
         if why := self.program.stdout.readline().strip():

@@ -4,7 +4,7 @@ import os
 import subprocess
 
 from tests.support.process import BINARIES, Ring, free_ports, wait_until
-from tests.support.watched import Watched
+from tests.support.watched_process import Watched
 
 ANEL = os.path.join(BINARIES, "anel")
 

@@ -16,7 +16,7 @@ import unittest
 from tests.support.load import numbers_in
 from tests.support.process import TIMEOUT, Dealer, wait_until
 from tests.support.readers import ANEL, RingWithFeeds
-from tests.support.watched import Watched
+from tests.support.watched_process import Watched
 
 FORMATS = ("classic", "jsonl")
 csv.field_size_limit(2**30)

@@ -5,7 +5,7 @@
         ...
         ring.output().messages            # output.txt by a parser of its own
 
-A node that ends in a way that the test did not ask for fails the test when the block ends (watched.py).
+A node that ends in a way that the test did not ask for fails the test when the block ends (watched_process.py).
 """
 
 import glob
@@ -27,7 +27,7 @@ import zmq.auth
 
 from tests.support.harness import TIMEOUT, TimedOut, wait_until
 from tests.support.ports import free_ports
-from tests.support.watched import Watched, check_exits, reap
+from tests.support.watched_process import Watched, check_exits, reap
 
 SEPARATOR = b"#" * 56
 # A ring of a test bears any silence, so that a node which gets no processor causes no view change. A test that wants the

@@ -6,7 +6,7 @@ import msgpack
 import zmq
 import zmq.auth
 
-from tests.integration.compatibility.workplace import anel
+from tests.integration.compatibility.scenario import anel
 from tests.support.process import TIMEOUT, TIMEOUT_MS
 
 

@@ -9,7 +9,7 @@ import tempfile
 import unittest
 import zlib
 
-from tests.integration.compatibility.workplace import ANEL, RELEASES, Workplace
+from tests.integration.compatibility.scenario import ANEL, RELEASES, Workplace
 from tests.support.harness import anel_commands
 from tests.support.process import ANELD, TIMEOUT, free_ports
 

@@ -5,7 +5,7 @@ import pathlib
 import subprocess
 import unittest
 
-from tests.engine.engine import find_server, ring_with_feeds
+from tests.nats.cluster import find_server, ring_with_feeds
 from tests.integration.compatibility.users import Users
 from tests.support.process import BINARIES, IMPATIENT, TIMEOUT, main, wait_until
 from tests.support.readers import RingWithFeeds

@@ -12,7 +12,7 @@ import tarfile
 import tempfile
 
 from tests.integration.compatibility.exchanges import CLIENTS, asking
-from tests.integration.compatibility.workplace import FORMATS, HERE, RING_MESSAGES, Workplace, documents, interface
+from tests.integration.compatibility.scenario import FORMATS, HERE, RING_MESSAGES, Workplace, documents, interface
 from tests.support.process import REPOSITORY, wait_until
 from tests.support.relay import serving
 

@@ -10,7 +10,7 @@ import tempfile
 import unittest
 
 from tests.integration.compatibility.exchanges import CLIENTS, asking, decoded
-from tests.integration.compatibility.workplace import FORMATS, RELEASES, RING_MESSAGES, Workplace, documents, interface
+from tests.integration.compatibility.scenario import FORMATS, RELEASES, RING_MESSAGES, Workplace, documents, interface
 from tests.support.process import BINARIES, Ring, free_ports
 from tests.support.relay import serving
 

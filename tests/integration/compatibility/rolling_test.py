@@ -5,7 +5,7 @@ import os
 import sys
 import unittest
 
-from tests.engine.engine import find_server, ring_with_feeds
+from tests.nats.cluster import find_server, ring_with_feeds
 from tests.integration.compatibility.users import Users
 from tests.support.process import BINARIES, IMPATIENT, TIMEOUT, main, open_bytes, push_text, wait_until
 from tests.support.readers import RingWithFeeds

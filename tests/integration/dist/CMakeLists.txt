@@ -10,7 +10,7 @@ function(dist_test name)
 endfunction()
 
 dist_test(files)
-dist_test(anywhere PACKAGES guest arm64)
+dist_test(portability PACKAGES guest arm64)
 dist_test(programs)
 dist_test(speed TIMED NEEDS bench_ring)
 dist_test(image LOCK docker PACKAGES containers)

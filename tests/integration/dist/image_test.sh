@@ -9,5 +9,5 @@ export ANEL_IMAGE_FILE
 for name in demo secure; do
     "$tests/compose/${name}_test.sh" "$1"
 done
-# The engine gives an empty volume to the user of the image, whatever the compose file says.
+# Docker gives an empty volume to the user of the image, whatever the compose file says.
 [ "$(id -u)" -ne 0 ] || ANEL_TEST_USER=1000 "$tests/compose/share_test.sh" "$1"

@@ -8,7 +8,7 @@ import tempfile
 import unittest
 
 from tests.integration.docs.common import BINARIES, REPOSITORY, need_default_ports, wait_healthy
-from tests.support.watched import SHELL_REPORTS_CRASH
+from tests.support.watched_process import SHELL_REPORTS_CRASH
 
 # What each experiment must print. The first block only names helpers.
 EXPECTED = {

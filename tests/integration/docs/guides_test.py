@@ -11,7 +11,7 @@ import sys
 import unittest
 
 from tests.integration.docs.common import BINARIES, REPOSITORY, free_ports
-from tests.integration.docs.player import ORDER, Player, page, sessions
+from tests.integration.docs.guide_runner import ORDER, Player, page, sessions
 from tests.support.gateway import Gateway
 from tests.support.ring import Ring
 

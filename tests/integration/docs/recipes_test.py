@@ -19,7 +19,7 @@ import unittest
 from tests.integration.docs.common import BINARIES, REPOSITORY, TIMEOUT, wait_until
 from tests.support.harness import enter_namespaces, skip_file  # after common, which says where they are
 from tests.support.ring import Ring
-from tests.support.watched import Watched, reap
+from tests.support.watched_process import Watched, reap
 
 PAGE = (REPOSITORY / "docs" / "guides" / "RECIPES.md").read_text(encoding="utf-8")
 TOOLS = REPOSITORY / "build" / "tools"
@@ -263,7 +263,7 @@ class Cron(Recipe):
 
 
 class Docker(Recipe):
-    """tests/compose/sidecars_test.sh runs this, with an engine and an image."""
+    """tests/compose/sidecars_test.sh runs this, with a Docker engine and an image."""
 
     def run_container(self, *options):
         """@return the recipes for it, and a function that lets it print lines"""

@@ -14,21 +14,21 @@ import sqlite3
 import subprocess
 import unittest
 
-from tests.integration.docs import player
+from tests.integration.docs import guide_runner
 from tests.integration.docs.recipes_test import Recipe
 from tests.process.forward_test import Receiver
 from tests.support.gateway import Gateway, answer_on, make_certificate, request_bytes, rows_of
 from tests.support.harness import TIMEOUT, wait_until
 from tests.support.kubernetes import from_debian
 from tests.support.process import free_ports
-from tests.support.watched import Watched
+from tests.support.watched_process import Watched
 
 TOKEN = "0123456789abcdef"
 RELEASE = platform.freedesktop_os_release()["VERSION_CODENAME"]
 
 
 def recipe(guide, heading):
-    return next(text for title, _, text in player.blocks(guide) if title == heading).replace("TOKEN", TOKEN)
+    return next(text for title, _, text in guide_runner.blocks(guide) if title == heading).replace("TOKEN", TOKEN)
 
 
 def libraries_in(root):
@@ -164,7 +164,7 @@ class Sinks(WithPostgreSQL):
     AWKWARD = ['C:\\new "quoted" a|b,c', "\\.", "two\nlines\t\x01\x02\x1f", "José"]
 
     def forward(self, options=""):
-        return self.start("sh", "-c", f"exec {next(player.blocks('FORWARDING'))[2].strip()} {self.ring.data} {options}",
+        return self.start("sh", "-c", f"exec {next(guide_runner.blocks('FORWARDING'))[2].strip()} {self.ring.data} {options}",
                           cwd=self.folder, popen=Watched)
 
     def send(self, messages):

@@ -13,7 +13,7 @@ import tempfile
 import time
 
 from tests.support.harness import REPOSITORY
-from tests.support.watched import SHELL_REPORTS_CRASH
+from tests.support.watched_process import SHELL_REPORTS_CRASH
 
 DOCS = REPOSITORY / "docs" / "start"
 TIMEOUT = 120  # only ends a hang

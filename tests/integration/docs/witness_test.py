@@ -70,7 +70,7 @@ class Witness(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    fetched = subprocess.run([REPOSITORY / "tests/engine/fetch.sh", "torchwood"], stdout=subprocess.PIPE, text=True, check=False)
+    fetched = subprocess.run([REPOSITORY / "tests/nats/fetch.sh", "torchwood"], stdout=subprocess.PIPE, text=True, check=False)
     if fetched.returncode != 0:
         sys.exit(fetched.returncode)
     PROGRAMS = os.path.dirname(fetched.stdout.strip())

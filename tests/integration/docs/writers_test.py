@@ -13,7 +13,7 @@ import unittest
 
 from tests.integration.docs.common import REPOSITORY, TIMEOUT, wait_until
 from tests.integration.docs.recipes_test import TOOLS, Recipe, program
-from tests.support.watched import Watched
+from tests.support.watched_process import Watched
 
 PAGE = (REPOSITORY / "docs" / "reference" / "sending.md").read_text(encoding="utf-8")
 

@@ -2,11 +2,11 @@
 foreach(name protocol encodings envelopes)
   anel_test(${name})
 endforeach()
-anel_test(keys NEEDS driven_reader)
+anel_test(keys NEEDS reader_driver)
 
 # The Python package of client/python: its session without sockets, its calls, rings that are killed and paused, and
 # programs that are interrupted, fork, or end without a word.
-foreach(name session parts outages client)
+foreach(name session units outages client)
   anel_test(python_${name})
 endforeach()
 anel_test(python_program TIMED)
@@ -19,10 +19,10 @@ anel_test(producer_Python TIER full COMMAND ${producer} Python -v)
 anel_test(producer_Cpp TIER full COMPILES PACKAGES libsqlite3-dev COMMAND ${producer} C++ -v)
 
 # The readers of both libraries, and the programs of docs/guides/READING.md.
-add_executable(driven_reader driven_reader.cpp)
-target_link_libraries(driven_reader PRIVATE anel_client nlohmann_json::nlohmann_json)
-anel_compile(cold driven_reader)
-anel_test(reader TIER full NEEDS driven_reader)
+add_executable(reader_driver reader_driver.cpp)
+target_link_libraries(reader_driver PRIVATE anel_client nlohmann_json::nlohmann_json)
+anel_compile(cold reader_driver)
+anel_test(reader TIER full NEEDS reader_driver)
 
 # The clients of docs/guides/CLIENTS.md. A language that is not installed is skipped, and the test says what is missing.
 set(example ${python} ${CMAKE_CURRENT_SOURCE_DIR}/examples_test.py)

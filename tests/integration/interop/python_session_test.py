@@ -13,7 +13,7 @@ from anel.producer_state import ProducerState, parse_state
 from anel.redirect import HolderRedirect
 from tests.integration.interop.reader_traces import ReaderPlayer
 from tests.integration.interop.session_traces import Player, played
-from tests.integration.interop.session_world import FakeRing, World  # before the package: it says where that is
+from tests.integration.interop.session_fixture import FakeRing, World  # before the package: it says where that is
 from tests.support.harness import REPOSITORY
 
 

@@ -5,7 +5,7 @@ import msgpack
 from anel import Durable, Lost, Refused, wire
 from anel.backlog import Settled
 from anel.events import Abandon, Accepted, Claim, Connected, Disconnected, Ended, Leave, OpenLink, Send, Tick, Welcomed
-from tests.integration.interop.session_world import World  # first: it says where the package is
+from tests.integration.interop.session_fixture import World  # first: it says where the package is
 
 CURSOR = wire.ClientCursor(5, 90, f"{190:016x}")
 CLAIMS = {None: None, "probe": Claim(True, 42, 3, CURSOR), "take_over": Claim(False, 42, 0, CURSOR)}

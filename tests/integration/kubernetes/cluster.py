@@ -38,7 +38,7 @@ def prepare():
     folders = [*control_plane_folders(), from_debian("containerd-trixie", "trixie", "containerd") / "usr" / "bin",
                native / "usr" / "sbin", native / "usr" / "bin",
                from_conda("prometheus", "prometheus=2.34.0")]  # Debian's cannot discover pods
-    nats = subprocess.check_output([REPOSITORY / "tests" / "engine" / "fetch.sh"], text=True).strip()
+    nats = subprocess.check_output([REPOSITORY / "tests" / "nats" / "fetch.sh"], text=True).strip()
     enter_namespaces("--net", "--mount", "--pid", "--fork", "--mount-proc", "--kill-child")
     os.environ["PATH"] = ":".join([*map(str, folders), os.environ["PATH"], "/usr/sbin"])
     for name in [name for name in os.environ if name.lower().endswith("_proxy")]:

@@ -9,7 +9,7 @@ import pathlib
 import re
 import shlex
 
-from tests.integration.docs.player import ORDER, Player, page
+from tests.integration.docs.guide_runner import ORDER, Player, page
 from tests.support.harness import wait_until
 
 INSTALL = "dpkg -i /test/anel.deb"

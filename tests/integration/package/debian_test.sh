@@ -4,7 +4,7 @@
 #
 #   debian_test.sh BIN_DIR
 #
-# Exit code 77: no engine answers and we may not start one. Takes down whatever it started, and only that.
+# Exit code 77: no Docker engine answers and we may not start one. Takes down whatever it started, and only that.
 set -euo pipefail
 
 [ $# -eq 1 ] || { echo "usage: debian_test.sh BIN_DIR" >&2; exit 2; }
@@ -104,7 +104,7 @@ docker run -d --name "$name" --cap-add SYS_ADMIN --security-opt seccomp=unconfin
     docker run -d --name "$name" --init "$name" sleep infinity >/dev/null
 }
 docker cp "$package" "$name:/anel.deb" >/dev/null
-docker cp "$here/inside.sh" "$name:/inside.sh" >/dev/null
-timeout --foreground 240 docker exec "$name" /inside.sh /anel.deb || fail "in the container"
+docker cp "$here/in_container.sh" "$name:/in_container.sh" >/dev/null
+timeout --foreground 240 docker exec "$name" /in_container.sh /anel.deb || fail "in the container"
 "$here/first_log.sh" "$name" /anel.deb || fail "docs/start/FIRST-LOG.md"
 say "passed"

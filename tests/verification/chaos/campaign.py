@@ -15,7 +15,7 @@ from tests.support.process import IMPATIENT, free_ports, is_stopped, output_byte
 from tests.support.ring import Node
 from tests.verification.chaos.history import Advised, Beside, Ended, Seen, Swapped, judge, rows_of
 from tests.verification.chaos.snapshot import empty
-from tests.verification.chaos.witnesses import CursorReader, FeedReader, Library, PlainText, Resuming
+from tests.verification.chaos.observers import CursorReader, FeedReader, Library, PlainText, Resuming
 
 
 def settings_for(seed):

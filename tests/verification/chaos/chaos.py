@@ -19,7 +19,7 @@ from tests.support.status_judge import StatusJudge
 from tests.verification.chaos.clients import AckTimes, TextClient, WireClient
 from tests.verification.chaos.containers import ContainerRing
 from tests.verification.chaos.faults import Faults
-from tests.verification.chaos.follower import Follower
+from tests.verification.chaos.tailer import Follower
 from tests.verification.chaos.judge import Judge
 from tests.verification.chaos.operator_test import run as run_operator
 from tests.verification.chaos.plan import CONTAINERS, NODES, PROCESSES, Plan

@@ -19,7 +19,7 @@ def docker(*words):
 
 
 class ContainerNode:
-    """Does what Node of ring.py does, by the engine's own commands."""
+    """Does what Node of ring.py does, with Docker's own commands."""
 
     def __init__(self, identity, project):
         self.id = identity

@@ -123,7 +123,7 @@ class Faults:
             self.counts[fault.kind] += 1
 
     def side_by_side(self, those, action):
-        """At once, not one after the other: a node that leaves takes its time, and so does an engine.
+        """At once, not one after the other: a node that leaves takes its time, and so does Docker.
 
         @return those for which the action gave something true.
         """

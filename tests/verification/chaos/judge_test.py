@@ -6,7 +6,7 @@ import tempfile
 import types
 import unittest
 
-from tests.verification.chaos.follower import Follower
+from tests.verification.chaos.tailer import Follower
 from tests.verification.chaos.judge import Judge
 from tests.verification.chaos.payloads import payload, timestamp
 

@@ -3,7 +3,7 @@ Choose rows with `-k btrfs`, `-k Debian13` or `-k '*13*btrfs'`."""
 
 import unittest
 
-from tests.verification.kernels.cuts import CutsTest
+from tests.verification.kernels.power_cuts import CutsTest
 from tests.verification.kernels.machine import install_qemu, print_table
 
 

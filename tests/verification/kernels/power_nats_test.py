@@ -14,7 +14,7 @@ import sys
 import tempfile
 import unittest
 
-from tests.engine.engine import Engine, Node, find_server
+from tests.nats.cluster import NatsCluster, Node, find_server
 from tests.support.harness import BINARIES, SEED, TIMEOUT, enter_namespaces, skip_file, wait_until
 from tests.verification.kernels import judge
 from tests.verification.kernels.disk import Cut
@@ -76,16 +76,16 @@ class OneMachine(unittest.TestCase):
     def setUp(self):
         self.folder = pathlib.Path(tempfile.mkdtemp(prefix="anel-cuts-"))
         print(f"ANEL_SEED={SEED}; after a failure the logs and the guest's disk stay in {self.folder}", file=sys.stderr)
-        self.engine = Engine(self.folder, hosts=HOSTS)
-        self.engine.configure(0, store="max_file_store: 8GB")  # a ledger reserves more than the guest's disk has
-        self.addCleanup(self.engine.stop)
+        self.nats = NatsCluster(self.folder, hosts=HOSTS)
+        self.nats.configure(0, store="max_file_store: 8GB")  # a ledger reserves more than the guest's disk has
+        self.addCleanup(self.nats.stop)
         self.machine = Machine(self.folder, own_release(), programs=[find_server()], devices=NETWORK)
         self.nodes = [self.make_node(number) for number in (1, 2)]
 
     def make_node(self, number):
         (self.folder / f"data_{number}").mkdir()
         settings = {"ID": str(number), "PORT": "5000", "ANEL_BIND": HOSTS[number], "ANEL_ADVERTISE": HOSTS[number],
-                    "ANEL_DATA": f"{self.folder}/data_{number}", "ANEL_LEDGER": self.engine.address_at(number) + "/orders",
+                    "ANEL_DATA": f"{self.folder}/data_{number}", "ANEL_LEDGER": self.nats.address_at(number) + "/orders",
                     "ANEL_FORMAT": "jsonl", "ANEL_TOKEN_TIMEOUT_MS": "3000"}
         node = Node(number, f"{BINARIES}/aneld", os.environ | settings, self.folder / f"node_{number}.log")
         self.addCleanup(lambda: node.running and node.kill())
@@ -104,7 +104,7 @@ class OneMachine(unittest.TestCase):
     def start_guest(self, acked):
         configuration = (self.folder / "server_0.conf").read_text().replace(str(self.folder), "/disk")
         reports = self.machine.run_script("member.sh", FILE_SYSTEM, until="serving", ADDRESS=HOSTS[0], ACKED=acked,
-                                          CONFIGURATION=configuration, LEDGER=self.engine.address + "/orders")
+                                          CONFIGURATION=configuration, LEDGER=self.nats.address + "/orders")
         self.assertIsNone(reports["script"].code, (reports["mount"].output + reports["script"].output).decode())
         self.assertEqual(list(judge.failed_commands(reports)), [])
         if acked:
@@ -114,7 +114,7 @@ class OneMachine(unittest.TestCase):
         chance, turns, drive = random.Random(SEED), int(os.environ.get("ANEL_TURNS", "10")), self.machine.drive
         writes = drive.format(FILE_SYSTEM)
         drive.fill(writes)
-        _, witness, absent = self.engine.servers
+        _, witness, absent = self.nats.servers
         witness.start()
         absent.start()
         sender = self.enterContext(Sender(self.folder))

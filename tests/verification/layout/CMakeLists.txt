@@ -1,5 +1,5 @@
 # Rules of the repository that a program can check.
-anel_test(arrows TIER full)
+anel_test(layering TIER full)
 anel_test(build TIER full COMPILES)
 anel_test(dev)
 anel_test(runner)

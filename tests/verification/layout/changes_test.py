@@ -96,7 +96,7 @@ class Selecting(unittest.TestCase):
         for path in "client/src/session/dialer.cpp", "client/python/anel/dialer.py", "common/reading/tailer.cpp":
             self.assertTrue(changes.affected(["process.outages"], [path]), path)
         self.assertIn("process.outages", [test["name"] for test in labelled("full")])
-        tests = {"process.archives", "process.search", "process.removal"}
+        tests = {"process.archives", "process.search", "process.removed_files"}
         for path in "ring/ledger/output/archive.cpp", "ring/services/retention/compress.cpp":
             self.assertEqual(changes.affected(tests, [path]), tests, path)
 

@@ -78,7 +78,7 @@ class Step:
         if self.name == PYTHON_SESSION:
             # -B: a module that was broken and fixed within a second looks unchanged to what is compiled ahead.
             return [["/usr/bin/python3", "-B", os.path.join(source, "tests", "integration", "interop", name)]
-                    for name in ("python_session_test.py", "python_parts_test.py")]
+                    for name in ("python_session_test.py", "python_units_test.py")]
         if kind == "chaos":
             seconds, seed = rest.split()
             program = os.path.join(source, "tests", "verification", "chaos", "chaos.py")

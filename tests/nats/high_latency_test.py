@@ -1,0 +1,27 @@
+"""A node whose server is far away: the round trip is longer than the usual timeouts of a login, a request and an append."""
+
+import unittest
+
+from tests.nats.cluster import NatsCluster, NatsRing
+from tests.support.slow_link import slow_link
+from tests.support.process import BINARIES, TIMEOUT, main
+
+ROUND_TRIP = 1.2
+
+
+class Distance(unittest.TestCase):
+    def test_a_node_starts_and_writes(self):
+        ring = NatsRing(BINARIES, nodes=1)
+        self.addCleanup(ring.__exit__, None, None, None)
+        ring.nats = NatsCluster(ring.folder, count=1)
+        ring.nats.start()
+        far = self.enterContext(slow_link(4222, ROUND_TRIP, ring.nats.hosts[0]))
+        ring.nodes[0].environment["ANEL_LEDGER"] = f"nats://{far}/orders?unchecked"
+        ring.nodes[0].start()
+        ring.wait_healthy()
+        sent = ring.anel("send", "--timeout", str(TIMEOUT - 10), "from far away")
+        self.assertEqual(sent.returncode, 0, sent)
+
+
+if __name__ == "__main__":
+    main()

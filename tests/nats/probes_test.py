@@ -1,0 +1,29 @@
+"""What the probes of compose/kubernetes.yml rely on."""
+
+import unittest
+
+from tests.nats.cluster import NatsRing, find_server
+from tests.support.load import Load
+from tests.support.process import BINARIES, main, wait_until
+from tests.support.ring import HttpRing
+
+
+class ProbedRing(NatsRing, HttpRing):
+    """Each node has a folder of its own and an HTTP port."""
+
+
+class Probes(unittest.TestCase):
+    def test_a_node_that_waits_for_its_servers_is_alive_and_not_ready(self):
+        with ProbedRing(BINARIES, nodes=1) as ring, Load(ring) as load:
+            ring.wait_healthy()
+            load.start_everywhere([0])
+            load.wait_acks()
+            ring.nats.stop()
+            wait_until(lambda: "ledger" in ring.get("/readyz")[2], "the node misses its servers")
+            self.assertEqual(ring.get("/readyz")[0], 503)
+            wait_until(lambda: ring.get("/healthz")[0] == 200, "its loop answers")
+
+
+if __name__ == "__main__":
+    find_server()
+    main()

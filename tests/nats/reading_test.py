@@ -1,0 +1,53 @@
+"""Readers of a ring on three machines: each machine gives the same messages, exactly, under the same cursors."""
+
+import os
+
+from tests.nats.cluster import ring_with_feeds
+from tests.support.process import BINARIES, main, wait_until
+from tests.support.reading import FORMATS, lines, numbered, run
+from tests.support.round_trip import SHORT_FILES, RoundTrip, payloads
+
+
+class Reading(RoundTrip):
+    def test_real_files_and_random_bytes_come_back_the_same_from_each_machine_across_new_files_and_kills(self):
+        messages = payloads()
+        for output_format in FORMATS:
+            ring, feeds = ring_with_feeds(BINARIES, SHORT_FILES | {"ANEL_FORMAT": output_format})
+            with self.subTest(output_format), ring:
+                ring.wait_healthy()
+                folders = [ring.data_of(node.id) for node in ring.nodes]
+                watches = [self.follow(ring, where, messages) for where in (folders[1], ",".join(feeds))]
+                self.push_through_kills(ring, messages, [ring.nodes[:1], ring.nodes, ring.nodes[1:2]])
+                for check in watches:
+                    check()
+                self.must("rotate", "--nodes", ring.addresses())
+                ring.wait_same(len(messages))
+                for folder, feed in zip(folders, feeds):
+                    wait_until(lambda: run("export", folder, folder + ".rows")[::2] == (0, ""),
+                               "the last file is rotated")
+                    self.check_every_way(folder, feed, messages)
+                self.assertEqual(len({self.must("read", folder, "--json", "--show-cursor") for folder in folders}), 1)
+
+    def test_a_cursor_goes_from_machine_to_machine_and_one_that_is_behind_says_so(self):
+        ring, feeds = ring_with_feeds(BINARIES, {})
+        with ring:
+            ring.wait_healthy()
+            options = ["--raw", "--cursor-file", os.path.join(ring.folder, "cursor")]
+
+            def send(first, last):
+                self.must("send", "--nodes", ring.addresses(), "-", input=lines(numbered(first, last)))
+            send(1, 3)
+            for sequence, feed in enumerate(feeds, 1):
+                self.assertEqual(self.must("watch", feed, *options, "--from", "start", "--count", 1),
+                                 b"message %d\n" % sequence)
+            ring.nodes[2].kill()
+            send(4, 5)
+            self.assertEqual(self.must("watch", feeds[0], *options, "--count", 1), b"message 4\n")
+            self.assert_fails(run("read", ring.data_of(2), *options), 1, "ends at sequence 3; .*others may have more")
+            watch = self.start("watch", ring.data_of(2), *options)
+            ring.nodes[2].start()
+            self.assertEqual(watch.stdout.readline(), b"message 5\n")
+
+
+if __name__ == "__main__":
+    main()

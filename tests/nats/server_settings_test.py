@@ -1,0 +1,272 @@
+"""Servers of NATS as companies run them: with logins, TLS, permissions and limits, and with settings that change."""
+
+import json
+import os
+import random
+import re
+import subprocess
+import unittest
+
+from tests.nats.cluster import HERE, NatsCluster, NatsRing, Ring, find_server
+from tests.nats.credentials import Nkey, certificate, operator_and_creds
+from tests.support.process import BINARIES, TIMEOUT, main, open_bytes, push_text, wait_until
+
+
+class OneNode(NatsRing):
+    """A node that is not started yet, and its servers. Where only the connection matters, one server is enough."""
+
+    def __init__(self, servers=1):
+        super().__init__(BINARIES, nodes=1)
+        self.node = self.nodes[0]
+        self.nats = NatsCluster(self.folder, count=servers)
+
+    def start(self):
+        pass
+
+    def serve(self, more="", **settings):
+        """Starts the servers with these settings, or tells those that run to take them."""
+        self.nats.reconfigure(more=more, **settings)
+        if not self.nats.servers[0].running:
+            self.nats.start()
+
+    def use(self, *options, scheme="nats", login=""):
+        hosts = self.nats.hosts[:3]
+        options = "&".join([*options, "unchecked"] if len(hosts) == 1 else options)
+        servers = ",".join(f"{login}{host}:4222" for host in hosts)
+        self.node.environment["ANEL_LEDGER"] = f"{scheme}://{servers}/orders?{options}".rstrip("?")
+
+    def write(self, name, text):
+        path = os.path.join(self.folder, name)
+        with open(path, "w", encoding="ascii") as file:
+            file.write(text)
+        return path
+
+    def said(self):
+        return open_bytes(self.node.log).decode()
+
+    def wait_said(self, words):
+        wait_until(lambda: words in self.said(), f"the log has: {words}")
+
+    def wait_warning(self, words):
+        wait_until(lambda: any(words in line for line in self.status(0)["warnings"]), f"the status has: {words}", 0.1)
+
+    def doctor(self):
+        """What it finds about the servers, as "level: text"."""
+        done = subprocess.run([os.path.join(BINARIES, "anel"), "doctor", "--json"], env=self.node.environment,
+                              capture_output=True, text=True, timeout=TIMEOUT, check=False)
+        found, = (one for one in json.loads(done.stdout)["findings"] if "/orders" in one["where"])
+        return f"{found['level']}: {found['text']}"
+
+    def send_large(self):
+        """Megabytes that cannot be compressed much."""
+        chance = random.Random(1)
+        path = self.write("lines", "".join(chance.randbytes(50_000).hex() + "\n" for _ in range(40)))
+        return self.anel("send", "--quiet", "--file", path)
+
+
+class MutedRing(NatsRing):
+    """Its servers can drop all that the nodes tell each other about who is alive. The ledger works meanwhile."""
+
+    DEFAULTS = Ring.DEFAULTS  # only the test changes the view
+
+    def make_cluster(self):
+        self.nats = super().make_cluster()
+        self.mute(False)
+        return self.nats
+
+    def mute(self, is_on):
+        denied = "anel.nodes.orders" if is_on else "other"
+        user = f'{{user: anel, password: secret, permissions {{publish {{deny: "{denied}"}}}}}}'
+        self.nats.reconfigure(more=f"no_auth_user: anel\nauthorization {{ users: [{user}] }}")
+
+
+def user_of_the_page(without=None):
+    """Lines for a server, with the user `anel`, who has the permissions that docs/reference/machines.md lists."""
+    page = open_bytes(os.path.join(HERE, "..", "..", "docs", "reference", "machines.md")).decode()
+    permissions = re.search(r"(?ms)^permissions \{.*?^\}", page)[0]
+    if without:
+        permissions = permissions.replace(f'"{without}"', '"other"')
+    return f"authorization {{ users: [{{user: anel, password: secret\n{permissions}\n}}] }}"
+
+
+class ServersTest(unittest.TestCase):
+    def assert_named(self, ring, words):
+        """A node that starts says these words and waits, and the doctor fails with them."""
+        ring.write(ring.node.log, "")
+        ring.node.start()
+        self.assertRegex(ring.doctor(), "^fail: .*" + re.escape(words))
+        ring.wait_said(words)
+
+    def test_a_password_that_is_refused_for_a_while_is_named_and_survived(self):
+        with OneNode() as ring:
+            ring.serve("authorization { user: anel, password: secret }")
+            ring.use(login="anel:secret@")
+            ring.node.start()
+            push_text(ring, 0, "before")
+            ring.serve("authorization { user: anel, password: mistake }")
+            ring.wait_warning("Authorization Violation")
+            server_log = ring.nats.servers[0].log
+            wait_until(lambda: open_bytes(server_log).count(b"authentication error") > 6, "it is refused again and again")
+            status = ring.anel("status")
+            self.assertRegex(status.stdout, "warning: .*Authorization Violation")
+            self.assertNotEqual(status.returncode, 0)
+            self.assertRegex(ring.doctor(), "^fail: .*Authorization Violation")
+            ring.serve("authorization { user: anel, password: secret }")
+            push_text(ring, 0, "after")
+            wait_until(lambda: ring.anel("status").returncode == 0, "the warning is gone", 0.5)
+            self.assertRegex(ring.said(), " I node .: resolved: no connection to ")
+            self.assertNotIn("secret", ring.said() + status.stdout)
+
+    def test_tls_with_a_private_authority_and_a_client_certificate_works_and_what_is_missing_is_named(self):
+        with OneNode() as ring:
+            authority = certificate(ring.folder, "authority")
+            server = certificate(ring.folder, "server", authority, ring.nats.hosts)
+            client = certificate(ring.folder, "client", authority)
+            ring.serve()
+            ring.use(scheme="tls")
+            self.assertRegex(ring.doctor(), "^fail: .*requires TLS")
+            ring.nats.stop()
+            ring.serve(f'tls {{ cert_file: "{server}.pem", key_file: "{server}.key", ca_file: "{authority}.pem", '
+                       "verify: true }", monitoring="https")
+            self.assert_named(ring, "unable to get local issuer certificate")
+            ring.node.kill()
+            ring.use(f"ca={authority}.pem", scheme="tls")
+            self.assert_named(ring, "cert= and key= in ANEL_LEDGER")
+            ring.node.kill()
+            ring.use(f"ca={authority}.pem", f"cert={client}.pem", f"key={client}.lost", scheme="tls")
+            self.assertRegex(ring.doctor(), "^fail: .*client.lost cannot be read")
+            ring.use(f"ca={authority}.pem", f"cert={client}.pem", f"key={client}.key", scheme="tls")
+            self.assertRegex(ring.doctor(), "^warn: the ledger would be stored on only one disk[^.]*$")  # and the page has answered
+            ring.node.start()
+            self.assertEqual(ring.send_large().returncode, 0)
+
+    def test_a_page_whose_certificate_is_not_trusted_says_nothing(self):
+        with OneNode() as ring:
+            authority = certificate(ring.folder, "authority")
+            server = certificate(ring.folder, "server", authority, ring.nats.hosts)
+            ring.serve(f'tls {{ cert_file: "{server}.pem", key_file: "{server}.key" }}\nallow_non_tls: true',
+                       monitoring="https")
+            ring.use()
+            self.assertRegex(ring.doctor(), "a monitoring page is needed .*unable to get local issuer certificate")
+
+    def test_an_nkey_logs_in(self):
+        with OneNode() as ring:
+            known, stranger = Nkey("user"), Nkey("user")
+            ring.serve(f"authorization {{ users: [{{nkey: {known.public}}}] }}")
+            ring.use("creds=" + ring.write("seed", "no seed"))
+            self.assertRegex(ring.doctor(), "^fail: .*has no seed")
+            ring.write("seed", stranger.seed)
+            self.assert_named(ring, "Authorization Violation")
+            ring.write("seed", known.seed + "\n")
+            push_text(ring, 0, "hello")
+            self.assertNotIn(stranger.seed, ring.said())
+
+    def test_a_creds_file_logs_in_and_the_limit_of_its_account_is_kept(self):
+        with OneNode() as ring:
+            lines, creds = operator_and_creds(payload_bytes=100_000)
+            ring.serve(lines)
+            ring.use("creds=" + ring.write("user.creds", creds))
+            ring.node.start()
+            self.assertEqual(ring.send_large().returncode, 0)
+
+    def test_the_permissions_of_the_page_are_enough_and_a_missing_one_is_named(self):
+        with OneNode() as ring:
+            ring.use(login="anel:secret@")
+            ring.serve(user_of_the_page(without="anel.nodes.orders"))
+            self.assert_named(ring, '"anel.nodes.orders"')
+            ring.serve(user_of_the_page())
+            self.assertEqual(ring.send_large().returncode, 0)
+            ring.serve(user_of_the_page(without="_INBOX.>"))
+            ring.wait_warning("_INBOX")
+            ring.serve(user_of_the_page())
+            push_text(ring, 0, "after")
+            wait_until(lambda: ring.doctor().startswith("warn: the stream"), "the doctor misses no permission")
+
+    def test_idle_nodes_that_took_each_other_for_dead_form_one_ring_when_they_hear_each_other_again(self):
+        """As after a short partition. No client pushes, so no refused round tells a node that its epoch is over."""
+        with MutedRing(BINARIES) as ring:
+            ring.wait_healthy()
+            ring.mute(True)
+            wait_until(lambda: all(len(ring.status(node)["living"]) == 1 for node in range(3)), "each hears no other")
+            ring.nodes[2].kill()
+            ring.wait_healthy([0])
+            ring.wait_healthy([1])
+            ring.mute(False)
+            ring.wait_healthy([0, 1])
+
+    def test_servers_without_free_space_say_so(self):
+        for settings in ({"store": "max_file_store: 1GB"},
+                         {"more": "accounts { A { jetstream: {max_file: 1G}, users: [{user: anel, password: secret}] } }"}):
+            with self.subTest(settings), OneNode() as ring:
+                ring.serve(**settings)
+                ring.use(login="anel:secret@")
+                self.assert_named(ring, "a ledger reserves 4 GiB")
+                self.assertIn('the servers report "insufficient storage', ring.said())
+
+    def test_large_rounds_pass_when_max_payload_is_lowered_while_the_node_runs(self):
+        with OneNode() as ring:
+            ring.serve()
+            ring.use()
+            ring.node.start()
+            push_text(ring, 0, "before")
+            ring.serve("max_payload: 128KB")
+            wait_until(lambda: b"Reloaded server" in open_bytes(ring.nats.servers[0].log), "the server has the limit")
+            self.assertEqual(ring.send_large().returncode, 0)
+            wait_until(lambda: len(ring.output().messages) == 41, "each message is there once")
+
+    def test_a_start_that_waits_says_for_what(self):
+        with OneNode() as ring:
+            ring.use()
+            ring.node.start()
+            ring.wait_said("no server answers at")
+            ring.wait_said("still starting: waiting for the servers")
+            ring.serve()
+            push_text(ring, 0, "hello")
+
+    def test_a_server_with_a_copy_is_checked_although_it_is_not_named_and_again_when_it_comes_back(self):
+        with OneNode(servers=3) as ring:
+            ring.serve()
+            ring.use()
+            ring.node.start()
+            push_text(ring, 0, "before")
+            ring.node.stop()
+            ring.node.environment["ANEL_LEDGER"] = f"nats://{ring.nats.hosts[0]}:4222/orders"
+            ring.node.start()
+            ring.wait_healthy()
+            server = ring.nats.servers[2]
+            server.stop()
+            ring.nats.configure(2, sync='"2m"')
+            server.start()
+            words = "the server s2 does not sync each write"
+            ring.wait_warning(words)
+            self.assertRegex(ring.doctor(), "^fail: .*" + words)
+            ring.node.stop()
+            ring.node.start()
+            self.assertEqual(ring.node.process.wait(TIMEOUT), 2)
+            self.assertIn(words, ring.log_tail(0, 1))
+
+
+class Stream(unittest.TestCase):
+    def test_each_limit_that_drops_old_rounds_is_reported_until_it_is_removed(self):
+        with OneNode() as ring:
+            ring.serve()
+            ring.use()
+            ring.node.start()
+            push_text(ring, 0, "one")
+            usual = wait_until(lambda: ring.nats.request("$JS.API.STREAM.INFO.ANEL_orders").get("config"), "the settings")
+
+            def change(**limits):
+                body = json.dumps(usual | limits).encode()
+                wait_until(lambda: "config" in ring.nats.request("$JS.API.STREAM.UPDATE.ANEL_orders", body), "the update")
+            change(max_age=3600 * 10**9, max_msgs=1000, max_msgs_per_subject=900, max_bytes=10**9)
+            words = "has max_age = 3600 s and max_msgs = 1000 and max_msgs_per_subject = 900 and max_bytes = 1000000000"
+            ring.wait_warning(words)
+            ring.wait_said(words)
+            self.assertRegex(ring.doctor(), f"^warn.*{words}")
+            change()
+            wait_until(lambda: "can lose rounds" not in str(ring.status(0)["warnings"]), "the warning ends", 0.1)
+
+
+if __name__ == "__main__":
+    find_server()
+    main()

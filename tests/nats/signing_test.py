@@ -1,0 +1,31 @@
+"""Signed heads of a ring on several machines."""
+
+import os
+
+from tests.nats.cluster import ring_with_feeds
+from tests.support.process import BINARIES, main, wait_until
+from tests.support.signing import SigningTest
+
+
+class Signing(SigningTest):
+    def test_a_signer_starts_while_the_machine_of_its_name_is_down_and_its_heads_hold_for_each_folder(self):
+        ring, feeds = ring_with_feeds(BINARIES)
+        with ring:
+            ring.wait_healthy()
+            ring.nodes[0].kill()
+            self.must("send", "--nodes", ring.addresses(), "one", "two")
+            self.must("rotate", "--nodes", ring.addresses())
+            self.must("send", "--nodes", ring.addresses(), "three")
+            self.start(*self.signing(",".join(feeds)), "--interval-ms", 0)
+            wait_until(lambda: self.signed() == 3, "all is signed")
+            self.assert_caught(ring.data_of(0), "truncated.*one machine's copy")
+            ring.nodes[0].start()
+            ring.wait_same(3)
+            wait_until(lambda: b"signer" in self.must("reader", "list", ring.data_of(0)), "the name is made")
+            for node in ring.nodes:
+                os.unlink(os.path.join(ring.data_of(node.id), "output.000001.txt"))
+                self.assert_passes(ring.data_of(node.id), vouched=[(3, 3)], unvouched=[(1, 2)])
+
+
+if __name__ == "__main__":
+    main()
