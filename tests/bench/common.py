@@ -18,5 +18,6 @@ class Ring(ring.Ring):
     DEFAULTS = {}  # as people run it
 
 
-class HttpRing(ring.HttpRing):
-    DEFAULTS = {}
+class HttpRing(Ring):
+    def __init__(self, *arguments, **options):
+        super().__init__(*arguments, http=True, **options)

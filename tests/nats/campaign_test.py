@@ -35,8 +35,7 @@ def full_servers(ring, _):
 
 class Campaign(unittest.TestCase):
     def test_no_message_is_lost_when_machines_links_and_disks_fail_at_random(self):
-        ring = WholeMachines(BINARIES, ping_ms=0.2)
-        ring.add_feeds()
+        ring = WholeMachines(BINARIES, ping_ms=0.2, feeds=True)
         clock = SteppedClock(ring)
         with ring:
             cut_off = [(partial(ring.cut, one), partial(ring.mend, one)) for one in range(MACHINES)]

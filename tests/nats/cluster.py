@@ -10,7 +10,6 @@ import urllib.request
 HERE = os.path.dirname(os.path.abspath(__file__))
 
 from tests.support.harness import TIMEOUT, skip_file
-from tests.support.ports import free_ports
 from tests.support.ring import IMPATIENT, Node, Ring, output_bytes, wait_until
 
 CONFIGURATION = """
@@ -163,10 +162,9 @@ class NatsRing(Ring):
     DEFAULTS = IMPATIENT
     lists_own_server_first = True  # otherwise all nodes have the same list, as on Kubernetes
 
-    def __init__(self, binaries, nodes=3, settings=None):
-        super().__init__(binaries, nodes, settings=settings)
+    def __init__(self, binaries, nodes=3, settings=None, **options):
+        super().__init__(binaries, nodes, settings=settings, **options)
         self.nats = None
-        self.feeds = []
         os.rmdir(self.data)
         for node in self.nodes:
             os.makedirs(self.data_of(node.id))
@@ -175,13 +173,6 @@ class NatsRing(Ring):
 
     def data_of(self, node):
         return os.path.join(self.folder, f"data_{node}")
-
-    def add_feeds(self):
-        """Call this before the start. @return the address of each node's feed"""
-        for node, port, address in zip(self.nodes, free_ports(len(self.nodes)), self.addresses().split(",")):
-            node.environment["ANEL_FEED_PORT"] = str(port)
-            self.feeds.append(f"{address.partition(':')[0]}:{port}")
-        return self.feeds
 
     def make_cluster(self):
         return NatsCluster(self.folder)
@@ -205,9 +196,3 @@ class NatsRing(Ring):
             return not others and first.count(b"\n" if first.startswith(b"{") else b"\nMensagem: ") >= messages
 
         wait_until(same, "all machines have the same output")
-
-
-def ring_with_feeds(binaries, settings=None):
-    """@return an NatsRing, which is not started yet, and the address of each node's feed"""
-    ring = NatsRing(binaries, settings=settings or {})
-    return ring, ring.add_feeds()

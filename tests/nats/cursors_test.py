@@ -4,15 +4,14 @@ import os
 import shutil
 
 from tests.nats.cluster import NatsRing
-from tests.support.process import BINARIES, free_ports, main
+from tests.support.process import BINARIES, main
 from tests.support.reading import ReadingTest, run
 
 
 class Cursors(ReadingTest):
     def test_a_producer_and_a_reader_are_told_while_the_ledger_still_ends_before_their_cursor(self):
-        ring = NatsRing(BINARIES)
-        feed, = free_ports(1)
-        ring.nodes[0].environment["ANEL_FEED_PORT"] = str(feed)
+        ring = NatsRing(BINARIES, feeds=True)
+        feed = ring.feed_port(0)
         source, cursor = os.path.join(ring.folder, "source"), os.path.join(ring.folder, "cursor")
         disks = [os.path.join(ring.folder, f"{kind}_{number}") for kind in ("data", "server") for number in range(3)]
 

@@ -5,7 +5,7 @@ import os
 import subprocess
 import unittest
 
-from tests.nats.cluster import NatsRing, Ring, find_server, ring_with_feeds
+from tests.nats.cluster import NatsRing, Ring, find_server
 from tests.process.full_disk_test import SmallDisk
 from tests.support.process import BINARIES, TIMEOUT, Dealer, enter_namespaces, main, push_text, wait_until
 
@@ -28,7 +28,8 @@ def wait_green(ring):
 class Night(unittest.TestCase):
     def test_a_machine_with_a_full_disk_pauses_and_says_so_and_catches_up_when_there_is_space(self):
         """The others bear any silence, so they go on only because the node has left them."""
-        ring, feeds = ring_with_feeds(BINARIES, Ring.DEFAULTS)
+        ring = NatsRing(BINARIES, settings=Ring.DEFAULTS, feeds=True)
+        feeds = ring.feeds()
         full = ring.nodes[2]
         with SmallDisk(48) as disk:
             os.rmdir(ring.data_of(2))
@@ -70,7 +71,8 @@ class Night(unittest.TestCase):
                 ring.wait_same(sent)
 
     def test_a_missing_copy_of_the_log_is_told_and_without_a_majority_feeds_say_that_they_cannot_know(self):
-        ring, feeds = ring_with_feeds(BINARIES)
+        ring = NatsRing(BINARIES, feeds=True)
+        feeds = ring.feeds()
         with ring:
             ring.wait_healthy()
             wait_until(lambda: ring.status(0)["copies"] == 3, "all copies are up to date")

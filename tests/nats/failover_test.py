@@ -10,7 +10,7 @@ import unittest
 
 from tests.nats.cluster import NatsCluster, NatsRing, find_server
 from tests.nats.judge import fail_at_random, finish
-from tests.support.http_ring import wait_picture
+from tests.support.status_page import wait_picture
 from tests.support.load import Load, Pusher
 from tests.support.process import (BINARIES, TIMEOUT, Ring, check_timing, free_ports, is_stopped, main, open_bytes,
                                    output_bytes, push_text, wait_until)
@@ -238,10 +238,7 @@ class NatsTest(unittest.TestCase):
     def test_every_reader_works_on_each_machine(self):
         """New files of the output begin at the same byte; the feed, exports and the audit say the same everywhere."""
         ring = NatsRing(BINARIES, settings={"ANEL_FORMAT": "jsonl", "ANEL_OUTPUT_BYTES": "2000",
-                                              "ANEL_OUTPUT_SECONDS_MIN": "0"})
-        feeds = free_ports(len(ring.nodes))
-        for node, port in zip(ring.nodes, feeds):
-            node.environment["ANEL_FEED_PORT"] = str(port)
+                                            "ANEL_OUTPUT_SECONDS_MIN": "0"}, feeds=True)
         with ring:
             ring.wait_healthy()
             ring.wait_same(max(push_text(ring, number % 3, f"message {number}") for number in range(40)))
@@ -250,7 +247,8 @@ class NatsTest(unittest.TestCase):
             self.assertGreater(len(files[0]), 2)
             self.assertEqual(files[0], files[1])
             self.assertEqual(files[0], files[2])
-            for node, port in zip(ring.nodes, feeds):
+            for node in ring.nodes:
+                port = ring.feed_port(node.id)
                 text = output_bytes(ring.data_of(node.id)).decode()
                 wait_until(lambda: ring.anel("read", f"127.0.0.1:{port}").stdout == text,
                            "the feed has all that is in the file")

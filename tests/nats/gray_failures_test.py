@@ -9,7 +9,7 @@ import time
 import unittest
 
 from tests.nats.disks import Disk, skip_without_disks
-from tests.nats.cluster import NatsRing, ring_with_feeds
+from tests.nats.cluster import NatsRing
 from tests.nats.gray_faults import SteppedClock, altered_calls, altered_syncs, cut_routes, slow_syncs
 from tests.nats.judge import finish
 from tests.nats.machines import BINARIES, MachineRing, enter_machines
@@ -200,12 +200,13 @@ class OwnDisk(GrayTest):
         ring.wait_healthy([0, 1])
         load.wait_acks()
         acked = load.pushers[0].acked
-        self.assertEqual(ring.anel("read", ring.feeds[2]).returncode, 4)
-        count = wait_until(lambda: ring.anel("read", ring.feeds[2], ring.feeds[0], "-c").stdout, "another feed answers")
+        self.assertEqual(ring.anel("read", ring.feed(2)).returncode, 4)
+        count = wait_until(lambda: ring.anel("read", ring.feed(2), ring.feed(0), "-c").stdout, "another feed answers")
         self.assertGreaterEqual(int(count), acked)
 
     def test_a_frozen_folder_is_never_read_as_complete_and_its_node_leaves_until_it_thaws(self):
-        ring, feeds = ring_with_feeds(BINARIES, Ring.DEFAULTS)
+        ring = NatsRing(BINARIES, settings=Ring.DEFAULTS, feeds=True)
+        feeds = ring.feeds()
         disk = Disk(ring.folder, 2, [ring.data_of(2)])
         ring.own_folder = False
         self.addCleanup(shutil.rmtree, ring.folder)
@@ -223,7 +224,7 @@ class OwnDisk(GrayTest):
         finish(self, ring, load)
 
     def test_a_node_stays_while_its_syncs_are_slow_and_leaves_when_they_hang(self):
-        ring, _ = ring_with_feeds(BINARIES, Ring.DEFAULTS)
+        ring = NatsRing(BINARIES, settings=Ring.DEFAULTS, feeds=True)
         slow, hung = SlowDisk(ring.nodes[1]), SlowDisk(ring.nodes[2])
         load = self.start(ring)
         slow.syncs_take(10)

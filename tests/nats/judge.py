@@ -38,7 +38,7 @@ def fail_at_random(test, ring, more=(), lasting=()):
         ring.wait_healthy()
         load.start_everywhere([0, 1, 2])
         large = large_load.start("large", [0, 1, 2], filler=700_000)  # each batch is a round of three parts
-        with StatusJudge(ring, lambda: sum(pusher.acked for pusher in load.pushers), ring.feeds) as status:
+        with StatusJudge(ring, lambda: sum(pusher.acked for pusher in load.pushers), ring.feeds()) as status:
             for turn in range(turns):
                 large.limit += large.batch
                 load.wait_acks()

@@ -37,8 +37,8 @@ def make_machine(name):
 class MachineRing(NatsRing):
     """ping_ms: how long a packet takes from one machine to another and back."""
 
-    def __init__(self, binaries, ping_ms, settings=None):
-        super().__init__(binaries, MACHINES, settings)
+    def __init__(self, binaries, ping_ms, settings=None, **options):
+        super().__init__(binaries, MACHINES, settings, **options)
         self.ping_ms = ping_ms
         self.wires = None
         self.hosts = [f"10.79.0.{number + 1}" for number in range(MACHINES)]

@@ -10,7 +10,7 @@ import urllib.request
 
 from tests.nats.cluster import NatsRing, find_server
 from tests.support.process import BINARIES, SEED, Ring, main, wait_until
-from tests.verification.chaos.campaign import Campaign, folder_of, freeze, output_of, settings_for, with_feeds
+from tests.verification.chaos.campaign import Campaign, folder_of, freeze, output_of, settings_for
 from tests.verification.chaos.history import WentBack
 from tests.verification.chaos.snapshot import Snapshot, empty
 
@@ -209,7 +209,7 @@ class Machines(Campaign):
 class Operator(unittest.TestCase):
     def test_all_promises_hold_whatever_the_operator_does(self):
         print(f"the operator on three machines: seed {SEED}", flush=True)
-        with with_feeds(MovedRing(BINARIES, settings=settings_for(SEED))) as ring:
+        with MovedRing(BINARIES, settings=settings_for(SEED), feeds=True) as ring:
             campaign = Machines(ring, SEED)
             campaign.run(campaign.deal(int(os.environ.get("ANEL_TURNS", len(Machines.KINDS)))))
 

@@ -5,16 +5,11 @@ import unittest
 from tests.nats.cluster import NatsRing, find_server
 from tests.support.load import Load
 from tests.support.process import BINARIES, main, wait_until
-from tests.support.ring import HttpRing
-
-
-class ProbedRing(NatsRing, HttpRing):
-    """Each node has a folder of its own and an HTTP port."""
 
 
 class Probes(unittest.TestCase):
     def test_a_node_that_waits_for_its_servers_is_alive_and_not_ready(self):
-        with ProbedRing(BINARIES, nodes=1) as ring, Load(ring) as load:
+        with NatsRing(BINARIES, nodes=1, http=True) as ring, Load(ring) as load:
             ring.wait_healthy()
             load.start_everywhere([0])
             load.wait_acks()

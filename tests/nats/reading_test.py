@@ -2,7 +2,7 @@
 
 import os
 
-from tests.nats.cluster import ring_with_feeds
+from tests.nats.cluster import NatsRing
 from tests.support.process import BINARIES, main, wait_until
 from tests.support.reading import FORMATS, lines, numbered, run
 from tests.support.round_trip import SHORT_FILES, RoundTrip, payloads
@@ -12,7 +12,8 @@ class Reading(RoundTrip):
     def test_real_files_and_random_bytes_come_back_the_same_from_each_machine_across_new_files_and_kills(self):
         messages = payloads()
         for output_format in FORMATS:
-            ring, feeds = ring_with_feeds(BINARIES, SHORT_FILES | {"ANEL_FORMAT": output_format})
+            ring = NatsRing(BINARIES, settings=SHORT_FILES | {"ANEL_FORMAT": output_format}, feeds=True)
+            feeds = ring.feeds()
             with self.subTest(output_format), ring:
                 ring.wait_healthy()
                 folders = [ring.data_of(node.id) for node in ring.nodes]
@@ -29,7 +30,8 @@ class Reading(RoundTrip):
                 self.assertEqual(len({self.must("read", folder, "--json", "--show-cursor") for folder in folders}), 1)
 
     def test_a_cursor_goes_from_machine_to_machine_and_one_that_is_behind_says_so(self):
-        ring, feeds = ring_with_feeds(BINARIES, {})
+        ring = NatsRing(BINARIES, feeds=True)
+        feeds = ring.feeds()
         with ring:
             ring.wait_healthy()
             options = ["--raw", "--cursor-file", os.path.join(ring.folder, "cursor")]

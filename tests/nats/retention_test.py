@@ -5,7 +5,7 @@ import pathlib
 import shutil
 import subprocess
 
-from tests.nats.cluster import ring_with_feeds
+from tests.nats.cluster import NatsRing
 from tests.support.library_readers import READERS
 from tests.support.process import BINARIES, TIMEOUT, main, wait_until
 from tests.support.reading import ReadingTest, run
@@ -21,7 +21,8 @@ class Retention(ReadingTest):
         wait_until(is_told_why, f"the reader is told: {why}", step=0.2)
 
     def test_a_name_holds_one_folder_and_folders_that_are_behind_or_replaced_catch_up(self):
-        ring, feeds = ring_with_feeds(BINARIES, {"ANEL_RETENTION_BYTES": "100KiB"})
+        ring = NatsRing(BINARIES, settings={"ANEL_RETENTION_BYTES": "100KiB"}, feeds=True)
+        feeds = ring.feeds()
         sent = 0
 
         def send(count):
@@ -77,7 +78,8 @@ class Retention(ReadingTest):
 
     def test_a_deleted_message_stays_off_a_new_machine_and_a_migration_removes_the_servers_copy(self):
         """The steps of guides/SCALE.md and of reference/machines.md, "The servers' copy"."""
-        ring, feeds = ring_with_feeds(BINARIES, {"ANEL_OUTPUT_BYTES": "16KiB", "ANEL_OUTPUT_SECONDS_MIN": "0"})
+        ring = NatsRing(BINARIES, settings={"ANEL_OUTPUT_BYTES": "16KiB", "ANEL_OUTPUT_SECONDS_MIN": "0"}, feeds=True)
+        feeds = ring.feeds()
         folders = [ring.data_of(node.id) for node in ring.nodes]
         notice = rb"NATS servers keep .* anel migrate"
 
@@ -113,7 +115,8 @@ class Retention(ReadingTest):
             self.assertEqual(self.must("send", "--nodes", ring.addresses(), "--sequences", "next"), b"10\n")
 
     def test_a_named_reader_continues_at_its_own_node_or_is_refused(self):
-        ring, feeds = ring_with_feeds(BINARIES, {})
+        ring = NatsRing(BINARIES, feeds=True)
+        feeds = ring.feeds()
         with ring:
             ring.wait_healthy()
             self.must("send", "--nodes", ring.addresses(), "one", "two")
@@ -133,7 +136,7 @@ class Retention(ReadingTest):
             self.assert_reader_is_refused([feeds[2]], "use a new reader name if the node's folder is lost")
 
     def test_a_replica_without_messages_can_be_reset_and_one_with_messages_cannot(self):
-        ring, _ = ring_with_feeds(BINARIES, {})
+        ring = NatsRing(BINARIES, feeds=True)
         with ring:
             ring.wait_healthy()
             ring.nodes[2].stop()
@@ -147,7 +150,8 @@ class Retention(ReadingTest):
             ring.wait_healthy([0, 2])
 
     def test_format_and_rotation_are_those_of_the_ring_and_retention_is_that_of_each_folder(self):
-        ring, _ = ring_with_feeds(BINARIES, {"ANEL_FORMAT": "jsonl", "ANEL_OUTPUT_BYTES": "1M", "ANEL_RETENTION_DAYS": "30"})
+        settings = {"ANEL_FORMAT": "jsonl", "ANEL_OUTPUT_BYTES": "1M", "ANEL_RETENTION_DAYS": "30"}
+        ring = NatsRing(BINARIES, settings=settings, feeds=True)
 
         def restart(node):
             ring.nodes[node].stop()
@@ -177,7 +181,7 @@ class Retention(ReadingTest):
             self.assertEqual([ring.status(node)["warnings"] for node in range(3)], 3 * [[]])
 
     def test_a_file_that_grew_by_an_old_rotation_or_by_that_of_another_machine_stays(self):
-        ring, _ = ring_with_feeds(BINARIES, {})
+        ring = NatsRing(BINARIES, feeds=True)
 
         def restart_and_wait_for_warning(*nodes):
             for node in nodes:

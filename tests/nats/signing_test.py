@@ -2,14 +2,15 @@
 
 import os
 
-from tests.nats.cluster import ring_with_feeds
+from tests.nats.cluster import NatsRing
 from tests.support.process import BINARIES, main, wait_until
 from tests.support.signing import SigningTest
 
 
 class Signing(SigningTest):
     def test_a_signer_starts_while_the_machine_of_its_name_is_down_and_its_heads_hold_for_each_folder(self):
-        ring, feeds = ring_with_feeds(BINARIES)
+        ring = NatsRing(BINARIES, feeds=True)
+        feeds = ring.feeds()
         with ring:
             ring.wait_healthy()
             ring.nodes[0].kill()

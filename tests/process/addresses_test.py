@@ -5,7 +5,7 @@ import unittest
 import urllib.request
 
 from anel import Client
-from tests.support.process import BINARIES, TIMEOUT, HttpRing, Ring, free_ports, main
+from tests.support.process import BINARIES, TIMEOUT, Ring, main
 
 EVERYWHERE = {"ANEL_BIND": "*", "ANEL_HTTP_BIND": "*"}
 
@@ -22,9 +22,9 @@ def has_ipv6():
 class Addresses(unittest.TestCase):
     def assert_reached(self, host, settings):
         """All ports of a node, by whatever connects to them."""
-        feed, = free_ports(1)
         with self.subTest(host=host, settings=settings), \
-                HttpRing(BINARIES, nodes=1, settings={"ANEL_FEED_PORT": str(feed), **settings}) as ring:
+                Ring(BINARIES, nodes=1, settings=settings, feeds=True, http=True) as ring:
+            feed = ring.feed_port(0)
             ring.wait_healthy()
             node = f"{host}:{ring.nodes[0].port}"
             sent = ring.anel("send", "--nodes", node, "from C++")

@@ -9,14 +9,13 @@ import msgpack
 import zmq
 import zmq.auth
 
-from tests.support.process import TIMEOUT, TIMEOUT_MS, check_timing, main, wait_until
-from tests.support.readers import RingWithFeeds
+from tests.support.process import BINARIES, TIMEOUT, TIMEOUT_MS, Ring, check_timing, main, wait_until
 from tests.support.zmtp import speaks_curve
 
 
 class Admission(unittest.TestCase):
     def setUp(self):
-        self.ring = RingWithFeeds(nodes=2)
+        self.ring = Ring(BINARIES, nodes=2, feeds=True)
         self.enterContext(self.ring)
         self.ring.wait_healthy()
         self.clients = os.path.join(self.ring.data, ".anel", "clients")

@@ -13,14 +13,14 @@ import shutil
 import subprocess
 import unittest
 
-from tests.support.process import BINARIES, TIMEOUT, HttpRing, main, wait_until
+from tests.support.process import BINARIES, TIMEOUT, Ring, main, wait_until
 
 ANEL = os.path.join(BINARIES, "anel")
 
 
 class WithRing(unittest.TestCase):
     def setUp(self):
-        self.ring = self.enterContext(HttpRing(BINARIES, nodes=1, settings={"ANEL_COMPRESS": "zstd"}))
+        self.ring = self.enterContext(Ring(BINARIES, nodes=1, settings={"ANEL_COMPRESS": "zstd"}, http=True))
         self.ring.wait_healthy()
         self.data = pathlib.Path(self.ring.data)
         self.backup, self.copy = (pathlib.Path(self.ring.folder, name) for name in ("backup", "copy"))
@@ -33,6 +33,14 @@ class WithRing(unittest.TestCase):
 
     def update(self, *options, code=0):
         return self.anel("backup", "--update", self.data, self.backup, *options, code=code)
+
+    def back_up_an_uncompressed_file(self):
+        self.anel("settings", self.data, "--compress", "off")
+        self.ring.stop()
+        self.ring.start()
+        self.anel("send", "one")
+        self.anel("rotate")
+        self.update()
 
     def messages(self, folder):
         done = self.ring.anel("read", str(folder), "--raw")
@@ -103,12 +111,7 @@ class Update(WithRing):
         self.anel("verify", self.backup)
 
     def test_a_file_that_is_compressed_after_it_was_backed_up_becomes_an_archive_there_too(self):
-        self.anel("settings", self.data, "--compress", "off")
-        self.ring.stop()
-        self.ring.start()
-        self.anel("send", "one")
-        self.anel("rotate")
-        self.update()
+        self.back_up_an_uncompressed_file()
         self.assertTrue((self.backup / "output.000001.txt").exists())
         self.anel("settings", self.data, "--compress", "zstd")
         wait_until(lambda: not (self.data / "output.000001.txt").exists(), "the file is compressed")
@@ -482,12 +485,7 @@ class Killed(WithRing):
         self.check_each_kill()
 
     def test_while_it_replaces_a_file_with_its_archive(self):
-        self.anel("settings", self.data, "--compress", "off")
-        self.ring.stop()
-        self.ring.start()
-        self.anel("send", "one")
-        self.anel("rotate")
-        self.update()
+        self.back_up_an_uncompressed_file()
         self.anel("settings", self.data, "--compress", "zstd")
         self.anel("send", "two")
         wait_until(lambda: not list(self.data.glob("output.0*.txt")), "the file is compressed")

@@ -3,8 +3,7 @@
 import contextlib
 import os
 
-from tests.support.keys import RingWithKeys
-from tests.support.process import main, wait_until
+from tests.support.process import BINARIES, Ring, main, wait_until
 from tests.support.reading import KnownRing, ReadingTest, held_at_open, lines, numbered, run
 from tests.support.relay import as_release_1_2, asking_feed, relayed
 
@@ -117,7 +116,7 @@ class Requests(ReadingTest):
 
 class Access(ReadingTest):
     def test_searching_needs_a_key_that_may_read_and_the_log_names_the_key_once_but_never_the_text(self):
-        ring = self.enterContext(RingWithKeys(1, settings={"ANEL_READ_ACCESS": "restricted", "ANEL_LOG": "debug"}))
+        ring = self.enterContext(Ring(BINARIES, 1, settings={"ANEL_READ_ACCESS": "restricted", "ANEL_LOG": "debug"}, feeds=True))
         ring.wait_healthy()
         with asking_feed(ring.feed(0)) as ask:
             self.assertRegex(ask(*search(grep=["x"]))[2], "this feed needs a key")
@@ -126,7 +125,7 @@ class Access(ReadingTest):
         ring.wait_served("shop")
 
         def searched(name):
-            return run("read", ring.feed(0), "--key", ring.key(name), "--exclude", "very-secret", "-n", 1, "--raw")[:2]
+            return run("read", ring.feed(0), "--key", ring.key_file(name), "--exclude", "very-secret", "-n", 1, "--raw")[:2]
         wait_until(lambda: searched("support") == (0, b"in\n"), "the feed knows the key")
         self.assertEqual([searched(name) for name in ("support", "shop")], [(0, b"in\n"), (4, b"")])
         ring.stop()

@@ -17,26 +17,23 @@ import anel
 import anel.aio
 from tests.support.attackers import MIB, resident
 from tests.support.load import Load, read_output
-from tests.support.process import (ANELD, IMPATIENT, SEED, TIMEOUT, TIMEOUT_MS, check_memory, is_stopped, main, push_text,
-                                   wait_until)
-from tests.support.readers import ANEL, Program, RingWithFeeds
+from tests.support.process import (ANELD, BINARIES, IMPATIENT, SEED, TIMEOUT, TIMEOUT_MS, Ring, check_memory, is_stopped,
+                                   main, push_text, wait_until)
+from tests.support.readers import ANEL, Program
 from tests.support.zmtp import MORE, Raw, frame
 
 START = ":0:"  # the cursor before the first message of any ledger
 
 
-class FeedRing(RingWithFeeds):
-    """Its feeds can be asked."""
-
-    def ask(self, node, *fields):
-        """One request over a REQ socket. @return the answer."""
-        with self.context.socket(zmq.REQ) as reader:
-            reader.linger = 0
-            reader.connect(self.feed(node))
-            reader.send(msgpack.packb([1, "read", *fields]))
-            if not reader.poll(TIMEOUT_MS):
-                raise AssertionError(f"the feed of node {node} does not answer")
-            return msgpack.unpackb(reader.recv())
+def ask_feed(ring, *fields):
+    """Sends one `read` request over a REQ socket, and returns the response."""
+    with ring.context.socket(zmq.REQ) as reader:
+        reader.linger = 0
+        reader.connect(ring.feed(0))
+        reader.send(msgpack.packb([1, "read", *fields]))
+        if not reader.poll(TIMEOUT_MS):
+            raise AssertionError("the feed does not answer")
+        return msgpack.unpackb(reader.recv())
 
 
 class Reader(threading.Thread):
@@ -76,7 +73,7 @@ class Reader(threading.Thread):
 
 class Feeds(unittest.TestCase):
     def test_readers_get_every_byte_once_through_kills_and_pauses(self):
-        with FeedRing(3, settings=IMPATIENT) as ring, Load(ring) as load:
+        with Ring(BINARIES, 3, settings=IMPATIENT, feeds=True) as ring, Load(ring) as load:
             ring.wait_healthy()
             everywhere = [ring.feed(node) for node in range(3)]
             with Program(ring, "sleeper", ANEL, "watch", ring.feed(2), "--from", "start") as sleeper, \
@@ -126,7 +123,7 @@ class Feeds(unittest.TestCase):
             async with anel.aio.Reader(nodes, start=start) as reader:
                 return await reader.read(TIMEOUT)
 
-        with FeedRing(1) as ring:
+        with Ring(BINARIES, 1, feeds=True) as ring:
             ring.wait_healthy()
             self.assertEqual(ring.anel("send", "one", "two", "three").returncode, 0)
             for read in (by_threads, lambda *arguments: asyncio.run(by_asyncio(*arguments))):
@@ -137,7 +134,7 @@ class Feeds(unittest.TestCase):
                     start = message.cursor
 
     def test_a_feed_cannot_have_the_port_for_clients(self):
-        with FeedRing(1) as ring:
+        with Ring(BINARIES, 1, feeds=True) as ring:
             taken = dict(ring.nodes[0].environment, ANEL_FEED_PORT=ring.nodes[0].environment["PORT"])
             done = subprocess.run([ANELD], env=taken, capture_output=True, text=True, timeout=TIMEOUT, check=False)
         self.assertEqual(done.returncode, 2)
@@ -145,7 +142,7 @@ class Feeds(unittest.TestCase):
 
     def test_strangers_and_greedy_readers_cost_the_others_nothing(self):
         dice = random.Random(SEED)
-        with FeedRing(1) as ring:
+        with Ring(BINARIES, 1, feeds=True) as ring:
             ring.wait_healthy()
             for number in range(20):
                 push_text(ring, 0, "x" * 50_000 + str(number))
@@ -186,7 +183,7 @@ class Feeds(unittest.TestCase):
             push_text(ring, 0, "still here")
 
     def test_readers_of_one_address_that_do_not_read_leave_capacity_for_others(self):
-        with FeedRing(1) as ring, contextlib.ExitStack() as sockets:
+        with Ring(BINARIES, 1, feeds=True) as ring, contextlib.ExitStack() as sockets:
             ring.wait_healthy()
             for _ in range(30):
                 push_text(ring, 0, "x" * 10_000)
@@ -218,12 +215,12 @@ class Feeds(unittest.TestCase):
             self.assertEqual(answer_to("127.0.0.1")[1], "batch")
 
     def test_idle_readers_hear_that_the_node_lives(self):
-        with FeedRing(1) as ring:
+        with Ring(BINARIES, 1, feeds=True) as ring:
             ring.wait_healthy()
             push_text(ring, 0, "one")
-            cursor = ring.ask(0, ":1:", 0)[2]
+            cursor = ask_feed(ring, ":1:", 0)[2]
             started = time.monotonic()
-            self.assertEqual(ring.ask(0, cursor, 1000), [1, "batch", cursor, 1, []])
+            self.assertEqual(ask_feed(ring, cursor, 1000), [1, "batch", cursor, 1, []])
             self.assertGreater(time.monotonic() - started, 0.5)
 
 

@@ -9,7 +9,7 @@ import unittest
 
 from tests.support.harness import sanitizer
 from tests.support.load import Load, check, numbers_in, verify
-from tests.support.process import BINARIES, TIMEOUT, HttpRing, Ring, enter_namespaces, main, wait_until
+from tests.support.process import BINARIES, TIMEOUT, Ring, enter_namespaces, main, wait_until
 
 SHORT_SEGMENTS = {"ANEL_SEGMENT_BYTES": "65536"}  # with a checkpoint after 9 rounds at most
 
@@ -138,7 +138,7 @@ class FullDisk(unittest.TestCase):
 
     def test_a_ring_on_a_full_disk_is_not_healthy_until_there_is_space(self):
         """Nobody sends anything after the refusal: the nodes find out by themselves that there is space again."""
-        with SmallDisk(48) as disk, HttpRing(BINARIES, nodes=3, folder=disk.folder) as ring:
+        with SmallDisk(48) as disk, Ring(BINARIES, nodes=3, folder=disk.folder, http=True) as ring:
             ring.wait_healthy()
             with Load(ring, on_demand=True) as load:
                 load.start_everywhere([0, 1, 2], filler=2000)

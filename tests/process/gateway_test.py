@@ -17,9 +17,8 @@ import time
 import unittest
 
 from tests.support.gateway import Gateway, answer_on, make_certificate, request_bytes, rows_of
-from tests.support.keys import RingWithKeys
 from tests.support.long_lines import MARK, joined_lines
-from tests.support.process import REPOSITORY, TIMEOUT, check_memory, end_session, main, wait_until
+from tests.support.process import BINARIES, REPOSITORY, TIMEOUT, Ring, check_memory, end_session, main, wait_until
 from tests.support.reading import payload_of
 
 GZIP = {"Content-Encoding": "gzip"}
@@ -46,7 +45,8 @@ def has_answer(connection):
 
 class GatewayTest(unittest.TestCase):
     def setUp(self):
-        self.ring = self.enterContext(RingWithKeys(1, settings={"ANEL_FORMAT": "jsonl", "ANEL_MESSAGE_BYTES": "2MiB"}))
+        settings = {"ANEL_FORMAT": "jsonl", "ANEL_MESSAGE_BYTES": "2MiB"}
+        self.ring = self.enterContext(Ring(BINARIES, 1, settings=settings, feeds=True))
         self.ring.wait_healthy()
         self.node, = self.ring.nodes
         self.tokens = pathlib.Path(self.ring.folder, "tokens")
@@ -346,7 +346,7 @@ class Holding(GatewayTest):
     def test_a_rate_limit_does_not_make_the_gateway_unready(self):
         self.ring.anel_key("new", "web", "--rate", "50000")
         self.ring.wait_needs_keys(0)
-        gateway = self.start("--key", self.ring.key("web"))
+        gateway = self.start("--key", self.ring.key_file("web"))
         gateway.post("/message", b"x" * 2_000_000)  # the allowance of 40 s
         self.hold(gateway, "/message", b"throttled")
         wait_until(lambda: gateway.metric("held_seconds") >= 1, "the node has asked the gateway to wait")
@@ -400,7 +400,7 @@ class Access(GatewayTest):
     def test_each_token_has_its_own_client_id_and_changes_count_at_once(self):
         self.ring.anel_key("new", "web")
         self.ring.wait_needs_keys(0)
-        gateway = self.start("--tokens", self.tokens, "--key", self.ring.key("web"))
+        gateway = self.start("--tokens", self.tokens, "--key", self.ring.key_file("web"))
         for headers in {}, bearer(""), bearer(ALICE[1:]), bearer(ALICE + "a"), basic(ALICE[1:]), {"Authorization": f"Basic {ALICE}"}:
             self.assert_refused(gateway.request("POST", "/message", b"x", headers), 401, "token")
         self.assertEqual([gateway.request("GET", path).status for path in ("/healthz", "/metrics")], [200, 401])

@@ -13,9 +13,9 @@ import msgpack
 import zmq
 
 from tests.support.attackers import Attack, endless_request
-from tests.support.http_ring import PageRing, wait_picture
+from tests.support.status_page import wait_picture
 from tests.support.load import read_output
-from tests.support.process import (REPOSITORY, TIMEOUT, TIMEOUT_MS, Dealer, check_timing, free_ports, is_stopped, main,
+from tests.support.process import (BINARIES, REPOSITORY, TIMEOUT, TIMEOUT_MS, Dealer, Ring, check_timing, is_stopped, main,
                                    push_text, wait_until)
 
 PAGES = [REPOSITORY / "docs" / f"{name}.md" for name in ("guides/MONITORING", "reference/alarms", "reference/metrics")]
@@ -24,7 +24,7 @@ FEED_METRICS = ("connections", "waiting", "round", "answers_total", "bytes_total
 
 class Http(unittest.TestCase):
     def test_a_node_serves_health_status_and_its_page_and_answers_404_to_an_unknown_path(self):
-        with PageRing(1) as ring:
+        with Ring(BINARIES, 1, http=True) as ring:
             ring.wait_healthy()
             push_text(ring, 0, "counted")
             self.assertEqual(json.loads(ring.get("/status")[2])["sequence"], 1)
@@ -41,7 +41,7 @@ class Http(unittest.TestCase):
                 self.assertEqual(ring.get(path)[0], 200, path)
 
     def test_a_node_without_a_ring_lives_and_is_not_ready(self):
-        with PageRing(3) as ring:
+        with Ring(BINARIES, 3, http=True) as ring:
             ring.wait_healthy()
             for node in ring.nodes[1:]:
                 node.pause()
@@ -57,7 +57,7 @@ class Http(unittest.TestCase):
         # 127.0.0.2 is another address of this machine: who listens everywhere answers there, too.
         for bind, reached in ((None, False), ("*", True)):
             settings = {"ANEL_BIND": "*"} | ({"ANEL_HTTP_BIND": bind} if bind else {})
-            with self.subTest(bind=bind), PageRing(1, **settings) as ring:
+            with self.subTest(bind=bind), Ring(BINARIES, 1, settings=settings, http=True) as ring:
                 ring.wait_healthy()
                 self.assertEqual(ring.get("/healthz")[0], 200)
                 with socket.create_connection(("127.0.0.2", ring.nodes[0].port), timeout=TIMEOUT):
@@ -67,7 +67,7 @@ class Http(unittest.TestCase):
                 self.assertEqual(refused == 0, reached)
 
     def test_a_viewer_on_another_machine_needs_the_token(self):
-        with PageRing(1) as ring:
+        with Ring(BINARIES, 1, http=True) as ring:
             ring.wait_healthy()
             link = ring.anel("status", "--page", ring.data).stdout.strip()
             token = link.partition("?token=")[2]
@@ -100,7 +100,7 @@ class Http(unittest.TestCase):
             self.assertEqual([metrics[f"anel_http_{why}_total"] for why in ("without_token", "other_site", "malformed")], [16, 1, 1])
 
     def test_metrics_are_sound_documented_and_count(self):
-        with PageRing(1) as ring:
+        with Ring(BINARIES, 1, http=True) as ring:
             ring.wait_healthy()
             with Dealer(ring, 0, "counter", 7) as client:
                 client.hello()
@@ -129,15 +129,15 @@ class Http(unittest.TestCase):
         self.assertLessEqual(documented, set(re.findall(r"^# TYPE (anel_\w+)", text, re.MULTILINE)))
 
     def test_the_lap_of_the_token_is_timed(self):
-        with PageRing(3) as ring:
+        with Ring(BINARIES, 3, http=True) as ring:
             ring.wait_healthy()
             push_text(ring, 1, "a round")
             counts = [ring.metrics(node)["anel_lap_seconds_count"] for node in range(3)]
             self.assertGreater(sum(counts), 0, counts)
 
     def test_the_feed_tells_of_its_readers(self):
-        feed_port, = free_ports(1)
-        with PageRing(1, ANEL_FEED_PORT=str(feed_port)) as ring:
+        with Ring(BINARIES, 1, feeds=True, http=True) as ring:
+            feed_port = ring.feed_port(0)
             ring.wait_healthy()
             push_text(ring, 0, "for a reader")
             output = read_output(ring)
@@ -168,7 +168,7 @@ class Http(unittest.TestCase):
             self.assertEqual((figure("answers_total"), figure("bytes_total")), (1, len(output)))
 
     def test_the_picture_shows_the_whole_ring_from_any_node(self):
-        with PageRing(3) as ring:
+        with Ring(BINARIES, 3, http=True) as ring:
             ring.wait_healthy()
             until = functools.partial(wait_picture, ring.http[2])
             seen = until(lambda one: all(node["answers"] for node in one["nodes"]), "every node answers")
@@ -188,7 +188,7 @@ class Http(unittest.TestCase):
 
     def test_the_picture_shows_the_open_round_with_its_votes_and_bids(self):
         """With linger the message is gathered by a lap, whose last node is frozen."""
-        with PageRing(3, ANEL_LINGER_MS="100") as ring:
+        with Ring(BINARIES, 3, settings={"ANEL_LINGER_MS": "100"}, http=True) as ring:
             ring.wait_healthy()
             for node in range(3):
                 push_text(ring, node, "opens the node's session, which takes a lap of its own")
@@ -217,7 +217,7 @@ class Http(unittest.TestCase):
             until(rests, "the round is written, and the token rests with no bid")
 
     def test_many_browsers_and_a_frozen_node_cannot_keep_a_health_check_waiting(self):
-        with PageRing(2) as ring, contextlib.ExitStack() as connections:
+        with Ring(BINARIES, 2, http=True) as ring, contextlib.ExitStack() as connections:
             def connect():
                 return connections.enter_context(socket.create_connection(("127.0.0.1", ring.http[0]), timeout=TIMEOUT))
             ring.wait_healthy()
@@ -233,7 +233,7 @@ class Http(unittest.TestCase):
             self.assertEqual({browser.recv(12, socket.MSG_WAITALL) for browser in browsers}, {b"HTTP/1.1 200"})
 
     def test_a_node_that_has_lost_others_shows_them_to_a_browser_that_comes_later(self):
-        with PageRing(3) as ring:
+        with Ring(BINARIES, 3, http=True) as ring:
             ring.wait_healthy()
             for node in ring.nodes[:2]:
                 node.kill()
@@ -242,7 +242,7 @@ class Http(unittest.TestCase):
             self.assertEqual([(node["id"], node["answers"]) for node in seen["nodes"]], [(0, False), (1, False), (2, True)])
 
     def test_requests_that_never_end_cannot_keep_a_health_check_waiting(self):
-        with PageRing(1) as ring:
+        with Ring(BINARIES, 1, http=True) as ring:
             ring.wait_healthy()
             tasks = f"/proc/{ring.nodes[0].process.pid}/task"
             threads = len(os.listdir(tasks))
@@ -253,7 +253,7 @@ class Http(unittest.TestCase):
                 self.assertLess(len(os.listdir(tasks)), threads + 4, "requests get no threads of their own")
 
     def test_a_request_has_a_limit_of_time_and_of_size_and_a_bad_one_gets_a_line(self):
-        with PageRing(1) as ring:
+        with Ring(BINARIES, 1, http=True) as ring:
             def answer_to(request):
                 with socket.create_connection(("127.0.0.1", ring.http[0]), timeout=TIMEOUT) as one:
                     one.sendall(request)
@@ -270,7 +270,7 @@ class Http(unittest.TestCase):
                 wait_until(lambda: attack.cut > 0, "a request without an end is cut even if nobody else waits")
 
     def test_a_health_check_after_a_burst_of_unfinished_requests_is_answered_at_once(self):
-        with PageRing(1) as ring, contextlib.ExitStack() as connections:
+        with Ring(BINARIES, 1, http=True) as ring, contextlib.ExitStack() as connections:
             def ask(request):
                 one = connections.enter_context(socket.create_connection(("127.0.0.1", ring.http[0]), timeout=TIMEOUT))
                 one.sendall(request)

@@ -14,8 +14,7 @@ from zmq.utils.monitor import recv_monitor_message
 
 import anel
 from anel.key import read_key
-from tests.support.keys import RingWithKeys
-from tests.support.process import TIMEOUT, TIMEOUT_MS, free_ports, main, try_until, wait_until
+from tests.support.process import BINARIES, TIMEOUT, TIMEOUT_MS, Ring, free_ports, main, try_until, wait_until
 from tests.support.zmtp import Raw
 
 LONG_TIMEOUT = "--timeout", str(TIMEOUT)
@@ -23,7 +22,7 @@ LONG_TIMEOUT = "--timeout", str(TIMEOUT)
 
 class Keys(unittest.TestCase):
     def test_the_first_key_shuts_out_clients_that_have_none(self):
-        with RingWithKeys(nodes=2) as ring:
+        with Ring(BINARIES, nodes=2, feeds=True) as ring:
             ring.wait_healthy()
             with anel.Client(ring.addresses()) as old:
                 old.send("in time", timeout=TIMEOUT)
@@ -38,14 +37,14 @@ class Keys(unittest.TestCase):
                 wait_until(lambda: feed.read(0.1) is None and "this ring needs a key" in str(feed.last_error),
                            "the feed needs a key")
 
-            self.assertIn('"durable":1', ring.send("--key", ring.key("alice"), "by the command", seconds=TIMEOUT))
-            with anel.Client(ring.addresses(), key=ring.key("alice")) as client:
+            self.assertIn('"durable":1', ring.try_send("--key", ring.key_file("alice"), "by the command", seconds=TIMEOUT))
+            with anel.Client(ring.addresses(), key=ring.key_file("alice")) as client:
                 client.send("by the library")
-            self.assertIn("wrong_name", ring.send("--key", ring.key("alice"), "--id", "bob", "never", seconds=TIMEOUT))
-            with anel.Reader(ring.feed(0), key=ring.key("alice")) as feed:
+            self.assertIn("wrong_name", ring.try_send("--key", ring.key_file("alice"), "--id", "bob", "never", seconds=TIMEOUT))
+            with anel.Reader(ring.feed(0), key=ring.key_file("alice")) as feed:
                 wait_until(lambda: feed.read(TIMEOUT).payload == b"by the library", "Python reads with a key")
             self.assertIn("this ring needs a key", ring.anel("read", ring.feed(0)).stderr)
-            self.assertEqual(ring.anel("read", ring.feed(0), "--key", ring.key("alice"), "--raw", "-n", "1").stdout,
+            self.assertEqual(ring.anel("read", ring.feed(0), "--key", ring.key_file("alice"), "--raw", "-n", "1").stdout,
                              "by the library\n")
             payloads = ring.output().messages
             self.assertEqual([payloads.count(one) for one in (b"by the command", b"by the library", b"late", b"never")],
@@ -53,7 +52,7 @@ class Keys(unittest.TestCase):
 
     def test_a_node_that_the_network_can_push_to_says_so(self):
         for bind, warnings in ("localhost", 0), ("*", 1):
-            with self.subTest(bind), RingWithKeys(nodes=1, settings={"ANEL_BIND": bind}) as ring:
+            with self.subTest(bind), Ring(BINARIES, nodes=1, settings={"ANEL_BIND": bind}, feeds=True) as ring:
                 ring.wait_healthy()
                 self.assertEqual(ring.anel("status", "--timeout", str(TIMEOUT)).stdout.count(
                     "anyone on the network can write"), warnings)
@@ -62,7 +61,7 @@ class Keys(unittest.TestCase):
                 self.assertNotIn("anyone", ring.anel("status", *LONG_TIMEOUT, ring.data).stdout)
                 self.assertEqual(ring.log_tail(0).count("anyone who can reach"), warnings)
                 ring.anel_key("remove", "alice", "--open")
-                ring.wait_serves_everybody(0)
+                ring.wait_needs_no_keys(0)
                 wait_until(lambda: ring.log_tail(0).count("anyone who can reach") == 2 * warnings, "it warns again")
 
     def everybody_is_told(self, ring, words, key=None):
@@ -86,29 +85,27 @@ class Keys(unittest.TestCase):
             wait_until(lambda: feed.read(0.1) is None and words in str(feed.last_error), "the reader in Python says so")
 
     def test_programs_without_a_key_are_told_that_the_ring_needs_one(self):
-        with RingWithKeys(nodes=1) as ring:
-            ring.anel_key("new", "alice")
-            ring.wait_served("alice")
+        with Ring(BINARIES, nodes=1, feeds=True, keys=["alice"]) as ring:
             self.everybody_is_told(ring, "this ring needs a key")
             wait_until(lambda: "refused 127.0.0.1: this ring needs a key" in ring.log_tail(0, 100), "the log names them")
 
     def test_programs_with_a_key_are_told_that_the_ring_has_none(self):
-        with RingWithKeys(nodes=1) as ring:
+        with Ring(BINARIES, nodes=1, feeds=True) as ring:
             ring.wait_healthy()
             other = os.path.join(ring.folder, "other")
             os.mkdir(other)
             ring.anel("key", "new", "alice", other, cwd=ring.folder).check_returncode()
-            self.everybody_is_told(ring, "this ring has no keys", ring.key("alice"))
+            self.everybody_is_told(ring, "this ring has no keys", ring.key_file("alice"))
             wait_until(lambda: "refused 127.0.0.1: this ring has no keys" in ring.log_tail(0, 100), "the log names them")
 
     def test_the_folder_or_a_key_gives_the_status_and_the_folder_gives_nothing_else(self):
-        with RingWithKeys(nodes=2) as ring, RingWithKeys(nodes=1) as without_keys:
+        with Ring(BINARIES, nodes=2, feeds=True) as ring, Ring(BINARIES, nodes=1, feeds=True) as without_keys:
             ring.anel_key("new", "alice")
             for node in 0, 1:
                 ring.wait_needs_keys(node)
             ring.wait_healthy()
             without_keys.wait_healthy()
-            for access in (ring.data,), ("--key", ring.key("alice")):
+            for access in (ring.data,), ("--key", ring.key_file("alice")):
                 self.assertEqual(ring.anel("status", "--healthy", *LONG_TIMEOUT, *access).returncode, 0, access)
             self.assertRegex(ring.anel("doctor", ring.data, *LONG_TIMEOUT).stdout, r"ok +node 1 .*operational")
             self.assertEqual(without_keys.anel("status", "--healthy", *LONG_TIMEOUT, ring.data).returncode, 0)
@@ -121,21 +118,17 @@ class Keys(unittest.TestCase):
                 self.assertIn(b"may only ask for the status", client.recv())
 
     def test_a_node_whose_key_pair_is_replaced_serves_the_clients_of_the_new_one(self):
-        with RingWithKeys(nodes=1) as ring:
-            ring.anel_key("new", "alice")
-            ring.wait_served("alice")
+        with Ring(BINARIES, nodes=1, feeds=True, keys=["alice"]) as ring:
             other = pathlib.Path(ring.folder, "other")
             other.mkdir()
             ring.anel("key", "new", "bob", str(other), cwd=ring.folder).check_returncode()
             for name in "clients/bob.key", "server.key", "server.key_secret":
                 shutil.copy(other / ".anel" / name, os.path.join(ring.data, ".anel", name))
-            with anel.Client(ring.addresses(), key=ring.key("bob")) as client:
+            with anel.Client(ring.addresses(), key=ring.key_file("bob")) as client:
                 client.send("with the new key", timeout=30)
 
     def test_a_secret_half_that_is_gone_is_not_replaced_by_one_that_no_client_knows(self):
-        with RingWithKeys(nodes=1) as ring:
-            ring.anel_key("new", "alice")
-            ring.wait_served("alice")
+        with Ring(BINARIES, nodes=1, feeds=True, keys=["alice"]) as ring:
             secret = os.path.join(ring.data, ".anel", "server.key_secret")
             os.remove(secret)
             wait_until(lambda: f"cannot read {secret}" in ring.log_tail(0), "the node says so")
@@ -145,28 +138,24 @@ class Keys(unittest.TestCase):
             self.assertIn("server.key_secret is missing", ring.anel("doctor", ring.data).stdout)
 
     def test_strangers_with_many_addresses_cannot_hold_a_port_that_needs_keys(self):
-        with RingWithKeys(nodes=1, settings={"ANEL_MEMORY_BYTES": "256MiB"}) as ring, contextlib.ExitStack() as sockets:
-            ring.anel_key("new", "alice")
-            ring.wait_served("alice")
+        with Ring(BINARIES, nodes=1, settings={"ANEL_MEMORY_BYTES": "256MiB"}, keys=["alice"], feeds=True) as ring, \
+                contextlib.ExitStack() as sockets:
             for number in range(ring.status(0)["connections_max"]):
                 address = f"127.0.{1 + number // 200}.{1 + number % 200}"
                 sockets.enter_context(Raw(ring.nodes[0].port, greet=False, address=address))
             client = sockets.enter_context(ring.context.socket(zmq.DEALER))
             client.linger, client.reconnect_ivl = 0, -1  # it gets one try
-            read_key(ring.key("alice")).encrypt(client)
+            read_key(ring.key_file("alice")).encrypt(client)
             client.connect(f"tcp://127.0.0.1:{ring.nodes[0].port}")
             client.send(b"hello")
             self.assertTrue(client.poll(30_000))
 
     def test_every_kind_of_stranger_is_counted_and_logged(self):
-        http, = free_ports(1)
-        with RingWithKeys(nodes=1, settings={"ANEL_HTTP_PORT": str(http)}) as ring, contextlib.ExitStack() as sockets:
-            ring.anel_key("new", "alice")
-            ring.wait_served("alice")
+        with Ring(BINARIES, nodes=1, http=True, feeds=True, keys=["alice"]) as ring, contextlib.ExitStack() as sockets:
             node = ring.nodes[0]
 
             def counted(name):
-                with urllib.request.urlopen(f"http://127.0.0.1:{http}/metrics", timeout=30) as answer:
+                with urllib.request.urlopen(f"http://127.0.0.1:{ring.http[0]}/metrics", timeout=30) as answer:
                     return int(re.search(rf"^anel_{name}_total (\d+)", answer.read().decode(), re.MULTILINE)[1])
 
             def with_another_rings_key():
@@ -185,10 +174,7 @@ class Keys(unittest.TestCase):
             wait_until(lambda: "W node 0: refused " in ring.log_tail(0), "they are logged")
 
     def test_the_log_names_each_address_once_whatever_it_tries(self):
-        http, = free_ports(1)
-        with RingWithKeys(nodes=1, settings={"ANEL_HTTP_PORT": str(http)}) as ring:
-            ring.anel_key("new", "alice")
-            ring.wait_served("alice")
+        with Ring(BINARIES, nodes=1, http=True, feeds=True, keys=["alice"]) as ring:
             node = ring.nodes[0]
 
             def until_logged(address, port, greet):
@@ -206,7 +192,7 @@ class Keys(unittest.TestCase):
                 until_logged(address, int(node.environment["ANEL_FEED_PORT"]), greet=False)
 
             def without_token(address):
-                with Raw(http, greet=False, address=address) as stranger:
+                with Raw(ring.http[0], greet=False, address=address) as stranger:
                     stranger.socket.sendall(b"GET /?token=wrong HTTP/1.1\r\nHost: anel.example.org\r\n\r\n")
                     self.assertEqual(stranger.read_exactly(12), b"HTTP/1.1 401")
             tries = without_key, without_token, leaves_at_the_greeting
@@ -220,12 +206,12 @@ class Keys(unittest.TestCase):
                               ("3", "this ring needs a key, and the peer disconnected without presenting one")])
 
     def test_a_key_is_taken_away_and_others_stay(self):
-        with RingWithKeys(nodes=2) as ring:
+        with Ring(BINARIES, nodes=2, feeds=True) as ring:
             ring.anel_key("new", "alice")
             ring.anel_key("new", "bob")
             ring.anel_key("new", "reader", "--rights", "read")
-            bob = anel.Client(ring.addresses(), key=ring.key("bob"))
-            alice = anel.Client(ring.addresses(), key=ring.key("alice"))
+            bob = anel.Client(ring.addresses(), key=ring.key_file("bob"))
+            alice = anel.Client(ring.addresses(), key=ring.key_file("alice"))
             bob.send("from bob", timeout=30)
             alice.send("from alice", timeout=30)
             ring.anel_key("remove", "alice")
@@ -237,17 +223,17 @@ class Keys(unittest.TestCase):
                     client.close(1)
                 except anel.Error:
                     self.assertIs(client, alice)
-            self.assertIn("\"durable\":0", ring.send("--key", ring.key("reader"), "never"))
-            with anel.Reader(ring.feed(1), key=ring.key("reader")) as feed:
+            self.assertIn("\"durable\":0", ring.try_send("--key", ring.key_file("reader"), "never"))
+            with anel.Reader(ring.feed(1), key=ring.key_file("reader")) as feed:
                 wait_until(lambda: b"from bob" in feed.read(TIMEOUT).payload, "the reader gets the message")
 
             ring.stop()
             ring.start()
-            with anel.Client(ring.addresses(), key=ring.key("bob")) as client:
+            with anel.Client(ring.addresses(), key=ring.key_file("bob")) as client:
                 client.send("after a restart the nodes have the same key", timeout=30)
 
     def test_the_connections_of_a_key_end_with_it_although_they_are_idle(self):
-        with RingWithKeys(nodes=1) as ring, contextlib.ExitStack() as sockets:
+        with Ring(BINARIES, nodes=1, feeds=True) as ring, contextlib.ExitStack() as sockets:
             # A node remembers which key last spoke on each descriptor. If alice had connected before, a silent connection
             # could get that descriptor, and be closed before it has sent anything.
             ring.anel_key("new", "alice")
@@ -258,7 +244,7 @@ class Keys(unittest.TestCase):
                 """@return a socket of alice, and the monitor that tells when its connection ends"""
                 client = sockets.enter_context(ring.context.socket(zmq.DEALER))
                 client.linger, client.reconnect_ivl = 0, -1
-                read_key(ring.key("alice")).encrypt(client)
+                read_key(ring.key_file("alice")).encrypt(client)
                 events = sockets.enter_context(client.get_monitor_socket(zmq.EVENT_HANDSHAKE_SUCCEEDED | zmq.EVENT_DISCONNECTED))
                 sockets.callback(client.disable_monitor)
                 client.connect(f"tcp://127.0.0.1:{port}")
@@ -279,20 +265,21 @@ class Keys(unittest.TestCase):
                 self.assertTrue(events.poll(TIMEOUT_MS), "its first message ends a connection, whatever it says")
 
     def test_deleting_the_last_key_lets_nobody_in_and_only_open_does(self):
-        with RingWithKeys(nodes=1) as ring:
+        with Ring(BINARIES, nodes=1, feeds=True) as ring:
             ring.anel_key("new", "alice")
             ring.wait_needs_keys(0)
             os.remove(os.path.join(ring.data, ".anel", "clients", "alice.key"))
-            wait_until(lambda: "this key is not authorized" in ring.send("--key", ring.key("alice"), "late"), "alice is out")
+            wait_until(lambda: "this key is not authorized" in ring.try_send("--key", ring.key_file("alice"), "late"),
+                       "alice is out")
             ring.wait_needs_keys(0)
             wait_until(lambda: "so all clients are rejected" in ring.log_tail(0), "the node says so")
             self.assertIn("so all clients are rejected", ring.anel("key", "list", ring.data).stdout)
             ring.anel_key("new", "bob")
             ring.anel_key("remove", "bob", "--open")
-            ring.wait_serves_everybody(0)
+            ring.wait_needs_no_keys(0)
 
     def test_the_doctor_is_not_content_with_a_secret_key_that_others_can_read(self):
-        with RingWithKeys(nodes=1) as ring:
+        with Ring(BINARIES, nodes=1, feeds=True) as ring:
             ring.anel_key("new", "alice")
             secret = os.path.join(ring.data, ".anel", "server.key_secret")
             for mode, warned in (0o660, True), (0o604, True), (0o600, False):
@@ -301,7 +288,7 @@ class Keys(unittest.TestCase):
                 self.assertEqual(bool(re.search(f"(?m)^warn +secret key .*chmod 600 {secret}", told)), warned, told)
 
     def test_a_restore_lists_the_keys_that_it_brings_back(self):
-        with RingWithKeys(nodes=1) as ring:
+        with Ring(BINARIES, nodes=1, feeds=True) as ring:
             ring.wait_healthy()
             before, after = (os.path.join(ring.folder, name) for name in ("before", "after"))
             ring.anel("backup", ring.data, before).check_returncode()
@@ -312,10 +299,9 @@ class Keys(unittest.TestCase):
 
     def test_others_can_write_no_file_and_read_no_secret(self):
         self.addCleanup(os.umask, os.umask(0o022))
-        http, = free_ports(1)
-        with RingWithKeys(nodes=1, settings={"ANEL_HTTP_PORT": str(http), "ANEL_SEGMENT_BYTES": "64KiB"}) as ring:
+        with Ring(BINARIES, nodes=1, settings={"ANEL_SEGMENT_BYTES": "64KiB"}, http=True, feeds=True) as ring:
             ring.anel_key("new", "alice")
-            with anel.Client(ring.addresses(), key=ring.key("alice")) as client:
+            with anel.Client(ring.addresses(), key=ring.key_file("alice")) as client:
                 for _ in range(3):
                     client.send("x" * 500_000, timeout=30)
             ring.stop()
@@ -326,14 +312,14 @@ class Keys(unittest.TestCase):
         self.assertIn(".anel/index/1", modes)
 
     def test_a_key_with_a_rate_is_slowed_down_and_loses_nothing(self):
-        with RingWithKeys(nodes=1) as ring:
+        with Ring(BINARIES, nodes=1, feeds=True) as ring:
             ring.anel_key("new", "alice", "--rate", "500000")
             self.assertEqual(ring.anel("key", "list", ring.data).stdout,
                              "NAME   RIGHTS        BYTES/S  IDS\n"
                              "alice  push,read      500000  alice, alice/*\n")
             lines = [f"{number:01000}" for number in range(2000)]
             begun = time.monotonic()
-            done = ring.anel("send", "--quiet", "--key", ring.key("alice"), "-", input="\n".join(lines) + "\n")
+            done = ring.anel("send", "--quiet", "--key", ring.key_file("alice"), "-", input="\n".join(lines) + "\n")
             self.assertEqual(done.returncode, 0, done.stderr)
             # 2 MB take four seconds, less the first second's worth and the last batch.
             self.assertGreater(time.monotonic() - begun, 2.4)

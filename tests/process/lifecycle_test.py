@@ -6,8 +6,7 @@ import subprocess
 import time
 import unittest
 
-from tests.support.process import (BINARIES, IMPATIENT, TIMEOUT, Dealer, HttpRing, Ring, is_stopped, main, push_text,
-                                   wait_until)
+from tests.support.process import BINARIES, IMPATIENT, TIMEOUT, Dealer, Ring, is_stopped, main, push_text, wait_until
 
 
 class Life(unittest.TestCase):
@@ -91,10 +90,7 @@ class Life(unittest.TestCase):
             self.check_output(ring, acked)
 
     def test_a_ring_with_the_shipped_timeouts_goes_on_without_a_frozen_node(self):
-        class ShippedRing(Ring):
-            DEFAULTS = {}
-
-        with ShippedRing(BINARIES, nodes=3) as ring, Dealer(ring, 1, "client", 1) as client:
+        with Ring(BINARIES, nodes=3, settings={"ANEL_SILENCE_MS": None}) as ring, Dealer(ring, 1, "client", 1) as client:
             ring.wait_healthy()
             client.hello()
             self.push_until_acked(client, 1, [[1, b"before"]])
@@ -175,7 +171,7 @@ class Life(unittest.TestCase):
             self.check_output(ring, [b"while they sleep", b"awake"])
 
     def test_a_ring_that_has_lost_two_of_three_nodes_is_degraded_and_its_last_node_is_ready(self):
-        with HttpRing(BINARIES, nodes=3) as ring:
+        with Ring(BINARIES, nodes=3, http=True) as ring:
             ask = ("status", "--timeout", str(TIMEOUT), "--nodes", f"127.0.0.1:{ring.nodes[0].port}")
             ring.wait_healthy()
             self.assertIn("ring: healthy", ring.anel(*ask).stdout)

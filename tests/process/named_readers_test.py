@@ -10,7 +10,7 @@ import subprocess
 import urllib.request
 
 from tests.support.library_readers import READERS, anel
-from tests.support.process import REPOSITORY, TIMEOUT, free_ports, main, wait_until
+from tests.support.process import REPOSITORY, TIMEOUT, main, wait_until
 from tests.support.reading import ANEL, KnownRing, ReadingTest, lines, numbered, run
 
 BIG = [b"x" * 40_000]
@@ -84,8 +84,8 @@ class Named(ReadingTest):
                     kind(ring.feed(0), name="a/b")
 
     def test_a_reader_holds_back_retention_and_is_shown_everywhere(self):
-        port, = free_ports(1)
-        ring = self.enterContext(KnownRing(ANEL_RETENTION_BYTES="100KiB", ANEL_HTTP_PORT=str(port)))
+        ring = self.enterContext(KnownRing(http=True, ANEL_RETENTION_BYTES="100KiB"))
+        port, = ring.http
         self.must("read", ring.feed(0), "--reader", "billing")
         for _ in range(5):
             ring.write(BIG)

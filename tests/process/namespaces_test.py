@@ -8,9 +8,7 @@ import subprocess
 import tempfile
 import unittest
 
-from tests.support.keys import RingWithKeys
-from tests.support.process import (ANELD, BINARIES, TIMEOUT, HttpRing, Ring, enter_namespaces, free_ports, main,
-                                   push_text, wait_until)
+from tests.support.process import ANELD, BINARIES, TIMEOUT, Ring, enter_namespaces, free_ports, main, push_text, wait_until
 from tests.support.readers import ANEL
 from tests.support.reading import FORMATS, ReadingTest, exported, lines, numbered, payload_of
 
@@ -58,22 +56,22 @@ class Namespaces(unittest.TestCase):
         self.assertIn(f"{output} is a separate mount", run("read", output).stderr)
 
     def test_a_key_among_the_secrets_of_one_node_closes_the_ring_and_can_be_taken_away(self):
-        with RingWithKeys(nodes=2) as ring:
+        with Ring(BINARIES, nodes=2, feeds=True) as ring:
             ring.wait_healthy()
             self.assertEqual(ring.nodes[0].stop(), 0)
             ring.anel_key("new", "alice")
             ring.wait_needs_keys(1)  # or the port may close only after the next step has found it open
             public = shutil.move(os.path.join(ring.data, ".anel", "clients", "alice.key"), ring.folder)
             os.rmdir(os.path.join(ring.data, ".anel", "clients"))
-            ring.wait_serves_everybody(1)
+            ring.wait_needs_no_keys(1)
             mounted = ("mount -t tmpfs none /run && mkdir -p ${2%/*} && touch $2 && mount --bind $1 $2 && shift 2 && "
                        'exec "$@"')
             with_secret = ["unshare", "--mount", "sh", "-c", mounted, "sh", public, "/run/secrets/anel_clients/alice.key"]
             ring.nodes[0].command = [*with_secret, ANELD]
             ring.nodes[0].start()
             ring.wait_needs_keys(1)
-            alice = ("--nodes", f"127.0.0.1:{ring.nodes[0].port}", "--key", ring.key("alice"), "hello")
-            ring.wait_told('"durable":1', *alice)
+            alice = ("--nodes", f"127.0.0.1:{ring.nodes[0].port}", "--key", ring.key_file("alice"), "hello")
+            ring.wait_send_prints('"durable":1', *alice)
 
             def inside(*arguments):
                 done = subprocess.run([*with_secret, os.path.join(ring.binaries, "anel"), *arguments], cwd=ring.folder,
@@ -86,11 +84,11 @@ class Namespaces(unittest.TestCase):
             pathlib.Path(public).write_bytes(b"")
             self.assertIn("only 0 of 1 can be used", inside("doctor"))
             self.assertIn("alice has no key", inside("key", "remove", "alice"))
-            ring.wait_told("this key is not authorized", *alice)
+            ring.wait_send_prints("this key is not authorized", *alice)
             ring.wait_needs_keys(0)
 
     def test_the_rings_key_can_be_a_secret_that_is_mounted(self):
-        with RingWithKeys(nodes=1) as ring:
+        with Ring(BINARIES, nodes=1, feeds=True) as ring:
             ring.wait_healthy()
             self.assertEqual(ring.nodes[0].stop(), 0)
             ring.anel_key("new", "alice")
@@ -110,7 +108,7 @@ class Namespaces(unittest.TestCase):
             self.assertFalse(os.path.exists(own))
 
     def test_the_token_of_the_status_page_can_be_a_secret_that_is_mounted(self):
-        ring = HttpRing(BINARIES, nodes=1, settings={"ANEL_READ_ACCESS": "restricted"})
+        ring = Ring(BINARIES, nodes=1, settings={"ANEL_READ_ACCESS": "restricted"}, http=True)
         token = pathlib.Path(ring.folder, "secrets", "token")
         token.parent.mkdir()
         token.write_text("too short\n")

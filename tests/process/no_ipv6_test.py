@@ -17,10 +17,7 @@ class WithoutIpv6(unittest.TestCase):
     test_a_node_is_reached_over_ipv4 = addresses_test.Addresses.test_a_node_is_reached_over_ipv4
 
     def test_nodes_that_listen_at_the_second_address_find_each_other(self):
-        class Second(Ring):
-            def address(self, node):
-                return f"tcp://{SECOND}:{self.nodes[node].port}"
-        with Second(BINARIES, nodes=2, settings={"ANEL_BIND": SECOND}) as ring:
+        with Ring(BINARIES, nodes=2, settings={"ANEL_BIND": SECOND}, host=SECOND) as ring:
             ring.wait_healthy()
 
 

@@ -8,8 +8,7 @@ import random
 import urllib.parse
 
 from tests.support.process import SEED, TIMEOUT, main, wait_until
-from tests.support.reading import FORMATS, ReadingTest, change, held_at_open, json_rows
-from tests.support.search_view import SearchedRing
+from tests.support.reading import FORMATS, KnownRing, ReadingTest, change, held_at_open, json_rows
 
 ELSEWHERE = {"X-Forwarded-For": "192.0.2.1"}
 
@@ -39,7 +38,7 @@ class Results(ReadingTest):
         for output_format in FORMATS:
             dice = random.Random(f"{SEED} {output_format}")
             words = [b"alice ", b"ALICE", b"order-17 ", b'"Jos\\u00e9"', b"a+b&c=%", b"\n", b"\xff", b"." * 30_000]
-            ring = self.enterContext(SearchedRing(output_format, ANEL_COMPRESS="zstd"))
+            ring = self.enterContext(KnownRing(output_format, http=True, ANEL_COMPRESS="zstd"))
             for number in range(1, 31):
                 ring.write([b"".join(dice.choices(words, k=dice.randrange(4))) for _ in range(dice.randrange(1, 12))], f"shop/{number % 3}")
                 if number % 12 == 0:
@@ -61,12 +60,12 @@ class Results(ReadingTest):
                 self.assertLess(max(len(lines_of([step])) for step in found), 256 * 1024 + 130_000)
 
     def test_marks_cover_the_escapes_of_a_match(self):
-        ring = self.enterContext(SearchedRing())
+        ring = self.enterContext(KnownRing("jsonl", http=True))
         ring.write([rb'"Jos\u00e9" ' + "JOSÉ".encode()])
         self.assertEqual(next(steps(ring, text="josé", ignore_case=1))["messages"][0]["marks"], [[1, 10], [12, 17]])
 
     def test_gaps_and_damage_are_named_and_the_rest_is_searched(self):
-        ring = self.enterContext(SearchedRing())
+        ring = self.enterContext(KnownRing("jsonl", http=True))
         ring.fill(4)
         ring.file(1).unlink()
         ring.file(3).unlink()
@@ -77,7 +76,7 @@ class Results(ReadingTest):
             "the log starts at sequence 7; older messages were removed", "sequences 13 to 18 cannot be read", "sequences 21 to 22 cannot be read"])
 
     def test_a_bad_query_gets_one_line_and_an_empty_log_no_messages(self):
-        ring = self.enterContext(SearchedRing("classic"))
+        ring = self.enterContext(KnownRing("classic", http=True))
         self.assertEqual(lines_of(steps(ring)), b"")
         for query, why in (("text=%zz", "invalid parameter; allowed: text"), ("limit=0", "a positive number"), ("text=", "an empty pattern"),
                            ("since=2&until=1", "ends before it starts"), ("text=" + "x" * 4097, "the limit is 4096"), ("sender=a", "requires jsonl")):
@@ -85,7 +84,7 @@ class Results(ReadingTest):
             self.assertEqual((status, why in body, body.count("\n")), (400, True, 1), body)
 
     def test_stuck_searches_fill_a_short_queue_and_delay_neither_health_checks_nor_the_feed(self):
-        ring = self.enterContext(SearchedRing())
+        ring = self.enterContext(KnownRing("jsonl", http=True))
         ring.fill(2)
         with concurrent.futures.ThreadPoolExecutor(12) as pool, held_at_open(ring.file(2)) as wait_until_opened:
             first = pool.submit(ring.get, "/search/results?limit=50")
@@ -102,7 +101,7 @@ class Access(ReadingTest):
         return {ring.get(path, headers=headers)[0] for path in ("/search", "/search/results?text=very-secret")}
 
     def test_once_the_ring_has_keys_only_the_search_token_opens_the_view(self):
-        ring = self.enterContext(SearchedRing(ANEL_LOG="debug"))
+        ring = self.enterContext(KnownRing("jsonl", http=True, ANEL_LOG="debug"))
         page, search = bearer(ring.link("--page")), bearer(ring.link("--search"))
         self.assertEqual([self.statuses(ring, headers) for headers in ({}, ELSEWHERE, ELSEWHERE | page, ELSEWHERE | search)], [{200}, {401}, {200}, {200}])
         ring.anel_key("new", "alice")
@@ -120,12 +119,12 @@ class Access(ReadingTest):
         self.assertEqual([self.statuses(ring, headers) for headers in ({}, search, bearer(ring.link("--search")))], [{401}, {401}, {200}])
 
     def test_restricted_access_needs_the_search_token_even_without_keys(self):
-        ring = self.enterContext(SearchedRing(ANEL_READ_ACCESS="restricted"))
+        ring = self.enterContext(KnownRing("jsonl", http=True, ANEL_READ_ACCESS="restricted"))
         self.assertEqual([self.statuses(ring, bearer(ring.link(option))) for option in ("--page", "--search")], [{401}, {200}])
 
     def test_a_setting_turns_the_view_off(self):
         for setting, status in ("on", 200), ("off", 404):
-            with SearchedRing(ANEL_HTTP_SEARCH=setting) as ring:
+            with KnownRing("jsonl", http=True, ANEL_HTTP_SEARCH=setting) as ring:
                 self.assertEqual((self.statuses(ring), 'href="/search"' in ring.get("/")[2]), ({status}, setting == "on"))
                 self.assertEqual("ANEL_HTTP_SEARCH is off" in ring.get("/search")[2], setting == "off")
 

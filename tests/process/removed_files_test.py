@@ -8,8 +8,7 @@ import threading
 from concurrent.futures import ThreadPoolExecutor
 
 from tests.support.load import Load
-from tests.support.process import TIMEOUT, main, wait_until
-from tests.support.readers import RingWithFeeds
+from tests.support.process import BINARIES, TIMEOUT, Ring, main, wait_until
 from tests.support.reading import ReadingTest, exported, held_at_open, lines, numbered, payload_of, run
 
 
@@ -134,7 +133,7 @@ class Removal(ReadingTest):
         self.assertIn(b"removed: the 2 oldest", self.must("verify", ring.data))
 
     def test_a_busy_ring_and_all_who_read_it_go_on_while_each_file_is_removed_soon_after_its_end(self):
-        ring = RingWithFeeds(3, settings={"ANEL_OUTPUT_BYTES": "5000", "ANEL_OUTPUT_SECONDS_MIN": "0"})
+        ring = Ring(BINARIES, 3, settings={"ANEL_OUTPUT_BYTES": "5000", "ANEL_OUTPUT_SECONDS_MIN": "0"}, feeds=True)
         with ring, Load(ring, on_demand=True) as load, ThreadPoolExecutor() as pool:
             ring.wait_healthy()
             load.start_everywhere([0, 1, 2], filler=200)

@@ -15,8 +15,7 @@ import subprocess
 import tempfile
 import unittest
 
-from tests.support.keys import RingWithKeys
-from tests.support.process import BINARIES, REPOSITORY, SEED, TIMEOUT, free_ports, main, wait_until
+from tests.support.process import BINARIES, REPOSITORY, SEED, TIMEOUT, Ring, main, wait_until
 from tests.support.zmtp import speaks_curve
 
 # Every file of the data folder and of the backup must match one of these.
@@ -86,8 +85,8 @@ class WithHistory(unittest.TestCase):
     FORMAT = "jsonl"
 
     def setUp(self):
-        settings = {"ANEL_COMPRESS": "zstd", "ANEL_FORMAT": self.FORMAT, "ANEL_HTTP_PORT": str(free_ports(1)[0])}
-        self.ring = self.enterContext(RingWithKeys(nodes=1, settings=settings))
+        settings = {"ANEL_COMPRESS": "zstd", "ANEL_FORMAT": self.FORMAT}
+        self.ring = self.enterContext(Ring(BINARIES, nodes=1, settings=settings, http=True, feeds=True))
         self.node, self.top, self.data = self.ring.nodes[0], pathlib.Path(self.ring.folder), pathlib.Path(self.ring.data)
         self.acked = {}
         self.ring.wait_healthy()
@@ -112,7 +111,7 @@ class WithHistory(unittest.TestCase):
         self.send()
         self.must("backup", self.data, "older")
         self.ring.anel_key("remove", "carol")
-        os.remove(self.ring.key("carol"))
+        os.remove(self.ring.key_file("carol"))
         self.ring.anel_key("new", "carol")
         self.fill_file(3)
         self.must("settings", self.data, "--compress", "off", "--retention-days", 30)
@@ -152,13 +151,13 @@ class WithHistory(unittest.TestCase):
 
     def send(self, size=40):
         lines = [os.urandom(size // 2).hex() for _ in range(3)]
-        sequences = self.must("send", "--key", self.ring.key("alice"), "--timeout", TIMEOUT, "--sequences", *lines)
+        sequences = self.must("send", "--key", self.ring.key_file("alice"), "--timeout", TIMEOUT, "--sequences", *lines)
         self.acked.update(zip(map(int, sequences.split()), lines))
 
     def fill_file(self, number, compressed=True):
         self.send()
         self.send()
-        self.must("rotate", "--key", self.ring.key("rotate"), "--timeout", TIMEOUT)
+        self.must("rotate", "--key", self.ring.key_file("rotate"), "--timeout", TIMEOUT)
         done = f".anel/words2/{number}" if compressed else f".anel/index/{number + 1}"
         wait_until((self.data / done).exists, f"{done} exists")
 
@@ -241,7 +240,7 @@ class WithHistory(unittest.TestCase):
         self.assertEqual(served, {sequence: acked.get(sequence) for sequence in served})
         self.assertEqual(set(acked) - set(served) - set(unvouched), set(), self.transcript)
         self.assertTrue(speaks_curve(self.node.port), "the ring is open to everyone")
-        sequence = int(self.must("send", "--key", self.ring.key("alice"), "--timeout", TIMEOUT, "--sequences", "new"))
+        sequence = int(self.must("send", "--key", self.ring.key_file("alice"), "--timeout", TIMEOUT, "--sequences", "new"))
         self.assertGreater(sequence, max(acked), "a sequence was used again")
         self.node.stop()
 
@@ -426,7 +425,7 @@ class Journal(WithHistory):
 
     def test_a_resuming_sender_whose_session_is_lost_doubles_nothing_and_is_told_how_to_go_on(self):
         source = self.top / "lines"
-        send = ("send", "--key", self.ring.key("alice"), "--id", "alice", "--resume", "--file", source, "--state", "state",
+        send = ("send", "--key", self.ring.key_file("alice"), "--id", "alice", "--resume", "--file", source, "--state", "state",
                 "--timeout", TIMEOUT)
         self.restart()
         source.write_text("one\ntwo\n")

@@ -115,8 +115,8 @@ class Bounds(unittest.TestCase):
         return 0
 
     def test_no_reader_can_fill_the_memory_of_a_node(self):
-        feed, = free_ports(1)
-        with Ring(BINARIES, nodes=1, settings={**SMALL, "ANEL_FEED_PORT": str(feed)}) as ring:
+        with Ring(BINARIES, nodes=1, settings=SMALL, feeds=True) as ring:
+            feed = ring.feed_port(0)
             ring.wait_healthy()
             bound = ring.status(0)["memory_bytes_max"]
             sizes = []
@@ -195,8 +195,8 @@ class Bounds(unittest.TestCase):
                 wait_until(lambda: resident(node) < bound, "memory is within its bound")
 
     def test_readers_beyond_the_limit_are_cut(self):
-        feed, = free_ports(1)
-        with Ring(BINARIES, nodes=1, settings={**SMALL, "ANEL_FEED_PORT": str(feed)}) as ring:
+        with Ring(BINARIES, nodes=1, settings=SMALL, feeds=True) as ring:
+            feed = ring.feed_port(0)
             ring.wait_healthy()
             allowed = ring.status(0)["connections_max"] // 4
             crowd = [Raw(feed) for _ in range(allowed + 50)]

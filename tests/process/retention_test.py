@@ -8,7 +8,6 @@ import subprocess
 from tests.process.full_disk_test import SmallDisk
 from tests.support.load import Load, verify
 from tests.support.process import BINARIES, TIMEOUT, Ring, enter_namespaces, main, try_until, wait_until
-from tests.support.readers import RingWithFeeds
 from tests.support.reading import ANEL, ReadingTest, run
 
 MIB = 1024 * 1024
@@ -30,7 +29,7 @@ def text_bytes(ring):
 
 class Retention(ReadingTest):
     def test_a_ring_writes_many_times_its_disk_beside_a_reader_and_stays_within_its_limit(self):
-        with SmallDisk(24) as disk, RingWithFeeds(3, folder=disk.folder, settings=SETTINGS) as ring:
+        with SmallDisk(24) as disk, Ring(BINARIES, 3, folder=disk.folder, settings=SETTINGS, feeds=True) as ring:
             ring.wait_healthy()
             self.must("read", ring.feed(2), "--reader", "billing")
             with open(os.devnull, "wb") as nowhere:
@@ -71,7 +70,7 @@ class Retention(ReadingTest):
             links = subprocess.run(["ls", "-l", f"/proc/{node.process.pid}/fd"], capture_output=True, text=True, check=False)
             return re.findall(r"output.*\(deleted\)", links.stdout)
 
-        with RingWithFeeds(3, settings={"ANEL_RETENTION_BYTES": "64KiB"}) as ring:
+        with Ring(BINARIES, 3, settings={"ANEL_RETENTION_BYTES": "64KiB"}, feeds=True) as ring:
             ring.wait_healthy()
             self.must("read", ring.feed(1))
             for _ in range(6):

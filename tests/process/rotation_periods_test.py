@@ -4,7 +4,6 @@ import glob
 import os
 import unittest
 
-from tests.support.keys import RingWithKeys
 from tests.support.process import BINARIES, Output, Ring, main, open_bytes, try_until, wait_until
 
 
@@ -57,16 +56,16 @@ class Files(unittest.TestCase):
             self.assertRegex(done.stderr, r"^anel rotate: .*may not have been rotated\n$")
 
     def test_where_clients_have_keys_rotate_needs_its_own_and_says_so(self):
-        with RingWithKeys(nodes=1) as ring:
+        with Ring(BINARIES, nodes=1, feeds=True) as ring:
             ring.wait_healthy()
             for name in "rotate", "alice":
                 ring.anel_key("new", name)
             ring.wait_served("alice")
-            for key in [], ["--key", ring.key("alice")]:
+            for key in [], ["--key", ring.key_file("alice")]:
                 try_until(lambda seconds: "anel key new rotate" in ring.anel("rotate", "--timeout", str(seconds), *key).stderr,
                           "it is refused")
             self.assertEqual(len(files(ring)), 1)
-            self.must(ring, "rotate", "--key", ring.key("rotate"))
+            self.must(ring, "rotate", "--key", ring.key_file("rotate"))
             self.assertEqual(len(files(ring)), 2)
 
 

@@ -9,8 +9,8 @@ import signal
 import unittest
 
 from tests.support.load import Load, arm, check, read_output, verify
-from tests.support.process import IMPATIENT, Output, is_stopped, main, open_bytes, push_text, wait_until
-from tests.support.readers import ANEL, Program, RingWithFeeds
+from tests.support.process import BINARIES, IMPATIENT, Output, Ring, is_stopped, main, open_bytes, push_text, wait_until
+from tests.support.readers import ANEL, Program
 
 # Where a holder or whoever enters the new file may stand: before, in and behind everything that gives it its name.
 PLACES = ("output.prepared", "rotate.sealed", "grant.before_link", "grant.linked", "manifest.write", "output.before_rename",
@@ -21,10 +21,9 @@ def finished(ring):
     return sorted(glob.glob(os.path.join(ring.data, "output.0*.txt")))
 
 
-class RotatingRing(RingWithFeeds):
-    def __init__(self, nodes=3, **settings):
-        short_files = {"ANEL_OUTPUT_BYTES": "20000", "ANEL_OUTPUT_SECONDS_MIN": "0"}
-        super().__init__(nodes, settings=IMPATIENT | short_files | settings)
+def rotating_ring(nodes=3, **settings):
+    short_files = {"ANEL_OUTPUT_BYTES": "20000", "ANEL_OUTPUT_SECONDS_MIN": "0"}
+    return Ring(BINARIES, nodes, settings=IMPATIENT | short_files | settings, feeds=True)
 
 
 class Readers:
@@ -115,7 +114,7 @@ class Rotation(unittest.TestCase):
         self.kills_and_pauses(Makers)
 
     def kills_and_pauses(self, kind):
-        with RotatingRing() as ring, Load(ring) as load:
+        with rotating_ring() as ring, Load(ring) as load:
             ring.wait_healthy()
             with kind(ring) as readers:
                 load.start_everywhere([0, 1, 2], batch=5, filler=100, may_push=readers.keep_up)
@@ -151,7 +150,7 @@ class Rotation(unittest.TestCase):
                 self.one_place(place, "exit")
 
     def one_place(self, place, action):
-        with RotatingRing() as ring, Load(ring) as load:
+        with rotating_ring() as ring, Load(ring) as load:
             ring.wait_healthy()
             with Readers(ring) as readers:
                 load.start_everywhere([0, 1, 2], batch=5, filler=100, may_push=readers.keep_up)
@@ -188,7 +187,7 @@ class Rotation(unittest.TestCase):
             check(self, ring, load)
 
     def test_rotated_files_become_rows_while_the_ring_goes_on(self):
-        with RotatingRing(nodes=1, ANEL_OUTPUT_BYTES="2000") as ring:
+        with rotating_ring(nodes=1, ANEL_OUTPUT_BYTES="2000") as ring:
             ring.wait_healthy()
             rows = os.path.join(ring.folder, "rows")
             with Program(ring, "export", ANEL, "export", ring.data, rows, "--follow"):
@@ -205,7 +204,7 @@ class Rotation(unittest.TestCase):
                     self.assertEqual([json.loads(line)["message"] for line in lines], written)
 
     def test_removed_and_touched_files_are_named(self):
-        with RotatingRing(nodes=1, ANEL_OUTPUT_BYTES="2000") as ring:
+        with rotating_ring(nodes=1, ANEL_OUTPUT_BYTES="2000") as ring:
             ring.wait_healthy()
             for number in range(30):
                 push_text(ring, 0, f"message {number} " + "x" * 300)
@@ -241,7 +240,7 @@ class Rotation(unittest.TestCase):
             self.assertRegex(short.stderr, rf"^anel read: .*{why}.*\n$")
 
     def test_watch_closes_the_files_that_it_has_read(self):
-        with RotatingRing(nodes=1, ANEL_OUTPUT_BYTES="2000") as ring:
+        with rotating_ring(nodes=1, ANEL_OUTPUT_BYTES="2000") as ring:
             ring.wait_healthy()
             while len(finished(ring)) < 2:
                 push_text(ring, 0, "x" * 1000)

@@ -1,7 +1,6 @@
 """What goes into a ring comes out the same, byte for byte, by every way and in both formats."""
 
-from tests.support.process import main
-from tests.support.readers import RingWithFeeds
+from tests.support.process import BINARIES, Ring, main
 from tests.support.reading import FORMATS, KnownRing, json_rows
 from tests.support.round_trip import SHORT_FILES, RoundTrip, payloads, texts
 
@@ -11,7 +10,7 @@ class Exact(RoundTrip):
         messages = payloads()
         for output_format in FORMATS:
             settings = SHORT_FILES | {"ANEL_FORMAT": output_format}
-            with self.subTest(output_format), RingWithFeeds(3, settings=settings) as ring:
+            with self.subTest(output_format), Ring(BINARIES, 3, settings=settings, feeds=True) as ring:
                 ring.wait_healthy()
                 watches = [self.follow(ring, where, messages) for where in (ring.data, ",".join(ring.feeds()))]
                 self.push_through_kills(ring, messages, [ring.nodes[:1], ring.nodes, ring.nodes[1:2]])

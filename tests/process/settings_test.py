@@ -5,7 +5,7 @@ import pathlib
 import shutil
 import tempfile
 
-from tests.support.process import BINARIES, HttpRing, main, push_text, wait_until
+from tests.support.process import BINARIES, Ring, main, push_text, wait_until
 from tests.support.reading import ReadingTest, change, numbered, run
 from tests.support.signing import SigningTest
 
@@ -18,7 +18,7 @@ def warnings(ring, node=0):
 
 class Settings(ReadingTest):
     def test_a_node_goes_by_the_ledger_and_prints_the_command_for_what_it_was_given(self):
-        ring = HttpRing(BINARIES, nodes=3)
+        ring = Ring(BINARIES, nodes=3, http=True)
         ring.nodes[0].environment.update(ANEL_FORMAT="jsonl", ANEL_RETENTION_DAYS="1y")
         ring.nodes[2].environment.update(ANEL_FORMAT="classic", ANEL_RETENTION_BYTES="64k")
         others, ring.nodes = ring.nodes[1:], ring.nodes[:1]

@@ -5,8 +5,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 import anel
 from tests.support.slow_link import slow_link
-from tests.support.keys import RingWithKeys
-from tests.support.process import TIMEOUT, free_ports, main, wait_until
+from tests.support.process import BINARIES, TIMEOUT, Ring, free_ports, main, wait_until
 
 ROUND_TRIP = 1.0
 
@@ -14,14 +13,14 @@ ROUND_TRIP = 1.0
 class SlowLink(unittest.TestCase):
     def test_all_are_served(self):
         """They run at the same time, because each of them mostly waits."""
-        ring = self.enterContext(RingWithKeys(nodes=1))
+        ring = self.enterContext(Ring(BINARIES, nodes=1, feeds=True))
         ring.wait_healthy()
         for name in "far", "rotate":
             ring.anel_key("new", name)
-        key = ring.key("far")
+        key = ring.key_file("far")
         ring.wait_served("far")
         node = self.enterContext(slow_link(ring.nodes[0].port, ROUND_TRIP))
-        feed = self.enterContext(slow_link(int(ring.nodes[0].environment["ANEL_FEED_PORT"]), ROUND_TRIP))
+        feed = self.enterContext(slow_link(ring.feed_port(0), ROUND_TRIP))
         dead = f"127.0.0.1:{free_ports(1)[0]}"
 
         def command(*words):
@@ -33,7 +32,7 @@ class SlowLink(unittest.TestCase):
             command("send", "--key", key, "--nodes", f"{node},{dead}", "--timeout", str(TIMEOUT), "from a command")
 
         def rotate():
-            command("rotate", "--key", ring.key("rotate"), "--nodes", node, "--timeout", str(TIMEOUT))
+            command("rotate", "--key", ring.key_file("rotate"), "--nodes", node, "--timeout", str(TIMEOUT))
 
         def send_in_python():
             with anel.Client([node, dead], key=key) as client:

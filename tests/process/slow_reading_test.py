@@ -5,9 +5,8 @@ import os
 import pathlib
 import time
 
-from tests.support.http_ring import PageRing
 from tests.support.load import arm, read_output
-from tests.support.process import TIMEOUT, free_ports, is_stopped, main, wait_until
+from tests.support.process import BINARIES, TIMEOUT, Ring, is_stopped, main, wait_until
 from tests.support.reading import KnownRing, ReadingTest, held_at_open
 
 LONG_WORK_S = 2.5
@@ -47,13 +46,9 @@ class Slow(ReadingTest):
 
     def test_a_watch_tries_another_node_when_one_has_long_had_nothing_new(self):
         """On several machines, that one may be cut off from the others."""
-        ring = PageRing(2)
-        ports = free_ports(2)
-        for node, port in zip(ring.nodes, ports):
-            node.environment["ANEL_FEED_PORT"] = str(port)
-        with ring:
+        with Ring(BINARIES, 2, feeds=True, http=True) as ring:
             ring.wait_healthy()
-            self.start("watch", *(f"127.0.0.1:{port}" for port in ports))
+            self.start("watch", *ring.feeds())
             for node in 1, 0:
                 wait_until(lambda: ring.metrics(node)["anel_feed_waiting"] == 1, f"it waits at node {node}")
 

@@ -12,7 +12,6 @@ from tests.support.gateway import Gateway
 from tests.support.load import Load
 from tests.support.process import BINARIES, IMPATIENT, TIMEOUT, Dealer, Ring, is_stopped, main, open_bytes, push_text, wait_until
 from tests.support.reading import KnownRing, ReadingTest, run
-from tests.support.ring import HttpRing
 from tests.support.slow_disk import FOREVER, SlowDisk
 from tests.support.watched_process import Watched
 
@@ -39,7 +38,7 @@ class SlowSyncs(unittest.TestCase):
             self.assertRegex(log_of(ring.nodes[0]), r"slow storage: a sync took \d+\.\d s")
 
     def test_slow_acks_are_a_warning_that_names_the_node_and_fails_no_probe(self):
-        ring = HttpRing(BINARIES, nodes=3)
+        ring = Ring(BINARIES, nodes=3, http=True)
         disk = SlowDisk(*ring.nodes)
         disk.syncs_take(0.002)
 

@@ -3,25 +3,10 @@
 import os
 import subprocess
 
-from tests.support.process import BINARIES, Ring, free_ports, wait_until
+from tests.support.process import BINARIES, wait_until
 from tests.support.watched_process import Watched
 
 ANEL = os.path.join(BINARIES, "anel")
-
-
-class RingWithFeeds(Ring):
-    """Each node has a feed."""
-
-    def __init__(self, nodes, **options):
-        super().__init__(BINARIES, nodes=nodes, **options)
-        for node, port in zip(self.nodes, free_ports(nodes)):
-            node.environment["ANEL_FEED_PORT"] = str(port)
-
-    def feed(self, node):
-        return f"tcp://127.0.0.1:{self.nodes[node].environment['ANEL_FEED_PORT']}"
-
-    def feeds(self):
-        return [self.feed(node) for node in range(len(self.nodes))]
 
 
 class Program:

@@ -12,10 +12,11 @@ import pathlib
 import signal
 import subprocess
 import unittest
+import urllib.parse
 
 from tests.support.load import numbers_in
-from tests.support.process import TIMEOUT, Dealer, wait_until
-from tests.support.readers import ANEL, RingWithFeeds
+from tests.support.process import BINARIES, TIMEOUT, Dealer, Ring, wait_until
+from tests.support.readers import ANEL
 from tests.support.watched_process import Watched
 
 FORMATS = ("classic", "jsonl")
@@ -80,13 +81,13 @@ def held_at_open(path):
         yield lambda: wait_until(lambda: fcntl.fcntl(file, fcntl.F_GETLEASE) != fcntl.F_WRLCK, f"{path} is opened")
 
 
-class KnownRing(RingWithFeeds):
+class KnownRing(Ring):
     """One node, for which the test decides what each round and each file has."""
 
     instances = itertools.count(1)
 
-    def __init__(self, output_format="classic", **settings):
-        super().__init__(1, settings={"ANEL_FORMAT": output_format} | settings)
+    def __init__(self, output_format="classic", http=False, **settings):
+        super().__init__(BINARIES, 1, settings={"ANEL_FORMAT": output_format} | settings, feeds=True, http=http)
         self.rows = pathlib.Path(self.folder, "rows")
 
     def start(self):
@@ -102,6 +103,15 @@ class KnownRing(RingWithFeeds):
 
     def index(self, number):
         return pathlib.Path(self.data, ".anel", "index", str(number))
+
+    def search_url(self, **query):
+        return f"http://127.0.0.1:{self.http[0]}/search?{urllib.parse.urlencode(query)}"
+
+    def link(self, option):
+        """Returns the URL that `anel status --page` or `--search` prints."""
+        done = self.anel("status", option, self.data)
+        assert done.returncode == 0, done
+        return done.stdout.strip()
 
     def write(self, messages, client_id="writer"):
         """These messages in one round."""

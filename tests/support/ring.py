@@ -25,10 +25,12 @@ import msgpack
 import zmq
 import zmq.auth
 
-from tests.support.harness import TIMEOUT, TimedOut, wait_until
+from tests.support.harness import TIMEOUT, TimedOut, try_until, wait_until
 from tests.support.ports import free_ports
 from tests.support.watched_process import Watched, check_exits, reap
+from tests.support.zmtp import speaks_curve
 
+TIMEOUT_MS = TIMEOUT * 1000
 SEPARATOR = b"#" * 56
 # A ring of a test bears any silence, so that a node which gets no processor causes no view change. A test that wants the
 # others to go on without a frozen node gives it these settings, and must then expect a view change at any moment.
@@ -181,12 +183,22 @@ class Node:
 
 
 class Ring:
-    """`settings`: added to each node's environment, ANEL_LINGER_MS=50 say."""
+    """Starts its nodes when the `with` block begins, and kills them when it ends.
+
+    settings: environment variables for every node, such as {"ANEL_LINGER_MS": "50"}. None unsets one of DEFAULTS.
+    host:     the address at which the test connects to the nodes.
+    feeds:    gives each node a feed port.
+    http:     gives each node an HTTP port, and sets ANEL_NODES_EXPECTED so that a missing node is reported.
+    keys:     the names of client keys to create at the start. Each is used to send one message.
+    """
 
     DEFAULTS = {"ANEL_SILENCE_MS": "600000"}
 
-    def __init__(self, binaries, nodes=5, folder=None, settings=None):
+    def __init__(self, binaries, nodes=5, folder=None, settings=None, *, host="127.0.0.1", feeds=False, http=False, keys=()):
         self.binaries = os.path.abspath(binaries)
+        self.host = host
+        self.initial_keys = keys
+        self.http = free_ports(nodes) if http else []
         self.own_folder = folder is None
         self.folder = folder or tempfile.mkdtemp(prefix="anel-ring-")
         self.data = os.path.join(self.folder, "data")
@@ -198,7 +210,11 @@ class Ring:
             clean = {key: value for key, value in os.environ.items() if not key.startswith("ANEL_")}
             environment = dict(clean, ID=str(node), PORT=str(ports[node]), CLUSTER_PORT=str(ports[nodes + node]),
                                ANEL_DATA=self.data)
-            environment.update(self.DEFAULTS | (settings or {}))
+            if feeds:
+                environment["ANEL_FEED_PORT"] = str(*free_ports(1))
+            if http:
+                environment.update(ANEL_HTTP_PORT=str(self.http[node]), ANEL_NODES_EXPECTED=str(nodes))
+            environment.update({key: value for key, value in (self.DEFAULTS | (settings or {})).items() if value is not None})
             log = os.path.join(self.folder, f"node_{node}.log")
             self.nodes.append(Node(node, os.path.join(self.binaries, "aneld"), environment, log))
         self.context = zmq.Context()
@@ -207,6 +223,9 @@ class Ring:
     def __enter__(self):
         try:
             self.start()
+            for name in self.initial_keys:
+                self.anel_key("new", name)
+                self.wait_served(name)
         except BaseException:
             self.__exit__(*sys.exc_info())
             raise
@@ -259,11 +278,11 @@ class Ring:
 
     # --- checking -----------------------------------------------------------------------------------
     def address(self, node):
-        return f"tcp://127.0.0.1:{self.nodes[node].port}"
+        return f"tcp://{self.host}:{self.nodes[node].port}"
 
     def addresses(self):
         """For `anel --nodes`."""
-        return ",".join(f"127.0.0.1:{node.port}" for node in self.nodes)
+        return ",".join(f"{self.host}:{node.port}" for node in self.nodes)
 
     def status(self, node, seconds=TIMEOUT):
         """The node's status as a dict. None: the node has ended or is stopped, or has not answered in time."""
@@ -334,16 +353,17 @@ class Ring:
         assert restored.returncode == 0, restored.stdout + restored.stderr
         self.start()
 
+    # --- with feeds ---------------------------------------------------------------------------------
+    def feed_port(self, node):
+        return int(self.nodes[node].environment["ANEL_FEED_PORT"])
 
-class HttpRing(Ring):
-    """A ring whose nodes have HTTP ports, and know how many they are, so that they miss whoever ends."""
+    def feed(self, node):
+        return f"{self.address(node).rpartition(':')[0]}:{self.feed_port(node)}"
 
-    def __init__(self, binaries, nodes=5, folder=None, settings=None):
-        super().__init__(binaries, nodes, folder, settings)
-        self.http = free_ports(nodes)
-        for node, port in zip(self.nodes, self.http):
-            node.environment.update(ANEL_HTTP_PORT=str(port), ANEL_NODES_EXPECTED=str(nodes))
+    def feeds(self):
+        return [self.feed(node.id) for node in self.nodes if "ANEL_FEED_PORT" in node.environment]
 
+    # --- with HTTP ----------------------------------------------------------------------------------
     def get(self, path, node=0, method="GET", headers=None):
         """(status, headers, body) of an answer, whatever its status."""
         request = urllib.request.Request(f"http://127.0.0.1:{self.http[node]}{path}", method=method, headers=headers or {})
@@ -358,6 +378,48 @@ class HttpRing(Ring):
         answer = wait_until(lambda: (one := self.get("/metrics", node))[0] != 503 and one, "the node has time for metrics")
         lines = [line for line in answer[2].splitlines() if not line.startswith("#")]
         return {name: float(value) for name, value in (line.rsplit(" ", 1) for line in lines)}
+
+    # --- with keys ----------------------------------------------------------------------------------
+    def key_file(self, name):
+        return os.path.join(self.folder, f"{name}.key_secret")
+
+    def anel_key(self, *arguments):
+        done = self.anel("key", *arguments, self.data, cwd=self.folder)
+        assert done.returncode == 0, done
+
+    def try_send(self, *arguments, seconds=1):
+        """Runs `anel send` with this timeout, and returns everything it printed."""
+        done = self.anel("send", "--timeout", str(seconds), "--json", *arguments)
+        return done.stdout + done.stderr
+
+    def wait_send_prints(self, text, *arguments):
+        """Repeats `anel send` with these arguments until its output contains `text`."""
+        try_until(lambda seconds: text in self.try_send(*arguments, seconds=seconds), f"anel send prints {text}")
+
+    def wait_served(self, name):
+        """Waits until the ring has stored a message that was sent with this key."""
+        self.wait_send_prints('"durable":1', "--key", self.key_file(name), "in")
+
+    def wait_needs_keys(self, node):
+        wait_until(lambda: speaks_curve(self.nodes[node].port), f"node {node} needs keys")
+
+    def wait_needs_no_keys(self, node):
+        wait_until(lambda: speaks_curve(self.nodes[node].port) is False, f"node {node} needs no keys")
+        push_text(self, node, "hello")
+
+
+def push_text(ring, node, text):
+    """One plain text message, sent again only if it was refused. @return the ledger sequence."""
+    def attempt():
+        with ring.context.socket(zmq.DEALER) as client:
+            client.linger, client.reconnect_ivl = 0, 10
+            client.connect(ring.address(node))
+            client.send(text if isinstance(text, bytes) else text.encode())
+            if not client.poll(TIMEOUT_MS):
+                return None
+            answer = client.recv().split()
+            return int(answer[1]) if answer[0] == b"OK" else None
+    return wait_until(attempt, f"node {node} takes a message")
 
 
 def end_session(ring, client_id):

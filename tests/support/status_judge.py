@@ -105,7 +105,7 @@ class StatusJudge(threading.Thread):
     def end_of(self, feed):
         with self.ring.context.socket(zmq.DEALER) as reader:
             reader.linger = 0
-            reader.connect(f"tcp://{feed}")
+            reader.connect(feed)
             reader.send(msgpack.packb([1, "find", 0, 0, 0]))
             reply = msgpack.unpackb(reader.recv()) if reader.poll(2000) else []
         return reply[5] if reply[1:2] == ["bounds"] else 0

@@ -2,7 +2,7 @@
 
 import socket
 
-from tests.support.process import TIMEOUT
+from tests.support.harness import TIMEOUT
 
 GREETING = bytes.fromhex("ff00000000000000017f0300") + b"NULL".ljust(20, b"\0") + bytes(32)
 LONG, MORE, COMMAND = 2, 1, 4

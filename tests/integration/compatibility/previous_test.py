@@ -5,10 +5,9 @@ import pathlib
 import subprocess
 import unittest
 
-from tests.nats.cluster import find_server, ring_with_feeds
+from tests.nats.cluster import NatsRing, find_server
 from tests.integration.compatibility.users import Users
-from tests.support.process import BINARIES, IMPATIENT, TIMEOUT, main, wait_until
-from tests.support.readers import RingWithFeeds
+from tests.support.process import BINARIES, IMPATIENT, TIMEOUT, Ring, main, wait_until
 
 PREVIOUS = os.environ["ANEL_PREVIOUS"]
 # Each release must find archives that the other one has made.
@@ -74,14 +73,15 @@ class Upgrade:
 
 class OneMachine(Upgrade, unittest.TestCase):
     def setUp(self):
-        self.start(RingWithFeeds(3, settings=IMPATIENT | ROTATING))
+        self.start(Ring(BINARIES, 3, settings=IMPATIENT | ROTATING, feeds=True))
         self.feeds = self.ring.feeds()
 
 
 class SeveralMachines(Upgrade, unittest.TestCase):
     def setUp(self):
         find_server()
-        ring, self.feeds = ring_with_feeds(BINARIES, ROTATING)
+        ring = NatsRing(BINARIES, settings=ROTATING, feeds=True)
+        self.feeds = ring.feeds()
         self.start(ring)
 
 

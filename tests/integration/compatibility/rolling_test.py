@@ -5,10 +5,9 @@ import os
 import sys
 import unittest
 
-from tests.nats.cluster import find_server, ring_with_feeds
+from tests.nats.cluster import NatsRing, find_server
 from tests.integration.compatibility.users import Users
-from tests.support.process import BINARIES, IMPATIENT, TIMEOUT, main, open_bytes, push_text, wait_until
-from tests.support.readers import RingWithFeeds
+from tests.support.process import BINARIES, IMPATIENT, TIMEOUT, Ring, main, open_bytes, push_text, wait_until
 
 TODAY, LATER = (os.path.join(BINARIES, name) for name in ("aneld", "later_aneld"))
 
@@ -72,14 +71,15 @@ class Rolling:
 
 class OneMachine(Rolling, unittest.TestCase):
     def setUp(self):
-        self.ring = self.enterContext(RingWithFeeds(3, settings=IMPATIENT))
+        self.ring = self.enterContext(Ring(BINARIES, 3, settings=IMPATIENT, feeds=True))
         self.feeds = self.ring.feeds()
         self.ring.wait_healthy()
 
 
 class SeveralMachines(Rolling, unittest.TestCase):
     def setUp(self):
-        ring, self.feeds = ring_with_feeds(BINARIES)
+        ring = NatsRing(BINARIES, feeds=True)
+        self.feeds = ring.feeds()
         self.ring = self.enterContext(ring)
         self.ring.wait_healthy()
 

@@ -16,8 +16,8 @@ import anel
 import anel.aio
 import anel.logging
 from tests.support.harness import anel_commands, crc32c
-from tests.support.process import ANELD, REPOSITORY, TIMEOUT, wait_until
-from tests.support.readers import ANEL, RingWithFeeds
+from tests.support.process import ANELD, BINARIES, REPOSITORY, TIMEOUT, Ring, wait_until
+from tests.support.readers import ANEL
 
 FORMATS = ("classic", "jsonl")
 RING_MESSAGES = pathlib.Path(ANELD).with_name("ring_messages")
@@ -41,7 +41,7 @@ class Workplace:
     @contextlib.contextmanager
     def node(self, **settings):
         """A ring of one node on `data`. At the end it is killed."""
-        with RingWithFeeds(1, folder=str(self.path), settings=settings) as ring:
+        with Ring(BINARIES, 1, folder=str(self.path), settings=settings, feeds=True) as ring:
             ring.wait_healthy()
             yield ring
 

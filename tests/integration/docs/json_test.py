@@ -11,7 +11,7 @@ import subprocess
 import unittest
 
 from tests.integration.docs.common import BINARIES, REPOSITORY, TIMEOUT, free_ports, free_rows, wait_until
-from tests.support.ring import HttpRing, Ring, output_bytes  # after common, which says where it is
+from tests.support.ring import Ring, output_bytes  # after common, which says where it is
 
 PAGE = (REPOSITORY / "docs" / "reference" / "JSON.md").read_text(encoding="utf-8")
 SECTIONS = dict(re.findall(r"^### (.*)\n((?s:.*?))(?=^##|\Z)", PAGE, re.MULTILINE))
@@ -113,7 +113,7 @@ class Printed(unittest.TestCase):
 
     def test_the_page_has_the_fields_that_are_printed_and_no_others(self):
         settings = {"ANEL_FORMAT": "jsonl", "ANEL_MESSAGE_BYTES": "1024"}
-        self.ring = self.enterContext(HttpRing(BINARIES, nodes=1, settings=settings))
+        self.ring = self.enterContext(Ring(BINARIES, nodes=1, settings=settings, http=True))
         self.folder, self.data = pathlib.Path(self.ring.folder), self.ring.data
         self.nodes = ("--nodes", self.ring.addresses(), "--timeout", TIMEOUT)
         self.ring.wait_healthy()

@@ -16,7 +16,7 @@ import subprocess
 import sys
 import unittest
 
-from tests.support.process import BINARIES, REPOSITORY, TIMEOUT, HttpRing, enter_namespaces, main, skip_file, wait_until
+from tests.support.process import BINARIES, REPOSITORY, TIMEOUT, Ring, enter_namespaces, main, skip_file, wait_until
 
 TOOLS = pathlib.Path(REPOSITORY, "build/tools")
 PACKAGE = pathlib.Path(REPOSITORY, "ring/package/debian")
@@ -39,7 +39,7 @@ class Machine(unittest.TestCase):
     RELEASE = "bookworm"
 
     def setUp(self):
-        self.ring = self.enterContext(HttpRing(BINARIES, nodes=1))
+        self.ring = self.enterContext(Ring(BINARIES, nodes=1, http=True))
         self.ring.wait_healthy()
         self.folder, self.sent = pathlib.Path(self.ring.folder), []
         self.data, self.backup = pathlib.Path(self.ring.data), self.folder / "anel"

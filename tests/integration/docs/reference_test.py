@@ -10,7 +10,7 @@ import unittest
 
 from tests.integration.docs.common import BINARIES, REPOSITORY, TIMEOUT, wait_until
 from tests.support.harness import anel_commands
-from tests.support.ring import HttpRing
+from tests.support.ring import Ring
 
 REFERENCE = REPOSITORY / "docs" / "reference"
 GENERATED = re.compile(r"(?<=docs.reference -->\n).*(?=<!-- /generated -->)", re.DOTALL)
@@ -85,7 +85,7 @@ def exit_codes():
 
 
 def metrics():
-    with HttpRing(BINARIES, nodes=1) as ring:
+    with Ring(BINARIES, nodes=1, http=True) as ring:
         ring.wait_healthy()
         with open(f"{ring.data}/.anel/last-upload", "w", encoding="ascii") as file:  # as the off-site script does
             file.write("0\n")

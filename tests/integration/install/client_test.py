@@ -9,7 +9,6 @@ import tempfile
 import unittest
 
 from tests.support.harness import BINARIES, REPOSITORY
-from tests.support.keys import RingWithKeys
 from tests.support.killed_nodes import push_while_nodes_die
 from tests.support.ports import free_ports
 from tests.support.ring import Ring
@@ -51,10 +50,10 @@ class Installed(unittest.TestCase):
             self.assertEqual(ring.stop(), [0])
 
     def use_keys(self, push, read):
-        with RingWithKeys(1) as ring:
+        with Ring(BINARIES, 1, feeds=True) as ring:
             ring.wait_healthy()
             ring.anel_key("new", "tea")
-            with_key = dict(os.environ, ANEL_KEY=ring.key("tea"))
+            with_key = dict(os.environ, ANEL_KEY=ring.key_file("tea"))
             run(push, ring.addresses(), "tea", input="green\n", env=with_key)
             with self.assertRaisesRegex(AssertionError, "(?s)ended with 1.*wrong_name"):
                 run(push, ring.addresses(), "coffee", input="black\n", env=with_key)

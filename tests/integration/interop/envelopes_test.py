@@ -8,8 +8,7 @@ import zmq
 
 from tests.integration.interop.shared_ring import SharedRing
 from tests.support.harness import BINARIES
-from tests.support.ports import free_ports
-from tests.support.ring import HttpRing, wait_until
+from tests.support.ring import Ring, wait_until
 
 CORRELATE = (zmq.REQ_RELAXED, zmq.REQ_CORRELATE)
 
@@ -17,12 +16,10 @@ CORRELATE = (zmq.REQ_RELAXED, zmq.REQ_CORRELATE)
 class Envelopes(SharedRing):
     @classmethod
     def setUpClass(cls):
-        ring = HttpRing(BINARIES, nodes=1)
-        ring.nodes[0].environment["ANEL_FEED_PORT"] = str(free_ports(1)[0])
-        cls.share(ring)
+        cls.share(Ring(BINARIES, nodes=1, feeds=True, http=True))
         cls.proxies = zmq.Context()
         cls.clients = cls.ring.address(0)
-        cls.feed = f"tcp://127.0.0.1:{cls.ring.nodes[0].environment['ANEL_FEED_PORT']}"
+        cls.feed = cls.ring.feed(0)
 
     @classmethod
     def tearDownClass(cls):

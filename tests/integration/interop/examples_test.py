@@ -15,9 +15,7 @@ import unittest
 
 import anel
 from tests.support.harness import BINARIES, REPOSITORY, TIMEOUT, skip_file
-from tests.support.keys import RingWithKeys
 from tests.support.killed_nodes import push_while_nodes_die
-from tests.support.readers import RingWithFeeds
 from tests.support.ring import Dealer, Ring, wait_until
 
 LANGUAGE = sys.argv.pop(1)
@@ -59,7 +57,7 @@ def prepare(commands):
 
 def ring_with_keys(test):
     """Returns a ring on which `tea` and `coffee` have keys, and the key `revoked` has been removed."""
-    ring = test.enterContext(RingWithKeys(1))
+    ring = test.enterContext(Ring(BINARIES, 1, feeds=True))
     ring.wait_healthy()
     ring.anel_key("new", "revoked")
     ring.anel_key("new", "coffee")
@@ -71,7 +69,7 @@ def ring_with_keys(test):
 
 def check_warns_about_keys(test, ring, command):
     """The program keeps trying if its key is missing or revoked, but has to say so."""
-    errors = {key: pathlib.Path(ring.folder, f"errors-{len(key)}") for key in ("", ring.key("revoked"))}
+    errors = {key: pathlib.Path(ring.folder, f"errors-{len(key)}") for key in ("", ring.key_file("revoked"))}
     for key, path in errors.items():
         with path.open("wb") as file:
             program = test.enterContext(subprocess.Popen(command, stdin=subprocess.PIPE, stderr=file, cwd=FOLDER / "example",
@@ -104,13 +102,13 @@ class Sender(unittest.TestCase):
 
     def test_the_example_uses_a_key_or_says_why_not(self):
         ring = ring_with_keys(self)
-        done = self.push(ring.addresses(), ring.key("tea"))
+        done = self.push(ring.addresses(), ring.key_file("tea"))
         if LANGUAGE == "Java":
             self.assert_fails(done, "does not support CURVE.*anel send -")
-            done = ring.anel("send", "--key", ring.key("tea"), "-", input="one\n")
+            done = ring.anel("send", "--key", ring.key_file("tea"), "-", input="one\n")
         else:
-            self.assert_fails(self.push(ring.addresses(), ring.key("coffee")), "wrong_name")
-            self.assert_fails(self.push(ring.addresses(), ring.key("absent")), "(?i)no such file")
+            self.assert_fails(self.push(ring.addresses(), ring.key_file("coffee")), "wrong_name")
+            self.assert_fails(self.push(ring.addresses(), ring.key_file("absent")), "(?i)no such file")
             self.assert_fails(self.push(ring.addresses(), os.devnull), "ANEL_KEY|key file")
         self.assertEqual(done.returncode, 0, done.stderr)
         check_warns_about_keys(self, ring, self.command(ring.addresses()))
@@ -118,7 +116,7 @@ class Sender(unittest.TestCase):
 
     @unittest.skipIf(LANGUAGE == "Python", "the library warns and tries the other nodes")
     def test_the_example_exits_with_the_reason_at_a_feed_port(self):
-        with RingWithFeeds(1) as ring:
+        with Ring(BINARIES, 1, feeds=True) as ring:
             ring.wait_healthy()
             self.assert_fails(self.push(ring.feed(0).removeprefix("tcp://")), "refused: .*feed")
 
@@ -152,7 +150,7 @@ class Consumer(unittest.TestCase):
         prepare(installing)
 
     def setUp(self):
-        self.ring = self.enterContext(RingWithFeeds(2, settings={"ANEL_FORMAT": "jsonl"}))
+        self.ring = self.enterContext(Ring(BINARIES, 2, settings={"ANEL_FORMAT": "jsonl"}, feeds=True))
         self.ring.wait_healthy()
         self.cursor, self.printed = (pathlib.Path(self.ring.folder, name) for name in ("cursor", "printed"))
         self.feeds, self.lines = ",".join(self.ring.feeds()).replace("tcp://", ""), []
@@ -201,7 +199,7 @@ class Consumer(unittest.TestCase):
         ring = ring_with_keys(self)
         feed = ring.feed(0).removeprefix("tcp://")
         check_warns_about_keys(self, ring, [*self.running[:-2], feed, self.cursor])
-        self.start(feed, ring.key("tea"))
+        self.start(feed, ring.key_file("tea"))
         wait_until(lambda: self.printed.read_text().startswith("1 in\n"), "the consumer prints the first message")
 
     def test_the_consumer_exits_with_the_reason_at_another_ring_or_at_a_client_port(self):

@@ -18,7 +18,7 @@ import zmq
 from tests.support.harness import BINARIES, REPOSITORY, SEED, TIMEOUT, wait_until
 from tests.support.library_readers import MICROSECOND, READERS, TextReader, anel
 from tests.support.ports import free_ports
-from tests.support.ring import IMPATIENT, Dealer, HttpRing
+from tests.support.ring import IMPATIENT, Dealer, Ring
 
 PACKAGE = REPOSITORY / "client" / "python"
 EXAMPLE = REPOSITORY / "client" / "example"
@@ -27,11 +27,8 @@ WITH_PACKAGE = dict(os.environ, PYTHONPATH=str(PACKAGE))
 
 class WithARing(unittest.TestCase):
     def start(self, nodes=1, **settings):
-        self.ring = HttpRing(BINARIES, nodes, settings=settings)
-        ports = free_ports(nodes)
-        for node, port in zip(self.ring.nodes, ports):
-            node.environment["ANEL_FEED_PORT"] = str(port)
-        self.feeds = ",".join(f"127.0.0.1:{port}" for port in ports)
+        self.ring = Ring(BINARIES, nodes, settings=settings, feeds=True, http=True)
+        self.feeds = ",".join(f"127.0.0.1:{self.ring.feed_port(node)}" for node in range(nodes))
         self.enterContext(self.ring).wait_healthy()
 
     def push(self, *payloads):

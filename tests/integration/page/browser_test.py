@@ -10,8 +10,7 @@ import shutil
 import time
 import unittest
 
-from tests.support.http_ring import PageRing
-from tests.support.process import main, push_text, skip_file, wait_until
+from tests.support.process import BINARIES, Ring, main, push_text, skip_file, wait_until
 from tests.support.ring import Dealer
 
 if not shutil.which("chromium") or not importlib.util.find_spec("websocket"):
@@ -27,7 +26,7 @@ VIEWS = "document.getElementById('views')?.textContent"
 class Page(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
-        cls.ring = PageRing(5)
+        cls.ring = Ring(BINARIES, 5, http=True)
         cls.addClassCleanup(lambda: cls.ring.__exit__(None, None, None))
         cls.ring.start()
         cls.ring.wait_healthy()
@@ -142,7 +141,7 @@ class Page(unittest.TestCase):
         self.until(f"/node 2 joined/i.test({since})", "the reason is told")
 
     def test_a_frozen_node_is_named_as_dropped(self):
-        with PageRing(3, ANEL_SILENCE_MS="0") as ring:  # the shared ring would wait for it
+        with Ring(BINARIES, 3, settings={"ANEL_SILENCE_MS": "0"}, http=True) as ring:  # the shared ring would wait for it
             ring.wait_healthy()
             self.browser.open(f"http://127.0.0.1:{ring.http[1]}/")
             ring.nodes[0].pause()
@@ -265,7 +264,8 @@ class Page(unittest.TestCase):
     def test_the_last_round_matches_the_ledger_and_names_its_writer(self):
         """The linger usually puts all messages in one round, but the expectations come from whatever was written."""
         for output_format, each in ("classic", 1), ("jsonl", 4):
-            with self.subTest(output_format), PageRing(3, ANEL_FORMAT=output_format, ANEL_LINGER_MS="300") as ring:
+            settings = {"ANEL_FORMAT": output_format, "ANEL_LINGER_MS": "300"}
+            with self.subTest(output_format), Ring(BINARIES, 3, settings=settings, http=True) as ring:
                 ring.wait_healthy()
                 self.browser.open(f"http://127.0.0.1:{ring.http[1]}/")
                 self.until("document.querySelectorAll('.member').length === 3 && !at('last_none').hidden", "there is no round")

@@ -10,8 +10,7 @@ import urllib.error
 import urllib.parse
 import urllib.request
 
-from tests.support.http_ring import PageRing
-from tests.support.process import REPOSITORY, Dealer, free_ports, main, push_text, skip_file, wait_until
+from tests.support.process import BINARIES, REPOSITORY, Dealer, Ring, free_ports, main, push_text, skip_file, wait_until
 
 OBSERVE = REPOSITORY / "compose" / "observe"
 TOOLS = REPOSITORY / "build" / "tools" / "usr" / "bin"
@@ -97,7 +96,7 @@ class Prometheus:
 class Observe(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
-        with PageRing(1) as ring:
+        with Ring(BINARIES, 1, http=True) as ring:
             ring.wait_healthy()
             with open(f"{ring.data}/.anel/last-upload", "w", encoding="ascii") as file:
                 file.write("0\n")
@@ -116,7 +115,7 @@ class Observe(unittest.TestCase):
         self.assertEqual(asked - self.names, set(), query)
 
     def test_prometheus_finds_no_fault_in_the_metrics(self):
-        with PageRing(1) as ring:
+        with Ring(BINARIES, 1, http=True) as ring:
             ring.wait_healthy()
             push_text(ring, 0, "counted")
             self.assertEqual(run_tool(self, PROMTOOL, "check", "metrics", input=ring.get("/metrics")[2]), "")
@@ -150,7 +149,7 @@ class Observe(unittest.TestCase):
         self.assertEqual(len(targets), 5)
 
     def test_a_real_prometheus_draws_the_dashboard_and_sounds_the_alarms_of_a_killed_node(self):
-        with PageRing(3) as ring:
+        with Ring(BINARIES, 3, http=True) as ring:
             ring.wait_healthy()
             targets = [f"127.0.0.1:{port}" for port in ring.http]
             with Prometheus(ring) as prometheus, Dealer(ring, 0, "counted", 7) as client:

@@ -8,8 +8,7 @@ import sys
 FOLDER = os.path.abspath(sys.argv[1]) if len(sys.argv) > 1 else sys.exit(__doc__)
 
 from tests.integration.page.browser import Browser
-from tests.support.http_ring import PageRing
-from tests.support.process import BINARIES, wait_until
+from tests.support.process import BINARIES, Ring, wait_until
 
 WIDTH, HEIGHT = 1200, 1610
 SHOWN_AFTER_S = 55  # the charts show one minute, and are almost full by then
@@ -35,7 +34,7 @@ def take(ring):
 
 
 if __name__ == "__main__":
-    with PageRing(5, ANEL_LINGER_MS="800") as ring:
+    with Ring(BINARIES, 5, settings={"ANEL_LINGER_MS": "800"}, http=True) as ring:
         ring.wait_healthy()
         people = clients(ring)
         try:

@@ -9,8 +9,7 @@ import unittest
 import urllib.error
 import urllib.request
 
-from tests.support.http_ring import PageRing
-from tests.support.process import REPOSITORY, free_ports, main, skip_file, wait_until
+from tests.support.process import BINARIES, REPOSITORY, Ring, free_ports, main, skip_file, wait_until
 
 CADDY = os.path.join(REPOSITORY, "build", "tools", "usr", "bin", "caddy")
 # Its certificate comes from an authority of its own, it changes nothing on this machine, and needs no port below 1024.
@@ -56,7 +55,7 @@ class Proxy(unittest.TestCase):
             return None  # not yet
 
     def test_a_browser_elsewhere_sees_the_page_after_it_opened_the_link_once(self):
-        with PageRing(1) as ring:
+        with Ring(BINARIES, 1, http=True) as ring:
             ring.wait_healthy()
             proxy = self.start_caddy(ring.http[0])
             wait_until(lambda: self.status(f"{proxy}/readyz") == 200, "the proxy answers")

@@ -7,8 +7,7 @@ import pathlib
 import shutil
 
 from tests.support.process import main, skip_file, wait_until
-from tests.support.reading import ReadingTest, held_at_open, json_rows
-from tests.support.search_view import SearchedRing
+from tests.support.reading import KnownRing, ReadingTest, held_at_open, json_rows
 
 if not shutil.which("chromium") or not importlib.util.find_spec("websocket"):
     skip_file("chromium or python3-websocket is not installed")
@@ -23,7 +22,7 @@ MARKUP = '<img src="/x" onerror="document.title=1"><b>bold</b> \u202e'.encode()
 class SearchView(ReadingTest):
     @classmethod
     def setUpClass(cls):
-        cls.ring = cls.enterClassContext(SearchedRing())
+        cls.ring = cls.enterClassContext(KnownRing("jsonl", http=True))
         cls.ring.write([b"the oldest message"], "sshd")
         cls.ring.rotate()
         for order in range(60):
@@ -65,12 +64,12 @@ class SearchView(ReadingTest):
             self.browser.picture(os.path.join(PICTURES, name + ".png"), whole=False)
 
     def test_a_typed_search_shows_the_newest_matches_then_more_and_goes_into_the_url(self):
-        self.open(self.ring.url(), "The newest 50")
+        self.open(self.ring.search_url(), "The newest 50")
         self.browser.call("Input.insertText", text="josé")
         self.click("[name=ignore_case]")
         self.browser.press("Enter", text="\r")
         self.browser.until("document.querySelectorAll('mark').length === 50", "the matches are highlighted")
-        self.assertEqual(self.browser.ask("location.href"), self.ring.url(text="josé", ignore_case=1))
+        self.assertEqual(self.browser.ask("location.href"), self.ring.search_url(text="josé", ignore_case=1))
         self.assertEqual(set(self.texts("mark")), {r"Jos\u00e9"})
         self.click("#more")
         self.wait_for("Found 60 messages")
@@ -79,7 +78,7 @@ class SearchView(ReadingTest):
         self.wait_for("The newest 50")
 
     def test_a_click_lays_out_json_without_changing_it_and_shows_the_neighbors(self):
-        self.open(self.ring.url(text="tea, green", sender="orders/*"), "The newest 50")
+        self.open(self.ring.search_url(text="tea, green", sender="orders/*"), "The newest 50")
         self.open_result(2)
         self.assertEqual(self.texts(".whole pre"), [json.dumps(json.loads(EVENT % 58), indent=2)])
         self.assertEqual(self.texts(".whole pre mark"), ["tea, green"])
@@ -88,35 +87,35 @@ class SearchView(ReadingTest):
         self.look("search-desktop")
 
     def test_payloads_are_only_text_and_a_match_deep_in_a_message_is_shown(self):
-        self.open(self.ring.url(sender="sshd"), "Found 5")
+        self.open(self.ring.search_url(sender="sshd"), "Found 5")
         self.open_result(4)
         self.assertEqual(self.texts(".whole pre"), [MARKUP.decode().replace("\u202e", r"\u202e")])
         self.assertEqual((self.texts("#results img, #results b"), self.texts("summary .text")[2]), ([], "\ufffd binary"))
-        self.open(self.ring.url(text="needle"), "Found 1 message")
+        self.open(self.ring.search_url(text="needle"), "Found 1 message")
         self.assertRegex(self.texts("summary .text")[0], "^…x{59} needle y+…$")
 
     def test_a_period_in_a_link_is_in_utc_and_includes_its_last_minute(self):
         time = json_rows(self.must("read", self.ring.data, "--json", "--count", 1))[0]["time"]
         minute = time[:16] + "Z"
-        self.open(self.ring.url(text="oldest", since=minute, until=minute), "Found 1 message")
-        self.assertEqual(self.browser.ask("location.href"), self.ring.url(text="oldest", since=minute, until=minute))
+        self.open(self.ring.search_url(text="oldest", since=minute, until=minute), "Found 1 message")
+        self.assertEqual(self.browser.ask("location.href"), self.ring.search_url(text="oldest", since=minute, until=minute))
         local_hours = [self.texts("summary time")[0][11:13], self.browser.ask("document.querySelector('[name=since]').value")[11:13]]
         self.assertEqual(set(map(int, local_hours)), {(int(time[11:13]) - 3) % 24})
-        self.open(self.ring.url(until="2020-01-01T00:00Z"), "Found 0 messages")
-        self.browser.open(self.ring.url(since="soon"))
+        self.open(self.ring.search_url(until="2020-01-01T00:00Z"), "Found 0 messages")
+        self.browser.open(self.ring.search_url(since="soon"))
         self.browser.until("document.getElementById('problems')?.textContent.includes('allowed: a time such as')", "the link is refused")
 
     def test_the_download_has_all_matches_as_the_command_prints_them(self):
         folder = pathlib.Path(self.ring.folder, "downloads")
         self.browser.browser_call("Browser.setDownloadBehavior", behavior="allow", downloadPath=str(folder))
-        self.open(self.ring.url(text="n"), "The newest 50")
+        self.open(self.ring.search_url(text="n"), "The newest 50")
         self.click("#download")
         wait_until((folder / "anel-search.jsonl").exists, "the file is saved")
         self.assertEqual((folder / "anel-search.jsonl").read_bytes(), self.must("read", self.ring.data, "--json", "--grep", "n"))
 
     def test_a_long_search_shows_its_progress_and_can_be_stopped_and_continued(self):
         with held_at_open(self.ring.file(1)) as wait_until_opened:
-            self.open(self.ring.url(text="oldest"), "Searching: ")
+            self.open(self.ring.search_url(text="oldest"), "Searching: ")
             wait_until_opened()
             self.assertTrue(self.browser.ask("document.getElementById('progress').checkVisibility()"))
             self.look("search-running")
@@ -128,7 +127,7 @@ class SearchView(ReadingTest):
     def test_a_phone_needs_no_sideways_scrolling(self):
         self.browser.screen(360, 740, phone=True)
         self.browser.prefer(color_scheme="dark")
-        self.open(self.ring.url(text="denied"), "The newest 50")
+        self.open(self.ring.search_url(text="denied"), "The newest 50")
         self.look("search-phone")
         self.open_result(1)
         self.assertEqual(self.browser.ask("document.documentElement.scrollWidth"), 360)
@@ -136,16 +135,16 @@ class SearchView(ReadingTest):
         self.look("search-phone-message")
 
     def test_two_rings_with_keys_stay_open_side_by_side_and_no_link_keeps_the_token(self):
-        rings = [self.enterContext(SearchedRing()) for _ in range(2)]
+        rings = [self.enterContext(KnownRing("jsonl", http=True)) for _ in range(2)]
         for ring in rings:
             ring.write([b"hello"])
             ring.anel_key("new", "alice")
             wait_until(lambda ring=ring: ring.get("/search")[0] == 401, "the view needs a token")
             self.open(ring.link("--search") + "&text=hello", "Found 1 message")
-            self.assertEqual(self.browser.ask("location.href"), ring.url(text="hello"))
+            self.assertEqual(self.browser.ask("location.href"), ring.search_url(text="hello"))
         for ring in rings:
-            self.open(ring.url(text="ell", token="wrong"), "Found 1 message")
-            self.assertEqual(self.browser.ask("location.href"), ring.url(text="ell"))
+            self.open(ring.search_url(text="ell", token="wrong"), "Found 1 message")
+            self.assertEqual(self.browser.ask("location.href"), ring.search_url(text="ell"))
         rings[1].stop()
         self.click("#download")
         self.wait_for("The search failed: nothing was downloaded")

@@ -11,7 +11,7 @@ import re
 import shutil
 import subprocess
 
-from tests.support.process import IMPATIENT, free_ports, is_stopped, output_bytes, wait_until
+from tests.support.process import IMPATIENT, is_stopped, output_bytes, wait_until
 from tests.support.ring import Node
 from tests.verification.chaos.history import Advised, Beside, Ended, Seen, Swapped, judge, rows_of
 from tests.verification.chaos.snapshot import empty
@@ -22,12 +22,6 @@ def settings_for(seed):
     """Of every two seeds one has an output that goes on in new files all the time."""
     rotation = {"ANEL_OUTPUT_BYTES": "2000", "ANEL_OUTPUT_SECONDS_MIN": "0"} if seed % 2 == 1 else {}
     return IMPATIENT | rotation | {"ANEL_FORMAT": "jsonl", "ANEL_SEGMENT_BYTES": "65536"}
-
-
-def with_feeds(ring):
-    for node, port in zip(ring.nodes, free_ports(len(ring.nodes))):
-        node.environment["ANEL_FEED_PORT"] = str(port)
-    return ring
 
 
 def folder_of(node):

@@ -8,7 +8,7 @@ import shutil
 import unittest
 
 from tests.support.process import BINARIES, SEED, Ring, main
-from tests.verification.chaos.campaign import Campaign, freeze, output_of, settings_for, with_feeds
+from tests.verification.chaos.campaign import Campaign, freeze, output_of, settings_for
 from tests.verification.chaos.history import WentBack
 from tests.verification.chaos.snapshot import Snapshot
 
@@ -81,7 +81,7 @@ class OneFolder(Campaign):
 
 def run(seed, turns):
     print(f"the operator on one folder: seed {seed}", flush=True)
-    with with_feeds(Ring(BINARIES, nodes=3, settings=settings_for(seed))) as ring:
+    with Ring(BINARIES, nodes=3, settings=settings_for(seed), feeds=True) as ring:
         campaign = OneFolder(ring, seed)
         campaign.run(campaign.deal(turns) if turns else ["put_back", "restore", "start_backup", "put_back"])
 

@@ -4,13 +4,7 @@ import json
 import urllib.error
 import urllib.request
 
-from tests.support.process import BINARIES, TIMEOUT, wait_until
-from tests.support.ring import HttpRing
-
-
-class PageRing(HttpRing):
-    def __init__(self, nodes, **settings):
-        super().__init__(BINARIES, nodes=nodes, settings=settings)
+from tests.support.harness import TIMEOUT, wait_until
 
 
 def wait_picture(port, condition, what):
