@@ -10,7 +10,7 @@ import urllib.request
 HERE = os.path.dirname(os.path.abspath(__file__))
 
 from tests.support.harness import TIMEOUT, skip_file
-from tests.support.ring import IMPATIENT, Node, Ring, output_bytes, wait_until
+from tests.support.ring import FAST_FAILOVER, Node, Ring, output_bytes, wait_until
 
 CONFIGURATION = """
 server_name: s{number}
@@ -159,7 +159,7 @@ class NatsCluster:
 class NatsRing(Ring):
     """`data` is the folder of node 0; see data_of()."""
 
-    DEFAULTS = IMPATIENT
+    DEFAULTS = FAST_FAILOVER
     lists_own_server_first = True  # otherwise all nodes have the same list, as on Kubernetes
 
     def __init__(self, binaries, nodes=3, settings=None, **options):

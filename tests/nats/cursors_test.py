@@ -43,7 +43,7 @@ class Cursors(ReadingTest):
             while_stopped(lambda disk: shutil.copytree(disk, disk + ".snapshot"))
             for node in range(3):
                 self.assertEqual(send(node, f"gone {node}").returncode, 0)
-            self.must("watch", f"127.0.0.1:{feed}", "--cursor-file", cursor, "--from", "start", "--count", 6)
+            self.run_ok("watch", f"127.0.0.1:{feed}", "--cursor-file", cursor, "--from", "start", "--count", 6)
             while_stopped(put_back)
             code, _, said = run("watch", f"127.0.0.1:{feed}", "--cursor-file", cursor)
             self.assertEqual((code, said.count("no longer has sequences 4 to 6")), (1, 1), said)

@@ -20,7 +20,7 @@ class Damage(ReadingTest):
         self.ring = self.enterContext(NatsRing(BINARIES))
         self.ring.wait_healthy()
         self.data = pathlib.Path(self.ring.data_of(1))
-        self.must("send", "--nodes", self.ring.addresses(), "-", input=lines(numbered(1, 5)))
+        self.run_ok("send", "--nodes", self.ring.addresses(), "-", input=lines(numbered(1, 5)))
         self.ring.wait_same(5)
 
     def test_a_restart_fetches_a_damaged_record_from_the_stream(self):
@@ -33,17 +33,17 @@ class Damage(ReadingTest):
             node.start()
             self.ring.wait_healthy()
             self.assertIn("1 round was fetched from the servers again", self.ring.log_tail(1, 30))
-            self.must("verify", self.data)
-        self.assertEqual(self.must("read", self.data, "--raw"), lines(numbered(1, 5)))
+            self.run_ok("verify", self.data)
+        self.assertEqual(self.run_ok("read", self.data, "--raw"), lines(numbered(1, 5)))
 
     def test_a_rotated_file_is_healed_from_another_replica(self):
-        self.must("rotate", "--nodes", self.ring.addresses())
+        self.run_ok("rotate", "--nodes", self.ring.addresses())
         wait_until(lambda: all(pathlib.Path(self.ring.data_of(node), "output.000001.txt").exists() for node in (0, 1))
                    and not (self.data / ".anel/journal/1").exists(), "the file has left the journal")
         flip(self.data / "output.000001.txt", b"message 3")
         self.assert_fails(run("verify", self.data, "--quiet"), 1, f"anel repair {self.data} --from BACKUP")
-        self.must("repair", self.data, "--from", self.ring.data_of(0))
-        self.assertEqual(self.must("read", self.data, "--raw"), lines(numbered(1, 5)))
+        self.run_ok("repair", self.data, "--from", self.ring.data_of(0))
+        self.assertEqual(self.run_ok("read", self.data, "--raw"), lines(numbered(1, 5)))
 
 
 if __name__ == "__main__":

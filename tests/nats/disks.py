@@ -15,7 +15,7 @@ import uuid
 
 from tests.nats.cluster import NatsRing
 from tests.support.harness import skip_file
-from tests.support.ring import open_bytes, wait_until
+from tests.support.ring import file_bytes, wait_until
 
 EXT4_IOC_SHUTDOWN = 0x8004587D
 WITHOUT_JOURNAL = struct.pack("I", 2)
@@ -94,7 +94,7 @@ class DiskRing(NatsRing):
 
     def cut_power(self, machines):
         # A node that has just started still has the other disks, and then they cannot be cut.
-        wait_until(lambda: all(open_bytes(f"/proc/{node.pid}/comm") == b"aneld\n" for node in self.nodes),
+        wait_until(lambda: all(file_bytes(f"/proc/{node.pid}/comm") == b"aneld\n" for node in self.nodes),
                    "each node has its own disk alone")
         for number in machines:
             self.nodes[number].kill()

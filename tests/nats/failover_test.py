@@ -12,7 +12,7 @@ from tests.nats.cluster import NatsCluster, NatsRing, find_server
 from tests.nats.judge import fail_at_random, finish
 from tests.support.status_page import wait_picture
 from tests.support.load import Load, Pusher
-from tests.support.process import (BINARIES, TIMEOUT, Ring, check_timing, free_ports, is_stopped, main, open_bytes,
+from tests.support.process import (BINARIES, TIMEOUT, Ring, check_timing, free_ports, is_stopped, main, file_bytes,
                                    output_bytes, push_text, wait_until)
 
 
@@ -242,7 +242,7 @@ class NatsTest(unittest.TestCase):
         with ring:
             ring.wait_healthy()
             ring.wait_same(max(push_text(ring, number % 3, f"message {number}") for number in range(40)))
-            files = [{name: open_bytes(os.path.join(ring.data_of(node.id), name))
+            files = [{name: file_bytes(os.path.join(ring.data_of(node.id), name))
                       for name in os.listdir(ring.data_of(node.id)) if name.startswith("output")} for node in ring.nodes]
             self.assertGreater(len(files[0]), 2)
             self.assertEqual(files[0], files[1])
@@ -258,7 +258,7 @@ class NatsTest(unittest.TestCase):
                     self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
                 copied = ring.anel("backup", ring.data_of(node.id), os.path.join(ring.folder, f"backup_{node.id}"))
                 self.assertEqual(copied.returncode, 0, copied.stderr)
-            rows = [[open_bytes(path) for path in sorted(glob.glob(os.path.join(ring.folder, f"rows_{node.id}", "*")))]
+            rows = [[file_bytes(path) for path in sorted(glob.glob(os.path.join(ring.folder, f"rows_{node.id}", "*")))]
                     for node in ring.nodes]
             self.assertGreater(len(rows[0]), 1)
             self.assertEqual(rows, [rows[0]] * 3)
@@ -271,7 +271,7 @@ class NatsTest(unittest.TestCase):
             self.addCleanup(tail.kill)
             for number in range(3):
                 ring.wait_same(push_text(ring, 0, f"message {number}"))
-                wait_until(lambda: open_bytes(seen.name) == output_bytes(ring.data), "tail has shown all")
+                wait_until(lambda: file_bytes(seen.name) == output_bytes(ring.data), "tail has shown all")
 
     def test_nodes_without_an_id_agree_on_which_node_has_which_id(self):
         ring = NatsRing(BINARIES)

@@ -40,7 +40,7 @@ class GrayTest(unittest.TestCase):
         load = self.enterContext(Load(ring))
         ring.wait_healthy()
         pusher = load.start("client", nodes, batch=1, pause=0.1)
-        pusher.waits = pusher.NEXT_NODE_AFTER = 5
+        pusher.reply_timeout = pusher.REPLY_TIMEOUT = 5
         load.wait_acks(1)
         return load
 

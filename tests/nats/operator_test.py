@@ -151,7 +151,7 @@ class Machines(Campaign):
         self.events.append(WentBack(output_of(source), is_adopted=True))
         self.while_down()
         copies = [self.new_name("copy") for _ in self.nodes]
-        self.must("migrate", source, *copies)
+        self.run_ok("migrate", source, *copies)
         self.nats.remove_stream(f"ANEL_{self.name}")
         self.name = os.path.basename(self.new_name("orders"))
         self.snapshots, self.kept = {}, []
@@ -178,7 +178,7 @@ class Machines(Campaign):
         empty(self.store_of(server))
         empty(folder_of(node))
         if self.chance.random() < 0.5:
-            self.must("backup", folder_of(donor), folder_of(node))
+            self.run_ok("backup", folder_of(donor), folder_of(node))
         else:
             self.stale.add(node)  # the log may not reach back to the first message
         self.swapped(folder_of(node))

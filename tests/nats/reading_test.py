@@ -21,13 +21,13 @@ class Reading(RoundTrip):
                 self.push_through_kills(ring, messages, [ring.nodes[:1], ring.nodes, ring.nodes[1:2]])
                 for check in watches:
                     check()
-                self.must("rotate", "--nodes", ring.addresses())
+                self.run_ok("rotate", "--nodes", ring.addresses())
                 ring.wait_same(len(messages))
                 for folder, feed in zip(folders, feeds):
                     wait_until(lambda: run("export", folder, folder + ".rows")[::2] == (0, ""),
                                "the last file is rotated")
-                    self.check_every_way(folder, feed, messages)
-                self.assertEqual(len({self.must("read", folder, "--json", "--show-cursor") for folder in folders}), 1)
+                    self.check_all_read_paths(folder, feed, messages)
+                self.assertEqual(len({self.run_ok("read", folder, "--json", "--show-cursor") for folder in folders}), 1)
 
     def test_a_cursor_goes_from_machine_to_machine_and_one_that_is_behind_says_so(self):
         ring = NatsRing(BINARIES, feeds=True)
@@ -37,14 +37,14 @@ class Reading(RoundTrip):
             options = ["--raw", "--cursor-file", os.path.join(ring.folder, "cursor")]
 
             def send(first, last):
-                self.must("send", "--nodes", ring.addresses(), "-", input=lines(numbered(first, last)))
+                self.run_ok("send", "--nodes", ring.addresses(), "-", input=lines(numbered(first, last)))
             send(1, 3)
             for sequence, feed in enumerate(feeds, 1):
-                self.assertEqual(self.must("watch", feed, *options, "--from", "start", "--count", 1),
+                self.assertEqual(self.run_ok("watch", feed, *options, "--from", "start", "--count", 1),
                                  b"message %d\n" % sequence)
             ring.nodes[2].kill()
             send(4, 5)
-            self.assertEqual(self.must("watch", feeds[0], *options, "--count", 1), b"message 4\n")
+            self.assertEqual(self.run_ok("watch", feeds[0], *options, "--count", 1), b"message 4\n")
             self.assert_fails(run("read", ring.data_of(2), *options), 1, "ends at sequence 3; .*others may have more")
             watch = self.start("watch", ring.data_of(2), *options)
             ring.nodes[2].start()

@@ -28,7 +28,7 @@ class Retention(ReadingTest):
         def send(count):
             nonlocal sent
             for _ in range(count):
-                self.must("send", "--nodes", ring.addresses(), "x" * 30_000)
+                self.run_ok("send", "--nodes", ring.addresses(), "x" * 30_000)
             sent += count
 
         def has(node, file):
@@ -37,13 +37,13 @@ class Retention(ReadingTest):
         def wait_pruned(node):
             wait_until(lambda: run("read", ring.data_of(node), "--sequence", sent)[0] == 0 and not has(node, sent - 4),
                        f"machine {node} has the last message, and not the old ones")
-            self.must("verify", ring.data_of(node))
+            self.run_ok("verify", ring.data_of(node))
 
         def names(node):
             return sorted(path.name for path in pathlib.Path(ring.data_of(node), ".anel", "readers").glob("*"))
         with ring:
             ring.wait_healthy()
-            self.must("read", *feeds, "--reader", "billing")
+            self.run_ok("read", *feeds, "--reader", "billing")
             ring.nodes[2].kill()
             send(7)
             wait_pruned(1)
@@ -52,7 +52,7 @@ class Retention(ReadingTest):
             wait_pruned(2)
 
             backup = os.path.join(ring.folder, "backup")
-            self.must("backup", ring.data_of(0), backup)
+            self.run_ok("backup", ring.data_of(0), backup)
             for node, source in ((1, None), (2, backup)):
                 ring.nodes[node].stop()
                 shutil.rmtree(ring.data_of(node))
@@ -73,7 +73,7 @@ class Retention(ReadingTest):
             self.assertEqual([reader.read(TIMEOUT).sequence > 0 for reader in readers], 3 * [True])
             self.assertEqual([len(names(node)) for node in range(3)], [4, 0, 0])
             for name in names(0):
-                self.must("watch", feeds[0], "--reader", name, "--cursor", f":{sent - 1}:", "--count", 1)
+                self.run_ok("watch", feeds[0], "--reader", name, "--cursor", f":{sent - 1}:", "--count", 1)
             wait_pruned(0)
 
     def test_a_deleted_message_stays_off_a_new_machine_and_a_migration_removes_the_servers_copy(self):
@@ -88,9 +88,9 @@ class Retention(ReadingTest):
         with ring:
             ring.wait_healthy()
             for folder in folders:
-                self.assertRegex(self.must("settings", folder, "--retention-bytes", "100KiB", "--yes"), notice)
+                self.assertRegex(self.run_ok("settings", folder, "--retention-bytes", "100KiB", "--yes"), notice)
             for text in ["top-secret", *8 * ["x" * 30_000]]:
-                self.must("send", "--nodes", ring.addresses(), text)
+                self.run_ok("send", "--nodes", ring.addresses(), text)
             wait_until(lambda: not has_secret("data_0/output*"), "retention deletes the message")
             self.assertRegex(run("prune", folders[0])[1], notice)
 
@@ -99,12 +99,12 @@ class Retention(ReadingTest):
             self.assertEqual(run("backup", folders[0], folders[2])[0], 0)
             ring.nodes[2].start()
             ring.wait_healthy()
-            self.assertIn(b"retention 100KiB", self.must("settings", folders[2]))
+            self.assertIn(b"retention 100KiB", self.run_ok("settings", folders[2]))
             self.assertNotIn(b"top-secret", wait_until(lambda: run("read", feeds[2])[1], "the new feed answers"))
 
             self.assertTrue(has_secret("server_?"))
             ring.stop()
-            self.must("migrate", folders[0], *(f"{folder}.new" for folder in folders))
+            self.run_ok("migrate", folders[0], *(f"{folder}.new" for folder in folders))
             for node, folder in zip(ring.nodes, folders):
                 node.environment.update(ANEL_DATA=f"{folder}.new", ANEL_LEDGER=node.environment["ANEL_LEDGER"] + "2")
                 node.start()
@@ -112,21 +112,21 @@ class Retention(ReadingTest):
             ring.nats.remove_stream("ANEL_orders")
             wait_until(lambda: not has_secret("server_?"), "the servers delete their files")
             self.assertFalse(has_secret("data_?.new"))
-            self.assertEqual(self.must("send", "--nodes", ring.addresses(), "--sequences", "next"), b"10\n")
+            self.assertEqual(self.run_ok("send", "--nodes", ring.addresses(), "--sequences", "next"), b"10\n")
 
     def test_a_named_reader_continues_at_its_own_node_or_is_refused(self):
         ring = NatsRing(BINARIES, feeds=True)
         feeds = ring.feeds()
         with ring:
             ring.wait_healthy()
-            self.must("send", "--nodes", ring.addresses(), "one", "two")
-            self.assertEqual(self.must("watch", feeds[1], "--reader", "billing", "--from", "start", "--count", 1, "--raw"), b"one\n")
+            self.run_ok("send", "--nodes", ring.addresses(), "one", "two")
+            self.assertEqual(self.run_ok("watch", feeds[1], "--reader", "billing", "--from", "start", "--count", 1, "--raw"), b"one\n")
             for node in 0, 2:
                 self.assert_reader_is_refused([feeds[node]], "node 1 stores the cursor of the reader billing")
                 self.assertEqual(list(pathlib.Path(ring.data_of(node), ".anel", "readers").glob("*")), [])
-            self.assertEqual(self.must("watch", feeds[1], "--reader", "billing", "--count", 1, "--raw"), b"two\n")
+            self.assertEqual(self.run_ok("watch", feeds[1], "--reader", "billing", "--count", 1, "--raw"), b"two\n")
 
-            self.must("reader", "remove", "billing", ring.data_of(1))
+            self.run_ok("reader", "remove", "billing", ring.data_of(1))
             wait_until(lambda: run("read", feeds[2], "--reader", "billing")[0] == 0, "the name is free again", step=0.2)
             ring.nodes[2].stop()
             shutil.rmtree(ring.data_of(2))
@@ -140,12 +140,12 @@ class Retention(ReadingTest):
         with ring:
             ring.wait_healthy()
             ring.nodes[2].stop()
-            self.must("send", "--nodes", ring.addresses(), "one")
-            wait_until(lambda: self.must("read", ring.data_of(1)), "node 1 has the message")
+            self.run_ok("send", "--nodes", ring.addresses(), "one")
+            wait_until(lambda: self.run_ok("read", ring.data_of(1)), "node 1 has the message")
             ring.nodes[1].stop()
             self.assert_fails(run("reset", "--yes", ring.data_of(1)), 2, "belongs to a ring on several machines")
-            self.must("reset", "--yes", ring.data_of(2))
-            self.must("backup", ring.data_of(1), ring.data_of(2))
+            self.run_ok("reset", "--yes", ring.data_of(2))
+            self.run_ok("backup", ring.data_of(1), ring.data_of(2))
             ring.nodes[2].start()
             ring.wait_healthy([0, 2])
 
@@ -163,7 +163,7 @@ class Retention(ReadingTest):
             return [settings[name] for name in ("format", "output_bytes", "output_seconds", "retention_days")]
         with ring:
             ring.wait_healthy()
-            self.must("send", "--nodes", ring.addresses(), "first")
+            self.run_ok("send", "--nodes", ring.addresses(), "first")
             for node in ring.nodes:
                 for name in "ANEL_FORMAT", "ANEL_OUTPUT_BYTES", "ANEL_RETENTION_DAYS":
                     del node.environment[name]
@@ -173,7 +173,7 @@ class Retention(ReadingTest):
             restart(2)
             self.assertEqual(in_force(2), ["jsonl", 2**20, 86400, 0])
 
-            said = self.must("settings", ring.data_of(1), "--output-bytes", "2M", "--retention-days", 60)
+            said = self.run_ok("settings", ring.data_of(1), "--output-bytes", "2M", "--retention-days", 60)
             self.assertIn(b"starting with this folder's node", said)
             for node in 0, 1, 2, 0:  # the first restart comes too early, and must not undo the change
                 restart(node)
@@ -188,18 +188,18 @@ class Retention(ReadingTest):
                 ring.nodes[node].stop()
                 ring.nodes[node].start()
                 ring.wait_healthy()
-            self.must("send", "--nodes", ring.addresses(), "after the restart")
+            self.run_ok("send", "--nodes", ring.addresses(), "after the restart")
             wait_until(lambda: "output.000001.txt grew large before" in str(ring.status(0)["warnings"]), "the file is named")
         with ring:
             ring.wait_healthy()
-            self.must("settings", ring.data_of(0), "--retention-bytes", "100k")
+            self.run_ok("settings", ring.data_of(0), "--retention-bytes", "100k")
             for _ in range(5):
-                self.must("send", "--nodes", ring.addresses(), "x" * 30_000)
+                self.run_ok("send", "--nodes", ring.addresses(), "x" * 30_000)
             restart_and_wait_for_warning(0, 1, 2)
-            self.must("settings", ring.data_of(1), "--output-bytes", "1G")
+            self.run_ok("settings", ring.data_of(1), "--output-bytes", "1G")
             restart_and_wait_for_warning(1, 0)
             self.assertEqual(ring.status(0)["settings"]["output_bytes"], 2**30)
-            self.must("read", ring.data_of(0), "--sequence", 1)
+            self.run_ok("read", ring.data_of(0), "--sequence", 1)
 
 
 if __name__ == "__main__":

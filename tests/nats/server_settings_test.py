@@ -9,7 +9,7 @@ import unittest
 
 from tests.nats.cluster import HERE, NatsCluster, NatsRing, Ring, find_server
 from tests.nats.credentials import Nkey, certificate, operator_and_creds
-from tests.support.process import BINARIES, TIMEOUT, main, open_bytes, push_text, wait_until
+from tests.support.process import BINARIES, TIMEOUT, main, file_bytes, push_text, wait_until
 
 
 class OneNode(NatsRing):
@@ -42,7 +42,7 @@ class OneNode(NatsRing):
         return path
 
     def said(self):
-        return open_bytes(self.node.log).decode()
+        return file_bytes(self.node.log).decode()
 
     def wait_said(self, words):
         wait_until(lambda: words in self.said(), f"the log has: {words}")
@@ -82,7 +82,7 @@ class MutedRing(NatsRing):
 
 def user_of_the_page(without=None):
     """Lines for a server, with the user `anel`, who has the permissions that docs/reference/machines.md lists."""
-    page = open_bytes(os.path.join(HERE, "..", "..", "docs", "reference", "machines.md")).decode()
+    page = file_bytes(os.path.join(HERE, "..", "..", "docs", "reference", "machines.md")).decode()
     permissions = re.search(r"(?ms)^permissions \{.*?^\}", page)[0]
     if without:
         permissions = permissions.replace(f'"{without}"', '"other"')
@@ -106,7 +106,7 @@ class ServersTest(unittest.TestCase):
             ring.serve("authorization { user: anel, password: mistake }")
             ring.wait_warning("Authorization Violation")
             server_log = ring.nats.servers[0].log
-            wait_until(lambda: open_bytes(server_log).count(b"authentication error") > 6, "it is refused again and again")
+            wait_until(lambda: file_bytes(server_log).count(b"authentication error") > 6, "it is refused again and again")
             status = ring.anel("status")
             self.assertRegex(status.stdout, "warning: .*Authorization Violation")
             self.assertNotEqual(status.returncode, 0)
@@ -210,7 +210,7 @@ class ServersTest(unittest.TestCase):
             ring.node.start()
             push_text(ring, 0, "before")
             ring.serve("max_payload: 128KB")
-            wait_until(lambda: b"Reloaded server" in open_bytes(ring.nats.servers[0].log), "the server has the limit")
+            wait_until(lambda: b"Reloaded server" in file_bytes(ring.nats.servers[0].log), "the server has the limit")
             self.assertEqual(ring.send_large().returncode, 0)
             wait_until(lambda: len(ring.output().messages) == 41, "each message is there once")
 

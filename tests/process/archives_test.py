@@ -6,7 +6,7 @@ import pathlib
 import subprocess
 
 from tests.support.process import TIMEOUT, main, wait_until
-from tests.support.reading import KnownRing, ReadingTest, change, exported, json_rows, lines, numbered, payload_of, run
+from tests.support.reading import SingleNodeRing, ReadingTest, change, exported, json_rows, lines, numbered, payload_of, run
 
 
 def archive(ring, number):
@@ -36,30 +36,30 @@ class Archives(ReadingTest):
     def test_every_reader_gives_the_same_as_before_and_zstdcat_the_exact_bytes(self):
         ring = self.filled(3, "jsonl")
         texts = b"".join(ring.file(number).read_bytes() for number in (1, 2, 3))
-        row = json_rows(self.must("read", ring.data, "--sequence", 9, "--json", "--show-cursor"))[0]
+        row = json_rows(self.run_ok("read", ring.data, "--sequence", 9, "--json", "--show-cursor"))[0]
         asked = [[], ["--sequence", "5..8"], ["--since", row["time"]], ["--cursor", row["cursor"]], ["-n", 15],
                  ["--client", "writer", "-n", 9]]
-        before = [self.must("read", ring.data, "--json", *options) for options in asked]
+        before = [self.run_ok("read", ring.data, "--json", *options) for options in asked]
         restart_compressing(ring)
         wait_for_archives(ring, 1, 2, 3)
         self.assertEqual(zstd("-dc", *(archive(ring, number) for number in (1, 2, 3))), texts)
         for options, given in zip(asked, before):
-            self.assertEqual(self.everywhere(ring, "--json", *options), (0, given, ""), options)
+            self.assertEqual(self.run_on_each_source(ring, "--json", *options), (0, given, ""), options)
         self.assert_reads(ring, ["--sequence", "2..", "--count", 9], numbered(2, 10), command="watch")
-        self.must("export", ring.data, ring.rows)
+        self.run_ok("export", ring.data, ring.rows)
         self.assertEqual(list(map(payload_of, exported(ring.rows))), numbered(1, 18))
-        self.assertIn(b"archives: 3 of these files\n", self.must("verify", ring.data))
+        self.assertIn(b"archives: 3 of these files\n", self.run_ok("verify", ring.data))
 
         ring.stop()
         self.assertRegex(run("doctor", ring.data)[1], rb"ledger .* intact")
-        self.assertIn(b"nothing to do", self.must("repair", ring.data))
+        self.assertIn(b"nothing to do", self.run_ok("repair", ring.data))
         copy = os.path.join(ring.folder, "copy")
-        self.must("migrate", ring.data, copy)
-        self.assertEqual(self.must("read", copy, "--raw"), lines(numbered(1, 20)))
+        self.run_ok("migrate", ring.data, copy)
+        self.assertEqual(self.run_ok("read", copy, "--raw"), lines(numbered(1, 20)))
         self.assertTrue(os.path.exists(os.path.join(copy, archive(ring, 1).name)))
 
     def test_a_file_that_is_rotated_while_the_ring_runs_becomes_an_archive(self):
-        ring = self.enterContext(KnownRing(ANEL_COMPRESS="zstd"))
+        ring = self.enterContext(SingleNodeRing(ANEL_COMPRESS="zstd"))
         ring.write(numbered(1, 3))
         ring.rotate()
         wait_for_archives(ring, 1)
@@ -79,7 +79,7 @@ class Archives(ReadingTest):
         self.assertEqual([rights(archive(ring, number)) for number in (1, 2)], before)
         ring.stop()
         os.truncate(archive(ring, 1), 20)
-        self.must("repair", "--adopt", ring.data)
+        self.run_ok("repair", "--adopt", ring.data)
         self.assertEqual(rights(ring.file(1)), before[0])
 
     def test_what_is_compressed_or_unpacked_by_hand_is_read_at_every_stage_and_nothing_of_it_is_destroyed(self):
@@ -88,7 +88,7 @@ class Archives(ReadingTest):
         zstd("--rm", ring.file(1), ring.file(2), ring.file(3))
         archive(ring, 4).write_bytes(zstd("-c", ring.file(4))[:20])  # zstd is still writing
         zstd("-k", ring.file(5))
-        self.assertIn(b"archives: 3 of these files, 3 without a seek table", self.must("verify", ring.data))
+        self.assertIn(b"archives: 3 of these files, 3 without a seek table", self.run_ok("verify", ring.data))
         by_hand = archive(ring, 1).read_bytes()
         ring.file(2).write_bytes(texts[2][:20])  # unzstd is still writing
         zstd("-d", archive(ring, 3))
@@ -101,10 +101,10 @@ class Archives(ReadingTest):
         wait_for_archives(ring, 4)
         self.assertEqual((archive(ring, 1).read_bytes(), ring.file(3).read_bytes()), (by_hand, texts[3]))
         self.assert_reads(ring, [], numbered(1, 32))
-        self.assertIn(b"archives: 4 of these files, 2 without", self.must("verify", ring.data))
+        self.assertIn(b"archives: 4 of these files, 2 without", self.run_ok("verify", ring.data))
 
     def test_one_large_frame_that_zstd_has_made_is_read_from_anywhere_and_up_to_where_it_is_cut(self):
-        ring = self.enterContext(KnownRing())
+        ring = self.enterContext(SingleNodeRing())
         messages = [os.urandom(20_000).hex().encode() for _ in range(40)]
         for first in range(0, 40, 4):
             ring.write(messages[first:first + 4])
@@ -112,9 +112,9 @@ class Archives(ReadingTest):
         zstd("--rm", ring.file(1))
         for first, last in (38, 40), (2, 3), (1, 40):
             self.assert_reads(ring, ["--sequence", f"{first}..{last}"], messages[first - 1:last])
-        self.must("verify", ring.data)
+        self.run_ok("verify", ring.data)
         os.truncate(archive(ring, 1), archive(ring, 1).stat().st_size * 59 // 100)
-        self.assert_fails(self.everywhere(ring, "--raw"), 1, "sequences 21 to 40 cannot be read", messages[:20])
+        self.assert_fails(self.run_on_each_source(ring, "--raw"), 1, "sequences 21 to 40 cannot be read", messages[:20])
 
     def test_a_damaged_file_stays_plain_and_is_named_in_log_and_status_until_it_is_put_back(self):
         def status():
@@ -138,7 +138,7 @@ class Archives(ReadingTest):
         self.assertEqual(code, 1, said)
         subprocess.run(said[said.index("(zstd") + 1:said.rindex(")")], shell=True, check=True, cwd=ring.data,
                        stderr=subprocess.DEVNULL)
-        self.must("verify", ring.data)
+        self.run_ok("verify", ring.data)
 
 
 if __name__ == "__main__":

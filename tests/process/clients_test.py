@@ -6,7 +6,7 @@ import subprocess
 import unittest
 
 from tests.support.load import numbers_in, verify
-from tests.support.process import BINARIES, IMPATIENT, Dealer, Ring, TimedOut, end_session, main, try_until, wait_until
+from tests.support.process import BINARIES, FAST_FAILOVER, Dealer, Ring, TimedOut, end_session, main, try_until, wait_until
 
 
 def hello_until(ring, node, client_id, instance, sent, kind):
@@ -44,7 +44,7 @@ class Clients(unittest.TestCase):
 
     def test_each_message_is_written_once_when_a_node_goes_in_the_middle_of_a_batch(self):
         size = 2000
-        with Ring(BINARIES, nodes=3, settings=IMPATIENT) as ring:
+        with Ring(BINARIES, nodes=3, settings=FAST_FAILOVER) as ring:
             ring.wait_healthy()
             last = 0
             for turn, fault in enumerate(("kill", "pause", "stop") * 2):

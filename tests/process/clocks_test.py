@@ -42,7 +42,7 @@ class Clocks(ReadingTest):
                     push_text(ring, node, str(day))
             wait_until(lambda ring=ring: not os.path.exists(os.path.join(ring.data, "output.000001.txt")), "old files go")
             ring.stop()
-            self.assertLessEqual(int(self.must("read", ring.data, "--raw", "--count", 1)), 4)
+            self.assertLessEqual(int(self.run_ok("read", ring.data, "--raw", "--count", 1)), 4)
             newest = max(glob.glob(os.path.join(ring.data, "output.0*")))
             self.assertLessEqual(int(newest.split(".")[-2]), 2 * 11)  # midnight may pass, too
 
@@ -53,7 +53,7 @@ class Clocks(ReadingTest):
             push_text(ring, 0, str(-day))
         code, _, said = run("prune", ring.data, "--retention-days", "7")
         self.assertEqual(code, 0)
-        self.assertIn(f"is {int(self.must('read', ring.data, '--raw', '--count', 1))} days old, not 7", said)
+        self.assertIn(f"is {int(self.run_ok('read', ring.data, '--raw', '--count', 1))} days old, not 7", said)
 
 
 if __name__ == "__main__":

@@ -17,7 +17,7 @@ class Cursors(unittest.TestCase):
         self.ring.wait_healthy()
         self.source = pathlib.Path(self.ring.folder, "source")
 
-    def must(self, *arguments):
+    def run_ok(self, *arguments):
         done = self.ring.anel(*arguments)
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
 
@@ -40,7 +40,7 @@ class Cursors(unittest.TestCase):
         self.assertEqual(self.send(), 0, self.said)
 
     def backup(self, name):
-        self.must("backup", self.ring.data, os.path.join(self.ring.folder, name))
+        self.run_ok("backup", self.ring.data, os.path.join(self.ring.folder, name))
 
     def restore(self, name):
         self.ring.restore(os.path.join(self.ring.folder, name))
@@ -71,7 +71,7 @@ class Cursors(unittest.TestCase):
         put_back = self.snapshot()
         self.assertEqual(self.send("gone"), 0)
         put_back()
-        self.must("send", "other", "other")
+        self.run_ok("send", "other", "other")
         self.is_told_of_a_loss("new 1", "with sequence 2 is no longer")
         self.assertEqual(self.send("new 2"), 0)
         self.assertEqual(self.ring.output().messages, [b"kept", b"other", b"other", b"new 1", b"new 2"])
@@ -84,7 +84,7 @@ class Cursors(unittest.TestCase):
         self.backup("tuesday")
         self.assertEqual(self.send("gone 3", "gone 4"), 0)
         self.restore("tuesday")
-        self.must("send", "other", "other", "other")
+        self.run_ok("send", "other", "other", "other")
         self.backup("wednesday")
         self.restore("wednesday")
         self.is_told_of_a_loss("6", "after sequence 2: .* with sequences 3 to 4 ")
@@ -111,7 +111,7 @@ class Cursors(unittest.TestCase):
             self.restore(name)
             return old
 
-        self.must("send", "other")
+        self.run_ok("send", "other")
         first = restore_and_keep("monday")  # the producer never meets this one
         self.assertEqual(self.send("1"), 0)
         second = restore_and_keep("tuesday")

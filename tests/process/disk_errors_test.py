@@ -24,7 +24,7 @@ class Disk(unittest.TestCase):
             self.assertEqual(ring.output().bytes, b"")
             for node in ring.nodes:
                 arm(ring, node.id, "")
-                wait_until(lambda: load.look() or node.running and ring.status(node.id), "the node answers")
+                wait_until(lambda: load.raise_errors() or node.running and ring.status(node.id), "the node answers")
             load.wait_acks()
             load.finish()
             ring.wait_healthy()

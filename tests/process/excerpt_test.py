@@ -21,9 +21,9 @@ class WithExcerpt(SigningTest):
         self.ring.stop()
         subprocess.run(["zstd", "-qd", "--rm", f"{self.ring.file(3)}.zst"], check=True, timeout=TIMEOUT)
         self.sign(self.ring.data, "--unnamed")
-        self.times = {row["sequence"]: row["time"] for row in json_rows(self.must("read", self.ring.data, "--json"))}
-        self.excerpt = self.desk / "excerpt"
-        self.said = self.must(*self.exporting(self.excerpt, "--since", self.times[9], "--until", self.times[20])).decode()
+        self.times = {row["sequence"]: row["time"] for row in json_rows(self.run_ok("read", self.ring.data, "--json"))}
+        self.excerpt = self.signer_folder / "excerpt"
+        self.said = self.run_ok(*self.exporting(self.excerpt, "--since", self.times[9], "--until", self.times[20])).decode()
 
     def exporting(self, target, *options):
         return ["export", self.ring.data, target, "--heads", self.heads, *options]
@@ -40,14 +40,14 @@ class Excerpts(WithExcerpt):
                           *(f"{last:020}.{kind}" for last in (6, 12, 18, 24) for kind in ("head", "frontier"))})
         selections = ([], ["-n", 3], ["--grep", "message 1", "-n", 2], ["--grep", "message 13", "-C", 1])
         period = ["--since", self.times[7], "--until", self.times[24]]
-        expected = [self.must("read", self.ring.data, *period, *options) for options in selections]
+        expected = [self.run_ok("read", self.ring.data, *period, *options) for options in selections]
         selections += (["--since", self.times[11], "--until", self.times[15], "--json"],)
-        expected.append(self.must("read", self.ring.data, *selections[-1]))
+        expected.append(self.run_ok("read", self.ring.data, *selections[-1]))
         shutil.rmtree(self.ring.data)
         hint = re.search(r"To audit: anel (.*) KEY", self.said)[1].split()
-        self.assertTrue(self.must(*hint, self.public).endswith(b"this excerpt proves sequences 7 to 24, with none missing\n"))
+        self.assertTrue(self.run_ok(*hint, self.public).endswith(b"this excerpt proves sequences 7 to 24, with none missing\n"))
         self.assert_passes(self.excerpt, vouched=[(7, 24)], unvouched=[(1, 6), (25, 32)])
-        self.assertEqual([self.must("read", self.excerpt, *options) for options in selections], expected)
+        self.assertEqual([self.run_ok("read", self.excerpt, *options) for options in selections], expected)
         for sequence in 7, 16, 24:
             self.assertIn(b'"message %d"' % sequence, self.proved(sequence, self.excerpt, self.excerpt / "heads"))
         self.assert_fails(run("verify", self.excerpt), 2, "specify --heads and --public-key")
@@ -55,43 +55,43 @@ class Excerpts(WithExcerpt):
         self.assert_fails(run("read", self.excerpt, "--sequence", "5.."), 1, "sequences 5 to 6 cannot be read")
         (self.excerpt / "output.000003.txt").unlink()
         self.assert_fails(run("read", self.excerpt, "--raw"), 1, "sequences 13 to 18 cannot be read", numbered(7, 12))
-        self.assertEqual(self.must("read", self.excerpt, "--raw", "--sequence", "19.."), lines(numbered(19, 24)))
+        self.assertEqual(self.run_ok("read", self.excerpt, "--raw", "--sequence", "19.."), lines(numbered(19, 24)))
         self.assertEqual(self.assert_caught(self.excerpt, "lack sequences 13 to 18", self.excerpt / "heads"),
                          {"vouched": [(7, 12), (19, 24)], "unvouched": [(1, 6)], "differing": [(13, 18)]})
 
     def test_export_says_what_it_cannot_copy_and_its_hints_work(self):
         self.assert_fails(run(*self.exporting(self.excerpt)), 2, "is not empty")
-        self.assert_fails(run(*self.exporting(self.desk / "none", "--until", "2001-01-01")), 1, "no messages in this period")
-        self.assert_fails(run(*self.exporting(self.desk / "none", "--since", "soon")), 2, "--since 'soon': allowed")
-        code, out, said = run(*self.exporting(self.desk / "open", "--until", self.times[32]))
+        self.assert_fails(run(*self.exporting(self.signer_folder / "none", "--until", "2001-01-01")), 1, "no messages in this period")
+        self.assert_fails(run(*self.exporting(self.signer_folder / "none", "--since", "soon")), 2, "--since 'soon': allowed")
+        code, out, said = run(*self.exporting(self.signer_folder / "open", "--until", self.times[32]))
         self.assertEqual((code, b"sequences 1 to 30," in out), (1, True))
         self.assertIn("rotated (anel rotate): sequences 31 to 32", said)
         self.ring.start()
         self.ring.write(numbered(33, 33))
         self.ring.rotate()
         self.ring.stop()
-        self.assert_fails(run(*self.exporting(self.desk / "all")), 1, "let anel sign catch up")
+        self.assert_fails(run(*self.exporting(self.signer_folder / "all")), 1, "let anel sign catch up")
         self.sign(self.ring.data, "--unnamed")
-        self.must(*self.exporting(self.desk / "all"))
-        self.assert_passes(self.desk / "all", self.desk / "all/heads", vouched=[(1, 33)])
+        self.run_ok(*self.exporting(self.signer_folder / "all"))
+        self.assert_passes(self.signer_folder / "all", self.signer_folder / "all/heads", vouched=[(1, 33)])
 
-        self.must("backup", self.ring.data, self.desk / "backup")
+        self.run_ok("backup", self.ring.data, self.signer_folder / "backup")
         pathlib.Path(f"{self.ring.file(1)}.zst").unlink()
-        self.assertIn("export them from a backup", run(*self.exporting(self.desk / "late", "--since", "2001-01-01"))[2])
-        backup = ["export", self.desk / "backup", "--heads", self.heads, "--since", "2001-01-01"]
-        self.assertIn(b"sequences 1 to 33,", self.must(*backup, self.desk / "early"))
-        change(next((self.desk / "backup").glob("output.000003*")), b"", b"x")  # its first byte
-        self.assertRegex(run(*backup, self.desk / "damaged")[2], "does not match its heads")
+        self.assertIn("export them from a backup", run(*self.exporting(self.signer_folder / "late", "--since", "2001-01-01"))[2])
+        backup = ["export", self.signer_folder / "backup", "--heads", self.heads, "--since", "2001-01-01"]
+        self.assertIn(b"sequences 1 to 33,", self.run_ok(*backup, self.signer_folder / "early"))
+        change(next((self.signer_folder / "backup").glob("output.000003*")), b"", b"x")  # its first byte
+        self.assertRegex(run(*backup, self.signer_folder / "damaged")[2], "does not match its heads")
 
 
 class Classic(SigningTest):
     def test_it_is_refused_with_the_reason(self):
         ring = self.filled(1)
         self.sign(ring.data, "--unnamed")
-        self.assert_fails(run("export", ring.data, self.desk / "out", "--heads", self.heads), 2, "classic.*requires jsonl")
-        shutil.copy(ring.file(1), self.desk)
+        self.assert_fails(run("export", ring.data, self.signer_folder / "out", "--heads", self.heads), 2, "classic.*requires jsonl")
+        shutil.copy(ring.file(1), self.signer_folder)
         for words in ["read"], ["verify", "--heads", self.heads, "--public-key", self.public]:
-            self.assert_fails(run(*words, self.desk), 2, "classic format.*specify the data folder")
+            self.assert_fails(run(*words, self.signer_folder), 2, "classic format.*specify the data folder")
 
 
 def edited(edit):
@@ -158,12 +158,12 @@ class Forgeries(WithExcerpt):
     def test_anel_verify_and_the_script_agree(self):
         for name, (forge, verdict) in FORGERIES.items():
             with self.subTest(name):
-                folder = shutil.copytree(self.excerpt, self.desk / name)
+                folder = shutil.copytree(self.excerpt, self.signer_folder / name)
                 forge(folder)
                 self.assertEqual(self.verdicts(folder), 2 * [(0 if verdict[0].isdigit() else 1, {verdict})])
 
-        genuine, self.secret = self.secret, self.desk / "forger.key"  # another key with the same name
-        self.must("sign", "--new-key", "example.com/orders", "--signing-key", self.secret)
+        genuine, self.secret = self.secret, self.signer_folder / "forger.key"  # another key with the same name
+        self.run_ok("sign", "--new-key", "example.com/orders", "--signing-key", self.secret)
         shutil.rmtree(self.excerpt / "heads")
         self.sign(self.ring.data, "--unnamed", heads=self.excerpt / "heads")
         self.secret = genuine

@@ -4,13 +4,13 @@ import json
 import os
 
 from tests.support.process import TIMEOUT, main, wait_until
-from tests.support.reading import FORMATS, KnownRing, ReadingTest, exported, held_at_open, json_rows, run
+from tests.support.reading import FORMATS, SingleNodeRing, ReadingTest, exported, blocked_open, json_rows, run
 
 
 class Export(ReadingTest):
     def test_csv_and_json_have_the_rows_of_read_and_what_is_there_stays(self):
         for output_format in FORMATS:
-            ring = self.enterContext(KnownRing(output_format))
+            ring = self.enterContext(SingleNodeRing(output_format))
             messages = ["plain", 'a "quoted", one', "ação", "two\nlines"]
             ring.write([message.encode() for message in messages])
             ring.rotate()
@@ -20,12 +20,12 @@ class Export(ReadingTest):
             self.assertEqual(run(*export), (0, b"", ""), "they stay")
             rows = exported(ring.rows)
             self.assertEqual([row["message"] for row in rows], messages)
-            self.assertEqual(rows, json_rows(self.must("read", ring.data, "--json")))
+            self.assertEqual(rows, json_rows(self.run_ok("read", ring.data, "--json")))
             self.assertEqual([{key: str(value) for key, value in row.items()} for row in rows],
                              [{key: cell for key, cell in row.items() if cell} for row in exported(ring.rows, "csv")])
             self.assertEqual(sorted(os.listdir(ring.rows)), ["output.000001.csv", "output.000001.jsonl"])
             (ring.rows / "output.000001.csv").unlink()
-            self.assertEqual(json.loads(self.must(*export, "--format", "csv", "--json")),
+            self.assertEqual(json.loads(self.run_ok(*export, "--format", "csv", "--json")),
                              {"file": "output.000001.csv", "rows": 4}, "it comes again")
         self.assert_fails(run(*export, "--format", "xml"), 2, "--format")
 
@@ -41,7 +41,7 @@ class Export(ReadingTest):
         run("prune", ring.data, "--retention-bytes", "64k")
         self.assertFalse(ring.file(2).exists())
         ring.file(1).write_bytes(text)
-        self.assertNotIn(b"000001", self.must("export", ring.data, ring.rows))
+        self.assertNotIn(b"000001", self.run_ok("export", ring.data, ring.rows))
 
     def test_export_tails_new_files_refuses_a_second_export_and_ends_on_sigterm(self):
         ring = self.filled(1)
@@ -54,9 +54,9 @@ class Export(ReadingTest):
         self.assertEqual(export.wait(TIMEOUT), 0)
 
     def test_an_exported_file_is_complete_once_it_has_its_name_however_often_export_is_killed(self):
-        ring = self.enterContext(KnownRing())
+        ring = self.enterContext(SingleNodeRing())
         count = 40_000
-        self.must("send", "--nodes", ring.addresses(), "--repeat", count, "x" * 80)
+        self.run_ok("send", "--nodes", ring.addresses(), "--repeat", count, "x" * 80)
         ring.rotate()
         ring.rows.mkdir()
         for _ in range(5):
@@ -67,14 +67,14 @@ class Export(ReadingTest):
             for path in ring.rows.glob("*.jsonl"):
                 self.assertEqual(path.read_bytes().count(b"\n"), count)
                 path.unlink()
-        self.must("export", ring.data, ring.rows)
+        self.run_ok("export", ring.data, ring.rows)
         self.assertEqual([row["sequence"] for row in exported(ring.rows)], list(range(1, count + 1)))
         self.assertEqual(os.listdir(ring.rows), ["output.000001.jsonl"])
 
     def test_a_signal_before_the_last_file_is_no_success(self):
         ring = self.filled(2)
         ring.stop()
-        with held_at_open(ring.file(1)) as wait_for_it:
+        with blocked_open(ring.file(1)) as wait_for_it:
             export = self.start("export", ring.data, ring.rows)
             wait_for_it()
             export.terminate()
@@ -82,7 +82,7 @@ class Export(ReadingTest):
 
     def test_a_target_whose_last_row_has_another_sequence_or_time_is_refused(self):
         ring = self.filled(1)
-        self.must("export", ring.data, ring.rows)
+        self.run_ok("export", ring.data, ring.rows)
         ring.rotate()
         path = ring.rows / "output.000001.jsonl"
         rows = path.read_bytes()
@@ -91,7 +91,7 @@ class Export(ReadingTest):
             self.assert_fails(run("export", ring.data, ring.rows), 1, "output.000001.jsonl has rows that")
             self.assertEqual(os.listdir(ring.rows), [path.name])
         path.write_bytes(rows)
-        self.assertEqual(self.must("export", ring.data, ring.rows), b"output.000002.jsonl: 2 rows\n")
+        self.assertEqual(self.run_ok("export", ring.data, ring.rows), b"output.000002.jsonl: 2 rows\n")
 
 
 if __name__ == "__main__":

@@ -4,8 +4,8 @@ import contextlib
 import os
 
 from tests.support.process import BINARIES, Ring, main, wait_until
-from tests.support.reading import KnownRing, ReadingTest, held_at_open, lines, numbered, run
-from tests.support.relay import as_release_1_2, asking_feed, relayed
+from tests.support.reading import SingleNodeRing, ReadingTest, blocked_open, lines, numbered, run
+from tests.support.relay import as_release_1_2, feed_client, proxied_feed
 
 ANSWER_BYTES = 256 * 1024
 
@@ -27,56 +27,56 @@ class Traffic(ReadingTest):
     def test_only_matches_cross_the_network_and_the_last_ones_only_once(self):
         ring = self.filled(3, "jsonl")
         for options in [], ["-n", 5]:
-            with relayed(ring.feed(0)) as (feed, exchanges):
-                self.assertEqual(self.must("read", feed, "--raw", "--grep", "message 2", *options), b"message 2\nmessage 20\n")
+            with proxied_feed(ring.feed(0)) as (feed, exchanges):
+                self.assertEqual(self.run_ok("read", feed, "--raw", "--grep", "message 2", *options), b"message 2\nmessage 20\n")
             self.assertEqual(b"".join(texts(exchanges)).count(b"\n"), 2)
             steps = [(int(request[1].split(":")[1]), int(response[1].split(":")[1])) for request, response in exchanges if request[0] == "search"]
             self.assertEqual(sum(end - begin for begin, end in steps), 20, steps)
 
     def test_a_large_round_arrives_in_bounded_responses_and_counts_as_one_round(self):
-        ring = self.enterContext(KnownRing())
+        ring = self.enterContext(SingleNodeRing())
         messages = [b"%s %d %s" % ((b"even", b"odd")[number % 2], number, b"." * 10_000) for number in range(200)]
         ring.write(messages)
         ring.write([b"odd and late"])
-        with relayed(ring.feed(0)) as (feed, exchanges):
-            self.assertEqual(self.must("read", feed, "--raw", "--grep", "odd", "--rounds", 1), lines(messages[1::2]))
+        with proxied_feed(ring.feed(0)) as (feed, exchanges):
+            self.assertEqual(self.run_ok("read", feed, "--raw", "--grep", "odd", "--rounds", 1), lines(messages[1::2]))
         self.assertLess(max(map(len, texts(exchanges))), ANSWER_BYTES + 10_100)
 
     def test_a_search_continues_on_another_node_even_an_old_one(self):
         def leaves_after_one_step(request):
             return "search" in kinds(first) and ["reject", "shutting_down", "this node is leaving", 0]
-        ring = self.enterContext(KnownRing())
+        ring = self.enterContext(SingleNodeRing())
         messages = [b"%s %d %s" % ((b"even", b"odd")[number % 2], number, b"." * 100_000) for number in range(14)]
         ring.write(messages)
         for second_node, wanted in (lambda _: None, b"odd"), (as_release_1_2, b"even"):
-            with relayed(ring.feed(0), leaves_after_one_step) as (one, first), relayed(ring.feed(0), second_node) as (other, second):
-                self.assertEqual(self.must("read", one, other, "--raw", "--grep", "odd"), lines(messages[1::2]))
+            with proxied_feed(ring.feed(0), leaves_after_one_step) as (one, first), proxied_feed(ring.feed(0), second_node) as (other, second):
+                self.assertEqual(self.run_ok("read", one, other, "--raw", "--grep", "odd"), lines(messages[1::2]))
             self.assertEqual([b"odd 1 " in b"".join(texts(exchanges)) for exchanges in (first, second)], [True, False])
             self.assertIn(wanted, b"".join(texts(second)))
 
     def test_a_replica_that_is_behind_is_read_instead(self):
         ring = self.filled(1)
-        with relayed(ring.feed(0), lambda request: request[0] == "search" and ["matches", request[1], 0, []]) as (feed, _):
-            self.assertEqual(self.must("read", feed, "--raw", "--grep", "e 7"), b"message 7\n")
+        with proxied_feed(ring.feed(0), lambda request: request[0] == "search" and ["matches", request[1], 0, []]) as (feed, _):
+            self.assertEqual(self.run_ok("read", feed, "--raw", "--grep", "e 7"), b"message 7\n")
 
     def test_a_response_that_goes_backward_is_an_error(self):
         ring = self.filled(1)
-        with relayed(ring.feed(0), lambda request: request[0] == "search" and ["matches", ":1:", 8, []]) as (feed, _):
+        with proxied_feed(ring.feed(0), lambda request: request[0] == "search" and ["matches", ":1:", 8, []]) as (feed, _):
             self.assert_fails(run("read", feed, "--sequence", "5..", "--grep", "e 7"), 1, "the response does not match the request")
 
     def test_the_signer_reads_everything(self):
         ring = self.filled(1, "jsonl")
         key = f"{ring.folder}/signing.key"
-        self.must("sign", "--new-key", "example.com/log", "--signing-key", key)
-        with relayed(ring.feed(0)) as (feed, exchanges):
-            self.must("sign", feed, "--signing-key", key, "--heads", f"{ring.folder}/heads", "--until-end")
+        self.run_ok("sign", "--new-key", "example.com/log", "--signing-key", key)
+        with proxied_feed(ring.feed(0)) as (feed, exchanges):
+            self.run_ok("sign", feed, "--signing-key", key, "--heads", f"{ring.folder}/heads", "--until-end")
         self.assertEqual((b"".join(texts(exchanges)).count(b"\n"), "search" in kinds(exchanges)), (8, False))
 
 
 class Requests(ReadingTest):
     def test_a_bad_filter_gets_one_clear_line(self):
         ring = self.filled(0)
-        with asking_feed(ring.feed(0)) as ask:
+        with feed_client(ring.feed(0)) as ask:
             for request, why in (
                     (search(grep=[""]), "the filter has an empty pattern; allowed: at least 1 byte"),
                     (search(grep=["x" * 4000], exclude=["y" * 97]), "the filter has 4097 bytes of patterns; the limit is 4096"),
@@ -92,7 +92,7 @@ class Requests(ReadingTest):
             self.assertEqual(ask(*search(grep=["x" * 4096]))[2:], [2, []])
 
     def test_a_question_mark_matches_nul_and_a_filter_that_is_too_large_for_nodes_still_works(self):
-        ring = self.enterContext(KnownRing("jsonl"))
+        ring = self.enterContext(SingleNodeRing("jsonl"))
         ring.write([b"x" * 70_000, b"other"], "a\0b")
         self.assert_reads(ring, ["--client", "a?b", "--grep", "other"], [b"other"])
         self.assert_reads(ring, ["--grep", "x" * 70_000], [b"x" * 70_000])
@@ -100,10 +100,10 @@ class Requests(ReadingTest):
     def test_a_stuck_search_holds_up_neither_writers_nor_followers_and_its_reader_keeps_waiting(self):
         ring = self.filled(2)
         with contextlib.ExitStack() as stack:
-            feed, exchanges = stack.enter_context(relayed(ring.feed(0)))
+            feed, exchanges = stack.enter_context(proxied_feed(ring.feed(0)))
             watch = self.start("watch", ring.feed(0), "--sequence", "14..", "--grep", "message", "--raw", "--count", 2)
             self.assertEqual(watch.stdout.readline(), b"message 14\n")
-            with held_at_open(ring.file(2)) as wait_until_opened:
+            with blocked_open(ring.file(2)) as wait_until_opened:
                 reader = self.start("read", feed, "--raw", "--grep", "message", "--sequence", "1..12")
                 wait_until_opened()
                 ring.write([b"a new message"])
@@ -118,7 +118,7 @@ class Access(ReadingTest):
     def test_searching_needs_a_key_that_may_read_and_the_log_names_the_key_once_but_never_the_text(self):
         ring = self.enterContext(Ring(BINARIES, 1, settings={"ANEL_READ_ACCESS": "restricted", "ANEL_LOG": "debug"}, feeds=True))
         ring.wait_healthy()
-        with asking_feed(ring.feed(0)) as ask:
+        with feed_client(ring.feed(0)) as ask:
             self.assertRegex(ask(*search(grep=["x"]))[2], "this feed needs a key")
         ring.anel_key("new", "shop", "--rights", "push")
         ring.anel_key("new", "support", "--rights", "read")

@@ -17,9 +17,9 @@ import anel
 import anel.aio
 from tests.support.attackers import MIB, resident
 from tests.support.load import Load, read_output
-from tests.support.process import (ANELD, BINARIES, IMPATIENT, SEED, TIMEOUT, TIMEOUT_MS, Ring, check_memory, is_stopped,
+from tests.support.process import (ANELD, BINARIES, FAST_FAILOVER, SEED, TIMEOUT, TIMEOUT_MS, Ring, check_memory, is_stopped,
                                    main, push_text, wait_until)
-from tests.support.readers import ANEL, Program
+from tests.support.readers import ANEL, ReaderProcess
 from tests.support.zmtp import MORE, Raw, frame
 
 START = ":0:"  # the cursor before the first message of any ledger
@@ -73,12 +73,12 @@ class Reader(threading.Thread):
 
 class Feeds(unittest.TestCase):
     def test_readers_get_every_byte_once_through_kills_and_pauses(self):
-        with Ring(BINARIES, 3, settings=IMPATIENT, feeds=True) as ring, Load(ring) as load:
+        with Ring(BINARIES, 3, settings=FAST_FAILOVER, feeds=True) as ring, Load(ring) as load:
             ring.wait_healthy()
             everywhere = [ring.feed(node) for node in range(3)]
-            with Program(ring, "sleeper", ANEL, "watch", ring.feed(2), "--from", "start") as sleeper, \
-                    Program(ring, "follower", ANEL, "watch", *everywhere, "--from", "start") as follower, \
-                    Program(ring, "stubborn", ANEL, "watch", ring.feed(0), "--from", "start") as stubborn:
+            with ReaderProcess(ring, "sleeper", ANEL, "watch", ring.feed(2), "--from", "start") as sleeper, \
+                    ReaderProcess(ring, "follower", ANEL, "watch", *everywhere, "--from", "start") as follower, \
+                    ReaderProcess(ring, "stubborn", ANEL, "watch", ring.feed(0), "--from", "start") as stubborn:
                 readers = [Reader(ring, Reader.threads), Reader(ring, Reader.asynchronous)]
                 for reader in readers:
                     reader.start()

@@ -6,7 +6,7 @@ The simulator freezes the same code before every call. This shows it with a real
 import unittest
 
 from tests.support.load import Load, arm, check, read_output
-from tests.support.process import BINARIES, IMPATIENT, Ring, is_stopped, main, wait_until
+from tests.support.process import BINARIES, FAST_FAILOVER, Ring, is_stopped, main, wait_until
 
 EPOCHS = 4  # that pass at least, besides the one that begins when the victim is missed
 
@@ -15,7 +15,7 @@ class Fencing(unittest.TestCase):
     def stop_at(self, point, victim, provoke=None):
         """`provoke(ring, reached)`: what brings the victim to the fail point, again and again until it is there; else
         the clients do."""
-        with Ring(BINARIES, settings=IMPATIENT) as ring, Load(ring) as load:
+        with Ring(BINARIES, settings=FAST_FAILOVER) as ring, Load(ring) as load:
             ring.wait_healthy()
             node = ring.nodes[victim]
             others = [other.id for other in ring.nodes if other.id != victim]

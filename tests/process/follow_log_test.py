@@ -10,10 +10,10 @@ import subprocess
 import types
 
 from tests.support.process import is_stopped, main, wait_until
-from tests.support.resume import Sending, text_of
+from tests.support.resume import ResumeTest, text_of
 
 
-class Follow(Sending):
+class Follow(ResumeTest):
     MODE = ("--follow", "app.log")
 
     def setUp(self):
@@ -33,7 +33,7 @@ class Follow(Sending):
         self.log.touch()
 
     def follow(self):
-        self.sender = self.start_welcomed()
+        self.sender = self.start_with_session()
         self.wait_for_all()
 
     def stop(self, losses=0):
@@ -41,8 +41,8 @@ class Follow(Sending):
         wait_until(lambda: not self.state()["batches"], "the sender has its acks")
         self.sender.terminate()
         code = self.sender.wait()
-        self.assertEqual((code, self.said().count("possible loss: ")), (3 if losses else 0, losses), self.said())
-        said = self.said()
+        self.assertEqual((code, self.stderr().count("possible loss: ")), (3 if losses else 0, losses), self.stderr())
+        said = self.stderr()
         self.errors.write_bytes(b"")
         self.assert_all()
         return said
@@ -77,7 +77,7 @@ class Follow(Sending):
         for day in range(40):
             self.log.rename(self.logs / f"app.log-{20260100 + day}")
             self.write(1)
-        self.sender = self.start_welcomed(before=["prlimit", "--nofile=40:60"])
+        self.sender = self.start_with_session(before=["prlimit", "--nofile=40:60"])
         self.wait_for_all()
         self.assertIn("the least active are closed", self.stop())
 
@@ -89,7 +89,7 @@ class Follow(Sending):
             self.rotate()
             self.write(1)
             self.wait_for_all()
-            self.kill_with_a_batch_open(self.sender, give, written)
+            self.kill_before_ack(self.sender, give, written)
             self.rotate()
             self.write(1)
         self.follow()
@@ -103,11 +103,11 @@ class Follow(Sending):
         self.write(2)
         self.sender.terminate()
         self.sender.send_signal(signal.SIGCONT)
-        self.assertEqual(self.sender.wait(), 0, self.said())
+        self.assertEqual(self.sender.wait(), 0, self.stderr())
         self.assert_all()
 
     def test_the_grace_period_outlasts_an_outage_of_the_ring(self):
-        self.sender = self.start_welcomed("--grace-period", "600", "--timeout", "0.1")
+        self.sender = self.start_with_session("--grace-period", "600", "--timeout", "0.1")
         self.wait_for_all()
         self.ring.nodes[0].kill()
         self.write(2)
@@ -115,14 +115,14 @@ class Follow(Sending):
         with self.assertRaises(subprocess.TimeoutExpired):
             self.sender.wait(4.5)  # the default is four seconds
         self.ring.nodes[0].start()
-        self.assertEqual(self.sender.wait(), 0, self.said())
+        self.assertEqual(self.sender.wait(), 0, self.stderr())
         self.assert_all()
         self.assertIn("must be between 0.1 and 86400 seconds", self.send("--grace-period", "0", code=2))
 
     def test_a_truncation_without_a_copy_is_reported(self):
         self.follow()
         os.truncate(self.log, 0)
-        wait_until(lambda: "was truncated or rewritten after line 3" in self.said(), "the truncation is reported")
+        wait_until(lambda: "was truncated or rewritten after line 3" in self.stderr(), "the truncation is reported")
         self.write(1)
         self.stop(losses=1)
 
@@ -131,7 +131,7 @@ class Follow(Sending):
         self.expected = []
         self.log.symlink_to("../later/true.log")
         self.follow()
-        self.assertIn("app.log does not exist yet", self.said())
+        self.assertIn("app.log does not exist yet", self.stderr())
         (self.home / "later").mkdir()
         self.write(2)
         self.wait_for_all()
@@ -158,7 +158,7 @@ class Follow(Sending):
     def test_a_follower_waits_for_its_ring_and_misses_no_rotation_meanwhile(self):
         self.ring.nodes[0].kill()
         self.sender = self.start("--timeout", "0.1")
-        wait_until(lambda: "waiting for the ring" in self.said(), "it says that it waits")
+        wait_until(lambda: "waiting for the ring" in self.stderr(), "it says that it waits")
         self.rotate()
         self.write(2)
         self.ring.nodes[0].start()
@@ -192,14 +192,14 @@ class Follow(Sending):
     def test_a_file_that_may_not_be_read_is_named_and_is_sent_when_it_may(self):
         # Without this capability, root obeys the mode of a file, too.
         obeys = ["setpriv", "--bounding-set=-dac_override,-dac_read_search"] if os.getuid() == 0 else []
-        self.sender = self.start_welcomed(before=obeys)
+        self.sender = self.start_with_session(before=obeys)
         self.wait_for_all()
         self.freeze()
         closed = self.logs / "app.log.20260131"
         late = self.write(2, closed, expected=False)
         closed.chmod(0)
         self.sender.send_signal(signal.SIGCONT)
-        wait_until(lambda: "app.log.20260131: Permission denied; trying again" in self.said(), "the file is named")
+        wait_until(lambda: "app.log.20260131: Permission denied; trying again" in self.stderr(), "the file is named")
         self.rotate()
         self.write(2)
         self.wait_for_all()
@@ -210,7 +210,7 @@ class Follow(Sending):
         closed = self.logs / "app.log.20260201"
         with open(os.open(closed, os.O_WRONLY | os.O_CREAT, 0), "wb") as file:
             file.write(b"never read\n")
-        wait_until(lambda: "app.log.20260201: Permission denied" in self.said(), "the file is named")
+        wait_until(lambda: "app.log.20260201: Permission denied" in self.stderr(), "the file is named")
         closed.unlink()
         self.stop(losses=1)
 
@@ -223,7 +223,7 @@ class Follow(Sending):
         self.stop()
 
 
-class LongLines(Sending):
+class LongLines(ResumeTest):
     def setUp(self):
         super().setUp(ANEL_MESSAGE_BYTES="4MiB")
         self.expected = [b"short", b"x" * 3_000_000, b"last"]
@@ -238,7 +238,7 @@ class LongLines(Sending):
         self.expected = [b"app.log:" + line for line in self.expected]
         self.wait_for_all()
         sender.terminate()
-        self.assertEqual(sender.wait(), 0, self.said())
+        self.assertEqual(sender.wait(), 0, self.stderr())
 
     def test_a_longer_line_is_refused_and_is_not_kept_in_memory(self):
         sender = self.start("-")
@@ -251,7 +251,7 @@ class LongLines(Sending):
         self.assertLess(peak_kib, 190_000)
         sender.stdin.close()
         self.assertEqual(sender.wait(), 1)
-        self.assertIn("the message has 200000000 bytes; the limit is 4194304", self.said())
+        self.assertIn("the message has 200000000 bytes; the limit is 4194304", self.stderr())
 
 
 if __name__ == "__main__":

@@ -12,7 +12,7 @@ import threading
 import time
 
 from tests.support.process import TIMEOUT, main, wait_until
-from tests.support.reading import FORMATS, KnownRing, ReadingTest, exported, json_rows, lines, numbered, payload_of, run
+from tests.support.reading import FORMATS, SingleNodeRing, ReadingTest, exported, json_rows, lines, numbered, payload_of, run
 
 
 def nested(levels):
@@ -29,21 +29,21 @@ OTHERS = [b"", b"plain", b"[1]", b'"text"', b"7", b"{", b'{"a":1}x', b'{"a":1}{}
 class ParsedJson(ReadingTest):
     def test_objects_are_rows_and_nothing_else_breaks_a_query(self):
         for output_format in FORMATS:
-            ring = self.enterContext(KnownRing(output_format))
+            ring = self.enterContext(SingleNodeRing(output_format))
             ring.write(OBJECTS + OTHERS, ',"message":')
-            code, out, _ = self.everywhere(ring, "--parse-json")
+            code, out, _ = self.run_on_each_source(ring, "--parse-json")
             rows = [json.loads(line) for line in out.decode().splitlines()]
             self.assertEqual((code, [row.get("message") for row in rows]),
                              (0, [*map(json.loads, OBJECTS), *[None] * len(OTHERS)]))
             self.assertEqual([payload_of({"message": row.get("message_text")} | row) for row in rows[len(OBJECTS):]], OTHERS)
-            for parsed, plain in zip(rows, json_rows(self.must("read", ring.data, "--json")), strict=True):
+            for parsed, plain in zip(rows, json_rows(self.run_ok("read", ring.data, "--json")), strict=True):
                 self.assertEqual(*({key: row[key] for key in row if not key.startswith("message")} for row in (parsed, plain)))
             verbs = subprocess.check_output(["jq", "-r", ".message.verb // empty"], input=out, timeout=TIMEOUT)
             self.assertEqual(verbs, b"create\n")
-            self.assertIn("cursor", json.loads(self.must("read", ring.data, "--parse-json", "--show-cursor", "-n", 1)))
+            self.assertIn("cursor", json.loads(self.run_ok("read", ring.data, "--parse-json", "--show-cursor", "-n", 1)))
             ring.rotate()
             for _ in range(2):
-                self.must("export", ring.data, ring.rows, "--parse-json")
+                self.run_ok("export", ring.data, ring.rows, "--parse-json")
             self.assertEqual(exported(ring.rows), rows)
         self.assert_fails(run("export", ring.data, ring.rows, "--parse-json", "--format", "csv"), 2, "requires --format jsonl")
 
@@ -82,13 +82,13 @@ class Exec(ReadingTest):
         return receiver
 
     def committed(self, ring):
-        return int(self.must("reader", "list", ring.data).split()[5])
+        return int(self.run_ok("reader", "list", ring.data).split()[5])
 
     def test_batches_are_bounded_and_know_their_sequences(self):
         ring = self.filled(1)
 
         def batches(*options):
-            code, out, said = self.everywhere(ring, "--raw", "--exec", self.RANGE, "--batch-ms", 600_000, *options)
+            code, out, said = self.run_on_each_source(ring, "--raw", "--exec", self.RANGE, "--batch-ms", 600_000, *options)
             self.assertEqual((code, said), (0, ""))
             return out.decode().splitlines()
         self.assertEqual(batches(), ["1 8 8 8"])
@@ -96,7 +96,7 @@ class Exec(ReadingTest):
         self.assertEqual(batches("--batch-bytes", 59, "--count", 7), ["1 5 5 5", "6 7 2 2"])
         self.assertEqual(batches("--batch-bytes", 1, "--grep", "e 5"), ["5 5 1 1"])
         self.assertEqual(batches("--grep", "nothing"), [])
-        for where in ring.places():  # a watch does not wait for the batch to fill
+        for where in ring.sources():  # a watch does not wait for the batch to fill
             watch = self.start("watch", where, "-n", 1, "--raw", "--exec", self.RANGE, "--batch-ms", 20)
             self.assertEqual(watch.stdout.readline(), b"8 8 1 1\n")
         for options in (["--exec", " "], ["--batch-ms", 5], ["--exec", "cat", "--batch-messages", 0]):
@@ -114,18 +114,18 @@ class Exec(ReadingTest):
         self.assertIn("sequences 4 to 6 not delivered: the command exited with status 22", said)
         self.assert_fails(run(*read, "kill -9 $$"), 1, "sequences 4 to 6 not delivered: .* killed by signal 9")
         self.assertEqual((self.committed(ring), cursor.read_text().split(":")[1]), (3, "3"))
-        self.must(*read, receiver.curl)
+        self.run_ok(*read, receiver.curl)
         self.assertEqual((list(receiver.rows.values()), receiver.repeats, self.committed(ring)), (numbered(1, 8), 0, 8))
 
     def test_messages_before_a_missing_file_are_delivered(self):
         ring = self.filled(2)
         ring.file(2).unlink()
-        self.assert_fails(self.everywhere(ring, "--raw", "--exec", "cat", "--batch-ms", 600_000), 1,
+        self.assert_fails(self.run_on_each_source(ring, "--raw", "--exec", "cat", "--batch-ms", 600_000), 1,
                           "sequences 7 to 12 cannot be read", numbered(1, 6))
 
     def test_a_watch_retries_and_loses_nothing_when_it_is_killed_during_each_batch(self):
         ring = self.filled(1)
-        for name, where in enumerate(ring.places()):
+        for name, where in enumerate(ring.sources()):
             requests, watches = [], queue.SimpleQueue()
 
             def answer():
@@ -144,7 +144,7 @@ class Exec(ReadingTest):
             self.assertEqual((list(receiver.rows.values()), receiver.repeats), (numbered(1, 8), 4))
 
     def test_a_watch_until_a_time_delivers_what_came_while_its_command_ran(self):
-        ring = self.enterContext(KnownRing("jsonl"))
+        ring = self.enterContext(SingleNodeRing("jsonl"))
         for _ in range(3):
             ring.write([b"x" * 300_000])
         gate = pathlib.Path(ring.folder, "gate")
@@ -155,11 +155,11 @@ class Exec(ReadingTest):
         ring.write([b"in time, unless the machine is busy"])
         wait_until(lambda: time.time() > until.timestamp() + 1.1, "the watch has waited for late rounds")
         gate.touch()
-        wanted = json_rows(self.must("read", ring.data, "--json", "--until", until.isoformat()))
+        wanted = json_rows(self.run_ok("read", ring.data, "--json", "--until", until.isoformat()))
         self.assertEqual((watch.stdout.read().split(), watch.wait()), ([b"%d" % row["sequence"] for row in wanted[1:]], 0))
 
     def test_a_command_gets_its_whole_batch_even_if_the_reader_is_killed(self):
-        ring = self.enterContext(KnownRing())
+        ring = self.enterContext(SingleNodeRing())
         ring.write([b"x" * 500_000])
         self.assertEqual(run("read", ring.data, "--raw", "--exec", "kill -9 $PPID; cat")[:2], (-9, lines([b"x" * 500_000])))
 
@@ -195,8 +195,8 @@ class Exec(ReadingTest):
         ring = self.filled(1)
 
         def keys():
-            return [row["key"] for row in json_rows(self.everywhere(ring, "--json", "--exec", "cat")[1])]
-        self.must("backup", ring.data, f"{ring.folder}/backup")
+            return [row["key"] for row in json_rows(self.run_on_each_source(ring, "--json", "--exec", "cat")[1])]
+        self.run_ok("backup", ring.data, f"{ring.folder}/backup")
         ring.anel("send", "the same text").check_returncode()
         before = keys()
         ring.restore(f"{ring.folder}/backup")

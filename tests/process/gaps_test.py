@@ -7,7 +7,7 @@ import pathlib
 import shutil
 
 from tests.support.process import TIMEOUT, main
-from tests.support.reading import (FORMATS, KnownRing, ReadingTest, change, exported, json_rows, lines, numbered,
+from tests.support.reading import (FORMATS, SingleNodeRing, ReadingTest, change, exported, json_rows, lines, numbered,
                                    payload_of, run)
 
 
@@ -16,7 +16,7 @@ class Gaps(ReadingTest):
         """Readers stop before the sequences from `first` to `last`, and the way that they name leads to the `end`."""
         told = rf"sequences {first} to {last} cannot be read: {why}.*use --sequence {last + 1}\.\."
         for command in "read", "watch":
-            self.assert_fails(self.everywhere(ring, "--raw", "--sequence", "1..", command=command), 1, told,
+            self.assert_fails(self.run_on_each_source(ring, "--raw", "--sequence", "1..", command=command), 1, told,
                               numbered(1, first - 1))
         self.assert_reads(ring, ["--sequence", f"{last + 1}.."], numbered(last + 1, end))
 
@@ -30,7 +30,7 @@ class Gaps(ReadingTest):
                               [b"output.000001.jsonl: 6 rows"])
             self.assertEqual(os.listdir(ring.rows), ["output.000001.jsonl"])
             (ring.rows / "output.000002.jsonl").touch()
-            self.must("export", ring.data, ring.rows)
+            self.run_ok("export", ring.data, ring.rows)
             self.assertEqual(list(map(payload_of, exported(ring.rows))), numbered(1, 6) + numbered(13, 18))
             code, out, said = run("verify", ring.data)
             self.assertEqual(code, 1)
@@ -45,7 +45,7 @@ class Gaps(ReadingTest):
         ring.stop()
         change(os.path.join(ring.data, "output.txt"), b"Mensagem: message 3", b"rubbish\n")
         self.assert_gap(ring, 3, 4, 6, "output.txt was changed")
-        self.must("repair", ring.data)
+        self.run_ok("repair", ring.data)
         self.assert_reads(ring, [], numbered(1, 6))
 
     def test_after_repair_has_accepted_changed_text_readers_name_its_sequences_and_give_the_rest(self):
@@ -53,51 +53,51 @@ class Gaps(ReadingTest):
             ring = self.filled(2, output_format)
             ring.stop()
             change(ring.file(2), b"message 9", b"message 8")
-            self.must("repair", "--adopt", ring.data)
+            self.run_ok("repair", "--adopt", ring.data)
             ring.start()
             told = "sequences 9 to 10 cannot be read: their loss was accepted with anel repair --adopt"
             rest = numbered(1, 8) + numbered(11, 14)
             for options, shown in (([], rest), (["--sequence", "9.."], rest[8:]), (["--grep", "message"], rest),
                                    (["--grep", "message", "-n", 6], rest[-6:]), (["--grep", "message 8", "-A", 3], rest[7:9])):
-                self.assert_fails(self.everywhere(ring, "--raw", *options), 1, told, shown)
-            self.assert_fails(self.everywhere(ring, "--grep", "message", "-c"), 1, told, [b"12"])
+                self.assert_fails(self.run_on_each_source(ring, "--raw", *options), 1, told, shown)
+            self.assert_fails(self.run_on_each_source(ring, "--grep", "message", "-c"), 1, told, [b"12"])
             self.assert_reads(ring, ["--grep", "message", "-n", 4], rest[-4:])
             for command, *options in ("watch", "--sequence", "1.."), ("read", "--cursor", ":0:"):
-                self.assert_fails(self.everywhere(ring, "--raw", *options, command=command), 1,
+                self.assert_fails(self.run_on_each_source(ring, "--raw", *options, command=command), 1,
                                   told + r".*use --sequence 11\.\.", rest[:8])
             for options in ["--cursor-file", pathlib.Path(ring.folder, "cursor")], ["--reader", "careful"]:
                 self.assertEqual(run("read", ring.data, "--raw", *options)[:2], (1, lines(rest[:8])))
-            self.must("verify", ring.data)
+            self.run_ok("verify", ring.data)
 
     def test_readers_say_that_they_leave_out_text_that_was_there_before_the_ledger(self):
-        ring = self.enterContext(KnownRing())
+        ring = self.enterContext(SingleNodeRing())
         ring.stop()
         shutil.rmtree(os.path.join(ring.data, ".anel"))
         pathlib.Path(ring.data, "output.txt").write_bytes(b"older text\n")
-        self.must("repair", "--adopt", ring.data)
+        self.run_ok("repair", "--adopt", ring.data)
         ring.start()
         ring.write(numbered(1, 2))
         ring.rotate()
-        self.assert_fails(self.everywhere(ring, "--raw"), 0, "skipped 11 bytes of output", numbered(1, 2))
+        self.assert_fails(self.run_on_each_source(ring, "--raw"), 0, "skipped 11 bytes of output", numbered(1, 2))
         self.assert_fails(run("export", ring.data, ring.rows), 0, "left out: 11 bytes",
                           [b"output.000001.jsonl: 2 rows"])
 
     def test_a_position_in_a_removed_file_is_an_error_but_the_oldest_message_is_not(self):
         ring = self.filled(3)
-        third = json_rows(self.must("read", ring.data, "--json", "--show-cursor"))[2]
+        third = json_rows(self.run_ok("read", ring.data, "--json", "--show-cursor"))[2]
         cursor = pathlib.Path(ring.folder, "cursor")
-        self.must("read", ring.data, "--count", 12, "--cursor-file", cursor)
+        self.run_ok("read", ring.data, "--count", 12, "--cursor-file", cursor)
         for number in 1, 2:
             ring.file(number).unlink()
         self.assert_gap(ring, 1, 12, 20, "output.000001.txt to output.000002.txt are not there")
         for place in (["--cursor", third["cursor"]], ["--until", third["time"]],
                       ["--until", third["time"], "-n", 1], ["--offset", 0], ["--offset", 30]):
-            self.assert_fails(self.everywhere(ring, *place), 1, r"to 12 cannot be read.*--sequence 13\.\.")
+            self.assert_fails(self.run_on_each_source(ring, *place), 1, r"to 12 cannot be read.*--sequence 13\.\.")
         for more in [], ["-n", 9], ["--grep", "message", "-B", 3]:
-            self.assert_fails(self.everywhere(ring, "--raw", "--since", third["time"], *more), 1, "starts at sequence 13", numbered(13, 20))
+            self.assert_fails(self.run_on_each_source(ring, "--raw", "--since", third["time"], *more), 1, "starts at sequence 13", numbered(13, 20))
         for options in [], ["-n", 100], ["--since", third["time"], "-n", 8], ["--cursor", cursor.read_text().strip()]:
             self.assert_reads(ring, options, numbered(13, 20))
-        self.assertEqual(self.everywhere(ring, "--position")[1].split()[:2], [b"13", b"20"])
+        self.assertEqual(self.run_on_each_source(ring, "--position")[1].split()[:2], [b"13", b"20"])
         self.assertIn("files were removed: sequences 1 to 12", run("export", ring.data, ring.rows)[2])
         self.assertEqual(list(map(payload_of, exported(ring.rows))), numbered(13, 18))
 
@@ -137,14 +137,14 @@ class Gaps(ReadingTest):
         ring.file(1).unlink()  # now the second one is no hole, but this target still needs it
         self.assert_fails(run("export", ring.data, ring.rows), 1, "sequences 7 to 12")
         shutil.copy(aside, ring.data)
-        self.assertEqual(self.must("read", ring.feed(0), "--raw", "--cursor-file", cursor), lines(numbered(7, 20)))
-        self.must("export", ring.data, ring.rows)
+        self.assertEqual(self.run_ok("read", ring.feed(0), "--raw", "--cursor-file", cursor), lines(numbered(7, 20)))
+        self.run_ok("export", ring.data, ring.rows)
         self.assertEqual(list(map(payload_of, exported(ring.rows))), numbered(1, 18))
 
     def test_a_search_goes_on_after_a_file_whose_loss_a_restore_has_accepted(self):
         ring = self.filled(3)
         backup, restored = (os.path.join(ring.folder, name) for name in ("backup", "restored"))
-        self.must("backup", ring.data, backup)
+        self.run_ok("backup", ring.data, backup)
         os.unlink(os.path.join(backup, ring.file(2).name))
         run("restore", backup, restored, "--accept-loss")
         self.assert_fails(run("read", restored, "--raw"), 1, "sequences 7 to 12", numbered(1, 6) + numbered(13, 20))
@@ -154,16 +154,16 @@ class Gaps(ReadingTest):
 
 class Histories(ReadingTest):
     def cursor_of(self, ring):
-        return json.loads(self.must("read", ring.data, "--position", "--json"))["cursor"]
+        return json.loads(self.run_ok("read", ring.data, "--position", "--json"))["cursor"]
 
     def assert_refused(self, ring, cursor, why):
         for command in "read", "watch":
-            self.assert_fails(self.everywhere(ring, "--cursor", cursor, command=command), 1, f"{why}.*To continue")
+            self.assert_fails(self.run_on_each_source(ring, "--cursor", cursor, command=command), 1, f"{why}.*To continue")
 
     def test_a_cursor_and_a_target_of_another_ledger_are_refused_though_the_messages_are_the_same(self):
         ring, other = self.filled(1), self.filled(2)
         self.assert_refused(other, self.cursor_of(ring), "sequence 8 of ledger .*another ring")
-        self.must("export", ring.data, ring.rows)
+        self.run_ok("export", ring.data, ring.rows)
         self.assert_fails(run("export", other.data, ring.rows), 1, "at or before sequence 1[.].*specify a new folder")
         other.file(1).unlink()
         self.assert_fails(run("export", other.data, ring.rows), 1, "at or before sequence 1[.].*specify a new folder")
@@ -176,8 +176,8 @@ class Histories(ReadingTest):
         ring.write(numbered(9, 10))
         ring.rotate()
         taken_back = self.cursor_of(ring)
-        self.must("export", ring.data, ring.rows)
-        watches = [self.start("watch", where, "--raw", "-n", 1) for where in ring.places()]
+        self.run_ok("export", ring.data, ring.rows)
+        watches = [self.start("watch", where, "--raw", "-n", 1) for where in ring.sources()]
         for watch in watches:
             self.assertEqual(watch.stdout.readline(), b"message 10\n")
         ring.stop()
@@ -198,12 +198,12 @@ class Histories(ReadingTest):
         ring = self.filled(1)
         ring.stop()
         backup = os.path.join(ring.folder, "backup")
-        self.must("backup", ring.data, backup)
+        self.run_ok("backup", ring.data, backup)
 
         def restore():
             shutil.rmtree(ring.data)
             os.rename(backup, ring.data)
-            self.must("repair", "--adopt", ring.data)
+            self.run_ok("repair", "--adopt", ring.data)
         self.go_back_in_time(ring, restore)
 
     def test_a_cursor_and_a_target_are_refused_after_a_snapshot_was_restored_and_an_older_cursor_is_not(self):
@@ -234,36 +234,36 @@ class Index(ReadingTest):
 
     def test_a_backup_has_the_same_sequences_and_times_before_and_after_its_adoption(self):
         ring = self.filled(2)
-        rows = self.must("read", ring.data, "--json")
-        with KnownRing() as copy:
+        rows = self.run_ok("read", ring.data, "--json")
+        with SingleNodeRing() as copy:
             copy.stop()
             shutil.rmtree(copy.data)
-            self.must("backup", ring.data, copy.data)
-            self.assertEqual(self.must("read", copy.data, "--json"), rows)
-            self.must("repair", "--adopt", copy.data)
-            self.assertEqual(self.must("read", copy.data, "--json"), rows)
+            self.run_ok("backup", ring.data, copy.data)
+            self.assertEqual(self.run_ok("read", copy.data, "--json"), rows)
+            self.run_ok("repair", "--adopt", copy.data)
+            self.assertEqual(self.run_ok("read", copy.data, "--json"), rows)
             copy.start()
             copy.write(numbered(15, 16))
             copy.rotate()
             self.assert_reads(copy, ["--since", json_rows(rows)[8]["time"]], numbered(9, 16))
-            self.must("verify", copy.data)
+            self.run_ok("verify", copy.data)
 
     def test_a_lost_index_is_named_by_readers_verify_and_backup_and_the_one_of_a_backup_fixes_it(self):
         ring = self.filled(2)
         backup = pathlib.Path(ring.folder, "backup")
-        self.must("backup", ring.data, backup)
+        self.run_ok("backup", ring.data, backup)
         ring.index(2).unlink()
-        self.assert_fails(self.everywhere(ring, "--raw"), 1, r"sequences 7 to 12 .*index/2.*--sequence 13\.\.",
+        self.assert_fails(self.run_on_each_source(ring, "--raw"), 1, r"sequences 7 to 12 .*index/2.*--sequence 13\.\.",
                           numbered(1, 6))
         self.assert_verify_names(ring, ".anel/index/2 is damaged or missing")
         self.assertEqual(run("backup", ring.data, os.path.join(ring.folder, "second"))[0], 1)
         ring.write(numbered(15, 16))
         shutil.copy(backup / ".anel/index/2", ring.index(2))
         self.assert_reads(ring, [], numbered(1, 16))
-        self.must("verify", ring.data)
+        self.run_ok("verify", ring.data)
 
     def test_repair_rewrites_the_index_of_rounds_that_the_journal_has(self):
-        ring = self.enterContext(KnownRing(ANEL_SEGMENT_BYTES="65536"))  # a checkpoint every few rounds
+        ring = self.enterContext(SingleNodeRing(ANEL_SEGMENT_BYTES="65536"))  # a checkpoint every few rounds
         messages = []
         while not ring.index(1).exists() or not os.listdir(os.path.join(ring.data, ".anel", "checkpoint")):
             messages.append(b"%d" % len(messages))
@@ -271,19 +271,19 @@ class Index(ReadingTest):
         ring.stop()
         ring.index(1).unlink()
         self.assert_verify_names(ring, ".anel/index/1")
-        self.assertIn(b"rewritten from the journal: .anel/index/1", self.must("repair", ring.data))
+        self.assertIn(b"rewritten from the journal: .anel/index/1", self.run_ok("repair", ring.data))
         self.assert_reads(ring, [], messages)
-        self.must("verify", ring.data)
+        self.run_ok("verify", ring.data)
 
     def test_after_repair_has_accepted_a_damaged_index_readers_are_still_told_of_the_gap(self):
         ring = self.filled(2)
         ring.stop()
         ring.index(1).write_bytes(b"rubbish" * 1000)
         self.assertEqual(run("repair", ring.data)[0], 1)
-        self.must("repair", "--adopt", ring.data)
+        self.run_ok("repair", "--adopt", ring.data)
         ring.start()
-        self.must("verify", ring.data)
-        self.assert_fails(self.everywhere(ring, "--raw"), 1, "sequences 1 to 6 .*adopt", numbered(7, 14))
+        self.run_ok("verify", ring.data)
+        self.assert_fails(self.run_on_each_source(ring, "--raw"), 1, "sequences 1 to 6 .*adopt", numbered(7, 14))
         self.assert_reads(ring, ["--sequence", "7.."], numbered(7, 14))
 
 

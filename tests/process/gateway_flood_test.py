@@ -5,7 +5,7 @@ import select
 
 from tests.process import gateway_test
 from tests.process.gateway_test import bearer, zstd
-from tests.support.gateway import answer_on, request_bytes
+from tests.support.gateway import read_response, request_bytes
 from tests.support.process import REPOSITORY, TIMEOUT, check_memory, main
 
 
@@ -24,7 +24,7 @@ class Flood(gateway_test.GatewayTest):
             self.enterContext(gateway.connect(request_bytes("/lines", b"x" * 2**26, f"Authorization: Bearer {token}")[:-1]))
         held = [self.enterContext(gateway.connect(request_bytes("/lines?headers=a", dense, "A: 1", "Content-Encoding: zstd",
                                                                 f"Authorization: Bearer {token}"))) for token in tokens]
-        self.assertEqual(answer_on(select.select(held, [], [], TIMEOUT)[0][0])[0], 503)
+        self.assertEqual(read_response(select.select(held, [], [], TIMEOUT)[0][0])[0], 503)
         self.assertGreaterEqual(gateway.metric("held_bytes", bearer(tokens[0])), 5 * 2**26)
         check_memory("memory of a flooded gateway, MiB", gateway.memory_mib("VmHWM"), 1024 * min(map(int, limits)))
 

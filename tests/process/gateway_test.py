@@ -16,7 +16,7 @@ import subprocess
 import time
 import unittest
 
-from tests.support.gateway import Gateway, answer_on, make_certificate, request_bytes, rows_of
+from tests.support.gateway import Gateway, read_response, make_certificate, request_bytes, rows_of
 from tests.support.long_lines import MARK, joined_lines
 from tests.support.process import BINARIES, REPOSITORY, TIMEOUT, Ring, check_memory, end_session, main, wait_until
 from tests.support.reading import payload_of
@@ -177,7 +177,7 @@ class Bodies(GatewayTest):
         with gateway.connect(request_bytes("/message", b"one", "Expect: 100-continue")[:-3]) as connection:
             self.assertEqual(connection.recv(25, socket.MSG_WAITALL), b"HTTP/1.1 100 Continue\r\n\r\n")
             connection.sendall(b"one")
-            self.assertEqual(answer_on(connection), (200, '{"count":1,"first_sequence":1,"last_sequence":1,"sequences":[1]}\n'))
+            self.assertEqual(read_response(connection), (200, '{"count":1,"first_sequence":1,"last_sequence":1,"sequences":[1]}\n'))
             connection.sendall(request_bytes("/array", b"[") + request_bytes("/lines", b"two") + request_bytes("/lines", b"three"))
             connection.shutdown(socket.SHUT_WR)
             answers = b"".join(iter(lambda: connection.recv(4096), b""))
@@ -200,7 +200,7 @@ class Holding(GatewayTest):
         self.assertEqual([gateway.request("GET", path).status for path in ("/healthz", "/readyz")], [200, 503])
         self.assertFalse(has_answer(small))
         self.node.start()
-        self.assertEqual((answer_on(small)[0], answer_on(large)[0], self.messages()), (200, 413, ["small"]))
+        self.assertEqual((read_response(small)[0], read_response(large)[0], self.messages()), (200, 413, ["small"]))
         wait_until(lambda: gateway.request("GET", "/readyz").status == 200, "the gateway is ready")
         check_memory("memory of an idle gateway, MiB", self.start().memory_mib(), 20)
 
@@ -219,7 +219,7 @@ class Holding(GatewayTest):
         others.append(self.hold(gateway, "/message", b"x", alice))
         self.assertFalse(any(map(has_answer, [retry, on_purpose, *others])))
         self.node.resume()
-        self.assertEqual([answer_on(one)[0] for one in (retry, on_purpose, *others)], [200] * 7)
+        self.assertEqual([read_response(one)[0] for one in (retry, on_purpose, *others)], [200] * 7)
         gateway.post("/message", b"x", bearer(ALICE))
         self.assertEqual(sorted(self.messages()), ["first", *"xxxxxxx", "y"])
 
@@ -246,7 +246,7 @@ class Holding(GatewayTest):
         half_closed = self.hold(gateway, LIKE_POST, b"x")
         half_closed.shutdown(socket.SHUT_WR)
         self.node.resume()
-        self.assertEqual((answer_on(half_closed)[0], half_closed.recv(1)), (200, b""))
+        self.assertEqual((read_response(half_closed)[0], half_closed.recv(1)), (200, b""))
         gateway.wait_for_metric("connections", 1)
         self.assertEqual(gateway.post("/lines", b"x"), [2])
 
@@ -259,7 +259,7 @@ class Holding(GatewayTest):
         wait_until(lambda: gateway.request("GET", "/readyz").status == 503, "the gateway misses the ring")
         retry = self.hold(gateway, LIKE_POST, b"lost")
         self.ring.restore(backup)
-        if answer_on(retry)[0] != 200:  # a 502 reports the restore
+        if read_response(retry)[0] != 200:  # a 502 reports the restore
             gateway.post("/lines", b"lost")
         self.assertEqual(self.messages(), ["first", "lost"])
 
@@ -272,7 +272,7 @@ class Holding(GatewayTest):
         gateway.wait_for_metric("joined_requests_total", 1)
         wait_until(lambda: gateway.metric("held_seconds") >= 1, "the age of the oldest request grows")
         self.node.resume()
-        self.assertEqual(([answer_on(one)[0] for one in (retry, *others)], len(self.messages())), ([200] * 3, 3))
+        self.assertEqual(([read_response(one)[0] for one in (retry, *others)], len(self.messages())), ([200] * 3, 3))
 
     def test_a_full_gateway_says_503_writes_nothing_of_that_and_stays_healthy(self):
         gateway = self.start(before=["prlimit", "--nofile=60"])  # 30 connections, and 24 requests
@@ -287,9 +287,9 @@ class Holding(GatewayTest):
         self.assertEqual((response.status, response.getheader("Retry-After")), (503, "1"))
         self.assertEqual(gateway.request("GET", "/healthz").status, 200)
         upload.sendall(b"[]")
-        self.assertEqual(answer_on(upload)[0], 200)
+        self.assertEqual(read_response(upload)[0], 200)
         self.node.resume()
-        self.assertEqual({answer_on(one)[0] for one in held}, {200})
+        self.assertEqual({read_response(one)[0] for one in held}, {200})
         self.assertEqual(self.messages(), ["first", *map(str, range(24))])
 
     def test_uploads_that_may_not_be_evicted_yet_do_not_exceed_the_connection_limit(self):
@@ -309,7 +309,7 @@ class Holding(GatewayTest):
         for _ in range(50):
             self.enterContext(gateway.connect(request_bytes("/lines", body)[:200]))
         self.assertEqual(len(gateway.post("/lines", body)), 16)
-        self.assertEqual([answer_on(one)[0] for one in stalled if has_answer(one)], [503])
+        self.assertEqual([read_response(one)[0] for one in stalled if has_answer(one)], [503])
         self.node.pause()
         for _ in range(4):
             self.hold(gateway, "/lines", body)
@@ -327,7 +327,7 @@ class Holding(GatewayTest):
         gateway, request = self.start("--body-bytes", "16MiB"), request_bytes("/array", b"[1]".ljust(12_000_000))
         begun = [self.enterContext(gateway.connect(request[:70_000])) for _ in range(24)]
         with concurrent.futures.ThreadPoolExecutor(len(begun)) as pool:
-            statuses = pool.map(lambda one: one.sendall(memoryview(request)[70_000:]) or answer_on(one)[0], begun)
+            statuses = pool.map(lambda one: one.sendall(memoryview(request)[70_000:]) or read_response(one)[0], begun)
         self.assertEqual(list(statuses), [200] * 24)
         check_memory("memory of a gateway with 288 MB of uploads, MiB", gateway.memory_mib("VmHWM"), 170)
 
@@ -339,7 +339,7 @@ class Holding(GatewayTest):
         self.assertEqual(gateway.process.wait(TIMEOUT), 0)
         waiting.append(self.enterContext(gateway.connect(request_bytes("/message", b"between"))))
         gateway.start()
-        self.assertEqual(([answer_on(one)[0] for one in waiting], len(self.messages())), ([200] * 21, 22))
+        self.assertEqual(([read_response(one)[0] for one in waiting], len(self.messages())), ([200] * 21, 22))
         with socket.create_server(("", 0)) as public, self.assertRaisesRegex(AssertionError, "add --tokens"):
             self.start(listener=public)
 
@@ -368,12 +368,12 @@ class Holding(GatewayTest):
         for gateway in patient, hurried:
             gateway.process.terminate()
             wait_until(lambda: "shutting down" in gateway.log.read_text(), "the gateway has the signal")
-        self.assertEqual(answer_on(unfinished)[0], 503)
+        self.assertEqual(read_response(unfinished)[0], 503)
         self.assertRaises(ConnectionRefusedError, patient.connect)
         hurried.process.terminate()
         self.assertEqual(hurried.process.wait(TIMEOUT), -signal.SIGTERM)
         self.node.resume()
-        self.assertEqual((answer_on(waiting)[0], patient.process.wait(TIMEOUT)), (200, 0))
+        self.assertEqual((read_response(waiting)[0], patient.process.wait(TIMEOUT)), (200, 0))
         # The second gateway may have pushed its message before it died.
         self.assertEqual([one for one in self.messages() if one != "given up"], ["waiting", "abandoned"])
 
@@ -435,7 +435,7 @@ class Access(GatewayTest):
         gateway.wait_for_metric("failed_handshakes_total", 1)
         gateway.post("/message", b"renewed")
         kept_open.sendall(request_bytes("/message", b"on the old connection"))
-        self.assertEqual(answer_on(kept_open)[0], 200)
+        self.assertEqual(read_response(kept_open)[0], 200)
 
     def test_it_listens_on_the_network_only_if_told_how(self):
         gateway = self.start()

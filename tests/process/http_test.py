@@ -249,7 +249,7 @@ class Http(unittest.TestCase):
             with Attack(ring.nodes[0].port, *[endless_request] * 40, http_port=ring.http[0]) as attack:
                 for _ in range(50):
                     self.assertEqual(ring.get("/healthz")[0], 200)
-                wait_until(lambda: attack.cut > 0, "requests without an end are cut")
+                wait_until(lambda: attack.disconnects > 0, "requests without an end are cut")
                 self.assertLess(len(os.listdir(tasks)), threads + 4, "requests get no threads of their own")
 
     def test_a_request_has_a_limit_of_time_and_of_size_and_a_bad_one_gets_a_line(self):
@@ -267,7 +267,7 @@ class Http(unittest.TestCase):
             self.assertEqual(answer_to(b"hello, ring\r\n\r\n"), (400, "this is not an HTTP request: bad method\n"))
             self.assertEqual(answer_to(b"HEAD /healthz HTTP/1.1\r\n\r\n"), (200, ""))
             with Attack(ring.nodes[0].port, endless_request, http_port=ring.http[0]) as attack:
-                wait_until(lambda: attack.cut > 0, "a request without an end is cut even if nobody else waits")
+                wait_until(lambda: attack.disconnects > 0, "a request without an end is cut even if nobody else waits")
 
     def test_a_health_check_after_a_burst_of_unfinished_requests_is_answered_at_once(self):
         with Ring(BINARIES, 1, http=True) as ring, contextlib.ExitStack() as connections:

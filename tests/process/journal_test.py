@@ -38,7 +38,7 @@ class Journal(unittest.TestCase):
             first = max(numbers_in(ring, "journal"))
 
             def look():
-                load.look()
+                load.raise_errors()
                 segments = numbers_in(ring, "journal")
                 sizes = [size_of(os.path.join(ring.data, ".anel", "journal", str(one))) for one in segments]
                 for what, now in (("segments", len(segments)), ("bytes", sum(sizes)),

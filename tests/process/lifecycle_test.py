@@ -6,7 +6,7 @@ import subprocess
 import time
 import unittest
 
-from tests.support.process import BINARIES, IMPATIENT, TIMEOUT, Dealer, Ring, is_stopped, main, push_text, wait_until
+from tests.support.process import BINARIES, FAST_FAILOVER, TIMEOUT, Dealer, Ring, is_stopped, main, push_text, wait_until
 
 
 class Life(unittest.TestCase):
@@ -128,7 +128,7 @@ class Life(unittest.TestCase):
 
     def test_a_paused_node_does_not_stop_the_others_and_comes_back(self):
         """The trap: a frozen process keeps a lock."""
-        with Ring(BINARIES, nodes=3, settings=IMPATIENT) as ring:
+        with Ring(BINARIES, nodes=3, settings=FAST_FAILOVER) as ring:
             ring.wait_healthy()
             holder = ring.holder() or 0
             ring.nodes[holder].pause()
@@ -159,7 +159,7 @@ class Life(unittest.TestCase):
             self.check_output(ring, wanted)
 
     def test_one_node_goes_on_while_all_others_are_paused(self):
-        with Ring(BINARIES, nodes=3, settings=IMPATIENT) as ring:
+        with Ring(BINARIES, nodes=3, settings=FAST_FAILOVER) as ring:
             ring.wait_healthy()
             for node in (1, 2):
                 ring.nodes[node].pause()

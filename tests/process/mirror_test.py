@@ -10,7 +10,7 @@ import signal
 import subprocess
 
 from tests.support.process import ANELD, SEED, TIMEOUT, main, wait_until
-from tests.support.reading import KnownRing, ReadingTest, change, numbered, run
+from tests.support.reading import SingleNodeRing, ReadingTest, change, numbered, run
 
 
 def texts(folder):
@@ -61,7 +61,7 @@ class Mirror(ReadingTest):
         self.assertEqual(texts(ring.rows), texts(ring.data))
 
     def test_kills_under_load_leave_the_same_files_and_nothing_is_set_aside(self):
-        ring = self.enterContext(KnownRing(ANEL_OUTPUT_BYTES="20000", ANEL_OUTPUT_SECONDS_MIN="0"))
+        ring = self.enterContext(SingleNodeRing(ANEL_OUTPUT_BYTES="20000", ANEL_OUTPUT_SECONDS_MIN="0"))
         chance = random.Random(SEED)
         for turn in range(25):
             for _ in range(4):
@@ -75,7 +75,7 @@ class Mirror(ReadingTest):
         self.assertEqual(list(ring.rows.glob("earlier*")), [])
 
     def test_it_has_the_last_text_also_if_a_checkpoint_covers_the_last_round(self):
-        ring = self.enterContext(KnownRing(ANEL_OUTPUT_BYTES="20000", ANEL_OUTPUT_SECONDS_MIN="0"))
+        ring = self.enterContext(SingleNodeRing(ANEL_OUTPUT_BYTES="20000", ANEL_OUTPUT_SECONDS_MIN="0"))
         for _ in range(2):  # the second begins a file, and a checkpoint follows that round
             ring.write([b"x" * 15000])
         wait_until(lambda: list(pathlib.Path(ring.data, ".anel", "checkpoint").glob("[0-9]*")), "there is a checkpoint")
@@ -90,7 +90,7 @@ class Mirror(ReadingTest):
         self.assertEqual(self.copy_once(ring), "")
 
     def test_archives_are_unpacked_and_what_went_while_it_was_away_goes(self):
-        ring = self.enterContext(KnownRing(ANEL_COMPRESS="zstd"))
+        ring = self.enterContext(SingleNodeRing(ANEL_COMPRESS="zstd"))
         ring.write([b"first"])
         self.copy_once(ring)
         for number in 1, 2, 3:
@@ -102,7 +102,7 @@ class Mirror(ReadingTest):
         names = ["output.000002.txt", "output.000003.txt", "output.txt"]
         wait_until(lambda: sorted(texts(ring.rows) or []) == names, "the copy has the files that are left")
         self.assertEqual(self.stop(mirror), "")
-        self.assertEqual(b"".join(texts(ring.rows)[name] for name in names), self.must("read", ring.data))
+        self.assertEqual(b"".join(texts(ring.rows)[name] for name in names), self.run_ok("read", ring.data))
 
     def test_it_goes_on_after_retention_has_removed_many_files_and_their_entries(self):
         ring = self.filled(1, ANEL_OUTPUT_BYTES="1000", ANEL_OUTPUT_SECONDS_MIN="0")
@@ -110,7 +110,7 @@ class Mirror(ReadingTest):
         for _ in range(80):
             ring.write([b"x" * 1000])
         ring.rotate()
-        self.must("prune", ring.data, "--retention-bytes", "65536")
+        self.run_ok("prune", ring.data, "--retention-bytes", "65536")
         self.assertFalse(pathlib.Path(ring.data, ".anel", "manifest.2").exists())
         self.assertEqual(self.copy_once(ring), "")
 

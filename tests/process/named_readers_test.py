@@ -11,23 +11,23 @@ import urllib.request
 
 from tests.support.library_readers import READERS, anel
 from tests.support.process import REPOSITORY, TIMEOUT, main, wait_until
-from tests.support.reading import ANEL, KnownRing, ReadingTest, lines, numbered, run
+from tests.support.reading import ANEL, SingleNodeRing, ReadingTest, lines, numbered, run
 
 BIG = [b"x" * 40_000]
 
 
 class Named(ReadingTest):
     def places(self, data):
-        listed = json.loads(self.must("reader", "list", data, "--json"))["readers"]
+        listed = json.loads(self.run_ok("reader", "list", data, "--json"))["readers"]
         return {one["name"]: one["sequence"] for one in listed}
 
     def test_a_name_cannot_begin_beyond_the_end(self):
         ring = self.filled(1)
-        for where in ring.places():
+        for where in ring.sources():
             self.assert_fails(run("read", where, "--reader", "v", "--sequence", "10.."), 2,
                               "cannot begin with sequence 10: the ledger currently ends at sequence 8")
         self.assertEqual(self.places(ring.data), {})
-        self.must("read", ring.data, "--reader", "v", "--sequence", "9..")
+        self.run_ok("read", ring.data, "--reader", "v", "--sequence", "9..")
         self.assertEqual(self.places(ring.data), {"v": 8})
 
     def test_a_name_goes_on_where_it_stopped_in_the_folder_and_at_the_feed_until_it_is_removed(self):
@@ -36,9 +36,9 @@ class Named(ReadingTest):
         self.assertEqual(run("watch", ring.data, *billing, "--count", 3),
                          (0, lines(numbered(1, 3)), "anel watch: created reader billing, starting at sequence 1\n"))
         self.assertEqual(run("read", ring.feed(0), *billing, "-n", 1, "--count", 2), (0, lines(numbered(4, 5)), ""))
-        self.assertEqual(self.must("read", ring.data, *billing, "--cursor", ":1:", "--count", 1), b"message 2\n")
-        self.assertRegex(self.must("reader", "list", ring.data).decode(), r"\nbilling +5 +3 +-\n")
-        for where in ring.places():
+        self.assertEqual(self.run_ok("read", ring.data, *billing, "--cursor", ":1:", "--count", 1), b"message 2\n")
+        self.assertRegex(self.run_ok("reader", "list", ring.data).decode(), r"\nbilling +5 +3 +-\n")
+        for where in ring.sources():
             watch = self.start("watch", where, *billing)
             ring.write([b"one more"])
             end = ring.status(0)["sequence"]
@@ -48,7 +48,7 @@ class Named(ReadingTest):
         watch = self.start("watch", ring.feed(0), *billing)
         ring.write([b"the last"])
         self.assertEqual(watch.stdout.readline(), b"the last\n")
-        self.must("reader", "remove", "billing", ring.data)
+        self.run_ok("reader", "remove", "billing", ring.data)
         ring.write([b"too late"])
         self.assertEqual(watch.wait(TIMEOUT), 1)
         self.assertIn(b"the reader billing was removed", watch.stderr.read())
@@ -76,7 +76,7 @@ class Named(ReadingTest):
                 third = opened()
                 self.assertEqual(third.read(TIMEOUT).sequence, 4)
                 wait_until(lambda: third.read(0.05) or self.places(ring.data)[name] == 4, "it commits by itself")
-                self.must("reader", "remove", name, ring.data)
+                self.run_ok("reader", "remove", name, ring.data)
                 with self.assertRaises(anel.Unreadable) as raised:
                     first.done(TIMEOUT)
                 self.assertEqual(raised.exception.code, "name_refused")
@@ -84,9 +84,9 @@ class Named(ReadingTest):
                     kind(ring.feed(0), name="a/b")
 
     def test_a_reader_holds_back_retention_and_is_shown_everywhere(self):
-        ring = self.enterContext(KnownRing(http=True, ANEL_RETENTION_BYTES="100KiB"))
+        ring = self.enterContext(SingleNodeRing(http=True, ANEL_RETENTION_BYTES="100KiB"))
         port, = ring.http
-        self.must("read", ring.feed(0), "--reader", "billing")
+        self.run_ok("read", ring.feed(0), "--reader", "billing")
         for _ in range(5):
             ring.write(BIG)
         wait_until(lambda: ring.status(0)["warnings"], "the node says that retention is held back")
@@ -99,26 +99,26 @@ class Named(ReadingTest):
             self.assertIn(b'anel_reader_behind_messages{reader="billing"} 5\n', answer.read())
         code, _, said = run("prune", ring.data, "--retention-bytes", "64KiB")
         self.assertEqual((code, "anel reader remove billing" in said), (1, True), said)
-        self.assertEqual(self.must("read", ring.data, "--reader", "billing", "--raw"), lines(5 * BIG))
+        self.assertEqual(self.run_ok("read", ring.data, "--reader", "billing", "--raw"), lines(5 * BIG))
         wait_until(lambda: not ring.file(3).exists() and not ring.status(0)["warnings"], "retention goes on")
         self.assertTrue(ring.file(4).exists())
-        self.must("verify", ring.data)
+        self.run_ok("verify", ring.data)
 
     def test_the_commands_of_the_page_work_and_prune_removes_what_its_dry_run_names(self):
-        ring = self.enterContext(KnownRing())
+        ring = self.enterContext(SingleNodeRing())
         for _ in range(3):
             ring.write(BIG)
             ring.rotate()
-        self.must("export", ring.data, ring.rows)
+        self.run_ok("export", ring.data, ring.rows)
         self.assert_fails(run("prune", ring.data), 2, "no limit is set")
         self.assert_fails(run("prune", ring.data, "--retention-bytes", 20), 2, "allowed: a size from 64KiB")
         prune = ["prune", ring.data, "--retention-bytes", "64KiB"]
-        trial = self.must(*prune, "--dry-run", "--json")
+        trial = self.run_ok(*prune, "--dry-run", "--json")
         self.assertEqual([(one["file"], one["last_sequence"]) for one in json.loads(trial)["removed"]],
                          [("output.000001.txt", 1), ("output.000002.txt", 2)])
-        self.assertEqual(self.must(*prune, "--json"), trial)
+        self.assertEqual(self.run_ok(*prune, "--json"), trial)
         self.assertEqual(sorted(pathlib.Path(ring.data).glob("output.0*")), [ring.file(3)])
-        self.assert_fails(self.everywhere(ring, "--sequence", 1), 1, "1 to 2 cannot be read.*retention")
+        self.assert_fails(self.run_on_each_source(ring, "--sequence", 1), 1, "1 to 2 cannot be read.*retention")
         os.remove(ring.rows / "output.000003.jsonl")
         os.remove(ring.rows / "output.000002.jsonl")
         self.assertIn("create an empty file", run("export", ring.data, ring.rows)[2])
@@ -131,56 +131,56 @@ class Named(ReadingTest):
                            env={"ANEL_DATA": ring.data}, capture_output=True)
 
     def test_prune_takes_limits_from_the_ledger_only_if_it_is_given_none(self):
-        ring = self.enterContext(KnownRing())
+        ring = self.enterContext(SingleNodeRing())
         ring.write(2 * BIG)
         ring.rotate()
         ring.stop()
-        self.must("settings", ring.data, "--retention-bytes", "64KiB", "--yes")
-        self.must("prune", ring.data, "--retention-days", 30)
+        self.run_ok("settings", ring.data, "--retention-bytes", "64KiB", "--yes")
+        self.run_ok("prune", ring.data, "--retention-days", 30)
         self.assertTrue(ring.file(1).exists())
-        self.must("prune", ring.data)
+        self.run_ok("prune", ring.data)
         self.assertFalse(ring.file(1).exists())
 
     def test_files_of_a_few_lines_count_with_the_blocks_that_they_take(self):
         ring = self.filled(8)
-        self.must("prune", ring.data, "--retention-bytes", "64KiB")
+        self.run_ok("prune", ring.data, "--retention-bytes", "64KiB")
         self.assertEqual([ring.file(number).exists() for number in (1, 3)], [False, True])
 
     def test_retention_waits_for_an_export_with_a_name(self):
-        ring = self.enterContext(KnownRing())
+        ring = self.enterContext(SingleNodeRing())
         export = ["export", ring.data, ring.rows, "--reader", "rows"]
-        self.must(*export)
+        self.run_ok(*export)
         for _ in range(2):
             ring.write(2 * BIG)
             ring.rotate()
         ring.write(numbered(5, 5))
         self.assertIn("the reader rows has not read output.000001.txt", run("prune", ring.data, "--retention-bytes", "64KiB")[2])
-        self.must(*export)
+        self.run_ok(*export)
         self.assertEqual(self.places(ring.data), {"rows": 4})
-        self.must("prune", ring.data, "--retention-bytes", "64KiB")
-        self.must(*export)
+        self.run_ok("prune", ring.data, "--retention-bytes", "64KiB")
+        self.run_ok(*export)
         self.assert_fails(run(*export[:-1], "a/b"), 2, "allowed: 1 to 40 letters")
 
     def test_a_name_that_is_ahead_of_its_ledger_is_told_so(self):
         ring = self.filled(0)
-        self.must("read", ring.data, "--reader", "billing")
+        self.run_ok("read", ring.data, "--reader", "billing")
         snapshot = os.path.join(ring.folder, "snapshot")
-        self.must("backup", ring.data, snapshot)
+        self.run_ok("backup", ring.data, snapshot)
         ring.write(numbered(3, 4))
-        self.must("read", ring.data, "--reader", "billing")
+        self.run_ok("read", ring.data, "--reader", "billing")
         shutil.copy(os.path.join(ring.data, ".anel", "readers", "billing"), os.path.join(snapshot, ".anel", "readers"))
         self.assert_fails(run("watch", snapshot, "--reader", "billing"), 1, "no longer has sequences 3 to 4")
 
     def test_names_go_back_with_a_backup_and_move_to_the_first_machine_only(self):
         ring = self.filled(0)
-        self.must("read", ring.data, "--reader", "billing", "--count", 1)
+        self.run_ok("read", ring.data, "--reader", "billing", "--count", 1)
         backup, *machines = (os.path.join(ring.folder, name) for name in ("backup", "a", "b"))
-        self.must("backup", ring.data, backup)
-        self.must("read", ring.data, "--reader", "billing")
-        self.must("repair", "--adopt", backup)
-        self.assertEqual(self.must("read", backup, "--reader", "billing", "--raw"), b"message 2\n")
+        self.run_ok("backup", ring.data, backup)
+        self.run_ok("read", ring.data, "--reader", "billing")
+        self.run_ok("repair", "--adopt", backup)
+        self.assertEqual(self.run_ok("read", backup, "--reader", "billing", "--raw"), b"message 2\n")
         ring.stop()
-        self.must("migrate", ring.data, *machines)
+        self.run_ok("migrate", ring.data, *machines)
         self.assertEqual([self.places(one) for one in machines], [{"billing": 2}, {}])
 
 
@@ -208,7 +208,7 @@ class WithKeys(ReadingTest):
         self.manage("key new alice")
         self.manage("key new bob --rights read --ids *")
         self.manage("key new alice-2 --ids alice,alice/*")
-        self.must("sign", "--new-key", "test", "--signing-key", "signing.key", cwd=self.ring.folder)
+        self.run_ok("sign", "--new-key", "test", "--signing-key", "signing.key", cwd=self.ring.folder)
         sign = ["sign", "--signing-key", "signing.key", "--heads", "heads", "--until-end"]
         self.assertEqual(self.read_as("alice")[:2], (0, b"message 1\n"))
         self.assertEqual(self.run_as("alice", *sign)[0], 0)
@@ -220,7 +220,7 @@ class WithKeys(ReadingTest):
         self.assertEqual(self.read_as("NAME")[:2], (0, b"message 3\n"))
 
     def test_a_reader_from_before_the_first_key_is_told_how_to_keep_its_position(self):
-        self.must("read", self.ring.data, "--reader", "billing", "--count", 2)
+        self.run_ok("read", self.ring.data, "--reader", "billing", "--count", 2)
         self.manage("key new alice")
         self.assert_fails(refused := self.read_as("alice"), 1, "the reader billing was created without a key")
         self.follow_hint(r"reader remove \w+", refused[2])
@@ -237,13 +237,13 @@ class WithKeys(ReadingTest):
         self.follow_hint(r"key new [^)]+", said)
         self.assertEqual(self.read_as("NAME")[:2], (0, b"message 2\n"))
         self.follow_hint(r"reader remove \w+", self.manage("key remove NAME"))
-        self.assertNotIn(b"billing", self.must("reader", "list", self.ring.data))
+        self.assertNotIn(b"billing", self.run_ok("reader", "list", self.ring.data))
 
     def test_opening_the_ring_keeps_its_readers_without_a_warning(self):
         self.manage("key new alice")
         self.assertEqual(self.read_as("alice")[:2], (0, b"message 1\n"))
         self.assertNotIn("no key left", self.manage("key remove alice --open"))
-        self.assertEqual(self.must("read", self.ring.data, "--reader", "billing", "--raw", "--count", 1), b"message 2\n")
+        self.assertEqual(self.run_ok("read", self.ring.data, "--reader", "billing", "--raw", "--count", 1), b"message 2\n")
 
 
 if __name__ == "__main__":

@@ -136,11 +136,11 @@ class ReadOnly(ReadingTest):
             ring.write(numbered(15, 16))
             self.assertEqual((watch.stdout.read(), watch.wait(TIMEOUT)), (lines(numbered(15, 16)), 0))
             ring.nodes[0].kill()
-            self.assertEqual(self.must("read", mounted, "--raw", "--since", "-1d"), lines(numbered(1, 16)))
-            self.must("export", mounted, ring.rows)
+            self.assertEqual(self.run_ok("read", mounted, "--raw", "--since", "-1d"), lines(numbered(1, 16)))
+            self.run_ok("export", mounted, ring.rows)
             self.assertEqual(list(map(payload_of, exported(ring.rows))), numbered(1, 12))
-            self.must("verify", mounted)
-            self.must("backup", mounted, os.path.join(ring.folder, "backup"))
+            self.run_ok("verify", mounted)
+            self.run_ok("backup", mounted, os.path.join(ring.folder, "backup"))
 
 
 if __name__ == "__main__":

@@ -15,7 +15,7 @@ import unittest
 
 import anel
 from tests.support.gateway import Gateway
-from tests.support.process import BINARIES, IMPATIENT, TIMEOUT, Ring, check_timing, enter_namespaces, main, wait_until
+from tests.support.process import BINARIES, FAST_FAILOVER, TIMEOUT, Ring, check_timing, enter_namespaces, main, wait_until
 from tests.support.readers import ANEL
 
 USERS = 20  # before the outage, and as many again that start during it
@@ -133,7 +133,7 @@ class Outages(unittest.TestCase):
             waits = [(in_flight + user.wait_after(since), user.kind.__name__) for user in users]
             check_timing(f"{self._testMethodName}: seconds {what} ({max(waits)[1]})", max(waits)[0], most)
 
-        with Ring(BINARIES, nodes=nodes, settings=IMPATIENT | settings, feeds=True) as ring, contextlib.ExitStack() as lasting:
+        with Ring(BINARIES, nodes=nodes, settings=FAST_FAILOVER | settings, feeds=True) as ring, contextlib.ExitStack() as lasting:
             ring.data = settings.get("ANEL_DATA", ring.data)
             users = [User(ring, number) for number in range(USERS)]
             for user in users:

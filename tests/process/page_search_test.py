@@ -8,7 +8,7 @@ import random
 import urllib.parse
 
 from tests.support.process import SEED, TIMEOUT, main, wait_until
-from tests.support.reading import FORMATS, KnownRing, ReadingTest, change, held_at_open, json_rows
+from tests.support.reading import FORMATS, SingleNodeRing, ReadingTest, change, blocked_open, json_rows
 
 ELSEWHERE = {"X-Forwarded-For": "192.0.2.1"}
 
@@ -38,12 +38,12 @@ class Results(ReadingTest):
         for output_format in FORMATS:
             dice = random.Random(f"{SEED} {output_format}")
             words = [b"alice ", b"ALICE", b"order-17 ", b'"Jos\\u00e9"', b"a+b&c=%", b"\n", b"\xff", b"." * 30_000]
-            ring = self.enterContext(KnownRing(output_format, http=True, ANEL_COMPRESS="zstd"))
+            ring = self.enterContext(SingleNodeRing(output_format, http=True, ANEL_COMPRESS="zstd"))
             for number in range(1, 31):
                 ring.write([b"".join(dice.choices(words, k=dice.randrange(4))) for _ in range(dice.randrange(1, 12))], f"shop/{number % 3}")
                 if number % 12 == 0:
                     ring.rotate()
-            times = [row["time"] for row in json_rows(self.must("read", ring.data, "--json"))]
+            times = [row["time"] for row in json_rows(self.run_ok("read", ring.data, "--json"))]
             for _ in range(25):
                 query = {"text": dice.choice(("alice", "José", "e order-17 ", "a+b&c=%", "", "nothing")),
                          "sender": dice.choice(("", "", "shop/1", "*[02]")) * (output_format == "jsonl")}
@@ -56,16 +56,16 @@ class Results(ReadingTest):
                         query[name] = round(datetime.datetime.fromisoformat(time).timestamp() * 1e6)
                         options += [f"--{name}", time]
                 found = list(steps(ring, dice.choice((7, 1000)), **query))
-                self.assertEqual(lines_of(found), self.must("read", ring.data, "--json", *options), (query, SEED))
+                self.assertEqual(lines_of(found), self.run_ok("read", ring.data, "--json", *options), (query, SEED))
                 self.assertLess(max(len(lines_of([step])) for step in found), 256 * 1024 + 130_000)
 
     def test_marks_cover_the_escapes_of_a_match(self):
-        ring = self.enterContext(KnownRing("jsonl", http=True))
+        ring = self.enterContext(SingleNodeRing("jsonl", http=True))
         ring.write([rb'"Jos\u00e9" ' + "JOSÉ".encode()])
         self.assertEqual(next(steps(ring, text="josé", ignore_case=1))["messages"][0]["marks"], [[1, 10], [12, 17]])
 
     def test_gaps_and_damage_are_named_and_the_rest_is_searched(self):
-        ring = self.enterContext(KnownRing("jsonl", http=True))
+        ring = self.enterContext(SingleNodeRing("jsonl", http=True))
         ring.fill(4)
         ring.file(1).unlink()
         ring.file(3).unlink()
@@ -76,7 +76,7 @@ class Results(ReadingTest):
             "the log starts at sequence 7; older messages were removed", "sequences 13 to 18 cannot be read", "sequences 21 to 22 cannot be read"])
 
     def test_a_bad_query_gets_one_line_and_an_empty_log_no_messages(self):
-        ring = self.enterContext(KnownRing("classic", http=True))
+        ring = self.enterContext(SingleNodeRing("classic", http=True))
         self.assertEqual(lines_of(steps(ring)), b"")
         for query, why in (("text=%zz", "invalid parameter; allowed: text"), ("limit=0", "a positive number"), ("text=", "an empty pattern"),
                            ("since=2&until=1", "ends before it starts"), ("text=" + "x" * 4097, "the limit is 4096"), ("sender=a", "requires jsonl")):
@@ -84,15 +84,15 @@ class Results(ReadingTest):
             self.assertEqual((status, why in body, body.count("\n")), (400, True, 1), body)
 
     def test_stuck_searches_fill_a_short_queue_and_delay_neither_health_checks_nor_the_feed(self):
-        ring = self.enterContext(KnownRing("jsonl", http=True))
+        ring = self.enterContext(SingleNodeRing("jsonl", http=True))
         ring.fill(2)
-        with concurrent.futures.ThreadPoolExecutor(12) as pool, held_at_open(ring.file(2)) as wait_until_opened:
+        with concurrent.futures.ThreadPoolExecutor(12) as pool, blocked_open(ring.file(2)) as wait_until_opened:
             first = pool.submit(ring.get, "/search/results?limit=50")
             wait_until_opened()
             others = [pool.submit(ring.get, "/search/results?limit=50") for _ in range(11)]
             wait_until(lambda: sum(one.done() for one in others) == 3, "three searches are refused")
             wait_until(lambda: ring.get("/readyz")[0] == 200, "the node is ready")
-            self.assertEqual(self.must("read", ring.feed(0), "--grep", "e 14", "--sequence", 14, "--raw"), b"message 14\n")
+            self.assertEqual(self.run_ok("read", ring.feed(0), "--grep", "e 14", "--sequence", 14, "--raw"), b"message 14\n")
         self.assertCountEqual([one.result(TIMEOUT)[0] for one in (first, *others)], [200] * 9 + [503] * 3)
 
 
@@ -101,7 +101,7 @@ class Access(ReadingTest):
         return {ring.get(path, headers=headers)[0] for path in ("/search", "/search/results?text=very-secret")}
 
     def test_once_the_ring_has_keys_only_the_search_token_opens_the_view(self):
-        ring = self.enterContext(KnownRing("jsonl", http=True, ANEL_LOG="debug"))
+        ring = self.enterContext(SingleNodeRing("jsonl", http=True, ANEL_LOG="debug"))
         page, search = bearer(ring.link("--page")), bearer(ring.link("--search"))
         self.assertEqual([self.statuses(ring, headers) for headers in ({}, ELSEWHERE, ELSEWHERE | page, ELSEWHERE | search)], [{200}, {401}, {200}, {200}])
         ring.anel_key("new", "alice")
@@ -112,19 +112,19 @@ class Access(ReadingTest):
         ring.stop()
         log = ring.log_tail(0, 10**6)
         self.assertEqual((log.count("search by address 127.0.0.1 at the status page"), "very-secret" in log), (1, False))
-        self.must("backup", ring.data, f"{ring.folder}/backup")
+        self.run_ok("backup", ring.data, f"{ring.folder}/backup")
         self.assertFalse(os.path.exists(f"{ring.folder}/backup/.anel/search.token"))
         os.remove(f"{ring.data}/.anel/search.token")
         ring.start()
         self.assertEqual([self.statuses(ring, headers) for headers in ({}, search, bearer(ring.link("--search")))], [{401}, {401}, {200}])
 
     def test_restricted_access_needs_the_search_token_even_without_keys(self):
-        ring = self.enterContext(KnownRing("jsonl", http=True, ANEL_READ_ACCESS="restricted"))
+        ring = self.enterContext(SingleNodeRing("jsonl", http=True, ANEL_READ_ACCESS="restricted"))
         self.assertEqual([self.statuses(ring, bearer(ring.link(option))) for option in ("--page", "--search")], [{401}, {200}])
 
     def test_a_setting_turns_the_view_off(self):
         for setting, status in ("on", 200), ("off", 404):
-            with KnownRing("jsonl", http=True, ANEL_HTTP_SEARCH=setting) as ring:
+            with SingleNodeRing("jsonl", http=True, ANEL_HTTP_SEARCH=setting) as ring:
                 self.assertEqual((self.statuses(ring), 'href="/search"' in ring.get("/")[2]), ({status}, setting == "on"))
                 self.assertEqual("ANEL_HTTP_SEARCH is off" in ring.get("/search")[2], setting == "off")
 

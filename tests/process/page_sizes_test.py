@@ -3,19 +3,19 @@
 import os
 
 from tests.support.process import BINARIES, main
-from tests.support.reading import KnownRing, ReadingTest, lines, numbered
+from tests.support.reading import SingleNodeRing, ReadingTest, lines, numbered
 
 
 class Pages(ReadingTest):
     def test_a_ring_writes_and_is_read_with_larger_pages(self):
         for kib in 16, 64:
             pages = {"LD_PRELOAD": os.path.join(BINARIES, "liblarge_pages.so"), "PAGE_BYTES": str(kib * 1024)}
-            with self.subTest(kib=kib), KnownRing(**pages) as ring:
+            with self.subTest(kib=kib), SingleNodeRing(**pages) as ring:
                 with open(f"/proc/{ring.nodes[0].pid}/maps", encoding="utf-8") as maps:
                     self.assertIn("liblarge_pages.so", maps.read())
                 ring.fill(1)
-                self.assertEqual(self.must("read", ring.data, "--raw", env=os.environ | pages), lines(numbered(1, 8)))
-                self.must("verify", ring.data, env=os.environ | pages)
+                self.assertEqual(self.run_ok("read", ring.data, "--raw", env=os.environ | pages), lines(numbered(1, 8)))
+                self.run_ok("verify", ring.data, env=os.environ | pages)
 
 
 if __name__ == "__main__":

@@ -104,7 +104,7 @@ class AsRoot(unittest.TestCase):
             for logs in self.top.glob("anel-up-*"):
                 shutil.rmtree(logs)
 
-    def must(self, line, code=0, **options):
+    def run_ok(self, line, code=0, **options):
         got, said = self.run_command(line, **options)
         self.assertEqual(got, code, f"{line}: {said}")
         return said
@@ -146,10 +146,10 @@ class DataFolder(AsRoot):
         self.out.mkdir()
         shutil.copytree(self.model, self.data)
         os.chown(self.data, OWNER, OWNER)
-        self.must("repair data --adopt")
+        self.run_ok("repair data --adopt")
         shutil.rmtree(self.data / ".anel.old-1")
         segments = set(self.data.glob(".anel/journal/[0-9]*"))
-        self.must("aneld", until=lambda: (self.data / ".anel/words2/1").exists()
+        self.run_ok("aneld", until=lambda: (self.data / ".anel/words2/1").exists()
                   and {path for path in self.data.glob(".anel/journal/*") if path.name.isdigit()} - segments)
         self.run_command("status data --page --timeout 0.01")  # makes the token
         (self.data / ".anel/lock").touch()
@@ -194,32 +194,32 @@ class DataFolder(AsRoot):
 
     def test_a_backup_is_updated_after_rotations_and_restored_with_its_unfinished_update(self):
         self.out.chmod(0o700)
-        self.must("backup --update data out/backup")
-        self.must("key remove alice data --open")
+        self.run_ok("backup --update data out/backup")
+        self.run_ok("key remove alice data --open")
         with Ring(BINARIES, nodes=1, settings={"ANEL_DATA": str(self.data)}) as ring:
             for words in ("send", "more"), ("rotate",), ("send", "most"):
                 self.assertEqual(ring.anel(*words).returncode, 0)
         as_in_the_package = ["setpriv", "--no-new-privs", "--bounding-set=-all,+setuid,+setgid,+dac_override,+fowner"]
-        self.assertNotIn("will not show", self.must("backup --update data out/backup", before=as_in_the_package))
+        self.assertNotIn("will not show", self.run_ok("backup --update data out/backup", before=as_in_the_package))
         self.assertEqual((owners(self.data), owners(self.out)), ({OWNER}, {0}))
         shutil.rmtree(self.data)
         (self.out / "backup").rename(self.data)
         subprocess.run(["cp", "-al", self.data / ".anel", self.data / ".anel.update"], check=True)
         (self.data / ".anel.update/backup").unlink()
         os.chown(self.data, OWNER, OWNER)
-        self.must("repair data --adopt")
+        self.run_ok("repair data --adopt")
         self.assertEqual(owners(self.data), {OWNER})
-        self.assertTrue(self.must("read data --raw").endswith("more\nmost\n"))
+        self.assertTrue(self.run_ok("read data --raw").endswith("more\nmost\n"))
 
     def test_files_are_healed_from_a_backup_that_only_root_can_read(self):
         self.out.chmod(0o700)
-        self.must("backup data out/backup")
+        self.run_ok("backup data out/backup")
         subprocess.run(["chmod", "-R", "go=", self.out], check=True)
         os.truncate(self.data / "output.000001.txt.zst", 100)
         (self.data / "output.000001.txt.zst").chmod(0o640)
         (self.data / "output.000002.txt").unlink()
         (self.data / ".anel/index/3").unlink()
-        self.must("repair data --from out/backup")
+        self.run_ok("repair data --from out/backup")
         self.assertEqual((owners(self.data), owners(self.out)), ({OWNER}, {0}))
         self.assertEqual((self.data / "output.000001.txt.zst").stat().st_mode & 0o777, 0o640)
 
@@ -256,15 +256,15 @@ class DataFolder(AsRoot):
         give(self.data, 0)
         self.data.chmod(0o777)
         self.link_key_to_secret()
-        self.assertIn("server.key: it is a symbolic link", self.must("backup data out/backup", 1))
+        self.assertIn("server.key: it is a symbolic link", self.run_ok("backup data out/backup", 1))
 
     def test_root_that_cannot_change_its_ids_refuses_or_only_reads(self):
-        self.assertIn("SETUID and SETGID", self.must("verify data", 2, before=["setpriv", "--bounding-set=-setuid"]))
+        self.assertIn("SETUID and SETGID", self.run_ok("verify data", 2, before=["setpriv", "--bounding-set=-setuid"]))
         powerless = ["setpriv", "--bounding-set=-all"]
-        self.must("verify data", before=powerless)
+        self.run_ok("verify data", before=powerless)
         (self.data / "output.000002.txt").rename(self.top / "secret")
         (self.data / "output.000002.txt").symlink_to(self.top / "secret")
-        self.assertIn("symbolic link", self.must("read data", 1, before=powerless))
+        self.assertIn("symbolic link", self.run_ok("read data", 1, before=powerless))
 
     def test_a_link_in_the_path_leads_only_to_what_its_owner_owns(self):
         self.top.chmod(0o755)
@@ -272,7 +272,7 @@ class DataFolder(AsRoot):
         link.symlink_to(self.data)
         for user, code in ((0, 0), (OWNER, 0), (STRANGER, 2)):
             os.chown(link, user, user, follow_symlinks=False)
-            self.must("verify out/link", code)
+            self.run_ok("verify out/link", code)
         link.unlink()
         (self.top / "private").mkdir()
         link.symlink_to(self.top / "private")
@@ -281,7 +281,7 @@ class DataFolder(AsRoot):
                      "sign data --signing-key signing.key --heads out/link", "key new bob data --out out/link/bob",
                      "read data --cursor-file out/link/cursor", "read data --cursor-file out/link", "up out/link/new",
                      "reset out/link --yes", "sign --new-key example.com/test --signing-key out/link/key"):
-            self.assertIn(f"link owned by uid {OWNER}", self.must(line, 2))
+            self.assertIn(f"link owned by uid {OWNER}", self.run_ok(line, 2))
         self.assertEqual(os.listdir(self.top / "private"), [])
 
     def test_a_cursor_file_above_or_in_the_folder_changes_no_rights(self):
@@ -299,7 +299,7 @@ class DataFolder(AsRoot):
         moved[3].mkdir(0o744)
         moved[4].touch(0o644)
         moved[5].mkdir(0o755)
-        self.must("repair data")
+        self.run_ok("repair data")
         self.assertEqual({path.stat().st_uid for path in moved}, {0})
 
     def test_repair_gives_away_no_private_file_that_the_owner_has_named_like_output(self):
@@ -318,21 +318,21 @@ class DataFolder(AsRoot):
         give(self.data, 0)
         os.chown(self.data, OWNER, OWNER)
         note = self.moved_in(".anel.old-7", 0)
-        self.assertIn("holds no ledger", self.must("reset data --yes", 1))
+        self.assertIn("holds no ledger", self.run_ok("reset data --yes", 1))
         self.assertEqual(below(self.data), [self.data, note.parent, note])
         note.unlink()
-        self.must("reset data --yes")
+        self.run_ok("reset data --yes")
         self.assertEqual(os.listdir(self.data), [])
 
     def test_no_command_empties_a_folder_that_was_renamed_to_look_unfinished(self):
         give(self.data, 0)
         os.chown(self.data, OWNER, OWNER)
-        self.must("backup data out/backup")
+        self.run_ok("backup data out/backup")
         shutil.rmtree(self.data)
         shutil.copytree(self.out / "backup", self.data)
         self.data.chmod(0o777)
         self.moved_in(".anel.new", 0)
-        self.must("repair data --adopt")
+        self.run_ok("repair data --adopt")
         self.assertEqual(len(list(self.data.glob(".anel.old-*/note"))), 1)
 
         note = self.out / "a/.anel.x/note"
@@ -368,7 +368,7 @@ class DataFolder(AsRoot):
                     wait_until((target / "output.txt").exists, "the mirror has begun")
                     mirror.terminate()
             else:
-                self.must(f"{name} data out/{name}")
+                self.run_ok(f"{name} data out/{name}")
             files = [path for path in below(target) if path.is_file()]
             self.assertTrue(files)
             for path in files:
@@ -386,13 +386,13 @@ class DataFolder(AsRoot):
     def test_a_ring_that_root_has_run_in_the_folder_of_a_user_goes_on(self):
         give(self.data, 0)
         os.chown(self.data, OWNER, OWNER)
-        self.must("aneld")
-        self.must("backup data out/backup")
+        self.run_ok("aneld")
+        self.run_ok("backup data out/backup")
         self.link_key_to_secret()
-        self.must("backup data out/again", 1)
+        self.run_ok("backup data out/again", 1)
 
     def test_the_name_of_a_key_is_no_path(self):
-        self.assertIn("not a valid client name", self.must("key remove ../server data", 2))
+        self.assertIn("not a valid client name", self.run_ok("key remove ../server data", 2))
         self.assertTrue((self.data / ".anel/server.key").exists())
 
 
@@ -441,7 +441,7 @@ class FollowedLog(AsRoot):
         self.link("app.log", self.other / "next.log", STRANGER)
         self.file.chmod(0o600)
         self.file.rename(self.other / "next.log.1")
-        self.assertIn("next.log.1 is not sent", self.must("send --dry-run --follow logs/app.log", 1))
+        self.assertIn("next.log.1 is not sent", self.run_ok("send --dry-run --follow logs/app.log", 1))
 
     def test_a_link_does_not_keep_a_file_from_being_sent_under_its_own_name(self):
         self.file.chmod(0o600)
@@ -452,7 +452,7 @@ class FollowedLog(AsRoot):
         self.file.chmod(0o600)
         self.link("a\x1b[2J\nb.log", self.file, STRANGER)
         (self.logs / "c\x1b[2J.log").write_text("one line\nand one without an end")
-        said = self.must("send --dry-run --follow logs/*.log", 1)
+        said = self.run_ok("send --dry-run --follow logs/*.log", 1)
         self.assertNotIn("\x1b", said)
         self.assertIn(r"a\x1b[2J\nb.log", said)
         self.assertIn(r"c\x1b[2J.log: the last line", said)

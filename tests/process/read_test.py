@@ -9,7 +9,7 @@ import tempfile
 
 from tests.support.load import read_output
 from tests.support.process import TIMEOUT, free_ports, main, wait_until
-from tests.support.reading import FORMATS, KnownRing, ReadingTest, json_rows, lines, numbered, run
+from tests.support.reading import FORMATS, SingleNodeRing, ReadingTest, json_rows, lines, numbered, run
 
 
 def time_of(row):
@@ -22,7 +22,7 @@ class Options(ReadingTest):
     @classmethod
     def setUpClass(cls):
         cls.began = datetime.datetime.now(datetime.UTC)
-        cls.classic, cls.jsonl = cls.rings = [cls.enterClassContext(KnownRing(one)) for one in FORMATS]
+        cls.classic, cls.jsonl = cls.rings = [cls.enterClassContext(SingleNodeRing(one)) for one in FORMATS]
         for ring in cls.rings:
             ring.fill(2)
 
@@ -32,7 +32,7 @@ class Options(ReadingTest):
 
     def test_without_options_read_prints_the_text_of_all_files(self):
         for ring in self.rings:
-            self.assertEqual(self.everywhere(ring), (0, read_output(ring), ""))
+            self.assertEqual(self.run_on_each_source(ring), (0, read_output(ring), ""))
 
     def test_a_sequence_or_a_range_chooses_messages_inside_rounds_and_across_files(self):
         for text, first, last in (("1", 1, 1), ("6", 6, 6), ("14", 14, 14), ("4..13", 4, 13), ("12..", 12, 14),
@@ -42,12 +42,12 @@ class Options(ReadingTest):
 
     def test_a_sequence_that_does_not_exist_yet_is_no_success(self):
         for text, shown in ("15", []), ("13..20", numbered(13, 14)), ("17..", []):
-            self.assert_fails(self.everywhere(self.classic, "--raw", "--sequence", text), 1,
+            self.assert_fails(self.run_on_each_source(self.classic, "--raw", "--sequence", text), 1,
                               "ends at sequence 14", shown)
 
     def test_json_has_the_sequence_the_round_and_the_time_of_the_ring(self):
         for ring in self.rings:
-            rows = json_rows(self.everywhere(ring, "--json")[1])
+            rows = json_rows(self.run_on_each_source(ring, "--json")[1])
             self.assertEqual([(row["sequence"], row["node"], row["message"].encode()) for row in rows],
                              [(sequence, 0, text) for sequence, text in enumerate(numbered(1, 14), 1)])
             rounds = [(row["round"], time_of(row)) for row in rows]
@@ -59,7 +59,7 @@ class Options(ReadingTest):
     def test_since_and_until_include_the_round_of_their_very_microsecond(self):
         tick = datetime.timedelta(microseconds=1)
         for ring in self.rings:
-            rows = json_rows(self.must("read", ring.data, "--json"))
+            rows = json_rows(self.run_ok("read", ring.data, "--json"))
             early, late = time_of(rows[2]), time_of(rows[8])
             for options, first, last in (
                     (["--since", rows[2]["time"]], 3, 14), (["--since", (early + tick).isoformat()], 5, 14),
@@ -71,10 +71,10 @@ class Options(ReadingTest):
 
     def test_a_time_may_be_local_have_a_zone_or_count_back_from_now(self):
         ring = self.classic
-        time = time_of(json_rows(self.must("read", ring.data, "--json"))[6])
+        time = time_of(json_rows(self.run_ok("read", ring.data, "--json"))[6])
         local = time.astimezone(datetime.timezone(datetime.timedelta(hours=-3)))
         for text in local.isoformat(), local.strftime("%Y-%m-%d %H:%M:%S.%f"):
-            self.assertEqual(self.must("read", ring.data, "--raw", "--since", text, env={"TZ": "BRT3"}),
+            self.assertEqual(self.run_ok("read", ring.data, "--raw", "--since", text, env={"TZ": "BRT3"}),
                              lines(numbered(7, 14)))
         self.check(["--since", "-10h"], 1, 14)
         self.check(["--until", "-10h"], 1, 0)
@@ -97,11 +97,11 @@ class Options(ReadingTest):
     def test_an_offset_begins_with_the_first_message_at_or_after_that_byte(self):
         for ring in self.rings:
             output = read_output(ring)
-            eighth = output.index(self.must("read", ring.data, "--sequence", 8))
+            eighth = output.index(self.run_ok("read", ring.data, "--sequence", 8))
             for offset, first in (0, 1), (eighth, 8), (eighth + 1, 9), (len(output), 15):
                 self.assert_reads(ring, ["--offset", offset], numbered(first, 14))
             for command in "read", "watch":
-                self.assert_fails(self.everywhere(ring, "--offset", len(output) + 1, command=command), 2,
+                self.assert_fails(self.run_on_each_source(ring, "--offset", len(output) + 1, command=command), 2,
                                   f"beyond the {len(output)} bytes")
 
     def test_a_leading_zero_does_not_make_a_number_octal(self):
@@ -111,34 +111,34 @@ class Options(ReadingTest):
 
     def test_a_cursor_continues_after_its_message(self):
         for ring in self.rings:
-            rows = json_rows(self.everywhere(ring, "--json", "--show-cursor")[1])
+            rows = json_rows(self.run_on_each_source(ring, "--json", "--show-cursor")[1])
             for sequence in 1, 6, 14:
                 self.assert_reads(ring, ["--cursor", rows[sequence - 1]["cursor"]], numbered(sequence + 1, 14))
-            self.assertEqual(json.loads(self.everywhere(ring, "--position", "--json")[1]),
+            self.assertEqual(json.loads(self.run_on_each_source(ring, "--position", "--json")[1]),
                              {"oldest_sequence": 1, "last_sequence": 14, "cursor": rows[-1]["cursor"]})
 
     def test_a_reader_with_a_cursor_does_not_end_where_the_feed_of_another_ring_ends(self):
         other = self.filled(0)
-        rows = json_rows(self.must("read", self.jsonl.data, "--json", "--show-cursor"))
+        rows = json_rows(self.run_ok("read", self.jsonl.data, "--json", "--show-cursor"))
         for sequence in 1, 6:
-            shown = self.must("read", other.feed(0), self.jsonl.feed(0), "--raw", "--cursor", rows[sequence - 1]["cursor"])
+            shown = self.run_ok("read", other.feed(0), self.jsonl.feed(0), "--raw", "--cursor", rows[sequence - 1]["cursor"])
             self.assertEqual(shown.splitlines(), numbered(sequence + 1, 14))
 
     def test_runs_with_a_cursor_file_give_each_message_once_from_any_source(self):
         for ring in self.rings:
             options = ["--raw", "--count", 3, "--sequence", "2..", "--cursor-file", os.path.join(ring.folder, "cursor")]
-            self.assertEqual(b"".join(self.must("read", where, *options) for where in ring.places() * 3),
+            self.assertEqual(b"".join(self.run_ok("read", where, *options) for where in ring.sources() * 3),
                              lines(numbered(2, 14)))
 
     def test_client_is_refused_where_lines_have_no_sender(self):
-        self.assert_fails(self.everywhere(self.classic, "--client", "writer"), 2, "classic.*jsonl")
+        self.assert_fails(self.run_on_each_source(self.classic, "--client", "writer"), 2, "classic.*jsonl")
 
     def test_feeds_are_written_as_for_nodes(self):
         port = int(self.classic.nodes[0].environment["ANEL_FEED_PORT"])
         nobody, = free_ports(1)
         for feeds in ([f"localhost:{port}"], [f"127.0.0.1:{port}..{port}"], [f"127.0.0.1:{nobody},127.0.0.1:{port}"],
                       [f"127.0.0.1:{nobody}", f"127.0.0.1:{port}"]):
-            self.assertEqual(self.must("read", *feeds, "--raw", "-n", 1), b"message 14\n")
+            self.assertEqual(self.run_ok("read", *feeds, "--raw", "-n", 1), b"message 14\n")
         self.assert_fails(run("read", f"127.0.0.1:{nobody}"), 4, "no node is responding")
 
     def test_a_folder_that_does_not_exist_is_an_error_for_every_reader(self):
@@ -158,7 +158,7 @@ class Options(ReadingTest):
 
 class Scripts(ReadingTest):
     def setUp(self):
-        self.ring = self.enterContext(KnownRing("jsonl"))
+        self.ring = self.enterContext(SingleNodeRing("jsonl"))
         self.cursor = pathlib.Path(self.ring.folder, "cursor")
 
     def write_more_than_a_pipe_holds(self):
@@ -176,7 +176,7 @@ class Scripts(ReadingTest):
         self.assert_reads(self.ring, ["--client", "orders"], [])
 
     def test_watch_begins_at_the_end_tails_new_files_and_saves_its_cursor_when_it_is_stopped(self):
-        for where in self.ring.places():
+        for where in self.ring.sources():
             self.cursor.unlink(missing_ok=True)
             self.ring.write([b"before"])
             watch = self.start("watch", where, "--raw", "--cursor-file", self.cursor)
@@ -188,14 +188,14 @@ class Scripts(ReadingTest):
             watch.send_signal(signal.SIGINT)
             self.assertEqual((*watch.communicate(timeout=TIMEOUT), watch.returncode), (b"", b"", 0))
             self.ring.write([b"meanwhile"])
-            self.assertEqual(self.must("watch", where, "--raw", "--cursor-file", self.cursor, "--count", 1),
+            self.assertEqual(self.run_ok("watch", where, "--raw", "--cursor-file", self.cursor, "--count", 1),
                              b"meanwhile\n")
 
     def test_watch_waits_for_the_first_start_of_a_ring_and_for_the_sequence_that_it_names(self):
         folder = self.enterContext(tempfile.TemporaryDirectory(prefix="anel-later-"))
         watch = self.start("watch", folder, "--raw", "--sequence", "2..3")
         self.assertIn(b"still trying", watch.stderr.readline())
-        with KnownRing(ANEL_DATA=folder) as ring:
+        with SingleNodeRing(ANEL_DATA=folder) as ring:
             for message in numbered(1, 4):
                 ring.write([message])
             self.assertEqual((watch.communicate(timeout=TIMEOUT)[0], watch.returncode), (lines(numbered(2, 3)), 0))
@@ -205,24 +205,24 @@ class Scripts(ReadingTest):
         watch = self.start("watch", folder, "--raw", "--count", 1)
         self.assertIn(b"still trying", watch.stderr.readline())
         watch.send_signal(signal.SIGSTOP)
-        with KnownRing(ANEL_DATA=folder) as ring:
+        with SingleNodeRing(ANEL_DATA=folder) as ring:
             ring.write([b"first"])
             watch.send_signal(signal.SIGCONT)
             self.assertEqual(watch.communicate(timeout=TIMEOUT)[0], b"first\n")
 
     def test_a_run_that_finds_nothing_to_show_leaves_the_messages_to_the_next_run(self):
         self.ring.write(numbered(1, 3))
-        for where in self.ring.places():
+        for where in self.ring.sources():
             self.cursor.unlink(missing_ok=True)
             words = ["read", where, "--raw", "--cursor-file", self.cursor]
             self.assertEqual(run(*words, "--sequence", "20..")[:2], (1, b""))
             for message in numbered(1, 3):
-                self.assertEqual(self.must(*words, "--until", "-1d"), b"")
-                self.assertEqual(self.must(*words, "--until", "now", "--count", 1), lines([message]))
+                self.assertEqual(self.run_ok(*words, "--until", "-1d"), b"")
+                self.assertEqual(self.run_ok(*words, "--until", "now", "--count", 1), lines([message]))
 
     def test_read_ends_where_the_ledger_ended_at_its_start(self):
         messages = self.write_more_than_a_pipe_holds()
-        readers = [self.start(*words, where, "--raw", bufsize=0) for where in self.ring.places()
+        readers = [self.start(*words, where, "--raw", bufsize=0) for where in self.ring.sources()
                    for words in (["read"], ["watch", "--from", "start", "--until-end"])]
         begun = [reader.stdout.read(1) for reader in readers]
         self.ring.write([b"later"])
@@ -232,7 +232,7 @@ class Scripts(ReadingTest):
 
     def test_a_watch_on_a_quiet_ring_ends_when_its_pipe_is_closed(self):
         self.ring.write([b"ready"])
-        for watch in [self.start("watch", where, "--raw", "-n", 1) for where in self.ring.places()]:
+        for watch in [self.start("watch", where, "--raw", "-n", 1) for where in self.ring.sources()]:
             self.assertEqual(watch.stdout.readline(), b"ready\n")
             watch.may_exit(-signal.SIGPIPE).stdout.close()
             self.assertEqual((watch.wait(TIMEOUT), watch.stderr.read()), (-signal.SIGPIPE, b""))
@@ -244,7 +244,7 @@ class Scripts(ReadingTest):
             for words in ["read"], ["watch"], ["watch", "--help"]:
                 code, _, said = run(*words, self.ring.data, "--from", "start", "--cursor-file", self.cursor, stdout=full)
                 self.assert_fails((code, b"", said), 1, ": cannot write to standard output")
-        self.assertTrue(self.must("read", self.ring.data, "--cursor-file", self.cursor) == read_output(self.ring))
+        self.assertTrue(self.run_ok("read", self.ring.data, "--cursor-file", self.cursor) == read_output(self.ring))
 
     def test_a_cursor_file_serves_one_reader_at_a_time_also_through_a_link(self):
         link = pathlib.Path(self.ring.folder, "link")
@@ -256,7 +256,7 @@ class Scripts(ReadingTest):
         self.assert_fails(run(*words), 2, "another reader is using it")
         watch.terminate()
         self.assertEqual(watch.wait(TIMEOUT), 0)
-        self.assertEqual(self.must(*words), b"")
+        self.assertEqual(self.run_ok(*words), b"")
 
     def test_a_signal_ends_a_watch_whose_pipe_is_full(self):
         self.write_more_than_a_pipe_holds()
@@ -264,7 +264,7 @@ class Scripts(ReadingTest):
         watch.stdout.read(1)
         watch.terminate()
         self.assertEqual(watch.wait(TIMEOUT), 1)
-        self.assertTrue(self.must("read", self.ring.data, "--cursor-file", self.cursor) == read_output(self.ring))
+        self.assertTrue(self.run_ok("read", self.ring.data, "--cursor-file", self.cursor) == read_output(self.ring))
 
     def test_a_signal_before_the_end_is_no_success(self):
         self.write_more_than_a_pipe_holds()

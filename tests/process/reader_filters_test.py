@@ -7,8 +7,8 @@ import random
 import anel
 import anel.aio
 from tests.support.process import SEED, TIMEOUT, main, wait_until
-from tests.support.reading import KnownRing, ReadingTest, change, json_rows, lines, numbered, run
-from tests.support.relay import as_release_1_2, relayed
+from tests.support.reading import SingleNodeRing, ReadingTest, change, json_rows, lines, numbered, run
+from tests.support.relay import as_release_1_2, proxied_feed
 
 UNICODE = os.environ | {"LC_ALL": "C.UTF-8"}
 WORDS = [*"alice Alice_ são SÃO ς Σ ß ẞ İ i µ 7 ٣ - \" \\ \\n \n \\u00e3 \\u00C3 \\ud83d\\ude00 \\ud83d 😀 \\/ / 10.0.0.7".split(" "), " ", " "]
@@ -36,29 +36,29 @@ class Python(ReadingTest):
         def some(choose):
             return [choose() for _ in range(dice.choice((0, 0, 1, 2)))]
         dice = random.Random(SEED)
-        ring = self.enterContext(KnownRing("jsonl"))
+        ring = self.enterContext(SingleNodeRing("jsonl"))
         for client in CLIENTS:
             ring.write([text(9).encode() + dice.choice((b"", b"", b"\xc3")) for _ in range(100)], client)
-        old_feed, _ = self.enterContext(relayed(ring.feed(0), as_release_1_2))
+        old_feed, _ = self.enterContext(proxied_feed(ring.feed(0), as_release_1_2))
         for _ in range(80):
             lists = {"grep": [dice.choice((str, str.swapcase))(text(1))], "exclude": some(lambda: text(2)),
                      "client": some(lambda: dice.choice(GLOBS)), "exclude_client": some(lambda: dice.choice(GLOBS))[:1]}
             flags = {"ignore_case": dice.random() < 0.5, "whole_words": dice.random() < 0.5}
             options = [f"--{name.replace('_', '-')}={value}" for name, values in lists.items() for value in values]
             options += ["-i"] * flags["ignore_case"] + ["-w"] * flags["whole_words"]
-            wanted = [row["sequence"] for row in json_rows(self.must("read", ring.data, "--json", *options, env=UNICODE))]
+            wanted = [row["sequence"] for row in json_rows(self.run_ok("read", ring.data, "--json", *options, env=UNICODE))]
             for feed in ring.feed(0), old_feed:
                 with anel.Reader(feed, **lists, **flags) as reader:
                     self.assertEqual(until_idle(reader, 400), wanted, (feed, options, SEED))
 
     def test_the_node_searches_old_messages_and_the_reader_then_follows_and_commits_past_what_it_skipped(self):
         ring = self.filled(2)
-        with relayed(ring.feed(0)) as (feed, exchanges), anel.Reader(feed, grep="e 3", name="alerts") as reader:
+        with proxied_feed(ring.feed(0)) as (feed, exchanges), anel.Reader(feed, grep="e 3", name="alerts") as reader:
             self.assertEqual(reader.read(TIMEOUT).payload, b"message 3")
             ring.write([b"other", b"the 3rd", b"another"])
             self.assertEqual((reader.read(TIMEOUT).payload, reader.done(TIMEOUT)), (b"the 3rd", True))
         self.assertEqual(sum(len(response[3]) for _, response in exchanges if response[0] in ("matches", "messages")), 1 + 3)
-        self.assertRegex(self.must("reader", "list", ring.data), rb"alerts +17 +0")
+        self.assertRegex(self.run_ok("reader", "list", ring.data), rb"alerts +17 +0")
 
     def test_damage_is_raised_after_the_matches_before_it_and_the_search_can_resume(self):
         async def payloads(start):

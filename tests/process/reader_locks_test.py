@@ -24,27 +24,27 @@ class ReaderLocks(unittest.TestCase):
         # Up to the byte with which its maker may still mark it as new.
         fcntl.fcntl(file, fcntl.F_OFD_SETLK, struct.pack("hhqqi", fcntl.F_RDLCK, os.SEEK_SET, 0, 2**63 - 2, 0))
 
-    def must(self, *words):
+    def run_ok(self, *words):
         done = self.ring.anel(*words)
         self.assertEqual(done.returncode, 0, done.stderr)
 
     def write_locked_file(self):
         self.hold("output.txt")
         push_text(self.ring, 0, os.urandom(20_000).hex())
-        self.must("rotate")
+        self.run_ok("rotate")
 
     def test_locked_files_are_compressed(self):
         self.start(2, ANEL_COMPRESS="zstd")
         for _ in range(3):
             self.write_locked_file()
         wait_until(lambda: not list(self.data.glob("output.0*.txt")), "all rotated files are archives")
-        self.must("verify", self.ring.data)
+        self.run_ok("verify", self.ring.data)
 
     def test_settings_are_changed(self):
         self.start()
         self.hold(".anel")
         self.hold(".anel/settings")
-        self.must("settings", self.ring.data, "--retention-days", "30")
+        self.run_ok("settings", self.ring.data, "--retention-days", "30")
         self.assertEqual((self.data / ".anel/lock").stat().st_mode & (stat.S_IRGRP | stat.S_IROTH), 0)
 
     def test_a_dead_node_does_not_seem_alive_and_gets_its_id_back(self):

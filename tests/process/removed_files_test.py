@@ -9,13 +9,13 @@ from concurrent.futures import ThreadPoolExecutor
 
 from tests.support.load import Load
 from tests.support.process import BINARIES, TIMEOUT, Ring, main, wait_until
-from tests.support.reading import ReadingTest, exported, held_at_open, lines, numbered, payload_of, run
+from tests.support.reading import ReadingTest, exported, blocked_open, lines, numbered, payload_of, run
 
 
 class Removal(ReadingTest):
     def removed_during(self, ring, words, at, removed):
         """Runs a command, and removes the oldest files just when it opens file `at`. @return as run()"""
-        with held_at_open(ring.file(at)) as wait_for_it:
+        with blocked_open(ring.file(at)) as wait_for_it:
             command = self.start(*words)
             wait_for_it()
             for number in range(1, removed + 1):
@@ -43,9 +43,9 @@ class Removal(ReadingTest):
             copy = os.path.join(ring.folder, f"copy.{at}.{removed}")
             result = self.removed_during(ring, ["backup", ring.data, copy], at, removed)
             self.assertEqual(result[0], 0, (at, removed, result))
-            self.must("repair", "--adopt", copy)
-            self.must("verify", copy)
-            self.assertIn(self.must("read", copy, "--raw"),
+            self.run_ok("repair", "--adopt", copy)
+            self.run_ok("verify", copy)
+            self.assertIn(self.run_ok("read", copy, "--raw"),
                           [lines(numbered(6 * gone + 1, 26)) for gone in range(removed + 1)])
 
     def test_read_and_export_name_the_files_that_are_removed_ahead_of_them(self):
@@ -73,7 +73,7 @@ class Removal(ReadingTest):
         ring.write(numbered(21, 22))
         ring.rotate()
         self.assert_reads(ring, [], numbered(13, 22))
-        self.must("verify", ring.data)
+        self.run_ok("verify", ring.data)
 
     def test_a_node_starts_and_writes_whichever_rotated_files_are_missing(self):
         ring = self.filled(3)
@@ -82,14 +82,14 @@ class Removal(ReadingTest):
             ring.nodes[0].kill()
             ring.start()
             ring.write(numbered(end + 1, end := end + 2))
-            self.must("rotate", "--nodes", ring.addresses())
+            self.run_ok("rotate", "--nodes", ring.addresses())
             ring.nodes[0].kill()
             ring.file(number).unlink()
             ring.start()
             ring.write(numbered(end + 1, end := end + 2))
             self.assert_reads(ring, ["-n", 2], numbered(end - 1, end))
         ring.rotate()
-        self.must("verify", ring.data)
+        self.run_ok("verify", ring.data)
 
     def test_a_file_that_is_put_back_slowly_harms_nobody_and_is_served_when_it_is_whole(self):
         ring = self.filled(3)
@@ -107,11 +107,11 @@ class Removal(ReadingTest):
                     ring.start()
                     ring.write(numbered(end + 1, end := end + 2))
                     ring.rotate()
-                    code, _, said = self.everywhere(ring, "--sequence", 6 * number)
+                    code, _, said = self.run_on_each_source(ring, "--sequence", 6 * number)
                     self.assert_fails((code, b"", said), 1, f"{6 * number} cannot be read")
                 copy.write(text[-1:])
             self.assert_reads(ring, [], numbered(6 * number - 5, end))
-        self.must("verify", ring.data)
+        self.run_ok("verify", ring.data)
         wait_until(lambda: export.poll() is not None or len(exported(ring.rows)) == end, "all files are exported")
         self.assertIsNone(export.poll(), export.poll() and export.stderr.read())
 
@@ -125,12 +125,12 @@ class Removal(ReadingTest):
         code, _, said = run("backup", ring.data, copy)
         self.assert_fails((code, b"", said), 0, "output.000002.txt is missing, although older and newer files exist")
         self.assert_fails(run("repair", "--adopt", copy), 1, "sequences 7 to 12")
-        self.must("repair", "--adopt", "--accept-loss", copy)
+        self.run_ok("repair", "--adopt", "--accept-loss", copy)
         away.rename(copy / ring.file(2).name)
-        self.must("verify", copy)
-        self.assertEqual(self.must("read", copy), b"".join(path.read_bytes() for path in sorted(copy.glob("output*"))))
+        self.run_ok("verify", copy)
+        self.assertEqual(self.run_ok("read", copy), b"".join(path.read_bytes() for path in sorted(copy.glob("output*"))))
         ring.file(1).unlink()
-        self.assertIn(b"removed: the 2 oldest", self.must("verify", ring.data))
+        self.assertIn(b"removed: the 2 oldest", self.run_ok("verify", ring.data))
 
     def test_a_busy_ring_and_all_who_read_it_go_on_while_each_file_is_removed_soon_after_its_end(self):
         ring = Ring(BINARIES, 3, settings={"ANEL_OUTPUT_BYTES": "5000", "ANEL_OUTPUT_SECONDS_MIN": "0"}, feeds=True)
@@ -157,15 +157,15 @@ class Removal(ReadingTest):
             remover.result()
             load.finish()
             self.assertEqual([node.exit_code for node in ring.nodes], [None] * 3)
-            self.must("verify", ring.data)
+            self.run_ok("verify", ring.data)
 
     def verify(self, ring, _):
-        self.must("verify", ring.data)
+        self.run_ok("verify", ring.data)
 
     def back_up(self, ring, target):
-        self.must("backup", ring.data, target)
-        self.must("repair", "--adopt", target)
-        self.must("verify", target)
+        self.run_ok("backup", ring.data, target)
+        self.run_ok("repair", "--adopt", target)
+        self.run_ok("verify", target)
         shutil.rmtree(target)
 
     def read(self, ring, target):

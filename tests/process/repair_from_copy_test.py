@@ -31,7 +31,7 @@ class Heal(ReadingTest):
         if settings.get("ANEL_COMPRESS"):
             wait_until(lambda: not list(pathlib.Path(ring.data).glob("output.0*.txt")), "all files are compressed")
         self.backup = pathlib.Path(ring.folder, "backup")
-        self.must("backup", ring.data, self.backup)
+        self.run_ok("backup", ring.data, self.backup)
         return ring
 
     def follow_advice(self, ring):
@@ -39,9 +39,9 @@ class Heal(ReadingTest):
         self.assertEqual(code, 1, said)
         advice = re.search(r"run anel (repair \S+ --from) BACKUP$", said)
         self.assertTrue(advice, said)
-        out = self.must(*advice[1].split(), self.backup)
+        out = self.run_ok(*advice[1].split(), self.backup)
         self.assertRegex(out, rb"\Ahealed from (?s:.*)\nrepaired\n\Z")
-        self.must("verify", ring.data)
+        self.run_ok("verify", ring.data)
 
     def cannot_heal(self, ring, why):
         code, out, said = run("repair", ring.data, "--from", self.backup)
@@ -97,9 +97,9 @@ class Heal(ReadingTest):
         output = pathlib.Path(ring.data, "output.txt")
         ring.stop()
         os.replace(shutil.copy(output, ring.folder), output)
-        self.must("repair", "--adopt", ring.data)  # the journal no longer has sequences 7 and 8
+        self.run_ok("repair", "--adopt", ring.data)  # the journal no longer has sequences 7 and 8
         self.backup = pathlib.Path(ring.folder, "backup")
-        self.must("backup", ring.data, self.backup)
+        self.run_ok("backup", ring.data, self.backup)
         ring.start()
         ring.write(numbered(9, 10))
         change(output, b"message 7", b"massage")
@@ -108,27 +108,27 @@ class Heal(ReadingTest):
         os.truncate(output, 10)
         self.follow_advice(ring)
         output.unlink()
-        report = json.loads(self.must("repair", ring.data, "--from", self.backup, "--adopt", "--json"))
+        report = json.loads(self.run_ok("repair", ring.data, "--from", self.backup, "--adopt", "--json"))
         self.assertEqual((report["healed"], report["not_healed"]), (["output.txt"], []))
         ring.start()
         self.assert_reads(ring, [], numbered(1, 10))
 
     def test_what_was_deleted_on_purpose_does_not_come_back(self):
         ring = self.backed_up(10)
-        self.must("prune", ring.data, "--retention-bytes", "64KiB")
+        self.run_ok("prune", ring.data, "--retention-bytes", "64KiB")
         oldest = min(pathlib.Path(ring.data).glob("output.0*.txt"))
         self.assertNotEqual(oldest, ring.file(1))
         oldest.unlink()
         names = sorted(pathlib.Path(ring.data).glob("output*")), sorted(ring.index(1).parent.iterdir())
-        self.assertEqual(self.must("repair", ring.data, "--from", self.backup), b"nothing to do\n")
+        self.assertEqual(self.run_ok("repair", ring.data, "--from", self.backup), b"nothing to do\n")
         self.assertEqual((sorted(pathlib.Path(ring.data).glob("output*")), sorted(ring.index(1).parent.iterdir())), names)
 
     def test_what_an_adoption_has_blanked_does_not_come_back_even_if_the_index_is_lost(self):
         ring = self.backed_up(2)
         ring.stop()
         change(ring.file(1), b"message 3", b"XXXXXXXXX")
-        self.must("repair", "--adopt", ring.data)
-        self.assertEqual(self.must("repair", ring.data, "--from", self.backup), b"nothing to do\n")
+        self.run_ok("repair", "--adopt", ring.data)
+        self.assertEqual(self.run_ok("repair", ring.data, "--from", self.backup), b"nothing to do\n")
         change(ring.file(1), b"message 1", b"massage")
         self.follow_advice(ring)
         ring.index(1).unlink()
@@ -149,7 +149,7 @@ class Heal(ReadingTest):
             ring.rotate()
             ring.stop()
         write_and_stop(b"another 9")
-        self.must("backup", data, self.backup)
+        self.run_ok("backup", data, self.backup)
         # The files keep their inodes, as in the rollback of a disk.
         shutil.rmtree(data)
         kept.rename(data)

@@ -104,18 +104,18 @@ class WithHistory(unittest.TestCase):
         self.ring.wait_healthy()
         self.send(size=100_000)
         self.fill_file(1)
-        self.must("prune", self.data, "--retention-bytes", "64KiB")
+        self.run_ok("prune", self.data, "--retention-bytes", "64KiB")
         self.acked.clear()
         self.fill_file(2)
-        self.must("read", self.data, "--reader", "billing", "--count", 2)
+        self.run_ok("read", self.data, "--reader", "billing", "--count", 2)
         self.send()
-        self.must("backup", self.data, "older")
+        self.run_ok("backup", self.data, "older")
         self.ring.anel_key("remove", "carol")
         os.remove(self.ring.key_file("carol"))
         self.ring.anel_key("new", "carol")
         self.fill_file(3)
-        self.must("settings", self.data, "--compress", "off", "--retention-days", 30)
-        self.must("read", self.data, "--reader", "billing", "--count", 2)
+        self.run_ok("settings", self.data, "--compress", "off", "--retention-days", 30)
+        self.run_ok("read", self.data, "--reader", "billing", "--count", 2)
         self.node.stop()
         with open(self.data / "output.txt", "ab") as output:
             output.write(b'{"sequence":' if self.FORMAT == "jsonl" else b"Container 0")
@@ -127,10 +127,10 @@ class WithHistory(unittest.TestCase):
         self.restart()
         self.send()
         self.send()
-        self.must("backup", "--update", "--verify", self.data, "backup")
+        self.run_ok("backup", "--update", "--verify", self.data, "backup")
         self.backed_up = dict(self.acked)
         self.ring.anel_key("remove", "mallory")
-        self.must("read", self.data, "--reader", "billing", "--count", 2)
+        self.run_ok("read", self.data, "--reader", "billing", "--count", 2)
         self.send()
         self.send()
 
@@ -144,20 +144,20 @@ class WithHistory(unittest.TestCase):
     def anel(self, *words, **options):
         return self.ring.anel(*words, cwd=self.top, **options)
 
-    def must(self, *words, **options):
+    def run_ok(self, *words, **options):
         done = self.anel(*words, **options)
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
         return done.stdout
 
     def send(self, size=40):
         lines = [os.urandom(size // 2).hex() for _ in range(3)]
-        sequences = self.must("send", "--key", self.ring.key_file("alice"), "--timeout", TIMEOUT, "--sequences", *lines)
+        sequences = self.run_ok("send", "--key", self.ring.key_file("alice"), "--timeout", TIMEOUT, "--sequences", *lines)
         self.acked.update(zip(map(int, sequences.split()), lines))
 
     def fill_file(self, number, compressed=True):
         self.send()
         self.send()
-        self.must("rotate", "--key", self.ring.key_file("rotate"), "--timeout", TIMEOUT)
+        self.run_ok("rotate", "--key", self.ring.key_file("rotate"), "--timeout", TIMEOUT)
         done = f".anel/words2/{number}" if compressed else f".anel/index/{number + 1}"
         wait_until((self.data / done).exists, f"{done} exists")
 
@@ -240,7 +240,7 @@ class WithHistory(unittest.TestCase):
         self.assertEqual(served, {sequence: acked.get(sequence) for sequence in served})
         self.assertEqual(set(acked) - set(served) - set(unvouched), set(), self.transcript)
         self.assertTrue(speaks_curve(self.node.port), "the ring is open to everyone")
-        sequence = int(self.must("send", "--key", self.ring.key_file("alice"), "--timeout", TIMEOUT, "--sequences", "new"))
+        sequence = int(self.run_ok("send", "--key", self.ring.key_file("alice"), "--timeout", TIMEOUT, "--sequences", "new"))
         self.assertGreater(sequence, max(acked), "a sequence was used again")
         self.node.stop()
 
@@ -295,7 +295,7 @@ class EveryFile(WithHistory):
             self.assertEqual([sequence for sequence, message in acked.items() if message.encode() not in text], [])
 
     def test_in_the_data_folder(self):
-        settings = self.must("settings", self.data, "--json")
+        settings = self.run_ok("settings", self.data, "--json")
         for name, what, damaged in self.cases(self.original):
             with self.subTest(f"{name} {what}"):
                 self.node.stop()
@@ -310,7 +310,7 @@ class EveryFile(WithHistory):
                 for key in files_in(self.data / ".anel/clients").values():
                     self.assertTrue(key in keys.values() or key not in backed_up_keys, "a key was revived")
                 if name != ".anel/settings":
-                    self.assertEqual(self.must("settings", self.data, "--json"), settings)
+                    self.assertEqual(self.run_ok("settings", self.data, "--json"), settings)
                 self.check_text_is_kept(name, self.acked)
                 # The backup has all rotated files. However, an operator may delete the oldest one, so nothing objects.
                 is_irreplaceable = name.startswith(".anel/journal/") or (name, damaged) == ("output.000002.txt.zst", None)
@@ -329,10 +329,10 @@ class EveryFile(WithHistory):
                 done = self.anel("restore", backup, self.data)
                 if "needs anel repair --adopt instead" in done.stderr:
                     shutil.copytree(backup, self.data, dirs_exist_ok=True)
-                    self.must("repair", "--adopt", self.data)
+                    self.run_ok("repair", "--adopt", self.data)
                 elif done.returncode != 0:
                     self.assertIn("--accept-loss", done.stderr)
-                    self.assertIn("accepted: ", self.must("restore", backup, self.data, "--accept-loss"))
+                    self.assertIn("accepted: ", self.run_ok("restore", backup, self.data, "--accept-loss"))
                 else:
                     self.assertEqual(self.served(), self.backed_up)
                 self.follow_advice(self.top / "older")
@@ -361,7 +361,7 @@ class Journal(WithHistory):
         content = segment.read_bytes()
         segment.write_bytes(flipped(content, content.index(self.acked[last].encode())))
         self.assertIn("cannot be read back", self.complaint())
-        self.assertIn("rebuilt from the output", self.must("repair", self.data))
+        self.assertIn("rebuilt from the output", self.run_ok("repair", self.data))
         self.assertEqual(files_in(self.data / ".anel/journal")[segment.name], content)
 
     def test_the_backups_copy_of_a_growing_segment_is_refused_and_the_newer_text_is_kept_and_named(self):
@@ -372,7 +372,7 @@ class Journal(WithHistory):
         for refused in (("verify",), ("repair",), ("repair", "--adopt")):
             self.assertIn("--accept-loss", self.anel(*refused, self.data).stderr)
         newer = f"sequences {max(self.backed_up) + 1} to {max(self.acked)}"
-        self.assertIn(newer, self.must("repair", "--adopt", "--accept-loss", "--dry-run", self.data))
+        self.assertIn(newer, self.run_ok("repair", "--adopt", "--accept-loss", "--dry-run", self.data))
         self.follow_advice(self.top / "backup")
         self.assertIn(newer, self.transcript)
         self.assertEqual((self.data / "output.txt").read_bytes(), output)
@@ -383,7 +383,7 @@ class Journal(WithHistory):
         manifest = self.top / "backup/.anel/manifest.2"
         manifest.write_bytes(flipped(manifest.read_bytes(), (NEWEST_FILE - 2) * 128))
         shutil.rmtree(self.data)
-        self.must("restore", self.top / "backup", self.data, "--accept-loss")
+        self.run_ok("restore", self.top / "backup", self.data, "--accept-loss")
         self.assertEqual(self.served(), self.backed_up)
 
     def test_an_exact_copy_of_a_segment_works(self):
@@ -406,8 +406,8 @@ class Journal(WithHistory):
         saved = pathlib.Path(re.search(r"saved in (\S+\.txt)", self.log())[1])
         self.assertIn(self.acked[max(self.acked)].encode(), saved.read_bytes())
         self.assertEqual(saved.stat().st_mode & 0o777, 0o640)
-        self.assertIn(str(saved.parent), self.must("verify", self.data))
-        self.must("reader", "remove", "billing", self.data)
+        self.assertIn(str(saved.parent), self.run_ok("verify", self.data))
+        self.run_ok("reader", "remove", "billing", self.data)
         self.send(size=100_000)
         self.fill_file(NEWEST_FILE, compressed=False)
         wait_until(lambda: self.anel("prune", self.data, "--retention-bytes", "64KiB").returncode == 0
@@ -429,15 +429,15 @@ class Journal(WithHistory):
                 "--timeout", TIMEOUT)
         self.restart()
         source.write_text("one\ntwo\n")
-        self.must(*send)
+        self.run_ok(*send)
         self.node.stop()
         next((self.data / ".anel/checkpoint").iterdir()).unlink()
         self.follow_advice(self.top / "backup")
         self.assertIn("sessions are lost", self.transcript)
         source.write_text("one\ntwo\nthree\n")
         self.assertIn("--restart-at acked", self.anel(*send).stderr)
-        self.must(*send, "--restart-at", "acked")
-        self.must(*send)
+        self.run_ok(*send, "--restart-at", "acked")
+        self.run_ok(*send)
         self.assertEqual(list(self.served().values()), [*self.acked.values(), "one", "two", "three"])
 
     def test_a_damaged_version_field_has_the_way_out_that_the_reference_gives(self):
@@ -447,7 +447,7 @@ class Journal(WithHistory):
             self.assertIn("newer", self.anel("verify", self.data).stderr)
             if path.name == "ledger":
                 path.unlink()
-            self.must("repair", "--adopt", "--accept-loss", self.data)
+            self.run_ok("repair", "--adopt", "--accept-loss", self.data)
             self.follow_advice(self.top / "backup")
             self.check_ring(self.acked, ())
 

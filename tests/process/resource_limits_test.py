@@ -88,7 +88,7 @@ class Bounds(unittest.TestCase):
                 honest.hello()
                 until = time.monotonic() + 6
                 acked = 0
-                while time.monotonic() < until or attack.cut == 0 or acked == 0:
+                while time.monotonic() < until or attack.disconnects == 0 or acked == 0:
                     self.assertLess(time.monotonic(), until + TIMEOUT, "nobody was cut, or nothing was acked")
                     most = max(most, resident(ring.nodes[0]))
                     acked += self.push_once(honest, acked + 1)
@@ -121,7 +121,7 @@ class Bounds(unittest.TestCase):
             bound = ring.status(0)["memory_bytes_max"]
             sizes = []
             with Attack(feed, endless_small_parts) as attack:
-                wait_until(lambda: sizes.append(resident(ring.nodes[0])) or attack.cut >= 3,
+                wait_until(lambda: sizes.append(resident(ring.nodes[0])) or attack.disconnects >= 3,
                            "the reader is cut again and again")
             check_memory("MiB under attack by readers", max(sizes) / MIB, bound / MIB)
             wait_until(lambda: resident(ring.nodes[0]) < bound, "memory is given back")

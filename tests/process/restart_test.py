@@ -40,7 +40,7 @@ class Restart(unittest.TestCase):
             load.start_everywhere([0, 1, 2, 3, 4])
 
             def all_crashed():
-                load.look()
+                load.raise_errors()
                 return not any(node.running for node in ring.nodes)
             wait_until(all_crashed, "all nodes have crashed")
             self.assertEqual({node.process.returncode for node in ring.nodes}, {77})

@@ -8,10 +8,10 @@ import signal
 import subprocess
 
 from tests.support.process import main, skip_file, wait_until
-from tests.support.resume import Sending
+from tests.support.resume import ResumeTest
 
 
-class Steps(Sending):
+class Steps(ResumeTest):
     MODE = ("--follow", "app.log")
 
     def start_traced(self, *options, **others):
@@ -35,10 +35,10 @@ class Steps(Sending):
                 wait_until(lambda: sender.poll() is not None or has_all(), "the sender is killed, or has sent all")
                 sender.terminate()
                 if sender.wait() != -signal.SIGKILL:
-                    self.assertEqual((sender.returncode, number > 1), (0, True), self.said())
+                    self.assertEqual((sender.returncode, number > 1), (0, True), self.stderr())
                     break
-                self.assertNotIn("possible loss", self.said())
-                sender = self.start_welcomed()
+                self.assertNotIn("possible loss", self.stderr())
+                sender = self.start_with_session()
                 self.wait_for_all()
                 sender.kill()
                 sender.wait()
@@ -52,7 +52,7 @@ class Steps(Sending):
         for number, file in (3, "app.log"), (4, "tea.state"):
             sender = self.start_traced("-e", f"inject=fdatasync:error=EIO:when={number}", mode=resume)
             self.assertNotEqual(sender.wait(), 0)
-            self.assertRegex(self.said(), f"cannot sync .*{file}: Input/output error")
+            self.assertRegex(self.stderr(), f"cannot sync .*{file}: Input/output error")
             self.assertEqual(self.ring.output().messages, [])
         self.send(mode=resume)
         self.assert_all()

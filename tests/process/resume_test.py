@@ -10,12 +10,12 @@ import subprocess
 
 from tests.support.long_lines import MARK, joined_lines
 from tests.support.process import end_session, main, try_until, wait_until
-from tests.support.resume import Sending, numbered, text_of
+from tests.support.resume import ResumeTest, numbered, text_of
 
 STREAM = ("--resume",)
 
 
-class Resume(Sending):
+class Resume(ResumeTest):
     MODE = ("--resume", "--file", "app.log")
 
     def restart_at(self, where, refusal):
@@ -59,7 +59,7 @@ class Resume(Sending):
             sender.stdin.write(given + b"first\n")
             self.expected += [b"first"]
             self.wait_for_all()
-            self.kill_with_a_batch_open(sender, lambda: sender.stdin.write(text_of(lines)) and lines, written)
+            self.kill_before_ack(sender, lambda: sender.stdin.write(text_of(lines)) and lines, written)
             given += b"first\n" + text_of(lines)
             if written:
                 self.assertIn("does not begin with", self.send(mode=STREAM, given=given[:-2] + b"?\n", code=2))
@@ -166,13 +166,13 @@ class Resume(Sending):
         self.assert_all()
 
     def test_the_messages_of_a_stranger_are_not_taken_for_lines_that_were_in_flight(self):
-        sender = self.start_welcomed(mode=STREAM)
-        self.kill_with_a_batch_open(sender, lambda: sender.stdin.write(b"a\nb\nc\n") and [b"a", b"b", b"c"], 0)
+        sender = self.start_with_session(mode=STREAM)
+        self.kill_before_ack(sender, lambda: sender.stdin.write(b"a\nb\nc\n") and [b"a", b"b", b"c"], 0)
         self.send("stranger", mode=())
         self.assertIn("may write up to 3 twice", self.send(mode=STREAM, given=b"a\nb\nc\n", code=2))
 
     def test_a_second_sender_with_the_same_id_does_not_disturb_the_first(self):
-        first = self.start_welcomed(mode=STREAM)
+        first = self.start_with_session(mode=STREAM)
         self.write(1, expected=False)
         self.assertIn("another anel send is using it", self.send(code=2))
         # NFS refuses an exclusive lock on a read-only descriptor. The mode of its link in /proc tells which it is.
@@ -218,25 +218,25 @@ class Resume(Sending):
         self.write(2)
         try_until(lambda seconds: "belongs to another ring" in self.send("--timeout", str(seconds), code=1),
                   "the node has answered", seconds=0.2)
-        self.restart_at("acked", self.said())
+        self.restart_at("acked", self.stderr())
         self.assert_all()
 
     def test_without_a_ring_nothing_is_a_success(self):
-        sender = self.start_welcomed(mode=STREAM)
+        sender = self.start_with_session(mode=STREAM)
         self.ring.nodes[0].kill()
         sender.stdin.write(text_of(self.write(2)))
         wait_until(lambda: self.state()["batches"], "the lines are recorded")
         self.assertIn("nothing was sent", self.send("--timeout", "0.1", "--state", "../other", code=1))
         sender.terminate()
         self.assertEqual(sender.wait(), 3)
-        self.assertIn("no ack for 2 messages", self.said())
+        self.assertIn("no ack for 2 messages", self.stderr())
 
     def test_options_that_make_no_sense_get_one_line(self):
         self.write(1)
         for arguments in (["--resume", "text"], ["--resume", "--repeat", "2"], ["--state", "file", "text"],
                           ["--resume", "--restart-at", "0"], ["--follow", "."], ["--finished", "-"],
                           ["--resume", "--file", "missing"], ["--resume", "--state", "app.log"]):
-            self.assertTrue(re.fullmatch(r"anel send: .*\n", self.send(*arguments, mode=(), code=2)), self.said())
+            self.assertTrue(re.fullmatch(r"anel send: .*\n", self.send(*arguments, mode=(), code=2)), self.stderr())
         self.assertEqual(self.log.read_bytes(), text_of(numbered(1, 1)))
         self.assertIn("need an --id", self.ring.anel("send", "--resume", input="").stderr)
 

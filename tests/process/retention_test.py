@@ -31,7 +31,7 @@ class Retention(ReadingTest):
     def test_a_ring_writes_many_times_its_disk_beside_a_reader_and_stays_within_its_limit(self):
         with SmallDisk(24) as disk, Ring(BINARIES, 3, folder=disk.folder, settings=SETTINGS, feeds=True) as ring:
             ring.wait_healthy()
-            self.must("read", ring.feed(2), "--reader", "billing")
+            self.run_ok("read", ring.feed(2), "--reader", "billing")
             with open(os.devnull, "wb") as nowhere:
                 watch = self.start("watch", ring.feed(0), "--reader", "billing", stdout=nowhere)
             with Load(ring, on_demand=True) as load:
@@ -53,17 +53,17 @@ class Retention(ReadingTest):
                                              settings={"ANEL_SEGMENT_BYTES": "1M"}) as ring:
                 ring.wait_healthy()
                 for _ in range(8):
-                    self.must("send", "--nodes", ring.address(0), "-", input=30_000 * b"an order ")
-                    self.must("rotate", "--nodes", ring.address(0))
+                    self.run_ok("send", "--nodes", ring.address(0), "-", input=30_000 * b"an order ")
+                    self.run_ok("rotate", "--nodes", ring.address(0))
                 self.assertEqual(ring.status(0)["warnings"], [])
                 if is_full:
                     with open(os.path.join(disk.folder, "ballast"), "wb") as ballast:
                         os.posix_fallocate(ballast.fileno(), 0, 45 * MIB - used_bytes(disk))
                     wait_until(lambda ring=ring: "MiB left" in str(ring.status(0)["warnings"]), "the status warns")
-                    self.must("send", "--nodes", ring.address(0), "there is still space")
-                self.must("settings", ring.data, "--retention-bytes", "1M", "--compress", "zstd", "--yes")
+                    self.run_ok("send", "--nodes", ring.address(0), "there is still space")
+                self.run_ok("settings", ring.data, "--retention-bytes", "1M", "--compress", "zstd", "--yes")
                 wait_until(lambda ring=ring: not glob.glob(os.path.join(ring.data, "output.0*.txt")), "no plain file is left")
-                self.assertEqual(self.must("read", ring.data, "--position").split()[0] == b"1", not is_full)
+                self.assertEqual(self.run_ok("read", ring.data, "--position").split()[0] == b"1", not is_full)
 
     def test_neither_a_node_without_clients_nor_a_feed_without_readers_keeps_a_removed_file_open(self):
         def removed_and_open(node):
@@ -72,18 +72,18 @@ class Retention(ReadingTest):
 
         with Ring(BINARIES, 3, settings={"ANEL_RETENTION_BYTES": "64KiB"}, feeds=True) as ring:
             ring.wait_healthy()
-            self.must("read", ring.feed(1))
+            self.run_ok("read", ring.feed(1))
             for _ in range(6):
-                self.must("send", "--nodes", ring.address(0), "-", input=b"x" * 40_000)
+                self.run_ok("send", "--nodes", ring.address(0), "-", input=b"x" * 40_000)
             wait_until(lambda: not os.path.exists(os.path.join(ring.data, "output.000003.txt")), "files are removed")
             wait_until(lambda: not any(map(removed_and_open, ring.nodes)), "the nodes have closed them")
-            self.must("send", "--nodes", ring.address(2), "-", input=b"from a node that was idle")
+            self.run_ok("send", "--nodes", ring.address(2), "-", input=b"from a node that was idle")
             verify(self, ring)
 
     def test_the_refusal_of_a_disk_that_a_forgotten_reader_has_filled_names_it(self):
         with SmallDisk(12) as disk, Ring(BINARIES, nodes=2, folder=disk.folder, settings=SETTINGS) as ring:
             ring.wait_healthy()
-            self.must("read", ring.data, "--reader", "forgotten")
+            self.run_ok("read", ring.data, "--reader", "forgotten")
             with Load(ring, on_demand=True) as load:
                 load.start_everywhere([0, 1], filler=20_000)
                 load.wait_reject("disk_full")
@@ -94,8 +94,8 @@ class Retention(ReadingTest):
                     said = run("send", "--nodes", ring.addresses(), "--timeout", seconds, "-", input=b"x" * 900_000)[2]
                     return "disk_full" in said and "anel reader remove forgotten" in said
                 try_until(is_named, "the refusal names the reader", seconds=0.3)
-                self.must("read", ring.data, "--reader", "forgotten", "--count", 1)  # a committed cursor needs no space
-                self.must("reader", "remove", "forgotten", ring.data)
+                self.run_ok("read", ring.data, "--reader", "forgotten", "--count", 1)  # a committed cursor needs no space
+                self.run_ok("reader", "remove", "forgotten", ring.data)
                 load.wait_acks()
                 load.finish()
             verify(self, ring)

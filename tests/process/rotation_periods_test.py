@@ -4,17 +4,17 @@ import glob
 import os
 import unittest
 
-from tests.support.process import BINARIES, Output, Ring, main, open_bytes, try_until, wait_until
+from tests.support.process import BINARIES, Output, Ring, main, file_bytes, try_until, wait_until
 
 
 def files(ring):
     """The messages of each rotated file, and last those of output.txt."""
     names = [*sorted(glob.glob(os.path.join(ring.data, "output.0*.txt"))), os.path.join(ring.data, "output.txt")]
-    return [Output(open_bytes(name)).messages for name in names]
+    return [Output(file_bytes(name)).messages for name in names]
 
 
 class Files(unittest.TestCase):
-    def must(self, ring, *arguments):
+    def run_ok(self, ring, *arguments):
         done = ring.anel(*arguments)
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
 
@@ -22,31 +22,31 @@ class Files(unittest.TestCase):
         for nodes in 1, 3:
             with self.subTest(nodes=nodes), Ring(BINARIES, nodes=nodes, settings={"ANEL_OUTPUT_SECONDS": "1"}) as ring:
                 ring.wait_healthy()
-                self.must(ring, "send", "one")
+                self.run_ok(ring, "send", "one")
                 wait_until(lambda: files(ring) == [[b"one"], []], "the first file is rotated")
-                self.must(ring, "send", "two")
+                self.run_ok(ring, "send", "two")
                 wait_until(lambda: files(ring) == [[b"one"], [b"two"], []], "the second file is rotated")
-                self.must(ring, "verify", ring.data)
+                self.run_ok(ring, "verify", ring.data)
 
     def test_rotate_rotates_a_file_that_has_text_and_the_ring_starts_again_with_the_empty_one(self):
         with Ring(BINARIES, nodes=3) as ring:
             ring.wait_healthy()
-            self.must(ring, "rotate")
+            self.run_ok(ring, "rotate")
             self.assertEqual(files(ring), [[]])
-            self.must(ring, "send", "one")
+            self.run_ok(ring, "send", "one")
             for _ in range(2):
-                self.must(ring, "rotate")
+                self.run_ok(ring, "rotate")
                 self.assertEqual(files(ring), [[b"one"], []])
             wait_until(lambda: os.listdir(os.path.join(ring.data, ".anel", "checkpoint")), "there is a checkpoint")
             for node in ring.nodes:
                 node.kill()
-            self.must(ring, "verify", ring.data)
+            self.run_ok(ring, "verify", ring.data)
             ring.start()
             ring.wait_healthy()
-            self.must(ring, "send", "two")
-            self.must(ring, "rotate")
+            self.run_ok(ring, "send", "two")
+            self.run_ok(ring, "rotate")
             self.assertEqual(files(ring), [[b"one"], [b"two"], []])
-            self.must(ring, "verify", ring.data)
+            self.run_ok(ring, "verify", ring.data)
 
     def test_rotate_fails_if_no_node_answers(self):
         with Ring(BINARIES, nodes=1) as ring:
@@ -65,7 +65,7 @@ class Files(unittest.TestCase):
                 try_until(lambda seconds: "anel key new rotate" in ring.anel("rotate", "--timeout", str(seconds), *key).stderr,
                           "it is refused")
             self.assertEqual(len(files(ring)), 1)
-            self.must(ring, "rotate", "--key", ring.key_file("rotate"))
+            self.run_ok(ring, "rotate", "--key", ring.key_file("rotate"))
             self.assertEqual(len(files(ring)), 2)
 
 

@@ -9,8 +9,8 @@ import signal
 import unittest
 
 from tests.support.load import Load, arm, check, read_output, verify
-from tests.support.process import BINARIES, IMPATIENT, Output, Ring, is_stopped, main, open_bytes, push_text, wait_until
-from tests.support.readers import ANEL, Program
+from tests.support.process import BINARIES, FAST_FAILOVER, Output, Ring, is_stopped, main, file_bytes, push_text, wait_until
+from tests.support.readers import ANEL, ReaderProcess
 
 # Where a holder or whoever enters the new file may stand: before, in and behind everything that gives it its name.
 PLACES = ("output.prepared", "rotate.sealed", "grant.before_link", "grant.linked", "manifest.write", "output.before_rename",
@@ -23,7 +23,7 @@ def finished(ring):
 
 def rotating_ring(nodes=3, **settings):
     short_files = {"ANEL_OUTPUT_BYTES": "20000", "ANEL_OUTPUT_SECONDS_MIN": "0"}
-    return Ring(BINARIES, nodes, settings=IMPATIENT | short_files | settings, feeds=True)
+    return Ring(BINARIES, nodes, settings=FAST_FAILOVER | short_files | settings, feeds=True)
 
 
 class Readers:
@@ -32,10 +32,10 @@ class Readers:
     def __init__(self, ring):
         # Debian's tail; a short interval, because it looks for another file only between two of them where it has no
         # events.
-        self.tail = Program(ring, "tail", "tail", "-n", "+1", "-s", "0.05", "-F", os.path.join(ring.data, "output.txt"))
-        self.watch = Program(ring, "watch", ANEL, "watch", ring.data, "--from", "start")
-        self.sleeper = Program(ring, "sleeper", ANEL, "watch", ring.data, "--from", "start")
-        self.feed = Program(ring, "feed", ANEL, "watch", *ring.feeds(), "--from", "start")
+        self.tail = ReaderProcess(ring, "tail", "tail", "-n", "+1", "-s", "0.05", "-F", os.path.join(ring.data, "output.txt"))
+        self.watch = ReaderProcess(ring, "watch", ANEL, "watch", ring.data, "--from", "start")
+        self.sleeper = ReaderProcess(ring, "sleeper", ANEL, "watch", ring.data, "--from", "start")
+        self.feed = ReaderProcess(ring, "feed", ANEL, "watch", *ring.feeds(), "--from", "start")
         self.all = (self.tail, self.watch, self.sleeper, self.feed)
         self.ring = ring
 
@@ -62,7 +62,7 @@ class Readers:
 def messages_of(path):
     """Of JSON lines, those that are whole."""
     # In one read: line by line, the rest of a line that was half written would come as a line of its own.
-    return [json.loads(line)["message"] for line in open_bytes(path).split(b"\n")[:-1]]
+    return [json.loads(line)["message"] for line in file_bytes(path).split(b"\n")[:-1]]
 
 
 class Makers:
@@ -72,10 +72,10 @@ class Makers:
 
     def __init__(self, ring):
         self.ring = ring
-        self.lines = Program(ring, "lines", ANEL, "watch", ring.data, "--from", "start", "--json")
-        self.sleeper = Program(ring, "sleeper", ANEL, "watch", *ring.feeds(), "--from", "start", "--json")
+        self.lines = ReaderProcess(ring, "lines", ANEL, "watch", ring.data, "--from", "start", "--json")
+        self.sleeper = ReaderProcess(ring, "sleeper", ANEL, "watch", *ring.feeds(), "--from", "start", "--json")
         self.rows = os.path.join(ring.folder, "rows")
-        self.export = Program(ring, "export", ANEL, "export", ring.data, self.rows, "--follow")
+        self.export = ReaderProcess(ring, "export", ANEL, "export", ring.data, self.rows, "--follow")
 
     def __enter__(self):
         return self
@@ -190,7 +190,7 @@ class Rotation(unittest.TestCase):
         with rotating_ring(nodes=1, ANEL_OUTPUT_BYTES="2000") as ring:
             ring.wait_healthy()
             rows = os.path.join(ring.folder, "rows")
-            with Program(ring, "export", ANEL, "export", ring.data, rows, "--follow"):
+            with ReaderProcess(ring, "export", ANEL, "export", ring.data, rows, "--follow"):
                 for number in range(20):
                     push_text(ring, 0, f"message {number} " + "x" * 300)
                 files = finished(ring)
@@ -244,7 +244,7 @@ class Rotation(unittest.TestCase):
             ring.wait_healthy()
             while len(finished(ring)) < 2:
                 push_text(ring, 0, "x" * 1000)
-            with Program(ring, "watch", ANEL, "watch", ring.data, "--from", "start") as watch:
+            with ReaderProcess(ring, "watch", ANEL, "watch", ring.data, "--from", "start") as watch:
                 wait_until(lambda: watch.bytes == read_output(ring), "all is shown")
 
                 def is_closed():

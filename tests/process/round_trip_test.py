@@ -1,7 +1,7 @@
 """What goes into a ring comes out the same, byte for byte, by every way and in both formats."""
 
 from tests.support.process import BINARIES, Ring, main
-from tests.support.reading import FORMATS, KnownRing, json_rows
+from tests.support.reading import FORMATS, SingleNodeRing, json_rows
 from tests.support.round_trip import SHORT_FILES, RoundTrip, payloads, texts
 
 
@@ -16,24 +16,24 @@ class Exact(RoundTrip):
                 self.push_through_kills(ring, messages, [ring.nodes[:1], ring.nodes, ring.nodes[1:2]])
                 for check in watches:
                     check()
-                self.must("rotate", "--nodes", ring.addresses())
-                self.check_every_way(ring.data, ring.feed(0), messages)
+                self.run_ok("rotate", "--nodes", ring.addresses())
+                self.check_all_read_paths(ring.data, ring.feed(0), messages)
 
     def test_read_and_send_with_z_carry_messages_from_one_ring_to_another(self):
         sent = b"".join(text + b"\0" for text in texts() + [bytes(range(1, 256)) * 2000])
-        with KnownRing("classic") as first, KnownRing("jsonl") as second:
-            self.must("send", "--nodes", first.addresses(), "-z", "-", input=sent)
+        with SingleNodeRing("classic") as first, SingleNodeRing("jsonl") as second:
+            self.run_ok("send", "--nodes", first.addresses(), "-z", "-", input=sent)
             reader = self.start("read", first.feed(0), "-z")
-            self.must("send", "--nodes", second.addresses(), "-z", "-", stdin=reader.stdout)
-            self.assert_same(self.must("read", second.feed(0), "-z").split(b"\0"), sent.split(b"\0"), "-z")
+            self.run_ok("send", "--nodes", second.addresses(), "-z", "-", stdin=reader.stdout)
+            self.assert_same(self.run_ok("read", second.feed(0), "-z").split(b"\0"), sent.split(b"\0"), "-z")
 
     def test_a_client_id_of_any_bytes_comes_back_and_can_be_chosen(self):
-        with KnownRing("jsonl") as ring:
+        with SingleNodeRing("jsonl") as ring:
             for client_id in b'a "b\\', b"\xff\n":
-                self.must("send", "--nodes", ring.addresses(), "--id", client_id.decode(errors="surrogateescape"), "x")
-            rows = json_rows(self.must("read", ring.data, "--json"))
+                self.run_ok("send", "--nodes", ring.addresses(), "--id", client_id.decode(errors="surrogateescape"), "x")
+            rows = json_rows(self.run_ok("read", ring.data, "--json"))
             self.assertEqual((rows[0]["client"], rows[1]["client_base64"]), ('a "b\\', "/wo="))
-            self.assertEqual(json_rows(self.everywhere(ring, "--json", "--client", "\udcff*")[1]), rows[1:])
+            self.assertEqual(json_rows(self.run_on_each_source(ring, "--json", "--client", "\udcff*")[1]), rows[1:])
 
 
 if __name__ == "__main__":

@@ -15,8 +15,8 @@ import time
 from tests.support.harness import SEED, crc32c
 from tests.support.process import TIMEOUT, main, wait_until
 from tests.support.readers import ANEL
-from tests.support.reading import FORMATS, KnownRing, ReadingTest, json_rows, lines, numbered, run
-from tests.support.relay import as_release_1_2, relayed
+from tests.support.reading import FORMATS, SingleNodeRing, ReadingTest, json_rows, lines, numbered, run
+from tests.support.relay import as_release_1_2, proxied_feed
 
 ASCII = os.environ | {"LC_ALL": "C"}
 CLIENTS = ("orders/1", "orders/22", "orders", "billing-eu", 'a"b')
@@ -73,7 +73,7 @@ def on_a_terminal(*arguments):
 class Searching(ReadingTest):
     def indexed(self):
         """Three archives of three blocks each. Message N is alone in its round, and has the word userNNNN and the address 10.0.0.N."""
-        ring = self.enterContext(KnownRing("jsonl", ANEL_COMPRESS="zstd"))
+        ring = self.enterContext(SingleNodeRing("jsonl", ANEL_COMPRESS="zstd"))
         noise = random.Random(1)
         for sequence in range(1, 10):
             ring.write([b"user%04d 10.0.0.%d %s" % (sequence, sequence, noise.randbytes(140_000).hex().encode())], f"sender/{sequence}")
@@ -83,7 +83,7 @@ class Searching(ReadingTest):
         return ring
 
     def found(self, ring, *options):
-        return [row["sequence"] for row in json_rows(self.must("read", ring.data, "--json", *options))]
+        return [row["sequence"] for row in json_rows(self.run_ok("read", ring.data, "--json", *options))]
 
 
 class Matches(Searching):
@@ -97,7 +97,7 @@ class Matches(Searching):
             parts = [dice.choice(PIECES) if dice.random() < 0.6 else b"w%0*x" % (dice.choice((2, 4, 9, 70)), dice.randrange(900))
                      for _ in range(dice.randrange(12))]
             return b"".join(parts) + dice.choice((b"", b"", b"", b"\xff"))
-        ring = self.enterContext(KnownRing(output_format, ANEL_COMPRESS="zstd"))
+        ring = self.enterContext(SingleNodeRing(output_format, ANEL_COMPRESS="zstd"))
         sent = []
         for number in range(1, 44):
             client, messages = dice.choice(CLIENTS), [payload() for _ in range(dice.randrange(1, 9))]
@@ -108,7 +108,7 @@ class Matches(Searching):
                 ring.rotate()
         wait_for_indexes(ring, 1, 2, 3, 4)
         globs = (*CLIENTS, "orders/*", "ord*", "*2", "[^o]*", r"order\s/?") * (output_format == "jsonl")
-        with relayed(ring.feed(0), as_release_1_2) as (old_feed, _):
+        with proxied_feed(ring.feed(0), as_release_1_2) as (old_feed, _):
             for number in range(120):
                 self.check_one_search(ring, sent, globs, dice, old_feed if number % 4 == 0 else None)
         ring.stop()
@@ -143,16 +143,16 @@ class Matches(Searching):
         matches = {None: matches, "-n": matches[-2:], "--count": matches[:2]}[limit]
         counts = dice.random() < 0.1
         wanted = [message for at, (_, message) in enumerate(sent) if any(-before <= at - match <= after for match in matches)]
-        for where in filter(None, (*ring.places(), old_feed)):
+        for where in filter(None, (*ring.sources(), old_feed)):
             if counts:
                 self.assertEqual(run("read", where, "-c", *options, env=ASCII), (int(not matches), b"%d\n" % len(matches), ""), options)
-            self.assertEqual(self.must("read", where, "--raw", "-B", before, "-A", after, *options, env=ASCII), lines(wanted),
+            self.assertEqual(self.run_ok("read", where, "--raw", "-B", before, "-A", after, *options, env=ASCII), lines(wanted),
                              (where, options, before, after))
 
     def test_context_works_on_a_feed_and_in_a_watch(self):
         ring = self.filled(1)
         self.assert_reads(ring, ["--sequence", 6, "-C", 2], numbered(4, 8))
-        watches = [self.start("watch", where, "--from", "start", "--grep", "e 8", "-C", 1, "--count", 2, "--raw") for where in ring.places()]
+        watches = [self.start("watch", where, "--from", "start", "--grep", "e 8", "-C", 1, "--count", 2, "--raw") for where in ring.sources()]
         for watch in watches:
             self.assertEqual(watch.stdout.readline() + watch.stdout.readline(), lines(numbered(7, 8)))
         ring.write([b"after", b"not shown", b"before", b"e 8"])
@@ -169,7 +169,7 @@ class Matches(Searching):
         self.assertEqual({len(self.found(ring, "--grep", "message", "-n", 1)) for _ in range(40)}, {1})
 
     def test_a_terminal_gets_highlights_no_control_characters_and_a_note_about_removed_messages(self):
-        ring = self.enterContext(KnownRing("jsonl"))
+        ring = self.enterContext(SingleNodeRing("jsonl"))
         ring.write([b"removed"])
         ring.rotate()
         ring.file(1).unlink()
@@ -178,8 +178,8 @@ class Matches(Searching):
         self.assertEqual([re.sub(r"^[-\d]{10} [:\d]{8} ", "", line) for line in shown], [
             '2 a\\x08b: \\x07\\xc2\\x85\\n"\x1b[1;31mJos\\u00e9\x1b[m"', "3 a\\x08b: after", "--", "5 a\\x08b: \x1b[1;31mJOSÉ\x1b[m",
             "anel read: the log starts at sequence 2; older messages were removed"])
-        self.assertEqual(int(shown[0][11:13]), (int(json_rows(self.must("read", ring.data, "--json"))[0]["time"][11:13]) - 3) % 24)
-        self.assertNotIn(b"\x1b", self.must("read", ring.data, "--short", "--grep", "after"))
+        self.assertEqual(int(shown[0][11:13]), (int(json_rows(self.run_ok("read", ring.data, "--json"))[0]["time"][11:13]) - 3) % 24)
+        self.assertNotIn(b"\x1b", self.run_ok("read", ring.data, "--short", "--grep", "after"))
 
     def test_the_spellings_of_other_programs_lead_to_ours(self):
         for words, ours in (["read", "-v"], "--exclude"), (["read", "--context=2"], "-C N"), (["read", "-f"], "anel watch"), (["tail"], "anel watch"):
@@ -187,35 +187,35 @@ class Matches(Searching):
             self.assertEqual((code, ours in said), (2, True), said)
 
     def test_words_are_those_of_grep_in_each_locale_and_a_feed_gives_the_same(self):
-        ring = self.enterContext(KnownRing())
+        ring = self.enterContext(SingleNodeRing())
         messages = [text.encode() for text in ("Paulo", "São", "“S”", "S_", "SS S", "éS", "a-S-b", "S9", "x S")]
         ring.write(messages)
         for locale in ("C", "C.UTF-8"):
             environment = os.environ | {"LC_ALL": locale}
             of_grep = subprocess.check_output(["grep", "-wF", "S"], input=lines(messages), env=environment, timeout=TIMEOUT)
-            for where in ring.places():
-                self.assertEqual(self.must("read", where, "--raw", "--grep", "S", "-w", env=environment), of_grep)
-                others = self.must("read", where, "--raw", "--exclude", "S", "-w", env=environment)
+            for where in ring.sources():
+                self.assertEqual(self.run_ok("read", where, "--raw", "--grep", "S", "-w", env=environment), of_grep)
+                others = self.run_ok("read", where, "--raw", "--exclude", "S", "-w", env=environment)
                 self.assertCountEqual((of_grep + others).splitlines(), messages)
         self.assert_fails(run("read", ring.data, "--grep", ""), 2, "--grep '': allowed")
         self.assert_fails(run("read", ring.data, "-w"), 2, "-w requires --grep")
 
     def test_a_client_id_does_not_end_at_a_nul(self):
-        ring = self.enterContext(KnownRing("jsonl"))
+        ring = self.enterContext(SingleNodeRing("jsonl"))
         ring.write([b"one"], "admin\0guest")
         self.assertEqual([self.found(ring, "--client", pattern) for pattern in ("admin", "*guest")], [[], [1]])
 
     def test_cursors_pass_what_does_not_match_and_a_watch_goes_on_after_the_archives(self):
         ring = self.indexed()
-        for name, where in zip(("folder", "feed"), ring.places()):
+        for name, where in zip(("folder", "feed"), ring.sources()):
             cursor = pathlib.Path(ring.folder, name)
             search = ("read", where, "--json", "--grep", "user0002", "-w", "--cursor-file", cursor)
-            self.assertEqual([row["sequence"] for row in json_rows(self.must(*search, "--rounds", 1))], [2])
+            self.assertEqual([row["sequence"] for row in json_rows(self.run_ok(*search, "--rounds", 1))], [2])
             self.assertEqual(cursor.read_text().split(":")[1], "2")
-            self.assertEqual(self.must(*search, "--reader", name), b"")
-            self.assertEqual(cursor.read_text(), self.must("read", ring.data, "--position").decode().split()[2] + "\n")
-            self.assertRegex(self.must("reader", "list", ring.data).decode(), f"{name} +9 +0")
-        watches = [self.start("watch", where, "--from", "start", "--grep", "user0005", "-w", "--json", "--count", 2) for where in ring.places()]
+            self.assertEqual(self.run_ok(*search, "--reader", name), b"")
+            self.assertEqual(cursor.read_text(), self.run_ok("read", ring.data, "--position").decode().split()[2] + "\n")
+            self.assertRegex(self.run_ok("reader", "list", ring.data).decode(), f"{name} +9 +0")
+        watches = [self.start("watch", where, "--from", "start", "--grep", "user0005", "-w", "--json", "--count", 2) for where in ring.sources()]
         self.assertEqual([json.loads(watch.stdout.readline())["sequence"] for watch in watches], [5, 5])
         ring.write([b"user00055", b"user0005"])
         self.assertEqual([json.loads(watch.stdout.readline())["sequence"] for watch in watches], [11, 11])
@@ -224,7 +224,7 @@ class Matches(Searching):
 class Indexes(Searching):
     def test_damage_is_reported_if_and_only_if_the_search_has_to_read_it(self):
         def found(*options):
-            code, out, said = self.everywhere(ring, "--json", *options)
+            code, out, said = self.run_on_each_source(ring, "--json", *options)
             self.assertEqual(code, 0, said)
             return [row["sequence"] for row in json_rows(out)]
         ring = self.indexed()
@@ -234,13 +234,13 @@ class Indexes(Searching):
         self.assertEqual(found("--client", "sender/1", "--client", "sender/8", "-A", 1), [1, 2, 8, 9])
         self.assertEqual(found("--client", "sender/9"), [9])
         for options in (["--grep", "user0004", "-w"], ["--grep", "user0006"], ["--client", "sender/4"], ["--client", "*9"], ["-c"]):
-            self.assert_fails(self.everywhere(ring, *options), 1, "sequence 4 cannot be read")
+            self.assert_fails(self.run_on_each_source(ring, *options), 1, "sequence 4 cannot be read")
         self.assertEqual(found("--grep", "user000", "-n", 3), [7, 8, 9])
         self.assertEqual(found("--grep", "user0006", "-w", "--sequence", "4..6"), [6])  # the node has now cached this index
         os.truncate(archive(ring, 2), 1000)
-        self.assert_fails(self.everywhere(ring, "--grep", "user0009", "-w", "--sequence", "4.."), 1, "sequences 4 to 6 cannot be read")
+        self.assert_fails(self.run_on_each_source(ring, "--grep", "user0009", "-w", "--sequence", "4.."), 1, "sequences 4 to 6 cannot be read")
         archive(ring, 2).unlink()
-        self.assert_fails(self.everywhere(ring, "--grep", "user0009", "-w"), 1, "output.000002.txt is not there")
+        self.assert_fails(self.run_on_each_source(ring, "--grep", "user0009", "-w"), 1, "output.000002.txt is not there")
 
     def test_a_damaged_or_foreign_index_means_a_scan_and_verify_repair_and_a_node_deal_with_it(self):
         ring = self.indexed()
@@ -257,23 +257,23 @@ class Indexes(Searching):
         forged = good[4:56] + bytes(8) + good[64:]
         index.write_bytes(crc32c(forged).to_bytes(4, "little") + forged)
         key, heads = f"{ring.folder}/signing.key", f"{ring.folder}/heads"
-        self.must("sign", "--new-key", "example.com/log", "--signing-key", key)
-        self.must("sign", ring.data, "--signing-key", key, "--heads", heads, "--until-end")
+        self.run_ok("sign", "--new-key", "example.com/log", "--signing-key", key)
+        self.run_ok("sign", ring.data, "--signing-key", key, "--heads", heads, "--until-end")
         self.assertIn(".anel/words2/2 is not the word index", run("verify", ring.data, "--heads", heads, "--public-key", f"{key}.pub")[2])
-        self.assertIn(b"repaired", self.must("repair", ring.data))
+        self.assertIn(b"repaired", self.run_ok("repair", ring.data))
         self.assertFalse(index.exists())
-        self.must("verify", ring.data)
+        self.run_ok("verify", ring.data)
 
     def test_indexes_come_and_go_with_their_archives_also_without_compression(self):
         ring = self.indexed()
         ring.stop()
         subprocess.run(f"zstd -qd --rm {archive(ring, 3)} && zstd -q --rm {ring.file(3)}", shell=True, check=True)
         self.assertEqual(self.found(ring, "--grep", "user0008", "-w"), [8])
-        self.must("verify", ring.data)
-        self.must("prune", ring.data, "--retention-bytes", "1100K")
+        self.run_ok("verify", ring.data)
+        self.run_ok("prune", ring.data, "--retention-bytes", "1100K")
         self.assertEqual(sorted(os.listdir(words(ring, 1).parent)), ["2", "3"])
         of_1_1 = words(ring, 1).parent.rename(pathlib.Path(ring.data, ".anel", "words"))
-        self.must("settings", ring.data, "--compress", "off")
+        self.run_ok("settings", ring.data, "--compress", "off")
         archive(ring, 2).chmod(0o640)
         ring.start()
         wait_for_indexes(ring, 2, 3)
@@ -286,8 +286,8 @@ class Indexes(Searching):
 class AtRest(Searching):
     def test_an_idle_node_stops_scanning_its_files_until_a_reader_moves(self):
         ring = self.filled(2, ANEL_COMPRESS="zstd")
-        self.must("read", ring.data, "--reader", "slow", "--count", 1)
-        self.must("settings", ring.data, "--retention-bytes", "64K", "--yes")
+        self.run_ok("read", ring.data, "--reader", "slow", "--count", 1)
+        self.run_ok("settings", ring.data, "--retention-bytes", "64K", "--yes")
         ring.write([random.Random(1).randbytes(100_000)])
         ring.rotate()
         wait_for_indexes(ring, 1, 2, 3)
@@ -300,7 +300,7 @@ class AtRest(Searching):
                 listings.read()
                 return not select.select([listings], [], [], 2.5)[0]
             wait_until(is_quiet, "the node no longer lists its files each second")
-        self.must("read", ring.data, "--reader", "slow")
+        self.run_ok("read", ring.data, "--reader", "slow")
         wait_until(lambda: not archive(ring, 1).exists(), "retention has removed the oldest file")
 
     def test_checkpoints_do_not_make_a_node_list_its_files_but_it_still_notices_changes_to_old_ones(self):

@@ -24,14 +24,14 @@ class Settings(ReadingTest):
         others, ring.nodes = ring.nodes[1:], ring.nodes[:1]
         self.enterContext(ring).wait_healthy()
         for _ in range(3):
-            self.must("send", "--nodes", ring.address(0), "-", input=LARGE)
-            self.must("rotate", "--nodes", ring.address(0))
+            self.run_ok("send", "--nodes", ring.address(0), "-", input=LARGE)
+            self.run_ok("rotate", "--nodes", ring.address(0))
         ring.nodes += others
         for node in others:
             node.start()
         ring.wait_healthy()
         push_text(ring, 2, "last")
-        self.assertEqual([json.loads(line)["sequence"] for line in self.must("read", ring.data).splitlines()], [1, 2, 3, 4])
+        self.assertEqual([json.loads(line)["sequence"] for line in self.run_ok("read", ring.data).splitlines()], [1, 2, 3, 4])
 
         command = f"anel settings {ring.data} --retention-bytes 64KiB"
         self.assertEqual(warnings(ring, 0) + warnings(ring, 1), "")
@@ -48,17 +48,17 @@ class Settings(ReadingTest):
         code, _, said = run(*command.split()[1:])
         self.assertEqual(code, 1)
         self.assertRegex(said, "nothing was changed.* up to 3 messages.* --yes")
-        self.assertIn(b"retention 365d,", self.must("settings", ring.data))
-        self.assertNotIn(b"restart", self.must(*command.split()[1:], "--yes"))
-        wait_until(lambda: self.must("read", ring.data, "--raw") == b"last\n", "the running nodes follow")
+        self.assertIn(b"retention 365d,", self.run_ok("settings", ring.data))
+        self.assertNotIn(b"restart", self.run_ok(*command.split()[1:], "--yes"))
+        wait_until(lambda: self.run_ok("read", ring.data, "--raw") == b"last\n", "the running nodes follow")
         wait_until(lambda: ring.metrics(1)["anel_rotation_bytes"] == 8192, "the metrics show the new rotation")
         self.assertEqual(warnings(ring, 1), "")
 
     def test_running_nodes_take_a_new_size_and_a_new_period(self):
         ring = self.filled(0)
-        self.must("settings", ring.data, "--output-bytes", "1", "--output-seconds-min", "0")
+        self.run_ok("settings", ring.data, "--output-bytes", "1", "--output-seconds-min", "0")
         wait_until(lambda: push_text(ring, 0, "more") and ring.file(1).exists(), "a full file ends")
-        self.must("settings", ring.data, "--output-bytes", "0", "--output-seconds", "1")
+        self.run_ok("settings", ring.data, "--output-bytes", "0", "--output-seconds", "1")
         output = pathlib.Path(ring.data, "output.txt")
         wait_until(lambda: output.stat().st_size == 0, "the period ends the file, without another message")
 
@@ -76,7 +76,7 @@ class Settings(ReadingTest):
         code, _, said = run("prune", ring.data)
         self.assertEqual((code, "run anel prune --retention-bytes 102400" in said), (1, True), said)
         self.assertTrue(ring.file(1).exists())
-        self.must("settings", ring.data, "--retention-bytes", "99k", "--yes")
+        self.run_ok("settings", ring.data, "--retention-bytes", "99k", "--yes")
         wait_until(lambda: not ring.file(1).exists() and warnings(ring) == "", "the file is removed")
 
     def test_a_limit_needs_yes_while_a_node_of_1_0_is_running(self):
@@ -87,15 +87,15 @@ class Settings(ReadingTest):
         code, _, said = run("settings", ring.data, "--retention-bytes", "1M")
         self.assertEqual(code, 1)
         self.assertRegex(said, "nothing was changed.*1.0.*--yes")
-        self.assertIn(b"restart the nodes", self.must("settings", ring.data, "--retention-bytes", "1M", "--yes"))
-        self.must("settings", ring.data, "--retention-bytes", "2M")
+        self.assertIn(b"restart the nodes", self.run_ok("settings", ring.data, "--retention-bytes", "1M", "--yes"))
+        self.run_ok("settings", ring.data, "--retention-bytes", "2M")
         ring.nodes[0].resume()
 
     def test_a_limit_switches_new_files_on(self):
         ring = self.filled(0)
 
         def rotation(*flags):
-            in_force = json.loads(self.must("settings", ring.data, "--json", *flags))
+            in_force = json.loads(self.run_ok("settings", ring.data, "--json", *flags))
             return in_force["output_bytes"], in_force["output_seconds"], in_force["output_seconds_min"]
         self.assertEqual(rotation("--compress", "zstd"), (256 * 2**20, 0, 10))
         self.assertEqual(rotation("--output-seconds", "1m"), (0, 60, 10))
@@ -115,7 +115,7 @@ class Settings(ReadingTest):
     def test_text_that_was_adopted_counts_although_it_has_no_sequences(self):
         folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
         (folder / "output.txt").write_bytes(LARGE + b"\n")
-        self.must("repair", "--adopt", folder)
+        self.run_ok("repair", "--adopt", folder)
         code, _, said = run("settings", folder, "--retention-bytes", "100k")
         self.assertEqual(code, 1)
         self.assertIn(f"{len(LARGE) + 1} bytes of adopted text", said)
@@ -133,12 +133,12 @@ class Settings(ReadingTest):
         ring.file(1).chmod(0o600)
         pathlib.Path(ring.data).chmod(0o750)
         backup = pathlib.Path(ring.folder, "backup")
-        self.must("backup", ring.data, backup)
+        self.run_ok("backup", ring.data, backup)
         self.assertEqual([path.stat().st_mode & 0o007 for path in (backup, backup / ring.file(1).name)], [0, 0])
-        self.assertRegex(self.must("verify", backup), b"anel repair --adopt .*\nclean")
+        self.assertRegex(self.run_ok("verify", backup), b"anel repair --adopt .*\nclean")
         ring.restore(backup)
-        self.assertIn(b"retention 30d", self.must("settings", ring.data))
-        self.assertNotIn(b"backup", self.must("verify", ring.data))
+        self.assertIn(b"retention 30d", self.run_ok("settings", ring.data))
+        self.assertNotIn(b"backup", self.run_ok("verify", ring.data))
 
     def test_damaged_settings_stop_no_node_and_the_warning_says_what_to_do(self):
         ring = self.filled(1, ANEL_RETENTION_DAYS="30")
@@ -155,7 +155,7 @@ class Warnings(SigningTest):
     def test_a_signer_that_has_stopped_and_damage_that_a_feed_has_met_are_named_for_as_long_as_they_last(self):
         ring = self.filled(1)
         self.sign(ring.data)
-        self.must("read", ring.data, "--reader", "nightly", "--count", 0)
+        self.run_ok("read", ring.data, "--reader", "nightly", "--count", 0)
         ring.write(numbered(9, 9))
         change(ring.file(1), b"message 3", b"massage 3")
         self.assertEqual(run("read", ring.feed(0))[0], 1)

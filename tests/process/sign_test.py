@@ -19,17 +19,17 @@ class Heads(SigningTest):
         for output_format in FORMATS:
             ring = self.filled(2, output_format)
             ring.write([b"", b"two\nlines", b"\xff#"])
-            leaves = leaves_of(self.must("read", ring.data))
-            for where in ring.places():
+            leaves = leaves_of(self.run_ok("read", ring.data))
+            for where in ring.sources():
                 shutil.rmtree(self.heads, ignore_errors=True)
                 self.assertEqual(self.sign(where), b"signed: sequences 1 to 17\n")
-                for size, path in (6, self.kept(6)), (12, self.kept(12)), (17, self.heads / "checkpoint"):
+                for size, path in (6, self.head_file(6)), (12, self.head_file(12)), (17, self.heads / "checkpoint"):
                     self.assertEqual(head_in(path)[1:], (size, root_of(leaves[:size])))
             self.assert_passes(ring.data, vouched=[(1, 17)])
             ring.write([b"later"])
             ring.file(1).unlink()
             self.assert_passes(ring.data, vouched=[(7, 17)], unvouched=[(1, 6), (18, 18)])
-            for sequence, where in zip((7, 12, 16, 17), 2 * ring.places()):
+            for sequence, where in zip((7, 12, 16, 17), 2 * ring.sources()):
                 self.assertEqual(self.proved(sequence, where), leaves[sequence - 1])
             prove = [ring.data, "--heads", self.heads, "--timeout", 0]
             self.assert_fails(run("prove", 6, *prove), 1, "to 6 cannot be read")
@@ -43,7 +43,7 @@ class Heads(SigningTest):
             ring.write([b"message %d" % first, random.Random(first).randbytes(70_000).hex().encode()])
         wait_until(lambda: not any(ring.file(number).exists() for number in (1, 2, 3)), "all files are archives")
         run("prune", ring.data, "--retention-bytes", "64KiB")
-        self.assertEqual(self.must("read", ring.data, "--position").split()[0], b"3")
+        self.assertEqual(self.run_ok("read", ring.data, "--position").split()[0], b"3")
         self.sign(ring.feed(0))
         self.assert_passes(ring.data, vouched=[(3, 8)], unvouched=[(1, 2)])
         self.assertIn(b"message 3\n", self.proved(3, ring.data))
@@ -53,46 +53,46 @@ class Heads(SigningTest):
     def test_an_auditor_can_check_a_backup_and_is_told_that_the_text_files_alone_are_not_enough(self):
         ring = self.filled(1)
         self.sign(ring.data)
-        copy = self.desk / "copy"
-        self.must("backup", ring.data, copy)
+        copy = self.signer_folder / "copy"
+        self.run_ok("backup", ring.data, copy)
         self.assert_passes(copy, vouched=[(1, 8)])
         shutil.rmtree(copy / ".anel")
         self.assertEqual(self.assert_caught(copy, "needs the whole folder, with .anel"), {"differing": [(1, 8)]})
         printed = run("verify", copy, "--heads", self.heads, "--public-key", self.public)[1]
         self.assertNotRegex(printed, b"NOT AS SIGNED|DIFFERS")
         self.assertRegex(printed, b"\nCOULD NOT BE CHECKED: [^\n]*\n$")
-        self.assert_fails(run("verify", self.desk / "typo", "--heads", self.heads, "--public-key", self.public), 2, "typo")
+        self.assert_fails(run("verify", self.signer_folder / "typo", "--heads", self.heads, "--public-key", self.public), 2, "typo")
 
     def test_a_backup_without_the_secrets_of_the_ring_passes_an_audit_but_is_not_restored(self):
         ring = self.filled(0)
         self.sign(ring.data, "--unnamed")
         ring.stop()
-        self.must("key", "new", "orders", ring.data, "--out", self.desk / "orders.key_secret")
+        self.run_ok("key", "new", "orders", ring.data, "--out", self.signer_folder / "orders.key_secret")
         pathlib.Path(ring.data, ".anel/page.token").write_text("a token\n")
         for name in "server.key_secret", "page.token", "clients/orders.key":
-            copy = self.desk / os.path.basename(name)
-            self.must("backup", ring.data, copy)
+            copy = self.signer_folder / os.path.basename(name)
+            self.run_ok("backup", ring.data, copy)
             (copy / ".anel" / name).unlink()
             self.assertEqual(self.audit(copy)[:2], (1 if name.startswith("clients") else 0, {"vouched": [(1, 2)]}))
             self.assertEqual(run("verify", copy)[0], 1)
-            self.assertIn(f"{name} is missing", run("restore", copy, self.desk / "restored")[2])
+            self.assertIn(f"{name} is missing", run("restore", copy, self.signer_folder / "restored")[2])
 
     def test_a_consistency_proof_needs_only_some_of_the_files_since_the_older_head(self):
         ring = self.filled(5)
         self.sign(ring.data, "--unnamed")
         for number in 1, 4, 5:  # the subtrees of the path end at sequences 8, 16 and 32
             ring.file(number).unlink()
-        proof = self.must("prove", ring.data, "--heads", self.heads, "--from", self.kept(6))
-        self.must("verify", "--proof", "-", "--from", self.kept(6), "--public-key", self.public, input=proof)
+        proof = self.run_ok("prove", ring.data, "--heads", self.heads, "--from", self.head_file(6))
+        self.run_ok("verify", "--proof", "-", "--from", self.head_file(6), "--public-key", self.public, input=proof)
 
     def test_two_roots_for_one_size_fail_the_audit_after_their_messages_are_gone_and_a_head_without_messages_is_named(self):
         ring = self.filled(0)
         self.sign(ring.data, "--unnamed")
-        self.must("backup", ring.data, self.desk / "old")
-        shutil.copytree(self.heads, self.desk / "other")
+        self.run_ok("backup", ring.data, self.signer_folder / "old")
+        shutil.copytree(self.heads, self.signer_folder / "other")
         ring.write([b"pay 100"])
-        self.sign(ring.data, "--unnamed", heads=self.desk / "other")
-        ring.restore(self.desk / "old")
+        self.sign(ring.data, "--unnamed", heads=self.signer_folder / "other")
+        ring.restore(self.signer_folder / "old")
         ring.write([b"pay 900"])
         self.sign(ring.data, "--unnamed")
         shutil.copy(self.heads / "checkpoint", self.heads / "held 900")
@@ -101,20 +101,20 @@ class Heads(SigningTest):
         ring.write(numbered(5, 5))
         self.sign(ring.data, "--unnamed")
         ring.file(1).unlink()
-        self.assertRegex(self.must("verify", ring.data, "--heads", self.heads, "--public-key", self.public),
+        self.assertRegex(self.run_ok("verify", ring.data, "--heads", self.heads, "--public-key", self.public),
                          rb"as signed: sequence 5\n.*\n.*classic.*\nnot checked, because its messages were deleted: .*/held 900\nclean")
-        shutil.copy(self.desk / "other" / "checkpoint", self.heads / "held 100")
+        shutil.copy(self.signer_folder / "other" / "checkpoint", self.heads / "held 100")
         self.assert_caught(ring.data, "different roots for the same 3 messages")
 
     def test_a_second_history_has_no_proof_from_a_held_head_and_fails_the_audit_after_its_messages_are_gone(self):
         ring = self.filled(0)
         self.sign(ring.data, "--unnamed")
-        self.must("backup", ring.data, self.desk / "old")
-        shutil.copytree(self.heads, self.desk / "true")
+        self.run_ok("backup", ring.data, self.signer_folder / "old")
+        shutil.copytree(self.heads, self.signer_folder / "true")
         ring.write([b"pay 100", b"fourth"])
-        self.sign(ring.data, "--unnamed", heads=self.desk / "true")
-        held, second = self.desk / "true" / "checkpoint", shutil.copy(self.heads / "checkpoint", self.desk / "second")
-        ring.restore(self.desk / "old")
+        self.sign(ring.data, "--unnamed", heads=self.signer_folder / "true")
+        held, second = self.signer_folder / "true" / "checkpoint", shutil.copy(self.heads / "checkpoint", self.signer_folder / "second")
+        ring.restore(self.signer_folder / "old")
         ring.write([b"pay 900", b"fourth", b"fifth", b"sixth"])
         ring.rotate()
         ring.write([b"seventh"])
@@ -123,12 +123,12 @@ class Heads(SigningTest):
         def verify(old, proof):
             return run("verify", "--proof", "-", "--from", old, "--public-key", self.public, input=proof)
         prove = ["prove", ring.data, "--heads", self.heads, "--from"]
-        self.assertIn(b"sequence 7 continues the one that ends with 2", verify(second, self.must(*prove, second))[1])
+        self.assertIn(b"sequence 7 continues the one that ends with 2", verify(second, self.run_ok(*prove, second))[1])
         self.assert_fails(run(*prove, held), 1, "two histories")
-        self.assert_fails(verify(held, self.must(*prove, 4)), 1, "does not show that its head continues")
+        self.assert_fails(verify(held, self.run_ok(*prove, 4)), 1, "does not show that its head continues")
         self.assert_fails(run(*prove, 8), 1, "that has 8")
         ring.file(1).unlink()
-        self.assertEqual(verify(self.kept(6), self.must(*prove, self.kept(6)))[0], 0)
+        self.assertEqual(verify(self.head_file(6), self.run_ok(*prove, self.head_file(6)))[0], 0)
         self.assert_fails(run(*prove, second), 1, "cannot be read")
         shutil.copy(held, self.heads / "held")
         self.assert_caught(ring.data, "different roots for the same 4 messages")
@@ -136,10 +136,10 @@ class Heads(SigningTest):
     def test_two_histories_fail_the_audit_by_a_subtree_that_their_frontiers_share(self):
         ring = self.filled(0)
         self.sign(ring.data, "--unnamed")
-        self.must("backup", ring.data, self.desk / "old")
-        true = shutil.copytree(self.heads, self.desk / "true")
+        self.run_ok("backup", ring.data, self.signer_folder / "old")
+        true = shutil.copytree(self.heads, self.signer_folder / "true")
         for heads, messages in (true, [b"pay 100", b"4", b"5"]), (self.heads, [b"pay 900", b"4", b"5", b"6"]):
-            ring.restore(self.desk / "old")
+            ring.restore(self.signer_folder / "old")
             ring.write(messages)
             ring.rotate()
             ring.write([b"last"])
@@ -161,13 +161,13 @@ class Heads(SigningTest):
         self.assert_fails(run("prove", 4, ring.data, "--heads", self.heads), 1, "never signed.*begins with 5")
         self.assert_fails(run(*self.signing(ring.data), "--first", 1), 2, "begins with 5")
         ring.file(1).unlink()
-        self.assertEqual(json.loads(self.sign(ring.feed(0), "--json", heads=self.desk / "late"))["first_sequence"], 7)
+        self.assertEqual(json.loads(self.sign(ring.feed(0), "--json", heads=self.signer_folder / "late"))["first_sequence"], 7)
 
     def test_a_signer_tails_across_kills_and_its_name_holds_what_it_has_not_signed(self):
         ring = self.filled(0)
-        copies = self.desk / "copies"
+        copies = self.signer_folder / "copies"
         copies.mkdir()
-        for turn, where in enumerate(2 * ring.places()):
+        for turn, where in enumerate(2 * ring.sources()):
             signer = self.start(*self.signing(where), "--interval-ms", 0)
             ring.write(numbered(2 * turn + 3, 2 * turn + 4))
             wait_until(lambda turn=turn: self.signed() == 2 * turn + 4, "the new messages are signed")
@@ -188,10 +188,10 @@ class Heads(SigningTest):
     def test_a_signer_goes_on_when_its_name_is_removed(self):
         ring = self.filled(0)
         last = 2
-        for where in ring.places():
+        for where in ring.sources():
             signer = self.start(*self.signing(where), "--interval-ms", 0, stderr=subprocess.PIPE)
             wait_until(lambda last=last: self.place_of(ring, "signer") == last, "the signer has its name")
-            self.must("reader", "remove", "signer", ring.data)
+            self.run_ok("reader", "remove", "signer", ring.data)
             ring.write(numbered(last + 1, last + 1))
             self.assertTrue(select.select([signer.stderr], [], [], TIMEOUT)[0])
             self.assertIn(b"was removed; signing continues", signer.stderr.readline())
@@ -202,19 +202,19 @@ class Heads(SigningTest):
             self.assertEqual(signer.wait(TIMEOUT), 0)
 
     def place_of(self, ring, name):
-        readers = json.loads(self.must("reader", "list", ring.data, "--json"))["readers"]
+        readers = json.loads(self.run_ok("reader", "list", ring.data, "--json"))["readers"]
         return {reader["name"]: reader["sequence"] for reader in readers}.get(name)
 
     def test_a_signer_goes_on_after_an_adoption_but_not_after_a_restore_that_lacks_what_it_has_signed(self):
         ring = self.filled(1)
-        self.must("backup", ring.data, self.desk / "old")
+        self.run_ok("backup", ring.data, self.signer_folder / "old")
         ring.write(numbered(9, 10))
         signer = self.start(*self.signing(ring.feed(0)), "--interval-ms", 0)
         wait_until(lambda: self.signed() == 10, "all is signed")
-        self.must("backup", ring.data, self.desk / "whole")
+        self.run_ok("backup", ring.data, self.signer_folder / "whole")
 
         def restore(name):
-            ring.restore(self.desk / name)
+            ring.restore(self.signer_folder / name)
         restore("whole")
         ring.write(numbered(11, 12))
         wait_until(lambda: self.signed() == 12 or signer.poll(), "the signer goes on")
@@ -226,23 +226,23 @@ class Heads(SigningTest):
         self.assert_fails(run(*self.signing(ring.data)), 1, "restored.*start a new tree in a different --heads folder")
         self.assertEqual((self.heads / "checkpoint").read_bytes(), newest)
         self.assertEqual(self.assert_caught(ring.data, "sequences 7 to 12")["vouched"], [(1, 6)])
-        self.sign(ring.data, heads=self.desk / "new")
-        self.assert_passes(ring.data, self.desk / "new", vouched=[(1, 14)])
-        self.assertNotEqual(head_in(self.desk / "new" / "checkpoint")[0], head_in(self.heads / "checkpoint")[0])
+        self.sign(ring.data, heads=self.signer_folder / "new")
+        self.assert_passes(ring.data, self.signer_folder / "new", vouched=[(1, 14)])
+        self.assertNotEqual(head_in(self.signer_folder / "new" / "checkpoint")[0], head_in(self.heads / "checkpoint")[0])
 
     def test_wrong_usage_gets_one_line_and_no_key_is_replaced_or_shown(self):
         secret = self.secret.read_text()
         self.assertEqual(os.stat(self.secret).st_mode & 0o777, 0o600)
-        self.assertEqual((self.desk / "signing.key.pub").read_text(), self.public + "\n")
+        self.assertEqual((self.signer_folder / "signing.key.pub").read_text(), self.public + "\n")
         for words, why in ((["sign", "--new-key", "a", "--signing-key", self.secret], "already exists"),
                            (["sign", "--new-key", "a b", "--signing-key", self.heads], "allowed: .*other than spaces"),
-                           (["sign", self.desk, "--signing-key", self.secret], "--heads is required"),
-                           (["sign", self.desk, "--signing-key", f"{self.secret}.pub", "--heads", self.heads], "not a signing key"),
-                           ([*self.signing(self.desk), "--until-end"], "no ledger"),
-                           (["prove", 1, self.desk, "--heads", self.desk / "nothing"], "nothing: No such file"),
-                           (["verify", self.desk, "--heads", self.heads], "--public-key"),
-                           (["verify", self.desk, "--public-key", self.public], "needs --heads or --proof"),
-                           (["verify", self.desk, "--heads", self.heads, "--public-key", ""], "--public-key"),
+                           (["sign", self.signer_folder, "--signing-key", self.secret], "--heads is required"),
+                           (["sign", self.signer_folder, "--signing-key", f"{self.secret}.pub", "--heads", self.heads], "not a signing key"),
+                           ([*self.signing(self.signer_folder), "--until-end"], "no ledger"),
+                           (["prove", 1, self.signer_folder, "--heads", self.signer_folder / "nothing"], "nothing: No such file"),
+                           (["verify", self.signer_folder, "--heads", self.heads], "--public-key"),
+                           (["verify", self.signer_folder, "--public-key", self.public], "needs --heads or --proof"),
+                           (["verify", self.signer_folder, "--heads", self.heads, "--public-key", ""], "--public-key"),
                            (["verify", "--proof", "-", "--public-key", secret.strip()], "--public-key: it is neither a key")):
             result = run(*words)
             self.assert_fails(result, 2, why)

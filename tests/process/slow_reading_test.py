@@ -7,7 +7,7 @@ import time
 
 from tests.support.load import arm, read_output
 from tests.support.process import BINARIES, TIMEOUT, Ring, is_stopped, main, wait_until
-from tests.support.reading import KnownRing, ReadingTest, held_at_open
+from tests.support.reading import SingleNodeRing, ReadingTest, blocked_open
 
 LONG_WORK_S = 2.5
 
@@ -30,7 +30,7 @@ def waiting_for_leases():
 class Slow(ReadingTest):
     def test_a_reader_syncs_a_message_itself_whose_node_has_not(self):
         for killed in False, True:
-            ring = self.enterContext(KnownRing())
+            ring = self.enterContext(SingleNodeRing())
             node = ring.nodes[0]
             arm(ring, 0, "segment.sync=stop@2")  # the first round has the client's hello
             ring.wait_healthy()
@@ -38,7 +38,7 @@ class Slow(ReadingTest):
             self.start("send", "--nodes", ring.addresses(), "--timeout", TIMEOUT, "pay")
             wait_until(lambda: is_stopped(node), "the node is about to sync")
             self.assertIn(b"pay", read_output(ring))
-            self.assertEqual(self.must("read", ring.data, "--raw"), b"pay\n")
+            self.assertEqual(self.run_ok("read", ring.data, "--raw"), b"pay\n")
             if killed:
                 arm(ring, 0, "")
             node.resume()
@@ -57,7 +57,7 @@ class Slow(ReadingTest):
         ring.rotate()  # so that export has nothing else to say
         ring.stop()
         commands = []
-        with held_at_open(ring.file(2)):
+        with blocked_open(ring.file(2)):
             for name in "read", "verify", "export", "backup":
                 targets = [[os.path.join(ring.folder, name + end)] if name in ("export", "backup") else []
                            for end in (".shown", ".piped")]

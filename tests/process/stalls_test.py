@@ -10,14 +10,14 @@ import unittest
 
 from tests.support.gateway import Gateway
 from tests.support.load import Load
-from tests.support.process import BINARIES, IMPATIENT, TIMEOUT, Dealer, Ring, is_stopped, main, open_bytes, push_text, wait_until
-from tests.support.reading import KnownRing, ReadingTest, run
+from tests.support.process import BINARIES, FAST_FAILOVER, TIMEOUT, Dealer, Ring, is_stopped, main, file_bytes, push_text, wait_until
+from tests.support.reading import SingleNodeRing, ReadingTest, run
 from tests.support.slow_disk import FOREVER, SlowDisk
 from tests.support.watched_process import Watched
 
 
 def log_of(node):
-    return open_bytes(node.log).decode()
+    return file_bytes(node.log).decode()
 
 
 class SlowSyncs(unittest.TestCase):
@@ -72,7 +72,7 @@ class SlowSyncs(unittest.TestCase):
 
 class SlowSyncsAtAFeed(ReadingTest):
     def setUp(self):
-        self.ring = KnownRing()
+        self.ring = SingleNodeRing()
         self.disk = SlowDisk(*self.ring.nodes)
         self.enterContext(self.ring)
         self.addCleanup(self.disk.syncs_take, 0)
@@ -89,7 +89,7 @@ class SlowSyncsAtAFeed(ReadingTest):
             client.hello()
             self.disk.syncs_take(FOREVER)
             client.push(1, [[0, b"second"]])
-            wait_until(lambda: b"second" in open_bytes(os.path.join(self.ring.data, "output.txt")), "the round is written")
+            wait_until(lambda: b"second" in file_bytes(os.path.join(self.ring.data, "output.txt")), "the round is written")
             ahead = self.start("watch", self.ring.feed(0), "--raw", "--sequence", "3..", "--count", "1")
             self.keep_reading(2.5)  # two of the feed's heartbeats
             self.disk.syncs_take(0)
@@ -156,7 +156,7 @@ class BlockedLog(unittest.TestCase):
 
 class Reasons(unittest.TestCase):
     def test_a_node_that_was_paused_says_for_how_long(self):
-        with Ring(BINARIES, nodes=3, settings=IMPATIENT) as ring:
+        with Ring(BINARIES, nodes=3, settings=FAST_FAILOVER) as ring:
             ring.wait_healthy()
             node = ring.nodes[1]
             node.pause()

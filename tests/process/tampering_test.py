@@ -62,7 +62,7 @@ class Editor(SigningTest):
         return ring
 
     def assert_only_heads_find(self, ring, why):
-        self.assertIn(b"clean", self.must("verify", ring.data))
+        self.assertIn(b"clean", self.run_ok("verify", ring.data))
         return self.assert_caught(ring.data, why)
 
     def test_each_changed_message_of_a_rotated_file_is_found_and_gets_no_proof(self):
@@ -72,7 +72,7 @@ class Editor(SigningTest):
             for message in numbered(1, 6):
                 ring.file(1).write_bytes(true.replace(message, b"pay 90000"))
                 fix_checksums(ring)
-                self.assertIn(b"pay 90000", self.must("read", ring.data))
+                self.assertIn(b"pay 90000", self.run_ok("read", ring.data))
                 self.assertEqual(self.assert_only_heads_find(ring, "sequences 1 to 6: a message was changed"),
                                  {"vouched": [(7, 14)], "differing": [(1, 6)]})
             self.assert_fails(run("prove", 6, ring.data, "--heads", self.heads), 1, "1 to 6, but they have changed")
@@ -171,15 +171,15 @@ class Editor(SigningTest):
         shutil.rmtree(ring.data)
         output.parent.mkdir()
         output.write_bytes(FORGED)
-        self.must("repair", "--adopt", ring.data)
+        self.run_ok("repair", "--adopt", ring.data)
         ring.start()
         ring.write([b"true"])
         self.sign(ring.data, "--unnamed")
-        self.assertIn(b"not verified: %d bytes of text before the first message\n" % len(FORGED), self.must(*audit))
+        self.assertIn(b"not verified: %d bytes of text before the first message\n" % len(FORGED), self.run_ok(*audit))
 
     def test_a_ledger_that_the_ring_itself_has_written_anew_with_other_messages_is_found(self):
         ring = self.filled(1)
-        self.must("backup", ring.data, self.desk / "backup")
+        self.run_ok("backup", ring.data, self.signer_folder / "backup")
         true = numbered(9, 14)
         ring.write(true)
         self.sign(ring.data, "--unnamed")
@@ -187,7 +187,7 @@ class Editor(SigningTest):
                             (true[:2] + [b"inserted"] + true[2:], "changed, removed or inserted"),
                             (true[::-1], "changed, removed or inserted"),
                             (true[:-1], "truncated: the ledger ends at sequence 13, but is signed up to 14")):
-            ring.restore(self.desk / "backup")
+            ring.restore(self.signer_folder / "backup")
             ring.write(forged)
             ranges = self.assert_only_heads_find(ring, why)
             self.assertEqual((ranges["vouched"], ranges["differing"]), ([(1, 6)], [(7, 14)]))
@@ -204,7 +204,7 @@ class Editor(SigningTest):
             ring.file(1).write_bytes(true.replace(line + SEPARATOR, line + inserted))
             ring.index(1).write_bytes(index)
             fix_checksums(ring, pass_over_it)
-            self.assertNotIn(b"pay 900", self.must("read", ring.data))
+            self.assertNotIn(b"pay 900", self.run_ok("read", ring.data))
             self.assert_only_heads_find(ring, why + " the output has text that is not a signed message")
         ring.index(1).write_bytes(index)
         fix_checksums(ring)
@@ -220,19 +220,19 @@ class Editor(SigningTest):
     def test_an_audit_of_a_forged_backup_finds_no_excuse_and_advises_no_change_on_any_machine(self):
         ring = self.filled(0)
         self.sign(ring.data, "--unnamed")
-        (self.desk / "boot").write_text(f"{uuid.uuid4()}\n", encoding="ascii")
+        (self.signer_folder / "boot").write_text(f"{uuid.uuid4()}\n", encoding="ascii")
         elsewhere = ["unshare", "-rm", "sh", "-c", 'mount --bind boot /proc/sys/kernel/random/boot_id && exec "$@"', "-"]
-        machines = [[], elsewhere] if subprocess.run([*elsewhere, "true"], cwd=self.desk, check=False).returncode == 0 else [[]]
+        machines = [[], elsewhere] if subprocess.run([*elsewhere, "true"], cwd=self.signer_folder, check=False).returncode == 0 else [[]]
         heads = ["--heads", self.heads, "--public-key", self.public]
         edits = {"changed": (lambda text: text.replace(b"message 2", b"pay 90000"), [heads, []]),
                  "cut": (lambda text: text[:-70], [heads]),
                  "inserted": (lambda text: FORGED + text, [heads, []])}
         for name, (edit, audits) in edits.items():
-            self.must("backup", ring.data, self.desk / name)
-            output = self.desk / name / "output.txt"
+            self.run_ok("backup", ring.data, self.signer_folder / name)
+            output = self.signer_folder / name / "output.txt"
             output.write_bytes(edit(output.read_bytes()))
             for machine, options in itertools.product(machines, audits):
-                done = subprocess.run([*machine, ANEL, "verify", name, *options], cwd=self.desk, text=True, timeout=TIMEOUT,
+                done = subprocess.run([*machine, ANEL, "verify", name, *options], cwd=self.signer_folder, text=True, timeout=TIMEOUT,
                                       stdout=subprocess.PIPE, stderr=subprocess.STDOUT, check=False)
                 self.assertEqual(done.returncode, 1, done.stdout)
                 self.assertIn("keep this folder unchanged", done.stdout)
@@ -242,38 +242,38 @@ class Editor(SigningTest):
     def test_a_loss_that_repair_has_accepted_and_a_missing_file_or_index_are_found(self):
         ring = self.signed_ring()
         for path in ring.file(2), ring.index(2):
-            aside = shutil.move(path, self.desk)
+            aside = shutil.move(path, self.signer_folder)
             self.assertEqual(self.assert_caught(ring.data, "sequences 7 to 12"),
                              {"vouched": [(1, 6), (13, 14)], "differing": [(7, 12)]})
             shutil.move(aside, path)
         change(ring.file(2), b"message 9", b"message 0")
-        self.must("repair", "--adopt", ring.data)
+        self.run_ok("repair", "--adopt", ring.data)
         self.assertEqual(self.assert_only_heads_find(ring, "sequences 9 to 10 cannot be read")["differing"], [(7, 12)])
 
     def test_old_files_that_are_removed_are_named_and_nothing_after_them_passes_without_its_frontier(self):
         ring = self.signed_ring()
         ring.file(1).unlink()
         self.assert_passes(ring.data, vouched=[(7, 14)], unvouched=[(1, 6)])
-        head, edge = self.kept(6), self.kept(6, "frontier")
+        head, edge = self.head_file(6), self.head_file(6, "frontier")
         unchecked = {"vouched": [(13, 14)], "unvouched": [(1, 6)], "differing": [(7, 12)]}
-        shutil.copy(self.kept(12, "frontier"), edge)
+        shutil.copy(self.head_file(12, "frontier"), edge)
         for damage in (lambda: None), edge.unlink, head.unlink:
             damage()
             self.assertEqual(self.assert_caught(ring.data, f"7 to 12: cannot be checked without {head.name}"), unchecked)
             self.assertNotRegex(run("verify", ring.data, "--heads", self.heads, "--public-key", self.public)[1],
                                 b"NOT AS SIGNED|DIFFERS")
         ring.file(2).unlink()
-        self.assert_caught(ring.data, "none of the messages that these heads cover", self.kept(12))
+        self.assert_caught(ring.data, "none of the messages that these heads cover", self.head_file(12))
 
     def test_heads_that_are_removed_replaced_or_signed_anew_do_not_hide_a_change(self):
         ring = self.signed_ring()
-        held = shutil.copy(self.heads / "checkpoint", self.desk / "held")
+        held = shutil.copy(self.heads / "checkpoint", self.signer_folder / "held")
         change(ring.file(1), b"message 3", b"pay 90000")
         fix_checksums(ring)
         self.assert_caught(ring.data, "sequences 1 to 14: a message was changed", held)
-        self.kept(6).unlink()
+        self.head_file(6).unlink()
         self.assert_caught(ring.data, "sequences 1 to 12: a message was changed")
-        self.kept(12).write_text(self.kept(12).read_text().replace("\n12\n", "\n11\n"))
+        self.head_file(12).write_text(self.head_file(12).read_text().replace("\n12\n", "\n11\n"))
         self.assert_caught(ring.data, "12.head: its signature is invalid")
         shutil.rmtree(self.heads)
         self.heads.mkdir()
@@ -284,8 +284,8 @@ class Editor(SigningTest):
         self.assert_caught(ring.data, "heads of two trees")
 
         shutil.rmtree(self.heads)
-        self.secret = self.desk / "editor.key"
-        self.must("sign", "--new-key", "example.com/orders", "--signing-key", self.secret)
+        self.secret = self.signer_folder / "editor.key"
+        self.run_ok("sign", "--new-key", "example.com/orders", "--signing-key", self.secret)
         self.sign(ring.data, "--unnamed")
         self.assert_caught(ring.data, "it is not signed with this key")
 

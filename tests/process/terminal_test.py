@@ -17,7 +17,7 @@ import urllib.request
 import zmq
 
 from tests.support.harness import anel_commands
-from tests.support.process import (BINARIES, TIMEOUT, TIMEOUT_MS, Output, Ring, free_ports, free_rows, main,
+from tests.support.process import (BINARIES, TIMEOUT, TIMEOUT_MS, Output, Ring, free_ports, free_port_ranges, main,
                                    output_bytes, push_text, unittest, wait_until)
 
 ANEL = os.path.join(BINARIES, "anel")
@@ -168,7 +168,7 @@ class Scripts(unittest.TestCase):
 
     def test_a_ring_that_is_up_shows_itself_in_a_browser(self):
         with tempfile.TemporaryDirectory() as folder:
-            clients, http = free_rows(2, 2)
+            clients, http = free_port_ranges(2, 2)
             up = subprocess.Popen([ANEL, "up", "--nodes", "2", "--clients", "0", "--quiet", folder,
                                    "--base-port", str(clients), "--http-base-port", str(http)], stderr=subprocess.PIPE, text=True)
             self.addCleanup(up.wait)
@@ -185,7 +185,7 @@ class Scripts(unittest.TestCase):
 
     def test_a_ring_without_room_for_its_ports_is_refused_in_one_line(self):
         with tempfile.TemporaryDirectory() as folder, socket.socket() as taken:
-            rows = free_rows(2, 2)
+            rows = free_port_ranges(2, 2)
             flags = ("--base-port", "--http-base-port")
             taken.bind(("127.0.0.1", rows[1] + 1))
             taken.listen()

@@ -9,7 +9,7 @@ import uuid
 
 from tests.support.process import TIMEOUT, enter_namespaces, main, skip_file, wait_until
 from tests.support.readers import ANEL
-from tests.support.reading import KnownRing, ReadingTest, lines, numbered
+from tests.support.reading import SingleNodeRing, ReadingTest, lines, numbered
 
 
 class Share(ReadingTest):
@@ -23,7 +23,7 @@ class Share(ReadingTest):
         return share
 
     def check_watch(self, has_own_kernel, *options):
-        ring = self.enterContext(KnownRing(ANEL_OUTPUT_BYTES="1000", ANEL_OUTPUT_SECONDS_MIN="0"))
+        ring = self.enterContext(SingleNodeRing(ANEL_OUTPUT_BYTES="1000", ANEL_OUTPUT_SECONDS_MIN="0"))
         ring.write(numbered(1, 1))
         command = [ANEL, "watch", self.share(ring, *options) / "data", "--from", "start", "--raw"]
         if has_own_kernel:
@@ -53,9 +53,9 @@ class Share(ReadingTest):
 
     def test_a_backup_into_a_share_is_whole(self):
         ring = self.filled(2)
-        self.must("backup", ring.data, self.share(ring) / "copy")
-        self.must("repair", "--adopt", ring.folder + "/copy")
-        self.assertEqual(self.must("read", ring.folder + "/copy", "--raw"), lines(numbered(1, 14)))
+        self.run_ok("backup", ring.data, self.share(ring) / "copy")
+        self.run_ok("repair", "--adopt", ring.folder + "/copy")
+        self.assertEqual(self.run_ok("read", ring.folder + "/copy", "--raw"), lines(numbered(1, 14)))
 
     def test_a_watch_in_the_guest_shows_new_messages(self):
         self.check_watch(True)

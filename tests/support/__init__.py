@@ -1,4 +1,4 @@
-"""What the tests share: rings of real nodes, clients, free ports and ways to wait.
+"""Shared test helpers: rings of real nodes, clients, free ports, and functions that wait for a condition.
 
 CTest and `./dev` put the repository and client/python on PYTHONPATH. To run a test file by hand, do the same:
 

@@ -1,4 +1,4 @@
-"""What strangers do to a node, each in a function that the threads of an Attack call over and over."""
+"""Denial-of-service attacks on a node. Each is a function that a thread of an Attack calls repeatedly."""
 
 import contextlib
 import os
@@ -13,10 +13,10 @@ import zmq
 from tests.support.zmtp import GREETING, MORE, Raw
 
 MIB = 1024 * 1024
-# Between two pieces of what never ends, so that what comes between two checks is bounded by more than the machine's
-# speed.
+# Seconds between two chunks of an endless stream. The delay limits how much data arrives between two memory checks,
+# even on a fast machine.
 PACE = 0.02
-BATCH = 4  # messages in a large push
+BATCH = 4  # the number of messages in a large push
 LARGE_BATCH = [[1, b"x" * 200_000]] * BATCH
 
 
@@ -26,14 +26,14 @@ def resident(node):
 
 
 class Attack:
-    """On a client port, and on an HTTP port for those that need one, until the end of the block."""
+    """Runs each function in its own thread until the `with` block ends. Most attack `port`; HTTP attacks use `http_port`."""
 
     def __init__(self, port, *functions, http_port=None, server_key=None):
         self.port = port
         self.server_key = server_key
         self.http_port = http_port
         self.ending = False
-        self.cut = 0
+        self.disconnects = 0
         self.threads = [threading.Thread(target=self.run, args=(one,), daemon=True) for one in functions]
 
     def run(self, function):
@@ -41,7 +41,7 @@ class Attack:
             try:
                 function(self)
             except OSError:
-                self.cut += 1  # by the node; again
+                self.disconnects += 1  # the node closed the connection, so start again
 
     def __enter__(self):
         for thread in self.threads:
@@ -74,7 +74,7 @@ def endless_small_parts(attack):
 
 @contextlib.contextmanager
 def large_pushes(attack):
-    """A client with a new session, and a function by which it pushes a batch that begins at a client sequence."""
+    """Yields a client with a new session, and a function that pushes a large batch starting at a given client sequence."""
     name = f"greedy {random.getrandbits(64)}"
     with Raw(attack.port) as client:
         client.read_greeting()
@@ -84,7 +84,7 @@ def large_pushes(attack):
 
 
 def greedy(attack):
-    """Keeps nearly its whole window on the way. After `busy` it sends again at once."""
+    """Keeps its send window almost full. After a `busy` reply it retries immediately."""
     with large_pushes(attack) as (client, push):
         first, acked = 1, 0
         while not attack.ending:
@@ -99,7 +99,7 @@ def greedy(attack):
 
 
 def ignores_busy(attack, pace=PACE):
-    """Pushes without end and reads no answer. After the first `busy` the node drops all of it."""
+    """Pushes endlessly and never reads a reply. After the first `busy`, the node drops everything that it sends."""
     with large_pushes(attack) as (_, push):
         first = 1
         while not attack.ending:
@@ -108,11 +108,12 @@ def ignores_busy(attack, pace=PACE):
             time.sleep(pace)
 
 
-def floods_nobody(attack):
-    """Sends what ignores_busy() does, unpaced, to a socket of its own: what the senders alone take from a machine."""
+def floods_own_socket(attack):
+    """Sends the same traffic as ignores_busy() at full speed to a local socket, to measure the load that the sender itself
+    causes."""
     with socket.create_server(("127.0.0.1", 0)) as server, Raw(server.getsockname()[1]) as client, server.accept()[0] as sink:
-        def discard(room=bytearray(4 * MIB)):
-            while sink.recv_into(room, 0, socket.MSG_TRUNC):  # which copies nothing
+        def discard(buffer=bytearray(4 * MIB)):
+            while sink.recv_into(buffer, 0, socket.MSG_TRUNC):  # MSG_TRUNC avoids copying the data
                 pass
         reader = threading.Thread(target=discard, daemon=True)
         reader.start()
@@ -131,7 +132,7 @@ def never_reads(attack):
 
 
 def slow_handshakes(attack, connections=200):
-    """Each has sent all but the end of its greeting when the node gives up."""
+    """Opens many connections and sends their greetings one byte at a time, so that the node's handshake timeout expires."""
     clients = [Raw(attack.port, greet=False) for _ in range(connections)]
     try:
         for byte in GREETING[:-1]:
@@ -145,14 +146,14 @@ def slow_handshakes(attack, connections=200):
             client.close()
 
 
-def comes_and_goes(attack):
+def connection_churn(attack):
     with Raw(attack.port) as client:
         client.read_greeting()
     time.sleep(PACE / 10)
 
 
 def silent_connections(attack):
-    """Some 400 a second, each open for as long as 300 newer ones take."""
+    """Opens about 400 connections per second and sends nothing. Only the newest 300 stay open."""
     clients = []
     try:
         while not attack.ending:
@@ -166,7 +167,8 @@ def silent_connections(attack):
 
 
 def unknown_keys(attack):
-    """Fifty CURVE handshakes a second with keys that are not let in. They fail early if the ring's key is not known."""
+    """Attempts 50 CURVE handshakes per second with unauthorized keys. Without the ring's public key, they fail at an
+    earlier step."""
     with zmq.Context.instance().socket(zmq.DEALER) as client:
         client.linger = 0
         client.curve_publickey, client.curve_secretkey = zmq.curve_keypair()
@@ -176,7 +178,7 @@ def unknown_keys(attack):
 
 
 def new_sessions(attack):
-    """Each is a client that was never there before."""
+    """Sends `hello` with a new client id each time."""
     with Raw(attack.port) as client:
         client.read_greeting()
         while not attack.ending:

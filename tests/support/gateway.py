@@ -1,4 +1,4 @@
-"""A real `anel gateway` in front of a ring, and requests to it."""
+"""Runs a real `anel gateway` in front of a ring, and sends HTTP requests to it."""
 
 import contextlib
 import http.client
@@ -14,7 +14,7 @@ from tests.support.watched_process import Watched, check_exits, reap
 
 
 def make_certificate(folder, name):
-    """A self-signed one for localhost. @return the files of the certificate and of its key"""
+    """Creates a self-signed certificate for localhost. Returns the paths of the certificate and its key."""
     certificate, key = (pathlib.Path(folder, f"{name}.{kind}") for kind in ("crt", "key"))
     subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes",
                     "-subj", f"/CN={name}", "-addext", "subjectAltName=DNS:localhost,IP:127.0.0.1", "-out", certificate,
@@ -23,7 +23,7 @@ def make_certificate(folder, name):
 
 
 def rows_of(ring):
-    """All messages, as `anel read --json` prints them."""
+    """Returns all messages, as `anel read --json` prints them."""
     done = ring.anel("read", ring.data, "--json")
     done.check_returncode()
     return [json.loads(line) for line in done.stdout.split("\n")[:-1]]
@@ -33,17 +33,19 @@ def request_bytes(path, body, *headers):
     return "\r\n".join([f"POST {path} HTTP/1.1", f"Content-Length: {len(body)}", *headers, "", ""]).encode() + body
 
 
-def answer_on(connection):
-    """(status, body) of the next response on this socket."""
+def read_response(connection):
+    """Returns the status and body of the next HTTP response on this socket."""
     response = http.client.HTTPResponse(connection)
     response.begin()
     return response.status, response.read().decode()
 
 
 class Gateway:
-    """`trusted`: the certificate that its clients trust, if it has TLS. `before`: a program that starts it.
+    """A gateway process.
 
-    `listener`: a socket to pass to it, as systemd does.
+    trusted: the certificate that its clients trust, if it uses TLS.
+    before: a wrapper command, such as `prlimit`, that starts the gateway.
+    listener: a listening socket to pass to the gateway, as in systemd's socket activation.
     """
 
     def __init__(self, ring, *options, trusted=None, before=(), listener=None):
@@ -88,7 +90,7 @@ class Gateway:
         return connection
 
     def request(self, method, path, body=None, headers=None):
-        """@return the response, with its body in `text`"""
+        """Returns the response, with its body in the attribute `text`."""
         with contextlib.closing(http.client.HTTPConnection("127.0.0.1", self.port)) as connection:
             connection.sock = self.connect()
             connection.request(method, path, body, headers or {})
@@ -97,7 +99,7 @@ class Gateway:
             return response
 
     def post(self, path, body, headers=None):
-        """For a request that must succeed. @return its sequences"""
+        """Sends a POST request that must succeed. Returns the sequence numbers of the stored messages."""
         response = self.request("POST", f"{path}{'&' if '?' in path else '?'}sequences=all", body, headers)
         assert response.status == 200, (response.status, response.text)
         return json.loads(response.text)["sequences"]

@@ -1,4 +1,4 @@
-"""What all tests in Python share: where the programs are, how a test waits, and how it says that it cannot run."""
+"""Basics for every Python test: the paths of the programs, waiting for a condition, checking limits, and skipping."""
 
 import functools
 import itertools
@@ -12,16 +12,17 @@ import time
 REPOSITORY = pathlib.Path(__file__).resolve().parents[2]
 BINARIES = os.path.abspath(os.environ.get("ANEL_BIN", REPOSITORY / "build" / "release" / "bin"))
 SEED = int(os.environ.get("ANEL_SEED", "1"))
-# Seconds that a test waits for something that must happen. It only ends a hang: no machine is meant to be this slow.
+# How long a test waits for an expected event, in seconds. It only catches hangs: no machine should be this slow.
 TIMEOUT = 120
 
 
 class TimedOut(AssertionError):
-    """A condition did not come true in time."""
+    """A condition did not become true before the timeout."""
 
 
 def wait_until(condition, what, step=0.01):
-    """Gives back the first true value of condition(), asked every `step` seconds; what: a sentence for the failure."""
+    """Polls condition() every `step` seconds and returns its first true result. `what` describes the condition in the
+    failure message."""
     deadline = time.monotonic() + TIMEOUT
     while True:
         value = condition()
@@ -33,15 +34,15 @@ def wait_until(condition, what, step=0.01):
 
 
 def try_until(attempt, what, seconds=1):
-    """As wait_until(), for attempt(seconds) that gives up by itself. Each gets twice the time of the one before, because
-    on a busy machine a short one may never get an answer."""
+    """Like wait_until(), for a function attempt(seconds) that has its own timeout. The timeout doubles with each attempt,
+    because a short one may never succeed on a busy machine."""
     times = (min(seconds * 2**number, TIMEOUT // 2) for number in itertools.count())
     return wait_until(lambda: attempt(next(times)), what)
 
 
 @functools.cache
 def sanitizer():
-    """The sanitizer that the programs were built with: "asan", "tsan" or None."""
+    """Returns the sanitizer that the programs were built with: "asan", "tsan" or None."""
     program = pathlib.Path(BINARIES, "aneld").read_bytes()
     return next((name for name in ("asan", "tsan") if f"__{name}_init".encode() in program), None)
 
@@ -53,13 +54,13 @@ def _check_figure(what, value, limit, enforced):
 
 
 def check_memory(what, mib, limit):
-    """Fails above the limit, except under a sanitizer, whose own memory would be counted."""
+    """Fails if memory use exceeds the limit. The limit is not enforced under a sanitizer, which adds memory of its own."""
     _check_figure(what, mib, limit, enforced=not sanitizer())
 
 
 def check_timing(what, value, limit):
-    """For a figure that depends on the machine's load. It fails above the limit only in the `limits` part of `release`,
-    which runs one test at a time. Register the test as TIMED."""
+    """Checks a measurement that depends on the machine's load. The limit is enforced only in the `limits` part of the
+    `release` tier, which runs one test at a time. Register the test as TIMED."""
     _check_figure(what, value, limit, enforced="ANEL_LIMITS" in os.environ)
 
 
@@ -71,7 +72,7 @@ def crc32c_of_byte(value):
 
 
 def crc32c(data):
-    """The checksum of the ledger's files."""
+    """Computes the checksum that the ledger's files use."""
     crc = 0xffffffff
     for byte in data:
         crc = crc32c_of_byte((crc ^ byte) & 255) ^ crc >> 8
@@ -79,20 +80,20 @@ def crc32c(data):
 
 
 def anel_commands():
-    """The names that `anel --help` lists."""
+    """Returns the subcommands that `anel --help` lists."""
     text = subprocess.check_output([os.path.join(BINARIES, "anel"), "--help"], text=True, timeout=TIMEOUT)
     return re.findall(r"^  ([a-z]+)  ", text.split("\nExamples:")[0], re.MULTILINE)
 
 
 def skip_file(why):
-    """Ends this program, so that all its tests count as skipped."""
+    """Exits with the status that marks all tests in this file as skipped."""
     print(f"skipped: {why}")
     sys.exit(77)
 
 
 def enter_namespaces(*flags):
-    """Starts this program once more under `unshare FLAGS`, so that what it mounts or connects ends with it. Or skips it.
-    With --net, loopback is brought up."""
+    """Restarts this test under `unshare FLAGS`, so that its mounts and networks disappear when it exits. Skips the test if
+    that is not permitted. With --net, it also brings up the loopback interface."""
     if "ANEL_TEST_IN_NAMESPACES" in os.environ:
         if "--net" in flags:
             subprocess.run(["ip", "link", "set", "lo", "up"], check=True)

@@ -1,4 +1,4 @@
-"""The programs of Kubernetes, from conda-forge, and an API server that runs by itself."""
+"""Installs the Kubernetes binaries from conda-forge, and runs a standalone API server."""
 
 import fcntl
 import json
@@ -15,7 +15,7 @@ VERSION = "1.34"
 
 
 def from_conda(name, *packages):
-    """Installs them into a folder of this name, unless it is there. @return its folder of programs"""
+    """Installs the packages into build/tools/NAME, unless they are already there. Returns their `bin` folder."""
     TOOLS.mkdir(parents=True, exist_ok=True)
     with open(TOOLS / f"{name}.lock", "w", encoding="ascii") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)
@@ -27,21 +27,21 @@ def from_conda(name, *packages):
 
 
 def from_debian(name, release, *packages):
-    """@return the folder into which they are unpacked"""
+    """Unpacks these Debian packages into build/tools/NAME, and returns that folder."""
     subprocess.run([UNPACK, TOOLS / name, release, *packages], check=True)
     return TOOLS / name
 
 
 def control_plane_folders():
-    """Those with the programs that ApiServer needs. conda-forge's etcd is too old for it."""
+    """Returns the folders with the binaries that ApiServer needs. etcd comes from Debian, because conda-forge's is too old."""
     return [from_conda("kubernetes", *(f"kubernetes-{part}={VERSION}" for part in ("server", "node", "client")), "cni-plugins", "coredns"),
             from_debian("etcd-trixie", "trixie", "etcd-server") / "usr" / "bin"]
 
 
 class ApiServer:
-    """It takes the usual ports, so it needs a network namespace of its own.
+    """An API server with its etcd. It listens on the default ports, so it needs its own network namespace.
 
-    start(name, *command) runs a program in the background, in `folder`.
+    start(name, *command) must run a program in the background, with `folder` as its working directory.
     """
 
     def __init__(self, folder, address, start, *options):
@@ -66,7 +66,7 @@ class ApiServer:
                               timeout=5 * TIMEOUT, check=False, **options)
 
     def kubectl(self, *words, **options):
-        """@return what it prints"""
+        """Runs kubectl, which must succeed, and returns its standard output."""
         done = self.try_kubectl(*words, **options)
         assert done.returncode == 0, f"kubectl {' '.join(words)}: {done.stdout}{done.stderr}"
         return done.stdout

@@ -1,4 +1,4 @@
-"""The three readers of the libraries, all with the face of `anel.Reader`, so that one test can be put to each."""
+"""Wraps the Python, asyncio and C++ readers in the interface of `anel.Reader`, so that the same test can run on all three."""
 
 import asyncio
 import base64
@@ -16,7 +16,7 @@ MICROSECOND = timedelta(microseconds=1)
 
 
 class TextReader(anel.Reader):
-    """Parses the text of the output, as a reader does at a node before 1.2."""
+    """A reader that parses the output text itself, as it must when the node is older than 1.2."""
 
     def __init__(self, feeds, **options):
         super().__init__(feeds, **options)
@@ -40,7 +40,7 @@ class AsyncioReader:
 
 
 class CppReader:
-    """Runs reader_driver.cpp."""
+    """Controls the C++ reader through the program in reader_driver.cpp."""
 
     def __init__(self, feeds, start="oldest", key=None, name=None):
         if isinstance(start, datetime):
@@ -60,20 +60,20 @@ class CppReader:
 
     def ask(self, timeout):
         print(round(timeout * 1000), file=self.program.stdin, flush=True)
-        told = json.loads(self.program.stdout.readline())
-        if "unreadable" in told:
-            raise anel.Unreadable(*told["unreadable"])
-        self.last_error = told["error_text"] or None
-        return told
+        reply = json.loads(self.program.stdout.readline())
+        if "unreadable" in reply:
+            raise anel.Unreadable(*reply["unreadable"])
+        self.last_error = reply["error_text"] or None
+        return reply
 
     def done(self, timeout):
         return self.ask(-timeout)["done"]
 
     def read(self, timeout):
-        told = self.ask(timeout)
-        if "message" not in told:
+        reply = self.ask(timeout)
+        if "message" not in reply:
             return None
-        sequence, number, wall_us, container, payload, cursor, client_id, *numbers = told["message"]
+        sequence, number, wall_us, container, payload, cursor, client_id, *numbers = reply["message"]
         sender = [base64.b64decode(client_id).decode(errors="surrogateescape"), *numbers] if client_id else []
         return anel.Message(sequence, number, EPOCH + wall_us * MICROSECOND, container, base64.b64decode(payload),
                             cursor, *sender)

@@ -1,9 +1,9 @@
-"""Clients that push without end, resend, fail over, and know what was acked; and the judge of what they see.
+"""Generates load with clients that push continuously, retry and fail over, and checks the output against their acks.
 
     with Ring(BINARIES) as ring, Load(ring) as load:
-        pusher = load.start("tea", nodes=[2, 0, 1])    # begins at node 2
-        load.wait_acks()                                # every client got new messages acked
-        load.finish()                                   # no new ones; all acked
+        pusher = load.start("tea", nodes=[2, 0, 1])    # connects to node 2 first
+        load.wait_acks()                                # waits until every client has new acks
+        load.finish()                                   # stops pushing and waits for the last acks
         check(test, ring, load)
 """
 
@@ -15,14 +15,18 @@ import time
 
 from tests.support.process import TIMEOUT, Dealer, TimedOut, output_bytes, wait_until
 
-FINAL = ("too_large", "malformed", "conflict", "session_retired")
+FATAL_REJECTS = ("too_large", "malformed", "conflict", "session_retired")
 
 
 class Pusher(threading.Thread):
-    """One client that resends what has no ack. `nodes`: where it may go, in this order, beginning with the first. `may_push`: a
-    condition that it waits for before each new batch. `limit`: no new batch begins after so many messages."""
+    """A client that pushes numbered messages, and resends them until they are acknowledged.
 
-    NEXT_NODE_AFTER = 0.4  # s without an answer; twice as long after each silence, or a slow ring could never serve it
+    nodes: the nodes to try, in order.
+    may_push: a condition to wait for before each new batch.
+    limit: the client starts no new batch once it has sent this many messages.
+    """
+
+    REPLY_TIMEOUT = 0.4  # seconds until failover; doubles after each timeout, so that a slow ring still gets to reply
 
     def __init__(self, ring, client_id, nodes, batch=3, filler=0, may_push=None, limit=math.inf, pause=0):
         super().__init__(name=client_id, daemon=True)
@@ -33,9 +37,9 @@ class Pusher(threading.Thread):
         self.batch = batch
         self.may_push = may_push
         self.limit = limit
-        self.pause = pause  # s before each new batch
+        self.pause = pause  # seconds to wait before each new batch
         self.filler = b" " + b"x" * filler if filler else b""
-        self.waits = self.NEXT_NODE_AFTER
+        self.reply_timeout = self.REPLY_TIMEOUT
         self.sent = 0
         self.acked = 0
         self.rejects = {}
@@ -57,17 +61,17 @@ class Pusher(threading.Thread):
                 with Dealer(self.ring, self.nodes[turn % len(self.nodes)], self.client_id, self.instance) as node:
                     self.serve_at(node)
                 turn += 1
-        except BaseException as error:  # shown by whoever waits for this thread
+        except BaseException as error:  # raised later by the thread that waits for this one
             self.error = error
 
     def answer(self, node):
-        """Records what the next answer says. @return its kind, or a reject's code; None: silence."""
-        if not node.socket.poll(int(self.waits * 1000)):
-            self.waits = min(2 * self.waits, 8 * self.NEXT_NODE_AFTER)
+        """Reads and records the next reply. Returns its kind, the code of a reject, or None on a timeout."""
+        if not node.socket.poll(int(self.reply_timeout * 1000)):
+            self.reply_timeout = min(2 * self.reply_timeout, 8 * self.REPLY_TIMEOUT)
             return None
         kind, *fields = node.receive()
         if kind == "ack":
-            self.waits = self.NEXT_NODE_AFTER
+            self.reply_timeout = self.REPLY_TIMEOUT
         if kind in ("ack", "welcome"):
             assert fields[1] <= self.sent, f"{self.client_id}: {kind} of {fields[1]}, {self.sent} were sent"
             self.acked = max(self.acked, fields[1])
@@ -75,13 +79,13 @@ class Pusher(threading.Thread):
             return kind
         code = fields[2]
         self.rejects[code] = self.rejects.get(code, 0) + 1
-        assert code not in FINAL, f"{self.client_id}: {fields}"
+        assert code not in FATAL_REJECTS, f"{self.client_id}: {fields}"
         return code
 
     def serve_at(self, node):
-        greeted = False
+        has_session = False
         while not self.done and not self.aborted:
-            if not greeted:
+            if not has_session:
                 node.send("hello", self.client_id, self.instance, self.sent)
                 wanted = "welcome"
             else:
@@ -98,25 +102,29 @@ class Pusher(threading.Thread):
                 first = self.acked + 1
                 node.push(first, [[0, self.payload(number)] for number in range(first, self.sent + 1)])
                 wanted = "ack"
-            said = self.answer(node)
-            while greeted and said == "welcome" or not greeted and said == "ack":
-                said = self.answer(node)  # of an earlier request
-            if said is None or said in ("no_ring", "shutting_down"):
+            reply = self.answer(node)
+            while has_session and reply == "welcome" or not has_session and reply == "ack":
+                reply = self.answer(node)  # skip replies to earlier requests
+            if reply is None or reply in ("no_ring", "shutting_down"):
                 return
-            if said == "ledger_away":
-                time.sleep(0.02)  # the next node may say the same
+            if reply == "ledger_away":
+                time.sleep(0.02)  # the next node may give the same reply
                 return
-            if said == wanted:
-                greeted = True
-            elif said in ("gap", "hello_first"):
-                greeted = False
+            if reply == wanted:
+                has_session = True
+            elif reply in ("gap", "hello_first"):
+                has_session = False
             else:  # busy, disk_full, too_many_sessions
                 time.sleep(0.02)
 
 
 class Load:
-    """`on_demand`: clients push no more than wait_acks() asks for, and freely only from a wait_reject() to the next
-    wait_acks(). For small disks, which a fast machine would otherwise fill at any point of a test."""
+    """A group of Pushers.
+
+    With `on_demand`, the clients push only as many messages as wait_acks() asks for. wait_reject() lifts that limit
+    until the next wait_acks(). Use it with small disks, which a fast machine could otherwise fill at any point in a
+    test.
+    """
 
     def __init__(self, ring, on_demand=False):
         self.ring = ring
@@ -127,7 +135,7 @@ class Load:
         return self
 
     def __exit__(self, kind, error, trace):
-        # Before the ring's context goes: no socket may outlive it.
+        # Stop the clients first, because their sockets must not outlive the ring's ZeroMQ context.
         for pusher in self.pushers:
             pusher.aborted = True
         for pusher in self.pushers:
@@ -140,52 +148,53 @@ class Load:
         return pusher
 
     def start_everywhere(self, nodes, **options):
-        """One client for each of these nodes; each may go to all of them."""
+        """Starts one client per node. Each can fail over to all the other nodes."""
         for at, node in enumerate(nodes):
             self.start(f"client-{node}", nodes[at:] + nodes[:at], **options)
 
-    def look(self):
+    def raise_errors(self):
         for pusher in self.pushers:
             if pusher.error is not None:
                 raise AssertionError(f"{pusher.client_id} failed") from pusher.error
 
     def wait_acks(self, more=10):
-        """Until every client has got `more` messages acked that it had not got acked before."""
+        """Waits until every client has acks for `more` additional messages."""
         targets = {pusher: pusher.acked + more for pusher in self.pushers if not pusher.ending}
         if self.on_demand:
             for pusher, target in targets.items():
                 pusher.limit = target
 
         def reached():
-            self.look()
+            self.raise_errors()
             return all(pusher.acked >= target for pusher, target in targets.items())
         wait_until(reached, f"{more} more acks for each client")
 
     def wait_reject(self, code):
-        """Until every client was refused with `code` once more."""
+        """Waits until every client has received another reject with this code."""
         targets = {pusher: pusher.rejects.get(code, 0) for pusher in self.pushers}
         for pusher in self.pushers:
             pusher.limit = math.inf
 
         def reached():
-            self.look()
+            self.raise_errors()
             return all(pusher.rejects.get(code, 0) > target for pusher, target in targets.items())
         wait_until(reached, f"each client is told {code}")
 
     def finish(self):
-        """No new messages; waits until all are acked."""
+        """Stops sending new messages, and waits until all are acknowledged."""
         for pusher in self.pushers:
             pusher.ending = True
         deadline = time.monotonic() + TIMEOUT
         for pusher in self.pushers:
             pusher.join(max(0.0, deadline - time.monotonic()))
-            self.look()
+            self.raise_errors()
             if pusher.is_alive():
                 raise TimedOut(f"{pusher.client_id}: {pusher.acked} of {pusher.sent} acked within {TIMEOUT} s")
 
 
 def check(test, ring, load):
-    """After finish(): every message of each client once, in its order, nothing else; and `anel verify` is content."""
+    """Checks that the output contains exactly the messages that were sent, in each client's order, and that `anel verify`
+    passes. Call it after finish()."""
     seen = {}
     for text in ring.output().messages:
         client_id, sequence, *_ = text.split(b" ")
@@ -198,9 +207,9 @@ def check(test, ring, load):
 
 
 def verify(test, ring):
-    audit = ring.anel("verify", ring.data)
-    test.assertEqual(audit.returncode, 0, audit.stdout + audit.stderr)
-    test.assertIn("\nclean: ", "\n" + audit.stdout)
+    result = ring.anel("verify", ring.data)
+    test.assertEqual(result.returncode, 0, result.stdout + result.stderr)
+    test.assertIn("\nclean: ", "\n" + result.stdout)
 
 
 def read_output(ring):
@@ -208,13 +217,13 @@ def read_output(ring):
 
 
 def numbers_in(ring, *folder):
-    """Names of a folder of the ledger that are numbers: its segments or checkpoints."""
+    """Returns the numbered files in a folder of the ledger, such as journal segments or checkpoints."""
     names = os.listdir(os.path.join(ring.data, ".anel", *folder))
     return sorted(int(name) for name in names if name.isdigit())
 
 
 def arm(ring, node, points):
-    """Starts this node again, in a ring that stands without it, with ANEL_FAIL_POINTS; empty: without."""
+    """Restarts one node with these fail points in ANEL_FAIL_POINTS. An empty string disables them."""
     node = ring.nodes[node]
     if node.running:
         node.kill()

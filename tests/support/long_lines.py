@@ -1,4 +1,4 @@
-"""Joins the pieces of long lines with the script in the guide."""
+"""Reassembles long lines that were split into several messages, using the script from docs/guides/RECIPES.md."""
 
 import re
 import subprocess

@@ -1,18 +1,16 @@
-"""Ports of this process alone: tests run side by side, and the port of a node that was killed stays its own until it is
-back, though nobody listens on it then."""
+"""Reserves ports for this process, so that tests can run in parallel. A port stays reserved while its node is down."""
 
 import random
 import socket
 
-_BLOCK = 125  # ports; a process takes one block after the other and never the same port twice
+_BLOCK = 125  # ports per block; a process reserves blocks as needed, and never reuses a port
 _FIRST = 10_000
 _rest = range(0)
-_claims = []  # sockets whose names say which blocks are ours; the kernel frees a name when this process ends
+_claims = []  # one Unix socket per reserved block; the kernel releases its name when this process exits
 
 
 def free_ports(count):
-    """`count` ports in a row that nobody listens on, below the ephemeral range so that no outgoing connection
-    takes them."""
+    """Returns `count` consecutive unused ports. They are below the ephemeral range, so no outgoing connection can take them."""
     global _rest
     if count > _BLOCK:
         raise ValueError(f"{count} ports in a row: a block has {_BLOCK}")
@@ -24,9 +22,9 @@ def free_ports(count):
             return list(ports)
 
 
-def free_rows(rows, length):
-    """The first ports of so many rows of free ones, one row behind the other."""
-    return free_ports(rows * length)[::length]
+def free_port_ranges(count, length):
+    """Reserves `count` adjacent ranges of `length` ports, and returns the first port of each."""
+    return free_ports(count * length)[::length]
 
 
 def _new_block():
@@ -46,7 +44,7 @@ def _new_block():
 def _claim(first):
     claim = socket.socket(socket.AF_UNIX)
     try:
-        claim.bind(f"\0anel-ports-{first}")  # a name that needs no file
+        claim.bind(f"\0anel-ports-{first}")  # an abstract socket name, which needs no file
     except OSError:
         claim.close()
         return False

@@ -1,13 +1,13 @@
-"""One import for the tests that run real nodes."""
+"""Re-exports the helpers that most tests with real nodes need, so that one import is enough."""
 
 import os
 import unittest
 
 from tests.support.harness import (BINARIES, REPOSITORY, SEED, TIMEOUT, TimedOut, check_memory, check_timing,  # noqa: F401
                                    enter_namespaces, skip_file, try_until, wait_until)
-from tests.support.ports import free_ports, free_rows  # noqa: F401
-from tests.support.ring import (IMPATIENT, TIMEOUT_MS, Dealer, Output, Ring, end_session, is_stopped,  # noqa: F401
-                                open_bytes, output_bytes, push_text)
+from tests.support.ports import free_ports, free_port_ranges  # noqa: F401
+from tests.support.ring import (FAST_FAILOVER, TIMEOUT_MS, Dealer, Output, Ring, end_session, is_stopped,  # noqa: F401
+                                file_bytes, output_bytes, push_text)
 
 ANELD = os.path.join(BINARIES, "aneld")
 main = unittest.main

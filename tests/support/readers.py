@@ -1,4 +1,4 @@
-"""Rings whose output is read by others, and those who read it."""
+"""Runs reader commands, such as `anel watch`, in the background."""
 
 import os
 import subprocess
@@ -9,8 +9,8 @@ from tests.support.watched_process import Watched
 ANEL = os.path.join(BINARIES, "anel")
 
 
-class Program:
-    """A reader with its output in a file."""
+class ReaderProcess:
+    """A reader process whose standard output and standard error are written to files."""
 
     def __init__(self, ring, name, *command):
         self.path = os.path.join(ring.folder, name)

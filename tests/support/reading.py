@@ -1,4 +1,4 @@
-"""What the tests of `anel read`, `watch` and `export` share: a ring with known rounds, and checks of results."""
+"""Helpers for testing `anel read`, `watch` and `export`: a ring with predictable contents, and assertions on the output."""
 
 import base64
 import contextlib
@@ -24,14 +24,14 @@ csv.field_size_limit(2**30)
 
 
 def run(*words, **options):
-    """Runs `anel`. @return (exit code, standard output as bytes, standard error as text)"""
+    """Runs `anel`. Returns its exit code, its standard output as bytes, and its standard error as text."""
     done = subprocess.run([ANEL, *map(str, words)], timeout=TIMEOUT, check=False, stderr=subprocess.PIPE,
                           **{"stdout": subprocess.PIPE} | options)
     return done.returncode, done.stdout, done.stderr.decode()
 
 
 def numbered(first, last):
-    """The messages that KnownRing.fill() gives these sequences."""
+    """Returns the messages that SingleNodeRing.fill() writes at these sequence numbers."""
     return [b"message %d" % sequence for sequence in range(first, last + 1)]
 
 
@@ -40,7 +40,7 @@ def lines(messages):
 
 
 def payload_of(row):
-    """Of a row of JSON or CSV."""
+    """Returns the message in a JSON or CSV row, as bytes."""
     encoded = row.get("message_base64")
     return base64.b64decode(encoded, validate=True) if encoded else row["message"].encode()
 
@@ -50,7 +50,7 @@ def json_rows(text):
 
 
 def rows_in(path):
-    """Of an exported file."""
+    """Returns the rows of an exported file."""
     if path.suffix == ".jsonl":
         return json_rows(path.read_bytes())
     with open(path, encoding="utf-8", newline="") as file:
@@ -58,20 +58,21 @@ def rows_in(path):
 
 
 def exported(target, suffix="jsonl"):
-    """The rows of all files in a target of `anel export`."""
+    """Returns the rows of all files in a target folder of `anel export`."""
     return [row for path in sorted(pathlib.Path(target).glob(f"*.{suffix}")) for row in rows_in(path)]
 
 
 def change(path, old, new):
-    """Writes over the first `old` in this file, which stays the same file."""
+    """Overwrites the first occurrence of `old` in place, so that the file keeps its inode."""
     with open(path, "r+b") as file:
         file.seek(file.read().index(old))
         file.write(new)
 
 
 @contextlib.contextmanager
-def held_at_open(path):
-    """A lease makes other processes wait when they open this file. Gives a function that waits for the first one."""
+def blocked_open(path):
+    """Takes a lease on the file, so that other processes block when they open it. Yields a function that waits until one
+    does."""
     signal.signal(signal.SIGIO, signal.SIG_IGN)
     with open(path, "rb") as file:
         def lease():
@@ -81,8 +82,8 @@ def held_at_open(path):
         yield lambda: wait_until(lambda: fcntl.fcntl(file, fcntl.F_GETLEASE) != fcntl.F_WRLCK, f"{path} is opened")
 
 
-class KnownRing(Ring):
-    """One node, for which the test decides what each round and each file has."""
+class SingleNodeRing(Ring):
+    """A ring of one node with a feed. The test controls which messages go into each round and each file."""
 
     instances = itertools.count(1)
 
@@ -94,8 +95,8 @@ class KnownRing(Ring):
         super().start()
         self.wait_healthy()
 
-    def places(self):
-        """Where a reader can read."""
+    def sources(self):
+        """Returns the sources that a reader can use: the data folder, and the feed if the node is running."""
         return [self.data, self.feed(0)] if self.nodes[0].running else [self.data]
 
     def file(self, number):
@@ -114,59 +115,60 @@ class KnownRing(Ring):
         return done.stdout.strip()
 
     def write(self, messages, client_id="writer"):
-        """These messages in one round."""
+        """Writes these messages in a single round."""
         with Dealer(self, 0, client_id, next(self.instances)) as client:
-            known = client.hello()[2]
-            client.push(known + 1, [[0, message] for message in messages])
-            client.receive_ack(known + len(messages))
+            acked = client.hello()[2]
+            client.push(acked + 1, [[0, message] for message in messages])
+            client.receive_ack(acked + len(messages))
 
     def rotate(self):
-        """Rotates output.txt, and waits until the journal no longer has its rounds."""
+        """Rotates output.txt, and waits until its rounds have been trimmed from the journal."""
         done = self.anel("rotate")
         assert done.returncode == 0, done
         wait_until(lambda: len(numbers_in(self, "journal")) == 1, "the journal is trimmed")
 
     def fill(self, files):
-        """Rounds of two messages, three in each of so many rotated files, and one in output.txt. So file 1 has the
-        sequences 1 to 6, and file 2 has 7 to 12."""
+        """Creates this many rotated files with three rounds each, and leaves one more round in output.txt. Each round has
+        two messages, so file 1 holds sequences 1 to 6, and file 2 holds 7 to 12."""
         for last in range(2, 6 * files + 3, 2):
             self.write(numbered(last - 1, last))
             if last % 6 == 0:
                 self.rotate()
-        # With compression, each may already be an archive, or have one beside it.
+        # With compression, a file may exist as text, as an archive, or as both.
         assert len({name.removesuffix(".zst") for name in glob.glob(os.path.join(self.data, "output.0*.txt*"))}) == files
 
 
 class ReadingTest(unittest.TestCase):
     def filled(self, files, output_format="classic", **settings):
-        """A running ring, which ends with the test."""
-        ring = self.enterContext(KnownRing(output_format, **settings))
+        """Returns a running ring with this many rotated files. It is stopped when the test ends."""
+        ring = self.enterContext(SingleNodeRing(output_format, **settings))
         ring.fill(files)
         return ring
 
-    def must(self, *words, **options):
-        """Runs `anel`, which has to succeed. @return its standard output"""
-        code, out, said = run(*words, **options)
-        self.assertEqual(code, 0, (words, out[-1000:], said))
+    def run_ok(self, *words, **options):
+        """Runs `anel`, checks that it succeeds, and returns its standard output."""
+        code, out, errors = run(*words, **options)
+        self.assertEqual(code, 0, (words, out[-1000:], errors))
         return out
 
     def start(self, *words, **options):
-        """Starts `anel`, which ends with the test. Unless it forwards, it may finish before that."""
+        """Starts `anel` in the background until the test ends. It may exit earlier with status 0, unless it runs with
+        --exec."""
         pipes = {"stdout": subprocess.PIPE, "stderr": subprocess.PIPE}
         process = self.enterContext(Watched([ANEL, *map(str, words)], **pipes | options))
         return process if "--exec" in words else process.may_exit(0)
 
-    def everywhere(self, ring, *options, command="read"):
-        """What the command gives, which must be the same from the folder and from the feed."""
-        first, *others = [run(command, where, *options) for where in ring.places()]
+    def run_on_each_source(self, ring, *options, command="read"):
+        """Runs the command on both the data folder and the feed, checks that the results are equal, and returns the result."""
+        first, *others = [run(command, where, *options) for where in ring.sources()]
         for other in others:
             self.assertEqual(other, first, options)
         return first
 
     def assert_reads(self, ring, options, messages, command="read"):
-        self.assertEqual(self.everywhere(ring, "--raw", *options, command=command), (0, lines(messages), ""), options)
+        self.assertEqual(self.run_on_each_source(ring, "--raw", *options, command=command), (0, lines(messages), ""), options)
 
     def assert_fails(self, result, code, pattern, messages=()):
-        """The command printed these messages, and then one line about what went wrong."""
+        """Checks that the command printed these messages and then failed with a one-line error."""
         self.assertEqual(result[:2], (code, lines(messages)), result[2])
         self.assertRegex(result[2], rf"\Aanel[^\n]*{pattern}[^\n]*\n\Z")

@@ -1,4 +1,4 @@
-"""Stand-ins for a node's port."""
+"""Fake servers and proxies that take the place of a node's port."""
 
 import contextlib
 import threading
@@ -10,8 +10,8 @@ from tests.support.process import TIMEOUT_MS
 
 
 @contextlib.contextmanager
-def serving(answer):
-    """The address of a port that answers each request with answer(request), unless that is None."""
+def fake_server(answer):
+    """Yields the address of a server that replies to each request with answer(request). If that is None, it does not reply."""
     is_over = threading.Event()
     with zmq.Context() as context, context.socket(zmq.ROUTER) as socket:
         socket.linger = 0
@@ -33,8 +33,8 @@ def serving(answer):
 
 
 @contextlib.contextmanager
-def asking_feed(feed):
-    """Gives a function that sends the fields of a request, and returns the response. Both are without the version."""
+def feed_client(feed):
+    """Yields a function that sends a request to the feed and returns the response. The caller never sees the version field."""
     with zmq.Context() as context, context.socket(zmq.REQ) as socket:
         socket.linger, socket.rcvtimeo = 0, TIMEOUT_MS
         socket.connect(feed)
@@ -46,9 +46,9 @@ def asking_feed(feed):
 
 
 @contextlib.contextmanager
-def relayed(feed, instead=lambda request: None):
-    """Gives the address of a feed that forwards each request, unless instead(request) has a response. Also gives a
-    list to which each (request, response) is added."""
+def proxied_feed(feed, instead=lambda request: None):
+    """Yields the address of a proxy for this feed, and a list that records each (request, response). If instead(request)
+    returns a response, the proxy sends that and does not forward the request."""
     exchanges = []
 
     def answer(frame):
@@ -56,10 +56,10 @@ def relayed(feed, instead=lambda request: None):
         response = instead(request) or ask(*request)
         exchanges.append((request, response))
         return msgpack.packb([1, *response])
-    with asking_feed(feed) as ask, serving(answer) as address:
+    with feed_client(feed) as ask, fake_server(answer) as address:
         yield address, exchanges
 
 
 def as_release_1_2(request):
-    """For relayed()."""
+    """Pass this to proxied_feed() to reject searches, as a node of release 1.2 does."""
     return request[0] == "search" and ["reject", "malformed", "unknown kind; the feed accepts find, fetch, read and commit", 0]

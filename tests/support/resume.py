@@ -1,4 +1,4 @@
-"""What the tests of `anel send --resume` and `--follow` share."""
+"""A base class for the tests of `anel send --resume` and `--follow`."""
 
 import json
 import os
@@ -19,10 +19,10 @@ def text_of(lines):
     return b"".join(line + b"\n" for line in lines)
 
 
-class Sending(unittest.TestCase):
-    """A ring, a source `app.log` in a folder of its own, and senders with the client id `tea`."""
+class ResumeTest(unittest.TestCase):
+    """Provides a ring and a source file `app.log` in its own folder, and starts senders with the client id `tea`."""
 
-    MODE = ()  # the options that name the source
+    MODE = ()  # the command-line options that select the source
 
     def setUp(self, nodes=1, **settings):
         self.ring = self.enterContext(Ring(BINARIES, nodes=nodes, settings=settings))
@@ -40,7 +40,7 @@ class Sending(unittest.TestCase):
         command = [*before, os.path.join(BINARIES, "anel"), "send", "--id", "tea", "--nodes", self.ring.addresses(),
                    *(self.MODE if mode is None else mode), *arguments]
         if "--follow" in command and "--grace-period" not in command:
-            command += ["--grace-period", str(TIMEOUT)]  # one slow sync outlasts the default
+            command += ["--grace-period", str(TIMEOUT)]  # a single slow sync can take longer than the default
         environment = {name: value for name, value in os.environ.items() if not name.startswith(("ANEL_", "XDG_"))}
         with self.errors.open("ab") as errors:
             sender = Watched(command, env=environment | {"HOME": str(self.home)}, cwd=self.logs, bufsize=0,
@@ -48,18 +48,18 @@ class Sending(unittest.TestCase):
         return self.enterContext(sender)
 
     def send(self, *arguments, code=0, given=b"", **options):
-        """Runs a sender to its end. @return what it has said on standard error"""
+        """Runs a sender until it exits, and returns its standard error."""
         self.errors.write_bytes(b"")
         sender = self.start(*arguments, **options)
         self.printed = sender.communicate(given, timeout=TIMEOUT)[0]
-        self.assertEqual(sender.returncode, code, self.said())
-        return self.said()
+        self.assertEqual(sender.returncode, code, self.stderr())
+        return self.stderr()
 
-    def said(self):
+    def stderr(self):
         return self.errors.read_text()
 
     def write(self, count, path=None, expected=True):
-        """Appends lines that were never written before."""
+        """Appends `count` new, unique lines to the source file."""
         self.written = getattr(self, "written", 0) + count
         lines = numbered(self.written - count + 1, self.written)
         with open(path or self.log, "ab") as file:
@@ -75,23 +75,23 @@ class Sending(unittest.TestCase):
     def assert_all(self):
         messages = self.ring.output().messages
         wrong = [pair for pair in zip(messages, self.expected) if pair[0] != pair[1]][:3]
-        self.assertEqual((len(messages), wrong), (len(self.expected), []), self.said())
+        self.assertEqual((len(messages), wrong), (len(self.expected), []), self.stderr())
 
     def state(self):
-        """The last whole line of the state file. It has only the files that changed last."""
+        """Returns the last complete line of the state file, which lists only the most recently changed files."""
         lines = self.state_file.read_bytes().split(b"\n")[:-1] if self.state_file.exists() else []
         return json.loads(lines[-1].rpartition(b" ")[0]) if lines else {"runs": 0, "batches": []}
 
-    def start_welcomed(self, *arguments, **options):
+    def start_with_session(self, *arguments, **options):
         before = self.state()["runs"]
         sender = self.start(*arguments, **options)
         wait_until(lambda: self.state()["runs"] != before or sender.poll() is not None, "the sender has its session")
-        self.assertIsNone(sender.poll(), self.said())
+        self.assertIsNone(sender.poll(), self.stderr())
         return sender
 
-    def kill_with_a_batch_open(self, sender, give, written):
-        """The sender dies when it has recorded new lines, of which the ledger has the first `written` messages.
-        @param give  gives it the lines, and returns their messages"""
+    def kill_before_ack(self, sender, give, written):
+        """Kills the sender after it has recorded a new batch, but before it has an ack. Only the first `written` messages
+        of that batch reach the ledger. give() must supply the new lines to the sender, and return them."""
         wait_until(lambda: not self.state()["batches"], "the sender has its acks")
         self.ring.nodes[0].kill()
         messages = give()

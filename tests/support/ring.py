@@ -1,11 +1,11 @@
-"""A ring of real aneld processes on loopback, for tests: start, stop, kill, pause; wait by condition.
+"""Runs a ring of real aneld processes on loopback. Tests can start, stop, kill and pause each node.
 
-    with Ring(binaries) as ring:          # five nodes, a folder of its own
+    with Ring(binaries) as ring:          # five nodes in a temporary folder
         ring.wait_healthy()
         ...
-        ring.output().messages            # output.txt by a parser of its own
+        ring.output().messages            # output.txt, read by an independent parser
 
-A node that ends in a way that the test did not ask for fails the test when the block ends (watched_process.py).
+If a node exits unexpectedly, the test fails at the end of the block (see watched_process.py).
 """
 
 import glob
@@ -32,13 +32,14 @@ from tests.support.zmtp import speaks_curve
 
 TIMEOUT_MS = TIMEOUT * 1000
 SEPARATOR = b"#" * 56
-# A ring of a test bears any silence, so that a node which gets no processor causes no view change. A test that wants the
-# others to go on without a frozen node gives it these settings, and must then expect a view change at any moment.
-IMPATIENT = {"ANEL_SILENCE_MS": "0"}
+# By default, a test ring waits ten minutes for a silent node, so that CPU starvation cannot cause a view change. Use these
+# settings if the ring must continue without a frozen node. The test must then tolerate a view change at any time.
+FAST_FAILOVER = {"ANEL_SILENCE_MS": "0"}
 
 
 def is_stopped(program):
-    """SIGSTOP has taken effect on `program.process`; one that is gone, killed by another fault say, is not stopped."""
+    """Returns whether SIGSTOP has taken effect on `program.process`. A process that no longer exists does not count as
+    stopped."""
     try:
         with open(f"/proc/{program.process.pid}/stat", encoding="ascii") as file:
             return file.read().rsplit(")", 1)[1].split()[0] == "T"
@@ -47,29 +48,29 @@ def is_stopped(program):
 
 
 def output_bytes(data):
-    """All files of the output of a data folder, joined; none: there is no output.txt."""
+    """Returns all output files of a data folder concatenated, or None if there is no output.txt."""
     newest = os.path.join(data, "output.txt")
     while True:
-        finished = sorted(glob.glob(os.path.join(data, "output.0*.txt")))
+        rotated = sorted(glob.glob(os.path.join(data, "output.0*.txt")))
         try:
             with open(newest, "rb") as file:
                 last = file.fileno()
-                joined = b"".join(open_bytes(name) for name in finished
+                joined = b"".join(file_bytes(name) for name in rotated
                                   if not os.path.samestat(os.stat(name), os.fstat(last)))
                 joined += file.read()
         except FileNotFoundError:
             return None
-        if finished == sorted(glob.glob(os.path.join(data, "output.0*.txt"))):
+        if rotated == sorted(glob.glob(os.path.join(data, "output.0*.txt"))):
             return joined
 
 
-def open_bytes(name):
+def file_bytes(name):
     with open(name, "rb") as file:
         return file.read()
 
 
 class Output:
-    """output.txt in the classic format: rounds of (node, payload bytes as they stand in the file)."""
+    """Parses output.txt in the classic format. Each round is a list of (node id, payload), with the payload still escaped."""
 
     MESSAGE = re.compile(rb"Container (\d+) \nMensagem: ([^\n]*)\n")
 
@@ -86,7 +87,7 @@ class Output:
                 continue
             end = data.find(b"\n", at)
             if end < 0:
-                break  # being written
+                break  # this line is still being written
             line = data[at:end]
             if line == SEPARATOR:
                 if not current:
@@ -94,7 +95,7 @@ class Output:
                 self.rounds.append(current)
                 current = []
             elif line.startswith(b"Container ") and data.find(b"\n", end + 1) < 0:
-                break  # the second half is being written
+                break  # the message's second line is still being written
             elif line.strip(b" "):
                 raise AssertionError(f"no line of the format at byte {at}: {line[:80]!r}")
             at = end + 1
@@ -102,7 +103,7 @@ class Output:
 
     @property
     def messages(self):
-        """All messages of complete rounds, in order."""
+        """The messages of all complete rounds, in order."""
         return [payload for one in self.rounds for _, payload in one]
 
 
@@ -113,7 +114,7 @@ class Node:
         self.environment = environment
         self.log = log
         self.process = None
-        self.processes = []  # one for each start
+        self.processes = []  # one entry for each time that the node was started
 
     @property
     def port(self):
@@ -133,13 +134,13 @@ class Node:
 
     @property
     def exit_code(self):
-        """None: it runs, or was never started."""
+        """None if the node is running or was never started."""
         return None if self.process is None else self.process.poll()
 
     def start(self):
         assert not self.running, f"node {self.id} runs already"
         command = self.command
-        if "ANEL_FAIL_POINTS" in self.environment:  # what people run has no such points
+        if "ANEL_FAIL_POINTS" in self.environment:  # the production binary has no fail points
             command = [os.path.join(os.path.dirname(command[0]), "failing_aneld"), *command[1:]]
         with open(self.log, "ab") as log:
             self.process = self.spawn(command, env=self.environment, stdin=subprocess.DEVNULL, stdout=log, stderr=log)
@@ -151,7 +152,7 @@ class Node:
         return Watched(command, f"node {self.id}", **options)
 
     def may_exit(self, *codes):
-        """Until its next start, the node may exit with one of these codes."""
+        """Allows the node to exit with one of these codes, until it is restarted."""
         self.process.may_exit(*codes)
 
     def signal(self, number):
@@ -159,7 +160,7 @@ class Node:
             self.process.send_signal(number)
 
     def kill(self):
-        """kill -9."""
+        """Kills the node with SIGKILL."""
         self.signal(signal.SIGKILL)
         reap(self.process)
 
@@ -170,7 +171,7 @@ class Node:
         self.signal(signal.SIGCONT)
 
     def stop(self):
-        """SIGTERM. @return the exit code; a node that does not end in time is killed and the test fails."""
+        """Sends SIGTERM and returns the exit code. If the node does not exit in time, it is killed and the test fails."""
         if self.process is None:
             return None
         self.resume()
@@ -206,7 +207,7 @@ class Ring:
         ports = free_ports(2 * nodes)
         self.nodes = []
         for node in range(nodes):
-            # What the caller's shell has set for another ring must not reach this one.
+            # Do not inherit ANEL_* variables from the developer's shell.
             clean = {key: value for key, value in os.environ.items() if not key.startswith("ANEL_")}
             environment = dict(clean, ID=str(node), PORT=str(ports[node]), CLUSTER_PORT=str(ports[nodes + node]),
                                ANEL_DATA=self.data)
@@ -219,7 +220,7 @@ class Ring:
             self.nodes.append(Node(node, os.path.join(self.binaries, "aneld"), environment, log))
         self.context = zmq.Context()
 
-    # --- life ---------------------------------------------------------------------------------------
+    # --- lifecycle ----------------------------------------------------------------------------------
     def __enter__(self):
         try:
             self.start()
@@ -254,7 +255,7 @@ class Ring:
             print(self.log_tail(node.id), file=sys.stderr)
 
     def may_exit(self, *codes):
-        """Until its next start, each node may exit with one of these codes."""
+        """Allows every node to exit with one of these codes, until it is restarted."""
         for node in self.nodes:
             node.may_exit(*codes)
 
@@ -263,7 +264,7 @@ class Ring:
             node.start()
 
     def stop(self):
-        """SIGTERM to all at once. @return the exit codes in order of ids."""
+        """Sends SIGTERM to all nodes at once. Returns their exit codes, ordered by node id."""
         for node in self.nodes:
             node.resume()
             node.signal(signal.SIGTERM)
@@ -281,39 +282,39 @@ class Ring:
         return f"tcp://{self.host}:{self.nodes[node].port}"
 
     def addresses(self):
-        """For `anel --nodes`."""
+        """Returns the nodes' addresses in the format of `anel --nodes`."""
         return ",".join(f"{self.host}:{node.port}" for node in self.nodes)
 
     def status(self, node, seconds=TIMEOUT):
-        """The node's status as a dict. None: the node has ended or is stopped, or has not answered in time."""
+        """Returns the node's status as a dict, or None if the node has exited, is paused, or does not reply in time."""
         deadline = time.monotonic() + seconds
         while True:
             keys = self.status_keys()
-            with self.context.socket(zmq.DEALER) as asking:
-                asking.linger, asking.reconnect_ivl = 0, 10
+            with self.context.socket(zmq.DEALER) as requester:
+                requester.linger, requester.reconnect_ivl = 0, 10
                 if keys:
-                    asking.curve_serverkey, asking.curve_publickey, asking.curve_secretkey = keys
-                asking.connect(self.address(node))
-                # It asks again and again, because a node may close a connection. A socket that was refused takes no more.
+                    requester.curve_serverkey, requester.curve_publickey, requester.curve_secretkey = keys
+                requester.connect(self.address(node))
+                # Repeat the request, because the node may close the connection. A socket whose handshake failed is unusable.
                 while keys == self.status_keys():
                     try:
-                        asking.send(msgpack.packb([1, "status"]), zmq.NOBLOCK)
+                        requester.send(msgpack.packb([1, "status"]), zmq.NOBLOCK)
                     except zmq.Again:
                         keys = None
-                    if asking.poll(200):
-                        return json.loads(msgpack.unpackb(asking.recv())[2])
+                    if requester.poll(200):
+                        return json.loads(msgpack.unpackb(requester.recv())[2])
                     if not self.nodes[node].can_answer or time.monotonic() > deadline:
                         return None
 
     def status_keys(self):
-        """The nodes' public key, and the pair that may ask for the status. Empty: the ring has no keys."""
+        """Returns the ring's public key and the key pair for status requests, or an empty tuple if the ring has no keys."""
         server, own, clients = (os.path.join(self.data, ".anel", name) for name in ("server.key", "status.key", "clients"))
         if not all(map(os.path.exists, (server, own, clients))):
             return ()
         return zmq.auth.load_certificate(server)[0], *zmq.auth.load_certificate(own)
 
     def is_healthy(self, nodes=None):
-        """These nodes (default: all) are in one view, which has just them as members, and take pushes."""
+        """Returns whether exactly these nodes (by default, all) form one view and accept pushes."""
         wanted = list(range(len(self.nodes))) if nodes is None else sorted(nodes)
         answers = [self.status(node) for node in wanted]
         return all(answer and answer.get("state") == "operational" and answer.get("taking_pushes")
@@ -321,15 +322,15 @@ class Ring:
             and len({answer.get("epoch") for answer in answers}) == 1
 
     def wait_healthy(self, nodes=None):
-        def look():
+        def healthy():
             for node in self.nodes if nodes is None else [self.nodes[one] for one in nodes]:
                 if not node.running:
                     raise AssertionError(f"node {node.id} ended with {node.exit_code}:\n{self.log_tail(node.id)}")
             return self.is_healthy(nodes)
-        wait_until(look, f"nodes {nodes or 'all'} are one healthy ring")
+        wait_until(healthy, f"nodes {nodes or 'all'} are one healthy ring")
 
     def holder(self):
-        """The id of the node that holds the token now. None: it is on its way, or at a node that does not answer at once."""
+        """Returns the id of the token holder, or None if the token is in transit or its holder does not reply promptly."""
         for node in self.nodes:
             answer = self.status(node.id, 0.3) if node.running else None
             if answer and answer.get("holder"):
@@ -340,7 +341,7 @@ class Ring:
         return Output(output_bytes(self.data) or b"")
 
     def anel(self, *arguments, **options):
-        """Runs the `anel` program; gives back what subprocess.run does."""
+        """Runs `anel` against this ring, and returns the result of subprocess.run()."""
         environment = dict(os.environ, ANEL_NODES=self.addresses())
         return subprocess.run([os.path.join(self.binaries, "anel"), *map(str, arguments)], env=environment,
                               timeout=TIMEOUT, capture_output=True, text=True, check=False, **options)
@@ -365,7 +366,7 @@ class Ring:
 
     # --- with HTTP ----------------------------------------------------------------------------------
     def get(self, path, node=0, method="GET", headers=None):
-        """(status, headers, body) of an answer, whatever its status."""
+        """Returns the status, headers and body of the HTTP response, even for an error status."""
         request = urllib.request.Request(f"http://127.0.0.1:{self.http[node]}{path}", method=method, headers=headers or {})
         try:
             with urllib.request.urlopen(request, timeout=TIMEOUT) as answer:
@@ -374,7 +375,7 @@ class Ring:
             return error.code, error.headers, error.read().decode()
 
     def metrics(self, node=0):
-        """{name with labels: value} of every sample."""
+        """Returns the node's metrics as a dict that maps each name, including its labels, to its value."""
         answer = wait_until(lambda: (one := self.get("/metrics", node))[0] != 503 and one, "the node has time for metrics")
         lines = [line for line in answer[2].splitlines() if not line.startswith("#")]
         return {name: float(value) for name, value in (line.rsplit(" ", 1) for line in lines)}
@@ -409,7 +410,7 @@ class Ring:
 
 
 def push_text(ring, node, text):
-    """One plain text message, sent again only if it was refused. @return the ledger sequence."""
+    """Sends one plain-text message, retrying only if the node rejects it. Returns its sequence number in the ledger."""
     def attempt():
         with ring.context.socket(zmq.DEALER) as client:
             client.linger, client.reconnect_ivl = 0, 10
@@ -423,8 +424,8 @@ def push_text(ring, node, text):
 
 
 def end_session(ring, client_id):
-    """Ends the session of a client that does not notice, as if that had been retired: another instance takes it over and
-    says bye."""
+    """Ends a client's session without its knowledge, as if the session had expired. Another instance takes over the session
+    and then sends `bye`."""
     with Dealer(ring, 0, client_id, 7) as other:
         reply = other.hello()
         assert reply[0] == "welcome", reply
@@ -434,7 +435,7 @@ def end_session(ring, client_id):
 
 
 class Dealer:
-    """A client of the msgpack protocol that does nothing by itself."""
+    """A low-level client of the msgpack protocol. It never retries a push or fails over."""
 
     def __init__(self, ring, node, client_id, instance):
         self.socket = ring.context.socket(zmq.DEALER)
@@ -453,7 +454,7 @@ class Dealer:
         self.socket.send(msgpack.packb([1, kind, *fields]))
 
     def receive(self, seconds=TIMEOUT):
-        """[kind, fields...] of the next reply."""
+        """Returns the next reply as [kind, fields...]."""
         if not self.socket.poll(int(seconds * 1000)):
             raise TimedOut(f"no reply within {seconds} s")
         version, *rest = msgpack.unpackb(self.socket.recv())
@@ -461,15 +462,15 @@ class Dealer:
         return rest
 
     def hello(self, sent=0):
-        """Until the ring answers with something else than a transient error. @return that reply."""
+        """Repeats `hello` until the reply is not a transient error, and returns that reply."""
         deadline = time.monotonic() + TIMEOUT
         while True:
             self.send("hello", self.client_id, self.instance, sent)
             reply = self.receive()
-            while reply[0] == "ack":  # of what this client pushed earlier
+            while reply[0] == "ack":  # skip acks for earlier pushes
                 reply = self.receive()
-            passes = ("no_ring", "busy", "hello_first")  # the last: its session changed while the hello waited
-            if reply[0] != "reject" or reply[3] not in passes or time.monotonic() > deadline:
+            transient = ("no_ring", "busy", "hello_first")  # hello_first: the session changed while the hello was queued
+            if reply[0] != "reject" or reply[3] not in transient or time.monotonic() > deadline:
                 return reply
             time.sleep(0.1)
 
@@ -477,7 +478,7 @@ class Dealer:
         self.send("push", self.client_id, self.instance, first, messages)
 
     def receive_ack(self, last, seconds=TIMEOUT):
-        """Acks are cumulative: waits for one that covers `last`."""
+        """Waits for an ack that covers `last`. Acks are cumulative."""
         while True:
             reply = self.receive(seconds)
             assert reply[0] == "ack" and reply[1] == self.client_id, reply

@@ -1,4 +1,4 @@
-"""A disk whose syncs take as long as a test says. Register the test with NEEDS slow_syncs."""
+"""Simulates a slow disk by delaying a node's sync calls. Register the test with NEEDS slow_syncs."""
 
 import os
 import pathlib
@@ -9,7 +9,7 @@ FOREVER = 10**6
 
 
 class SlowDisk:
-    """Create it before these nodes start."""
+    """Create this before starting the nodes."""
 
     def __init__(self, *nodes):
         self.file = pathlib.Path(nodes[0].log).with_suffix(".sync_seconds")
@@ -18,7 +18,7 @@ class SlowDisk:
             node.environment.update(LD_PRELOAD=os.path.join(BINARIES, "slow_syncs.so"), SYNC_SECONDS_FILE=str(self.file))
 
     def syncs_take(self, seconds):
-        """This also applies to the syncs that are in progress."""
+        """Sets the duration of each sync, including syncs that are already in progress."""
         new = self.file.with_suffix(".new")
         new.write_text(str(seconds), encoding="ascii")
         new.replace(self.file)

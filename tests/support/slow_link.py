@@ -1,4 +1,4 @@
-"""A slow link to a port of this machine."""
+"""A TCP proxy that simulates a high-latency link to a local port."""
 
 import asyncio
 import contextlib
@@ -7,16 +7,16 @@ import threading
 
 @contextlib.contextmanager
 def slow_link(port, round_trip, host="127.0.0.1", on_answer=lambda data: None):
-    """Gives the address of a proxy for that port, which delays every byte. round_trip: in seconds.
-    on_answer() sees all bytes that come from the port."""
+    """Yields the address of a proxy that adds `round_trip` seconds of latency to connections to `port`. on_answer() is
+    called with all data that comes back from the port."""
     loop = asyncio.new_event_loop()
 
     async def forward(reader, writer, on_data=lambda data: None):
-        under_way = asyncio.Queue()
+        in_flight = asyncio.Queue()
 
         async def deliver():
             with contextlib.closing(writer):
-                while (part := await under_way.get())[1]:
+                while (part := await in_flight.get())[1]:
                     await asyncio.sleep(part[0] - loop.time())
                     writer.write(part[1])
                 await asyncio.sleep(part[0] - loop.time())
@@ -25,8 +25,8 @@ def slow_link(port, round_trip, host="127.0.0.1", on_answer=lambda data: None):
             with contextlib.suppress(OSError):
                 while data := await reader.read(65536):
                     on_data(data)
-                    under_way.put_nowait((loop.time() + round_trip / 2, data))
-            under_way.put_nowait((loop.time() + round_trip / 2, b""))
+                    in_flight.put_nowait((loop.time() + round_trip / 2, data))
+            in_flight.put_nowait((loop.time() + round_trip / 2, b""))
         await asyncio.gather(deliver(), collect())
 
     async def serve(near_reader, near_writer):

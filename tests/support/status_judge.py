@@ -1,4 +1,4 @@
-"""Judges what `anel status` says while a test injects faults.
+"""Checks that `anel status` reports the ring's health correctly while a test injects faults.
 
     with StatusJudge(ring, count_acks, feeds) as judge:
         with judge.fault():
@@ -19,15 +19,15 @@ import zmq
 
 from tests.support.harness import wait_until
 
-NOTICE_SECONDS = 30  # without an ack, or with a feed that is behind
-RECOVERY_SECONDS = 60  # for a warning to end after its fault
+NOTICE_SECONDS = 30  # the status must report a problem after this long without an ack, or with a lagging feed
+RECOVERY_SECONDS = 60  # a warning must clear within this time after its fault ends
 
-# `sequence` is the highest one that any node reports. A feed that refuses or does not answer has the end 0.
+# `sequence` is the highest that any node reports. A feed that rejects the request or does not reply counts as ending at 0.
 Sample = collections.namedtuple("Sample", "time is_healthy acks sequence feed_ends seconds_since_fault")
 
 
-def find_lie(samples):
-    """@return what is wrong with the last sample, or None"""
+def find_wrong_status(samples):
+    """Returns a description of what is wrong with the last sample, or None."""
     last = samples[-1]
     if not last.is_healthy:
         healthy_at = next((one.time for one in reversed(samples) if one.is_healthy), samples[0].time)
@@ -83,7 +83,7 @@ class StatusJudge(threading.Thread):
         self.wait_for_sample(lambda sample: sample.is_healthy, "the status is healthy")
 
     def wait_until_judged(self):
-        """Waits until the current fault has lasted so long that the status has to show its effects."""
+        """Waits until the current fault has lasted long enough that the status must report it."""
         due = time.monotonic() + NOTICE_SECONDS + 3
         self.wait_for_sample(lambda sample: sample.time > due, "the fault has lasted half a minute")
 
@@ -100,7 +100,7 @@ class StatusJudge(threading.Thread):
         sequence = max(node.get("status", {}).get("sequence", 0) for node in json.loads(status.stdout)["nodes"])
         ends = {feed: self.end_of(feed) for feed in self.feeds}
         self.samples.append(Sample(now, status.returncode == 0, self.count_acks(), sequence, ends, now - (ended or now)))
-        assert not (lie := find_lie(self.samples)), f"{lie}:\n{status.stdout}"
+        assert not (problem := find_wrong_status(self.samples)), f"{problem}:\n{status.stdout}"
 
     def end_of(self, feed):
         with self.ring.context.socket(zmq.DEALER) as reader:

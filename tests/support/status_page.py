@@ -1,4 +1,4 @@
-"""A ring whose nodes have HTTP ports: for the tests of what people and machines see."""
+"""Polls the JSON data behind a node's status page."""
 
 import json
 import urllib.error
@@ -8,12 +8,12 @@ from tests.support.harness import TIMEOUT, wait_until
 
 
 def wait_picture(port, condition, what):
-    """Asks a node for its picture of the ring, as the status page does. @return the first one that meets the condition"""
-    def look():
+    """Polls `/picture`, as the status page does, and returns the first response that meets the condition."""
+    def poll():
         try:
             with urllib.request.urlopen(f"http://127.0.0.1:{port}/picture", timeout=TIMEOUT) as answer:
                 picture = json.load(answer)
         except urllib.error.HTTPError:
-            return None  # its loop is late
+            return None  # the node's event loop did not respond in time
         return picture if condition(picture) else None
-    return wait_until(look, what, step=0.1)
+    return wait_until(poll, what, step=0.1)

@@ -1,4 +1,4 @@
-"""Processes whose crashes fail the test. A ring fails over, so a crashed node would otherwise go unnoticed."""
+"""Makes a test fail when one of its processes crashes. Without this, failover would hide a crashed node."""
 
 import atexit
 import os
@@ -7,20 +7,20 @@ import subprocess
 import sys
 import threading
 
-# What bash prints when a crash ends one of its jobs.
+# The message that bash prints when one of its jobs crashes.
 SHELL_REPORTS_CRASH = r"\d+ (Aborted|Segmentation fault|Bus error|Illegal instruction|Floating point exception)"
 
 _unchecked = set()
 
 
 class Watched(subprocess.Popen):
-    """A process that may end only as the test has asked, in one of three ways:
+    """A process that may exit only in a way that the test expects. There are three such ways:
 
     - The test sends it SIGKILL, or a signal that stops it gracefully.
-    - The test waits for its exit code with wait() or communicate(). That never excuses death by a signal.
-    - The test announces exit codes with may_exit().
+    - The test collects its exit code with wait() or communicate(). Being killed by a signal still counts as a crash.
+    - The test declares the allowed exit codes with may_exit().
 
-    Leaving a `with` block kills and checks it. A process that nobody has checked is checked when the test program ends.
+    At the end of a `with` block, the process is killed and checked. All other processes are checked when the test exits.
     """
 
     def __init__(self, command, name=None, **options):
@@ -38,7 +38,7 @@ class Watched(subprocess.Popen):
         if self.poll() is None and sig == signal.SIGKILL:
             self.may_exit(-sig)
         elif self.poll() is None and sig in (signal.SIGTERM, signal.SIGINT, signal.SIGHUP):
-            self.may_exit(0, -sig)  # the signal kills a process that has not set its handlers yet
+            self.may_exit(0, -sig)  # the signal kills a process that has not installed its handlers yet
         super().send_signal(sig)
 
     def wait(self, timeout=None):
@@ -56,12 +56,12 @@ class Watched(subprocess.Popen):
 
 
 def reap(process, timeout=None):
-    """Waits for the process without accepting its exit code. @return that code"""
+    """Waits for the process and returns its exit code, without marking that code as expected."""
     return subprocess.Popen.wait(process, timeout)
 
 
 def check_exits(processes):
-    """Fails if any of these has ended in a way that the test did not ask for. Each is reported once."""
+    """Fails if any of these processes has exited unexpectedly. Each is reported only once."""
     ended = [process for process in processes if process in _unchecked and process.poll() is not None]
     if threading.current_thread() is threading.main_thread():  # an error in another thread may get lost
         _unchecked.difference_update(ended)

@@ -1,4 +1,4 @@
-"""A ZMTP 3.0 client on a plain TCP socket: does what no ZeroMQ library does. Thousands of them cost little."""
+"""A minimal ZMTP 3.0 client on a plain TCP socket. It can violate the protocol, and is cheap enough to open by the thousand."""
 
 import socket
 
@@ -22,7 +22,7 @@ READY = frame(b"\x05READY" + property_of(b"Socket-Type", b"DEALER") + property_o
 
 
 def speaks_curve(port):
-    """Whether this port wants keys. None: it does not greet now."""
+    """Returns whether the server on this port requires CURVE keys, or None if it sends no greeting."""
     try:
         with socket.create_connection(("127.0.0.1", port), 20) as client, client.makefile("rb") as answer:
             client.sendall(GREETING[:11])
@@ -33,7 +33,7 @@ def speaks_curve(port):
 
 
 class Raw:
-    """Connected, and greeted unless told otherwise."""
+    """Connects to the port and, unless `greet` is false, sends the ZMTP greeting."""
 
     def __init__(self, port, greet=True, receive_buffer=None, address=None):
         self.socket = socket.socket()
@@ -56,7 +56,7 @@ class Raw:
         self.socket.close()
 
     def read_greeting(self):
-        """Until the node's READY is read: then it has a slot for us."""
+        """Reads up to the node's READY command. After that, the node has accepted this connection."""
         self.read_exactly(64)
         return self.read_frame()
 

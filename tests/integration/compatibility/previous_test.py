@@ -7,7 +7,7 @@ import unittest
 
 from tests.nats.cluster import NatsRing, find_server
 from tests.integration.compatibility.users import Users
-from tests.support.process import BINARIES, IMPATIENT, TIMEOUT, Ring, main, wait_until
+from tests.support.process import BINARIES, FAST_FAILOVER, TIMEOUT, Ring, main, wait_until
 
 PREVIOUS = os.environ["ANEL_PREVIOUS"]
 # Each release must find archives that the other one has made.
@@ -73,7 +73,7 @@ class Upgrade:
 
 class OneMachine(Upgrade, unittest.TestCase):
     def setUp(self):
-        self.start(Ring(BINARIES, 3, settings=IMPATIENT | ROTATING, feeds=True))
+        self.start(Ring(BINARIES, 3, settings=FAST_FAILOVER | ROTATING, feeds=True))
         self.feeds = self.ring.feeds()
 
 

@@ -14,7 +14,7 @@ import tempfile
 from tests.integration.compatibility.exchanges import CLIENTS, asking
 from tests.integration.compatibility.scenario import FORMATS, HERE, RING_MESSAGES, Workplace, documents, interface
 from tests.support.process import REPOSITORY, wait_until
-from tests.support.relay import serving
+from tests.support.relay import fake_server
 
 # Their exit codes and their JSON are recorded, while no node runs.
 REPORTS = [
@@ -74,7 +74,7 @@ def exchange_of(workplace, ring, client):
             answer = ask(request)
             frames.append([request.hex(), answer.hex()])
             return answer
-        with serving(passed_on) as address:
+        with fake_server(passed_on) as address:
             learnt = CLIENTS[client](workplace, address)
     return {"learnt": learnt, "frames": frames}
 

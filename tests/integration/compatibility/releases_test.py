@@ -12,7 +12,7 @@ import unittest
 from tests.integration.compatibility.exchanges import CLIENTS, asking, decoded
 from tests.integration.compatibility.scenario import FORMATS, RELEASES, RING_MESSAGES, Workplace, documents, interface
 from tests.support.process import BINARIES, Ring, free_ports
-from tests.support.relay import serving
+from tests.support.relay import fake_server
 
 THIS_BOOT = pathlib.Path("/proc/sys/kernel/random/boot_id").read_text(encoding="ascii").strip()
 # The places in an answer whose values depend on the time, the port or the process.
@@ -120,7 +120,7 @@ class Releases(unittest.TestCase):
         for workplace, facts in self.each():
             for client, exchange in facts["exchanges"].items():
                 answers = {subject_of(bytes.fromhex(request)): bytes.fromhex(answer) for request, answer in exchange["frames"]}
-                with serving(lambda request: answers.get(subject_of(request))) as address:
+                with fake_server(lambda request: answers.get(subject_of(request))) as address:
                     self.assertEqual(CLIENTS[client](workplace, address), exchange["learnt"], client)
 
     def test_the_messages_between_nodes_are_those_of_the_last_two_releases(self):

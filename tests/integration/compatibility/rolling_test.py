@@ -7,7 +7,7 @@ import unittest
 
 from tests.nats.cluster import NatsRing, find_server
 from tests.integration.compatibility.users import Users
-from tests.support.process import BINARIES, IMPATIENT, TIMEOUT, Ring, main, open_bytes, push_text, wait_until
+from tests.support.process import BINARIES, FAST_FAILOVER, TIMEOUT, Ring, main, file_bytes, push_text, wait_until
 
 TODAY, LATER = (os.path.join(BINARIES, name) for name in ("aneld", "later_aneld"))
 
@@ -33,7 +33,7 @@ class Rolling:
 
     def heard(self, node):
         """The version of the last message that a later node has got from another one."""
-        return int(open_bytes(node.log).rpartition(b"heard ring protocol ")[2].split()[0])
+        return int(file_bytes(node.log).rpartition(b"heard ring protocol ")[2].split()[0])
 
     def test_nodes_are_replaced_one_by_one_and_back_again_and_nothing_is_lost(self):
         ring = self.ring
@@ -59,19 +59,19 @@ class Rolling:
         told = {0: "node 2 cannot be in a ring with this node: it runs Anel 1.99.0 with ring protocol 8, and this one runs",
                 2: "with ring protocol 7, and this one runs 1.99.0 with ring protocol 8"}
         for node, words in told.items():
-            wait_until(lambda: words.encode() in open_bytes(ring.nodes[node].log), f"node {node} logs the cause")
+            wait_until(lambda: words.encode() in file_bytes(ring.nodes[node].log), f"node {node} logs the cause")
             self.assertIn(words, ring.anel("status", "--timeout", str(TIMEOUT // 2)).stdout)
         ring.wait_healthy([0, 1])
         self.assertEqual(push_text(ring, 0, "the others go on"), 1)
         self.replace(odd, TODAY)
         ring.wait_healthy()
         wait_until(lambda: "protocol" not in json.dumps(ring.status(0)["warnings"]), "the warning is over")
-        self.assertNotIn(b"ANEL_ADVERTISE", open_bytes(ring.nodes[0].log))
+        self.assertNotIn(b"ANEL_ADVERTISE", file_bytes(ring.nodes[0].log))
 
 
 class OneMachine(Rolling, unittest.TestCase):
     def setUp(self):
-        self.ring = self.enterContext(Ring(BINARIES, 3, settings=IMPATIENT, feeds=True))
+        self.ring = self.enterContext(Ring(BINARIES, 3, settings=FAST_FAILOVER, feeds=True))
         self.feeds = self.ring.feeds()
         self.ring.wait_healthy()
 

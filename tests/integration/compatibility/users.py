@@ -6,7 +6,7 @@ import threading
 
 import anel
 from tests.support.process import TIMEOUT, wait_until
-from tests.support.readers import ANEL, Program
+from tests.support.readers import ANEL, ReaderProcess
 
 
 class Users(contextlib.ExitStack):
@@ -32,10 +32,10 @@ class Users(contextlib.ExitStack):
         return self
 
     def start_commands(self):
-        self.follower = self.enter_context(Program(
+        self.follower = self.enter_context(ReaderProcess(
             self.ring, "send", self.program, "send", "--nodes", self.ring.addresses(), "--id", "c++", "--follow", self.log,
             "--state", self.log.with_name("state")))
-        self.watchers.append(self.enter_context(Program(
+        self.watchers.append(self.enter_context(ReaderProcess(
             self.ring, f"watch-{len(self.watchers)}", self.program, "watch", self.feeds, "--from", "start", "--raw",
             "--cursor-file", self.log.with_name("cursor"))))
 

@@ -7,7 +7,7 @@ import unittest
 
 from tests.support import harness
 from tests.support.harness import REPOSITORY, TIMEOUT, wait_until  # noqa: F401
-from tests.support.ports import free_ports, free_rows  # noqa: F401
+from tests.support.ports import free_ports, free_port_ranges  # noqa: F401
 
 BINARIES = pathlib.Path(harness.BINARIES)
 

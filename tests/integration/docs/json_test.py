@@ -10,7 +10,7 @@ import signal
 import subprocess
 import unittest
 
-from tests.integration.docs.common import BINARIES, REPOSITORY, TIMEOUT, free_ports, free_rows, wait_until
+from tests.integration.docs.common import BINARIES, REPOSITORY, TIMEOUT, free_ports, free_port_ranges, wait_until
 from tests.support.ring import Ring, output_bytes  # after common, which says where it is
 
 PAGE = (REPOSITORY / "docs" / "reference" / "JSON.md").read_text(encoding="utf-8")
@@ -86,7 +86,7 @@ class Printed(unittest.TestCase):
         self.check_object(value, section)
         return value
 
-    def must(self, *arguments, code=0):
+    def run_ok(self, *arguments, code=0):
         done = run(*arguments, cwd=self.folder)
         if code is not None:
             self.assertEqual(done.returncode, code, (arguments, done.stdout, done.stderr))
@@ -94,7 +94,7 @@ class Printed(unittest.TestCase):
 
     def one(self, section, *arguments, code=0):
         """The command prints one object of this section, and nothing else."""
-        return self.check(section, self.must(*arguments, "--json", code=code))
+        return self.check(section, self.run_ok(*arguments, "--json", code=code))
 
     def lines(self, section, text):
         self.assertTrue(text, section)
@@ -142,8 +142,8 @@ class Printed(unittest.TestCase):
 
         self.lines("A line of the format jsonl", output_bytes(self.data))
         rows = "anel read and anel watch"
-        self.lines(rows, self.must("read", self.data, "--json", "--reader", "billing"))
-        self.lines(rows, self.must("watch", self.data, "--json", "--from", "start", "--count", 3, "--show-cursor"))
+        self.lines(rows, self.run_ok("read", self.data, "--json", "--reader", "billing"))
+        self.lines(rows, self.run_ok("watch", self.data, "--json", "--from", "start", "--count", 3, "--show-cursor"))
         self.one("anel read --position", "read", self.data, "--position")
         self.one("anel reader list", "reader", "list", self.data)
 
@@ -190,7 +190,7 @@ class Printed(unittest.TestCase):
         self.one("anel repair", "repair", "damaged", "--adopt", "--accept-loss")
 
     def lose_a_message(self):
-        self.must("backup", self.data, "backup")
+        self.run_ok("backup", self.data, "backup")
         sender = self.start("send", *self.nodes, "-")
         for line in b"gone", b"gone too":  # the second goes out when the first is acked
             sender.stdin.write(line + b"\n")
@@ -200,14 +200,14 @@ class Printed(unittest.TestCase):
         self.check("anel send", sender.communicate(timeout=TIMEOUT)[0])
 
     def run_a_ring_of_the_format_classic(self):
-        port = free_rows(1, 2)[0]
+        port = free_port_ranges(1, 2)[0]
         ring = self.start("up", "classic", "--nodes", 1, "--clients", 0, "--base-port", port, "--http-base-port", 0)
         self.nodes = ("--nodes", f"127.0.0.1:{port}", "--timeout", TIMEOUT)
         self.send(*["x" * 1000] * 100, b"\xfe")
-        self.must("rotate", *self.nodes)
+        self.run_ok("rotate", *self.nodes)
         self.send("after the rotation")
-        self.lines("anel read and anel watch", self.must("read", "classic", "--json", "-n", 3))
-        self.lines("anel export", self.must("export", "classic", "rows", "--json"))
+        self.lines("anel read and anel watch", self.run_ok("read", "classic", "--json", "-n", 3))
+        self.lines("anel export", self.run_ok("export", "classic", "rows", "--json"))
         self.lines("anel read and anel watch", (self.folder / "rows" / "output.000001.jsonl").read_bytes())
         self.one("anel settings", "settings", "classic")
         self.one("anel settings", "settings", "classic", "--retention-bytes", "64K", code=1)
@@ -217,8 +217,8 @@ class Printed(unittest.TestCase):
         shutil.rmtree(self.check("anel up", ring.communicate(timeout=TIMEOUT)[0])["logs"])
 
     def list_keys(self):
-        self.must("key", "new", "plain", "classic")
-        self.must("key", "new", "limited", "classic", "--rate", 100000)
+        self.run_ok("key", "new", "plain", "classic")
+        self.run_ok("key", "new", "limited", "classic", "--rate", 100000)
         self.one("anel key list", "key", "list", "classic")
         for action in ("key", "new", "third"), ("key", "remove", "plain"), ("reader", "remove", "billing"):
             done = run(*action, "classic", "--json", cwd=self.folder)

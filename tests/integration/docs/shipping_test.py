@@ -17,7 +17,7 @@ import unittest
 from tests.integration.docs import guide_runner
 from tests.integration.docs.recipes_test import Recipe
 from tests.process.forward_test import Receiver
-from tests.support.gateway import Gateway, answer_on, make_certificate, request_bytes, rows_of
+from tests.support.gateway import Gateway, read_response, make_certificate, request_bytes, rows_of
 from tests.support.harness import TIMEOUT, wait_until
 from tests.support.kubernetes import from_debian
 from tests.support.process import free_ports
@@ -55,7 +55,7 @@ class Shipping(Recipe):
                 gateway.wait_for_metric("joined_requests_total", attempt, login)
                 if attempt == len(bodies) - 1:
                     self.ring.start()
-                    self.assertEqual(answer_on(connection)[0], 200)
+                    self.assertEqual(read_response(connection)[0], 200)
 
 
 class Fluents(Shipping):
@@ -128,7 +128,7 @@ class Proxies(Shipping):
         gateway.wait_for_metric("connections", 1, login)
         with socket.create_connection(("127.0.0.1", port), TIMEOUT) as connection:
             connection.sendall(request)
-            self.assertEqual((answer_on(connection)[0], self.messages().count("late")), (200, 1))
+            self.assertEqual((read_response(connection)[0], self.messages().count("late")), (200, 1))
 
     def test_nginx(self):
         paths = "".join(f"{kind}_temp_path {kind};" for kind in ("client_body", "proxy", "fastcgi", "uwsgi", "scgi"))

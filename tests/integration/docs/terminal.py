@@ -8,7 +8,7 @@ import subprocess
 import tempfile
 import time
 
-from tests.integration.docs.common import free_rows
+from tests.integration.docs.common import free_port_ranges
 
 STYLE = """<style>
 text { font: 13px ui-monospace, "SF Mono", Menlo, Consolas, "DejaVu Sans Mono", monospace; fill: #23262b; white-space: pre }
@@ -25,7 +25,7 @@ LINE, LETTER, LEFT, TOP = 18, 7.85, 18, 48
 def record(binaries):
     """[(command, lines)]: what was typed beside a ring of five with five clients, and what came."""
     anel = pathlib.Path(binaries, "anel")
-    clients, = free_rows(1, 5)
+    clients, = free_port_ranges(1, 5)
     nodes = f"127.0.0.1:{clients}..{clients + 4}"
     environment = {**os.environ, "ANEL_NODES": nodes, "NO_COLOR": "1", "ANEL_SILENCE_MS": "600000"}
     with tempfile.TemporaryDirectory() as folder:

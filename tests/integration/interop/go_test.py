@@ -34,16 +34,16 @@ class Go(SigningTest):
         ring.write([b"", b"two\nlines", b"\xff#", "ação".encode(), b"x" * 300_000])
         shutil.rmtree(self.heads, ignore_errors=True)
         self.sign(ring.feed(0), "--first", first)
-        leaves = [leaf.decode() for leaf in leaves_of(self.must("read", ring.data))][first - 1:]
-        files = [self.kept(6), self.kept(12), self.heads / "checkpoint"]
+        leaves = [leaf.decode() for leaf in leaves_of(self.run_ok("read", ring.data))][first - 1:]
+        files = [self.head_file(6), self.head_file(12), self.heads / "checkpoint"]
         for sequence in range(first, 20):
-            files.append(self.desk / f"{sequence}.tlog-proof")
-            files[-1].write_bytes(self.must("prove", sequence, ring.data, "--heads", self.heads))
+            files.append(self.signer_folder / f"{sequence}.tlog-proof")
+            files[-1].write_bytes(self.run_ok("prove", sequence, ring.data, "--heads", self.heads))
         pairs = [(old, last - first + 1, head) for last, head in zip((6, 12, 19), files) for old in range(1, last - first + 2)]
         for old, size, head in pairs:
-            files.append(self.desk / f"{old} to {size}")
-            files[-1].write_bytes(self.must("prove", "--from", old, "--to", head, ring.feed(0), "--heads", self.heads))
-        listed = self.desk / "leaves.json"
+            files.append(self.signer_folder / f"{old} to {size}")
+            files[-1].write_bytes(self.run_ok("prove", "--from", old, "--to", head, ring.feed(0), "--heads", self.heads))
+        listed = self.signer_folder / "leaves.json"
         listed.write_text(json.dumps(leaves))
         done = self.go(self.public, listed, *files)
         self.assertEqual(done.stdout.splitlines(), [f"head {last - first + 1}" for last in (6, 12, 19)] +

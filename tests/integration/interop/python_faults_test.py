@@ -9,7 +9,7 @@ import unittest
 import anel
 import anel.aio
 from tests.support.harness import BINARIES
-from tests.support.ring import IMPATIENT, Ring, wait_until
+from tests.support.ring import FAST_FAILOVER, Ring, wait_until
 
 PAUSE = 0.01  # s between two bursts of a pusher
 BURST = 10
@@ -142,7 +142,7 @@ class UnderFaults(unittest.TestCase):
             self.assertIsNotNone(pusher.futures[-1].result().sequence)
 
     def test_no_message_is_lost_while_nodes_die_and_freeze(self):
-        with Ring(BINARIES, nodes=3, settings=IMPATIENT) as ring, Load(ring) as load:
+        with Ring(BINARIES, nodes=3, settings=FAST_FAILOVER) as ring, Load(ring) as load:
             ring.wait_healthy()
             load.wait_acks()
 

@@ -18,7 +18,7 @@ import zmq
 from tests.support.harness import BINARIES, REPOSITORY, SEED, TIMEOUT, wait_until
 from tests.support.library_readers import MICROSECOND, READERS, TextReader, anel
 from tests.support.ports import free_ports
-from tests.support.ring import IMPATIENT, Dealer, Ring
+from tests.support.ring import FAST_FAILOVER, Dealer, Ring
 
 PACKAGE = REPOSITORY / "client" / "python"
 EXAMPLE = REPOSITORY / "client" / "example"
@@ -202,7 +202,7 @@ class Errors(WithARing):
         self.assertEqual([reader.last_error for reader in readers], [None] * 3)
 
     def test_a_reader_goes_on_with_the_same_message_when_its_node_is_killed_or_frozen(self):
-        self.start(3, **IMPATIENT)
+        self.start(3, **FAST_FAILOVER)
         payloads = [b"%d " % number + b"x" * 10_000 for number in range(90)]  # several answers, cut within rounds
         self.push(*payloads)
         readers = self.readers()

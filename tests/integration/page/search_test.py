@@ -7,7 +7,7 @@ import pathlib
 import shutil
 
 from tests.support.process import main, skip_file, wait_until
-from tests.support.reading import KnownRing, ReadingTest, held_at_open, json_rows
+from tests.support.reading import SingleNodeRing, ReadingTest, blocked_open, json_rows
 
 if not shutil.which("chromium") or not importlib.util.find_spec("websocket"):
     skip_file("chromium or python3-websocket is not installed")
@@ -22,7 +22,7 @@ MARKUP = '<img src="/x" onerror="document.title=1"><b>bold</b> \u202e'.encode()
 class SearchView(ReadingTest):
     @classmethod
     def setUpClass(cls):
-        cls.ring = cls.enterClassContext(KnownRing("jsonl", http=True))
+        cls.ring = cls.enterClassContext(SingleNodeRing("jsonl", http=True))
         cls.ring.write([b"the oldest message"], "sshd")
         cls.ring.rotate()
         for order in range(60):
@@ -95,7 +95,7 @@ class SearchView(ReadingTest):
         self.assertRegex(self.texts("summary .text")[0], "^…x{59} needle y+…$")
 
     def test_a_period_in_a_link_is_in_utc_and_includes_its_last_minute(self):
-        time = json_rows(self.must("read", self.ring.data, "--json", "--count", 1))[0]["time"]
+        time = json_rows(self.run_ok("read", self.ring.data, "--json", "--count", 1))[0]["time"]
         minute = time[:16] + "Z"
         self.open(self.ring.search_url(text="oldest", since=minute, until=minute), "Found 1 message")
         self.assertEqual(self.browser.ask("location.href"), self.ring.search_url(text="oldest", since=minute, until=minute))
@@ -111,10 +111,10 @@ class SearchView(ReadingTest):
         self.open(self.ring.search_url(text="n"), "The newest 50")
         self.click("#download")
         wait_until((folder / "anel-search.jsonl").exists, "the file is saved")
-        self.assertEqual((folder / "anel-search.jsonl").read_bytes(), self.must("read", self.ring.data, "--json", "--grep", "n"))
+        self.assertEqual((folder / "anel-search.jsonl").read_bytes(), self.run_ok("read", self.ring.data, "--json", "--grep", "n"))
 
     def test_a_long_search_shows_its_progress_and_can_be_stopped_and_continued(self):
-        with held_at_open(self.ring.file(1)) as wait_until_opened:
+        with blocked_open(self.ring.file(1)) as wait_until_opened:
             self.open(self.ring.search_url(text="oldest"), "Searching: ")
             wait_until_opened()
             self.assertTrue(self.browser.ask("document.getElementById('progress').checkVisibility()"))
@@ -135,7 +135,7 @@ class SearchView(ReadingTest):
         self.look("search-phone-message")
 
     def test_two_rings_with_keys_stay_open_side_by_side_and_no_link_keeps_the_token(self):
-        rings = [self.enterContext(KnownRing("jsonl", http=True)) for _ in range(2)]
+        rings = [self.enterContext(SingleNodeRing("jsonl", http=True)) for _ in range(2)]
         for ring in rings:
             ring.write([b"hello"])
             ring.anel_key("new", "alice")

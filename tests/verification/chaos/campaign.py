@@ -11,7 +11,7 @@ import re
 import shutil
 import subprocess
 
-from tests.support.process import IMPATIENT, is_stopped, output_bytes, wait_until
+from tests.support.process import FAST_FAILOVER, is_stopped, output_bytes, wait_until
 from tests.support.ring import Node
 from tests.verification.chaos.history import Advised, Beside, Ended, Seen, Swapped, judge, rows_of
 from tests.verification.chaos.snapshot import empty
@@ -21,7 +21,7 @@ from tests.verification.chaos.observers import CursorReader, FeedReader, Library
 def settings_for(seed):
     """Of every two seeds one has an output that goes on in new files all the time."""
     rotation = {"ANEL_OUTPUT_BYTES": "2000", "ANEL_OUTPUT_SECONDS_MIN": "0"} if seed % 2 == 1 else {}
-    return IMPATIENT | rotation | {"ANEL_FORMAT": "jsonl", "ANEL_SEGMENT_BYTES": "65536"}
+    return FAST_FAILOVER | rotation | {"ANEL_FORMAT": "jsonl", "ANEL_SEGMENT_BYTES": "65536"}
 
 
 def folder_of(node):
@@ -82,7 +82,7 @@ class Campaign:
                 file.writelines(f"{event}\n" for event in self.events)
         assert self.ring.stop() == [0] * len(self.nodes), "a node did not leave well"
         for folder in set(map(folder_of, self.nodes)):
-            self.must("verify", folder)
+            self.run_ok("verify", folder)
         kinds = [type(event).__name__ for event in self.events]
         print("events: " + ", ".join(f"{kind} {kinds.count(kind)}" for kind in sorted(set(kinds))), flush=True)
 
@@ -118,7 +118,7 @@ class Campaign:
         self.events += [Seen(folder, output_of(folder)) for folder in folders]
 
     # --- what an operator does ----------------------------------------------------------------------
-    def must(self, *arguments):
+    def run_ok(self, *arguments):
         done = self.ring.anel(*arguments)
         assert done.returncode == 0, f"anel {' '.join(arguments)}: {done.stdout}{done.stderr}"
         return done.stdout
@@ -157,11 +157,11 @@ class Campaign:
         line = self.last_line(node, node in self.stale)
         assert node in self.stale, f"node {node.id} had no reason to end"
         if "Run anel verify" in line:
-            self.must("verify", folder_of(node))
+            self.run_ok("verify", folder_of(node))
         if not re.search("restart this node", line, re.IGNORECASE):
             self.give_up_folder(node, line)
             donor = next(one for one in self.nodes if one not in self.stale)
-            self.must("backup", folder_of(donor), folder_of(node))
+            self.run_ok("backup", folder_of(donor), folder_of(node))
             self.swapped(folder_of(node))
         node.start()
 
@@ -176,7 +176,7 @@ class Campaign:
         kept = shutil.move(folder, self.new_name("kept"))
         os.mkdir(folder)
         options = re.search(r"anel read \S+( --sequence \S+)?", line)
-        shown = self.must("read", kept, "--json", *(options and options[1] or "").split())
+        shown = self.run_ok("read", kept, "--json", *(options and options[1] or "").split())
         self.events.append(Advised(folder, output_of(kept), [row["sequence"] for row in rows_of(shown)]))
         return kept
 
@@ -224,7 +224,7 @@ class Campaign:
     # --- faults of all rings ------------------------------------------------------------------------
     def backup(self):
         self.backups.append(self.new_name("backup"))
-        self.must("backup", folder_of(self.chance.choice(self.nodes)), self.backups[-1])
+        self.run_ok("backup", folder_of(self.chance.choice(self.nodes)), self.backups[-1])
 
     def some_backup(self):
         if not self.backups:

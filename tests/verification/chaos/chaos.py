@@ -14,7 +14,7 @@ import random
 import sys
 import time
 
-from tests.support.process import BINARIES, IMPATIENT, TIMEOUT, Ring, TimedOut, output_bytes, wait_until
+from tests.support.process import BINARIES, FAST_FAILOVER, TIMEOUT, Ring, TimedOut, output_bytes, wait_until
 from tests.support.status_judge import StatusJudge
 from tests.verification.chaos.clients import AckTimes, TextClient, WireClient
 from tests.verification.chaos.containers import ContainerRing
@@ -26,7 +26,7 @@ from tests.verification.chaos.plan import CONTAINERS, NODES, PROCESSES, Plan
 from tests.verification.chaos.senders import Sender
 
 # Small pieces, so that rotations, checkpoints and trimming happen all the time.
-SETTINGS = IMPATIENT | {"ANEL_SEGMENT_BYTES": "262144", "ANEL_LINGER_MS": "0"}
+SETTINGS = FAST_FAILOVER | {"ANEL_SEGMENT_BYTES": "262144", "ANEL_LINGER_MS": "0"}
 # Of every two seeds one has an output that goes on in new files all the time; in containers each has (compose/chaos.yml).
 ROTATION = {"ANEL_OUTPUT_BYTES": "131072", "ANEL_OUTPUT_SECONDS_MIN": "0"}
 MESSAGES_PER_S = 40     # at least, of all clients

@@ -87,6 +87,7 @@ class ContainerNode:
 class ContainerRing(Ring):
     def __init__(self, binaries, project, folder, nodes):
         self.binaries = os.path.abspath(binaries)
+        self.host = "127.0.0.1"
         self.folder = folder
         self.data = os.path.join(folder, "shared_data")
         self.context = zmq.Context()

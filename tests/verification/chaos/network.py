@@ -8,7 +8,7 @@ and veth are needed, no firewall.
 import pathlib
 import subprocess
 
-from tests.support.process import IMPATIENT, Ring, enter_namespaces, skip_file
+from tests.support.process import FAST_FAILOVER, Ring, enter_namespaces, skip_file
 
 NOBODY = "02:00:00:00:00:ff"
 NODES_MAX = 5
@@ -68,7 +68,7 @@ def outer(node):
 
 
 class NetworkRing(Ring):
-    DEFAULTS = IMPATIENT
+    DEFAULTS = FAST_FAILOVER
     LINK_PORTS = (23000, 23063)
 
     def __init__(self, binaries, nodes=5, folder=None, settings=None):

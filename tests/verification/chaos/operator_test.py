@@ -67,7 +67,7 @@ class OneFolder(Campaign):
         old = shutil.move(self.data, self.new_name("old"))
         self.snapshot = None  # it is of the old folder
         self.copy(backup, self.data)
-        self.must("repair", "--adopt", self.data)
+        self.run_ok("repair", "--adopt", self.data)
         self.went_back(is_adopted=True)
         self.ring.start()
         return old

@@ -78,7 +78,7 @@ class Partition(unittest.TestCase):
         change()
         settled = False
         while True:
-            load.look()
+            load.raise_errors()
             now, count = time.monotonic(), sum(pusher.acked for pusher in load.pushers)
             if count > acked:
                 longest, last, acked = max(longest, now - last), now, count

@@ -2,7 +2,7 @@
 
 import unittest
 
-from tests.support.status_judge import Sample, find_lie
+from tests.support.status_judge import Sample, find_wrong_status
 
 
 def first_lie(**overrides):
@@ -11,7 +11,7 @@ def first_lie(**overrides):
     for second in range(100):
         usual = Sample(second, True, second, second, {"feed": second}, 0)
         samples.append(usual._replace(**{field: at(second) for field, at in overrides.items()}))
-        if lie := find_lie(samples):
+        if lie := find_wrong_status(samples):
             return second, lie
     return None
 
