@@ -1,4 +1,4 @@
-"""Compiles C++ files one by one, and runs clang-tidy on those of the product.
+"""Compiles each C++ file separately, and runs clang-tidy on the product's sources.
 
 The usual build compiles neighbouring files together, with precompiled headers, so it hides missing includes.
 

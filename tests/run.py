@@ -1,4 +1,4 @@
-"""Builds and runs the tests of a tier, and says what came of them. docs/internals/TESTING.md has more.
+"""Builds and runs the tests of a tier, and reports the results. See docs/internals/TESTING.md.
 
   ./dev test            everything that proves the ring on one machine
   ./dev test full       that, each real part once, lint, and the unit tests and hostile input with sanitizers

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# The four steps of docs/reference/audit.md on a real Docker engine, with the commands as they stand on the page.
+# Runs the four steps of docs/reference/audit.md in Docker, using the exact commands from that page.
 #
 #   audit_test.sh BIN_DIR    the programs of BIN_DIR put into the image
 #

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Reads an output.txt of the compose demo and says whether it is what docs promise, byte for byte.
+"""Checks byte for byte that the output.txt of the Compose demo has the documented format and contents.
 
 Shares no code with the writer, on purpose: the format is spelled out here a second time.
 Exit code 0 and one line of figures when all is well; 1 and one line for each finding otherwise.

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""A checker that finds nothing is worth nothing: each thing it has to find, shown to it once."""
+"""Tests that check_output.py detects each kind of error that it is meant to find."""
 
 import unittest
 from types import SimpleNamespace

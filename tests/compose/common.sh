@@ -1,5 +1,6 @@
 # shellcheck shell=bash
-# Sourced by the tests of the compose files: an image of this tree's programs, projects of our own, and their end.
+# Helpers for the Compose tests. They build an image from this tree, start isolated Compose projects, and clean up
+# afterwards.
 #
 # Sets $stage (a folder, removed at the end), $project, and the variables of the compose files, so that several tests
 # fit on one machine: no fixed ports, a user that nobody is.

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# The demo in containers, from `up` to `up` again: healthy nodes, a right output.txt with the right owner, a stop
-# within seconds with exit code 0, and a file that is continued.
+# Starts, stops and restarts the Compose demo. The nodes must become healthy, write a correct output.txt with the right
+# owner, stop within seconds with exit code 0, and append to the same file after the restart.
 #
 #   demo_test.sh BIN_DIR               the programs of BIN_DIR put into the image (target `prebuilt`)
 #   demo_test.sh --from-sources        the image as people build it (target `runtime`)

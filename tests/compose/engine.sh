@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# Sourced by `dev` and by the tests with containers: a Docker engine that answers, and the base image in it.
+# Starts the Docker daemon if necessary, and provides the base image. Sourced by `dev` and by the container tests.
 #
 #   engine_start     uses the engine that answers; as root, installs and starts one if none does. 77: no Docker engine.
 #                    The base image is that of $ANEL_DEBIAN, or else of the release that compose/Dockerfile names.

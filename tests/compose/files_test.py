@@ -1,4 +1,4 @@
-"""What the files of compose/ must say, read without a Docker engine. Needs python3-yaml."""
+"""Static checks of the files in compose/, which run without Docker. Needs python3-yaml."""
 
 import re
 import unittest

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Runs a command with Docker as a new machine has it: today's Compose and buildx, and a Docker engine with an empty containerd
-# image store. Debian's stable releases have none of them.
+# Runs a command with the latest Docker: current Compose and buildx, and a daemon with an empty containerd image store.
+# Debian's stable releases ship none of these.
 #
 #   latest_docker.sh [--classic-store] [--share] COMMAND...
 #

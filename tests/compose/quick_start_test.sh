@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
-# The first command of the README as people type it, with no setting and an empty image store: in a clone on this
-# machine's disk, and in one that is shared as a desktop shares it. Between the two it follows docs/start/ASSIGNMENT.md. The image
-# has the programs of the Debian package. Run it through latest_docker.sh.
+# Runs the README's first command with default settings and an empty image store, first in a local clone and then in a
+# folder shared as Docker Desktop shares it. In between, it follows docs/start/ASSIGNMENT.md. The image contains the
+# programs from the Debian package. Run this script through latest_docker.sh.
 #
 #   quick_start_test.sh BIN_DIR | --from-sources
 set -euo pipefail

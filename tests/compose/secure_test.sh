@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# compose/docker-compose.secure.yml on a real Docker engine: clients with keys write as ever, each kind of stranger is refused, counted
-# and logged, and no container may do more than it needs.
+# Tests compose/docker-compose.secure.yml in Docker. Clients with keys can write, unauthorized clients are rejected, counted
+# and logged, and no container has more privileges than it needs.
 #
 #   secure_test.sh BIN_DIR    the programs of BIN_DIR put into the image, and used by the strangers
 #

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# The ways to share a ring's output (docs/reference/containers.md), each on a real Docker engine: readers of a named volume and without it,
-# two rings and a reader of both, rotated files made into rows, and what a node says of a folder that it may not write.
+# Tests the ways of sharing a ring's output in docs/reference/containers.md: reading with and without a named volume,
+# reading from two rings, and exporting rotated files. It also checks the error for an unwritable data folder.
 #
 #   share_test.sh BIN_DIR    the programs of BIN_DIR put into the image
 #

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Lines from containers, on a real Docker engine: the sidecars of compose/share/sidecars.yml, and the recipes for `docker logs`.
+# Tests log collection from containers: the sidecars in compose/share/sidecars.yml, and the recipes for `docker logs`.
 #
 #   sidecars_test.sh BIN_DIR    the programs of BIN_DIR put into the image
 #

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# compose/three-machines.yml on a real Docker engine: three NATS servers and three nodes, of which one of each is killed. All folders
-# have the same output in the end.
+# Runs compose/three-machines.yml in Docker, and kills one of the three NATS servers and one of the three nodes. All data
+# folders must end up with the same output.
 #
 #   three_machines_test.sh BIN_DIR    the programs of BIN_DIR put into the image
 #

@@ -1,6 +1,6 @@
-"""Whole machines lose their network or their power, their disks hang, their nodes and servers are killed and frozen.
-Servers are cut off from their peers, disks turn slow or fail, and the clock steps back.
-ANEL_TURNS: how many faults (8), ANEL_SEED. Only root can make the machines (machines.py)."""
+"""Injects random faults into a ring on three machines: network and power failures, killed and frozen processes,
+partitioned NATS servers, slow, hung or failing disks, and a clock that jumps back. ANEL_TURNS sets the number of faults
+(default 8), and ANEL_SEED the seed. Needs root (see machines.py)."""
 
 import contextlib
 import unittest

@@ -1,4 +1,4 @@
-"""Three NATS servers on loopback, and a ring whose nodes have nothing else in common: each has a folder of its own."""
+"""Runs three NATS servers on loopback, and a ring in which each node has its own data folder."""
 
 import json
 import os

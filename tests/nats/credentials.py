@@ -1,4 +1,4 @@
-"""Certificates, nkeys and JWTs for NATS servers and their clients, made with the program openssl."""
+"""Generates certificates, nkeys and JWTs for NATS servers and their clients, using openssl."""
 
 import base64
 import binascii

@@ -1,4 +1,4 @@
-"""On three machines a client's cursor is good at each of them, and it is told when all servers and folders go back."""
+"""A cursor is valid on all three machines, and clients are told when all servers and data folders have been rolled back."""
 
 import os
 import shutil

@@ -1,4 +1,4 @@
-"""A damaged replica recovers from the stream, or from another machine's replica, as its hints say."""
+"""A damaged replica can be recovered from the NATS stream or from another machine's replica by following the error's hint."""
 
 import pathlib
 

@@ -1,4 +1,4 @@
-"""Machines with a disk of their own for their node and their NATS server. A power cut takes all that was not synced.
+"""Gives each machine its own disk for its node and its NATS server. A simulated power cut discards all unsynced writes.
 
 Each disk is an ext4 in a file. A cut kills both processes and shuts the file system down without writing its journal.
 By the boot id of its machine a node sees that there was a cut, so each machine has one of its own. Only root can do all

@@ -1,4 +1,4 @@
-"""What an operator is told about one machine's errors, and that the hint works. Only root can make the small disks."""
+"""Errors on one machine are reported to the operator, and following the hint fixes them. Needs root to mount small disks."""
 
 import json
 import os

@@ -1,4 +1,4 @@
-"""A ring on three machines, and the NATS cluster that stores its ledger: either may lose members, and no message is lost."""
+"""A ring on three machines loses no message when its nodes or its NATS servers fail."""
 
 import glob
 import os

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
-# fetch.sh [torchwood]: gets the nats-server that the tests are made for, or the witness, and prints where it is. Debian's
-# stable releases have ones that are too old, so the program is taken out of a package of testing or unstable, which runs on
-# them as it is. Once neither has that version, it takes their newest and says so. Exit code 77: none can be had.
+# fetch.sh [torchwood]: downloads the pinned nats-server, or the torchwood witness, and prints its path. The versions in
+# Debian stable are too old, so the binary is extracted from the package in testing or unstable. If neither has the pinned
+# version, the script warns and uses the newest one. It exits with 77 if no package is available.
 set -euo pipefail
 folder=$(readlink -f "$(dirname "${BASH_SOURCE[0]}")/../..")/build/nats
 package=${1:-nats-server}

@@ -1,4 +1,5 @@
-"""A server or a disk is unwell, but not dead. The ring goes on if it can, the status names the cause, and its hint works."""
+"""Gray failures, where a server or disk is degraded but still up. The ring keeps working if it can, the status reports
+the cause, and following its hint fixes the problem."""
 
 import json
 import os

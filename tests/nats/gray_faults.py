@@ -1,4 +1,4 @@
-"""Faults that leave a server or a machine running, but unwell. All but the clock need root."""
+"""Injects faults that degrade a server or a machine without stopping it. All except the clock fault need root."""
 
 import contextlib
 import os

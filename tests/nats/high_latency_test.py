@@ -1,4 +1,5 @@
-"""A node whose server is far away: the round trip is longer than the usual timeouts of a login, a request and an append."""
+"""A node works with a distant NATS server, even if the round-trip time exceeds the default login, request and append
+timeouts."""
 
 import unittest
 

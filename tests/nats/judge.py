@@ -1,4 +1,4 @@
-"""How each test of a ring on several machines ends, and the faults of a campaign."""
+"""The final checks shared by all tests of a ring on several machines, and the fault loop of the random campaigns."""
 
 import os
 import random

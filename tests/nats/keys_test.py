@@ -1,4 +1,4 @@
-"""Keys of a ring on three machines: one command on any machine is enough, and no machine serves a stranger."""
+"""Client keys on three machines: a key command on any machine applies to all, and no machine serves an unauthorized client."""
 
 import os
 import pathlib

@@ -1,5 +1,5 @@
-"""Three machines that are network namespaces of this one, each with a NATS server and a node. On the wires between them
-packets take their time. The program itself, with its clients, is on a fourth machine.
+"""Simulates three machines with network namespaces, each running a NATS server and a node. The network between them has a
+configurable delay. The test and its clients run on a fourth machine.
 
     enter_machines()
     with MachineRing(BINARIES, ping_ms=4) as ring:

@@ -1,4 +1,5 @@
-"""An operator works on a ring on three machines, which has moved there from one folder (verification/chaos/campaign.py).
+"""Runs random operator actions on a ring that was migrated from one folder to three machines (see
+verification/chaos/campaign.py).
 
 ANEL_TURNS: so many faults (13: each kind once) in an order from ANEL_SEED.
 """

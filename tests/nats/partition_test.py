@@ -1,4 +1,4 @@
-"""A machine is cut off the network and comes back. Only root can make the machines (machines.py)."""
+"""A machine is disconnected from the network and later reconnects. Needs root (see machines.py)."""
 
 import unittest
 

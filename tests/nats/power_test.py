@@ -1,4 +1,5 @@
-"""Power cuts of one, two and three whole machines (disks.py). ANEL_TURNS: how many cuts (3), ANEL_SEED."""
+"""Cuts the power to one, two or all three machines (see disks.py). ANEL_TURNS sets the number of cuts (default 3), and
+ANEL_SEED the seed."""
 
 import os
 import random

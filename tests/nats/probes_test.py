@@ -1,4 +1,4 @@
-"""What the probes of compose/kubernetes.yml rely on."""
+"""Tests the health endpoints that the Kubernetes liveness and readiness probes rely on."""
 
 import unittest
 

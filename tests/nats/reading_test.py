@@ -1,4 +1,4 @@
-"""Readers of a ring on three machines: each machine gives the same messages, exactly, under the same cursors."""
+"""In a ring on three machines, every machine returns exactly the same messages and cursors."""
 
 import os
 

@@ -1,4 +1,4 @@
-"""Retention and named readers on three machines: each folder has its own names, and removes its own files."""
+"""Retention and named readers on three machines: each data folder stores its own readers' cursors and deletes its own files."""
 
 import os
 import pathlib

@@ -1,4 +1,4 @@
-"""Servers of NATS as companies run them: with logins, TLS, permissions and limits, and with settings that change."""
+"""Tests NATS servers with production settings: authentication, TLS, permissions, limits, and configuration reloads."""
 
 import json
 import os

@@ -1,4 +1,4 @@
-"""Signed heads of a ring on several machines."""
+"""Tests signed tree heads for a ring on several machines."""
 
 import os
 

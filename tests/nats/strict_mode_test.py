@@ -1,4 +1,4 @@
-"""The strict ring takes no shortcut on NATS either."""
+"""A ring in strict mode uses none of the token-passing optimizations when its ledger is on NATS."""
 
 import unittest
 

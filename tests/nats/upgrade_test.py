@@ -1,5 +1,5 @@
-"""From nats-server 2.10, which Debian 13 has, to the version that Anel asks for:
-docs/reference/machines.md, "Upgrading the servers"."""
+"""Upgrades nats-server from Debian 13's version 2.10 to the version that Anel requires, following "Upgrading the servers"
+in docs/reference/machines.md."""
 
 import base64
 import os

@@ -1,4 +1,4 @@
-"""Clients of every kind that come over IPv4 and over IPv6."""
+"""Every kind of client can connect over both IPv4 and IPv6."""
 
 import socket
 import unittest

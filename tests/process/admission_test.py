@@ -1,4 +1,4 @@
-"""Whom a node serves: clients with certificates of pyzmq in `.anel/clients`, and nobody else once there is one."""
+"""Once `.anel/clients` contains a pyzmq certificate, a node serves only clients whose certificate is in that folder."""
 
 import os
 import shutil

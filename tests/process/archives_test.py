@@ -1,5 +1,5 @@
-"""ANEL_COMPRESS=zstd: archives give the exact bytes to zstdcat, and every command works through them, also through those
-that somebody made or unpacked by hand."""
+"""With ANEL_COMPRESS=zstd, archives decompress to the original bytes and every command can read them. This includes files
+that were compressed or decompressed by hand."""
 
 import os
 import pathlib

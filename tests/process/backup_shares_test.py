@@ -1,4 +1,5 @@
-"""Updates of a backup on file systems that keep removed files while they are open, or cache a size for each hard link."""
+"""Tests backup updates on file systems that keep deleted files while they are open, or cache a separate size for each
+hard link."""
 
 import subprocess
 

@@ -1,4 +1,4 @@
-"""`anel backup --update` beside a real ring. unit.ledger.backup_updates cuts the power at each of its steps.
+"""Tests `anel backup --update` on a running ring. Power cuts at each step are covered by unit.ledger.backup_updates.
 
 With a folder in ANEL_PREVIOUS, the `anel` in there restores the updates that were killed: that of an earlier release.
 """

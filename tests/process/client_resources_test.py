@@ -1,4 +1,4 @@
-"""Clients never make things worse: they lock nobody out, block no event loop, and use few descriptors."""
+"""The client libraries do not lock out other clients, block an event loop, or use too many file descriptors."""
 
 import asyncio
 import os

@@ -1,4 +1,5 @@
-"""Client failures: nodes that go while a batch is under way, two processes with one client id, too many sessions."""
+"""Tests client failures: a node that stops while a batch is in flight, two processes with the same client id, and too
+many sessions."""
 
 import json
 import os

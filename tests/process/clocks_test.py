@@ -1,4 +1,4 @@
-"""Nodes whose wall clocks are wrong by a year, or pass weeks in a moment. libfaketime sets them."""
+"""Uses libfaketime to test nodes whose wall clocks are off by a year or jump ahead by weeks."""
 
 import glob
 import os

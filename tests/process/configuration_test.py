@@ -1,4 +1,5 @@
-"""What a node refuses to start with: the exit code, and one line that says what, and what is allowed."""
+"""A node with an invalid configuration exits with the documented code, and prints one line that names the setting and its
+valid values."""
 
 import os
 import signal

@@ -1,4 +1,4 @@
-"""A node, gateway or forwarder that ends in a way that a test did not ask for fails that test, although the ring goes on."""
+"""An unexpected exit of a node, gateway or forwarder fails the test, even though the ring keeps running."""
 
 import contextlib
 import io

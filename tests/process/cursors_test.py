@@ -1,4 +1,5 @@
-"""Clients and producers show what they last knew. They stay with their ring, and are told what a restore has taken."""
+"""Clients and producers present their last cursor, so they can detect a different ring, or messages that were lost in a
+restore."""
 
 import json
 import os

@@ -1,4 +1,4 @@
-"""System calls find no space or fail: nothing acked is lost, and a node that cannot go on says why.
+"""When system calls fail or run out of space, no acknowledged message is lost, and a node that must stop reports why.
 
 The simulator and the unit tests of the ledger let every call fail. Here a real node shows each exit code once.
 """

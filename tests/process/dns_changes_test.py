@@ -1,4 +1,4 @@
-"""Nodes whose names go on to other addresses while clients use them, as the names of containers that are made anew do.
+"""Clients keep working when a node's host name resolves to a new address, as happens when a container is recreated.
 
 The names stand in an /etc/hosts that nobody but this test sees, so only root can run it.
 """

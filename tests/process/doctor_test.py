@@ -1,4 +1,4 @@
-"""`anel doctor`: what it says before a node is started, beside a ring that runs, and when something is in the way."""
+"""Tests the output of `anel doctor` before a node starts, next to a running ring, and when something prevents a start."""
 
 import json
 import os

@@ -1,4 +1,4 @@
-"""A run of files with their heads is evidence without the ledger: `anel export --heads`, and what accepts its result."""
+"""`anel export --heads` exports a range of files with their signed heads, which can be verified without the ledger."""
 
 import pathlib
 import re

@@ -1,4 +1,4 @@
-"""`anel export`: rotated files of the output become rows, while it tails, however often it is killed."""
+"""`anel export` converts rotated files to rows while tailing the ledger, however often it is killed."""
 
 import json
 import os

@@ -1,5 +1,5 @@
-"""Outside hands: files of a ledger that are removed, cut, edited, exchanged or copied, while a ring runs and between
-runs. Each is noticed and named with the way out, and that way leads out."""
+"""Ledger files are deleted, truncated, edited, swapped or copied, both while the ring runs and while it is stopped. Each
+change must be detected and reported with recovery steps that work."""
 
 import json
 import os

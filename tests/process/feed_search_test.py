@@ -1,4 +1,4 @@
-"""Nodes search for the readers of their feeds: what crosses the network, who may search, and who has to wait."""
+"""Tests server-side search through a feed: how much data is transferred, who may search, and how searches are queued."""
 
 import contextlib
 import os

@@ -1,4 +1,4 @@
-"""Readers without the volume: each gets every message, once and in order, whatever it and the nodes do."""
+"""Readers of a feed receive every message once and in order, despite failures of the reader or the nodes."""
 
 import asyncio
 import contextlib

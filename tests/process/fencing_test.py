@@ -1,4 +1,5 @@
-"""A node is stopped at an exact point; the ring goes on without it; it wakes up later and does no harm.
+"""A node is paused at a specific fail point and the ring continues without it. When it resumes, it must not corrupt the
+ledger.
 
 The simulator freezes the same code before every call. This shows it with a real signal.
 """

@@ -1,4 +1,4 @@
-"""What a newcomer meets: commands find the ring, their advice works, and no mistake is met with silence."""
+"""Tests a new user's experience: commands find the ring, their hints work, and every mistake produces an error message."""
 
 import itertools
 import os

@@ -1,4 +1,5 @@
-"""`anel send --follow` writes each line of a log once, across rotations and restarts, and says when it cannot know.
+"""`anel send --follow` sends each line of a log file once, across rotations and restarts, and reports when it cannot
+guarantee that.
 
 What writers do to their files is in tests/unit/follow. Here are signals, rights, links, limits and the ring.
 """

@@ -1,4 +1,5 @@
-"""Messages for other programs: `--parse-json` gives rows that jq can query, and `--exec` forwards without loss."""
+"""Tests passing messages to other programs: `--parse-json` prints rows that jq can query, and `--exec` forwards without
+loss."""
 
 import datetime
 import http.server

@@ -1,4 +1,4 @@
-"""Real file systems that fill up: nothing acked is lost, and all goes on when there is space. Needs root."""
+"""When a real file system fills up, no acknowledged message is lost, and the ring resumes once space is freed. Needs root."""
 
 import glob
 import os

@@ -1,5 +1,5 @@
-"""No reader leaves a message out in silence. It says in one line which sequences it cannot give and how to go on, and
-ends with 1. The index, by which it finds them, belongs to backup, verify and repair."""
+"""A reader never skips messages silently. It reports which sequences it cannot read and how to continue, and exits with
+1. This file also tests how backup, verify and repair handle the index."""
 
 import json
 import os

@@ -1,4 +1,4 @@
-"""The guide's curl command and Go program post with TLS and a token, while nodes and the gateway are killed."""
+"""The curl command and the Go program from the HTTP guide post with TLS and a token, while nodes and the gateway are killed."""
 
 import collections
 import json

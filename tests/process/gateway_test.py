@@ -1,4 +1,4 @@
-"""`anel gateway` answers 200 only for what is durable, writes nothing of a bad request, and is closed by default."""
+"""`anel gateway` returns 200 only once the data is durable, stores no part of an invalid request, and has secure defaults."""
 
 import base64
 import concurrent.futures

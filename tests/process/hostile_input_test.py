@@ -1,4 +1,4 @@
-"""Random bytes, malformed and oversized messages, readers that do not read: the ring goes on."""
+"""The ring keeps working despite random bytes, malformed or oversized messages, and readers that never read."""
 
 import contextlib
 import os

@@ -1,4 +1,4 @@
-"""What a node answers over HTTP: health, status, metrics, and the pictures behind the status page."""
+"""Tests a node's HTTP endpoints: health, status, metrics, and the data for the status page."""
 
 import contextlib
 import functools

@@ -1,5 +1,4 @@
-"""The journal of a ring that runs for long: within one epoch it stays as short as its limits say, and so does what a node
-has to read that starts again."""
+"""In a long-running ring, the journal stays within its size limits, and so does the amount that a node must read on restart."""
 
 import os
 import time

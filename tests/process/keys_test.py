@@ -1,4 +1,4 @@
-"""Clients with keys on a real ring: given and taken away while it runs."""
+"""Tests adding and revoking client keys while the ring is running."""
 
 import contextlib
 import os

@@ -1,4 +1,4 @@
-"""Megabytes that each need an escape do not hold up the token, and stand in the output as they came."""
+"""Large messages in which every byte needs escaping do not delay the token, and are stored correctly."""
 
 import ctypes
 import mmap

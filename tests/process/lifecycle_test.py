@@ -1,4 +1,4 @@
-"""Nodes start, die, leave and come back; what was acked stands in the file."""
+"""Nodes start, crash, leave and rejoin, and every acknowledged message ends up in the output."""
 
 import os
 import signal

@@ -1,4 +1,5 @@
-"""Real volumes that lose their page cache without a reboot: every acked message stays, and nodes start. Needs root."""
+"""When a volume loses its page cache without a reboot, no acknowledged message is lost and the nodes can restart. Needs
+root."""
 
 import contextlib
 import fcntl

@@ -1,4 +1,4 @@
-"""`anel mirror`: the copy has the files of the output byte for byte, whatever happens to the mirror, the copy or the ledger."""
+"""`anel mirror` keeps a byte-for-byte copy of the output files, despite failures of the mirror, the copy or the ledger."""
 
 import contextlib
 import os

@@ -1,4 +1,5 @@
-"""Named readers and `anel prune`: the folder stores the committed cursor, retention waits for it, status shows it."""
+"""Tests named readers and `anel prune`. The data folder stores each committed cursor, retention respects it, and the
+status shows it."""
 
 import json
 import os

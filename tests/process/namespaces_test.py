@@ -1,4 +1,4 @@
-"""Nodes in what containers are made of: a network, mounts or process numbers of their own. Only root can run it."""
+"""Runs nodes in their own network, mount or PID namespaces, as containers do. Needs root."""
 
 import os
 import pathlib

@@ -1,4 +1,4 @@
-"""Nodes on a machine that has no IPv6, and two addresses of IPv4. Only root can make it."""
+"""Runs nodes on a machine that has two IPv4 addresses and no IPv6. Needs root."""
 
 import subprocess
 import unittest

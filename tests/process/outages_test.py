@@ -1,4 +1,4 @@
-"""Clients and readers of every kind are served again within seconds of the end of an outage, and nothing is lost or doubled."""
+"""All kinds of clients and readers recover within seconds after an outage, and no message is lost or duplicated."""
 
 import contextlib
 import ctypes

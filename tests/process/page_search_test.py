@@ -1,4 +1,4 @@
-"""The node's side of the search view: it finds what `anel read` finds, and only for those who may read."""
+"""Tests the search endpoint of the status page. It returns the same results as `anel read`, and only to authorized readers."""
 
 import concurrent.futures
 import datetime

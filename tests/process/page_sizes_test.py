@@ -1,4 +1,4 @@
-"""Kernels for arm64 have pages of 4, 16 or 64 KiB. This imitates the larger ones; kernels/arm64_test.py boots a real one."""
+"""Simulates the 16 KiB and 64 KiB memory pages of some arm64 kernels. kernels/arm64_test.py boots a real arm64 kernel."""
 
 import os
 

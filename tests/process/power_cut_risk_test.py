@@ -1,4 +1,5 @@
-"""On a file system that a power cut would harm a node runs, and it, the doctor and the status say so. Only root can make one."""
+"""On a file system that is unsafe in a power cut, a node still runs, but its log, `anel doctor` and the status all warn.
+Needs root."""
 
 import pathlib
 import re

@@ -1,4 +1,5 @@
-"""Root does nothing for a data folder's owner that this user could not do, and ships no file for the writer of a log."""
+"""Neither the owner of a data folder nor the writer of a log file can trick a command that runs as root into accessing
+other files."""
 
 import ctypes
 import os

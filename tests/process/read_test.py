@@ -1,4 +1,5 @@
-"""The options of `anel read` and `anel watch`, and what scripts need of them. Folder and feed give the same."""
+"""Tests the options of `anel read` and `anel watch`, and their use in scripts. A data folder and a feed must give the
+same results."""
 
 import datetime
 import json

@@ -1,4 +1,4 @@
-"""The Python reader's filters give what `anel read` gives, and ANEL_FEEDS names the feeds."""
+"""The Python reader's filters return the same messages as `anel read`, and ANEL_FEEDS selects the feeds."""
 
 import asyncio
 import os

@@ -1,4 +1,4 @@
-"""What a reader of the data folder can lock or hold open has no effect on the ring, or the status names it."""
+"""A reader of the data folder cannot block the ring by locking or opening files. Where it can, the status reports it."""
 
 import fcntl
 import os

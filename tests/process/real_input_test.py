@@ -1,4 +1,4 @@
-"""Real text, split over five clients at five nodes: each line once, in each client's order."""
+"""Five clients send real text to five nodes. Each line must be stored once, in its client's order."""
 
 import os
 import re

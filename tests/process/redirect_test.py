@@ -1,4 +1,5 @@
-"""Clients of both libraries redirect to the holder, and only clients that listen for `nodes` are told of it."""
+"""The C++ and Python clients redirect to the token holder. Only clients that ask for `nodes` messages are told which node
+that is."""
 
 import collections
 import itertools

@@ -1,5 +1,4 @@
-"""A rotated file that goes away is a removed file, whenever it goes and whoever is reading. One that is put back is
-served again."""
+"""Deleting a rotated file is safe at any time, even while it is being read. If the file is restored, it is served again."""
 
 import os
 import pathlib

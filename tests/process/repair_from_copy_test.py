@@ -1,4 +1,5 @@
-"""`anel repair --from` heals old text and indexes, exactly as `anel verify` advises. unit.ledger races it with retention."""
+"""`anel repair --from` restores damaged output files and indexes from a copy, as `anel verify` suggests. Races with
+retention are covered by unit.ledger."""
 
 import json
 import os

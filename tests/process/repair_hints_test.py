@@ -1,4 +1,4 @@
-"""Damages each kind of file in a data folder and in a backup, and then does what Anel advises.
+"""Damages each kind of file in a data folder and in a backup, and checks that following Anel's hint repairs it.
 
 ANEL_SAMPLE=N tries every N-th case, and ANEL_TURNS sets how many random bits of each file are flipped.
 """

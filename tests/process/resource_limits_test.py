@@ -1,4 +1,4 @@
-"""The memory and the connections of a node are bounded, whatever its clients do, and it serves the others meanwhile."""
+"""A node's memory use and connection count stay bounded under attack, and it keeps serving well-behaved clients."""
 
 import concurrent.futures
 import contextlib

@@ -1,4 +1,4 @@
-"""The whole ring is killed, again and again, and clients resend all they ever sent: each message stands once."""
+"""The whole ring is killed repeatedly while clients resend all their messages. Each message must be stored exactly once."""
 
 import unittest
 

@@ -1,4 +1,4 @@
-"""`anel restore` onto a disk that is too small, and into the package's folder. Needs root."""
+"""Tests `anel restore` onto a disk that is too small, and into the Debian package's data folder. Needs root."""
 
 import os
 import pathlib

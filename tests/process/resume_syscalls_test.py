@@ -1,4 +1,4 @@
-"""The system calls of `anel send --follow`, under strace: it is killed at each step, and syncs before it pushes."""
+"""Uses strace to kill `anel send --follow` at each system call, and to check that it syncs its state before it pushes."""
 
 import itertools
 import os

@@ -1,4 +1,4 @@
-"""`anel send --resume` writes each line of its source once, and refuses where it would have to guess."""
+"""`anel send --resume` sends each line of its source once, and refuses to continue if it cannot tell where it stopped."""
 
 import gzip
 import json

@@ -1,4 +1,4 @@
-"""Retention on a small file system of its own, under load. Only root can mount one."""
+"""Tests retention under load on a small file system. Needs root to mount it."""
 
 import glob
 import os

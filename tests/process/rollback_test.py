@@ -1,4 +1,4 @@
-"""One shared folder is put back under a node that sleeps, and a ring that only restarts keeps a short journal."""
+"""Rolls back a shared data folder while a node is paused. Also checks that repeated restarts do not grow the journal."""
 
 import os
 import shutil

@@ -1,4 +1,4 @@
-"""A file of the output ends with its period, also on a quiet ring, and when `anel rotate` asks for it."""
+"""The output is rotated at the end of each period, even if the ring is idle, and whenever `anel rotate` is run."""
 
 import glob
 import os

@@ -1,5 +1,5 @@
-"""The output goes on in new files while nodes are killed, frozen at exact points, and come back: readers by name and by
-feed get each byte once."""
+"""The output is rotated while nodes are killed, paused at fail points and restarted. Readers of the files and of the feed
+must receive each byte once."""
 
 import glob
 import itertools

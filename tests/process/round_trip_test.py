@@ -1,4 +1,4 @@
-"""What goes into a ring comes out the same, byte for byte, by every way and in both formats."""
+"""Messages come back byte for byte as they were sent, through every read path and in both output formats."""
 
 from tests.support.process import BINARIES, Ring, main
 from tests.support.reading import FORMATS, SingleNodeRing, json_rows

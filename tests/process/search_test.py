@@ -1,4 +1,5 @@
-"""The filters of `anel read` give what a full scan gives, in a folder and through a feed, whatever state the word indexes are in."""
+"""The filters of `anel read` return the same results as a full scan, from a folder or a feed, even with missing or
+damaged word indexes."""
 
 import contextlib
 import ctypes

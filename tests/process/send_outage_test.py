@@ -1,4 +1,4 @@
-"""`program | anel send -` outlasts an outage, and gives up only after the program has closed the pipe."""
+"""`program | anel send -` survives an outage, and times out only after the program has closed the pipe."""
 
 import contextlib
 import os

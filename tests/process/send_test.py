@@ -1,4 +1,4 @@
-"""Client::send of the C++ library, whose caller reads the ack itself. The program is senders.cpp. And `anel send`."""
+"""Tests `anel send`, and the C++ library's Client::send through the program in senders.cpp."""
 
 import codecs
 import json

@@ -1,4 +1,4 @@
-"""Each message learns its own sequence: clients in C++ (`anel send`) and Python push at once, and the output judges."""
+"""C++ and Python clients push concurrently, and the sequence number reported for each message must match the output."""
 
 import asyncio
 import os

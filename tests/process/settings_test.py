@@ -1,4 +1,5 @@
-"""The ledger stores format, rotation, retention and compression. Nodes go by it, and `anel settings` changes it."""
+"""The ledger stores its format, rotation, retention and compression settings. Nodes obey them, and `anel settings`
+changes them."""
 
 import json
 import pathlib

@@ -1,4 +1,4 @@
-"""`anel sign`, `prove` and `verify --heads` beside a real ring. tests/process/tampering_test.py has the forgeries."""
+"""Tests `anel sign`, `prove` and `verify --heads` on a running ring. Forgeries are covered by tampering_test.py."""
 
 import json
 import os

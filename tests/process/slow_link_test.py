@@ -1,4 +1,4 @@
-"""Clients, readers and commands with a key reach a node over a link whose round trip takes a second."""
+"""Clients, readers and commands can authenticate over a link with a round-trip time of one second."""
 
 import unittest
 from concurrent.futures import ThreadPoolExecutor

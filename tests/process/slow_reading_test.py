@@ -1,4 +1,4 @@
-"""Readers and time: they show nothing before it is durable, and tell a person how far long work has come."""
+"""Readers show no message before it is durable, and report their progress during long operations."""
 
 import contextlib
 import os

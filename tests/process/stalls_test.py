@@ -1,4 +1,4 @@
-"""Slow syncs and a blocked log do not stop a node, and its log names the real cause of a stall."""
+"""Slow syncs and a blocked log pipe do not stop a node, and its log reports the real cause of a stall."""
 
 import contextlib
 import os

@@ -1,4 +1,4 @@
-"""The strict ring takes no shortcut, and the status says which mode a ring is in."""
+"""A ring in strict mode uses none of the token-passing optimizations, and the status reports the ring's mode."""
 
 import subprocess
 import tempfile

@@ -1,5 +1,5 @@
-"""An editor can write the whole data folder, and makes every checksum right again. Plain `anel verify` finds nothing.
-With the heads it finds each change, also if the editor can remove or replace files among them."""
+"""An attacker modifies the data folder and recomputes every checksum, so that plain `anel verify` passes. Verifying
+against the signed heads must detect each change, even if the attacker also deletes or replaces heads."""
 
 import itertools
 import pathlib

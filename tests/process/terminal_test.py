@@ -1,4 +1,4 @@
-"""`anel` at a terminal and in scripts: the live table, JSON from whatever prints data, exit codes as they are documented."""
+"""Tests `anel` in a terminal and in scripts: the live status table, JSON output, and the documented exit codes."""
 
 import fcntl
 import json

@@ -1,5 +1,5 @@
-"""A folder that a host shares with a virtual machine, which bindfs stands for: it keeps pages, sizes and names for a while,
-and tells nothing of what the host writes."""
+"""Uses bindfs to simulate a folder shared with a virtual machine, which caches data and metadata and sends no change
+notifications."""
 
 import os
 import pathlib

@@ -1,4 +1,4 @@
-"""What the clients of a release said to its node, and what they were told. An exchange is a list of [request, answer]."""
+"""Records and replays the client protocol of a release. An exchange is a list of [request, reply] pairs."""
 
 import contextlib
 

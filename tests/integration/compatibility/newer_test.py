@@ -1,4 +1,5 @@
-"""Data of a later release is called newer, with both versions. It is left as it is, and no advice would destroy it."""
+"""Data written by a later release is reported as too new, with both version numbers. It is never modified, and no hint
+would destroy it."""
 
 import ctypes
 import json

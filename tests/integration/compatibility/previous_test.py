@@ -1,4 +1,5 @@
-"""A rolling upgrade from the real previous release, and the rollback. ANEL_PREVIOUS is the folder of its programs."""
+"""Tests a rolling upgrade from the real previous release, and the rollback. ANEL_PREVIOUS is the folder with that
+release's binaries."""
 
 import os
 import pathlib

@@ -1,5 +1,5 @@
-"""Records what this build writes and says, for releases_test.py. Run it once for each minor release, and add a
-program.cpp if the C++ library has new names. What is recorded is never changed.
+"""Records this build's files and protocol messages as fixtures for releases_test.py. Run it once for each minor release,
+and add a program.cpp if the C++ library has new public names. Never change a recorded fixture.
 
 Usage: PYTHONPATH=$PWD:$PWD/client/python /usr/bin/python3 tests/integration/compatibility/record.py
 """

@@ -1,5 +1,5 @@
-"""This build reads and continues what each earlier release wrote, and talks to its clients and nodes. record.py has
-recorded them."""
+"""This build can read and append to the data of every earlier release, and works with its clients and nodes. The fixtures
+come from record.py."""
 
 import itertools
 import json

@@ -1,4 +1,4 @@
-"""Nodes are replaced one by one by those of a later release, and back again. later_release.cpp says how that differs."""
+"""Tests a rolling upgrade to a simulated future release (see later_release.cpp), and the rollback."""
 
 import json
 import os

@@ -1,4 +1,4 @@
-"""A folder in which one node and its users work: record.py fills and packs it, and the tests unpack it again."""
+"""Runs a node and its clients in a folder. record.py archives that folder as a fixture, and the tests unpack it."""
 
 import contextlib
 import inspect

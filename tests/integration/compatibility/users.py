@@ -1,4 +1,4 @@
-"""The clients that keep a ring busy while its nodes are replaced."""
+"""Clients and readers that keep a ring busy during a rolling upgrade."""
 
 import contextlib
 import pathlib

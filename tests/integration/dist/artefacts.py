@@ -1,4 +1,4 @@
-"""The files that `./dev dist` has made."""
+"""Locates the release artefacts that `./dev dist` builds."""
 
 import pathlib
 import subprocess

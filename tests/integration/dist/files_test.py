@@ -1,4 +1,4 @@
-"""The files of `./dev dist` have their checksums, their licences and the sources that those demand."""
+"""The artefacts of `./dev dist` come with checksums, licences, and the source code that those licences require."""
 
 import gzip
 import json

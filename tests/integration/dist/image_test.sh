@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# The tests of the compose files pass with the image that `docker load` has read. Their folder has no sources, so
-# nothing can be compiled.
+# Runs the Compose tests with the released image, loaded by `docker load`. Their folder contains no sources, so the image
+# cannot be rebuilt by accident.
 set -euo pipefail
 tests=$(readlink -f "$(dirname "${BASH_SOURCE[0]}")/../..")
 

@@ -1,5 +1,5 @@
-"""The archives and the images, for both processors, in QEMU on a machine that has only a kernel and BusyBox. The servers
-for DNS and NATS are outside of it. For root."""
+"""Runs the release archives and images for both architectures in a QEMU guest that has only a kernel and BusyBox. The DNS
+and NATS servers run on the host. Needs root."""
 
 import pathlib
 import socket

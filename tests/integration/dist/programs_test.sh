@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# The programs of the archive pass the tests of those parts that rest on libraries: ZeroMQ, NATS, OpenSSL, zstd, toml++
-# and prometheus-cpp.
+# Runs the tests that exercise third-party libraries against the binaries in the release archive: ZeroMQ, NATS, OpenSSL,
+# zstd, toml++ and prometheus-cpp.
 set -euo pipefail
 tests=$(readlink -f "$(dirname "${BASH_SOURCE[0]}")/../..")
 folder=$(mktemp -d)

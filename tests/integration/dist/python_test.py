@@ -1,4 +1,5 @@
-"""The wheel and the sdist are fit for PyPI, and work on the oldest Python that they allow and on conda-forge's newest."""
+"""The wheel and the sdist are ready for PyPI, and work on both the oldest supported Python and the newest one on
+conda-forge."""
 
 import os
 import pathlib

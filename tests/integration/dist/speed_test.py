@@ -1,5 +1,5 @@
-"""The programs of the archive are as fast as those of the ordinary build. The two take turns, and the median of the
-ratios counts."""
+"""The binaries in the release archive are as fast as a normal build. The test alternates between the two, and uses the
+median ratio."""
 
 import json
 import pathlib

@@ -1,4 +1,5 @@
-"""kube-apiserver, syslog-ng and Vault write to a ring as HTTP.md and RECIPES.md say, while nodes and senders are killed."""
+"""kube-apiserver, syslog-ng and Vault write to a ring as described in HTTP.md and RECIPES.md, while nodes and senders are
+killed."""
 
 import collections
 import json

@@ -1,4 +1,4 @@
-"""The commands of docs/reference/audit.md without containers work. tests/compose/audit_test.sh runs the others."""
+"""Runs the commands in docs/reference/audit.md that need no containers. tests/compose/audit_test.sh runs the others."""
 
 import os
 import pathlib

@@ -1,4 +1,4 @@
-"""What the tests of the pages share."""
+"""Shared helpers for the documentation tests."""
 
 import pathlib
 import socket

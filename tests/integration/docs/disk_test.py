@@ -1,4 +1,5 @@
-"""docs/reference/DISK.md is true: its tables read the ledger that it prints, and one that a node makes now."""
+"""Checks the file formats in docs/reference/DISK.md by using its tables to parse both its own example and a freshly
+written ledger."""
 
 import os
 import pathlib

@@ -1,4 +1,4 @@
-"""A story as SVG, written by hand so that it needs nothing and reads well on light and on dark pages."""
+"""Renders a simulator story as a sequence diagram in SVG. It needs no library, and works on light and dark backgrounds."""
 
 import html
 

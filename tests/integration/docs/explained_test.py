@@ -1,5 +1,4 @@
-"""The experiments of docs/internals/EXPLAINED.md, done as they stand there, one after another on one ring; and what the page says
-is to be expected."""
+"""Runs the experiments in docs/internals/EXPLAINED.md in order on one ring, and checks the results that the page describes."""
 
 import os
 import re

@@ -1,4 +1,4 @@
-"""Types the commands of the guides into one shell, as an operator would, and compares their output with the page.
+"""Runs a guide's commands in one shell, as an operator would, and compares their output with the guide.
 
 A block marked `console` shows commands after `$ `, each with its output. A block marked `sh` has only commands.
 """

@@ -1,4 +1,4 @@
-"""The sessions that the guides show: each command ends as the page says, and prints the lines that the page has.
+"""Runs the shell sessions in the guides, and checks each command's exit code and output against the page.
 
 A guide runs on three nodes with the settings of the Debian package, but at other ports and in another folder. The test
 does what systemctl would do. package.systemd follows the same guides with the real package.

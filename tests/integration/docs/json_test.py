@@ -1,4 +1,4 @@
-"""All JSON that Anel prints has the fields and types of docs/reference/JSON.md, and that page has no others."""
+"""All JSON output has the fields and types listed in docs/reference/JSON.md, and that page lists no others."""
 
 import base64
 import collections

@@ -1,4 +1,4 @@
-"""What mkdocs cannot check: links to a heading or a section, and the links of pages outside docs/. docs.site has the rest."""
+"""Checks what mkdocs cannot: links to headings, links in pages outside docs/, and file names mentioned in the READMEs."""
 
 import re
 import unittest

@@ -1,4 +1,4 @@
-"""The package's off-site script and the commands of BACKUP.md, with the restic of Debian 12 and of Debian 13. Needs root.
+"""Tests the package's off-site backup script and the commands in BACKUP.md, with restic from Debian 12 and 13. Needs root.
 
 The repository is a local folder. Only the class S3 uses a server: SeaweedFS from conda-forge.
 """

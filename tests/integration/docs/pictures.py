@@ -1,4 +1,4 @@
-"""Draws docs/pictures: the stories of the simulator, and a terminal beside a real ring.
+"""Generates docs/pictures: sequence diagrams from the simulator, and a terminal session with a real ring.
 Usage: pictures.py BINARIES [FOLDER]   (./dev pictures; FOLDER is docs/pictures by default)"""
 
 import pathlib

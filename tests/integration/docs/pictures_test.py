@@ -1,5 +1,4 @@
-"""The pictures of the documents are of today's programs: each story still goes as its picture shows, and a terminal
-still says what stands there."""
+"""The diagrams and terminal screenshots in the docs still match what the current programs do."""
 
 import re
 import unittest

@@ -1,4 +1,5 @@
-"""The commands of docs/guides/READING.md and its reference, and the reader of docs/PROTOCOL.md, do what those pages say."""
+"""The commands in docs/guides/READING.md and its reference page, and the example reader in docs/PROTOCOL.md, work as
+documented."""
 
 import json
 import os

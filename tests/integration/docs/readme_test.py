@@ -1,4 +1,4 @@
-"""Runs what the README and the tutorials tell people to run, and keeps them short."""
+"""Runs the commands in the README and the tutorials, and enforces a length limit on those pages."""
 
 import os
 import pathlib

@@ -1,4 +1,4 @@
-"""Each recipe of docs/guides/RECIPES.md, with its real program, while the sender and a node are killed.
+"""Runs each recipe in docs/guides/RECIPES.md with the real program, while the sender and a node are killed.
 
 The arguments name the classes to run. `./dev test full` unpacks the programs into build/tools, because installing them
 would start them as services.

@@ -1,4 +1,4 @@
-"""docs/reference says what the programs say, and whatever names a page or a heading names one that is there.
+"""The pages in docs/reference match the programs, and every page or heading that the sources mention exists.
 
 With ANEL_REWRITE=1 this writes the generated parts of those pages again, from the programs in ANEL_BIN.
 """

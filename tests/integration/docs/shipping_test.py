@@ -1,4 +1,4 @@
-"""The recipes of SHIPPERS.md and FORWARDING.md. The arguments name the classes to run."""
+"""Runs the recipes in SHIPPERS.md and FORWARDING.md. The arguments select the test classes."""
 
 import contextlib
 import gzip

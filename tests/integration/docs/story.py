@@ -1,4 +1,5 @@
-"""Makes of a trace what a picture shows: arrows between lanes, notes on them, and who held the token, slept or was dead.
+"""Converts a simulator trace into the elements of a sequence diagram: arrows, notes, and the periods in which a node held
+the token, was paused or was down.
 
 Lanes are "clients" and the numbers of the nodes. A row is one moment; what happens later stands lower. What is said
 again, word for word, is left out."""

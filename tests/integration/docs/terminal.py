@@ -1,4 +1,4 @@
-"""A terminal beside a ring, as SVG: what the commands really print."""
+"""Runs commands against a real ring, and renders the terminal session as SVG."""
 
 import html
 import os

@@ -1,5 +1,5 @@
-"""Reads what the simulator prints with --trace and --story: lines with a time, a node, and an input or an action in the
-language of tests/traces."""
+"""Parses the simulator's --trace and --story output. Each line has a time, a node, and an input or action in the syntax
+of tests/traces."""
 
 import re
 

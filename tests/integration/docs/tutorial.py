@@ -1,4 +1,4 @@
-"""Types the commands of a tutorial into one shell, and compares what they print with what the page shows.
+"""Runs a tutorial's commands in one shell, and compares their output with the page.
 
     tutorial.py PAGE SHELL...       for example: tutorial.py FIRST-LOG.md docker exec -i NAME bash
 

@@ -1,4 +1,5 @@
-"""The recipe of docs/reference/audit.md with a real witness, litewitness: it cosigns three heads in a row, and refuses a fork."""
+"""Runs the witness recipe in docs/reference/audit.md with litewitness, which must cosign three consecutive heads and
+reject a fork."""
 
 import os
 import pathlib

@@ -1,4 +1,5 @@
-"""The table of writers in docs/reference/sending.md, with the real programs, while the sender is killed and away.
+"""Checks the table of log writers in docs/reference/sending.md with the real programs, while the sender is killed and
+restarted.
 
 `./dev test release` gets the programs.
 """

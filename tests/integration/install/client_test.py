@@ -1,4 +1,4 @@
-"""Builds client/example against an installation, as somebody outside of the tree would."""
+"""Builds client/example against an installed copy of the library, as an external user would."""
 
 import os
 import pathlib

@@ -1,6 +1,5 @@
 #!/usr/bin/env bash
-# The programs are built so that an overrun buffer ends them: addresses that change with each start, tables of functions that
-# cannot be written after it, guards on the stack, and calls of the C library that know how large their target is.
+# Checks that the binaries are hardened against buffer overflows: PIE, full RELRO, stack protectors and _FORTIFY_SOURCE.
 #
 #   hardening_test.sh BIN_DIR
 set -euo pipefail

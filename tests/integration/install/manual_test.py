@@ -1,4 +1,4 @@
-"""Man pages and completions know all that --help knows."""
+"""The man pages and shell completions cover every command and option in --help."""
 
 import pathlib
 import re

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# With the newest compiler and libraries of conda-forge, Anel configures, builds and has its man pages, and its command
-# line behaves as with Debian's. Exit code 77: they cannot be had.
+# Builds Anel and its man pages with the newest compiler and libraries from conda-forge, and checks that the command line
+# behaves as in the Debian build. Exits with 77 if the toolchain is unavailable.
 set -euo pipefail
 root=$(readlink -f "$(dirname "${BASH_SOURCE[0]}")/../../..")
 tools=$root/build/tools/newest build=$root/build/newest

@@ -1,4 +1,4 @@
-"""The Python package, installed by pip, pushes to a real ring."""
+"""Installs the Python package with pip, and uses it to push to a real ring."""
 
 import importlib.util
 import os

@@ -1,4 +1,5 @@
-"""Requests as the usual encoders of other languages write them: floats for whole numbers, negative instances, text as bin."""
+"""A node accepts requests as other languages' msgpack libraries encode them: integers as floats, negative instance ids,
+and text as binary."""
 
 import unittest
 

@@ -1,4 +1,4 @@
-"""REQ sockets with their options, and clients behind proxies: each gets its answers, from the client port and the feed."""
+"""REQ sockets and clients behind ZeroMQ proxies receive their replies, from both the client port and the feed."""
 
 import threading
 import unittest

@@ -1,4 +1,4 @@
-"""A sender or a consumer of client/example, installed and run as docs/guides/CLIENTS.md or READING.md says.
+"""Installs and runs the senders and consumers in client/example, following docs/guides/CLIENTS.md and READING.md.
 
 Usage: examples_test.py LANGUAGE [unittest arguments]. What it builds stays in build/examples for the next run.
 """

@@ -1,4 +1,4 @@
-"""Code that is not ours accepts our keys, heads and proofs: Go's packages sumdb/note and sumdb/tlog."""
+"""Go's sumdb/note and sumdb/tlog packages accept Anel's keys, signed heads and proofs."""
 
 import json
 import os

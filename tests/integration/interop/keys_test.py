@@ -1,4 +1,4 @@
-"""Clients with keys: `anel key`, the library in C++ and in Python, and the files of pyzmq.
+"""Tests client keys across `anel key`, the C++ and Python libraries, and pyzmq's certificate files.
 
 The node here is a stand-in, which lets in whoever has a file in `.anel/clients`, by pyzmq's own authenticator.
 """

@@ -1,4 +1,4 @@
-"""The producers of both libraries, through the examples that send the rows of a SQLite table.
+"""Tests the C++ and Python producers through the examples that send the rows of a SQLite table.
 
 Usage: producer_test.py Python|C++ [unittest arguments]. The one in C++ is built against an installation.
 """

@@ -1,4 +1,4 @@
-"""The client protocol, from Python with Debian's python3-zmq and python3-msgpack."""
+"""Tests the client protocol directly, using Debian's python3-zmq and python3-msgpack."""
 
 import unittest
 

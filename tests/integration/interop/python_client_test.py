@@ -1,4 +1,4 @@
-"""The Python client's calls, against a ring of real nodes and without one."""
+"""Tests the Python client's API, both against a real ring and with no ring running."""
 
 import asyncio
 import concurrent.futures

@@ -1,4 +1,4 @@
-"""The Python client against rings of real nodes that are killed, paused and restarted under it."""
+"""Tests the Python client while the ring's nodes are killed, paused and restarted."""
 
 import asyncio
 import concurrent.futures

@@ -1,4 +1,4 @@
-"""`anel.logging.Handler` in real programs: gunicorn, multiprocessing, and scripts whose ring is away or loses nodes."""
+"""Tests `anel.logging.Handler` under gunicorn and multiprocessing, and while the ring is down or losing nodes."""
 
 import importlib.util
 import os

@@ -1,5 +1,5 @@
-"""Long outages and slow networks in simulated time, for the Python client and reader. tests/process/outages_test.py has
-real ones, and the session traces hold the C++ client to the same rules."""
+"""Tests the Python client and reader with long outages and slow networks, in simulated time. Real outages are covered by
+tests/process/outages_test.py, and the session traces check the same rules for the C++ client."""
 
 import heapq
 import itertools

@@ -1,4 +1,4 @@
-"""The Python client in programs of its users, which are interrupted, fork, run under gevent, or end without `close`."""
+"""Tests the Python client in programs that are interrupted, fork, run under gevent, or exit without calling `close`."""
 
 import asyncio
 import collections

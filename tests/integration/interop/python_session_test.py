@@ -1,4 +1,5 @@
-"""The Python client's session, without sockets: the traces that both libraries run, and what only this one does."""
+"""Tests the Python client's session logic without sockets: the traces shared with the C++ library, and Python-only
+behaviour."""
 
 import os
 import random

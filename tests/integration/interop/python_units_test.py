@@ -1,4 +1,4 @@
-"""What the Python package has beside its session, without sockets: a reader's decisions, frames, options."""
+"""Unit tests for the Python package's reader logic, frame encoding and options."""
 
 import unittest
 

@@ -1,4 +1,4 @@
-"""The readers of the libraries (C++, Python with threads, Python with asyncio) at the feeds of real rings."""
+"""Tests the C++, threaded Python and asyncio readers against the feeds of real rings."""
 
 import asyncio
 import contextlib

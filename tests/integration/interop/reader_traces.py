@@ -1,4 +1,4 @@
-"""Plays the traces in tests/traces/readers on the Python library."""
+"""Replays the traces in tests/traces/readers against the Python library."""
 
 import msgpack
 

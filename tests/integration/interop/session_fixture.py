@@ -1,4 +1,4 @@
-"""What stands around a session of the Python client in its tests: a shell that records, and a ring in a few lines."""
+"""Fixtures for testing the Python client's session: a wrapper that records its actions, and a minimal fake ring."""
 
 import itertools
 

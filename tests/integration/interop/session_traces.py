@@ -1,4 +1,4 @@
-"""Plays the traces of tests/traces/sessions, whose README explains their words, on the session of the Python library."""
+"""Replays the traces in tests/traces/sessions against the Python library. The README there explains their syntax."""
 
 import msgpack
 

@@ -1,4 +1,4 @@
-"""One ring for all tests of a class."""
+"""A base class whose tests all share one ring."""
 
 import sys
 import unittest

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# machine.sh NUMBER CGROUP: turns the network, mount and UTS namespaces that cluster.py has made into a machine of the
-# cluster. It runs in the machine's folder, which has the configuration files.
+# machine.sh NUMBER CGROUP: sets up a Kubernetes node in the network, mount and UTS namespaces that cluster.py has created.
+# It runs in that node's folder, which contains the configuration files.
 set -euo pipefail
 number=$1
 

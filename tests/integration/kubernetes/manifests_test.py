@@ -1,4 +1,4 @@
-"""What kustomize makes of compose/kubernetes: valid objects with restricted pods.
+"""Checks that kustomize turns compose/kubernetes into valid objects whose pods meet the `restricted` security standard.
 
 With ANEL_REWRITE=1 this writes compose/kubernetes.yml again.
 """

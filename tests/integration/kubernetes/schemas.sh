@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# The objects on standard input against the schemas of Kubernetes: each one, and that a wrong one would be seen.
-# Exit code 77: no npm here, or its packages cannot be had.
+# Validates the objects on standard input against the Kubernetes schemas, and checks that an invalid object is rejected.
+# Exits with 77 if npm or its packages are unavailable.
 set -euo pipefail
 manifest=$(cat)
 command -v npm >/dev/null || { echo "npm is not installed"; exit 77; }

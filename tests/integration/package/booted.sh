@@ -1,5 +1,5 @@
 #!/bin/bash
-# What systemd_test.sh does in its container, as root and with systemd as process 1.
+# The part of systemd_test.sh that runs inside the container, as root and with systemd as PID 1.
 set -euo pipefail
 trap 'echo "FAILED in line $LINENO: $BASH_COMMAND"; journalctl -q -n 15' ERR
 data=/var/lib/anel

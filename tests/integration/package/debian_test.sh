@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# The Debian package of a build, in a container: installed by dpkg beside nothing but what it depends on, run as its unit
-# says, upgraded, removed, purged, and installed again on the ledger that stayed.
+# Tests the Debian package in a container that has only its dependencies. The package is installed, run as its systemd unit
+# specifies, upgraded, removed, purged, and then reinstalled over the existing ledger.
 #
 #   debian_test.sh BIN_DIR
 #

@@ -1,4 +1,4 @@
-"""What the files of the Debian package must say, read without installing it."""
+"""Static checks of the Debian package's files, which run without installing it."""
 
 import re
 import unittest

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Installs the package in a running container, and follows docs/start/FIRST-LOG.md there as a user without rights.
+# Installs the package in a running container, and follows docs/start/FIRST-LOG.md there as an unprivileged user.
 #
 #   first_log.sh CONTAINER PACKAGE
 set -euo pipefail

@@ -1,5 +1,5 @@
 #!/bin/bash
-# What debian_test.sh does within its container, as root: a life of the package.
+# The part of debian_test.sh that runs inside the container as root, from installing the package to purging it.
 set -euo pipefail
 package=$1
 data=/var/lib/anel

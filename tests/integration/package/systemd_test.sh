@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
-# The Debian package on a bare Debian, booted by systemd-nspawn: the guides in order, the units, and what lintian says.
+# Boots a minimal Debian with systemd-nspawn, and tests the package there: the guides, the systemd units, and lintian's
+# findings.
 #
 #   systemd_test.sh BIN_DIR
 #

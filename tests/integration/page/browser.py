@@ -1,4 +1,5 @@
-"""A headless Chromium, spoken to by its own protocol over one websocket: open, ask, press keys, take pictures."""
+"""Drives a headless Chromium through the DevTools protocol: opens pages, evaluates JavaScript, presses keys and takes
+screenshots."""
 
 import base64
 import json

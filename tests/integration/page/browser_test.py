@@ -1,4 +1,4 @@
-"""The status page in a real browser, on a ring of five: what it shows, by keyboard, in the dark, on a phone."""
+"""Tests the status page of a five-node ring in a real browser, including keyboard navigation, dark mode and a phone screen."""
 
 import collections
 import contextlib

@@ -1,4 +1,4 @@
-"""What Prometheus and Grafana are given: files that they can read, and queries that name only what nodes tell."""
+"""The Prometheus and Grafana files are valid, and their queries use only metrics that the nodes export."""
 
 import json
 import os

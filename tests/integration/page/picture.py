@@ -1,4 +1,4 @@
-"""Takes the README's pictures of the status page, light and dark, on a ring of five with clients.
+"""Takes the README's screenshots of the status page in light and dark mode, on a five-node ring with clients.
 Usage: picture.py FOLDER   (./dev pictures)"""
 
 import os

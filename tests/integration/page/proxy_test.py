@@ -1,4 +1,4 @@
-"""The status page behind a real proxy that speaks TLS, configured as docs/reference/alarms.md shows."""
+"""Tests the status page behind a real TLS proxy, configured as shown in docs/reference/alarms.md."""
 
 import os
 import re

@@ -1,4 +1,4 @@
-"""The search view in a real browser: results, links, long searches, downloads, tokens, and a phone."""
+"""Tests the search view in a real browser: results, links, long searches, downloads, access tokens and a phone screen."""
 
 import importlib.util
 import json

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# A bare Debian in a folder, made by debootstrap from the mirror that this machine gets its own packages from.
+# Creates a minimal Debian root file system with debootstrap, using this machine's package mirror.
 #
 #   bare_root.sh RELEASE FOLDER [PACKAGES]    RELEASE: a code name (bookworm, trixie, sid); PACKAGES: with commas
 set -euo pipefail

@@ -1,6 +1,5 @@
 #!/usr/bin/env bash
-# Runs a command in a root folder as if that were the whole machine: with its own mounts and processes, all of which end
-# with the command.
+# Runs a command in a root file system with its own mount and PID namespaces, which disappear when the command exits.
 #
 #   enter.sh [--alone] FOLDER COMMAND...    --alone: with a loopback of its own and no other network
 set -euo pipefail

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# The README's commands on bare releases of Debian, each in a root folder of its own. For root.
+# Runs the README's commands on minimal Debian releases, each in its own root file system. Needs root.
 #
 #   run.sh [RELEASE...]     `./dev up` until output.txt grows, then `./dev test`; without names on 12, 13 and unstable
 #   run.sh other            on the release of 12 and 13 that this machine does not run

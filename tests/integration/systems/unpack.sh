@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Unpacks packages of any release and architecture of Debian into a folder, from the mirror that this machine gets its own
-# packages from. Nothing is installed, and no root is needed. A folder that is there already is left as it is.
+# Unpacks Debian packages of any release and architecture into a folder, using this machine's package mirror. It installs
+# nothing and does not need root. If the folder already exists, it is left unchanged.
 #
 #   unpack.sh FOLDER RELEASE[/ARCHITECTURE] PACKAGE...                 these packages alone
 #   unpack.sh FOLDER RELEASE[/ARCHITECTURE] --with-needs PACKAGE...    and all that they depend on

@@ -1,4 +1,4 @@
-"""What the operator's campaigns share: the turns, the traffic between them, and what any operator does with a node.
+"""The base class of the operator campaigns: the main loop, the traffic between steps, and common operations on nodes.
 
 Each turn is one fault. After it the operator does what the last lines of the nodes say, until the ring is whole. Then
 the clients send and the readers read. All of it goes into a list of events, which history.py judges after each turn.

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""A ring of real nodes under load, with faults from a seed; then the faults stop and every byte is judged.
+"""Injects random faults from a seed into a ring of real nodes under load, and then verifies every byte of the output.
 
     chaos.py [--seconds N] [--seed S] [--operator TURNS]
 

@@ -1,4 +1,4 @@
-"""What every kind of client is made of."""
+"""The base class of the clients in a chaos run."""
 
 import random
 import threading

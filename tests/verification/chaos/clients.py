@@ -1,4 +1,5 @@
-"""Clients of the wire protocol with windows and batches: they fail over and resend under one instance.
+"""Chaos clients that use the wire protocol directly, with send windows and batches. They keep their instance id when they
+fail over.
 
 `width` is the number of connections, each to another node: a client of two pushes all it has to both.
 """

@@ -1,4 +1,4 @@
-"""The ring of the compose file, started by tests/compose/demo_test.sh, as the faults of a chaos run see it."""
+"""Lets a chaos run inject faults into the Compose ring that tests/compose/demo_test.sh starts."""
 
 import os
 import subprocess

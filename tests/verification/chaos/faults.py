@@ -1,4 +1,4 @@
-"""Does what the plan says to the nodes and clients of a ring, and knows how each node may end."""
+"""Applies the planned faults to a ring's nodes and clients, and tracks which exit codes each node is allowed."""
 
 import collections
 import signal

@@ -1,4 +1,4 @@
-"""The judge of the operator's campaigns passes a right run, and names the promise that each wrong one breaks."""
+"""Tests that history.py accepts a correct run, and names the violated guarantee for each incorrect one."""
 
 import json
 import unittest

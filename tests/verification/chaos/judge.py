@@ -1,4 +1,4 @@
-"""Compares output.txt with what was sent and what was acked. Shares no code with the writer.
+"""Compares output.txt with the messages that were sent and acknowledged. It shares no code with the writer.
 
 Every message must be one that was sent, once, in its client's order, in the order of its round; every ack must name
 the very position where its message stands.

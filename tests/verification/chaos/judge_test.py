@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""The judge of the chaos runs finds what it is there for: each test breaks a good output or ack in one way."""
+"""Tests judge.py by corrupting a correct output or ack in one way at a time."""
 
 import os
 import tempfile

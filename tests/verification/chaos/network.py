@@ -1,4 +1,4 @@
-"""A ring whose nodes live in network namespaces of their own, so that a test can cut any of them off any other.
+"""Runs each node in its own network namespace, so that a test can partition any node from any other.
 
 Each node has two networks: one to the other nodes, which tests cut, and one to its clients, which stays. Cutting is
 one-way and silent: packets to an address go to a hardware address that nobody has. Only `ip` and the kernel's bridge

@@ -1,4 +1,4 @@
-"""The clients and readers that are there while an operator works. Each writes what it is told into the run's events."""
+"""The clients and readers that run during an operator campaign. Each records its replies in the run's event log."""
 
 import json
 import logging

@@ -1,4 +1,5 @@
-"""An operator works on a ring on one folder: snapshots, backups, old folders and foreign rings (campaign.py).
+"""Runs random operator actions on a single-folder ring: restoring snapshots, backups, stale folders and other rings' data
+(see campaign.py).
 
 ANEL_TURNS: so many faults in an order from ANEL_SEED; without it, a few in a fixed order.
 """

@@ -1,4 +1,5 @@
-"""Real nodes in network namespaces: partitions, one-way and whole, a holder that is cut off, links that cannot be made.
+"""Tests real nodes under network faults: one-way and full partitions, an isolated token holder, and links that cannot
+connect.
 
 The data folder stays shared; only the network is cut.
 """

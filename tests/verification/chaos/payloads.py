@@ -1,5 +1,4 @@
-"""What the clients of a chaos run say: a function of the client's name and the message's number alone, so the judge
-knows every message without being told."""
+"""Derives each chaos message from the client's name and the message number, so that the judge can recompute it."""
 
 import hashlib
 

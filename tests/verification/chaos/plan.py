@@ -1,4 +1,4 @@
-"""The schedule of a chaos run, from its seed alone: episodes of one or two faults, and the calm behind each.
+"""Generates the schedule of a chaos run from its seed. Each episode has one or two faults, followed by a quiet period.
 
 Kinds are dealt like cards, a whole deck before any comes again, so that a short run has met each of them.
 """

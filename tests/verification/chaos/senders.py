@@ -1,4 +1,5 @@
-"""`anel send --follow`, run after run: a run is killed or is asked to end, and the next one goes on."""
+"""Runs `anel send --follow` repeatedly. Each run is killed or stopped gracefully, and the next one resumes where it left
+off."""
 
 import json
 import os

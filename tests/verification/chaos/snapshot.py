@@ -1,4 +1,4 @@
-"""A snapshot of a folder, without a file system that makes any."""
+"""Takes a snapshot of a folder without needing support from the file system."""
 
 import os
 import pathlib

@@ -1,4 +1,4 @@
-"""The status judge notices each kind of wrong status, and accepts a right one."""
+"""Tests that the status judge detects each kind of incorrect status, and accepts a correct one."""
 
 import unittest
 

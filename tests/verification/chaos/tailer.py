@@ -1,4 +1,4 @@
-"""Reads output.txt while it grows, by its name as `tail -F` does, and remembers what it saw by a checksum."""
+"""Tails output.txt by name, as `tail -F` does, and keeps a checksum of everything that it has read."""
 
 import glob
 import hashlib

@@ -1,5 +1,5 @@
-"""Builds the programs for arm64, and runs a ring under Debian's kernels with pages of 4 and 16 KiB. Debian has none with
-64 KiB, so those are imitated. Emulation cannot show a wrong order of memory accesses."""
+"""Cross-compiles for arm64, and runs a ring under Debian's kernels with 4 KiB and 16 KiB pages. Debian has no kernel with
+64 KiB pages, so those are simulated. Emulation cannot reveal memory-ordering bugs."""
 
 import os
 import platform

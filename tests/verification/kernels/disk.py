@@ -1,4 +1,4 @@
-"""A guest's disk whose writes and flushes QEMU logs, and what a power cut leaves of them.
+"""Logs the writes and flushes of a QEMU disk, and reconstructs the disk's contents after a power cut.
 
 The log has the format of Linux's dm-log-writes. The guest adds marks to it, such as "this message was acked", by writing
 them to a block after the end of the file system. So their order among the flushes is exact, however busy the machine is.

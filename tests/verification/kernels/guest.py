@@ -1,4 +1,4 @@
-"""One of Debian's own kernels in QEMU, with busybox and the given programs.
+"""Boots a Debian kernel in QEMU, with BusyBox and the given programs.
 
     with Guest(folder, "trixie", programs, disk="driver=file,filename=disk.img") as guest:
         code, lines = guest.run("uname -r")

@@ -1,6 +1,6 @@
 # shellcheck shell=dash
-# Runs in the guest of io_errors_test.py. With ext4, /disk is a thin volume. A second volume can use up their pool, and then
-# each write to a new block fails, while the file system stays writable.
+# Runs in the guest of io_errors_test.py. With ext4, /disk is a thin volume. A second volume can exhaust the pool, which
+# makes every write to a new block fail while the file system stays writable.
 set -eu
 mount -t tmpfs tmp /tmp
 trap 'cat /tmp/log' EXIT

@@ -1,4 +1,5 @@
-"""Writes fail under Debian's kernels, and the disk recovers without a new mount. Nothing that is acked may be lost."""
+"""Writes fail under Debian's kernels, and then the disk recovers without being remounted. No acknowledged message may be
+lost."""
 
 import pathlib
 import shutil

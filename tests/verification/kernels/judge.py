@@ -1,4 +1,4 @@
-"""Judges what restart.sh found after a power cut, by the promises that workload.sh had marked before it."""
+"""Checks what restart.sh found after a power cut against the acknowledgements that workload.sh recorded before it."""
 
 import base64
 import json

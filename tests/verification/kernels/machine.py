@@ -1,4 +1,4 @@
-"""A guest with Anel's programs and a logged disk, on which the shell scripts of this folder run."""
+"""A QEMU guest with Anel's binaries and a write-logging disk. It runs the shell scripts in this folder."""
 
 import base64
 import collections

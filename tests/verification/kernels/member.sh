@@ -1,6 +1,7 @@
 # shellcheck shell=dash
-# One machine of a ring on NATS, with its server and its node's folder on the disk. It runs until the power fails.
-# ADDRESS: its own; CONFIGURATION: of the server; LEDGER: for the node; ACKED: the last sequence that was acked.
+# Runs one machine of a ring on NATS until the power fails, with the server's and the node's data on the guest's disk. It
+# reads ADDRESS (its own address), CONFIGURATION (for the server), LEDGER (for the node) and ACKED (the last acked
+# sequence).
 export ANEL_LEDGER="$LEDGER" ANEL_ADVERTISE="$ADDRESS" ANEL_RETENTION_BYTES=0 ANEL_SILENCE_MS=0
 trap 'tail /tmp/*.log' EXIT
 set -e

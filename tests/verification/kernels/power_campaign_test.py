@@ -1,5 +1,5 @@
-"""Many power cuts on each file system, under the kernels of Debian 12 and 13. ANEL_TURNS: cuts for each row, ANEL_SEED.
-Choose rows with `-k btrfs`, `-k Debian13` or `-k '*13*btrfs'`."""
+"""Runs many power cuts on each file system, under the kernels of Debian 12 and 13. ANEL_TURNS sets the number of cuts per
+combination, and ANEL_SEED the seed. Select combinations with `-k btrfs`, `-k Debian13` or `-k '*13*btrfs'`."""
 
 import unittest
 

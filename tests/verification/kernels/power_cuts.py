@@ -1,4 +1,4 @@
-"""Records one run of workload.sh, and starts Anel again on what power cuts at many of its moments would have left."""
+"""Records one run of workload.sh, simulates power cuts at many points in it, and restarts Anel on each resulting disk image."""
 
 import dataclasses
 import os

@@ -1,5 +1,5 @@
-"""Power cuts of one machine of a ring on NATS. That machine is the guest, and a cut kills QEMU; the other two are
-processes beside it, in a network namespace of this test. ANEL_TURNS: how many cuts (10), ANEL_SEED.
+"""Cuts the power to one machine of a ring on NATS by killing its QEMU guest. The other two machines are processes in this
+test's network namespace. ANEL_TURNS sets the number of cuts (default 10), and ANEL_SEED the seed.
 
 Before each cut one of the other servers is stopped, so every ack needs the guest's disk. After the cut the two others
 change places. Then that disk has the only copy of the last messages that the running servers can get.

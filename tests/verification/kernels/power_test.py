@@ -1,4 +1,4 @@
-"""A few power cuts under the kernel of this release of Debian. power_campaign_test.py has many."""
+"""Runs a few power cuts under this Debian release's kernel. power_campaign_test.py runs many more."""
 
 import unittest
 

@@ -1,6 +1,6 @@
 # shellcheck shell=dash
-# What a user does after a power cut: starts everything again, without any repair. judge.py reads the reports.
-# MARKS: the words of the marks before the cut.
+# Restarts everything after a power cut without any repair, as a user would. judge.py reads the reports. MARKS lists the
+# markers that were written before the cut.
 export ANEL_NODES=127.0.0.1:5000
 
 was_marked() { case " $MARKS " in *" $1 "*) ;; *) return 1 ;; esac; }

@@ -1,5 +1,6 @@
 # shellcheck shell=dash
-# Runs in the guest of shares_test.py. The kernel serves a folder to itself, and a backup goes to that mount.
+# Runs in the guest of shares_test.py. The kernel exports a folder and mounts it again, and a backup is written to that
+# mount.
 set -eu
 mount -t tmpfs tmp /tmp
 trap 'dmesg | tail; umount /mnt; cat /tmp/log' EXIT  # while the server still runs

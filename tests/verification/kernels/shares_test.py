@@ -1,4 +1,4 @@
-"""Updates of a backup on the kernel's own NFS and SMB, both client and server."""
+"""Tests backup updates on NFS and SMB, using the kernel's own client and server."""
 
 import pathlib
 import shutil

@@ -1,6 +1,6 @@
 # shellcheck shell=dash
-# The run that is recorded: two nodes, three senders, a named reader, the signer and a backup, all on the one disk.
-# Each promise is marked after it was given. The sources of the senders are never synced by their writer.
+# The recorded workload: two nodes, three senders, a named reader, the signer and a backup, all on one disk. A marker is
+# written after each acknowledgement. The senders' source files are never synced by the program that writes them.
 set -e -o pipefail
 trap '[ $? = 0 ] || tail /tmp/*.log' EXIT
 export ANEL_NODES=127.0.0.1:5000..5001

@@ -1,4 +1,5 @@
-"""Plain CMake builds what `./dev` builds, plain CTest runs the first tier, and the preset `dev` compiles file by file."""
+"""Plain CMake builds the same targets as `./dev`, plain CTest runs the first tier, and the `dev` preset compiles each
+file separately."""
 
 import json
 import pathlib

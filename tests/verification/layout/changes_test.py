@@ -1,4 +1,4 @@
-"""CI finds every changed file, and selects tests and lint by them."""
+"""CI finds every changed file, and uses that list to select the tests to run and the files to lint."""
 
 import fnmatch
 import os

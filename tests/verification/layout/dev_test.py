@@ -1,4 +1,4 @@
-"""`./dev` installs nothing for a running test, and goes on where it cannot install."""
+"""`./dev` installs no packages from within a test, and continues if it cannot install them."""
 
 import os
 import pathlib

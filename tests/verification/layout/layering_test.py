@@ -1,5 +1,5 @@
-"""Includes point one way, and the core is pure. The preprocessor says what each file includes, and the linker's symbols
-say what the core calls."""
+"""Checks that includes follow the layering rules, and that the core does no I/O. It uses the preprocessor to find each
+file's includes, and the symbol table to find the core's calls."""
 
 import fnmatch
 import functools

@@ -1,4 +1,5 @@
-"""The runner of the tests fails on a skip that is not listed, and its parts cover the last tier. A named test is cheap to run."""
+"""The test runner fails on unlisted skips, its parts cover the whole release tier, and running one test builds only what
+it needs."""
 
 import json
 import pathlib

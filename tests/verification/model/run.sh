@@ -1,5 +1,5 @@
 #!/bin/bash
-# Checks the models with Spin: exhaustively, one after the other, in a folder of its own.
+# Checks each model exhaustively with Spin, in a separate working folder.
 #
 #   run.sh           the small sizes: nothing may be found
 #   run.sh breaks    each known break: it must be found, and by the assertion that is meant

@@ -1,4 +1,4 @@
-"""The list of mutants: read from the .toml files, checked against the sources."""
+"""Reads the mutants from the .toml files, and checks that they still apply to the sources."""
 
 import glob
 import os

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Breaks the sources on purpose, one mutant at a time, in a copy of the tree, and demands that the tests notice.
+"""Mutation testing: applies one deliberate bug at a time to a copy of the tree, and checks that a test fails.
 
 The mutants stand in the .toml files beside this one; README.md there says how to write one. Exit code 0: every mutant
 was found. 1: at least one survived, does not apply or does not compile, or the unbroken copy fails. 2: bad usage."""

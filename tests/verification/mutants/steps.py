@@ -1,4 +1,5 @@
-"""The tests that look for mutants: what each needs built, how it runs, and what of its output says why it failed."""
+"""Defines the tests that are run against mutants: what each needs built, how it runs, and how to find the failure in its
+output."""
 
 import contextlib
 import functools

@@ -1,4 +1,4 @@
-"""A copy of the sources with a build folder of its own, kept between runs so that only what differs is built."""
+"""Maintains a copy of the sources with its own build folder, which is kept between runs so that builds are incremental."""
 
 import contextlib
 import os
