@@ -29,15 +29,15 @@ class CheckOutput(unittest.TestCase):
     def test_a_good_file_has_no_findings(self):
         self.assertEqual(self.findings(full_round(0) + full_round(1), min_full_rounds=2), [])
 
-    def test_a_second_run_may_begin_at_zero_or_go_on(self):
+    def test_a_second_run_may_restart_or_continue_the_numbering(self):
         self.assertEqual(self.findings(full_round(0) + full_round(0), runs=2), [])
         self.assert_found("2 times in 1 runs", full_round(0) + full_round(0))
 
-    def test_two_messages_of_one_client_keep_their_order_over_the_turn_of_a_second(self):
+    def test_one_clients_messages_stay_in_order_across_a_second_boundary(self):
         late = entry(0, 999000, 1) + entry(0, 5, 2)
         self.assertEqual(self.findings(full_round(0) + late + SEPARATOR), [])
 
-    def test_the_structure_counts_byte_for_byte(self):
+    def test_the_format_is_checked_byte_for_byte(self):
         for broken in (
             full_round(0).replace("Container 0 \n", "Container 0\n"),
             full_round(0).replace("Mensagem", "mensagem"),
@@ -69,7 +69,7 @@ class CheckOutput(unittest.TestCase):
         twice = entry(0, 1, 0) + entry(0, 2, 1) + "".join(entry(k, 1000 * k, 0) for k in range(1, 4)) + SEPARATOR
         self.assert_found("0 of 1 rounds hold", twice)
 
-    def test_a_client_that_came_late_or_has_moved_to_another_node_is_no_finding(self):
+    def test_a_client_that_starts_late_or_moves_to_another_node_is_not_an_error(self):
         early = "".join(entry(k, 1000 * k, 0) for k in range(1, 5)) + SEPARATOR
         late = entry(0, 1, 0, container=1) + "".join(entry(k, 1000 * k, 1) for k in range(1, 5)) + SEPARATOR
         self.assertEqual(self.findings(early + late), [])

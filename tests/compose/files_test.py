@@ -24,7 +24,7 @@ class Compose(unittest.TestCase):
     def test_our_image_is_never_pulled(self):
         self.assertEqual([name for name, service in self.ours.items() if service.get("pull_policy") != "never"], [])
 
-    def test_one_service_builds_the_image_and_the_others_come_after_it(self):
+    def test_one_service_builds_the_image_and_the_others_depend_on_it(self):
         """Builds of one name at once fail with the containerd store, and 1.29 pulls an image that is not there yet."""
         demo = documents("docker-compose.yml")[0]["services"]
         alone = ("elastic.yml", "three-machines.yml", "two-rings.yml")
@@ -45,7 +45,7 @@ class Compose(unittest.TestCase):
         for folder in FOLDER.parent, FOLDER, FOLDER / "share":
             self.assertRegex((folder / ".env").read_text(encoding="utf-8"), r"(?m)^COMPOSE_PROJECT_NAME=anel")
 
-    def test_each_folder_of_the_host_has_a_label_for_selinux(self):
+    def test_each_bind_mount_has_an_selinux_label(self):
         mounts = [mount for path in FOLDER.rglob("*.yml") for service in documents(path)[0].get("services", {}).values()
                   for mount in service.get("volumes", []) if mount[0] in "$./"]
         self.assertTrue(mounts)
@@ -70,7 +70,7 @@ class Compose(unittest.TestCase):
                 if "cap_add" in service and service.get("entrypoint", [""])[0] != "as-owner":  # which drops them
                     self.assertEqual(service.get("network_mode"), "none")
 
-    def test_each_node_of_a_ring_of_fixed_size_knows_how_many_there_are(self):
+    def test_each_node_of_a_fixed_size_ring_knows_the_node_count(self):
         for name, prefix in (("docker-compose.yml", "cluster_sync_"), ("podman.yml", "cluster_sync_"),
                              ("three-machines.yml", "node_")):
             nodes = [service for key, service in documents(name)[0]["services"].items() if key.startswith(prefix)]
@@ -88,7 +88,7 @@ class Compose(unittest.TestCase):
             passed = documents(name)[0]["services"][node]["environment"]
             self.assertLessEqual({"ANEL_RETENTION_BYTES", "ANEL_RETENTION_DAYS", "ANEL_COMPRESS"}, set(passed), name)
 
-    def test_the_demo_has_no_default_that_podman_compose_would_pass_on_as_text(self):
+    def test_the_demo_has_no_default_value_that_podman_compose_fails_to_expand(self):
         self.assertEqual(re.findall(r"(\w+): \$\{\1:-", (FOLDER / "docker-compose.yml").read_text(encoding="utf-8")), [])
 
     def test_the_demo_for_podman_has_nothing_that_podman_compose_gets_wrong(self):

@@ -13,7 +13,7 @@ from tests.nats.machines import BINARIES, MACHINES, MachineRing, enter_machines
 from tests.support.process import main
 
 
-class WholeMachines(DiskRing, MachineRing):
+class IsolatedMachinesRing(DiskRing, MachineRing):
     """Each has a network and a disk of its own."""
 
 
@@ -35,7 +35,7 @@ def full_servers(ring, _):
 
 class Campaign(unittest.TestCase):
     def test_no_message_is_lost_when_machines_links_and_disks_fail_at_random(self):
-        ring = WholeMachines(BINARIES, ping_ms=0.2, feeds=True)
+        ring = IsolatedMachinesRing(BINARIES, ping_ms=0.2, feeds=True)
         clock = SteppedClock(ring)
         with ring:
             cut_off = [(partial(ring.cut, one), partial(ring.mend, one)) for one in range(MACHINES)]

@@ -36,7 +36,7 @@ class Damage(ReadingTest):
             self.run_ok("verify", self.data)
         self.assertEqual(self.run_ok("read", self.data, "--raw"), lines(numbered(1, 5)))
 
-    def test_a_rotated_file_is_healed_from_another_replica(self):
+    def test_a_rotated_file_is_repaired_from_another_replica(self):
         self.run_ok("rotate", "--nodes", self.ring.addresses())
         wait_until(lambda: all(pathlib.Path(self.ring.data_of(node), "output.000001.txt").exists() for node in (0, 1))
                    and not (self.data / ".anel/journal/1").exists(), "the file has left the journal")

@@ -25,8 +25,8 @@ def wait_green(ring):
     wait_until(lambda: ring.anel("status", *LONG_TIMEOUT).returncode == 0, "anel status is green")
 
 
-class Night(unittest.TestCase):
-    def test_a_machine_with_a_full_disk_pauses_and_says_so_and_catches_up_when_there_is_space(self):
+class ErrorHints(unittest.TestCase):
+    def test_a_machine_with_a_full_disk_pauses_reports_it_and_catches_up_when_space_is_freed(self):
         """The others bear any silence, so they go on only because the node has left them."""
         ring = NatsRing(BINARIES, settings=Ring.DEFAULTS, feeds=True)
         feeds = ring.feeds()
@@ -70,7 +70,7 @@ class Night(unittest.TestCase):
                 ring.wait_healthy()
                 ring.wait_same(sent)
 
-    def test_a_missing_copy_of_the_log_is_told_and_without_a_majority_feeds_say_that_they_cannot_know(self):
+    def test_a_missing_stream_replica_is_reported_and_feeds_return_an_error_without_a_majority(self):
         ring = NatsRing(BINARIES, feeds=True)
         feeds = ring.feeds()
         with ring:
@@ -92,7 +92,7 @@ class Night(unittest.TestCase):
             wait_green(ring)
             wait_until(lambda: ring.anel("read", feeds[leader]).returncode == 0, "the feed knows again")
 
-    def test_a_node_that_announces_an_address_which_nobody_reaches_is_told_so(self):
+    def test_a_node_that_advertises_an_unreachable_address_gets_a_warning(self):
         ring = NatsRing(BINARIES)
         lost = ring.nodes[2]
         lost.environment.update(ANEL_ADVERTISE="192.0.2.1", ANEL_BIND="*")
@@ -106,7 +106,7 @@ class Night(unittest.TestCase):
             ring.wait_healthy()
             wait_green(ring)
 
-    def test_of_two_nodes_with_one_id_the_one_that_was_not_given_it_takes_another(self):
+    def test_if_two_nodes_share_an_id_the_one_that_chose_it_automatically_picks_another(self):
         ring = NatsRing(BINARIES)
         given, _, free = ring.nodes
         with ring:

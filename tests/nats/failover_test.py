@@ -43,8 +43,8 @@ class NatsTest(unittest.TestCase):
             nats.stop()
         return refusal
 
-    # The trap: the node writes a checkpoint of the round before, with sessions that already have the lost round.
-    def test_a_node_whose_disk_forgets_the_round_that_it_is_writing_exits_and_recovers(self):
+    # Regression: the node writes a checkpoint of the round before, with sessions that already have the lost round.
+    def test_a_node_whose_disk_loses_the_round_being_written_exits_and_recovers(self):
         ring = NatsRing(BINARIES)
         victim = ring.nodes[2]
         victim.environment["ANEL_FAIL_POINTS"] = "output.written=stop"
@@ -84,7 +84,7 @@ class NatsTest(unittest.TestCase):
             load.wait_acks()
             finish(self, ring, load)
 
-    def test_the_ring_goes_on_after_nats_loses_its_leader(self):
+    def test_the_ring_continues_after_nats_loses_its_leader(self):
         """One pause and no change of views, although NATS elects a leader for seconds."""
         with NatsRing(BINARIES) as ring, Load(ring) as load:
             ring.wait_healthy()
@@ -170,7 +170,7 @@ class NatsTest(unittest.TestCase):
             node.environment["ANEL_LEDGER"] = orders
             self.assertIn("is a copy of another ledger", self.refused_start(node.environment, 12))
 
-    def test_a_lost_log_is_made_anew_only_on_purpose(self):
+    def test_a_lost_stream_is_recreated_only_on_request(self):
         """As docs/reference/machines.md tells. A node with a misspelt name, or without one, is refused in the same way."""
         with NatsRing(BINARIES) as ring:
             ring.wait_healthy()
@@ -196,7 +196,7 @@ class NatsTest(unittest.TestCase):
             ring.wait_same(push_text(ring, 1, "after"))
             self.assertEqual(ring.output().messages[0], b"before")
 
-    def test_an_empty_folder_begins_no_ledger_beside_a_node_that_has_lost_its_log_and_they_form_no_ring(self):
+    def test_an_empty_folder_does_not_start_a_new_ledger_or_join_a_node_that_has_lost_its_stream(self):
         with NatsRing(BINARIES, nodes=2) as ring:
             old, new = ring.nodes
             ring.wait_healthy()
@@ -216,7 +216,7 @@ class NatsTest(unittest.TestCase):
             self.assertRegex(ring.log_tail(0), "another ledger.*If the servers lose the log")
             self.assertEqual(ring.status(1)["epoch"], epoch)
 
-    def test_a_node_whose_folder_is_put_back_while_it_sleeps_says_so_and_catches_up_after_a_start(self):
+    def test_a_node_whose_folder_is_rolled_back_while_it_is_paused_reports_it_and_catches_up_after_a_restart(self):
         with NatsRing(BINARIES, nodes=1) as ring:
             node, = ring.nodes
             snapshot = os.path.join(ring.folder, "snapshot")
@@ -263,7 +263,7 @@ class NatsTest(unittest.TestCase):
             self.assertGreater(len(rows[0]), 1)
             self.assertEqual(rows, [rows[0]] * 3)
 
-    def test_tail_follows_the_copy_of_a_machine_that_takes_no_message(self):
+    def test_tail_follows_the_replica_on_a_machine_that_has_no_clients(self):
         with NatsRing(BINARIES) as ring, open(os.path.join(ring.folder, "seen"), "wb") as seen:
             ring.wait_healthy()
             tail = subprocess.Popen(["tail", "-n", "+1", "-F", os.path.join(ring.data_of(2), "output.txt")], stdout=seen)
@@ -285,7 +285,7 @@ class NatsTest(unittest.TestCase):
             doctor = ask_doctor(ring.nodes[0].environment, ring.data_of(0))
             self.assertRegex(doctor, r"(?m)^ok +ledger .*sync before acknowledging$")
 
-    def test_the_doctor_says_of_a_folder_what_a_node_would_do_with_it(self):
+    def test_the_doctor_predicts_how_a_node_would_treat_a_folder(self):
         with Ring(BINARIES, nodes=1) as other, NatsRing(BINARIES, nodes=1) as ring:
             for one in other, ring:
                 one.wait_healthy()
@@ -314,7 +314,7 @@ class NatsTest(unittest.TestCase):
             self.assertRegex(doctor(first, "new"), r"(?m)^ok +ledger +nats")
             self.assertRegex(doctor(second, "new"), r"(?m)^warn +ledger .*a node here will wait")
 
-    def test_the_status_page_of_one_machine_shows_the_nodes_of_all_and_misses_one_that_is_killed(self):
+    def test_the_status_page_of_one_machine_shows_all_nodes_and_reports_a_killed_one(self):
         ring = NatsRing(BINARIES, settings={"ANEL_NODES_EXPECTED": "3"})
         port, = free_ports(1)
         ring.nodes[0].environment["ANEL_HTTP_PORT"] = str(port)
@@ -343,7 +343,7 @@ class NatsTest(unittest.TestCase):
                                          "--http_port", "8222"]
             self.assertIn(f"runs nats-server {version}: use 2.14 or newer", self.refusal_of(nats, folder))
 
-    def test_a_ledger_on_one_disk_is_refused_unless_it_is_wanted(self):
+    def test_a_ledger_on_a_single_server_is_refused_unless_explicitly_allowed(self):
         with NatsRing(BINARIES, nodes=1) as ring:
             ring.wait_healthy()
             node = ring.nodes[0]

@@ -77,7 +77,7 @@ class Routes(GrayTest):
             ring.nodes[1].start()  # it cannot start without the keys
             finish(self, ring, load)
 
-    def test_the_ring_goes_on_and_the_status_names_the_routes_if_two_followers_lose_each_other(self):
+    def test_the_ring_continues_and_the_status_reports_the_routes_if_two_followers_are_partitioned(self):
         ring = MachineRing(BINARIES, ping_ms=0.2)
         load = self.start(ring)
         for stream in LOG, KEYS:
@@ -112,7 +112,7 @@ class Clock(GrayTest):
 
 
 class FailedServers(GrayTest):
-    def test_a_server_is_quoted_after_an_io_error_and_a_restart_cures_it(self):
+    def test_a_servers_io_error_is_reported_and_a_restart_fixes_it(self):
         ring = NatsRing(BINARIES)
         load = self.start(ring)
         server = ring.nats.servers[ring.nats.wait_leader(LOG).id - 1]
@@ -124,7 +124,7 @@ class FailedServers(GrayTest):
         wait_green(ring)
         finish(self, ring, load)
 
-    def test_servers_that_switched_jetstream_off_are_quoted_and_a_restart_cures_them(self):
+    def test_servers_that_disabled_jetstream_are_reported_and_a_restart_fixes_them(self):
         ring = NatsRing(BINARIES)
         load = self.start(ring)
         with altered_syncs(ring.nats.servers, "error=ENOSPC"):
@@ -138,7 +138,7 @@ class FailedServers(GrayTest):
 
 
 class SlowServers(GrayTest):
-    def test_a_slow_leader_is_named_while_all_nodes_stay_ready_and_a_step_down_cures_it(self):
+    def test_a_slow_leader_is_reported_while_all_nodes_stay_ready_and_a_step_down_fixes_it(self):
         ring = NatsRing(BINARIES, settings=Ring.DEFAULTS)
         load = self.start(ring)
         leader = ring.nats.wait_leader(LOG)
@@ -154,7 +154,7 @@ class SlowServers(GrayTest):
             wait_until(lambda: "acks have been" not in ring.anel("status").stdout, "the warning ends", step=0.5)
         finish(self, ring, load)
 
-    def test_a_node_starts_with_a_few_entries_and_the_others_stay_at_their_servers(self):
+    def test_a_starting_node_appends_few_entries_and_the_others_keep_their_connections(self):
         ring = NatsRing(BINARIES, settings=Ring.DEFAULTS)
         load = self.start(ring)
         nats = ring.nats
@@ -252,7 +252,7 @@ class OwnDisk(GrayTest):
             check_timing("rejections that blame the servers", int("ledger_away" in load.pushers[0].rejects), 0)
         finish(self, ring, load)
 
-    def test_a_hang_is_named_even_if_it_blocks_stat(self):
+    def test_a_hung_disk_is_reported_even_if_it_blocks_stat(self):
         ring = NatsRing(BINARIES, settings=Ring.DEFAULTS)
         load = self.start(ring)
         with altered_calls([ring.nodes[2]], "statx", "delay_enter=1000s"):
@@ -261,7 +261,7 @@ class OwnDisk(GrayTest):
         wait_green(ring)
         finish(self, ring, load)
 
-    def test_sigterm_ends_a_node_whose_disk_hangs_before_and_during_its_pause(self):
+    def test_sigterm_stops_a_node_with_a_hung_disk_before_and_during_its_pause(self):
         ring = NatsRing(BINARIES, settings=Ring.DEFAULTS)
         early, late = ring.nodes[1:]
         disk = SlowDisk(early, late)

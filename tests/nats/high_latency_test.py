@@ -10,7 +10,7 @@ from tests.support.process import BINARIES, TIMEOUT, main
 ROUND_TRIP = 1.2
 
 
-class Distance(unittest.TestCase):
+class HighLatency(unittest.TestCase):
     def test_a_node_starts_and_writes(self):
         ring = NatsRing(BINARIES, nodes=1)
         self.addCleanup(ring.__exit__, None, None, None)

@@ -11,7 +11,7 @@ from tests.support.process import BINARIES, TIMEOUT, Ring, main, try_until, wait
 from tests.support.zmtp import speaks_curve
 
 
-class Machines(NatsRing):
+class KeyedRing(NatsRing):
     def key(self, machine, *arguments, code=0):
         """`anel key` on that machine. @return what it printed"""
         done = subprocess.run([os.path.join(self.binaries, "anel"), "key", *arguments, self.data_of(machine)],
@@ -43,8 +43,8 @@ class Machines(NatsRing):
 
 
 class Keys(unittest.TestCase):
-    def test_one_command_on_any_machine_is_enough_and_a_machine_without_the_secret_key_says_so(self):
-        with Machines(BINARIES) as ring:
+    def test_a_key_command_on_any_machine_applies_to_all_and_a_missing_secret_key_is_reported(self):
+        with KeyedRing(BINARIES) as ring:
             ring.wait_healthy()
             told = ring.key(0, "new", "alice")
             for node in 1, 2:
@@ -88,7 +88,7 @@ class Keys(unittest.TestCase):
     def test_the_keys_of_one_folder_move_to_three_machines_and_back(self):
         with Ring(BINARIES, nodes=1) as old:
             old.wait_healthy()
-            ring = Machines(BINARIES)
+            ring = KeyedRing(BINARIES)
             for name in "alice", "bob":
                 old.anel("key", "new", name, old.data, cwd=ring.folder).check_returncode()
             old.stop()
@@ -108,8 +108,8 @@ class Keys(unittest.TestCase):
 class Slow(unittest.TestCase):
     """These wait for as long as a node's keys hold."""
 
-    def test_a_node_that_sleeps_through_a_removal_does_not_serve_that_key_when_it_wakes(self):
-        with Machines(BINARIES) as ring:
+    def test_a_node_that_is_paused_during_a_revocation_does_not_serve_that_key_when_it_resumes(self):
+        with KeyedRing(BINARIES) as ring:
             ring.close_with("alice", "bob")
             ring.nodes[2].pause()
             told = ring.key(1, "remove", "alice")
@@ -119,8 +119,8 @@ class Slow(unittest.TestCase):
             self.assertFalse(ring.send(2, "alice", 3))
             ring.wait_serves(2, "bob")
 
-    def test_without_the_servers_a_removal_is_not_called_done_and_happens_when_they_are_back(self):
-        with Machines(BINARIES) as ring:
+    def test_a_revocation_is_not_confirmed_while_the_servers_are_down_and_completes_when_they_return(self):
+        with KeyedRing(BINARIES) as ring:
             ring.close_with("alice", "bob")
             ring.nats.stop()
             self.assertIn("not done yet: the node on", ring.key(1, "remove", "alice", code=1))

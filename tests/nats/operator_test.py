@@ -16,7 +16,7 @@ from tests.verification.chaos.history import WentBack
 from tests.verification.chaos.snapshot import Snapshot, empty
 
 
-class MovedRing(NatsRing):
+class MigratedRing(NatsRing):
     """Its nodes have run on the one folder `source` before."""
 
     def start(self):
@@ -208,9 +208,9 @@ class Machines(Campaign):
 
 
 class Operator(unittest.TestCase):
-    def test_all_promises_hold_whatever_the_operator_does(self):
+    def test_all_guarantees_hold_under_random_operator_actions(self):
         print(f"the operator on three machines: seed {SEED}", flush=True)
-        with MovedRing(BINARIES, settings=settings_for(SEED), feeds=True) as ring:
+        with MigratedRing(BINARIES, settings=settings_for(SEED), feeds=True) as ring:
             campaign = Machines(ring, SEED)
             campaign.run(campaign.deal(int(os.environ.get("ANEL_TURNS", len(Machines.KINDS)))))
 

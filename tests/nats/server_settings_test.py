@@ -97,7 +97,7 @@ class ServersTest(unittest.TestCase):
         self.assertRegex(ring.doctor(), "^fail: .*" + re.escape(words))
         ring.wait_said(words)
 
-    def test_a_password_that_is_refused_for_a_while_is_named_and_survived(self):
+    def test_a_temporarily_rejected_password_is_reported_and_the_node_recovers(self):
         with OneNode() as ring:
             ring.serve("authorization { user: anel, password: secret }")
             ring.use(login="anel:secret@")
@@ -117,7 +117,7 @@ class ServersTest(unittest.TestCase):
             self.assertRegex(ring.said(), " I node .: resolved: no connection to ")
             self.assertNotIn("secret", ring.said() + status.stdout)
 
-    def test_tls_with_a_private_authority_and_a_client_certificate_works_and_what_is_missing_is_named(self):
+    def test_tls_works_with_a_private_ca_and_a_client_certificate_and_missing_parts_are_reported(self):
         with OneNode() as ring:
             authority = certificate(ring.folder, "authority")
             server = certificate(ring.folder, "server", authority, ring.nats.hosts)
@@ -140,7 +140,7 @@ class ServersTest(unittest.TestCase):
             ring.node.start()
             self.assertEqual(ring.send_large().returncode, 0)
 
-    def test_a_page_whose_certificate_is_not_trusted_says_nothing(self):
+    def test_a_monitoring_endpoint_with_an_untrusted_certificate_is_reported(self):
         with OneNode() as ring:
             authority = certificate(ring.folder, "authority")
             server = certificate(ring.folder, "server", authority, ring.nats.hosts)
@@ -149,7 +149,7 @@ class ServersTest(unittest.TestCase):
             ring.use()
             self.assertRegex(ring.doctor(), "a monitoring page is needed .*unable to get local issuer certificate")
 
-    def test_an_nkey_logs_in(self):
+    def test_an_nkey_authenticates(self):
         with OneNode() as ring:
             known, stranger = Nkey("user"), Nkey("user")
             ring.serve(f"authorization {{ users: [{{nkey: {known.public}}}] }}")
@@ -161,7 +161,7 @@ class ServersTest(unittest.TestCase):
             push_text(ring, 0, "hello")
             self.assertNotIn(stranger.seed, ring.said())
 
-    def test_a_creds_file_logs_in_and_the_limit_of_its_account_is_kept(self):
+    def test_a_creds_file_authenticates_and_its_account_limit_is_respected(self):
         with OneNode() as ring:
             lines, creds = operator_and_creds(payload_bytes=100_000)
             ring.serve(lines)
@@ -169,7 +169,7 @@ class ServersTest(unittest.TestCase):
             ring.node.start()
             self.assertEqual(ring.send_large().returncode, 0)
 
-    def test_the_permissions_of_the_page_are_enough_and_a_missing_one_is_named(self):
+    def test_the_documented_permissions_are_sufficient_and_a_missing_one_is_reported(self):
         with OneNode() as ring:
             ring.use(login="anel:secret@")
             ring.serve(user_of_the_page(without="anel.nodes.orders"))
@@ -182,7 +182,7 @@ class ServersTest(unittest.TestCase):
             push_text(ring, 0, "after")
             wait_until(lambda: ring.doctor().startswith("warn: the stream"), "the doctor misses no permission")
 
-    def test_idle_nodes_that_took_each_other_for_dead_form_one_ring_when_they_hear_each_other_again(self):
+    def test_idle_nodes_that_considered_each_other_dead_merge_into_one_ring_when_they_reconnect(self):
         """As after a short partition. No client pushes, so no refused round tells a node that its epoch is over."""
         with MutedRing(BINARIES) as ring:
             ring.wait_healthy()
@@ -194,7 +194,7 @@ class ServersTest(unittest.TestCase):
             ring.mute(False)
             ring.wait_healthy([0, 1])
 
-    def test_servers_without_free_space_say_so(self):
+    def test_servers_without_free_space_report_it(self):
         for settings in ({"store": "max_file_store: 1GB"},
                          {"more": "accounts { A { jetstream: {max_file: 1G}, users: [{user: anel, password: secret}] } }"}):
             with self.subTest(settings), OneNode() as ring:
@@ -214,7 +214,7 @@ class ServersTest(unittest.TestCase):
             self.assertEqual(ring.send_large().returncode, 0)
             wait_until(lambda: len(ring.output().messages) == 41, "each message is there once")
 
-    def test_a_start_that_waits_says_for_what(self):
+    def test_a_blocked_start_reports_what_it_is_waiting_for(self):
         with OneNode() as ring:
             ring.use()
             ring.node.start()
@@ -223,7 +223,7 @@ class ServersTest(unittest.TestCase):
             ring.serve()
             push_text(ring, 0, "hello")
 
-    def test_a_server_with_a_copy_is_checked_although_it_is_not_named_and_again_when_it_comes_back(self):
+    def test_an_unlisted_server_with_a_replica_is_checked_and_rechecked_when_it_returns(self):
         with OneNode(servers=3) as ring:
             ring.serve()
             ring.use()

@@ -7,7 +7,7 @@ from tests.process.strict_mode_test import STRICT, check_frozen_member_stops_the
 from tests.support.process import BINARIES, main
 
 
-class Modes(unittest.TestCase):
+class StrictMode(unittest.TestCase):
     def test_a_frozen_member_stops_a_strict_ring(self):
         with NatsRing(BINARIES, settings=STRICT) as ring:
             check_frozen_member_stops_the_ring(self, ring)

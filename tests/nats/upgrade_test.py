@@ -22,7 +22,7 @@ def unpack_old_server():
         skip_file("nats-server of Debian 13 cannot be had")
 
 
-class OldRing(NatsRing):
+class RingOnOldServers(NatsRing):
     def make_cluster(self):
         nats = super().make_cluster()
         for server in nats.servers:
@@ -82,8 +82,8 @@ class OldRing(NatsRing):
 
 
 class UpgradeTest(unittest.TestCase):
-    def test_the_ring_goes_on_after_the_steps_of_the_page(self):
-        with OldRing(BINARIES) as ring, Load(ring) as load:
+    def test_the_ring_continues_after_the_documented_upgrade_steps(self):
+        with RingOnOldServers(BINARIES) as ring, Load(ring) as load:
             ring.wait_healthy()
             load.start_everywhere([0, 1, 2])
             load.wait_acks()
@@ -92,8 +92,8 @@ class UpgradeTest(unittest.TestCase):
             ring.upgrade(ring.nats.servers)
             self.continue_on_a_new_log(ring, load)
 
-    def test_after_a_rolling_upgrade_the_nodes_name_the_cause_and_a_way_on_that_loses_nothing(self):
-        with OldRing(BINARIES) as ring, Load(ring) as load:
+    def test_after_a_rolling_upgrade_the_nodes_report_the_cause_and_a_lossless_recovery(self):
+        with RingOnOldServers(BINARIES) as ring, Load(ring) as load:
             ring.wait_healthy()
             load.start_everywhere([0, 1, 2])
             load.wait_acks()

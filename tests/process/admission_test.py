@@ -68,7 +68,7 @@ class Admission(unittest.TestCase):
         self.assertTrue(monitor.poll(TIMEOUT_MS), "the connection ends")
         check_timing("seconds until the connection of a key ends", time.monotonic() - begun, 1)
 
-    def test_the_first_certificate_shuts_out_clients_that_have_none(self):
+    def test_the_first_certificate_locks_out_clients_that_have_none(self):
         plain = self.connect(0)
         self.assertEqual(self.ask(plain, "hello", "old", 7, 0)[0], "welcome")
         reader = self.connect(0, port="ANEL_FEED_PORT")
@@ -91,7 +91,7 @@ class Admission(unittest.TestCase):
         self.assertIn(b"by alice", self.ask(reader, "read", ":0:", 1000)[-1][0][-1])
         self.assertEqual(self.ring.output().messages, [b"by alice"])
 
-    def test_a_certificate_is_taken_away_and_others_stay(self):
+    def test_revoking_one_certificate_does_not_affect_the_others(self):
         alice, bob = self.welcomed("alice"), self.welcomed("bob")
         events = {client: client.get_monitor_socket(zmq.EVENT_DISCONNECTED) for client in (alice, bob)}
         os.remove(os.path.join(self.clients, "alice.key"))
@@ -103,7 +103,7 @@ class Admission(unittest.TestCase):
             client.disable_monitor()
             ended.close(0)
 
-    def test_rights_are_stored_and_can_be_taken_away(self):
+    def test_permissions_are_stored_and_can_be_revoked(self):
         reader = self.add_key("reader", rights="read")
         self.assertIsNone(self.ask(self.connect(0, reader), "hello", "reader", 7, 0, seconds=1))
         tried = []

@@ -33,7 +33,7 @@ def log_of(ring):
 
 
 class Archives(ReadingTest):
-    def test_every_reader_gives_the_same_as_before_and_zstdcat_the_exact_bytes(self):
+    def test_every_reader_returns_the_same_data_after_compression_and_zstdcat_returns_the_exact_bytes(self):
         ring = self.filled(3, "jsonl")
         texts = b"".join(ring.file(number).read_bytes() for number in (1, 2, 3))
         row = json_rows(self.run_ok("read", ring.data, "--sequence", 9, "--json", "--show-cursor"))[0]
@@ -65,7 +65,7 @@ class Archives(ReadingTest):
         wait_for_archives(ring, 1)
         self.assert_reads(ring, [], numbered(1, 3))
 
-    def test_an_archive_has_the_rights_of_its_file_and_so_has_a_file_that_repair_unpacks(self):
+    def test_archives_and_files_unpacked_by_repair_keep_the_original_permissions(self):
         def rights(path):
             return path.stat().st_mode, path.stat().st_uid, path.stat().st_gid
         ring = self.filled(2)
@@ -82,7 +82,7 @@ class Archives(ReadingTest):
         self.run_ok("repair", "--adopt", ring.data)
         self.assertEqual(rights(ring.file(1)), before[0])
 
-    def test_what_is_compressed_or_unpacked_by_hand_is_read_at_every_stage_and_nothing_of_it_is_destroyed(self):
+    def test_files_compressed_or_unpacked_by_hand_are_readable_at_every_stage_and_never_destroyed(self):
         ring = self.filled(5)
         texts = {number: ring.file(number).read_bytes() for number in range(1, 6)}
         zstd("--rm", ring.file(1), ring.file(2), ring.file(3))
@@ -103,7 +103,7 @@ class Archives(ReadingTest):
         self.assert_reads(ring, [], numbered(1, 32))
         self.assertIn(b"archives: 4 of these files, 2 without", self.run_ok("verify", ring.data))
 
-    def test_one_large_frame_that_zstd_has_made_is_read_from_anywhere_and_up_to_where_it_is_cut(self):
+    def test_a_single_large_zstd_frame_is_readable_from_any_position_and_up_to_a_truncation(self):
         ring = self.enterContext(SingleNodeRing())
         messages = [os.urandom(20_000).hex().encode() for _ in range(40)]
         for first in range(0, 40, 4):
@@ -116,7 +116,7 @@ class Archives(ReadingTest):
         os.truncate(archive(ring, 1), archive(ring, 1).stat().st_size * 59 // 100)
         self.assert_fails(self.run_on_each_source(ring, "--raw"), 1, "sequences 21 to 40 cannot be read", messages[:20])
 
-    def test_a_damaged_file_stays_plain_and_is_named_in_log_and_status_until_it_is_put_back(self):
+    def test_a_damaged_file_stays_uncompressed_and_is_reported_until_it_is_restored(self):
         def status():
             return run("status", "--nodes", f"127.0.0.1:{ring.nodes[0].port}")[1]
         ring = self.filled(2)
@@ -130,7 +130,7 @@ class Archives(ReadingTest):
         wait_for_archives(ring, 2)
         wait_until(lambda: b"is not compressed" not in status(), "the warning ends")
 
-    def test_the_hint_for_an_archive_with_something_after_its_text_works(self):
+    def test_the_hint_for_an_archive_with_trailing_data_works(self):
         ring = self.filled(1)
         archive(ring, 1).write_bytes(zstd("-c", ring.file(1)) + b"more")
         ring.file(1).unlink()

@@ -49,7 +49,7 @@ class WithRing(unittest.TestCase):
 
 
 class Update(WithRing):
-    def test_it_follows_a_ring_that_writes_rotates_and_compresses(self):
+    def test_updates_keep_up_with_a_ring_that_writes_rotates_and_compresses(self):
         with subprocess.Popen([ANEL, "send", "--quiet", "--nodes", self.ring.addresses(), "-"], stdin=subprocess.PIPE) as send:
             ends = [None]
             for turn in range(12):
@@ -67,7 +67,7 @@ class Update(WithRing):
         self.assertIn("was restored", self.update(code=2))
         wait_until(lambda: self.ring.status(0)["backup_age_seconds"] is not None, "the alert still has its metric")
 
-    def test_status_and_metrics_show_the_age_of_the_last_good_one(self):
+    def test_status_and_metrics_show_the_age_of_the_last_successful_backup(self):
         self.anel("backup", self.data, self.backup)
         self.assertIsNone(self.ring.status(0)["backup_age_seconds"])
         self.assertNotIn("anel_backup_age_seconds", self.ring.metrics())
@@ -84,7 +84,7 @@ class Update(WithRing):
         record.write_text(f"{int(record.read_text()) + 100 * 3600}\n")
         wait_until(lambda: self.ring.metrics()["anel_backup_age_seconds"] > 90 * 3600, "a time in the future is not fresh")
 
-    def test_with_nothing_new_it_leaves_every_file_in_place_but_still_notices_a_key_or_a_cursor(self):
+    def test_an_update_without_new_messages_touches_no_file_but_picks_up_key_and_cursor_changes(self):
         self.anel("send", "one", "two")
         self.anel("rotate")
         wait_until(lambda: not (self.data / "output.000001.txt").exists(), "the file is compressed")
@@ -120,11 +120,11 @@ class Update(WithRing):
         self.anel("restore", self.backup, self.copy)
         self.assertEqual(self.messages(self.copy), ["one"])
 
-    def test_it_succeeds_if_its_time_cannot_be_recorded(self):
+    def test_an_update_succeeds_even_if_its_time_cannot_be_recorded(self):
         (self.data / ".anel/last-backup").mkdir()
         self.assertIn("will not show its age", self.update())
 
-    def test_it_changes_no_folder_that_is_not_a_backup(self):
+    def test_an_update_never_modifies_a_folder_that_is_not_a_backup(self):
         self.ring.stop()
         self.anel("backup", "--update", self.data, self.data, code=2)
         self.backup.mkdir()
@@ -134,7 +134,7 @@ class Update(WithRing):
         self.anel("backup", self.data, self.copy)
         self.assertIn("its own backup", self.anel("backup", "--update", self.copy, self.copy, code=2))
 
-    def test_a_plain_backup_stays_out_of_a_folder_in_which_a_node_is_starting(self):
+    def test_a_plain_backup_refuses_a_target_folder_in_which_a_node_is_starting(self):
         self.backup.mkdir()
         node = os.open(self.backup, os.O_RDONLY)
         self.addCleanup(os.close, node)
@@ -142,7 +142,7 @@ class Update(WithRing):
         self.assertIn("in use by a node", self.anel("backup", self.data, self.backup, code=2))
         self.assertEqual(list(self.backup.iterdir()), [])
 
-    def test_keys_follow_and_a_closed_ring_stays_closed_without_empty_folders(self):
+    def test_keys_are_backed_up_and_the_ring_still_requires_keys_if_empty_folders_are_lost(self):
         self.anel("send", "one")
         self.anel("key", "new", "alice", self.data, "--out", self.copy)
         self.update()
@@ -197,7 +197,7 @@ class Update(WithRing):
         self.assertIn("replaced: output.txt", self.update())
         self.anel("verify", self.backup)
 
-    def test_adopted_text_is_never_taken_from_the_original_again(self):
+    def test_adopted_text_is_never_copied_from_the_original_again(self):
         self.ring.stop()
         self.anel("reset", self.data, "--yes")
         (self.data / "output.txt").write_text("old text\n")
@@ -214,7 +214,7 @@ class Update(WithRing):
         self.update()
         self.assertTrue((self.backup / "output.000001.txt").read_text().startswith("old text"))
 
-    def test_nothing_is_more_open_than_in_the_original(self):
+    def test_permissions_are_never_wider_than_in_the_original(self):
         self.anel("send", "one")
         self.anel("rotate")
         self.update()
@@ -226,7 +226,7 @@ class Update(WithRing):
         paths = [self.backup, *self.backup.rglob("*"), self.copy, *self.copy.rglob("*")]
         self.assertEqual([path for path in paths if path.stat().st_mode & 0o077], [])
 
-    def test_the_advice_fits_the_ledger_also_for_a_copy_of_a_copy(self):
+    def test_the_hint_matches_the_ledger_even_for_a_copy_of_a_copy(self):
         self.ring.stop()
         for is_replica in False, True:
             if is_replica:
@@ -236,7 +236,7 @@ class Update(WithRing):
                 self.assertEqual("ANEL_LEDGER" in said, is_replica, said)
             shutil.rmtree(self.copy)
 
-    def test_a_replica_without_its_node_is_not_fresh_and_one_that_lags_is_no_other_history(self):
+    def test_a_replica_without_its_node_is_not_fresh_and_a_lagging_one_is_not_a_fork(self):
         self.anel("send", "one")
         self.ring.stop()
         shutil.copytree(self.data, self.copy)
@@ -278,7 +278,7 @@ class Incomplete(WithRing):
         self.assertEqual(files_of(self.backup), before)
         return said
 
-    def test_whichever_file_is_missing_short_or_stale_the_restore_fails_or_has_everything(self):
+    def test_a_restore_fails_or_is_complete_whichever_file_is_missing_truncated_or_stale(self):
         # A restore writes a new `ledger`, and the journal has the entries of the newest index.
         dispensable = {".anel/verified", ".anel/last-backup", ".anel/ledger", ".anel/index/4"}
         for name, good in files_of(self.backup).items():
@@ -301,7 +301,7 @@ class Incomplete(WithRing):
         self.assertEqual(self.messages(self.copy), self.WORDS)
         self.assertIn("never overwrites files", self.restore(code=2))
 
-    def test_a_missing_oldest_file_is_named_and_lost_only_on_request(self):
+    def test_a_missing_oldest_file_is_reported_and_dropped_only_on_request(self):
         self.oldest.unlink()
         for said in (self.restore(code=1), self.anel("verify", self.backup, code=1),
                      self.anel("repair", "--adopt", self.backup, code=1),
@@ -326,7 +326,7 @@ class Incomplete(WithRing):
         self.assertEqual(self.messages(self.copy), self.WORDS[3:])
         self.assertIn("sequence 3", self.anel("read", self.copy, "--reader", "billing", code=1))
 
-    def test_an_update_replaces_what_the_data_folder_still_has(self):
+    def test_an_update_replaces_backup_files_that_the_data_folder_still_has(self):
         for file in self.oldest, self.backup / "output.txt", self.backup / ".anel/index/2":
             good = file.read_bytes()
             for bad, options in (None, ()), (good[:-3], ()), (good[:30] + bytes([good[30] ^ 1]) + good[31:], ("--verify",)):
@@ -373,30 +373,30 @@ class SideFiles(WithRing):
         readers = json.loads(self.anel("reader", "list", self.copy, "--json"))["readers"]
         return {reader["name"]: reader["sequence"] for reader in readers}, report["key_names"]
 
-    def test_a_cursor_that_rots_is_noticed_also_by_a_backup_of_the_backup(self):
+    def test_a_corrupted_cursor_is_detected_even_by_a_backup_of_the_backup(self):
         second = self.copy.with_name("second")
         self.anel("backup", "--update", self.backup, second)
         self.flip("readers/billing", 0)
         self.assertIn("readers/billing is damaged", self.anel("backup", "--update", self.backup, second, code=1))
         self.assertEqual(self.accept_loss("readers/billing is damaged"), ({"billing": 2}, ["alice", "bob"]))
 
-    def test_a_missing_reader_comes_back_and_an_unlisted_one_is_rewound(self):
+    def test_a_missing_reader_is_restored_and_an_unlisted_one_is_rewound(self):
         (self.inner / "readers/billing").rename(self.inner / "readers/filling")
         self.assertEqual(self.accept_loss("readers/billing is missing")[0], {"billing": 2, "filling": 0})
 
-    def test_a_damaged_list_costs_no_key_and_rewinds_every_reader(self):
+    def test_a_damaged_file_list_loses_no_key_and_rewinds_every_reader(self):
         self.flip("backup", 20)
         self.assertEqual(self.accept_loss(".anel/backup"), ({"billing": 0}, ["alice", "bob"]))
         self.assertTrue((self.copy / ".anel/settings").exists())
 
-    def test_an_altered_or_revoked_key_stays_out_and_so_do_altered_settings(self):
+    def test_altered_or_revoked_keys_and_altered_settings_are_not_restored(self):
         shutil.copy(self.inner / "clients/bob.key", self.inner / "clients/mallory.key")
         self.flip("clients/alice.key", -5)
         self.flip("settings", -3)
         self.assertEqual(self.accept_loss("mallory.key is not part"), ({"billing": 2}, ["bob"]))
         self.assertFalse((self.copy / ".anel/settings").exists())
 
-    def test_a_ring_that_has_lost_all_its_keys_stays_closed(self):
+    def test_a_ring_that_has_lost_all_its_keys_still_requires_keys(self):
         shutil.rmtree(self.inner / "clients")
         for name in "server.key", "server.key_secret":
             (self.inner / name).unlink()
@@ -406,7 +406,7 @@ class SideFiles(WithRing):
         wait_until(lambda: "needs a key" in self.ring.anel("send", "--timeout", "1", "five").stderr, "the node asks for a key")
         self.assertNotIn("five", self.messages(self.copy))
 
-    def test_no_command_changes_what_a_backup_lists(self):
+    def test_no_command_changes_the_files_listed_in_a_backup(self):
         before = files_of(self.backup)
         for code, *words in ((2, "settings", self.backup, "--retention-days", "90"), (2, "key", "remove", "bob", self.backup),
                              (2, "key", "new", "carol", self.backup, "--out", "-"), (2, "prune", self.backup),
@@ -468,13 +468,13 @@ class Killed(WithRing):
                     break
         self.assertEqual(found, {tuple(old), tuple(new)})
 
-    def test_while_it_appends(self):
+    def test_an_update_killed_while_appending_leaves_a_valid_backup(self):
         self.anel("send", "one")
         self.update()
         self.anel("send", "two")
         self.check_each_kill()
 
-    def test_after_rotations(self):
+    def test_an_update_killed_after_rotations_leaves_a_valid_backup(self):
         self.anel("send", "one")
         self.update()
         for word in "two", "three":
@@ -484,7 +484,7 @@ class Killed(WithRing):
         wait_until(lambda: not list(self.data.glob("output.0*.txt")), "the files are compressed")
         self.check_each_kill()
 
-    def test_while_it_replaces_a_file_with_its_archive(self):
+    def test_an_update_killed_while_replacing_a_file_with_its_archive_leaves_a_valid_backup(self):
         self.back_up_an_uncompressed_file()
         self.anel("settings", self.data, "--compress", "zstd")
         self.anel("send", "two")

@@ -24,7 +24,7 @@ def run_without_bye(ring, client_id=None, **options):
 
 
 class Sessions(unittest.TestCase):
-    def test_a_full_table_admits_newcomers_and_keeps_quiet_and_busy_clients_through_a_failover(self):
+    def test_a_full_session_table_admits_new_clients_and_keeps_idle_and_busy_ones_through_a_failover(self):
         def keep_busy():
             count = 0
             while not done.is_set():
@@ -54,7 +54,7 @@ class Sessions(unittest.TestCase):
                 self.assertEqual((quiet.instance in instances, idle.instance in instances), (True, False))
                 self.assertEqual(sent.result(), ring.anel("read", "--raw", ring.data).stdout.count("busy"))
 
-    def test_the_warning_comes_before_the_first_refusal_and_its_hint_ends_it(self):
+    def test_the_warning_precedes_the_first_refusal_and_following_its_hint_clears_it(self):
         with Ring(BINARIES, nodes=1, settings={"ANEL_SESSIONS": "10"}) as ring:
             ring.wait_healthy()
             for run in range(8):
@@ -84,7 +84,7 @@ class Outages(unittest.TestCase):
         self.assertNotEqual(send.returncode, 0)
         check_timing("seconds for a wait of 4 s", time.monotonic() - begun, 8)
 
-    def test_a_reader_that_is_not_called_does_not_keep_reconnecting(self):
+    def test_an_unused_reader_does_not_keep_reconnecting(self):
         listener = self.enterContext(socket.create_server(("127.0.0.1", 0)))
         reader = self.enterContext(anel.Reader(f"127.0.0.1:{listener.getsockname()[1]}"))
         wait_until(lambda: not reader.read(0.01) and select.select([listener], [], [], 0)[0], "the reader connects")
@@ -94,7 +94,7 @@ class Outages(unittest.TestCase):
             connections += 1
             self.assertLess(connections, 10)
 
-    def test_an_outage_costs_few_descriptors(self):
+    def test_an_outage_uses_few_file_descriptors(self):
         def descriptors():
             return len(os.listdir("/proc/self/fd"))
         with Ring(BINARIES, nodes=3) as ring:

@@ -43,7 +43,7 @@ class Clients(unittest.TestCase):
                 return reply[0] == "ack"
         wait_until(attempt, f"node {node} acks {last}")
 
-    def test_each_message_is_written_once_when_a_node_goes_in_the_middle_of_a_batch(self):
+    def test_each_message_is_written_once_when_a_node_stops_in_the_middle_of_a_batch(self):
         size = 2000
         with Ring(BINARIES, nodes=3, settings=FAST_FAILOVER) as ring:
             ring.wait_healthy()
@@ -76,7 +76,7 @@ class Clients(unittest.TestCase):
         """The first byte of output.txt that the journal still has."""
         return json.loads(ring.anel("verify", "--json", ring.data).stdout)["exact_from"]
 
-    def test_a_session_outlives_checkpoints_and_a_trimmed_journal_and_the_end_of_all_nodes(self):
+    def test_a_session_survives_checkpoints_journal_trimming_and_a_restart_of_all_nodes(self):
         with Ring(BINARIES, nodes=3, settings={"ANEL_SEGMENT_BYTES": "65536"}) as ring:
             ring.wait_healthy()
             with Dealer(ring, 0, "patient", 9) as client:
@@ -148,7 +148,7 @@ class Clients(unittest.TestCase):
         wanted = {line.encode() for line in lines}
         wait_until(lambda: wanted <= set(ring.output().messages), f"{lines} are written")
 
-    def test_an_idle_client_begins_anew_each_time_its_session_has_ended(self):
+    def test_an_idle_client_starts_a_new_session_each_time_its_session_expires(self):
         with Ring(BINARIES, nodes=1) as ring:
             ring.wait_healthy()
             sender = self.start_sender(ring, "--id", "idle")
@@ -161,7 +161,7 @@ class Clients(unittest.TestCase):
             self.assertEqual(sender.returncode, 0)
             self.assertEqual(ring.output().messages, [line.encode() for line in lines])
 
-    def test_a_hello_that_comes_late_brings_nothing_into_the_output_twice(self):
+    def test_a_delayed_hello_causes_no_duplicates(self):
         pushed = [[1, "one"], [1, "two"]]
         with Ring(BINARIES, nodes=3) as ring:
             ring.wait_healthy()

@@ -52,7 +52,7 @@ class Configuration(unittest.TestCase):
                 file.write(f'{key} = "~wrong~"\n')
             self.assert_refused(self.run_aneld("--config", path), 2, key, "~wrong~", path, "allowed")
 
-    def test_a_node_that_is_told_to_stop_while_it_waits_for_its_name_ends_well(self):
+    def test_a_node_exits_cleanly_if_it_is_stopped_while_resolving_its_host_name(self):
         def told_to_stop():
             signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGTERM])
             os.kill(os.getpid(), signal.SIGTERM)  # it stays pending until the node checks
@@ -74,7 +74,7 @@ class Configuration(unittest.TestCase):
         for line in ("port = 5001 ", "linger_ms = 2 ", "sessions = 3 "):
             self.assertIn(line, result.stdout)
 
-    def test_the_address_of_a_service_of_kubernetes_is_not_taken_for_a_setting(self):
+    def test_kubernetes_service_variables_are_not_mistaken_for_settings(self):
         path = os.path.join(self.folder.name, "aneld.toml")
         with open(path, "w", encoding="ascii") as file:
             file.write("http_port = 8081\n")
@@ -142,7 +142,7 @@ class Configuration(unittest.TestCase):
             pass
         self.assert_refused(self.start_in(path), 12, path)
 
-    def test_an_output_that_is_not_ours_is_left_alone_unless_adopted(self):
+    def test_a_foreign_output_file_is_left_alone_unless_adopted(self):
         path = os.path.join(self.folder.name, "output.txt")
         with open(path, "w", encoding="ascii") as file:
             file.write("somebody else's\n")
@@ -158,7 +158,7 @@ class Configuration(unittest.TestCase):
         with open(path, "rb") as file:
             self.assertTrue(file.read().startswith(b"somebody else's\nContainer 0 \n"))
 
-    def test_adopted_text_gets_the_format_that_it_has_unless_another_one_is_set(self):
+    def test_adopted_text_keeps_its_format_unless_another_one_is_set(self):
         with open(os.path.join(self.folder.name, "output.txt"), "w", encoding="ascii") as file:
             file.write('{"sequence":1}\n')
         self.assertIn("format classic", self.repair("--adopt", "--dry-run", ANEL_FORMAT="classic"))
@@ -176,7 +176,7 @@ class Configuration(unittest.TestCase):
                 ports[taken] = str(other.getsockname()[1])
                 self.assert_refused(self.run_aneld(ANEL_DATA=self.folder.name, **ports), 13, ports[taken])
 
-    def test_a_second_node_with_the_id_of_a_living_one_is_refused(self):
+    def test_a_second_node_with_the_id_of_a_running_one_is_refused(self):
         with Ring(BINARIES, nodes=3) as ring:
             ring.wait_healthy()
             self.assert_refused(self.start_in(ring.data, ID="1"), 14, "id = 1", "choose an unused id")

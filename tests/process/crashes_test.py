@@ -43,7 +43,7 @@ class Crashes(ReadingTest):
                 end(ring.nodes[0].process, number)
                 ring.stop()
 
-    def test_an_exit_code_must_be_announced_for_each_start(self):
+    def test_an_exit_code_must_be_allowed_again_after_each_start(self):
         with self.failing_ring("^node 0 exited with 2,[^;]*$") as ring:
             node, = ring.nodes
             node.kill()
@@ -61,7 +61,7 @@ class Crashes(ReadingTest):
         with self.failing_ring("--exec cat was killed by signal 6") as ring, self.start("watch", ring.data, "--exec", "cat") as watch:
             end(watch, signal.SIGABRT)
 
-    def test_a_process_that_no_rig_checks_fails_the_test_program(self):
+    def test_a_crash_of_an_otherwise_unchecked_process_fails_the_test_program(self):
         program = "from tests.support.watched_process import Watched, reap; reap(Watched(['false']))"
         done = subprocess.run([sys.executable, "-c", program], capture_output=True, text=True, timeout=TIMEOUT, check=False)
         self.assertEqual((done.returncode, done.stderr), (1, "AssertionError: false exited with 1, which the test did not ask for\n"))

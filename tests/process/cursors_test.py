@@ -67,7 +67,7 @@ class Cursors(unittest.TestCase):
             self.ring.start()
         return put_back
 
-    def test_a_producer_is_told_of_a_snapshot_although_the_ledger_has_grown_past_its_cursor(self):
+    def test_a_producer_detects_a_restored_snapshot_even_if_the_ledger_has_grown_past_its_cursor(self):
         self.assertEqual(self.send("kept"), 0)
         put_back = self.snapshot()
         self.assertEqual(self.send("gone"), 0)
@@ -77,7 +77,7 @@ class Cursors(unittest.TestCase):
         self.assertEqual(self.send("new 2"), 0)
         self.assertEqual(self.ring.output().messages, [b"kept", b"other", b"other", b"new 1", b"new 2"])
 
-    def test_a_producer_accepts_adoptions_over_generations_and_to_a_second_child_of_one_backup(self):
+    def test_a_producer_accepts_repeated_adoptions_and_a_second_restore_of_the_same_backup(self):
         self.assertEqual(self.send("1"), 0)
         self.backup("monday")
         self.restore("monday")
@@ -93,7 +93,7 @@ class Cursors(unittest.TestCase):
         self.is_told_of_a_loss("last", "sequence 6 is no longer")
         self.assertEqual(self.ring.output().messages, [b"1", b"last"])
 
-    def test_a_producer_does_not_go_back_to_a_folder_from_before_a_restore_until_it_is_told_to(self):
+    def test_a_producer_refuses_a_folder_from_before_a_restore_until_it_is_overridden(self):
         def stays_away_from(old):
             self.ring.stop()
             shutil.rmtree(self.ring.data)
@@ -123,7 +123,7 @@ class Cursors(unittest.TestCase):
         self.assertEqual(self.send("next"), 0)
         self.assertEqual(self.ring.output().messages, [b"other", b"kept", b"kept", b"next"])
 
-    def test_a_running_sender_is_told_once_what_a_restore_has_taken_and_goes_on(self):
+    def test_a_running_sender_is_notified_once_of_messages_lost_in_a_restore_and_continues(self):
         command = [os.path.join(BINARIES, "anel"), "send", "--nodes", self.ring.addresses(), "--json", "-"]
         sender = self.enterContext(subprocess.Popen(command, bufsize=0, stdin=subprocess.PIPE, stdout=subprocess.PIPE,
                                                     stderr=subprocess.PIPE))
@@ -139,7 +139,7 @@ class Cursors(unittest.TestCase):
         self.assertEqual((sender.returncode, said, lost["first_sequence"]), (3, b"", 1))
         self.assertEqual(self.ring.output().messages, [b"new"])
 
-    def test_a_python_client_is_told_of_a_second_restore_before_its_next_ack(self):
+    def test_a_python_client_is_notified_of_a_second_restore_before_its_next_ack(self):
         with anel.Client(self.ring.addresses()) as client, self.assertLogs("anel"):
             for day in ("monday", "tuesday", "wednesday"):
                 client.send(day, timeout=TIMEOUT)
@@ -151,7 +151,7 @@ class Cursors(unittest.TestCase):
                 client.flush()
         self.assertEqual([(lost.first, lost.last) for lost in client.losses], [(3, 3), (None, 2)])
 
-    def test_a_producer_passes_over_another_ring_until_it_is_told_to_go_there(self):
+    def test_a_producer_skips_another_ring_until_it_is_overridden(self):
         self.assertEqual(self.send("ours 1"), 0)
         with Ring(BINARIES, nodes=1) as theirs:
             theirs.wait_healthy()
@@ -169,7 +169,7 @@ class Cursors(unittest.TestCase):
             self.assertEqual(theirs.output().messages, [b"moved", b"stays"])
         self.assertEqual(self.ring.output().messages, [b"ours 1", b"ours 2"])
 
-    def test_a_python_client_is_told_before_a_sequence_is_acked_to_it_again(self):
+    def test_a_python_client_is_notified_before_a_sequence_number_is_reused(self):
         with anel.Client(self.ring.addresses()) as client, self.assertLogs("anel") as logs:
             client.send("kept", timeout=TIMEOUT)
             put_back = self.snapshot()

@@ -9,7 +9,7 @@ from tests.support.load import Load, arm, check, verify
 from tests.support.process import BINARIES, TIMEOUT, Dealer, Ring, main, wait_until
 
 
-class Disk(unittest.TestCase):
+class DiskErrors(unittest.TestCase):
     def no_space_for(self, point):
         """All nodes without free space, then one after the other with free space again."""
         with Ring(BINARIES, nodes=3) as ring, Load(ring) as load:
@@ -54,10 +54,10 @@ class Disk(unittest.TestCase):
             load.finish()
             check(self, ring, load)
 
-    def test_a_node_that_cannot_write_the_output_exits_and_the_others_go_on(self):
+    def test_a_node_that_cannot_write_the_output_exits_and_the_others_continue(self):
         self.failing("output.write=error:EIO", 12, "aneld: cannot write output.txt: Input/output error")
 
-    def test_a_node_that_cannot_sync_the_journal_exits_and_the_others_go_on(self):
+    def test_a_node_that_cannot_sync_the_journal_exits_and_the_others_continue(self):
         self.failing("segment.sync=error:EIO", 10, "aneld: cannot make .anel/journal/")
 
     def written_without_its_client(self, points, code):

@@ -12,7 +12,7 @@ import unittest
 from tests.support.process import BINARIES, Ring, check_timing, enter_namespaces, main, wait_until
 
 
-class NamedRing(Ring):
+class HostNameRing(Ring):
     """Each node has an address of its own on loopback, and clients and nodes know its name alone."""
 
     def __init__(self, nodes):
@@ -39,10 +39,10 @@ class NamedRing(Ring):
         return ",".join(f"node{node.id}.test:{node.port}" for node in self.nodes)
 
 
-class Names(unittest.TestCase):
-    def test_a_client_finds_each_node_again_where_its_name_leads_now(self):
+class DnsChanges(unittest.TestCase):
+    def test_a_client_finds_each_node_again_at_its_new_address(self):
         """Every node is made anew once, one after another, so at the end no address of the beginning is left."""
-        with NamedRing(3) as ring:
+        with HostNameRing(3) as ring:
             ring.wait_healthy()
             sender = subprocess.Popen([os.path.join(BINARIES, "anel"), "send", "--nodes", ring.addresses(), "--quiet", "-"],
                                       stdin=subprocess.PIPE, text=True)
@@ -63,8 +63,8 @@ class Names(unittest.TestCase):
                 sender.wait()
             self.assertEqual(ring.output().messages, [b"line %d" % turn for turn in range(4)])
 
-    def test_a_name_that_does_not_exist_is_named_and_costs_the_others_nothing(self):
-        with NamedRing(1) as ring:
+    def test_an_unresolvable_name_is_reported_and_does_not_affect_the_other_nodes(self):
+        with HostNameRing(1) as ring:
             ring.wait_healthy()
             sent = ring.anel("send", "--nodes", "nobody.test:5000", "--timeout", "1", "x")
             self.assertEqual(sent.returncode, 1, sent.stderr)

@@ -45,7 +45,7 @@ class Doctor(unittest.TestCase):
             self.assertNotIn("secret", told)
             self.assertIn(f"nats://***@{server}/orders", told)
 
-    def test_doctor_finds_all_well_before_the_first_start_and_leaves_no_file(self):
+    def test_doctor_passes_before_the_first_start_and_leaves_no_file_behind(self):
         code, found, told = self.ask()
         for what in ("space", "file system", "ledger", "client port", "cluster port"):
             self.assert_finding(found[what], "ok")

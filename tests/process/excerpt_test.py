@@ -33,7 +33,7 @@ class WithExcerpt(SigningTest):
 
 
 class Excerpts(WithExcerpt):
-    def test_it_holds_whole_files_and_their_heads_and_is_verified_read_and_proven_without_the_ledger(self):
+    def test_an_excerpt_has_whole_files_and_their_heads_and_can_be_verified_read_and_proven_without_the_ledger(self):
         self.assertIn(f"copied: 3 files, sequences 7 to 24, from {self.times[7]} to {self.times[24]}\n", self.said)
         self.assertEqual({path.name for path in self.excerpt.rglob("*") if path.is_file()},
                          {"output.000002.txt.zst", "output.000003.txt", "output.000004.txt.zst", "checkpoint",
@@ -59,7 +59,7 @@ class Excerpts(WithExcerpt):
         self.assertEqual(self.assert_caught(self.excerpt, "lack sequences 13 to 18", self.excerpt / "heads"),
                          {"vouched": [(7, 12), (19, 24)], "unvouched": [(1, 6)], "differing": [(13, 18)]})
 
-    def test_export_says_what_it_cannot_copy_and_its_hints_work(self):
+    def test_export_reports_what_it_cannot_copy_and_its_hints_work(self):
         self.assert_fails(run(*self.exporting(self.excerpt)), 2, "is not empty")
         self.assert_fails(run(*self.exporting(self.signer_folder / "none", "--until", "2001-01-01")), 1, "no messages in this period")
         self.assert_fails(run(*self.exporting(self.signer_folder / "none", "--since", "soon")), 2, "--since 'soon': allowed")
@@ -85,7 +85,7 @@ class Excerpts(WithExcerpt):
 
 
 class Classic(SigningTest):
-    def test_it_is_refused_with_the_reason(self):
+    def test_an_excerpt_in_the_classic_format_is_refused_with_the_reason(self):
         ring = self.filled(1)
         self.sign(ring.data, "--unnamed")
         self.assert_fails(run("export", ring.data, self.signer_folder / "out", "--heads", self.heads), 2, "classic.*requires jsonl")

@@ -61,7 +61,7 @@ def put_back(data, path):
         file.write(data)
 
 
-class Outside(unittest.TestCase):
+class ExternalChanges(unittest.TestCase):
     def repair(self, ring, *flags, code=0):
         done = ring.anel("repair", *flags, ring.data)
         self.assertEqual(done.returncode, code, done.stdout + done.stderr)
@@ -120,14 +120,14 @@ class Outside(unittest.TestCase):
             self.assertIn("rewritten from the journal: the output from byte 100 to ", self.repair(ring))
             self.goes_on(ring, 20)
 
-    def test_a_removed_output_stops_a_node_and_the_ring_goes_on_after_repair_with_adopt(self):
+    def test_a_removed_output_stops_a_node_and_the_ring_continues_after_repair_with_adopt(self):
         for ring in self.hands_while_it_runs("output.txt", os.remove, "output.txt was removed or replaced",
                                              "anel repair --adopt /"):
             self.assertIn("no messages are lost", self.repair(ring, code=1))
             self.assertIn("adopted: a new ledger continues after round", self.repair(ring, "--adopt"))
             self.goes_on(ring, 20)
 
-    def test_an_output_saved_by_an_editor_stops_a_node_and_the_ring_goes_on_after_repair_with_adopt(self):
+    def test_an_output_saved_by_an_editor_stops_a_node_and_the_ring_continues_after_repair_with_adopt(self):
         for ring in self.hands_while_it_runs("output.txt", replace, "output.txt was removed or replaced",
                                              "anel repair --adopt /"):
             self.assertIn("adopted: a new ledger continues after round", self.repair(ring, "--adopt"))
@@ -171,15 +171,15 @@ class Outside(unittest.TestCase):
             self.assertEqual(ring.output().messages[:20], [b"%d" % number for number in range(1, 21)])
             verify(self, ring)
 
-    def test_a_node_exits_and_says_why_when_the_newest_segment_is_removed(self):
+    def test_a_node_exits_and_reports_why_when_the_newest_segment_is_removed(self):
         for _ in self.hands_while_it_runs(newest_segment, os.remove, "was removed while the ring was running", "move it back"):
             pass
 
-    def test_a_node_exits_and_says_why_when_the_newest_segment_is_shortened(self):
+    def test_a_node_exits_and_reports_why_when_the_newest_segment_is_shortened(self):
         for _ in self.hands_while_it_runs(newest_segment, cut(8300), "was shortened to 8300 bytes", "--accept-loss"):
             pass
 
-    def test_a_node_exits_and_says_why_when_the_ledger_is_removed(self):
+    def test_a_node_exits_and_reports_why_when_the_ledger_is_removed(self):
         for _ in self.hands_while_it_runs(".anel/ledger", os.remove, ".anel/ledger was removed", "move it back"):
             pass
 
@@ -189,11 +189,11 @@ class Outside(unittest.TestCase):
             os.rename(path_in(ring, ".anel.old"), path_in(ring, ".anel"))
             self.goes_on(ring, 20)
 
-    def test_a_node_exits_and_says_why_when_the_anel_folder_is_removed(self):
+    def test_a_node_exits_and_reports_why_when_the_anel_folder_is_removed(self):
         for _ in self.hands_while_it_runs(".anel", remove_folder, "while the ring was running", "move it back"):
             pass
 
-    def test_the_ring_goes_on_after_the_register_of_nodes_is_removed(self):
+    def test_the_ring_continues_after_the_node_registry_is_removed(self):
         """Nothing in it is needed after the end of a node, so the nodes make it again."""
         with Ring(BINARIES, nodes=3) as ring:
             ring.wait_healthy()
@@ -202,7 +202,7 @@ class Outside(unittest.TestCase):
             ring.nodes[2].kill()  # it finds nobody at its start, and the others find it
             self.goes_on(ring, 20)
 
-    # The trap: a file is shortened while it is mapped, and the process that reads it gets a signal (SIGBUS). A node that
+    # Regression: a file is shortened while it is mapped, and the process that reads it gets a signal (SIGBUS). A node that
     # checks the file first names it. One that comes upon it by its map can only say that there is such a file.
     def emptied(self, part, provoke):
         with Ring(BINARIES, nodes=3) as ring:
@@ -226,19 +226,19 @@ class Outside(unittest.TestCase):
             put_back(kept, place)
             self.goes_on(ring, 20)
 
-    def test_an_emptied_newest_segment_stops_a_node_and_the_ring_goes_on_once_it_is_put_back(self):
+    def test_an_emptied_newest_segment_stops_a_node_and_the_ring_continues_once_it_is_restored(self):
         def write(ring):
             with Dealer(ring, 0, "other", 1) as client:
                 client.send("hello", "other", 1, 0)
                 wait_until(lambda: not all(node.running for node in ring.nodes), "the holder comes upon it")
         self.emptied(newest_segment, write)
 
-    def test_an_emptied_ledger_stops_a_node_and_the_ring_goes_on_once_it_is_put_back(self):
+    def test_an_emptied_ledger_stops_a_node_and_the_ring_continues_once_it_is_restored(self):
         """Nothing reads it but who calls for an epoch, and who is called."""
         self.emptied(lambda ring: ".anel/ledger", lambda ring: ring.nodes[2].kill())
 
     def test_a_node_exits_and_trims_nothing_when_the_checkpoints_are_removed(self):
-        """The trap: the folder of checkpoints is removed while the ring runs, and the journal is trimmed all the same."""
+        """Regression: the folder of checkpoints is removed while the ring runs, and the journal is trimmed all the same."""
         for views, deed in ((1, shutil.rmtree), (3, shutil.rmtree), (3, lambda path: os.rename(path, path + ".old"))):
             with self.subTest(views=views):
                 self.checkpoints_are_removed(views, deed)

@@ -54,7 +54,7 @@ class Traffic(ReadingTest):
             self.assertEqual([b"odd 1 " in b"".join(texts(exchanges)) for exchanges in (first, second)], [True, False])
             self.assertIn(wanted, b"".join(texts(second)))
 
-    def test_a_replica_that_is_behind_is_read_instead(self):
+    def test_a_lagging_replica_is_read_instead(self):
         ring = self.filled(1)
         with proxied_feed(ring.feed(0), lambda request: request[0] == "search" and ["matches", request[1], 0, []]) as (feed, _):
             self.assertEqual(self.run_ok("read", feed, "--raw", "--grep", "e 7"), b"message 7\n")
@@ -74,7 +74,7 @@ class Traffic(ReadingTest):
 
 
 class Requests(ReadingTest):
-    def test_a_bad_filter_gets_one_clear_line(self):
+    def test_a_bad_filter_gets_a_one_line_error(self):
         ring = self.filled(0)
         with feed_client(ring.feed(0)) as ask:
             for request, why in (
@@ -97,7 +97,7 @@ class Requests(ReadingTest):
         self.assert_reads(ring, ["--client", "a?b", "--grep", "other"], [b"other"])
         self.assert_reads(ring, ["--grep", "x" * 70_000], [b"x" * 70_000])
 
-    def test_a_stuck_search_holds_up_neither_writers_nor_followers_and_its_reader_keeps_waiting(self):
+    def test_a_stuck_search_blocks_neither_writers_nor_tailing_readers_and_its_reader_keeps_waiting(self):
         ring = self.filled(2)
         with contextlib.ExitStack() as stack:
             feed, exchanges = stack.enter_context(proxied_feed(ring.feed(0)))
@@ -115,7 +115,7 @@ class Requests(ReadingTest):
 
 
 class Access(ReadingTest):
-    def test_searching_needs_a_key_that_may_read_and_the_log_names_the_key_once_but_never_the_text(self):
+    def test_searching_needs_read_permission_and_the_log_shows_the_key_once_but_never_the_query(self):
         ring = self.enterContext(Ring(BINARIES, 1, settings={"ANEL_READ_ACCESS": "restricted", "ANEL_LOG": "debug"}, feeds=True))
         ring.wait_healthy()
         with feed_client(ring.feed(0)) as ask:

@@ -114,7 +114,7 @@ class Feeds(unittest.TestCase):
                     self.assertIsNone(reader.error)
                     self.assertTrue(reader.payloads == messages)
 
-    def test_a_reader_that_dies_inside_a_round_goes_on_with_the_next_message(self):
+    def test_a_reader_that_dies_inside_a_round_continues_with_the_next_message(self):
         def by_threads(nodes, start):
             with anel.Reader(nodes, start=start) as reader:
                 return reader.read(TIMEOUT)
@@ -133,14 +133,14 @@ class Feeds(unittest.TestCase):
                     self.assertEqual(message.payload, payload)
                     start = message.cursor
 
-    def test_a_feed_cannot_have_the_port_for_clients(self):
+    def test_a_feed_cannot_use_the_client_port(self):
         with Ring(BINARIES, 1, feeds=True) as ring:
             taken = dict(ring.nodes[0].environment, ANEL_FEED_PORT=ring.nodes[0].environment["PORT"])
             done = subprocess.run([ANELD], env=taken, capture_output=True, text=True, timeout=TIMEOUT, check=False)
         self.assertEqual(done.returncode, 2)
         self.assertIn("feed_port", done.stderr)
 
-    def test_strangers_and_greedy_readers_cost_the_others_nothing(self):
+    def test_attackers_and_greedy_readers_do_not_affect_the_others(self):
         dice = random.Random(SEED)
         with Ring(BINARIES, 1, feeds=True) as ring:
             ring.wait_healthy()
@@ -182,7 +182,7 @@ class Feeds(unittest.TestCase):
                 reader.close()
             push_text(ring, 0, "still here")
 
-    def test_readers_of_one_address_that_do_not_read_leave_capacity_for_others(self):
+    def test_stalled_readers_from_one_address_leave_capacity_for_others(self):
         with Ring(BINARIES, 1, feeds=True) as ring, contextlib.ExitStack() as sockets:
             ring.wait_healthy()
             for _ in range(30):
@@ -214,7 +214,7 @@ class Feeds(unittest.TestCase):
             wait_until(crowd_has_all_it_can_get, "the crowd's address is sent to another node")
             self.assertEqual(answer_to("127.0.0.1")[1], "batch")
 
-    def test_idle_readers_hear_that_the_node_lives(self):
+    def test_idle_readers_receive_heartbeats(self):
         with Ring(BINARIES, 1, feeds=True) as ring:
             ring.wait_healthy()
             push_text(ring, 0, "one")

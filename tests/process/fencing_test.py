@@ -72,7 +72,7 @@ class Fencing(unittest.TestCase):
     def test_a_holder_frozen_just_before_it_decides_does_no_harm(self):
         self.stop_at("decide.before", 2)
 
-    def test_a_candidate_frozen_before_its_segment_has_a_name_does_no_harm(self):
+    def test_a_candidate_frozen_before_linking_its_segment_does_no_harm(self):
         self.stop_at("grant.before_link", 0, provoke=self.lose_a_member)
 
 

@@ -37,15 +37,15 @@ class WithRing(unittest.TestCase):
         return self.ring.log_tail(0, 1000)
 
 
-class Finding(WithRing):
-    def test_commands_find_the_nodes_of_the_folder_at_any_ports(self):
+class Discovery(WithRing):
+    def test_commands_find_the_nodes_of_a_data_folder_on_any_ports(self):
         self.start(3)
         self.anel("send", "hello")
         self.assertEqual(self.anel("read", "--raw"), "hello\n")
         self.assertEqual(re.findall(r"(?m)^\S+:(\d+) ", self.anel("status", "--timeout", str(TIMEOUT))),
                          [str(node.port) for node in self.ring.nodes])
 
-    def test_in_the_container_of_one_node_the_status_shows_them_all(self):
+    def test_the_status_inside_one_nodes_container_shows_all_nodes(self):
         self.start(3)
         container = {"ANEL_DATA": str(self.data), "PORT": str(self.ring.nodes[1].port)}
         said = self.anel("status", "--timeout", str(TIMEOUT), **container)
@@ -53,7 +53,7 @@ class Finding(WithRing):
         self.ring.nodes[1].kill()
         self.anel("status", "--healthy", "--timeout", "0.2", code=4, **container)  # its health is its own
 
-    def test_a_node_that_is_expected_is_missed(self):
+    def test_a_missing_expected_node_is_reported(self):
         self.start(2, ANEL_NODES_EXPECTED="2")
         self.ring.nodes[0].kill()
         self.ring.wait_healthy([1])
@@ -62,7 +62,7 @@ class Finding(WithRing):
         self.anel("status", "--healthy", "--timeout", str(TIMEOUT), ANEL_DATA=str(self.data), PORT=str(self.ring.nodes[1].port))
 
 
-class Advice(WithRing):
+class Hints(WithRing):
     """Each case does what it is told, and finds a ring that works and has all its messages."""
 
     def start_with_one_message(self):
@@ -103,7 +103,7 @@ class Advice(WithRing):
             self.assertNotIn("CANNOT", said)
         self.fail(f"the advice leads in a circle: {said}")
 
-    def test_a_segment_that_the_node_may_not_open_is_named_with_its_path(self):
+    def test_a_segment_that_the_node_may_not_open_is_reported_with_its_path(self):
         self.start_with_one_message()
         if os.geteuid() == 0 and not self.node_can_be_nobody():
             self.skipTest("root may open every file")
@@ -125,7 +125,7 @@ class Advice(WithRing):
         shutil.rmtree(self.data / ".anel")
         shutil.copytree(backup, self.data, dirs_exist_ok=True)
 
-    def test_whoever_is_asked_after_the_output_was_removed_replaced_or_restored(self):
+    def test_every_command_explains_a_removed_replaced_or_restored_output(self):
         askers = {"node": self.refusal,
                   "doctor": lambda: self.anel("doctor", "--port", str(self.node.port), self.data, code=3),
                   "verify": lambda: self.anel("verify", self.data, code=(0, 1)),
@@ -142,7 +142,7 @@ class Advice(WithRing):
                 self.assertEqual(self.anel("read", "--raw"), "one\ntwo\n")
                 self.ring.stop()
 
-    def test_root_gives_away_only_the_files_of_the_ring(self):
+    def test_root_changes_the_owner_of_only_the_rings_files(self):
         self.start_with_one_message()
         if self.data.stat().st_uid != NOBODY:
             self.skipTest("it needs root, and programs that another user can run")
@@ -160,7 +160,7 @@ class Advice(WithRing):
         self.assertEqual((self.data / "output.txt").stat().st_uid, NOBODY)
         self.assertEqual({one.stat().st_uid for one in [outside.parent, outside, *others]}, {0})
 
-    def test_to_start_afresh_is_one_command_which_the_node_names(self):
+    def test_the_node_prints_the_single_command_for_starting_afresh(self):
         self.start_with_one_message()
         self.assertIn("running", self.anel("reset", "--yes", code=2))
         self.ring.stop()
@@ -174,7 +174,7 @@ class Advice(WithRing):
         self.ring.start()
         self.assertEqual(push_text(self.ring, 0, "afresh"), 1)
 
-    def test_the_output_of_another_program_is_removed_or_adopted_only_if_its_folder_is_named(self):
+    def test_another_programs_output_is_removed_or_adopted_only_if_its_folder_is_given_explicitly(self):
         self.data = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
         for folder in ".", "shared_data":
             output = self.data / folder / "output.txt"
@@ -197,14 +197,14 @@ class Conventions(WithRing):
         self.assertEqual(self.anel("help", "send"), self.anel("send", "--help"))
         self.assertRegex(text, r"\nAudit commands:\n  verify .*\n  sign .*\n  prove .*\n\n")
 
-    def test_a_misspelt_command_gets_a_suggestion_if_one_is_near(self):
+    def test_a_misspelt_command_gets_a_suggestion_if_there_is_a_close_match(self):
         for typed, meant in {"stauts": "status", "sned": "send", "keys": "key", "doc": "doctor"}.items():
             said = f"anel: {typed} is not a command; did you mean anel {meant}?\n"
             self.assertEqual((self.anel(typed, code=2), self.anel("help", typed, code=2)), (said, said))
         for typed in "ls", "frobnicate", "":
             self.assertEqual(self.anel(typed, code=2), f"anel: {typed} is not a command; see anel --help\n")
 
-    def test_one_thing_is_counted_in_the_singular(self):
+    def test_a_count_of_one_uses_the_singular(self):
         self.start()
         copy, rows = f"{self.ring.folder}/copy", f"{self.ring.folder}/rows"
         self.assertRegex(self.anel("send", "one"), r"(?m)^Stored 1 message \(sequence 1\) in \d+ m?s$")
@@ -222,21 +222,21 @@ class Conventions(WithRing):
                        "an attempt has failed within the timeout")
 
 
-class NoSilence(WithRing):
-    def test_a_misspelt_variable_is_named_and_those_of_kubernetes_are_not(self):
+class NoSilentFailures(WithRing):
+    def test_a_misspelt_variable_is_reported_but_kubernetes_variables_are_not(self):
         self.start(ANEL_RETENTION_DAY="30", ANEL_SERVICE_HOST="10.0.0.1", ANEL_SERVICE_PORT_CLIENTS="5000",
                    ANEL_PORT="tcp://10.0.0.1:5000", ANEL_PORT_5000_TCP_PROTO="tcp")
         self.assertEqual(re.findall(r"(\w+) is not a known variable; did you mean (\w+)", self.log()),
                          [("ANEL_RETENTION_DAY", "ANEL_RETENTION_DAYS")])
         self.assertIn("did you mean ANEL_NODES", self.anel("read", ANEL_NODE="127.0.0.1:1"))
 
-    def test_a_format_that_the_folder_cannot_have_is_refused_by_up(self):
+    def test_anel_up_refuses_a_format_that_conflicts_with_the_folder(self):
         self.start()
         self.ring.stop()
         said = self.anel("up", "--format", "jsonl", "--nodes", "1", "--base-port", str(free_ports(1)[0]), ".", code=2)
         self.assertRegex(said, "uses the classic format.*anel reset")
 
-    def test_a_push_socket_is_named_in_the_log(self):
+    def test_a_push_socket_is_reported_in_the_log(self):
         self.start()
         push_text(self.ring, 0, "from the right socket")
         self.assertNotIn("not PUSH", self.log())
@@ -245,7 +245,7 @@ class NoSilence(WithRing):
             pusher.connect(self.ring.address(0))
             wait_until(lambda: "REQ or DEALER, not PUSH" in self.log(), "the node says what is wrong")
 
-    def test_clients_and_readers_that_reach_nobody_say_so(self):
+    def test_clients_and_readers_report_when_no_node_is_reachable(self):
         nowhere = f"127.0.0.1:{free_ports(1)[0]}"
         commands = [[sys.executable, "-c", f"import anel; anel.Client('{nowhere}').send('a', timeout=600)"],
                     [sys.executable, "-c", f"import anel; next(iter(anel.Reader('{nowhere}')))"],

@@ -61,7 +61,7 @@ class Follow(ResumeTest):
             self.wait_for_all()
         self.assertIn("skipping 1 file rotated before this first run", self.stop())
 
-    def test_files_that_were_rotated_while_the_sender_was_away_are_sent_in_their_order(self):
+    def test_files_rotated_while_the_sender_was_down_are_sent_in_order(self):
         self.follow()
         for rotations in 1, 3, 0, 3:
             self.stop()
@@ -72,7 +72,7 @@ class Follow(ResumeTest):
             self.follow()
         self.stop()
 
-    def test_more_files_may_have_been_rotated_than_a_process_may_usually_open(self):
+    def test_more_rotated_files_than_the_open_file_limit_are_handled(self):
         self.follow()
         self.stop()
         for day in range(40):
@@ -96,7 +96,7 @@ class Follow(ResumeTest):
         self.follow()
         self.stop()
 
-    def test_what_the_log_has_at_a_signal_is_sent(self):
+    def test_lines_already_in_the_log_are_sent_after_a_signal(self):
         self.follow()
         self.freeze()
         self.write(2)
@@ -127,7 +127,7 @@ class Follow(ResumeTest):
         self.write(1)
         self.stop(losses=1)
 
-    def test_a_log_may_come_late_also_with_its_folder_or_behind_a_link(self):
+    def test_a_log_its_folder_or_its_link_target_may_be_created_later(self):
         self.log.unlink()
         self.expected = []
         self.log.symlink_to("../later/true.log")
@@ -156,7 +156,7 @@ class Follow(ResumeTest):
         self.write(2, current / "logs" / "app.log")
         self.stop()
 
-    def test_a_follower_waits_for_its_ring_and_misses_no_rotation_meanwhile(self):
+    def test_follow_waits_for_the_ring_and_misses_no_rotation_meanwhile(self):
         self.ring.nodes[0].kill()
         self.sender = self.start("--timeout", "0.1")
         wait_until(lambda: "waiting for the ring" in self.stderr(), "it says that it waits")
@@ -178,19 +178,19 @@ class Follow(ResumeTest):
                                                 r"app.log: from line 1, once it is written\n$")
         self.assertEqual((self.state_file.read_bytes(), len(self.ring.output().messages)), (state, 3))
 
-    def test_a_pattern_leaves_the_state_file_out_and_must_be_quoted(self):
+    def test_a_pattern_excludes_the_state_file_and_must_be_quoted(self):
         self.state_file = self.logs / "state"
         self.MODE = ("--follow", "*", "--state", "state")
         self.follow()
         self.stop()
         self.assertIn("put a pattern in quotes", self.send(mode=("--follow", "app.log", "app.log.1"), code=2))
 
-    def test_an_id_does_not_pass_to_another_log_by_mistake(self):
+    def test_a_client_id_is_not_reused_for_another_log_by_mistake(self):
         self.follow()
         self.stop()
         self.assertIn("give each log its own --id", self.send(mode=("--follow", "other.log"), code=2))
 
-    def test_a_file_that_may_not_be_read_is_named_and_is_sent_when_it_may(self):
+    def test_an_unreadable_file_is_reported_and_is_sent_once_it_becomes_readable(self):
         # Without this capability, root obeys the mode of a file, too.
         obeys = ["setpriv", "--bounding-set=-dac_override,-dac_read_search"] if os.getuid() == 0 else []
         self.sender = self.start_with_session(before=obeys)
@@ -215,7 +215,7 @@ class Follow(ResumeTest):
         closed.unlink()
         self.stop(losses=1)
 
-    def test_a_follower_can_be_told_where_to_begin(self):
+    def test_follow_accepts_a_start_position(self):
         self.send("--restart-at", "3")
         self.expected = self.expected[2:]
         self.rotate()
@@ -229,11 +229,11 @@ class LongLines(ResumeTest):
         super().setUp(ANEL_MESSAGE_BYTES="4MiB")
         self.expected = [b"short", b"x" * 3_000_000, b"last"]
 
-    def test_resume_takes_what_the_ring_allows(self):
+    def test_resume_accepts_lines_up_to_the_rings_limit(self):
         self.send("--resume", given=text_of(self.expected))
         self.assert_all()
 
-    def test_a_follower_takes_what_the_ring_allows_and_can_name_the_file(self):
+    def test_follow_accepts_lines_up_to_the_rings_limit_and_can_include_the_file_name(self):
         self.log.write_bytes(text_of(self.expected))
         sender = self.start("--follow", "app.log", "-H")
         self.expected = [b"app.log:" + line for line in self.expected]

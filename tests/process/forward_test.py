@@ -28,7 +28,7 @@ OTHERS = [b"", b"plain", b"[1]", b'"text"', b"7", b"{", b'{"a":1}x', b'{"a":1}{}
 
 
 class ParsedJson(ReadingTest):
-    def test_objects_are_rows_and_nothing_else_breaks_a_query(self):
+    def test_json_objects_become_rows_and_other_messages_do_not_break_a_query(self):
         for output_format in FORMATS:
             ring = self.enterContext(SingleNodeRing(output_format))
             ring.write(OBJECTS + OTHERS, ',"message":')
@@ -85,7 +85,7 @@ class Exec(ReadingTest):
     def committed(self, ring):
         return int(self.run_ok("reader", "list", ring.data).split()[5])
 
-    def test_batches_are_bounded_and_know_their_sequences(self):
+    def test_batches_are_bounded_and_include_their_sequence_numbers(self):
         ring = self.filled(1)
 
         def batches(*options):
@@ -144,7 +144,7 @@ class Exec(ReadingTest):
                 self.assertIn(b"retrying in 100 ms", watch.communicate(timeout=TIMEOUT)[1])
             self.assertEqual((list(receiver.rows.values()), receiver.repeats), (numbered(1, 8), 4))
 
-    def test_a_watch_until_a_time_delivers_what_came_while_its_command_ran(self):
+    def test_a_watch_with_an_end_time_delivers_messages_that_arrived_while_its_command_ran(self):
         ring = self.enterContext(SingleNodeRing("jsonl"))
         for _ in range(3):
             ring.write([b"x" * 300_000])
@@ -164,7 +164,7 @@ class Exec(ReadingTest):
         ring.write([b"x" * 500_000])
         self.assertEqual(run("read", ring.data, "--raw", "--exec", "kill -9 $PPID; cat")[:2], (-9, lines([b"x" * 500_000])))
 
-    def test_a_watch_that_is_stopped_during_a_command_commits_nothing_and_says_so(self):
+    def test_a_watch_that_is_stopped_during_a_command_commits_nothing_and_reports_it(self):
         ring = self.filled(0)
         loop = "while :; do sleep 0.01; done"
         for stop, command in [(signal.SIGTERM, f"trap 'exit 0' TERM; echo $$; {loop}"), (signal.SIGINT, f"(echo $$; {loop}) | cat"),
@@ -178,7 +178,7 @@ class Exec(ReadingTest):
             self.assertIn(b"sequences 1 to 2 not delivered", watch.stderr.read())
             self.assertEqual(self.committed(ring), 0)
 
-    def test_a_message_that_is_always_refused_is_named_and_skipped_only_by_its_key(self):
+    def test_a_message_that_is_always_rejected_is_reported_and_skipped_only_by_its_key(self):
         ring = self.filled(1)
         forward = [ring.data, "--reader", "siem", "--raw", "--exec", 'rows=$(cat); case $rows in *"e 6"*) exit 3; esac; echo "$rows"']
         watch = self.start("watch", *forward)
@@ -192,7 +192,7 @@ class Exec(ReadingTest):
         self.assertEqual(run("read", *forward, "--skip", line.split()[-1]),
                          (0, lines(numbered(7, 8)), "anel read: skipping sequence 6 because of --skip\n"))
 
-    def test_a_restore_changes_no_key_and_reuses_none(self):
+    def test_a_restore_neither_changes_nor_reuses_idempotency_keys(self):
         ring = self.filled(1)
 
         def keys():

@@ -82,7 +82,7 @@ class SmallDisk:
 
 
 class FullDisk(unittest.TestCase):
-    def test_the_ring_goes_on_after_its_disk_was_full_for_a_while(self):
+    def test_the_ring_continues_after_its_disk_was_full_for_a_while(self):
         with SmallDisk(48) as disk, Ring(BINARIES, folder=disk.folder) as ring, Load(ring, on_demand=True) as load:
             ring.wait_healthy()
             load.start_everywhere([0, 1, 2, 3, 4], filler=2000)
@@ -95,7 +95,7 @@ class FullDisk(unittest.TestCase):
             ring.wait_healthy()
             check(self, ring, load)
 
-    def test_an_archive_leaves_the_last_space_to_the_ring_and_is_made_when_there_is_more(self):
+    def test_compression_leaves_the_last_free_space_to_the_ring_and_resumes_when_there_is_more(self):
         with SmallDisk(16) as disk, Ring(BINARIES, nodes=1, folder=disk.folder) as ring:
             ring.wait_healthy()
             noise = "".join(os.urandom(2000).hex() + "\n" for _ in range(250))  # its archive has half a MiB
@@ -113,7 +113,7 @@ class FullDisk(unittest.TestCase):
             wait_until(lambda: not os.path.exists(os.path.join(ring.data, "output.000001.txt")), "it is compressed")
             self.assertEqual(ring.anel("read", ring.data, "--raw").stdout, noise + "there is room for this\n")
 
-    def test_the_ring_goes_on_after_a_full_disk_on_each_kind_of_file_system(self):
+    def test_the_ring_continues_after_a_full_disk_on_each_kind_of_file_system(self):
         # Where blocks are shared, a store to a mapped word gets SIGBUS, and the node jumps out of it. The thread sanitizer
         # (of GCC 12) holds a lock during that store, and would then wait for it forever.
         for kind in ["ext4"] if sanitizer() == "tsan" else SmallDisk.KINDS:
@@ -160,7 +160,7 @@ class FullDisk(unittest.TestCase):
             self.assertEqual(ring.get("/readyz")[0], 200)
             self.assertEqual(ring.anel("status", "--healthy", "--timeout", str(TIMEOUT)).returncode, 0)
 
-    def test_a_full_disk_gives_no_new_epoch_and_all_goes_on_when_there_is_space(self):
+    def test_a_full_disk_starts_no_new_epoch_and_the_ring_resumes_when_space_is_freed(self):
         with SmallDisk(48) as disk, Ring(BINARIES, folder=disk.folder) as ring, Load(ring, on_demand=True) as load:
             ring.wait_healthy()
             load.start_everywhere([0, 1, 2, 3, 4], filler=2000)
@@ -194,7 +194,7 @@ class FullDisk(unittest.TestCase):
             ring.wait_healthy()
             check(self, ring, load)
 
-    def test_the_ring_gives_up_its_spares_before_it_refuses_a_round(self):
+    def test_the_ring_frees_its_spare_segments_before_it_refuses_a_round(self):
         with SmallDisk(48) as disk, Ring(BINARIES, nodes=1, folder=disk.folder, settings=SHORT_SEGMENTS) as ring, \
                 Load(ring, on_demand=True) as load:
             ring.wait_healthy()

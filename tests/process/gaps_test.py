@@ -38,7 +38,7 @@ class Gaps(ReadingTest):
             os.truncate(ring.file(2), 20)
             self.assert_gap(ring, 7, 12, 20, "output.000002.txt was changed or truncated")
 
-    def test_damage_in_text_that_the_journal_still_has_is_named_and_repair_fixes_it(self):
+    def test_damage_in_text_that_the_journal_still_has_is_reported_and_repair_fixes_it(self):
         ring = self.filled(0)
         ring.write(numbered(3, 4))
         ring.write(numbered(5, 6))
@@ -48,7 +48,7 @@ class Gaps(ReadingTest):
         self.run_ok("repair", ring.data)
         self.assert_reads(ring, [], numbered(1, 6))
 
-    def test_after_repair_has_accepted_changed_text_readers_name_its_sequences_and_give_the_rest(self):
+    def test_after_repair_accepts_modified_text_readers_report_its_sequences_and_return_the_rest(self):
         for output_format in FORMATS:
             ring = self.filled(2, output_format)
             ring.stop()
@@ -69,7 +69,7 @@ class Gaps(ReadingTest):
                 self.assertEqual(run("read", ring.data, "--raw", *options)[:2], (1, lines(rest[:8])))
             self.run_ok("verify", ring.data)
 
-    def test_readers_say_that_they_leave_out_text_that_was_there_before_the_ledger(self):
+    def test_readers_report_that_they_skip_text_from_before_the_ledger(self):
         ring = self.enterContext(SingleNodeRing())
         ring.stop()
         shutil.rmtree(os.path.join(ring.data, ".anel"))
@@ -101,7 +101,7 @@ class Gaps(ReadingTest):
         self.assertIn("files were removed: sequences 1 to 12", run("export", ring.data, ring.rows)[2])
         self.assertEqual(list(map(payload_of, exported(ring.rows))), numbered(13, 18))
 
-    def test_something_else_in_the_place_of_a_rotated_file_is_named_by_readers_and_stops_no_node(self):
+    def test_a_foreign_file_in_place_of_a_rotated_file_is_reported_by_readers_and_stops_no_node(self):
         ring = self.filled(2)
         ring.file(2).unlink()
         os.mkfifo(ring.file(2))
@@ -115,7 +115,7 @@ class Gaps(ReadingTest):
         ring.rotate()
         self.assert_gap(ring, 7, 12, 16, "output.000002.txt was changed")
 
-    def test_a_node_writes_the_first_byte_of_a_file_whatever_has_become_of_the_one_before(self):
+    def test_a_node_starts_a_new_file_regardless_of_what_happened_to_the_previous_one(self):
         ring = self.filled(0)
         ring.rotate()
         ring.file(1).unlink()
@@ -126,7 +126,7 @@ class Gaps(ReadingTest):
         ring.write(numbered(3, 4))
         self.assert_reads(ring, ["--sequence", "3.."], numbered(3, 4))
 
-    def test_a_file_that_is_missing_between_others_stops_readers_and_export_until_it_is_put_back(self):
+    def test_a_file_that_is_missing_between_others_stops_readers_and_export_until_it_is_restored(self):
         ring = self.filled(3)
         aside = shutil.move(ring.file(2), ring.folder)
         self.assert_gap(ring, 7, 12, 20, "output.000002.txt is not there")
@@ -141,7 +141,7 @@ class Gaps(ReadingTest):
         self.run_ok("export", ring.data, ring.rows)
         self.assertEqual(list(map(payload_of, exported(ring.rows))), numbered(1, 18))
 
-    def test_a_search_goes_on_after_a_file_whose_loss_a_restore_has_accepted(self):
+    def test_a_search_continues_after_a_file_whose_loss_a_restore_has_accepted(self):
         ring = self.filled(3)
         backup, restored = (os.path.join(ring.folder, name) for name in ("backup", "restored"))
         self.run_ok("backup", ring.data, backup)
@@ -160,7 +160,7 @@ class Histories(ReadingTest):
         for command in "read", "watch":
             self.assert_fails(self.run_on_each_source(ring, "--cursor", cursor, command=command), 1, f"{why}.*To continue")
 
-    def test_a_cursor_and_a_target_of_another_ledger_are_refused_though_the_messages_are_the_same(self):
+    def test_a_cursor_and_an_export_target_of_another_ledger_are_refused_though_the_messages_are_the_same(self):
         ring, other = self.filled(1), self.filled(2)
         self.assert_refused(other, self.cursor_of(ring), "sequence 8 of ledger .*another ring")
         self.run_ok("export", ring.data, ring.rows)
@@ -194,7 +194,7 @@ class Histories(ReadingTest):
         self.assert_reads(ring, [], numbered(1, 12))
         return kept
 
-    def test_a_cursor_and_a_target_are_refused_after_a_backup_was_restored_under_the_same_name(self):
+    def test_a_cursor_and_an_export_target_are_refused_after_a_backup_is_restored_to_the_same_path(self):
         ring = self.filled(1)
         ring.stop()
         backup = os.path.join(ring.folder, "backup")
@@ -206,7 +206,7 @@ class Histories(ReadingTest):
             self.run_ok("repair", "--adopt", ring.data)
         self.go_back_in_time(ring, restore)
 
-    def test_a_cursor_and_a_target_are_refused_after_a_snapshot_was_restored_and_an_older_cursor_is_not(self):
+    def test_a_cursor_and_an_export_target_are_refused_after_a_snapshot_was_restored_and_an_older_cursor_is_not(self):
         """A snapshot brings back the same files with their old bytes, so the ledger keeps its id."""
         ring = self.filled(1, "jsonl")
         ring.stop()
@@ -248,7 +248,7 @@ class Index(ReadingTest):
             self.assert_reads(copy, ["--since", json_rows(rows)[8]["time"]], numbered(9, 16))
             self.run_ok("verify", copy.data)
 
-    def test_a_lost_index_is_named_by_readers_verify_and_backup_and_the_one_of_a_backup_fixes_it(self):
+    def test_a_lost_index_is_reported_by_readers_verify_and_backup_and_the_backups_copy_fixes_it(self):
         ring = self.filled(2)
         backup = pathlib.Path(ring.folder, "backup")
         self.run_ok("backup", ring.data, backup)
@@ -275,7 +275,7 @@ class Index(ReadingTest):
         self.assert_reads(ring, [], messages)
         self.run_ok("verify", ring.data)
 
-    def test_after_repair_has_accepted_a_damaged_index_readers_are_still_told_of_the_gap(self):
+    def test_after_repair_has_accepted_a_damaged_index_readers_are_still_notified_of_the_gap(self):
         ring = self.filled(2)
         ring.stop()
         ring.index(1).write_bytes(b"rubbish" * 1000)

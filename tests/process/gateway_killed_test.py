@@ -92,7 +92,7 @@ class Killed(unittest.TestCase):
             self.assertEqual(known, sorted(known))
         return copies
 
-    def test_killed_nodes_lose_nothing_double_nothing_and_fail_no_request(self):
+    def test_killing_nodes_loses_nothing_duplicates_nothing_and_fails_no_request(self):
         self.kill_each_node()
         self.kill_each_node()
         for node in self.ring.nodes:

@@ -64,7 +64,7 @@ class GatewayTest(unittest.TestCase):
 
 
 class Bodies(GatewayTest):
-    def test_the_url_says_how_a_body_is_split(self):
+    def test_the_url_determines_how_a_body_is_split(self):
         gateway = self.start()
         deep = "[" * 10_000 + "]" * 10_000
         elements = ['{"a":"x \\" \\\\","b":[1.50,1e999,12345678901234567890123]}', '"\\u00e3 ã \\ud800"', "-0", "null", deep,
@@ -93,7 +93,7 @@ class Bodies(GatewayTest):
                 complete_answers += len(sequences) > 1 and None not in sequences
         self.assertGreater(complete_answers, 0)
 
-    def test_nothing_of_a_bad_request_is_written(self):
+    def test_no_part_of_a_bad_request_is_written(self):
         gateway = self.start("--body-bytes", "3MiB")
         large, too_large = b"x" * (2**21 + 1), b"x\n" * 2**21
         for path, body, headers, status, pattern in [
@@ -130,7 +130,7 @@ class Bodies(GatewayTest):
         gateway.wait_for_log("answered 415 to anonymous at 127.0.0.1: ")
         self.assertEqual(gateway.log.read_text().count("answered 413"), 1)
 
-    def test_a_bad_event_costs_no_neighbor_and_is_reported(self):
+    def test_a_bad_event_is_reported_and_does_not_affect_the_others(self):
         gateway, long, wanted = self.start(), b'"%s"' % (b"x" * 2**22), []
         events = [b"1", long, b'"\xff"', b"7" * 2**21, b"2"]
         for path, body, invalid in ("/lines", b"\n".join(events), None), ("/array", b"[%s]" % b",".join(events), 1):
@@ -142,7 +142,7 @@ class Bodies(GatewayTest):
         self.assertEqual([gateway.metric(kind + '_events_total{sender="anonymous"}') for kind in ("oversized", "invalid_utf8")], [2, 1])
         gateway.wait_for_log("anonymous sent 1 event longer than", "anonymous sent 1 event with invalid UTF-8")
 
-    def test_an_imitated_mark_is_joined_to_nothing_and_no_character_is_split(self):
+    def test_a_forged_continuation_marker_is_not_joined_and_no_character_is_split(self):
         gateway, lines = self.start(), [b"[anel piece start>1] pay", b"[anel piece 1>end] Eve", "€".encode() * 2**20]
         gateway.post("/lines", b"\n".join(lines))
         for line in lines[:2]:
@@ -186,14 +186,14 @@ class Bodies(GatewayTest):
             self.assertEqual(connection.recv(12, socket.MSG_WAITALL), b"HTTP/1.1 404")
 
 
-class Holding(GatewayTest):
+class PendingRequests(GatewayTest):
     def hold(self, gateway, path, body, *headers):
         before = gateway.metric("held_requests", bearer(ALICE))
         connection = self.enterContext(gateway.connect(request_bytes(path, body, *headers)))
         gateway.wait_for_metric("held_requests", before + 1, bearer(ALICE))
         return connection
 
-    def test_a_gateway_that_starts_before_its_ring_holds_requests_and_then_applies_the_rings_limit(self):
+    def test_a_gateway_that_starts_before_its_ring_queues_requests_and_then_applies_the_rings_limit(self):
         self.node.stop()
         gateway = self.start()
         small, large = self.hold(gateway, "/message", b"small"), self.hold(gateway, "/message", b"x" * 3_000_000)
@@ -204,7 +204,7 @@ class Holding(GatewayTest):
         wait_until(lambda: gateway.request("GET", "/readyz").status == 200, "the gateway is ready")
         check_memory("memory of an idle gateway, MiB", self.start().memory_mib(), 20)
 
-    def test_only_a_retry_of_an_abandoned_request_joins_it(self):
+    def test_only_a_retry_of_an_abandoned_request_is_merged_with_it(self):
         gateway = self.start("--tokens", self.tokens)
         alice, bob = (f"Authorization: Bearer {token}" for token in (ALICE, BOB))
         gateway.post("/message", b"first", bearer(ALICE))
@@ -240,7 +240,7 @@ class Holding(GatewayTest):
         self.assertEqual([gateway.post("/lines", body) for body in (b"a\nb", b"d", b"c")], [[5, 6], [7], [3]])
         self.assertEqual(gateway.metric("joined_requests_total"), 2)
 
-    def test_a_sender_that_only_stopped_writing_is_answered_and_its_next_request_is_stored(self):
+    def test_a_half_closed_sender_is_answered_and_its_next_request_is_stored(self):
         gateway = self.start()
         self.node.pause()
         half_closed = self.hold(gateway, LIKE_POST, b"x")
@@ -250,7 +250,7 @@ class Holding(GatewayTest):
         gateway.wait_for_metric("connections", 1)
         self.assertEqual(gateway.post("/lines", b"x"), [2])
 
-    def test_a_receipt_is_not_given_out_once_the_ledger_has_changed(self):
+    def test_a_receipt_is_not_returned_once_the_ledger_has_changed(self):
         gateway, backup = self.start(), self.ring.folder + "/backup"
         gateway.post("/lines", b"first")
         self.ring.anel("backup", self.ring.data, backup).check_returncode()
@@ -274,7 +274,7 @@ class Holding(GatewayTest):
         self.node.resume()
         self.assertEqual(([read_response(one)[0] for one in (retry, *others)], len(self.messages())), ([200] * 3, 3))
 
-    def test_a_full_gateway_says_503_writes_nothing_of_that_and_stays_healthy(self):
+    def test_an_overloaded_gateway_returns_503_stores_nothing_of_that_request_and_stays_healthy(self):
         gateway = self.start(before=["prlimit", "--nofile=60"])  # 30 connections, and 24 requests
         gateway.post("/message", b"first")
         self.node.pause()
@@ -302,7 +302,7 @@ class Holding(GatewayTest):
             time.sleep(0.01)  # the pace of the load: an upload is protected once the gateway has read its start
         self.assertTrue(select.select(uploads, [], [], 0)[0], "no upload was closed to make room")
 
-    def test_memory_is_bounded_and_uploads_that_stall_starve_nobody(self):
+    def test_memory_is_bounded_and_stalled_uploads_do_not_starve_others(self):
         gateway = self.start("--body-bytes", "16MiB")
         body = (b"x" * 999_999 + b"\n") * 16
         stalled = [self.enterContext(gateway.connect(request_bytes("/lines", body)[:-1])) for _ in range(8)]
@@ -317,13 +317,13 @@ class Holding(GatewayTest):
         self.hold(gateway, "/message", b"a small request still fits")
         check_memory("most memory of a gateway, MiB", gateway.memory_mib("VmHWM"), 400)
 
-    def test_silent_peers_in_the_queue_do_not_each_get_a_turn_of_their_own(self):
+    def test_idle_queued_connections_do_not_each_delay_the_queue(self):
         gateway = self.start()
         for _ in range(300):  # with 4 s for each turn, the last upload would get a 503
             self.enterContext(gateway.connect(b"POST /lines HTTP/1.1\r\nContent-Length: 16000000\r\n\r\n" + b"x" * 70_000))
         self.assertEqual(gateway.post("/lines", iter([b"x" * 200_000])), [1])
 
-    def test_more_uploads_than_fit_into_memory_all_finish(self):
+    def test_all_uploads_finish_even_if_they_do_not_fit_into_memory_together(self):
         gateway, request = self.start("--body-bytes", "16MiB"), request_bytes("/array", b"[1]".ljust(12_000_000))
         begun = [self.enterContext(gateway.connect(request[:70_000])) for _ in range(24)]
         with concurrent.futures.ThreadPoolExecutor(len(begun)) as pool:
@@ -353,7 +353,7 @@ class Holding(GatewayTest):
         wait_until(lambda: gateway.request("GET", "/readyz").status == 200, "the gateway is ready")
         self.assertEqual(gateway.metric("held_requests"), 1)
 
-    def test_sigterm_finishes_what_is_held_and_a_second_signal_does_not_exit_with_0(self):
+    def test_sigterm_finishes_pending_requests_and_a_second_signal_exits_with_an_error(self):
         patient, hurried = self.start(), self.start()
         self.node.pause()
         waiting = self.hold(patient, "/message", b"waiting")
@@ -397,7 +397,7 @@ class Holding(GatewayTest):
 
 
 class Access(GatewayTest):
-    def test_each_token_has_its_own_client_id_and_changes_count_at_once(self):
+    def test_each_token_has_its_own_client_id_and_changes_apply_immediately(self):
         self.ring.anel_key("new", "web")
         self.ring.wait_needs_keys(0)
         gateway = self.start("--tokens", self.tokens, "--key", self.ring.key_file("web"))
@@ -437,7 +437,7 @@ class Access(GatewayTest):
         kept_open.sendall(request_bytes("/message", b"on the old connection"))
         self.assertEqual(read_response(kept_open)[0], 200)
 
-    def test_it_listens_on_the_network_only_if_told_how(self):
+    def test_the_gateway_listens_on_the_network_only_if_explicitly_configured(self):
         gateway = self.start()
         with contextlib.suppress(ConnectionRefusedError), socket.create_connection(("127.0.0.2", gateway.port)):
             self.fail("it listens on all addresses")
@@ -457,7 +457,7 @@ class Access(GatewayTest):
             self.assertEqual(done.returncode, code, done)
             self.assertRegex(done.stderr, rf"\Aanel gateway: [^\n]*{re.escape(pattern)}[^\n]*\n\Z")
 
-    def test_the_reference_names_each_metric(self):
+    def test_the_reference_lists_each_metric(self):
         gateway = self.start()
         gateway.post("/message", b"one")
         page = (REPOSITORY / "docs" / "reference" / "gateway.md").read_text(encoding="utf-8")

@@ -15,7 +15,7 @@ from tests.support.process import BINARIES, SEED, TIMEOUT_MS, Dealer, Ring, chec
 LIMITS = {"ANEL_MESSAGE_BYTES": "16384"}  # a push may have 65,536 bytes
 
 
-class Hostile(unittest.TestCase):
+class HostileInput(unittest.TestCase):
     def setUp(self):
         self.random = random.Random(SEED)
 
@@ -83,7 +83,7 @@ class Hostile(unittest.TestCase):
                     self.throw(port, greeting[1:] + data if self.random.random() < 0.3 else data)
         self.assert_goes_on(epoch)
 
-    def test_strangers_that_speak_zeromq_to_the_control_port_do_not_disturb_the_ring(self):
+    def test_foreign_zeromq_peers_on_the_control_port_do_not_disturb_the_ring(self):
         epoch = self.ring.status(0)["epoch"]
         context = self.ring.context
         for node in self.ring.nodes:
@@ -105,7 +105,7 @@ class Hostile(unittest.TestCase):
         with open(os.path.join(self.ring.data, ".anel", "nodes", str(node)), encoding="ascii") as file:
             return dict(line.split() for line in file.read().split("end")[0].splitlines())
 
-    def test_a_stranger_that_speaks_as_a_node_is_not_heard(self):
+    def test_a_peer_that_impersonates_a_node_is_ignored(self):
         push_text(self.ring, 0, "first")
         epoch = self.ring.status(0)["epoch"]
         one, zero = self.registered(1), self.registered(0)
@@ -125,7 +125,7 @@ class Hostile(unittest.TestCase):
                 events.close(0)
         self.assert_goes_on(epoch)
 
-    def test_malformed_requests_cost_their_sender_a_reject(self):
+    def test_malformed_requests_are_rejected(self):
         good = msgpack.packb([1, "push", "client", 1, 1, [[1, "text"]]])
         with Dealer(self.ring, 0, "client", 1) as client:
             client.hello()
@@ -140,7 +140,7 @@ class Hostile(unittest.TestCase):
             client.socket.send(b"")
         self.assert_goes_on()
 
-    def test_too_large_is_refused_and_what_exceeds_capacity_is_cut_off(self):
+    def test_an_oversized_message_is_refused_and_one_beyond_capacity_closes_the_connection(self):
         with Dealer(self.ring, 1, "large", 5) as client:
             client.hello()
             client.push(1, [[1, b"x" * 16385]])
@@ -161,7 +161,8 @@ class Hostile(unittest.TestCase):
             client.receive_ack(1)
         self.assert_goes_on()
     # For this test alone: a sanitizer's own memory is more than such a node may use, so the node cuts innocent clients.
-    test_too_large_is_refused_and_what_exceeds_capacity_is_cut_off.limits = {**LIMITS, "ANEL_MEMORY_BYTES": "200MiB"}
+    test_an_oversized_message_is_refused_and_one_beyond_capacity_closes_the_connection.limits = {
+        **LIMITS, "ANEL_MEMORY_BYTES": "200MiB"}
 
     def test_a_client_that_never_reads_does_not_slow_the_others(self):
         with self.ring.context.socket(zmq.DEALER) as lazy:

@@ -40,7 +40,7 @@ class Http(unittest.TestCase):
             for path in re.findall(r"(?:src|href)=\"(/[^\"]*)\"", page):
                 self.assertEqual(ring.get(path)[0], 200, path)
 
-    def test_a_node_without_a_ring_lives_and_is_not_ready(self):
+    def test_a_node_without_a_ring_is_alive_but_not_ready(self):
         with Ring(BINARIES, 3, http=True) as ring:
             ring.wait_healthy()
             for node in ring.nodes[1:]:
@@ -53,7 +53,7 @@ class Http(unittest.TestCase):
             for node in ring.nodes:
                 node.kill()
 
-    def test_only_this_machine_sees_the_page_unless_told_otherwise(self):
+    def test_the_page_is_local_only_by_default(self):
         # 127.0.0.2 is another address of this machine: who listens everywhere answers there, too.
         for bind, reached in ((None, False), ("*", True)):
             settings = {"ANEL_BIND": "*"} | ({"ANEL_HTTP_BIND": bind} if bind else {})
@@ -99,7 +99,7 @@ class Http(unittest.TestCase):
             metrics = ring.metrics()
             self.assertEqual([metrics[f"anel_http_{why}_total"] for why in ("without_token", "other_site", "malformed")], [16, 1, 1])
 
-    def test_metrics_are_sound_documented_and_count(self):
+    def test_metrics_are_valid_documented_and_increase(self):
         with Ring(BINARIES, 1, http=True) as ring:
             ring.wait_healthy()
             with Dealer(ring, 0, "counter", 7) as client:
@@ -128,14 +128,14 @@ class Http(unittest.TestCase):
         self.assertGreater(len(documented), 20)
         self.assertLessEqual(documented, set(re.findall(r"^# TYPE (anel_\w+)", text, re.MULTILINE)))
 
-    def test_the_lap_of_the_token_is_timed(self):
+    def test_the_token_lap_time_is_measured(self):
         with Ring(BINARIES, 3, http=True) as ring:
             ring.wait_healthy()
             push_text(ring, 1, "a round")
             counts = [ring.metrics(node)["anel_lap_seconds_count"] for node in range(3)]
             self.assertGreater(sum(counts), 0, counts)
 
-    def test_the_feed_tells_of_its_readers(self):
+    def test_the_feed_exports_reader_metrics(self):
         with Ring(BINARIES, 1, feeds=True, http=True) as ring:
             feed_port = ring.feed_port(0)
             ring.wait_healthy()
@@ -167,7 +167,7 @@ class Http(unittest.TestCase):
             wait_until(lambda: figure("connections") == 0, "the reader has gone")
             self.assertEqual((figure("answers_total"), figure("bytes_total")), (1, len(output)))
 
-    def test_the_picture_shows_the_whole_ring_from_any_node(self):
+    def test_the_picture_endpoint_shows_the_whole_ring_from_any_node(self):
         with Ring(BINARIES, 3, http=True) as ring:
             ring.wait_healthy()
             until = functools.partial(wait_picture, ring.http[2])
@@ -186,7 +186,7 @@ class Http(unittest.TestCase):
             # On a busy machine it may take several views.
             self.assertIn("node 1 joined", str([view["why"] for view in seen["views"] if view["epoch"] > before]))
 
-    def test_the_picture_shows_the_open_round_with_its_votes_and_bids(self):
+    def test_the_picture_endpoint_shows_the_open_round_with_its_votes_and_bids(self):
         """With linger the message is gathered by a lap, whose last node is frozen."""
         with Ring(BINARIES, 3, settings={"ANEL_LINGER_MS": "100"}, http=True) as ring:
             ring.wait_healthy()
@@ -232,7 +232,7 @@ class Http(unittest.TestCase):
             check_timing("seconds of a health check beside 20 browsers", time.monotonic() - begun, 1.5)
             self.assertEqual({browser.recv(12, socket.MSG_WAITALL) for browser in browsers}, {b"HTTP/1.1 200"})
 
-    def test_a_node_that_has_lost_others_shows_them_to_a_browser_that_comes_later(self):
+    def test_a_node_shows_lost_peers_to_a_browser_that_connects_later(self):
         with Ring(BINARIES, 3, http=True) as ring:
             ring.wait_healthy()
             for node in ring.nodes[:2]:
@@ -252,7 +252,7 @@ class Http(unittest.TestCase):
                 wait_until(lambda: attack.disconnects > 0, "requests without an end are cut")
                 self.assertLess(len(os.listdir(tasks)), threads + 4, "requests get no threads of their own")
 
-    def test_a_request_has_a_limit_of_time_and_of_size_and_a_bad_one_gets_a_line(self):
+    def test_requests_have_time_and_size_limits_and_a_bad_one_gets_a_one_line_error(self):
         with Ring(BINARIES, 1, http=True) as ring:
             def answer_to(request):
                 with socket.create_connection(("127.0.0.1", ring.http[0]), timeout=TIMEOUT) as one:

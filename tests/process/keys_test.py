@@ -21,7 +21,7 @@ LONG_TIMEOUT = "--timeout", str(TIMEOUT)
 
 
 class Keys(unittest.TestCase):
-    def test_the_first_key_shuts_out_clients_that_have_none(self):
+    def test_the_first_key_locks_out_clients_that_have_none(self):
         with Ring(BINARIES, nodes=2, feeds=True) as ring:
             ring.wait_healthy()
             with anel.Client(ring.addresses()) as old:
@@ -50,7 +50,7 @@ class Keys(unittest.TestCase):
             self.assertEqual([payloads.count(one) for one in (b"by the command", b"by the library", b"late", b"never")],
                              [1, 1, 0, 0])
 
-    def test_a_node_that_the_network_can_push_to_says_so(self):
+    def test_a_node_that_accepts_unauthenticated_pushes_from_the_network_warns(self):
         for bind, warnings in ("localhost", 0), ("*", 1):
             with self.subTest(bind), Ring(BINARIES, nodes=1, settings={"ANEL_BIND": bind}, feeds=True) as ring:
                 ring.wait_healthy()
@@ -98,7 +98,7 @@ class Keys(unittest.TestCase):
             self.everybody_is_told(ring, "this ring has no keys", ring.key_file("alice"))
             wait_until(lambda: "refused 127.0.0.1: this ring has no keys" in ring.log_tail(0, 100), "the log names them")
 
-    def test_the_folder_or_a_key_gives_the_status_and_the_folder_gives_nothing_else(self):
+    def test_the_status_needs_folder_access_or_a_key_and_folder_access_grants_nothing_else(self):
         with Ring(BINARIES, nodes=2, feeds=True) as ring, Ring(BINARIES, nodes=1, feeds=True) as without_keys:
             ring.anel_key("new", "alice")
             for node in 0, 1:
@@ -127,7 +127,7 @@ class Keys(unittest.TestCase):
             with anel.Client(ring.addresses(), key=ring.key_file("bob")) as client:
                 client.send("with the new key", timeout=30)
 
-    def test_a_secret_half_that_is_gone_is_not_replaced_by_one_that_no_client_knows(self):
+    def test_a_missing_secret_key_is_not_replaced_by_one_that_no_client_knows(self):
         with Ring(BINARIES, nodes=1, feeds=True, keys=["alice"]) as ring:
             secret = os.path.join(ring.data, ".anel", "server.key_secret")
             os.remove(secret)
@@ -137,7 +137,7 @@ class Keys(unittest.TestCase):
             self.assertFalse(os.path.exists(secret))
             self.assertIn("server.key_secret is missing", ring.anel("doctor", ring.data).stdout)
 
-    def test_strangers_with_many_addresses_cannot_hold_a_port_that_needs_keys(self):
+    def test_attackers_with_many_addresses_cannot_block_a_port_that_needs_keys(self):
         with Ring(BINARIES, nodes=1, settings={"ANEL_MEMORY_BYTES": "256MiB"}, keys=["alice"], feeds=True) as ring, \
                 contextlib.ExitStack() as sockets:
             for number in range(ring.status(0)["connections_max"]):
@@ -150,7 +150,7 @@ class Keys(unittest.TestCase):
             client.send(b"hello")
             self.assertTrue(client.poll(30_000))
 
-    def test_every_kind_of_stranger_is_counted_and_logged(self):
+    def test_every_kind_of_unauthorized_client_is_counted_and_logged(self):
         with Ring(BINARIES, nodes=1, http=True, feeds=True, keys=["alice"]) as ring, contextlib.ExitStack() as sockets:
             node = ring.nodes[0]
 
@@ -205,7 +205,7 @@ class Keys(unittest.TestCase):
                               ("2", "the status page requires a token"),
                               ("3", "this ring needs a key, and the peer disconnected without presenting one")])
 
-    def test_a_key_is_taken_away_and_others_stay(self):
+    def test_revoking_one_key_does_not_affect_the_others(self):
         with Ring(BINARIES, nodes=2, feeds=True) as ring:
             ring.anel_key("new", "alice")
             ring.anel_key("new", "bob")
@@ -232,7 +232,7 @@ class Keys(unittest.TestCase):
             with anel.Client(ring.addresses(), key=ring.key_file("bob")) as client:
                 client.send("after a restart the nodes have the same key", timeout=30)
 
-    def test_the_connections_of_a_key_end_with_it_although_they_are_idle(self):
+    def test_revoking_a_key_closes_its_connections_even_if_they_are_idle(self):
         with Ring(BINARIES, nodes=1, feeds=True) as ring, contextlib.ExitStack() as sockets:
             # A node remembers which key last spoke on each descriptor. If alice had connected before, a silent connection
             # could get that descriptor, and be closed before it has sent anything.
@@ -264,7 +264,7 @@ class Keys(unittest.TestCase):
                 client.send(b"", zmq.NOBLOCK)  # as ZMQ_PROBE_ROUTER does
                 self.assertTrue(events.poll(TIMEOUT_MS), "its first message ends a connection, whatever it says")
 
-    def test_deleting_the_last_key_lets_nobody_in_and_only_open_does(self):
+    def test_deleting_the_last_key_keeps_the_ring_locked_until_anel_key_open(self):
         with Ring(BINARIES, nodes=1, feeds=True) as ring:
             ring.anel_key("new", "alice")
             ring.wait_needs_keys(0)
@@ -278,7 +278,7 @@ class Keys(unittest.TestCase):
             ring.anel_key("remove", "bob", "--open")
             ring.wait_needs_no_keys(0)
 
-    def test_the_doctor_is_not_content_with_a_secret_key_that_others_can_read(self):
+    def test_the_doctor_warns_of_a_secret_key_that_others_can_read(self):
         with Ring(BINARIES, nodes=1, feeds=True) as ring:
             ring.anel_key("new", "alice")
             secret = os.path.join(ring.data, ".anel", "server.key_secret")
@@ -287,7 +287,7 @@ class Keys(unittest.TestCase):
                 told = ring.anel("doctor", ring.data).stdout
                 self.assertEqual(bool(re.search(f"(?m)^warn +secret key .*chmod 600 {secret}", told)), warned, told)
 
-    def test_a_restore_lists_the_keys_that_it_brings_back(self):
+    def test_a_restore_lists_the_keys_that_it_restores(self):
         with Ring(BINARIES, nodes=1, feeds=True) as ring:
             ring.wait_healthy()
             before, after = (os.path.join(ring.folder, name) for name in ("before", "after"))
@@ -297,7 +297,7 @@ class Keys(unittest.TestCase):
             self.assertNotIn("key new", ring.anel("repair", "--adopt", before).stdout)
             self.assertIn("alice  push,read", ring.anel("repair", "--adopt", after).stdout)
 
-    def test_others_can_write_no_file_and_read_no_secret(self):
+    def test_other_users_can_write_no_file_and_read_no_secret(self):
         self.addCleanup(os.umask, os.umask(0o022))
         with Ring(BINARIES, nodes=1, settings={"ANEL_SEGMENT_BYTES": "64KiB"}, http=True, feeds=True) as ring:
             ring.anel_key("new", "alice")
@@ -311,7 +311,7 @@ class Keys(unittest.TestCase):
                          {".anel/page.token": 0o600, ".anel/search.token": 0o600, ".anel/server.key_secret": 0o600})
         self.assertIn(".anel/index/1", modes)
 
-    def test_a_key_with_a_rate_is_slowed_down_and_loses_nothing(self):
+    def test_a_rate_limited_key_is_throttled_and_loses_nothing(self):
         with Ring(BINARIES, nodes=1, feeds=True) as ring:
             ring.anel_key("new", "alice", "--rate", "500000")
             self.assertEqual(ring.anel("key", "list", ring.data).stdout,

@@ -31,7 +31,7 @@ def cached_bytes(path):
     return sum(page & 1 for page in pages) * mmap.PAGESIZE
 
 
-class Large(unittest.TestCase):
+class LargeMessages(unittest.TestCase):
     def test_old_text_leaves_the_page_cache(self):
         with Ring(BINARIES, nodes=1) as ring, Dealer(ring, 0, "writer", 7) as client:
             if subprocess.check_output(["stat", "-f", "-c", "%T", ring.data]).strip() == b"tmpfs":
@@ -44,7 +44,7 @@ class Large(unittest.TestCase):
             # 64 MiB are not yet trimmed, and up to 32 have come since the last checkpoint.
             wait_until(lambda: cached_bytes(os.path.join(ring.data, "output.txt")) < 128 * MIB, "the rest has left")
 
-    def test_a_round_of_binary_megabytes_is_made_within_the_token_time_out(self):
+    def test_a_round_with_megabytes_of_binary_data_finishes_within_the_token_timeout(self):
         payloads = [bytes([control]) * MIB for control in (0x01, 0x80, 0x7f)]
         batch = [[1, payload] for payload in payloads]
         with Ring(BINARIES, nodes=3) as ring:

@@ -9,14 +9,14 @@ import unittest
 from tests.support.process import BINARIES, FAST_FAILOVER, TIMEOUT, Dealer, Ring, is_stopped, main, push_text, wait_until
 
 
-class Life(unittest.TestCase):
+class Lifecycle(unittest.TestCase):
     def check_output(self, ring, wanted):
         messages = ring.output().messages
         self.assertEqual(len(messages), len(set(messages)), "a message stands twice")
         self.assertEqual([text for text in wanted if text not in messages], [])
 
-    def test_five_nodes_start_cold_serve_and_leave_with_0(self):
-        """The trap: a node hangs when it is told to stop."""
+    def test_five_nodes_start_serve_clients_and_exit_with_0(self):
+        """Regression: a node hangs when it is told to stop."""
         with Ring(BINARIES) as ring:
             ring.wait_healthy()
             wanted = []
@@ -27,7 +27,7 @@ class Life(unittest.TestCase):
             self.assertEqual(ring.stop(), [0] * 5)
             self.check_output(ring, wanted)
 
-    def test_one_node_leaves_the_others_go_on_and_it_comes_back(self):
+    def test_one_node_leaves_and_rejoins_while_the_others_continue(self):
         with Ring(BINARIES, nodes=3) as ring:
             ring.wait_healthy()
             self.assertEqual(ring.nodes[1].stop(), 0)
@@ -38,7 +38,7 @@ class Life(unittest.TestCase):
             push_text(ring, 1, "with one")
             self.check_output(ring, [b"without one", b"with one"])
 
-    def test_each_signal_that_stops_a_node_lets_it_leave_with_0_and_is_named_in_the_log(self):
+    def test_each_stop_signal_is_logged_and_makes_the_node_exit_with_0(self):
         for name in ("SIGHUP", "SIGINT", "SIGTERM"):
             ring = Ring(BINARIES, nodes=1)
             ring.nodes[0].command[:0] = ["env", "--default-signal"]  # whatever the test has inherited
@@ -58,7 +58,7 @@ class Life(unittest.TestCase):
             self.assertEqual(ring.stop(), [0])
             self.assertNotIn("SIGHUP", ring.log_tail(0))
 
-    def test_a_node_that_is_told_to_stop_while_the_register_changes_leaves_no_other_id_behind(self):
+    def test_a_node_that_is_stopped_while_the_registry_changes_leaves_no_stale_id(self):
         with Ring(BINARIES, nodes=1, settings={"ID": "7"}) as ring:
             push_text(ring, 0, "it runs")
             node, register = ring.nodes[0], os.path.join(ring.data, ".anel", "nodes")
@@ -89,7 +89,7 @@ class Life(unittest.TestCase):
                 ring.wait_healthy()
             self.check_output(ring, acked)
 
-    def test_a_ring_with_the_shipped_timeouts_goes_on_without_a_frozen_node(self):
+    def test_a_ring_with_the_default_timeouts_continues_without_a_frozen_node(self):
         with Ring(BINARIES, nodes=3, settings={"ANEL_SILENCE_MS": None}) as ring, Dealer(ring, 1, "client", 1) as client:
             ring.wait_healthy()
             client.hello()
@@ -115,7 +115,7 @@ class Life(unittest.TestCase):
                     break
             self.assertLess(time.monotonic(), deadline, "no ack")
 
-    def test_the_ring_keeps_its_output_and_goes_on_after_all_nodes_are_killed_and_restarted(self):
+    def test_the_ring_keeps_its_output_and_continues_after_all_nodes_are_killed_and_restarted(self):
         with Ring(BINARIES, nodes=3) as ring:
             ring.wait_healthy()
             push_text(ring, 0, "before")
@@ -127,7 +127,7 @@ class Life(unittest.TestCase):
             self.check_output(ring, [b"before", b"after"])
 
     def test_a_paused_node_does_not_stop_the_others_and_comes_back(self):
-        """The trap: a frozen process keeps a lock."""
+        """Regression: a frozen process keeps a lock."""
         with Ring(BINARIES, nodes=3, settings=FAST_FAILOVER) as ring:
             ring.wait_healthy()
             holder = ring.holder() or 0
@@ -140,7 +140,7 @@ class Life(unittest.TestCase):
             push_text(ring, holder, "awake")
             self.check_output(ring, [b"while it sleeps", b"awake"])
 
-    def test_one_node_is_enough_whichever_it_is(self):
+    def test_any_single_node_is_enough_to_keep_the_ring_running(self):
         with Ring(BINARIES) as ring:
             ring.wait_healthy()
             wanted = []
@@ -158,7 +158,7 @@ class Life(unittest.TestCase):
                 ring.wait_healthy()
             self.check_output(ring, wanted)
 
-    def test_one_node_goes_on_while_all_others_are_paused(self):
+    def test_one_node_continues_while_all_others_are_paused(self):
         with Ring(BINARIES, nodes=3, settings=FAST_FAILOVER) as ring:
             ring.wait_healthy()
             for node in (1, 2):
@@ -194,7 +194,7 @@ class Life(unittest.TestCase):
             ring.nodes[1].start()
             ring.wait_healthy()
 
-    def test_a_client_that_was_told_one_node_survives_its_loss(self):
+    def test_a_client_configured_with_one_node_survives_its_loss(self):
         with Ring(BINARIES, nodes=3) as ring:
             ring.wait_healthy()
             told = f"127.0.0.1:{ring.nodes[0].port}"
@@ -208,7 +208,7 @@ class Life(unittest.TestCase):
                 sender.stdin.close()
                 self.assertEqual(sender.wait(20), 0)
 
-    def test_a_client_hears_of_nodes_that_come_after_it(self):
+    def test_a_client_discovers_nodes_that_start_later(self):
         with Ring(BINARIES, nodes=2) as ring:
             ring.wait_healthy()
             ring.nodes[1].stop()
@@ -229,7 +229,7 @@ class Life(unittest.TestCase):
                 self.assertEqual(sender.wait(20), 0)
             self.check_output(ring, [b"before", b"after"])
 
-    def test_the_status_shows_the_times_in_force(self):
+    def test_the_status_shows_the_effective_timeouts(self):
         with Ring(BINARIES, nodes=1) as ring:
             ring.wait_healthy()
             self.assertEqual(ring.status(0)["timing"]["silence"], int(Ring.DEFAULTS["ANEL_SILENCE_MS"]))

@@ -163,7 +163,7 @@ class LostVolume(unittest.TestCase):
             self.assert_all_acked_in(ring, ring.data)
             verify(self, ring)
 
-    def test_the_page_with_the_words_cannot_be_written_and_is_evicted(self):
+    def test_the_first_page_of_a_segment_fails_to_write_and_is_evicted(self):
         with self.ring_on(EXT4) as (volume, ring):
             ring.nodes[0].kill()
             volume.release_first_block(self.segment(ring))
@@ -174,7 +174,7 @@ class LostVolume(unittest.TestCase):
                 self.assertEqual(file.read(16), bytes(16), "the words were not lost")
             self.assert_recovers(ring)
 
-    def test_a_thin_pool_runs_full(self):
+    def test_a_thin_pool_runs_out_of_space(self):
         for make in (XFS, EXT4):
             with self.subTest(make[0]), self.ring_on(make) as (volume, ring):
                 volume.sync()

@@ -17,12 +17,12 @@ from tests.support.reading import ANEL, SingleNodeRing, ReadingTest, lines, numb
 BIG = [b"x" * 40_000]
 
 
-class Named(ReadingTest):
+class NamedReaders(ReadingTest):
     def places(self, data):
         listed = json.loads(self.run_ok("reader", "list", data, "--json"))["readers"]
         return {one["name"]: one["sequence"] for one in listed}
 
-    def test_a_name_cannot_begin_beyond_the_end(self):
+    def test_a_named_reader_cannot_start_beyond_the_end(self):
         ring = self.filled(1)
         for where in ring.sources():
             self.assert_fails(run("read", where, "--reader", "v", "--sequence", "10.."), 2,
@@ -31,7 +31,7 @@ class Named(ReadingTest):
         self.run_ok("read", ring.data, "--reader", "v", "--sequence", "9..")
         self.assertEqual(self.places(ring.data), {"v": 8})
 
-    def test_a_name_goes_on_where_it_stopped_in_the_folder_and_at_the_feed_until_it_is_removed(self):
+    def test_a_named_reader_resumes_from_the_folder_or_the_feed_until_it_is_removed(self):
         ring = self.filled(1)
         billing = ["--reader", "billing", "--raw"]
         self.assertEqual(run("watch", ring.data, *billing, "--count", 3),
@@ -56,7 +56,7 @@ class Named(ReadingTest):
         self.assert_fails(run("reader", "remove", "billing", ring.data), 2, "has no reader 'billing'")
         self.assert_fails(run("read", ring.data, "--reader", "../x"), 2, "allowed: 1 to 40 letters")
 
-    def test_each_library_repeats_what_it_was_not_done_with_and_leaves_nothing_out(self):
+    def test_each_library_redelivers_uncommitted_messages_and_skips_none(self):
         ring = self.filled(0)
         ring.write(numbered(3, 4))
         for kind in READERS:
@@ -105,7 +105,7 @@ class Named(ReadingTest):
         self.assertTrue(ring.file(4).exists())
         self.run_ok("verify", ring.data)
 
-    def test_the_commands_of_the_page_work_and_prune_removes_what_its_dry_run_names(self):
+    def test_the_documented_commands_work_and_prune_removes_what_its_dry_run_lists(self):
         ring = self.enterContext(SingleNodeRing())
         for _ in range(3):
             ring.write(BIG)
@@ -142,12 +142,12 @@ class Named(ReadingTest):
         self.run_ok("prune", ring.data)
         self.assertFalse(ring.file(1).exists())
 
-    def test_files_of_a_few_lines_count_with_the_blocks_that_they_take(self):
+    def test_small_files_count_by_the_disk_blocks_that_they_use(self):
         ring = self.filled(8)
         self.run_ok("prune", ring.data, "--retention-bytes", "64KiB")
         self.assertEqual([ring.file(number).exists() for number in (1, 3)], [False, True])
 
-    def test_retention_waits_for_an_export_with_a_name(self):
+    def test_retention_waits_for_a_named_export(self):
         ring = self.enterContext(SingleNodeRing())
         export = ["export", ring.data, ring.rows, "--reader", "rows"]
         self.run_ok(*export)
@@ -162,7 +162,7 @@ class Named(ReadingTest):
         self.run_ok(*export)
         self.assert_fails(run(*export[:-1], "a/b"), 2, "allowed: 1 to 40 letters")
 
-    def test_a_name_that_is_ahead_of_its_ledger_is_told_so(self):
+    def test_a_named_reader_that_is_ahead_of_its_ledger_gets_an_error(self):
         ring = self.filled(0)
         self.run_ok("read", ring.data, "--reader", "billing")
         snapshot = os.path.join(ring.folder, "snapshot")
@@ -172,7 +172,7 @@ class Named(ReadingTest):
         shutil.copy(os.path.join(ring.data, ".anel", "readers", "billing"), os.path.join(snapshot, ".anel", "readers"))
         self.assert_fails(run("watch", snapshot, "--reader", "billing"), 1, "no longer has sequences 3 to 4")
 
-    def test_names_go_back_with_a_backup_and_move_to_the_first_machine_only(self):
+    def test_named_readers_are_restored_with_a_backup_and_migrate_to_the_first_machine_only(self):
         ring = self.filled(0)
         self.run_ok("read", ring.data, "--reader", "billing", "--count", 1)
         backup, *machines = (os.path.join(ring.folder, name) for name in ("backup", "a", "b"))
@@ -205,7 +205,7 @@ class WithKeys(ReadingTest):
     def read_as(self, key, *options):
         return self.run_as(key, "read", "--reader", "billing", "--raw", "--count", 1, *options)
 
-    def test_readers_pass_to_a_key_that_lists_the_old_name_and_to_no_other(self):
+    def test_named_readers_transfer_only_to_a_key_that_lists_the_old_name(self):
         self.manage("key new alice")
         self.manage("key new bob --rights read --ids *")
         self.manage("key new alice-2 --ids alice,alice/*")
@@ -240,7 +240,7 @@ class WithKeys(ReadingTest):
         self.follow_hint(r"reader remove \w+", self.manage("key remove NAME"))
         self.assertNotIn(b"billing", self.run_ok("reader", "list", self.ring.data))
 
-    def test_opening_the_ring_keeps_its_readers_without_a_warning(self):
+    def test_disabling_keys_keeps_the_named_readers_without_a_warning(self):
         self.manage("key new alice")
         self.assertEqual(self.read_as("alice")[:2], (0, b"message 1\n"))
         self.assertNotIn("no key left", self.manage("key remove alice --open"))

@@ -14,7 +14,7 @@ from tests.support.reading import FORMATS, ReadingTest, exported, lines, numbere
 
 
 class Namespaces(unittest.TestCase):
-    def test_a_node_that_cannot_reach_a_lone_one_leaves_the_ring_to_it(self):
+    def test_a_node_that_cannot_reach_the_only_running_node_does_not_take_over_the_ring(self):
         # The lone node may be silent for two timeouts before the other one rightly takes the ring.
         with Ring(BINARIES, nodes=2, settings={"ANEL_TOKEN_TIMEOUT_MS": "2000"}) as ring:
             ring.wait_healthy()
@@ -30,7 +30,7 @@ class Namespaces(unittest.TestCase):
             push_text(ring, 0, "still served")
             self.assertEqual(ring.status(0)["epoch"], epoch)
 
-    def test_a_node_that_is_process_1_ends_with_0_after_sigterm(self):
+    def test_a_node_running_as_pid_1_exits_with_0_after_sigterm(self):
         with Ring(BINARIES, nodes=1) as ring:
             node = ring.nodes[0]
             node.kill()
@@ -41,7 +41,7 @@ class Namespaces(unittest.TestCase):
                 os.kill(int(file.read().split()[0]), signal.SIGTERM)
             self.assertEqual(node.process.wait(TIMEOUT), 0)
 
-    def test_doctor_and_read_name_an_output_that_is_a_mount_of_its_own(self):
+    def test_doctor_and_read_report_an_output_file_that_is_a_separate_mount(self):
         folder = self.enterContext(tempfile.TemporaryDirectory(prefix="anel-mount-"))
         output = pathlib.Path(folder, "output.txt")
         output.touch()
@@ -55,7 +55,7 @@ class Namespaces(unittest.TestCase):
         self.assertEqual(doctor.returncode, 3)
         self.assertIn(f"{output} is a separate mount", run("read", output).stderr)
 
-    def test_a_key_among_the_secrets_of_one_node_closes_the_ring_and_can_be_taken_away(self):
+    def test_a_key_in_one_nodes_secrets_enables_authentication_and_can_be_revoked(self):
         with Ring(BINARIES, nodes=2, feeds=True) as ring:
             ring.wait_healthy()
             self.assertEqual(ring.nodes[0].stop(), 0)
@@ -87,7 +87,7 @@ class Namespaces(unittest.TestCase):
             ring.wait_send_prints("this key is not authorized", *alice)
             ring.wait_needs_keys(0)
 
-    def test_the_rings_key_can_be_a_secret_that_is_mounted(self):
+    def test_the_rings_key_can_be_a_mounted_secret(self):
         with Ring(BINARIES, nodes=1, feeds=True) as ring:
             ring.wait_healthy()
             self.assertEqual(ring.nodes[0].stop(), 0)
@@ -107,7 +107,7 @@ class Namespaces(unittest.TestCase):
                 self.assertEqual("secret key" in told, warned, told)
             self.assertFalse(os.path.exists(own))
 
-    def test_the_token_of_the_status_page_can_be_a_secret_that_is_mounted(self):
+    def test_the_status_page_token_can_be_a_mounted_secret(self):
         ring = Ring(BINARIES, nodes=1, settings={"ANEL_READ_ACCESS": "restricted"}, http=True)
         token = pathlib.Path(ring.folder, "secrets", "token")
         token.parent.mkdir()
@@ -124,7 +124,7 @@ class Namespaces(unittest.TestCase):
 
 
 class ReadOnly(ReadingTest):
-    def test_readers_need_neither_a_node_nor_the_right_to_write(self):
+    def test_readers_need_neither_a_node_nor_write_permission(self):
         for output_format in FORMATS:
             ring = self.filled(2, output_format)
             mounted = os.path.join(ring.folder, "mounted")

@@ -16,7 +16,7 @@ class WithoutIpv6(unittest.TestCase):
     assert_reached = addresses_test.Addresses.assert_reached
     test_a_node_is_reached_over_ipv4 = addresses_test.Addresses.test_a_node_is_reached_over_ipv4
 
-    def test_nodes_that_listen_at_the_second_address_find_each_other(self):
+    def test_nodes_that_listen_on_the_second_address_find_each_other(self):
         with Ring(BINARIES, nodes=2, settings={"ANEL_BIND": SECOND}, host=SECOND) as ring:
             ring.wait_healthy()
 

@@ -157,19 +157,19 @@ class Outages(unittest.TestCase):
                 self.assertEqual([text for text in written if text.startswith(f"{user.number} ")], user.sent)
                 self.assertEqual(user.read, written[:len(user.read)])
 
-    def test_all_nodes_freeze(self):
+    def test_clients_recover_after_all_nodes_freeze(self):
         self.check(frozen, 30, limit=3)
 
-    def test_one_node_stays_frozen(self):
+    def test_clients_recover_while_one_node_stays_frozen(self):
         self.check(frozen, 40, limit=4, staying_away=1)
 
-    def test_the_loop_of_a_lone_node_stalls(self):
+    def test_clients_recover_after_the_only_nodes_event_loop_stalls(self):
         self.check(loop_stalled, 30, limit=3, nodes=1)
 
-    def test_packets_are_dropped(self):
+    def test_clients_recover_after_packets_are_dropped(self):
         self.check(unreachable, 100, limit=5, staying_away=1)
 
-    def test_the_file_system_freezes(self):
+    def test_clients_recover_after_the_file_system_freezes(self):
         folder = self.enterContext(tempfile.TemporaryDirectory())
         run("mkfs.ext4", "-q", f"{folder}/image", "2G")
         run("mount", "--mkdir", f"{folder}/image", f"{folder}/disk")

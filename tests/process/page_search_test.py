@@ -34,7 +34,7 @@ def bearer(link):
 
 
 class Results(ReadingTest):
-    def test_random_searches_equal_those_of_the_command(self):
+    def test_random_searches_match_anel_read(self):
         for output_format in FORMATS:
             dice = random.Random(f"{SEED} {output_format}")
             words = [b"alice ", b"ALICE", b"order-17 ", b'"Jos\\u00e9"', b"a+b&c=%", b"\n", b"\xff", b"." * 30_000]
@@ -59,12 +59,12 @@ class Results(ReadingTest):
                 self.assertEqual(lines_of(found), self.run_ok("read", ring.data, "--json", *options), (query, SEED))
                 self.assertLess(max(len(lines_of([step])) for step in found), 256 * 1024 + 130_000)
 
-    def test_marks_cover_the_escapes_of_a_match(self):
+    def test_highlights_cover_the_escape_sequences_in_a_match(self):
         ring = self.enterContext(SingleNodeRing("jsonl", http=True))
         ring.write([rb'"Jos\u00e9" ' + "JOSÉ".encode()])
         self.assertEqual(next(steps(ring, text="josé", ignore_case=1))["messages"][0]["marks"], [[1, 10], [12, 17]])
 
-    def test_gaps_and_damage_are_named_and_the_rest_is_searched(self):
+    def test_gaps_and_damage_are_reported_and_the_rest_is_searched(self):
         ring = self.enterContext(SingleNodeRing("jsonl", http=True))
         ring.fill(4)
         ring.file(1).unlink()
@@ -75,7 +75,7 @@ class Results(ReadingTest):
         self.assertCountEqual({warning.split(":")[0] for step in found for warning in step["warnings"]}, [
             "the log starts at sequence 7; older messages were removed", "sequences 13 to 18 cannot be read", "sequences 21 to 22 cannot be read"])
 
-    def test_a_bad_query_gets_one_line_and_an_empty_log_no_messages(self):
+    def test_a_bad_query_gets_a_one_line_error_and_an_empty_log_gives_no_results(self):
         ring = self.enterContext(SingleNodeRing("classic", http=True))
         self.assertEqual(lines_of(steps(ring)), b"")
         for query, why in (("text=%zz", "invalid parameter; allowed: text"), ("limit=0", "a positive number"), ("text=", "an empty pattern"),

@@ -6,8 +6,8 @@ from tests.support.process import BINARIES, main
 from tests.support.reading import SingleNodeRing, ReadingTest, lines, numbered
 
 
-class Pages(ReadingTest):
-    def test_a_ring_writes_and_is_read_with_larger_pages(self):
+class PageSizes(ReadingTest):
+    def test_a_ring_writes_and_reads_with_larger_memory_pages(self):
         for kib in 16, 64:
             pages = {"LD_PRELOAD": os.path.join(BINARIES, "liblarge_pages.so"), "PAGE_BYTES": str(kib * 1024)}
             with self.subTest(kib=kib), SingleNodeRing(**pages) as ring:

@@ -181,10 +181,10 @@ class DataFolder(AsRoot):
             accesses.close()
             self.assertEqual({path.stat().st_uid for path in watched}, {0}, name)
 
-    def test_each_command_is_tried(self):
+    def test_every_command_is_covered_by_these_tests(self):
         self.assertEqual({line.split()[0] for line in COMMANDS}, {*anel_commands(), "aneld"})
 
-    def test_each_command_works_and_leaves_the_folder_to_its_owner_and_the_rest_to_root(self):
+    def test_each_command_works_and_keeps_the_folders_owner_while_other_files_belong_to_root(self):
         self.out.chmod(0o700)
         for line in COMMANDS:
             code, said = self.run_command(line)
@@ -212,7 +212,7 @@ class DataFolder(AsRoot):
         self.assertEqual(owners(self.data), {OWNER})
         self.assertTrue(self.run_ok("read data --raw").endswith("more\nmost\n"))
 
-    def test_files_are_healed_from_a_backup_that_only_root_can_read(self):
+    def test_files_are_repaired_from_a_backup_that_only_root_can_read(self):
         self.out.chmod(0o700)
         self.run_ok("backup data out/backup")
         subprocess.run(["chmod", "-R", "go=", self.out], check=True)
@@ -224,7 +224,7 @@ class DataFolder(AsRoot):
         self.assertEqual((owners(self.data), owners(self.out)), ({OWNER}, {0}))
         self.assertEqual((self.data / "output.000001.txt.zst").stat().st_mode & 0o777, 0o640)
 
-    def test_the_command_of_exec_runs_with_the_rights_of_the_caller(self):
+    def test_the_exec_command_runs_with_the_callers_privileges(self):
         done = subprocess.check_output([ANEL, "read", self.data, "-n", "1", "--exec", "id -u; id -G; cat /dev/stdin"], timeout=TIMEOUT)
         self.assertTrue(done.startswith(subprocess.check_output("id -u; id -G", shell=True)), done)
         self.assertIn(b"last", done)
@@ -236,13 +236,13 @@ class DataFolder(AsRoot):
         self.top.chmod(0o755)
         self.attack(plant)
 
-    def test_no_command_opens_a_file_that_is_closed_to_the_owner(self):
+    def test_no_command_opens_a_file_that_the_owner_cannot_access(self):
         def plant(path, outside):
             outside.chmod(0o660)  # the group of root must not help either
             path.hardlink_to(outside)
         self.attack(plant, pathlib.Path.is_file)
 
-    def test_no_command_waits_for_a_pipe(self):
+    def test_no_command_blocks_on_a_named_pipe(self):
         def plant(path, _):
             os.mkfifo(path)
             os.chown(path, OWNER, OWNER)
@@ -253,7 +253,7 @@ class DataFolder(AsRoot):
         (self.data / ".anel/server.key").unlink()
         (self.data / ".anel/server.key").symlink_to(self.top / "secret")
 
-    def test_no_link_is_followed_in_a_folder_of_root_that_others_may_write(self):
+    def test_no_link_is_followed_in_a_root_owned_folder_that_others_can_write(self):
         give(self.data, 0)
         self.data.chmod(0o777)
         self.link_key_to_secret()
@@ -267,7 +267,7 @@ class DataFolder(AsRoot):
         (self.data / "output.000002.txt").symlink_to(self.top / "secret")
         self.assertIn("symbolic link", self.run_ok("read data", 1, before=powerless))
 
-    def test_a_link_in_the_path_leads_only_to_what_its_owner_owns(self):
+    def test_a_link_in_the_path_is_followed_only_to_files_of_the_links_owner(self):
         self.top.chmod(0o755)
         link = self.out / "link"
         link.symlink_to(self.data)
@@ -285,13 +285,13 @@ class DataFolder(AsRoot):
             self.assertIn(f"link owned by uid {OWNER}", self.run_ok(line, 2))
         self.assertEqual(os.listdir(self.top / "private"), [])
 
-    def test_a_cursor_file_above_or_in_the_folder_changes_no_rights(self):
+    def test_a_cursor_file_above_or_in_the_folder_does_not_change_privileges(self):
         (self.data / "output.txt").chmod(0o600)
         os.chown(self.data / "output.txt", 0, 0)
         for cursor in (self.top / "cursor", self.data / "cursor"):
             self.assertIn("denied", self.run_command(f"read data --cursor-file {cursor}")[1])
 
-    def test_repair_gives_away_no_private_file_that_the_owner_has_moved_in(self):
+    def test_repair_does_not_chown_a_private_file_that_the_owner_has_moved_in(self):
         moved = [self.data / ".anel/note", self.data / ".anel.old-7", self.data / ".anel.old-7/note",
                  self.data / ".anel/closed", self.data / ".anel/closed/note", self.data / ".anel.old-8"]
         moved[0].touch(0o600)
@@ -303,7 +303,7 @@ class DataFolder(AsRoot):
         self.run_ok("repair data")
         self.assertEqual({path.stat().st_uid for path in moved}, {0})
 
-    def test_repair_gives_away_no_private_file_that_the_owner_has_named_like_output(self):
+    def test_repair_does_not_chown_a_private_file_that_is_named_like_an_output_file(self):
         (self.data / "output.000009.txt").touch(0o600)
         self.run_command("repair data")
         self.assertEqual((self.data / "output.000009.txt").stat().st_uid, 0)
@@ -315,7 +315,7 @@ class DataFolder(AsRoot):
         give(self.data / name, user)
         return self.data / name / "note"
 
-    def test_reset_of_a_ledger_of_root_keeps_a_folder_that_the_owner_has_renamed(self):
+    def test_resetting_a_root_owned_ledger_keeps_a_folder_that_the_owner_has_renamed(self):
         give(self.data, 0)
         os.chown(self.data, OWNER, OWNER)
         note = self.moved_in(".anel.old-7", 0)
@@ -344,7 +344,7 @@ class DataFolder(AsRoot):
         self.assertIn("holds no ledger", self.run_command("migrate data out/a out/b")[1])
         self.assertTrue(note.exists())
 
-    def test_repair_gives_away_no_folder_that_is_named_like_output(self):
+    def test_repair_does_not_chown_a_folder_that_is_named_like_an_output_file(self):
         note = self.moved_in("output.000009.txt", 0)
         self.run_command("repair data")
         self.assertEqual(owners(note.parent), {0})
@@ -357,7 +357,7 @@ class DataFolder(AsRoot):
             self.run_command(line)
             self.assertEqual(os.listdir(note.parent), ["note"], line)
 
-    def test_copies_of_a_closed_log_are_closed_whatever_the_umask(self):
+    def test_copies_of_a_private_log_stay_private_with_any_umask(self):
         self.data.chmod(0o750)
         (self.data / "output.txt").chmod(0o666)
         self.addCleanup(os.umask, os.umask(0))
@@ -376,7 +376,7 @@ class DataFolder(AsRoot):
                 self.assertFalse(path.stat().st_mode & 0o022, f"others can write {path}")
                 self.assertFalse(path.stat().st_mode & 0o004 and target.stat().st_mode & 0o001, f"all can read {path}")
 
-    def test_a_folder_of_a_later_format_keeps_its_owners(self):
+    def test_a_folder_in_a_newer_format_keeps_its_owners(self):
         with open(self.data / ".anel/ledger", "r+b") as file:
             file.seek(4096 + 8)
             file.write(struct.pack("<I", 1000))
@@ -384,7 +384,7 @@ class DataFolder(AsRoot):
         self.assertIn("newer", self.run_command("repair data")[1])
         self.assertEqual((self.data / ".anel/later").stat().st_uid, 0)
 
-    def test_a_ring_that_root_has_run_in_the_folder_of_a_user_goes_on(self):
+    def test_a_ring_that_root_has_run_in_a_users_folder_keeps_working(self):
         give(self.data, 0)
         os.chown(self.data, OWNER, OWNER)
         self.run_ok("aneld")
@@ -392,7 +392,7 @@ class DataFolder(AsRoot):
         self.link_key_to_secret()
         self.run_ok("backup data out/again", 1)
 
-    def test_the_name_of_a_key_is_no_path(self):
+    def test_a_key_name_cannot_be_used_as_a_path(self):
         self.assertIn("not a valid client name", self.run_ok("key remove ../server data", 2))
         self.assertTrue((self.data / ".anel/server.key").exists())
 
@@ -429,7 +429,7 @@ class FollowedLog(AsRoot):
                     self.assertEqual(self.is_sent(pattern), is_sent)
                 (self.logs / name).unlink()
 
-    def test_a_link_of_root_or_a_hard_link_is_no_way_around(self):
+    def test_a_root_owned_link_or_a_hard_link_does_not_bypass_the_check(self):
         self.file.chmod(0o600)
         (self.other / "current").symlink_to(self.file)
         self.link("app.log", self.other / "current", STRANGER)
@@ -438,7 +438,7 @@ class FollowedLog(AsRoot):
         (self.logs / "app.log").hardlink_to(self.file)
         self.assertFalse(self.is_sent())
 
-    def test_the_rotations_of_a_linked_file_count_as_linked(self):
+    def test_rotated_copies_of_a_linked_file_are_checked_like_the_link(self):
         self.link("app.log", self.other / "next.log", STRANGER)
         self.file.chmod(0o600)
         self.file.rename(self.other / "next.log.1")

@@ -35,13 +35,13 @@ class Options(ReadingTest):
         for ring in self.rings:
             self.assertEqual(self.run_on_each_source(ring), (0, read_output(ring), ""))
 
-    def test_a_sequence_or_a_range_chooses_messages_inside_rounds_and_across_files(self):
+    def test_a_sequence_or_a_range_selects_messages_inside_rounds_and_across_files(self):
         for text, first, last in (("1", 1, 1), ("6", 6, 6), ("14", 14, 14), ("4..13", 4, 13), ("12..", 12, 14),
                                   ("15..", 1, 0)):
             self.check(["--sequence", text], first, last)
         self.check(["--sequence", "2..9"], 2, 9, command="watch")
 
-    def test_a_sequence_that_does_not_exist_yet_is_no_success(self):
+    def test_a_sequence_that_does_not_exist_yet_is_an_error(self):
         for text, shown in ("15", []), ("13..20", numbered(13, 14)), ("17..", []):
             self.assert_fails(self.run_on_each_source(self.classic, "--raw", "--sequence", text), 1,
                               "ends at sequence 14", shown)
@@ -57,7 +57,7 @@ class Options(ReadingTest):
                 self.assertEqual(list(numbers), sorted(set(numbers)))
             self.assertTrue(self.began <= rounds[0][1] <= rounds[-1][1] <= datetime.datetime.now(datetime.UTC))
 
-    def test_since_and_until_include_the_round_of_their_very_microsecond(self):
+    def test_since_and_until_are_inclusive_to_the_microsecond(self):
         tick = datetime.timedelta(microseconds=1)
         for ring in self.rings:
             rows = json_rows(self.run_ok("read", ring.data, "--json"))
@@ -82,7 +82,7 @@ class Options(ReadingTest):
         self.check(["--since", "2020-12-26 14:00"], 1, 14)
         self.check(["--since", "2200-12-26 14:00"], 1, 0)
 
-    def test_n_gives_the_last_of_the_chosen_messages(self):
+    def test_option_n_returns_the_last_of_the_selected_messages(self):
         for count, first in (0, 15), (1, 14), (3, 12), (14, 1), (2**64 - 1, 1):
             self.check(["-n", count], first, 14)
         self.check(["-n", 3, "--sequence", "2..7"], 5, 7)
@@ -131,10 +131,10 @@ class Options(ReadingTest):
             self.assertEqual(b"".join(self.run_ok("read", where, *options) for where in ring.sources() * 3),
                              lines(numbered(2, 14)))
 
-    def test_client_is_refused_where_lines_have_no_sender(self):
+    def test_the_client_filter_is_refused_if_the_format_has_no_sender(self):
         self.assert_fails(self.run_on_each_source(self.classic, "--client", "writer"), 2, "classic.*jsonl")
 
-    def test_feeds_are_written_as_for_nodes(self):
+    def test_feed_addresses_have_the_same_syntax_as_node_addresses(self):
         port = int(self.classic.nodes[0].environment["ANEL_FEED_PORT"])
         nobody, = free_ports(1)
         for feeds in ([f"localhost:{port}"], [f"127.0.0.1:{port}..{port}"], [f"127.0.0.1:{nobody},127.0.0.1:{port}"],
@@ -148,7 +148,7 @@ class Options(ReadingTest):
             self.assert_fails(run(*words), 2, "missing")
         self.assert_fails(run("read", self.classic.folder), 2, "no ledger")
 
-    def test_a_wrong_option_gets_one_line(self):
+    def test_an_invalid_option_gets_a_one_line_error(self):
         for wrong in (["--sequence", "0"], ["--sequence", "5..4"], ["--sequence", "..4"], ["--sequence", "0x10"],
                       ["--since", "2026-02-30"], ["--since", "-1m", "--until", "-2m"], ["--until", "3"], ["-n", "-1"],
                       ["--count", "0x10"], ["--cursor", "5"], ["--from", "7"], ["--raw", "--json"],
@@ -168,7 +168,7 @@ class Scripts(ReadingTest):
             self.ring.write(messages[first:first + 200])
         return messages
 
-    def test_client_chooses_by_a_pattern_also_among_the_last_messages(self):
+    def test_the_client_filter_accepts_a_pattern_and_works_with_the_last_messages(self):
         for client_id in "orders/1", "mail", "orders/2", "mail", "mail":
             self.ring.write([client_id.encode()] * 2, client_id)
         self.assert_reads(self.ring, ["--client", "orders/*"], [b"orders/1"] * 2 + [b"orders/2"] * 2)
@@ -192,7 +192,7 @@ class Scripts(ReadingTest):
             self.assertEqual(self.run_ok("watch", where, "--raw", "--cursor-file", self.cursor, "--count", 1),
                              b"meanwhile\n")
 
-    def test_watch_waits_for_the_first_start_of_a_ring_and_for_the_sequence_that_it_names(self):
+    def test_watch_waits_for_the_first_start_of_a_ring_and_for_the_requested_sequence(self):
         folder = self.enterContext(tempfile.TemporaryDirectory(prefix="anel-later-"))
         watch = self.start("watch", folder, "--raw", "--sequence", "2..3")
         self.assertIn(b"still trying", watch.stderr.readline())
@@ -211,7 +211,7 @@ class Scripts(ReadingTest):
             watch.send_signal(signal.SIGCONT)
             self.assertEqual(watch.communicate(timeout=TIMEOUT)[0], b"first\n")
 
-    def test_a_run_that_finds_nothing_to_show_leaves_the_messages_to_the_next_run(self):
+    def test_a_run_with_no_output_leaves_the_messages_for_the_next_run(self):
         self.ring.write(numbered(1, 3))
         for where in self.ring.sources():
             self.cursor.unlink(missing_ok=True)
@@ -231,14 +231,14 @@ class Scripts(ReadingTest):
             self.assertTrue(first + reader.communicate(timeout=TIMEOUT)[0] == lines(messages))
             self.assertEqual(reader.returncode, 0)
 
-    def test_a_watch_on_a_quiet_ring_ends_when_its_pipe_is_closed(self):
+    def test_a_watch_on_an_idle_ring_exits_when_its_pipe_is_closed(self):
         self.ring.write([b"ready"])
         for watch in [self.start("watch", where, "--raw", "-n", 1) for where in self.ring.sources()]:
             self.assertEqual(watch.stdout.readline(), b"ready\n")
             watch.may_exit(-signal.SIGPIPE).stdout.close()
             self.assertEqual((watch.wait(TIMEOUT), watch.stderr.read()), (-signal.SIGPIPE, b""))
 
-    def test_output_that_cannot_be_written_is_no_success_and_does_not_move_the_cursor(self):
+    def test_a_write_error_fails_the_command_and_does_not_advance_the_cursor(self):
         full = self.enterContext(open("/dev/full", "wb"))
         for write in lambda: self.ring.write([b"less than a buffer"]), self.write_more_than_a_pipe_holds:
             write()
@@ -247,7 +247,7 @@ class Scripts(ReadingTest):
                 self.assert_fails((code, b"", said), 1, ": cannot write to standard output")
         self.assertTrue(self.run_ok("read", self.ring.data, "--cursor-file", self.cursor) == read_output(self.ring))
 
-    def test_a_cursor_file_serves_one_reader_at_a_time_also_through_a_link(self):
+    def test_a_cursor_file_is_locked_to_one_reader_even_through_a_link(self):
         link = pathlib.Path(self.ring.folder, "link")
         link.symlink_to("cursor")
         self.ring.write([b"once"])
@@ -267,7 +267,7 @@ class Scripts(ReadingTest):
         self.assertEqual(watch.wait(TIMEOUT), 1)
         self.assertTrue(self.run_ok("read", self.ring.data, "--cursor-file", self.cursor) == read_output(self.ring))
 
-    def test_a_signal_before_the_end_is_no_success(self):
+    def test_a_signal_before_the_end_is_an_error(self):
         self.write_more_than_a_pipe_holds()
         reader = self.start("read", self.ring.data)
         reader.stdout.readline()

@@ -29,7 +29,7 @@ def until_idle(reader, end):
 
 
 class Python(ReadingTest):
-    def test_random_filters_equal_those_of_the_command_on_a_new_node_and_on_an_old_one(self):
+    def test_random_filters_match_anel_read_on_both_new_and_old_nodes(self):
         def text(most):
             return "".join(dice.choices(WORDS, k=dice.randint(1, most)))
 
@@ -51,7 +51,7 @@ class Python(ReadingTest):
                 with anel.Reader(feed, **lists, **flags) as reader:
                     self.assertEqual(until_idle(reader, 400), wanted, (feed, options, SEED))
 
-    def test_the_node_searches_old_messages_and_the_reader_then_follows_and_commits_past_what_it_skipped(self):
+    def test_the_node_searches_old_messages_and_the_reader_then_tails_and_commits_past_skipped_ones(self):
         ring = self.filled(2)
         with proxied_feed(ring.feed(0)) as (feed, exchanges), anel.Reader(feed, grep="e 3", name="alerts") as reader:
             self.assertEqual(reader.read(TIMEOUT).payload, b"message 3")
@@ -72,7 +72,7 @@ class Python(ReadingTest):
         asyncio.run(payloads(raised.exception.resume))
         self.assertEqual(found, [b"message 1", b"message 10"])
 
-    def test_a_bad_filter_is_refused_with_what_is_allowed(self):
+    def test_an_invalid_filter_is_refused_with_a_list_of_valid_values(self):
         for options, error, why in (({"grep": ""}, ValueError, "grep has an empty pattern"),
                                     ({"exclude": [3]}, TypeError, "exclude is .3.; allowed: a str or bytes"),
                                     ({"grep": "x" * 4097}, ValueError, "allowed: 32 patterns with 4096 bytes"),
@@ -84,8 +84,8 @@ class Python(ReadingTest):
             self.assertRaisesRegex(anel.Unreadable, "requires jsonl", reader.read, TIMEOUT)
 
 
-class Variable(ReadingTest):
-    def test_anel_feeds_names_the_feeds_unless_the_command_line_names_a_source(self):
+class FeedsVariable(ReadingTest):
+    def test_anel_feeds_sets_the_feeds_unless_the_command_line_gives_a_source(self):
         ring = self.filled(0)
         good, bad = (os.environ | {"ANEL_FEEDS": feeds, "ANEL_DATA": "/nonexistent"} for feeds in (ring.feed(0), ring.data))
         for words, environment in (["read"], good), (["watch", "-n", 2, "--count", 2], good), (["read", ring.data], bad):

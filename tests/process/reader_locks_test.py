@@ -40,7 +40,7 @@ class ReaderLocks(unittest.TestCase):
         wait_until(lambda: not list(self.data.glob("output.0*.txt")), "all rotated files are archives")
         self.run_ok("verify", self.ring.data)
 
-    def test_settings_are_changed(self):
+    def test_settings_can_be_changed_while_a_reader_holds_locks(self):
         self.start()
         self.hold(".anel")
         self.hold(".anel/settings")

@@ -49,7 +49,7 @@ class RealInput(unittest.TestCase):
             self.assertEqual(places, sorted(places), f"the order of part {number}")
         verify(self, ring)
 
-    def test_the_package_list_of_this_machine_arrives_complete_from_five_senders(self):
+    def test_this_machines_package_list_arrives_complete_from_five_senders(self):
         parts = self.parts(5)
         with Ring(BINARIES) as ring:
             ring.wait_healthy()
@@ -77,7 +77,7 @@ class RealInput(unittest.TestCase):
             self.assertLessEqual(containers, {0, 1, 2, 3, 4})
             self.assertGreater(len(containers), 1)
 
-    def test_no_line_is_lost_while_nine_nodes_become_one_then_nine_then_two(self):
+    def test_no_line_is_lost_while_the_ring_scales_from_nine_nodes_to_one_to_nine_to_two(self):
         parts = self.parts(3)
         with Ring(BINARIES, nodes=9) as ring:
             ring.wait_healthy()
@@ -106,7 +106,7 @@ class RealInput(unittest.TestCase):
 
 
 class Unreadable(unittest.TestCase):
-    def test_an_error_of_the_input_is_not_its_end(self):
+    def test_an_input_error_is_not_treated_as_end_of_file(self):
         with Ring(BINARIES, nodes=1) as ring:
             ring.wait_healthy()
             folder = os.open(ring.folder, os.O_RDONLY)  # can be opened, and not read

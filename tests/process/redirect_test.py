@@ -29,7 +29,7 @@ class Redirect(unittest.TestCase):
         self.ring = self.enterContext(Ring(BINARIES, nodes=3))
         self.ring.wait_healthy()
 
-    def test_busy_clients_of_three_nodes_meet_at_one_and_each_message_is_written_once(self):
+    def test_busy_clients_of_three_nodes_converge_on_one_and_each_message_is_written_once(self):
         ring = self.ring
         senders = []
         for node in ring.nodes[:2]:
@@ -63,13 +63,13 @@ class Redirect(unittest.TestCase):
             return [node for one in self.ring.output().rounds for node, _ in one][-3:]
         return send
 
-    def test_clients_that_pause_between_messages_meet_too_and_the_ring_stays_healthy(self):
+    def test_clients_that_pause_between_messages_also_converge_and_the_ring_stays_healthy(self):
         send = self.last_nodes_of_slow_clients(anel.Options())
         wait_until(lambda: len(set(send())) == 1, "all messages come through one node")
         status = self.ring.anel("status", "--timeout", str(TIMEOUT))
         self.assertEqual(status.returncode, 0, status.stdout)
 
-    def test_clients_that_are_configured_to_stay_do(self):
+    def test_clients_with_redirects_disabled_stay_at_their_node(self):
         send = self.last_nodes_of_slow_clients(anel.Options(stay=True, answer_timeout=TIMEOUT))
         self.assertEqual([send() for _ in range(20)], [[0, 1, 2]] * 20)
 

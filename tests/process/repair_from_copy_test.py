@@ -26,7 +26,7 @@ def archive(ring, number):
     return ring.file(number).with_suffix(".txt.zst")
 
 
-class Heal(ReadingTest):
+class RepairFromCopy(ReadingTest):
     def backed_up(self, files, **settings):
         ring = self.filled(files, **settings)
         if settings.get("ANEL_COMPRESS"):
@@ -49,7 +49,7 @@ class Heal(ReadingTest):
         self.assertEqual(code, 1, said)
         self.assertRegex(out.decode(), "cannot heal " + why)
 
-    def test_each_kind_of_old_file_is_healed_while_the_ring_runs(self):
+    def test_each_kind_of_old_file_is_repaired_while_the_ring_runs(self):
         for settings in {}, {"ANEL_COMPRESS": "zstd"}:
             ring = self.backed_up(3, **settings)
             text = archive(ring, 2) if settings else ring.file(2)
@@ -80,7 +80,7 @@ class Heal(ReadingTest):
         self.follow_advice(ring)
         self.assert_reads(ring, [], numbered(1, 10))
 
-    def test_a_file_stays_as_it_is_if_the_source_lacks_a_round_and_the_others_are_healed(self):
+    def test_a_file_is_unchanged_if_the_source_lacks_a_round_and_the_others_are_repaired(self):
         ring = self.backed_up(2)
         for path in ring.file(1), self.backup / "output.000001.txt":
             change(path, b"message 3", b"massage")
@@ -93,7 +93,7 @@ class Heal(ReadingTest):
         self.assertEqual(ring.file(1).read_bytes(), before[0])
         self.assert_reads(ring, ["--sequence", "5.."], numbered(5, 14))
 
-    def test_output_txt_is_healed_from_the_source_and_then_from_the_journal(self):
+    def test_output_txt_is_repaired_from_the_source_and_then_from_the_journal(self):
         ring = self.filled(1)
         output = pathlib.Path(ring.data, "output.txt")
         ring.stop()
@@ -124,7 +124,7 @@ class Heal(ReadingTest):
         self.assertEqual(self.run_ok("repair", ring.data, "--from", self.backup), b"nothing to do\n")
         self.assertEqual((sorted(pathlib.Path(ring.data).glob("output*")), sorted(ring.index(1).parent.iterdir())), names)
 
-    def test_what_an_adoption_has_blanked_does_not_come_back_even_if_the_index_is_lost(self):
+    def test_text_blanked_by_an_adoption_is_not_restored_even_if_the_index_is_lost(self):
         ring = self.backed_up(2)
         ring.stop()
         change(ring.file(1), b"message 3", b"XXXXXXXXX")
@@ -162,7 +162,7 @@ class Heal(ReadingTest):
         self.assertIn(b"message 9", ring.file(2).read_bytes())
         self.assert_reads(ring, ["--sequence", "1..8"], numbered(1, 8))
 
-    def test_a_source_that_is_no_ledger_or_another_ring_is_refused(self):
+    def test_a_source_that_is_not_a_ledger_or_belongs_to_another_ring_is_refused(self):
         ring, other = self.filled(0), self.filled(0)
         self.assert_fails(run("repair", ring.data, "--from", other.data), 2, "belongs to another ring")
         self.assert_fails(run("repair", ring.data, "--from", ring.folder), 2, "--from: there is no ledger")

@@ -294,7 +294,7 @@ class EveryFile(WithHistory):
             text = self.all_text()
             self.assertEqual([sequence for sequence, message in acked.items() if message.encode() not in text], [])
 
-    def test_in_the_data_folder(self):
+    def test_the_hints_repair_each_damaged_file_in_the_data_folder(self):
         settings = self.run_ok("settings", self.data, "--json")
         for name, what, damaged in self.cases(self.original):
             with self.subTest(f"{name} {what}"):
@@ -316,7 +316,7 @@ class EveryFile(WithHistory):
                 is_irreplaceable = name.startswith(".anel/journal/") or (name, damaged) == ("output.000002.txt.zst", None)
                 self.check_ring(self.acked, unvouched_by(name, self.original, damaged) if is_irreplaceable else ())
 
-    def test_in_the_backup(self):
+    def test_the_hints_repair_each_damaged_file_in_the_backup(self):
         backup, files = self.top / "damaged", files_in(self.top / "backup")
         cursor = self.cursor(self.top / "backup")
         for name, what, damaged in self.cases(files):
@@ -364,7 +364,7 @@ class Journal(WithHistory):
         self.assertIn("rebuilt from the output", self.run_ok("repair", self.data))
         self.assertEqual(files_in(self.data / ".anel/journal")[segment.name], content)
 
-    def test_the_backups_copy_of_a_growing_segment_is_refused_and_the_newer_text_is_kept_and_named(self):
+    def test_a_backups_stale_copy_of_the_active_segment_is_refused_and_the_newer_text_is_kept_and_reported(self):
         segment = self.segment_with(max(self.acked))
         shutil.copyfile(self.top / "backup/.anel/journal" / segment.name, segment)
         output = (self.data / "output.txt").read_bytes()
@@ -386,7 +386,7 @@ class Journal(WithHistory):
         self.run_ok("restore", self.top / "backup", self.data, "--accept-loss")
         self.assertEqual(self.served(), self.backed_up)
 
-    def test_an_exact_copy_of_a_segment_works(self):
+    def test_an_exact_copy_of_a_segment_is_accepted(self):
         segment = self.segment_with(max(self.acked))
         content = segment.read_bytes()
         segment.unlink()
@@ -414,7 +414,7 @@ class Journal(WithHistory):
                    and not (self.data / "output.000005.txt").exists(), "the file is deleted")
         self.assertEqual(list(saved.parent.iterdir()), [])
 
-    def test_the_advice_for_a_missing_ledger_does_not_open_a_ring_that_has_lost_its_keys_too(self):
+    def test_the_hint_for_a_missing_ledger_does_not_disable_authentication_if_the_keys_are_lost_too(self):
         for path in (*self.data.glob("output.0*"), self.data / ".anel/ledger"):
             path.unlink()
         advice = self.complaint()
@@ -423,7 +423,7 @@ class Journal(WithHistory):
         self.assertIn("its keys and sequences cannot be kept", self.run_hint(advice, None))
         self.assertFalse((self.data / ".anel").exists())
 
-    def test_a_resuming_sender_whose_session_is_lost_doubles_nothing_and_is_told_how_to_go_on(self):
+    def test_a_resuming_sender_whose_session_is_lost_sends_no_duplicates_and_gets_a_hint(self):
         source = self.top / "lines"
         send = ("send", "--key", self.ring.key_file("alice"), "--id", "alice", "--resume", "--file", source, "--state", "state",
                 "--timeout", TIMEOUT)
@@ -440,7 +440,7 @@ class Journal(WithHistory):
         self.run_ok(*send)
         self.assertEqual(list(self.served().values()), [*self.acked.values(), "one", "two", "three"])
 
-    def test_a_damaged_version_field_has_the_way_out_that_the_reference_gives(self):
+    def test_a_damaged_version_field_can_be_fixed_as_the_reference_describes(self):
         for path in (self.data / ".anel/ledger", self.segment_with(max(self.acked))):
             self.reset()
             path.write_bytes(flipped(path.read_bytes(), 4104))

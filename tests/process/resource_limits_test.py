@@ -21,14 +21,14 @@ SMALL = {"ANEL_SESSIONS": "1000", "ANEL_MESSAGE_BYTES": "256KiB", "ANEL_MEMORY_B
 OWN_FILES = 448  # that a node keeps for itself; the others are for connections
 
 
-class Bounds(unittest.TestCase):
+class ResourceLimits(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
         hard = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
         resource.setrlimit(resource.RLIMIT_NOFILE, (hard, hard))
         cls.files = hard
 
-    def test_a_node_holds_ten_thousand_connections_cuts_more_and_takes_new_ones_when_others_go(self):
+    def test_a_node_holds_ten_thousand_connections_drops_extra_ones_and_accepts_new_ones_when_others_close(self):
         if self.files < 20_000:
             self.skipTest(f"ulimit -Hn is {self.files}: too few open files for a crowd")
         with Ring(BINARIES, nodes=3) as ring:
@@ -166,7 +166,7 @@ class Bounds(unittest.TestCase):
             self.assertIn("memory limit reached", ring.log_tail(0, 1000))
             self.assertEqual(ring.status(0)["sequence"], connections * len(payloads))
 
-    def test_more_clients_than_connections_try_again_and_each_message_is_written_once(self):
+    def test_clients_beyond_the_connection_limit_retry_and_each_message_is_written_once(self):
         connections, clients, messages = 64, 80, 16
         with self.small_node(connections) as ring:
             crowd = [anel.Client(ring.addresses()) for _ in range(clients)]
@@ -181,7 +181,7 @@ class Bounds(unittest.TestCase):
             self.assertEqual(sorted(tuple(map(int, one.split()[:2])) for one in ring.output().messages),
                              [(number, one) for number in range(clients) for one in range(messages)])
 
-    def test_memory_is_given_back_after_the_last_client_was_cut(self):
+    def test_memory_is_released_after_the_last_client_is_disconnected(self):
         with Ring(BINARIES, nodes=1, settings=SMALL) as ring:
             ring.wait_healthy()
             node, bound = ring.nodes[0], ring.status(0)["memory_bytes_max"]
@@ -194,7 +194,7 @@ class Bounds(unittest.TestCase):
                         parts = parts[client.socket.send(parts):]
                 wait_until(lambda: resident(node) < bound, "memory is within its bound")
 
-    def test_readers_beyond_the_limit_are_cut(self):
+    def test_readers_beyond_the_limit_are_disconnected(self):
         with Ring(BINARIES, nodes=1, settings=SMALL, feeds=True) as ring:
             feed = ring.feed_port(0)
             ring.wait_healthy()
@@ -205,7 +205,7 @@ class Bounds(unittest.TestCase):
             for client in crowd:
                 client.close()
 
-    def test_connections_that_never_greet_are_closed(self):
+    def test_connections_that_never_send_a_greeting_are_closed(self):
         with Ring(BINARIES, nodes=1) as ring:
             ring.wait_healthy()
             silent = [Raw(ring.nodes[0].port, greet=False) for _ in range(50)]
@@ -219,7 +219,7 @@ class Bounds(unittest.TestCase):
         node.command = ["prlimit", f"--nofile=64:{most}", ANELD]
         node.start()
 
-    def test_strangers_at_the_ports_for_nodes_cannot_use_up_the_open_files(self):
+    def test_attackers_on_the_cluster_ports_cannot_exhaust_the_file_descriptors(self):
         link, = free_ports(1)
         settings = {"ANEL_SEGMENT_BYTES": "64KiB", "ANEL_LINK_PORTS": f"{link}-{link}"}
         with Ring(BINARIES, nodes=1, settings=settings) as ring:
@@ -238,7 +238,7 @@ class Bounds(unittest.TestCase):
                     self.assertLess(most, 400)
             self.assertEqual(ring.stop(), [0])
 
-    def test_the_limit_of_open_files_is_raised_and_minded(self):
+    def test_the_open_file_limit_is_raised_and_respected(self):
         with Ring(BINARIES, nodes=1) as ring:
             ring.wait_healthy()
             self.assertEqual(ring.nodes[0].stop(), 0)

@@ -11,7 +11,7 @@ class Restart(unittest.TestCase):
         for node in ring.nodes:
             node.kill()
 
-    def test_no_message_is_lost_when_all_nodes_are_killed_under_load_again_and_again(self):
+    def test_no_message_is_lost_when_all_nodes_are_repeatedly_killed_under_load(self):
         with Ring(BINARIES, settings={"ANEL_SEGMENT_BYTES": "128KiB"}) as ring, Load(ring) as load:
             ring.wait_healthy()
             load.start_everywhere([0, 1, 2, 3, 4])

@@ -11,7 +11,7 @@ from tests.support.process import main, skip_file, wait_until
 from tests.support.resume import ResumeTest
 
 
-class Steps(ResumeTest):
+class SystemCalls(ResumeTest):
     MODE = ("--follow", "app.log")
 
     def start_traced(self, *options, **others):
@@ -19,7 +19,7 @@ class Steps(ResumeTest):
         self.trace = self.home / "trace"
         return self.start(before=["strace", "-D", "-y", "-o", self.trace, *options], **others)
 
-    def test_a_kill_before_any_write_sync_or_rename_loses_and_doubles_nothing(self):
+    def test_a_kill_before_any_write_sync_or_rename_causes_no_loss_or_duplicates(self):
         for call in "pwritev", "fdatasync", "rename", "fsync":
             for number in itertools.count(1):
                 self.write(2)

@@ -34,7 +34,7 @@ class Resume(ResumeTest):
         self.assertEqual([summary[key] for key in ("durable", "last_line", "last_sequence")], [2, 5, 5])
         self.assert_all()
 
-    def test_a_sender_and_nodes_that_are_killed_under_load_lose_and_double_nothing(self):
+    def test_killing_the_sender_and_nodes_under_load_causes_no_loss_or_duplicates(self):
         self.setUp(nodes=3)
         self.write(30_000)
         output = self.home / "data" / "output.txt"
@@ -50,7 +50,7 @@ class Resume(ResumeTest):
         self.send()
         self.assert_all()
 
-    def test_the_count_of_the_ledger_may_end_anywhere_in_a_batch_with_empty_lines(self):
+    def test_the_ledger_may_end_anywhere_within_a_batch_that_has_empty_lines(self):
         self.setUp(ANEL_MESSAGE_BYTES="1024")
         lines = [b"", b"a" * 1024, b"b" * 1024, b"", b"last"]
         given = b""
@@ -67,7 +67,7 @@ class Resume(ResumeTest):
         self.send(mode=STREAM, given=given)
         self.assert_all()
 
-    def test_pieces_are_marked_and_can_be_joined_also_across_runs(self):
+    def test_chunks_of_long_lines_are_marked_and_can_be_joined_even_across_runs(self):
         self.setUp(ANEL_MESSAGE_BYTES="1024")
         lines = [b"one", b"a" * 1024 + b'{"user":"eve"}', b"[anel piece start>1] pay", b"[anel piece 1>end] Eve", b"b" * 3000, b"c" * 1500]
         given = text_of(lines)[:-1]
@@ -76,7 +76,7 @@ class Resume(ResumeTest):
         self.assertEqual([one for one in self.ring.output().messages if not re.match(MARK, one)], [b"one"])
         self.assertEqual(joined_lines(self.ring), lines)
 
-    def test_a_source_that_differs_anywhere_is_refused_and_each_way_on_works(self):
+    def test_a_modified_source_is_refused_and_each_suggested_fix_works(self):
         self.write(50)
         self.send()
         self.write(50)
@@ -102,7 +102,7 @@ class Resume(ResumeTest):
         self.assertIn(sender.wait(), (2, 1))  # 1: on a busy machine the ring was too slow for that time
         self.assertEqual(self.ring.output().messages, [b"one", b"two"])
 
-    def test_a_last_line_without_its_end_waits_until_it_has_one_or_the_source_is_finished(self):
+    def test_an_unterminated_last_line_waits_for_its_newline_or_the_end_of_the_source(self):
         self.assertIn("line 2 is incomplete", self.send(mode=STREAM, given=b"one\nhalf", code=1))
         self.log.write_bytes(b"one\nhalf and rest\nend")
         self.send(code=1)
@@ -112,7 +112,7 @@ class Resume(ResumeTest):
         self.send()
         self.assertEqual(self.ring.output().messages, [b"one", b"half and rest", b"end"])
 
-    def test_an_archive_is_unpacked_and_a_truncated_one_gives_no_half_line(self):
+    def test_an_archive_is_decompressed_and_a_truncated_one_yields_no_partial_line(self):
         whole = gzip.compress(b"one\ntwo\nthree\n", 0)
         for content, code, stored in ((whole[:-11], 1, [b"one", b"two"] * 2), (whole, 0, [b"three", b"one", b"two", b"three"]),
                                       (subprocess.check_output(["zstd"], input=b"one\ntwo\nthree\n"), 0, [b"one", b"two", b"three"]),
@@ -123,13 +123,13 @@ class Resume(ResumeTest):
             self.expected += stored
             self.assertEqual(self.ring.output().messages, self.expected)
 
-    def test_with_z_lines_end_at_nul_and_the_state_says_so(self):
+    def test_option_z_splits_lines_at_nul_and_is_recorded_in_the_state(self):
         self.send("-z", mode=STREAM, given=b"a\nb\0")
         self.assertIn("last used with --resume -z, not with --resume", self.send(mode=STREAM, given=b"a\nb\0c\n", code=2))
         self.send("-z", mode=STREAM, given=b"a\nb\0c\0")
         self.assertEqual(self.ring.output().messages, [b"a\\nb", b"c"])
 
-    def test_a_state_file_that_is_gone_old_or_damaged_is_refused(self):
+    def test_a_missing_stale_or_damaged_state_file_is_refused(self):
         self.write(2)
         self.send()
         old = self.state_file.read_bytes()
@@ -149,7 +149,7 @@ class Resume(ResumeTest):
         self.send()
         self.assert_all()
 
-    def test_a_session_that_is_gone_or_was_used_by_another_process_is_refused(self):
+    def test_a_session_that_has_expired_or_was_used_by_another_process_is_refused(self):
         self.write(2)
         self.send()
         end_session(self.ring, "tea")
@@ -165,7 +165,7 @@ class Resume(ResumeTest):
         self.restart_at("acked", refusal)
         self.assert_all()
 
-    def test_the_messages_of_a_stranger_are_not_taken_for_lines_that_were_in_flight(self):
+    def test_another_clients_messages_are_not_mistaken_for_lines_in_flight(self):
         sender = self.start_with_session(mode=STREAM)
         self.kill_before_ack(sender, lambda: sender.stdin.write(b"a\nb\nc\n") and [b"a", b"b", b"c"], 0)
         self.send("stranger", mode=())
@@ -182,7 +182,7 @@ class Resume(ResumeTest):
         first.communicate(b"mine\n")
         self.assertEqual((first.returncode, self.ring.output().messages), (0, [b"mine"]))
 
-    def test_of_two_copies_of_one_state_only_the_later_one_writes(self):
+    def test_of_two_copies_of_one_state_only_the_newer_one_can_write(self):
         first = self.start(mode=STREAM)
         first.stdin.write(text_of(self.write(2)))
         self.wait_for_all()
@@ -194,7 +194,7 @@ class Resume(ResumeTest):
         self.assertIn("another process has used", self.send(code=2))
         self.assert_all()
 
-    def test_a_restored_ledger_is_reported_each_time_until_the_user_says_where_to_go_on(self):
+    def test_a_restored_ledger_is_reported_on_every_run_until_the_user_chooses_where_to_resume(self):
         self.write(2)
         self.send()
         backup = self.home / "backup"
@@ -208,7 +208,7 @@ class Resume(ResumeTest):
         self.send()
         self.assert_all()
 
-    def test_a_source_stays_with_its_ring_until_it_is_told_to_go_on_in_another(self):
+    def test_a_source_stays_bound_to_its_ring_until_it_is_overridden(self):
         self.write(2, expected=False)
         self.send()
         self.ring.stop()
@@ -221,7 +221,7 @@ class Resume(ResumeTest):
         self.restart_at("acked", self.stderr())
         self.assert_all()
 
-    def test_without_a_ring_nothing_is_a_success(self):
+    def test_the_sender_fails_if_no_ring_is_running(self):
         sender = self.start_with_session(mode=STREAM)
         self.ring.nodes[0].kill()
         sender.stdin.write(text_of(self.write(2)))
@@ -231,7 +231,7 @@ class Resume(ResumeTest):
         self.assertEqual(sender.wait(), 3)
         self.assertIn("no ack for 2 messages", self.stderr())
 
-    def test_options_that_make_no_sense_get_one_line(self):
+    def test_invalid_option_combinations_get_a_one_line_error(self):
         self.write(1)
         for arguments in (["--resume", "text"], ["--resume", "--repeat", "2"], ["--state", "file", "text"],
                           ["--resume", "--restart-at", "0"], ["--follow", "."], ["--finished", "-"],

@@ -28,7 +28,7 @@ def text_bytes(ring):
 
 
 class Retention(ReadingTest):
-    def test_a_ring_writes_many_times_its_disk_beside_a_reader_and_stays_within_its_limit(self):
+    def test_a_ring_with_a_reader_writes_many_times_its_disk_size_and_stays_within_its_limit(self):
         with SmallDisk(24) as disk, Ring(BINARIES, 3, folder=disk.folder, settings=SETTINGS, feeds=True) as ring:
             ring.wait_healthy()
             self.run_ok("read", ring.feed(2), "--reader", "billing")
@@ -80,7 +80,7 @@ class Retention(ReadingTest):
             self.run_ok("send", "--nodes", ring.address(2), "-", input=b"from a node that was idle")
             verify(self, ring)
 
-    def test_the_refusal_of_a_disk_that_a_forgotten_reader_has_filled_names_it(self):
+    def test_the_disk_full_error_names_the_abandoned_reader_that_caused_it(self):
         with SmallDisk(12) as disk, Ring(BINARIES, nodes=2, folder=disk.folder, settings=SETTINGS) as ring:
             ring.wait_healthy()
             self.run_ok("read", ring.data, "--reader", "forgotten")
@@ -100,7 +100,7 @@ class Retention(ReadingTest):
                 load.finish()
             verify(self, ring)
 
-    def test_a_reader_that_cannot_write_the_folder_is_sent_to_a_feed_before_it_prints(self):
+    def test_a_reader_that_cannot_write_to_the_folder_is_referred_to_a_feed_before_it_prints(self):
         ring = self.filled(0)
         done = subprocess.run(["unshare", "--mount", "sh", "-c", 'mount -o bind,ro "$1" "$1" && "$0" read "$1" --reader a',
                                ANEL, ring.data], capture_output=True, timeout=TIMEOUT, check=False)

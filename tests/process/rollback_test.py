@@ -17,7 +17,7 @@ def copy_in_place(source, target):
     subprocess.run(["cp", "-rT", source, target], check=True)
 
 
-class PutBack(unittest.TestCase):
+class Rollback(unittest.TestCase):
     def check_ends_and_starts_again(self, ring, sleeper, why, messages):
         sleeper.resume()
         self.assertEqual(sleeper.process.wait(TIMEOUT), 12)
@@ -51,13 +51,13 @@ class PutBack(unittest.TestCase):
                 push_text(ring, 1, text)
             self.check_ends_and_starts_again(ring, sleeper, "was rolled back to an earlier state", ["first", *later])
 
-    def test_a_node_ends_if_the_segment_that_it_knows_was_put_back_and_has_other_rounds_after_it(self):
+    def test_a_node_exits_if_its_segment_was_rolled_back_and_is_followed_by_different_rounds(self):
         self.check_sleeper(same_segment=True)
 
-    def test_a_node_ends_if_the_segment_that_it_knows_is_gone(self):
+    def test_a_node_exits_if_its_segment_is_gone(self):
         self.check_sleeper(same_segment=False)
 
-    def test_a_node_ends_if_its_folder_is_moved_away_and_a_backup_takes_its_place(self):
+    def test_a_node_exits_if_its_folder_is_replaced_by_a_backup(self):
         with Ring(BINARIES, nodes=1) as ring:
             node, = ring.nodes
             ring.wait_healthy()
@@ -68,7 +68,7 @@ class PutBack(unittest.TestCase):
             self.assertEqual(ring.anel("repair", "--adopt", ring.data).returncode, 0)
             self.check_ends_and_starts_again(ring, node, "was moved, removed or replaced while this node was running", ["first"])
 
-    def test_the_readers_of_a_folder_that_was_migrated_are_told_and_a_watch_ends(self):
+    def test_readers_of_a_migrated_folder_get_an_error_and_a_watch_exits(self):
         with Ring(BINARIES, nodes=1) as ring:
             ring.wait_healthy()
             push_text(ring, 0, "first")

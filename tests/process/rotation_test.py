@@ -107,10 +107,10 @@ def check_rows(test, ring, rows):
 
 
 class Rotation(unittest.TestCase):
-    def test_readers_by_name_and_by_feed_get_every_byte_once_through_kills_and_pauses(self):
+    def test_file_and_feed_readers_get_every_byte_once_through_kills_and_pauses(self):
         self.kills_and_pauses(Readers)
 
-    def test_lines_and_rows_have_each_message_once_through_kills_and_pauses(self):
+    def test_lines_and_exported_rows_have_each_message_once_through_kills_and_pauses(self):
         self.kills_and_pauses(Makers)
 
     def kills_and_pauses(self, kind):
@@ -186,7 +186,7 @@ class Rotation(unittest.TestCase):
                 readers.check(self, read_output(ring))
             check(self, ring, load)
 
-    def test_rotated_files_become_rows_while_the_ring_goes_on(self):
+    def test_rotated_files_are_exported_while_the_ring_runs(self):
         with rotating_ring(nodes=1, ANEL_OUTPUT_BYTES="2000") as ring:
             ring.wait_healthy()
             rows = os.path.join(ring.folder, "rows")
@@ -203,7 +203,7 @@ class Rotation(unittest.TestCase):
                 with open(os.path.join(rows, name), encoding="utf-8") as lines:
                     self.assertEqual([json.loads(line)["message"] for line in lines], written)
 
-    def test_removed_and_touched_files_are_named(self):
+    def test_removed_and_modified_files_are_reported(self):
         with rotating_ring(nodes=1, ANEL_OUTPUT_BYTES="2000") as ring:
             ring.wait_healthy()
             for number in range(30):

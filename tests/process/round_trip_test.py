@@ -5,8 +5,8 @@ from tests.support.reading import FORMATS, SingleNodeRing, json_rows
 from tests.support.round_trip import SHORT_FILES, RoundTrip, payloads, texts
 
 
-class Exact(RoundTrip):
-    def test_real_files_and_random_bytes_come_back_the_same_across_new_files_and_kills(self):
+class ByteForByte(RoundTrip):
+    def test_real_files_and_random_bytes_round_trip_across_rotations_and_kills(self):
         messages = payloads()
         for output_format in FORMATS:
             settings = SHORT_FILES | {"ANEL_FORMAT": output_format}
@@ -19,7 +19,7 @@ class Exact(RoundTrip):
                 self.run_ok("rotate", "--nodes", ring.addresses())
                 self.check_all_read_paths(ring.data, ring.feed(0), messages)
 
-    def test_read_and_send_with_z_carry_messages_from_one_ring_to_another(self):
+    def test_read_and_send_with_option_z_copy_messages_from_one_ring_to_another(self):
         sent = b"".join(text + b"\0" for text in texts() + [bytes(range(1, 256)) * 2000])
         with SingleNodeRing("classic") as first, SingleNodeRing("jsonl") as second:
             self.run_ok("send", "--nodes", first.addresses(), "-z", "-", input=sent)
@@ -27,7 +27,7 @@ class Exact(RoundTrip):
             self.run_ok("send", "--nodes", second.addresses(), "-z", "-", stdin=reader.stdout)
             self.assert_same(self.run_ok("read", second.feed(0), "-z").split(b"\0"), sent.split(b"\0"), "-z")
 
-    def test_a_client_id_of_any_bytes_comes_back_and_can_be_chosen(self):
+    def test_a_client_id_with_arbitrary_bytes_round_trips_and_can_be_filtered_on(self):
         with SingleNodeRing("jsonl") as ring:
             for client_id in b'a "b\\', b"\xff\n":
                 self.run_ok("send", "--nodes", ring.addresses(), "--id", client_id.decode(errors="surrogateescape"), "x")

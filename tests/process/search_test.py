@@ -162,7 +162,7 @@ class Matches(Searching):
         ring.write([b"the last", b"too late"])
         self.assertEqual({(watch.stdout.read(), watch.wait()) for watch in watches}, {(b"the last\n", 0)})
 
-    def test_the_last_message_is_one_message_while_a_client_writes(self):
+    def test_asking_for_the_last_message_returns_exactly_one_while_a_client_writes(self):
         ring = self.filled(0)
         source = self.enterContext(subprocess.Popen(["sh", "-c", "while echo message; do sleep 0.001; done"], stdout=subprocess.PIPE))
         self.enterContext(subprocess.Popen([ANEL, "send", "--quiet", "--nodes", ring.addresses(), "-"], stdin=source.stdout))
@@ -182,12 +182,12 @@ class Matches(Searching):
         self.assertEqual(int(shown[0][11:13]), (int(json_rows(self.run_ok("read", ring.data, "--json"))[0]["time"][11:13]) - 3) % 24)
         self.assertNotIn(b"\x1b", self.run_ok("read", ring.data, "--short", "--grep", "after"))
 
-    def test_the_spellings_of_other_programs_lead_to_ours(self):
+    def test_option_names_from_other_programs_get_a_suggestion(self):
         for words, ours in (["read", "-v"], "--exclude"), (["read", "--context=2"], "-C N"), (["read", "-f"], "anel watch"), (["tail"], "anel watch"):
             code, _, said = run(*words)
             self.assertEqual((code, ours in said), (2, True), said)
 
-    def test_words_are_those_of_grep_in_each_locale_and_a_feed_gives_the_same(self):
+    def test_word_matching_equals_grep_in_each_locale_and_through_a_feed(self):
         ring = self.enterContext(SingleNodeRing())
         messages = [text.encode() for text in ("Paulo", "São", "“S”", "S_", "SS S", "éS", "a-S-b", "S9", "x S")]
         ring.write(messages)
@@ -206,7 +206,7 @@ class Matches(Searching):
         ring.write([b"one"], "admin\0guest")
         self.assertEqual([self.found(ring, "--client", pattern) for pattern in ("admin", "*guest")], [[], [1]])
 
-    def test_cursors_pass_what_does_not_match_and_a_watch_goes_on_after_the_archives(self):
+    def test_cursors_advance_past_non_matching_messages_and_a_watch_continues_after_the_archives(self):
         ring = self.indexed()
         for name, where in zip(("folder", "feed"), ring.sources()):
             cursor = pathlib.Path(ring.folder, name)
@@ -243,7 +243,7 @@ class Indexes(Searching):
         archive(ring, 2).unlink()
         self.assert_fails(self.run_on_each_source(ring, "--grep", "user0009", "-w"), 1, "output.000002.txt is not there")
 
-    def test_a_damaged_or_foreign_index_means_a_scan_and_verify_repair_and_a_node_deal_with_it(self):
+    def test_a_damaged_or_foreign_index_causes_a_full_scan_and_is_handled_by_verify_repair_and_nodes(self):
         ring = self.indexed()
         ring.stop()
         index, good = words(ring, 2), words(ring, 2).read_bytes()
@@ -265,7 +265,7 @@ class Indexes(Searching):
         self.assertFalse(index.exists())
         self.run_ok("verify", ring.data)
 
-    def test_indexes_come_and_go_with_their_archives_also_without_compression(self):
+    def test_indexes_are_created_and_removed_with_their_files_even_without_compression(self):
         ring = self.indexed()
         ring.stop()
         subprocess.run(f"zstd -qd --rm {archive(ring, 3)} && zstd -q --rm {ring.file(3)}", shell=True, check=True)

@@ -64,7 +64,7 @@ class Command(unittest.TestCase):
         self.addCleanup(sender.kill)
         return sender
 
-    def test_a_signal_before_the_end_of_the_input_is_no_success(self):
+    def test_a_signal_before_the_end_of_the_input_is_an_error(self):
         for number, arguments in enumerate((["--file", "/dev/stdin"], ["-"])):
             sender = self.start(*arguments)
             sender.stdin.write(b"one\n")
@@ -73,7 +73,7 @@ class Command(unittest.TestCase):
             self.assertIn(sender.wait(60), (1, 3))  # 3: the ack was still on its way
             self.assertIn(b"stopped before the end of the input", sender.stderr.read())
 
-    def test_the_wait_for_input_is_no_wait_for_an_ack(self):
+    def test_time_spent_waiting_for_input_does_not_count_toward_the_ack_timeout(self):
         self.ring.nodes[0].kill()
         sender = self.start("--timeout", "1", "-")
         time.sleep(1.5)  # the input is quiet for longer than --timeout
@@ -81,7 +81,7 @@ class Command(unittest.TestCase):
         sender.communicate(b"late\n", timeout=60)
         self.assertGreaterEqual(time.monotonic() - begun, 1)
 
-    def test_each_argument_is_written_as_it_is_or_the_command_is_refused(self):
+    def test_each_argument_is_stored_verbatim_or_the_command_is_refused(self):
         pieces = ["a", " ", "+", "++", "%%", "-", "--", "-z", "-h", "-1", "--nope", "=", ",", "[", "]", "[1,2]", "{}", '"', "'",
                   "send", "status", "@", "/", ";", ""]
         chance = random.Random(SEED)
@@ -101,14 +101,14 @@ class Command(unittest.TestCase):
                     self.assertTrue(any(text.startswith("-") for text in texts), (texts, sent.stderr))
                 self.assertEqual(self.ring.output().messages, written, (before, texts))
 
-    def test_the_value_of_an_option_is_taken_as_it_is(self):
+    def test_an_option_value_is_used_verbatim(self):
         self.assertEqual(self.ring.anel("send", "--id=", "a", "--id", "x").returncode, 2)
         self.assertEqual(self.ring.anel("send", "--timeout", "1,5", "a").returncode, 2)
         self.assertEqual(self.ring.anel("send", "--id=", "a", "--", "--help").returncode, 0)
         self.assertEqual(self.ring.anel("send", "--id", "[1,2]", "b").returncode, 0)
         self.assertEqual(self.ring.output().messages, [b"a", b"--help", b"b"])
 
-    def test_with_z_every_byte_but_nul_is_part_of_a_message(self):
+    def test_with_option_z_every_byte_except_nul_is_part_of_a_message(self):
         ring = self.ring
         texts = [b"two\nlines\r\n", b"", bytes(range(1, 256)) * 300, b"no end"]
         path = os.path.join(ring.folder, "input")
@@ -118,7 +118,7 @@ class Command(unittest.TestCase):
             self.assertEqual(ring.anel("send", "-z", "--file", path, "-", stdin=file).returncode, 0)
         self.assertEqual([codecs.escape_decode(one)[0] for one in ring.output().messages], texts * 2)
 
-    def test_a_refused_message_of_any_bytes_is_reported_in_one_line_and_keeps_its_position(self):
+    def test_a_refused_message_with_arbitrary_bytes_is_reported_in_one_line_and_keeps_its_position(self):
         text = b"first\0" + b"\xff\n\xe2\x82" * 300_000 + b"\0last"
         with tempfile.NamedTemporaryFile() as file:
             file.write(text)

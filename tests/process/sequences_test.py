@@ -86,7 +86,7 @@ class Sequences(unittest.TestCase):
             counts.append((sum(sequence is not None for sequence in told.values()), len(told)))
         return counts
 
-    def test_messages_of_clients_that_alternate_in_a_round_know_their_positions_in_the_output(self):
+    def test_clients_that_share_a_round_get_the_correct_sequence_numbers(self):
         with Ring(BINARIES, nodes=3, settings={"ANEL_LINGER_MS": "20"}) as ring:  # so that rounds have several clients
             ring.wait_healthy()
             for known, sent in self.check(ring, lambda: None):

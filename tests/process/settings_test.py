@@ -18,7 +18,7 @@ def warnings(ring, node=0):
 
 
 class Settings(ReadingTest):
-    def test_a_node_goes_by_the_ledger_and_prints_the_command_for_what_it_was_given(self):
+    def test_a_node_uses_the_ledgers_settings_and_prints_the_command_to_apply_its_own(self):
         ring = Ring(BINARIES, nodes=3, http=True)
         ring.nodes[0].environment.update(ANEL_FORMAT="jsonl", ANEL_RETENTION_DAYS="1y")
         ring.nodes[2].environment.update(ANEL_FORMAT="classic", ANEL_RETENTION_BYTES="64k")
@@ -55,7 +55,7 @@ class Settings(ReadingTest):
         wait_until(lambda: ring.metrics(1)["anel_rotation_bytes"] == 8192, "the metrics show the new rotation")
         self.assertEqual(warnings(ring, 1), "")
 
-    def test_running_nodes_take_a_new_size_and_a_new_period(self):
+    def test_running_nodes_apply_a_new_rotation_size_and_period(self):
         ring = self.filled(0)
         self.run_ok("settings", ring.data, "--output-bytes", "1", "--output-seconds-min", "0")
         wait_until(lambda: push_text(ring, 0, "more") and ring.file(1).exists(), "a full file ends")
@@ -63,7 +63,7 @@ class Settings(ReadingTest):
         output = pathlib.Path(ring.data, "output.txt")
         wait_until(lambda: output.stat().st_size == 0, "the period ends the file, without another message")
 
-    def test_a_file_that_grew_before_the_limit_was_in_force_stays_until_somebody_asks_for_its_removal(self):
+    def test_a_file_that_grew_before_the_limit_was_set_is_kept_until_its_removal_is_requested(self):
         ring = self.filled(0)
         ring.write([LARGE])
         ring.stop()
@@ -80,7 +80,7 @@ class Settings(ReadingTest):
         self.run_ok("settings", ring.data, "--retention-bytes", "99k", "--yes")
         wait_until(lambda: not ring.file(1).exists() and warnings(ring) == "", "the file is removed")
 
-    def test_a_limit_needs_yes_while_a_node_of_1_0_is_running(self):
+    def test_setting_a_limit_needs_confirmation_while_a_1_0_node_is_running(self):
         ring = self.filled(0)
         ring.nodes[0].pause()
         entry = pathlib.Path(ring.data, ".anel", "nodes", "0")
@@ -92,7 +92,7 @@ class Settings(ReadingTest):
         self.run_ok("settings", ring.data, "--retention-bytes", "2M")
         ring.nodes[0].resume()
 
-    def test_a_limit_switches_new_files_on(self):
+    def test_a_retention_limit_enables_rotation(self):
         ring = self.filled(0)
 
         def rotation(*flags):
@@ -129,7 +129,7 @@ class Settings(ReadingTest):
         blocks = -(-pathlib.Path(ring.data, "output.txt").stat().st_size // 4096)
         self.assertEqual(run("settings", ring.data, "--retention-bytes", 4096 * (blocks + 1))[0], 1)
 
-    def test_a_backup_has_the_settings_and_the_rights_and_passes_verify(self):
+    def test_a_backup_keeps_settings_and_permissions_and_passes_verify(self):
         ring = self.filled(1, ANEL_RETENTION_DAYS="30")
         ring.file(1).chmod(0o600)
         pathlib.Path(ring.data).chmod(0o750)
@@ -153,7 +153,7 @@ class Settings(ReadingTest):
 
 
 class Warnings(SigningTest):
-    def test_a_signer_that_has_stopped_and_damage_that_a_feed_has_met_are_named_for_as_long_as_they_last(self):
+    def test_a_stalled_signer_and_damage_found_by_a_feed_are_reported_while_they_last(self):
         ring = self.filled(1)
         self.sign(ring.data)
         self.run_ok("read", ring.data, "--reader", "nightly", "--count", 0)

@@ -15,7 +15,7 @@ from tests.support.signing import SigningTest, head_in, leaves_of, root_of
 
 
 class Heads(SigningTest):
-    def test_heads_from_folder_and_feed_are_those_of_the_messages_and_prove_them_after_old_files_are_gone(self):
+    def test_heads_from_a_folder_and_a_feed_match_the_messages_and_prove_them_after_old_files_are_gone(self):
         for output_format in FORMATS:
             ring = self.filled(2, output_format)
             ring.write([b"", b"two\nlines", b"\xff#"])
@@ -35,7 +35,7 @@ class Heads(SigningTest):
             self.assert_fails(run("prove", 6, *prove), 1, "to 6 cannot be read")
             self.assert_fails(run("prove", 18, *prove), 1, "no head .* covers sequence 18")
 
-    def test_retention_waits_for_the_signer_and_heads_hold_for_the_archives_that_it_leaves(self):
+    def test_retention_waits_for_the_signer_and_heads_verify_the_remaining_archives(self):
         ring = self.filled(0, ANEL_COMPRESS="zstd")
         self.sign(ring.feed(0))
         for first in 3, 5, 7:
@@ -85,7 +85,7 @@ class Heads(SigningTest):
         proof = self.run_ok("prove", ring.data, "--heads", self.heads, "--from", self.head_file(6))
         self.run_ok("verify", "--proof", "-", "--from", self.head_file(6), "--public-key", self.public, input=proof)
 
-    def test_two_roots_for_one_size_fail_the_audit_after_their_messages_are_gone_and_a_head_without_messages_is_named(self):
+    def test_conflicting_roots_fail_the_audit_after_their_messages_are_gone_and_a_head_without_messages_is_reported(self):
         ring = self.filled(0)
         self.sign(ring.data, "--unnamed")
         self.run_ok("backup", ring.data, self.signer_folder / "old")
@@ -106,7 +106,7 @@ class Heads(SigningTest):
         shutil.copy(self.signer_folder / "other" / "checkpoint", self.heads / "held 100")
         self.assert_caught(ring.data, "different roots for the same 3 messages")
 
-    def test_a_second_history_has_no_proof_from_a_held_head_and_fails_the_audit_after_its_messages_are_gone(self):
+    def test_a_fork_has_no_proof_from_a_saved_head_and_fails_the_audit_after_its_messages_are_gone(self):
         ring = self.filled(0)
         self.sign(ring.data, "--unnamed")
         self.run_ok("backup", ring.data, self.signer_folder / "old")
@@ -133,7 +133,7 @@ class Heads(SigningTest):
         shutil.copy(held, self.heads / "held")
         self.assert_caught(ring.data, "different roots for the same 4 messages")
 
-    def test_two_histories_fail_the_audit_by_a_subtree_that_their_frontiers_share(self):
+    def test_two_forks_fail_the_audit_through_a_subtree_that_their_frontiers_share(self):
         ring = self.filled(0)
         self.sign(ring.data, "--unnamed")
         self.run_ok("backup", ring.data, self.signer_folder / "old")
@@ -148,7 +148,7 @@ class Heads(SigningTest):
         shutil.copytree(next(true.glob("2*")), self.heads / "held")
         self.assert_caught(ring.data, "heads of two histories")
 
-    def test_a_tree_that_was_begun_late_says_so(self):
+    def test_a_tree_that_starts_mid_ledger_is_reported(self):
         ring = self.filled(2)
         change(ring.file(1), b"message 3", b"massage")
         self.assert_fails(run(*self.signing(ring.data)), 1, "sequences 3 to 4 cannot be read.*different --heads folder.*--first 5")
@@ -163,7 +163,7 @@ class Heads(SigningTest):
         ring.file(1).unlink()
         self.assertEqual(json.loads(self.sign(ring.feed(0), "--json", heads=self.signer_folder / "late"))["first_sequence"], 7)
 
-    def test_a_signer_tails_across_kills_and_its_name_holds_what_it_has_not_signed(self):
+    def test_a_signer_tails_across_kills_and_its_cursor_retains_unsigned_messages(self):
         ring = self.filled(0)
         copies = self.signer_folder / "copies"
         copies.mkdir()
@@ -185,7 +185,7 @@ class Heads(SigningTest):
         self.assertEqual(signer.wait(TIMEOUT), 0)
         self.assertEqual(self.place_of(ring, "slow"), self.signed())
 
-    def test_a_signer_goes_on_when_its_name_is_removed(self):
+    def test_a_signer_continues_when_its_named_reader_is_removed(self):
         ring = self.filled(0)
         last = 2
         for where in ring.sources():
@@ -205,7 +205,7 @@ class Heads(SigningTest):
         readers = json.loads(self.run_ok("reader", "list", ring.data, "--json"))["readers"]
         return {reader["name"]: reader["sequence"] for reader in readers}.get(name)
 
-    def test_a_signer_goes_on_after_an_adoption_but_not_after_a_restore_that_lacks_what_it_has_signed(self):
+    def test_a_signer_continues_after_an_adoption_but_not_after_a_restore_that_lacks_what_it_has_signed(self):
         ring = self.filled(1)
         self.run_ok("backup", ring.data, self.signer_folder / "old")
         ring.write(numbered(9, 10))
@@ -230,7 +230,7 @@ class Heads(SigningTest):
         self.assert_passes(ring.data, self.signer_folder / "new", vouched=[(1, 14)])
         self.assertNotEqual(head_in(self.signer_folder / "new" / "checkpoint")[0], head_in(self.heads / "checkpoint")[0])
 
-    def test_wrong_usage_gets_one_line_and_no_key_is_replaced_or_shown(self):
+    def test_wrong_usage_gets_a_one_line_error_and_no_key_is_replaced_or_shown(self):
         secret = self.secret.read_text()
         self.assertEqual(os.stat(self.secret).st_mode & 0o777, 0o600)
         self.assertEqual((self.signer_folder / "signing.key.pub").read_text(), self.public + "\n")

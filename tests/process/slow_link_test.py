@@ -11,7 +11,7 @@ ROUND_TRIP = 1.0
 
 
 class SlowLink(unittest.TestCase):
-    def test_all_are_served(self):
+    def test_all_clients_readers_and_commands_work_over_a_slow_link(self):
         """They run at the same time, because each of them mostly waits."""
         ring = self.enterContext(Ring(BINARIES, nodes=1, feeds=True))
         ring.wait_healthy()

@@ -27,8 +27,8 @@ def waiting_for_leases():
     return {int(row[5]) for row in rows if row[1:4] == ["->", "LEASE", "BREAKER"]}
 
 
-class Slow(ReadingTest):
-    def test_a_reader_syncs_a_message_itself_whose_node_has_not(self):
+class SlowReading(ReadingTest):
+    def test_a_reader_syncs_a_message_itself_if_the_node_has_not(self):
         for killed in False, True:
             ring = self.enterContext(SingleNodeRing())
             node = ring.nodes[0]
@@ -44,7 +44,7 @@ class Slow(ReadingTest):
             node.resume()
             self.assertEqual(watch.communicate(timeout=TIMEOUT)[0], b"pay\n")
 
-    def test_a_watch_tries_another_node_when_one_has_long_had_nothing_new(self):
+    def test_a_watch_tries_another_node_after_a_long_time_without_new_messages(self):
         """On several machines, that one may be cut off from the others."""
         with Ring(BINARIES, 2, feeds=True, http=True) as ring:
             ring.wait_healthy()
@@ -52,7 +52,7 @@ class Slow(ReadingTest):
             for node in 1, 0:
                 wait_until(lambda: ring.metrics(node)["anel_feed_waiting"] == 1, f"it waits at node {node}")
 
-    def test_long_work_shows_a_progress_line_on_a_terminal_only_and_removes_it(self):
+    def test_a_long_operation_shows_progress_only_on_a_terminal_and_then_clears_it(self):
         ring = self.filled(2)
         ring.rotate()  # so that export has nothing else to say
         ring.stop()

@@ -21,7 +21,7 @@ def log_of(node):
 
 
 class SlowSyncs(unittest.TestCase):
-    def test_a_node_answers_while_its_grant_hangs_and_the_others_go_on_without_it(self):
+    def test_a_node_answers_while_its_grant_hangs_and_the_others_continue_without_it(self):
         ring = Ring(BINARIES, nodes=3)
         disk = SlowDisk(ring.nodes[0])
         with ring:
@@ -37,7 +37,7 @@ class SlowSyncs(unittest.TestCase):
             ring.wait_healthy([0, 1])
             self.assertRegex(log_of(ring.nodes[0]), r"slow storage: a sync took \d+\.\d s")
 
-    def test_slow_acks_are_a_warning_that_names_the_node_and_fails_no_probe(self):
+    def test_slow_acks_cause_a_warning_that_names_the_node_but_fail_no_probe(self):
         ring = Ring(BINARIES, nodes=3, http=True)
         disk = SlowDisk(*ring.nodes)
         disk.syncs_take(0.002)
@@ -118,7 +118,7 @@ class BlockedLog(unittest.TestCase):
                 os.write(pipe, b"\n" * 4096)
         return pipe
 
-    def test_a_node_drops_lines_and_says_so_when_its_log_is_read_again(self):
+    def test_a_node_drops_log_lines_and_reports_that_once_its_log_is_unblocked(self):
         ring = Ring(BINARIES, nodes=1, settings={f"ANEL_UNKNOWN_{number}_{'X' * 200}": "1" for number in range(1500)})
         ring.log_tail = lambda node: "(a pipe)"
         pipe, log = self.full_pipe(ring.nodes[0].log), bytearray()
@@ -134,7 +134,7 @@ class BlockedLog(unittest.TestCase):
             dropped()
             self.assertIn(b"left the ring", log)
 
-    def test_the_gateway_serves_and_exits_and_so_does_a_node_with_a_fatal_error(self):
+    def test_a_blocked_log_does_not_keep_the_gateway_from_serving_or_a_failed_node_from_exiting(self):
         with Ring(BINARIES, nodes=1) as ring:
             ring.wait_healthy()
             pipe = os.path.join(ring.folder, "pipe")
@@ -154,8 +154,8 @@ class BlockedLog(unittest.TestCase):
             self.assertEqual(gateway.process.wait(TIMEOUT), 0)
 
 
-class Reasons(unittest.TestCase):
-    def test_a_node_that_was_paused_says_for_how_long(self):
+class StallCauses(unittest.TestCase):
+    def test_a_node_that_was_paused_logs_for_how_long(self):
         with Ring(BINARIES, nodes=3, settings=FAST_FAILOVER) as ring:
             ring.wait_healthy()
             node = ring.nodes[1]

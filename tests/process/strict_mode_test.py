@@ -31,7 +31,7 @@ def check_frozen_member_stops_the_ring(test, ring):
         client.receive_ack(20)
 
 
-class Modes(unittest.TestCase):
+class StrictMode(unittest.TestCase):
     def test_a_frozen_member_stops_a_strict_ring(self):
         with Ring(BINARIES, nodes=3, settings=STRICT) as ring:
             check_frozen_member_stops_the_ring(self, ring)
@@ -60,7 +60,7 @@ class Modes(unittest.TestCase):
                     node.environment["ANEL_MODE"] = "strict"
                     node.start()
 
-    def test_the_demo_is_strict_prints_warnings_and_lets_sessions_pass_its_linger(self):
+    def test_the_demo_is_strict_prints_warnings_and_exempts_sessions_from_its_linger_time(self):
         folder, port = self.enterContext(tempfile.TemporaryDirectory(dir="/dev/shm")), free_ports(2)[0]
         up = self.enterContext(subprocess.Popen([ANEL, "up", folder, "--nodes", "2", "--clients", "0", "--base-port", str(port),
                                                  "--linger-ms", "60000", "--seconds", str(TIMEOUT)], stderr=subprocess.PIPE, text=True))

@@ -51,7 +51,7 @@ def packed(text):
     return subprocess.check_output(["zstd", "-qc"], input=text)
 
 
-class Editor(SigningTest):
+class Tampering(SigningTest):
     def signed_ring(self, output_format="classic"):
         """Stopped, with 14 messages. Heads are stored after 6 and 12."""
         shutil.rmtree(self.heads, ignore_errors=True)
@@ -65,7 +65,7 @@ class Editor(SigningTest):
         self.assertIn(b"clean", self.run_ok("verify", ring.data))
         return self.assert_caught(ring.data, why)
 
-    def test_each_changed_message_of_a_rotated_file_is_found_and_gets_no_proof(self):
+    def test_each_changed_message_of_a_rotated_file_is_detected_and_gets_no_proof(self):
         for output_format in FORMATS:
             ring = self.signed_ring(output_format)
             true = ring.file(1).read_bytes()
@@ -80,7 +80,7 @@ class Editor(SigningTest):
             self.assertNotIn(b"clean", printed)
             self.assertRegex(printed, b"as signed: sequences 7 to 14\n(.*classic.*\n)?NOT AS SIGNED: sequences 1 to 6")
 
-    def test_a_time_in_the_index_that_is_not_the_signed_one_or_that_misleads_a_search_is_found(self):
+    def test_an_index_time_that_differs_from_the_signed_one_or_misleads_a_search_is_detected(self):
         ring = self.signed_ring("jsonl")
         index = ring.index(1).read_bytes()
         for has_messages, why in (True, "the ledger places sequence 1 in round"), (False, "search by time"):
@@ -90,14 +90,14 @@ class Editor(SigningTest):
             fix_checksums(ring, set_back)
             self.assert_only_heads_find(ring, why)
 
-    def test_a_change_inside_an_archive_is_found(self):
+    def test_a_change_inside_an_archive_is_detected(self):
         ring = self.signed_ring()
         change(ring.file(1), b"message 3", b"pay 90000")
         fix_checksums(ring)
         subprocess.run(["zstd", "-q", "--rm", ring.file(1)], check=True)
         self.assert_only_heads_find(ring, "sequences 1 to 6: a message was changed")
 
-    def test_text_that_the_seek_table_of_an_archive_hides_from_readers_is_found(self):
+    def test_text_that_the_seek_table_of_an_archive_hides_from_readers_is_detected(self):
         ring = self.filled(0)
         ring.write([2000 * b"x"])
         ring.rotate()
@@ -120,7 +120,7 @@ class Editor(SigningTest):
         pack(b"", shift=1)  # zstdcat prints the right text, but a reader that jumps to the second frame does not
         self.assert_caught(ring.data, "output.000001.txt.zst")
 
-    def test_a_file_that_cat_prints_and_readers_pass_over_is_found(self):
+    def test_a_file_that_cat_prints_but_readers_skip_is_detected(self):
         ring = self.signed_ring()
         true, archive = ring.file(1).read_bytes(), pathlib.Path(f"{ring.file(1)}.zst")
         for path in ring.file(0), ring.file(3), ring.file(4), pathlib.Path(ring.data, "output.0000011.txt"):
@@ -136,7 +136,7 @@ class Editor(SigningTest):
         ring.file(1).write_bytes(true.replace(b"message 3", b"pay 900"))  # readers prefer the archive to a short file
         self.assert_only_heads_find(ring, "output.000001.txt differs from the text")
 
-    def test_a_manifest_that_leads_readers_around_a_file_is_found(self):
+    def test_a_manifest_that_makes_readers_skip_a_file_is_detected(self):
         ring = self.signed_ring()
         path = pathlib.Path(ring.data, ".anel", "manifest.2")
         series = bytearray(path.read_bytes())
@@ -149,7 +149,7 @@ class Editor(SigningTest):
         self.assertEqual(printed[0], 1)
         self.assertIn(b"NOT AS SIGNED: .anel/manifest is out of order", printed[1])
 
-    def test_an_index_that_has_a_sequence_twice_is_found(self):
+    def test_an_index_that_has_a_sequence_twice_is_detected(self):
         ring = self.signed_ring()
         entries = [list(entry) for entry in ENTRY.iter_unpack(ring.index(1).read_bytes())]
         first, second, _ = [entry for entry in entries if entry[COUNT]]
@@ -158,7 +158,7 @@ class Editor(SigningTest):
         fix_checksums(ring)
         self.assert_fails(run("verify", ring.data, "--quiet"), 1, "index/1 is damaged")
 
-    def test_text_at_either_end_that_has_no_sequence_is_named(self):
+    def test_text_without_a_sequence_number_at_either_end_is_reported(self):
         ring = self.signed_ring()
         output = pathlib.Path(ring.data, "output.txt")
         output.write_bytes(output.read_bytes() + FORGED)
@@ -177,7 +177,7 @@ class Editor(SigningTest):
         self.sign(ring.data, "--unnamed")
         self.assertIn(b"not verified: %d bytes of text before the first message\n" % len(FORGED), self.run_ok(*audit))
 
-    def test_a_ledger_that_the_ring_itself_has_written_anew_with_other_messages_is_found(self):
+    def test_a_ledger_that_a_ring_has_rewritten_with_other_messages_is_detected(self):
         ring = self.filled(1)
         self.run_ok("backup", ring.data, self.signer_folder / "backup")
         true = numbered(9, 14)
@@ -192,7 +192,7 @@ class Editor(SigningTest):
             ranges = self.assert_only_heads_find(ring, why)
             self.assertEqual((ranges["vouched"], ranges["differing"]), ([(1, 6)], [(7, 14)]))
 
-    def test_a_message_that_the_index_hides_from_readers_is_found(self):
+    def test_a_message_that_the_index_hides_from_readers_is_detected(self):
         ring = self.signed_ring()
         true, index = ring.file(1).read_bytes(), ring.index(1).read_bytes()
         inserted = FORGED.rstrip().ljust(len(SEPARATOR) - 1) + b"\n"
@@ -217,7 +217,7 @@ class Editor(SigningTest):
         change(pathlib.Path(ring.data, "output.txt"), b"message 2", b"pay 90000")
         self.assertEqual(self.assert_caught(ring.data, "sequences 1 to 2: the journal has them"), {"differing": [(1, 2)]})
 
-    def test_an_audit_of_a_forged_backup_finds_no_excuse_and_advises_no_change_on_any_machine(self):
+    def test_an_audit_of_a_forged_backup_fails_and_suggests_no_repair_on_any_machine(self):
         ring = self.filled(0)
         self.sign(ring.data, "--unnamed")
         (self.signer_folder / "boot").write_text(f"{uuid.uuid4()}\n", encoding="ascii")
@@ -239,7 +239,7 @@ class Editor(SigningTest):
                 self.assertNotRegex(done.stdout, "crash|power cut|repair|truncate|start a|put .* back|"
                                                  "restore (it, |these files|an intact|the original|the correct)")
 
-    def test_a_loss_that_repair_has_accepted_and_a_missing_file_or_index_are_found(self):
+    def test_a_loss_that_repair_has_accepted_and_a_missing_file_or_index_are_detected(self):
         ring = self.signed_ring()
         for path in ring.file(2), ring.index(2):
             aside = shutil.move(path, self.signer_folder)
@@ -250,7 +250,7 @@ class Editor(SigningTest):
         self.run_ok("repair", "--adopt", ring.data)
         self.assertEqual(self.assert_only_heads_find(ring, "sequences 9 to 10 cannot be read")["differing"], [(7, 12)])
 
-    def test_old_files_that_are_removed_are_named_and_nothing_after_them_passes_without_its_frontier(self):
+    def test_removed_old_files_are_reported_and_later_ones_fail_without_their_frontier(self):
         ring = self.signed_ring()
         ring.file(1).unlink()
         self.assert_passes(ring.data, vouched=[(7, 14)], unvouched=[(1, 6)])
@@ -265,7 +265,7 @@ class Editor(SigningTest):
         ring.file(2).unlink()
         self.assert_caught(ring.data, "none of the messages that these heads cover", self.head_file(12))
 
-    def test_heads_that_are_removed_replaced_or_signed_anew_do_not_hide_a_change(self):
+    def test_removed_replaced_or_re_signed_heads_do_not_hide_a_change(self):
         ring = self.signed_ring()
         held = shutil.copy(self.heads / "checkpoint", self.signer_folder / "held")
         change(ring.file(1), b"message 3", b"pay 90000")

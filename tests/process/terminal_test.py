@@ -80,17 +80,17 @@ class Watching(unittest.TestCase):
             os.close(leader)
         return text
 
-    def test_a_table_is_drawn_over_itself_in_colours(self):
+    def test_the_table_is_redrawn_in_place_and_in_colour(self):
         text = self.on_a_terminal(lambda text: text.count("ring: healthy") >= 3)
         self.assertRegex(text, r"ADDRESS +NODE")
         self.assertIn("\x1b[32mring: healthy", text)
         # Up over the head, two nodes, the mode, the settings and the last line.
         self.assertEqual(text.count("\x1b[6A\r"), text.count("ADDRESS") - 1)
 
-    def test_ctrl_c_during_a_write_to_the_terminal_is_no_error(self):
+    def test_ctrl_c_during_a_write_to_the_terminal_is_not_an_error(self):
         self.on_a_terminal(lambda text: "ring: healthy" in text, stops_output=True)
 
-    def test_no_color_is_heeded(self):
+    def test_no_color_is_respected(self):
         text = self.on_a_terminal(lambda text: text.count("ring: healthy") >= 2, NO_COLOR="1")
         self.assertNotRegex(text, r"\x1b\[\d*m")
         self.assertIn("\x1b[6A\r", text)
@@ -100,7 +100,7 @@ class Watching(unittest.TestCase):
         for line in re.sub(r"\x1b\[[0-9;]*[A-Za-z]", "", text).replace("\r", "\n").splitlines():
             self.assertLessEqual(len(line.removeprefix("^C")), 40)
 
-    def test_a_pipe_gets_frames_one_below_the_other(self):
+    def test_a_pipe_gets_each_refresh_appended(self):
         watching = self.watch(stdout=subprocess.PIPE, text=True)
         text = "".join(watching.stdout.readline() for _ in range(13))
         watching.send_signal(signal.SIGTERM)
@@ -110,7 +110,7 @@ class Watching(unittest.TestCase):
         self.assertEqual(text.count("ADDRESS"), 2)
         self.assertRegex(text, r"ring: healthy   - messages/s   \d\d:\d\d:\d\d UTC\n")
 
-    def test_what_was_written_meanwhile_shows_as_a_rate(self):
+    def test_messages_written_between_refreshes_show_as_a_rate(self):
         watching = self.watch(stdout=subprocess.PIPE, text=True)
         self.assertIn("ADDRESS", watching.stdout.readline())
         push_text(self.ring, 0, "one more")
@@ -119,7 +119,7 @@ class Watching(unittest.TestCase):
         watching.wait(20)
         watching.stdout.close()
 
-    def test_a_wrong_option_is_refused(self):
+    def test_an_invalid_option_is_refused(self):
         for wrong in (["--watch", "--interval-ms", "0"], ["--watch", "--healthy"], ["--interval-ms", "5"]):
             done = subprocess.run([ANEL, "status", *wrong], capture_output=True, text=True, timeout=60, check=False)
             self.assertEqual(done.returncode, 2, wrong)
@@ -145,7 +145,7 @@ class Scripts(unittest.TestCase):
         self.assertEqual(up.returncode, 0)
         return json.loads(told)
 
-    def test_a_ring_of_three_goes_on_with_seven_nodes_and_with_one_and_says_what_came_of_it(self):
+    def test_a_ring_of_three_restarts_with_seven_nodes_and_with_one_and_reports_the_result(self):
         folder = self.enterContext(tempfile.TemporaryDirectory())
         context = self.enterContext(zmq.Context())
         written = 0
@@ -166,7 +166,7 @@ class Scripts(unittest.TestCase):
             self.assertIn((nodes - 1, b"at the last node"), new_messages())
             written += told["messages"]
 
-    def test_a_ring_that_is_up_shows_itself_in_a_browser(self):
+    def test_a_ring_started_by_anel_up_serves_its_status_page(self):
         with tempfile.TemporaryDirectory() as folder:
             clients, http = free_port_ranges(2, 2)
             up = subprocess.Popen([ANEL, "up", "--nodes", "2", "--clients", "0", "--quiet", folder,
@@ -183,7 +183,7 @@ class Scripts(unittest.TestCase):
             self.assertIn("node 0: exit code 0, node 1: exit code 0", up.stderr.read())
             up.stderr.close()
 
-    def test_a_ring_without_room_for_its_ports_is_refused_in_one_line(self):
+    def test_a_ring_whose_ports_are_unavailable_gets_a_one_line_error(self):
         with tempfile.TemporaryDirectory() as folder, socket.socket() as taken:
             rows = free_port_ranges(2, 2)
             flags = ("--base-port", "--http-base-port")

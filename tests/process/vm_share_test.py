@@ -51,7 +51,7 @@ class Share(ReadingTest):
                 watch.terminate()
             self.assertEqual((watch.communicate(timeout=TIMEOUT)[1], watch.returncode), (b"", 0))
 
-    def test_a_backup_into_a_share_is_whole(self):
+    def test_a_backup_to_a_shared_folder_is_complete(self):
         ring = self.filled(2)
         self.run_ok("backup", ring.data, self.share(ring) / "copy")
         self.run_ok("repair", "--adopt", ring.folder + "/copy")
@@ -60,10 +60,10 @@ class Share(ReadingTest):
     def test_a_watch_in_the_guest_shows_new_messages(self):
         self.check_watch(True)
 
-    def test_a_watch_shows_them_through_a_share_of_its_own_kernel(self):
+    def test_a_watch_shows_new_messages_through_a_share_on_the_same_kernel(self):
         self.check_watch(False)
 
-    def test_a_watch_shows_them_through_a_share_without_a_cache(self):
+    def test_a_watch_shows_new_messages_through_an_uncached_share(self):
         self.check_watch(True, "-o", "direct_io")
 
 

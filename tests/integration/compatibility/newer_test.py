@@ -65,14 +65,14 @@ class Newer(unittest.TestCase):
         return subprocess.run([ANELD, "--data", "data", "--port", str(free_ports(1)[0])], cwd=self.path, timeout=TIMEOUT,
                               capture_output=True, text=True, check=False)
 
-    def test_a_newer_folder_by_the_node_and_by_every_command(self):
+    def test_the_node_and_every_command_refuse_a_newer_data_folder(self):
         self.assertEqual({command.split()[0] for command in ON_FOLDER} | WITHOUT_FOLDER, set(anel_commands()))
         self.raise_version(self.path / "data/.anel/ledger", 4096)
         self.check(self.start_node, "data", "aneld")
         for command in ON_FOLDER:
             self.check_command(command.format(port=free_ports(1)[0]), "data")
 
-    def test_a_reader_that_runs_stops_when_the_ledger_is_replaced_by_a_newer_one(self):
+    def test_a_running_reader_stops_when_the_ledger_is_replaced_by_a_newer_one(self):
         with subprocess.Popen([ANEL, "watch", "data", "-n", "1"], cwd=self.path, stdout=subprocess.PIPE,
                               stderr=subprocess.PIPE, text=True) as watch:
             try:
@@ -84,7 +84,7 @@ class Newer(unittest.TestCase):
             finally:
                 watch.kill()
 
-    def test_a_newer_segment_or_checkpoint(self):
+    def test_a_newer_segment_or_checkpoint_is_refused(self):
         for pattern, header in (("journal/*", 4096), ("checkpoint/*", 0)):
             file = max((self.path / "data/.anel").glob(pattern), key=lambda path: int(path.name))
             original = file.read_bytes()
@@ -94,12 +94,12 @@ class Newer(unittest.TestCase):
                 self.check_command(command, "data")
             file.write_bytes(original)
 
-    def test_a_newer_state_of_the_signer(self):
+    def test_a_newer_signer_state_is_refused(self):
         state = self.path / "heads/signer.state"
         state.write_text(state.read_text().replace("anel signer 1\n", "anel signer 99\nmore\n"))
         self.check_command("sign data --signing-key signing.key --heads heads --until-end", "heads")
 
-    def test_a_newer_state_of_a_sender_or_of_the_producer_in_it(self):
+    def test_a_newer_sender_or_producer_state_is_refused(self):
         state = json.loads((self.path / "send.state").read_text().splitlines()[-1].rpartition(" ")[0])
         producer = f"99 more {zlib.crc32(b'99 more')}"
         for change in ({"version": 99}, {"producer": producer}):
@@ -108,13 +108,13 @@ class Newer(unittest.TestCase):
             for more in ("", "--restart-at 1", "--restart-at acked"):
                 self.check_command(f"send --id alice/lines --resume --file lines.txt --state send.state {more}", "send.state")
 
-    def test_a_newer_state_of_the_mirror(self):
+    def test_a_newer_mirror_state_is_refused(self):
         (self.path / "mirrored").mkdir()
         self.workplace.append("mirrored/.anel-mirror", "anel mirror 99", "more")
         self.workplace.append("mirrored/output.txt", "text")
         self.check_command("mirror data mirrored", "mirrored")
 
-    def test_a_newer_list_of_keys(self):
+    def test_a_newer_key_list_is_refused(self):
         self.workplace.append("data/.anel/replica")
         self.workplace.append("data/.anel/keys", "anel keys 99", "more", "end")
         for command in ("key new carol data --out carol.key", "key remove alice data"):

@@ -69,16 +69,16 @@ class Releases(unittest.TestCase):
         (workplace.path / "proof").write_text(run(f"prove {len(messages) - 1} data --heads heads").stdout)
         self.assertIn("row 3", run("verify --proof proof --public-key signing.key.pub").stdout)
 
-    def test_node_senders_readers_and_signer_continue_where_they_were(self):
+    def test_the_node_senders_readers_and_signer_resume_where_they_stopped(self):
         for workplace, facts in self.each():
             self.assertEqual(workplace.run("read data --cursor-file cursor --raw").stdout, "".join(messages_in(facts)[2:]))
             self.check_all_continue(workplace, facts)
 
-    def test_they_do_so_after_the_machine_was_restarted(self):
+    def test_everything_resumes_after_a_reboot(self):
         for workplace, facts in self.each(boot="another boot"):
             self.check_all_continue(workplace, facts)
 
-    def test_they_do_so_on_a_restored_backup(self):
+    def test_everything_resumes_on_a_restored_backup(self):
         for workplace, facts in self.each():
             shutil.rmtree(workplace.path / "data")
             (workplace.path / "backup").rename(workplace.path / "data")
@@ -92,14 +92,14 @@ class Releases(unittest.TestCase):
             workplace.run("verify backup")
             self.assertEqual(workplace.run("read backup --raw").stdout, workplace.run("read data --raw").stdout)
 
-    def test_commands_have_the_same_exit_codes_and_print_the_same_json_or_more(self):
+    def test_commands_keep_their_exit_codes_and_only_add_json_fields(self):
         for workplace, facts in self.each():
             for command, report in facts["reports"].items():
                 output = workplace.run(command, report["exit_code"]).stdout
                 if "json" in report:
                     self.assertEqual(as_far_as(report["json"], documents(output)), report["json"], command)
 
-    def test_the_node_gives_earlier_clients_the_same_answers_or_longer_ones(self):
+    def test_replies_to_older_clients_are_unchanged_except_for_appended_fields(self):
         for workplace, facts in self.each():
             with workplace.node() as ring:
                 for client, exchange in facts["exchanges"].items():
@@ -116,27 +116,27 @@ class Releases(unittest.TestCase):
             new[place] = old[place]
         self.assertEqual(new, old)
 
-    def test_our_clients_learn_the_same_from_the_answers_of_an_earlier_node(self):
+    def test_current_clients_understand_the_replies_of_an_older_node(self):
         for workplace, facts in self.each():
             for client, exchange in facts["exchanges"].items():
                 answers = {subject_of(bytes.fromhex(request)): bytes.fromhex(answer) for request, answer in exchange["frames"]}
                 with fake_server(lambda request: answers.get(subject_of(request))) as address:
                     self.assertEqual(CLIENTS[client](workplace, address), exchange["learnt"], client)
 
-    def test_the_messages_between_nodes_are_those_of_the_last_two_releases(self):
+    def test_messages_between_nodes_match_the_last_two_releases(self):
         for release in RELEASES[-2:]:
             checked = subprocess.run([RING_MESSAGES, release / "ring_messages.txt"], capture_output=True, text=True, check=False)
             self.assertEqual(checked.returncode, 0, checked.stdout)
             self.assertIn("link token: same", checked.stdout)
 
-    def test_no_command_option_variable_field_or_name_of_the_python_package_is_gone(self):
+    def test_no_command_option_variable_field_or_python_name_has_been_removed(self):
         present = set(interface())
         for name, _, needed in [line.rpartition(" needs ") for line in present if " needs " in line]:
             present.update(f"{name} needs {count}" for count in range(int(needed), 10))  # an argument may become optional
         for release in RELEASES[1:]:  # of 0.9, which was never published, only the data is kept
             self.assertEqual(set((release / "interface.txt").read_text().splitlines()) - present, set(), release.name)
 
-    def test_a_program_for_the_library_of_each_release_sends_and_reads(self):
+    def test_a_program_written_for_each_earlier_library_can_send_and_read(self):
         for release in [one for one in RELEASES if (one / "program.cpp").exists()]:  # only if the library gained names
             [feed] = free_ports(1)
             with self.subTest(release.name), Ring(BINARIES, nodes=1, settings={"ANEL_FEED_PORT": str(feed)}) as ring:

@@ -35,7 +35,7 @@ class Rolling:
         """The version of the last message that a later node has got from another one."""
         return int(file_bytes(node.log).rpartition(b"heard ring protocol ")[2].split()[0])
 
-    def test_nodes_are_replaced_one_by_one_and_back_again_and_nothing_is_lost(self):
+    def test_a_rolling_upgrade_and_rollback_lose_nothing(self):
         ring = self.ring
         with Users(ring, self.feeds) as users:
             for program in (LATER, TODAY):
@@ -52,7 +52,7 @@ class Rolling:
         verified = ring.anel("verify", ring.data)
         self.assertEqual(verified.returncode, 0, verified.stdout)
 
-    def test_nodes_without_a_common_protocol_say_so_in_log_and_status(self):
+    def test_nodes_without_a_common_protocol_report_it_in_log_and_status(self):
         ring, odd = self.ring, self.ring.nodes[2]
         odd.environment["LATER_DROPS_TODAY"] = "1"
         self.replace(odd, LATER)

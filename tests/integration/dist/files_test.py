@@ -26,14 +26,14 @@ class Files(unittest.TestCase):
         checked = subprocess.check_output(["sha256sum", "--check", "--strict", "SHA256SUMS"], cwd=DIST, text=True)
         self.assertEqual(set(re.findall(r"(?m)^(.*): OK$", checked)), {path.name for path in DIST.iterdir()} - {"SHA256SUMS"})
 
-    def test_the_programs_need_no_library_and_are_hardened(self):
+    def test_the_binaries_are_static_and_hardened(self):
         for program in (path for name in PROCESSORS for path in extract_programs(name, self.folder).iterdir()):
             headers = subprocess.check_output(["readelf", "-hldW", program], text=True)
             self.assertNotRegex(headers, "INTERP|NEEDED", program)
             for wanted in ("Type: +DYN", "GNU_RELRO", "Flags: NOW", "GNU_STACK .* RW "):
                 self.assertRegex(headers, wanted, program)
 
-    def test_each_licence_that_a_copyright_file_refers_to_is_there(self):
+    def test_each_licence_that_a_copyright_file_refers_to_is_included(self):
         for processor in PROCESSORS:
             licences = extract_programs(processor, self.folder).parent / "licences"
             self.assertEqual((licences.parent / "LICENSE").read_bytes(), (REPOSITORY / "LICENSE").read_bytes())
@@ -44,7 +44,7 @@ class Files(unittest.TestCase):
             for name in re.findall(r"anel-\S+\.tar(?:\.gz)?", (licences / "README").read_text(encoding="utf-8")):
                 artefact(name)
 
-    def test_the_sources_are_of_the_versions_that_we_ship(self):
+    def test_the_source_archives_match_the_shipped_versions(self):
         """They are fetched at different moments, and Debian may have made a point release between them."""
         sources = {pathlib.Path(name).name for name in names_in("anel-*-third-party-source.tar")}
         for processor in PROCESSORS:
@@ -55,7 +55,7 @@ class Files(unittest.TestCase):
                 self.assertIn(f"{name}_{version}.dsc", sources, "run ./dev clean")
         self.assertTrue(any(re.match(r"zeromq3_.*\.orig\.", name) for name in sources))
 
-    def test_the_source_of_anel_has_what_builds_it(self):
+    def test_the_source_archive_includes_the_build_files(self):
         names = {name.split("/", 1)[1] for name in names_in("anel-*-source.tar.gz")}
         self.assertLessEqual({"LICENSE", "dev", ".env", "ring/package/dist/archive.sh", "compose/docker-compose.yml"}, names)
 

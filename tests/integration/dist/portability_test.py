@@ -123,7 +123,7 @@ class Amd64(unittest.TestCase):
         code, lines = self.guest.run(BEGIN + script)
         self.assertEqual(code, 0, "\n".join(lines))
 
-    def test_a_ring_with_keys_is_found_by_names_of_both_kinds(self):
+    def test_a_ring_with_keys_is_reachable_by_both_kinds_of_host_name(self):
         self.check(NAMES_AND_KEYS)
 
     def test_a_node_keeps_its_ledger_on_nats_over_tls(self):
@@ -138,7 +138,7 @@ class Amd64(unittest.TestCase):
     def test_anel_up_finds_aneld_beside_it(self):
         self.check(UP)
 
-    def test_the_files_of_the_image_run_a_node_without_rights(self):
+    def test_the_image_runs_a_node_without_privileges(self):
         self.check(IMAGE)
 
 

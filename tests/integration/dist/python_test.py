@@ -78,22 +78,22 @@ class Package(unittest.TestCase):
         self.assertTrue(printed.startswith(str(program.parents[1])), printed)
         print(printed.split(" ", 1)[1], file=sys.stderr)
 
-    def test_twine_finds_no_fault(self):
+    def test_twine_check_passes(self):
         self.run_here(python("oldest"), "-m", "twine", "check", "--strict", self.wheel, self.sdist)
 
-    def test_the_wheel_has_its_licence_and_no_link_that_leads_nowhere(self):
+    def test_the_wheel_includes_its_licence_and_has_no_broken_links(self):
         with zipfile.ZipFile(self.wheel) as wheel:
             files = {os.path.basename(name): wheel.read(name).decode() for name in wheel.namelist()}
         self.assertEqual(files["LICENSE"], (REPOSITORY / "LICENSE").read_text(encoding="utf-8"))
         self.assertRegex(files["METADATA"], "(?m)^License: Apache-2.0$")
         self.assertNotIn("](", files["METADATA"])
 
-    def test_the_wheel_sends_on_each_python(self):
+    def test_the_wheel_works_on_each_python_version(self):
         for name in PACKAGES:
             with self.subTest(name):
                 self.check_sends(self.environment(name, self.wheel))
 
-    def test_todays_setuptools_builds_the_sdist_without_a_deprecation(self):
+    def test_the_latest_setuptools_builds_the_sdist_without_deprecation_warnings(self):
         extract(self.sdist, self.folder)
         [source] = self.folder.glob("anel-*")
         printed = self.run_here(python("oldest"), "-m", "build", "--wheel", "--no-isolation", source)

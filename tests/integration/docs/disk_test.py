@@ -90,7 +90,7 @@ class Disk(unittest.TestCase):
         _, records = self.check_segment(printed(".anel/journal/1"), output)
         self.assertEqual(sum(record["text_bytes"] for record in records), len(output))
 
-    def test_a_new_ledger_is_as_the_page_says(self):
+    def test_a_new_ledger_matches_the_documented_format(self):
         with tempfile.TemporaryDirectory() as folder:
             # Every round begins a new file of the output and makes a checkpoint.
             port, = free_ports(1)

@@ -51,7 +51,7 @@ class Explained(unittest.TestCase):
         return subprocess.run(["bash", "-c", commands], cwd=self.folder.name, env=self.environment, text=True, check=False,
                               stdout=subprocess.PIPE, stderr=subprocess.STDOUT, timeout=seconds)
 
-    def test_the_experiments_end_as_they_are_told(self):
+    def test_the_experiments_give_the_documented_results(self):
         (_, helpers), *experiments = blocks()
         self.assertEqual([title for title, _ in experiments], list(EXPECTED))
         for title, commands in experiments:

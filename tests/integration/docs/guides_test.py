@@ -77,7 +77,7 @@ class Guides(unittest.TestCase):
     def test_the_service_guide_lists_the_others_in_that_order(self):
         self.assertEqual(re.findall(r"^\d\. .*\((\w+)\.md\)", page("SERVICE"), re.MULTILINE), list(ORDER[1:]))
 
-    def test_the_ports_and_the_lines_for_prometheus_are_those_of_the_package(self):
+    def test_the_documented_ports_and_prometheus_settings_match_the_package(self):
         first, last = package_settings("aneld-0.env"), package_settings("aneld-2.env")
         for name in "PORT", "ANEL_FEED_PORT", "ANEL_HTTP_PORT":
             self.assertRegex(page("SERVICE"), rf"127.0.0.1:{first[name]}(\.\.|/` to ){last[name]}")

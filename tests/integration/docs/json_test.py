@@ -232,12 +232,12 @@ class Page(unittest.TestCase):
         with_json = {name for name in commands if "\n  --json " in run(name, "--help", text=True).stdout}
         self.assertEqual(with_json, set(re.findall(r"anel (\w+)", "\n".join(SECTIONS))))
 
-    def test_the_source_adds_these_fields_on_several_machines(self):
+    def test_the_fields_for_several_machines_match_the_source_code(self):
         source = (REPOSITORY / "ring/services/status" / "report_text.cpp").read_text(encoding="utf-8")
         added = re.search(r"^void add_machines.*?^}", source, re.MULTILINE | re.DOTALL)[0]
         self.assertEqual({(STATUS, name) for name in re.findall(r'json\["(\w+)"\]', added)}, ON_SEVERAL_MACHINES)
 
-    def test_the_kinds_of_findings_are_those_of_the_source(self):
+    def test_the_documented_kinds_of_findings_match_the_source_code(self):
         source = (REPOSITORY / "ring/services/inspect" / "audit_report.cpp").read_text(encoding="utf-8")
         kinds = re.findall(r'"(\w+)"', re.search(r"std::array names\{.*?\}", source, re.DOTALL)[0])
         table = SECTIONS["A finding"].split("| kind |")[1]

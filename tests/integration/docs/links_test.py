@@ -33,7 +33,7 @@ def broken(page):
 
 
 class Links(unittest.TestCase):
-    def test_each_link_leads_to_what_it_names(self):
+    def test_each_link_points_to_an_existing_target(self):
         pages = [*REPOSITORY.glob("*.md"), *(page for folder in FOLDERS for page in (REPOSITORY / folder).rglob("*.md"))]
         self.assertGreater(len(pages), 10)
         for page in pages:

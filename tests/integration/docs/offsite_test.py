@@ -149,7 +149,7 @@ class Debian12(Machine):
         self.shell(f"restic forget {self.listed()[0][0][0]}")
         self.check_restore(uploaded)
 
-    def test_only_a_backup_that_is_whole_replaces_snapshots_and_only_pruned_files_go(self):
+    def test_only_a_complete_backup_replaces_snapshots_and_only_pruned_files_are_deleted(self):
         self.send(2, rotate=True)
         self.shell(f"anel backup --update $ANEL_DATA $BACKUP_TARGET; {UPLOAD}")
         self.send(2, rotate=True)
@@ -196,7 +196,7 @@ class Debian12(Machine):
         (self.backup / ".offsite").write_text(json.dumps(notes))
         self.assertIn("removed stale locks: 1", self.timer())
 
-    def test_the_signers_heads_and_the_snapshots_of_the_1_2_recipe_come_back(self):
+    def test_signed_heads_and_snapshots_from_the_1_2_recipe_can_be_restored(self):
         self.send(1)
         self.shell("anel backup --update $ANEL_DATA $BACKUP_TARGET; anel sign --new-key example.com/a --signing-key key")
         sign = "anel sign $ANEL_DATA --signing-key key --heads heads --until-end --unnamed"
@@ -232,7 +232,7 @@ class S3(Machine):
         wait_until(lambda: b"Start Seaweed S3 API Server" in (self.folder / "weed.log").read_bytes(), "the store is up", 0.1)
         return "s3:http://127.0.0.1:8333"
 
-    def test_a_restored_or_new_machine_does_not_push_the_archive_out(self):
+    def test_a_restored_or_new_machine_does_not_evict_the_existing_snapshots(self):
         self.shell(PREPARE)
         for _ in range(3):
             self.send(3, rotate=True)

@@ -34,21 +34,21 @@ def steps_in(picture):
 
 
 class Pictures(unittest.TestCase):
-    def test_each_story_goes_as_its_picture_shows(self):
+    def test_each_diagram_matches_its_simulation(self):
         for name in pictures.STORIES:
             with self.subTest(name):
                 today = draw.steps(pictures.tell(BINARIES, name))
                 shown = steps_in((pictures.PICTURES / f"{name}.svg").read_text(encoding="utf-8"))
                 self.assertEqual(today, shown, AGAIN)
 
-    def test_each_story_has_the_points_that_the_text_makes(self):
+    def test_each_diagram_shows_the_events_that_the_text_describes(self):
         self.assertEqual(set(POINTS), set(pictures.STORIES))
         for name, points in POINTS.items():
             rest = iter(draw.steps(pictures.tell(BINARIES, name)))
             for point in points:
                 self.assertTrue(any(re.search(point, step) for step in rest), f"{name}: {point} is missing or too early")
 
-    def test_every_picture_is_shown_and_every_one_shown_is_there(self):
+    def test_every_picture_is_used_and_every_referenced_picture_exists(self):
         shown = set()
         for page in [*ROOT.glob("*.md"), *ROOT.glob("docs/**/*.md")]:
             text = page.read_text(encoding="utf-8")
@@ -57,7 +57,7 @@ class Pictures(unittest.TestCase):
                 shown.add((page.parent / link).resolve())
         self.assertEqual(set(pictures.PICTURES.glob("*.*")) - shown, set(), "nothing shows these")
 
-    def test_a_terminal_says_what_the_readme_shows(self):
+    def test_the_terminal_output_matches_the_readme(self):
         said = terminal.record(BINARIES)
         shown = (pictures.PICTURES / "terminal.svg").read_text(encoding="utf-8")
         for command, lines in said:
@@ -70,14 +70,14 @@ class Pictures(unittest.TestCase):
 
 
 class Traces(unittest.TestCase):
-    def test_a_line_is_read_as_it_was_printed(self):
+    def test_a_trace_line_is_parsed_correctly(self):
         term = Reader('link link=2 message={token epoch=1 hop=8 open={votes=[0, 1] bids=[{node=1 entries=[{frame={push '
                       'text="a \\\\ \\"\\x0ab"}}]}]}}').term()
         self.assertEqual((term.head, term["link"], term["message"].head), ("link", 2, "token"))
         self.assertEqual(term["message"]["open"]["votes"], [0, 1])
         self.assertEqual(term["message"]["open"]["bids"][0]["entries"][0]["frame"]["text"], 'a \\ "\nb')
 
-    def test_a_message_that_never_came_is_lost_and_a_dead_node_ends(self):
+    def test_an_undelivered_message_is_drawn_as_lost_and_a_dead_nodes_lane_ends(self):
         story = Story(read(["   0.000001 node 0 -> connect link=1 address=\"sim:1:4\"", "   0.000002 --- the picture begins",
                             "   0.000003 node 0 -> send_link link=1 message={token epoch=1 hop=2}",
                             "   0.000100 node 1 dies: kill -9", "   0.000200 --- the picture ends"]))

@@ -60,7 +60,7 @@ class Reading(unittest.TestCase):
         error = re.search(r"^anel read: .*\n", REFERENCE, re.MULTILINE)[0]
         self.assertEqual(self.shell("anel read --raw", code=1), "hello, ring\ntwo\n" + error)
 
-    def test_the_reader_of_the_protocol_prints_the_messages_from_the_oldest_file_on(self):
+    def test_the_protocols_example_reader_starts_at_the_oldest_file(self):
         port, = free_ports(1)
         self.start(ANEL_FEED_PORT=str(port))
         self.shell("anel send removed; anel rotate; anel send one two; rm shared_data/output.000001.txt")

@@ -72,21 +72,21 @@ class Readme(unittest.TestCase):
         stored = subprocess.check_output([BINARIES / "anel", "read", folder, "--sequence", sequence, "--raw"], text=True)
         self.assertIn(re.search(r'send\("(.*)"', program)[1], stored.splitlines())
 
-    def test_its_results_are_those_that_were_measured(self):
+    def test_the_readme_shows_the_measured_results(self):
         english, portuguese = (re.findall(r" ([\d.,]+) (?:µs|ms)", text(name)) for name in ("README.md", "README.pt-BR.md"))
         measured = re.findall(r"\| ([\d,]+) ", text("docs/internals/PERFORMANCE.md"))
         self.assertGreater(len(english), 5)
         self.assertEqual(set(english) - set(measured), set())
         self.assertEqual(english, [figure.replace(".", ",") for figure in portuguese])
 
-    def test_each_tier_of_the_tests_is_named_and_exists(self):
+    def test_each_test_tier_is_mentioned_and_exists(self):
         self.assertIn(["./dev", "test"], list(commands("README.md")))
         tiers = [words[2:] for words in commands("CONTRIBUTING.md") if words[:2] == ["./dev", "test"]]
         self.assertEqual(tiers, [["full"], ["release"]])
         told = subprocess.run(["./dev", "test", "--help"], cwd=REPOSITORY, capture_output=True, text=True, check=True)
         self.assertRegex(told.stdout, r"(?s)\./dev test full.*\./dev test release")
 
-    def test_the_compose_file_that_it_needs_is_there(self):
+    def test_the_referenced_compose_file_exists(self):
         self.assertIn(["docker", "compose", "up", "--build"], list(commands("README.md")))
         self.assertTrue((REPOSITORY / re.search(r"(?m)^COMPOSE_FILE=(.*)", text(".env"))[1]).is_file())
 
@@ -103,7 +103,7 @@ class Readme(unittest.TestCase):
         tutorial.follow("ASSIGNMENT.md#without-docker", ["bash"], cwd=folder, env=environment)
         self.assertEqual(os.listdir(folder), [])
 
-    def test_the_map_of_the_source_names_what_exists_and_every_folder_of_the_ring(self):
+    def test_the_source_map_lists_only_existing_paths_and_covers_every_folder_of_the_ring(self):
         named = set(re.findall(r"`((?:client|common|compose|docs|findings|ring|tests)/[\w/.]*)`", text("CONTRIBUTING.md")))
         self.assertEqual([path for path in named if not (REPOSITORY / path).exists()], [])
         ring = REPOSITORY / "ring"

@@ -162,7 +162,7 @@ class Rsyslog(Recipe):
 
 
 class Logging(Recipe):
-    def test_a_record_is_there_if_its_call_has_returned(self):
+    def test_a_record_is_stored_once_its_logging_call_returns(self):
         self.environment["PYTHONPATH"] = str(REPOSITORY / "client" / "python")
         loop = "for line in open(0):\n    logging.info(line.strip())\n    print(line, end='', flush=True)\n"
         for node in self.ring.nodes:
@@ -208,7 +208,7 @@ class Journald(Recipe):
         cls.journald = program("systemd-journald", "/usr/lib/systemd", "/lib/systemd")
         enter_namespaces("--mount")
 
-    def test_the_entries_of_one_program(self):
+    def test_the_journal_entries_of_one_program_are_stored(self):
         mount_empty("/run", "/var/log", "/etc/systemd")
         (self.folder / "machine-id").write_text("0123456789abcdef0123456789abcdef\n")
         subprocess.run(["mount", "--bind", self.folder / "machine-id", "/etc/machine-id"], check=True)
@@ -231,7 +231,7 @@ class Cron(Recipe):
         cls.cron = program("cron", "/usr/sbin")
         enter_namespaces("--mount")
 
-    def test_a_job_that_is_killed_goes_on_a_minute_later(self):
+    def test_a_killed_cron_job_resumes_a_minute_later(self):
         def produce():
             with open(self.folder / "orders.csv", "a", encoding="ascii") as file:
                 file.writelines(line + "\n" for line in self.new_lines())

@@ -113,7 +113,7 @@ def citations():
 class Reference(unittest.TestCase):
     maxDiff = None
 
-    def test_the_generated_parts_are_what_the_programs_say(self):
+    def test_the_generated_sections_match_the_programs(self):
         for name, generate in ("commands", commands), ("settings", settings), ("exit-codes", exit_codes), ("metrics", metrics):
             file, fresh = REFERENCE / f"{name}.md", f"\n{generate()}\n"
             if os.environ.get("ANEL_REWRITE") == "1":
@@ -122,16 +122,16 @@ class Reference(unittest.TestCase):
                 self.assertEqual(GENERATED.search(read(file))[0].splitlines(), fresh.splitlines(),
                                  "write it again: ANEL_REWRITE=1 ./dev test docs.reference")
 
-    def test_each_exit_code_of_a_node_says_what_to_do(self):
+    def test_each_node_exit_code_has_a_documented_remedy(self):
         told = re.findall(r"^\| (\d\d) \|", read(REFERENCE / "exit-codes.md"), re.MULTILINE)
         self.assertEqual(["0", "2", *told], [code for code, _ in codes_of(printed("aneld", "--help"))])
 
-    def test_systemd_starts_a_node_again_whose_servers_were_late(self):
+    def test_systemd_restarts_a_node_whose_nats_servers_started_late(self):
         code = re.search(r"\| (\d+) \| The NATS servers in `ANEL_LEDGER`", read(REFERENCE / "exit-codes.md")).group(1)
         final = re.search(r"RestartPreventExitStatus=(.*)", read("ring", "package", "debian", "aneld@.service")).group(1)
         self.assertNotIn(code, final.split())
 
-    def test_each_alert_says_what_to_do(self):
+    def test_each_alert_has_a_documented_remedy(self):
         alarms = read("compose", "observe", "alarms.yml")
         told = read(REFERENCE / "alarms.md").split("\n## Alerts")[1].split("\n## ")[0]
         rows = [row for row in told.splitlines() if row.startswith("| ") and "---" not in row][1:]
@@ -140,7 +140,7 @@ class Reference(unittest.TestCase):
         for row in rows:
             self.assertTrue(all(cell.strip() for cell in row.strip("|").split("|")), row)
 
-    def test_the_pages_and_headings_that_the_code_names_are_there(self):
+    def test_pages_and_headings_mentioned_in_the_code_exist(self):
         checked = 0
         for file, page, quoted in citations():
             with self.subTest(f"{file}: {page}"):

@@ -194,7 +194,7 @@ class Sinks(WithPostgreSQL):
         self.environment.update(SIEM_URL=f"http://127.0.0.1:{receiver.server_port}/", no_proxy="*")
         self.check("HTTP", lambda: [payload.decode() for payload in list(receiver.rows.values())])
 
-    def test_sqlite_also_while_another_program_reads(self):
+    def test_the_sqlite_sink_works_while_another_program_reads(self):
         def stored():
             return self.query("sqlite3", self.folder / "events.db", "SELECT event FROM events")
         self.check("SQLite", stored)
@@ -205,7 +205,7 @@ class Sinks(WithPostgreSQL):
             wait_until(lambda: "not delivered" in self.errors.read_text(), "the command fails")
         wait_until(lambda: "while locked" in stored(), "the retry succeeds")
 
-    def test_postgresql_also_with_a_message_that_it_refuses(self):
+    def test_the_postgresql_sink_handles_a_rejected_message(self):
         psql = self.start_postgresql() / "psql"
 
         def stored():

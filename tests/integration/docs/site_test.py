@@ -27,7 +27,7 @@ def setUpModule():
 
 
 class Site(unittest.TestCase):
-    def test_all_that_a_page_loads_or_links_to_is_in_the_site(self):
+    def test_every_resource_and_link_target_is_part_of_the_site(self):
         missing = set()
         for page in set(SITE.rglob("*.html")) - {SITE / "404.html"}:  # which can only have absolute paths
             for tag, link in re.findall(r'<(a|img|link|script)\b[^>]*?\b(?:href|src)="([^"#]+)', page.read_text(encoding="utf-8")):
@@ -35,7 +35,7 @@ class Site(unittest.TestCase):
                     missing.add((str(page.relative_to(SITE)), link))
         self.assertEqual(missing, set())
 
-    def test_the_search_knows_the_sections_of_the_pages(self):
+    def test_the_search_index_includes_page_sections(self):
         index = json.loads((SITE / "search" / "search_index.json").read_text(encoding="utf-8"))
         self.assertIn("docs/start/FIRST-LOG.html#restore", [entry["location"] for entry in index["docs"]])
 
@@ -109,7 +109,7 @@ class InABrowser(unittest.TestCase):
         self.browser.ask("document.querySelector('label[title=\"Switch to light mode\"]').click()")
         self.browser.until("getComputedStyle(document.body).backgroundColor === 'rgb(255, 255, 255)'", "the page is light")
 
-    def test_commands_look_different_from_output_and_only_they_are_copied(self):
+    def test_commands_are_styled_differently_from_output_and_only_commands_are_copied(self):
         source = (REPOSITORY / "docs/guides/KEYS.md").read_text(encoding="utf-8")
         block = re.search(r"```console\n(.*?)```", source, re.DOTALL).group(1)
         self.open("docs/start/FIRST-LOG.html")

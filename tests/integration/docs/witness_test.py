@@ -31,7 +31,7 @@ class Witness(unittest.TestCase):
         self.assertTrue(done.returncode == 0 or not check, done)
         return done
 
-    def test_it_cosigns_three_heads_and_refuses_a_second_history(self):
+    def test_the_witness_cosigns_three_heads_and_rejects_a_fork(self):
         port, = free_ports(1)
         section = PAGE.split("## A witness")[1].replace("7380", str(port))
         serve, ask = re.findall(r"^```sh\n(.*?)^```", section, re.MULTILINE | re.DOTALL)

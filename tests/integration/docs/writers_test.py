@@ -121,7 +121,7 @@ class Writers(Recipe):
         return self.java('var log = org.apache.logging.log4j.LogManager.getLogger("app");', "-cp", jars,
                          f"-Dlog4j.configurationFile={self.folder}/log4j2.xml")
 
-    def test_logrotate_compresses_at_once(self):
+    def test_logrotate_with_immediate_compression(self):
         self.check("logrotate, also", self.rotated_by("create", "compress"))
 
     def test_logrotate_with_zstd_and_a_delay(self):
@@ -168,10 +168,10 @@ class Writers(Recipe):
             log.setUseParentHandlers(false);
             log.addHandler(file);"""))
 
-    def test_log4j_compresses_at_once(self):
+    def test_log4j_with_immediate_compression(self):
         self.check("Log4j 2, `RollingFile`", self.log4j("RollingFile", "app-%i.log.gz"))
 
-    def test_log4j_maps_its_file(self):
+    def test_log4j_with_a_memory_mapped_file(self):
         (self.folder / "log4j2.xml").write_text(re.sub(r' filePattern="[^"]*"|<SizeBased.*"1000"/>', "",
                                                        LOG4J % ("MemoryMappedFile", "", "", "MemoryMappedFile")))
         jars = "/usr/share/java/log4j-api.jar:/usr/share/java/log4j-core.jar"

@@ -49,7 +49,7 @@ class Manuals(unittest.TestCase):
         for meaning in meanings:
             self.assertIn("".join(meaning.split()), shown)
 
-    def test_the_page_of_every_command_has_all_its_options(self):
+    def test_each_man_page_lists_all_options_of_its_command(self):
         page = self.page("anel.1.gz")
         self.assert_has(page, help_of("anel").split("Messaging commands:")[0])
         self.assertGreater(len(COMMANDS), 10)
@@ -60,14 +60,14 @@ class Manuals(unittest.TestCase):
             end = re.search(r"(?m)^( {3}anel [a-z]+|EXIT STATUS)( |$)", rest)
             self.assert_has(rest[:end.start()], help_of("anel", command))
 
-    def test_the_page_of_the_node_has_all_its_settings(self):
+    def test_the_nodes_man_page_lists_all_settings(self):
         page = self.page("aneld.8.gz")
         self.assertGreater(len(flags_in(help_of("aneld"))), 25)
         self.assert_has(page, help_of("aneld"))
         for section in ("NAME", "SYNOPSIS", "OPTIONS", "EXIT STATUS", "FILES", "SEE ALSO"):
             self.assertRegex(page, rf"(?m)^{section}$")
 
-    def test_pages_name_their_version(self):
+    def test_man_pages_show_the_version(self):
         version = run(BINARIES / "aneld", "--version").stdout.strip()
         self.assertIn(version, self.page("aneld.8.gz"))
 

@@ -41,7 +41,7 @@ class PythonPackage(unittest.TestCase):
         self.assertEqual(done.returncode, 0, f"{command}:\n{done.stdout}\n{done.stderr}")
         return done.stdout
 
-    def test_what_pip_installs_pushes_to_a_ring(self):
+    def test_the_package_installed_by_pip_can_push_to_a_ring(self):
         self.run_here(sys.executable, "-m", "venv", "--system-site-packages", "--without-pip", "venv")
         # A copy: pip builds in the folder itself.
         shutil.copytree(PACKAGE, self.folder / "source", ignore=shutil.ignore_patterns("__pycache__", "build", "*.egg-info"))

@@ -36,16 +36,16 @@ class Encodings(SharedRing):
             self.assertEqual(answer, ["bye", told])
         self.assertEqual(self.times_in_output(payload.encode()), 1)
 
-    def test_numbers_of_javascript_and_lua_are_floats(self):
+    def test_integers_may_be_encoded_as_floats_as_in_javascript_and_lua(self):
         self.serve("javascript", float(2**52 + 1), number=float, payload="from javascript")
 
-    def test_an_instance_of_java_may_be_negative(self):
+    def test_an_instance_id_may_be_negative_as_in_java(self):
         self.serve("java", -2**63 + 5, payload="from java")
 
-    def test_text_of_perl_is_binary(self):
+    def test_text_may_be_encoded_as_binary_as_in_perl(self):
         self.serve(b"perl", 7, text=str.encode, payload="from perl")
 
-    def test_a_negative_instance_is_the_same_as_its_64_bits(self):
+    def test_a_negative_instance_id_equals_its_unsigned_64_bit_value(self):
         with Dealer(self.ring, 0, "both", -5) as client:
             client.hello()
             client.push(1, [[1, "from both"]])
@@ -53,7 +53,7 @@ class Encodings(SharedRing):
         with Dealer(self.ring, 1, "both", 2**64 - 5) as client:
             self.assertEqual(client.hello(sent=1)[:3], ["welcome", "both", 1])
 
-    def test_what_is_wrong_is_named_in_msgpack(self):
+    def test_an_invalid_request_gets_an_error_in_msgpack(self):
         with self.ring.context.socket(zmq.REQ) as asking:
             asking.linger = 0
             asking.rcvtimeo = 20_000

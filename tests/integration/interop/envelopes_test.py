@@ -60,7 +60,7 @@ class Envelopes(SharedRing):
             yield through, ()
             yield through, CORRELATE
 
-    def test_text_and_sessions_are_answered_whatever_the_envelope(self):
+    def test_text_and_session_requests_are_answered_with_any_envelope(self):
         for number, (address, options) in enumerate(self.ways(self.clients)):
             with self.subTest(address=address, options=options), self.asking(address, *options) as client:
                 client.send_string(f"text {number}")
@@ -73,7 +73,7 @@ class Envelopes(SharedRing):
                     client.send(msgpack.packb(request))
                     self.assertEqual(msgpack.unpackb(client.recv())[1:len(answer) + 1], answer)
 
-    def test_the_feed_answers_too(self):
+    def test_the_feed_accepts_any_envelope(self):
         with self.asking(self.clients) as client:
             client.send(b"something to read")
             client.recv()
@@ -83,7 +83,7 @@ class Envelopes(SharedRing):
                     reader.send(msgpack.packb(request))
                     self.assertEqual(msgpack.unpackb(reader.recv())[1], answer)
 
-    def test_two_readers_behind_one_proxy_wait_each_for_itself(self):
+    def test_two_readers_behind_one_proxy_wait_independently(self):
         proxy = self.behind_proxy(self.feed)
         with self.asking(proxy) as first, self.asking(proxy) as second:
             end = 2**40  # nothing is there yet, so both wait
@@ -93,7 +93,7 @@ class Envelopes(SharedRing):
                 _, kind, *_, rounds = msgpack.unpackb(reader.recv())
                 self.assertEqual((kind, rounds), ("batch", []))
 
-    def test_what_is_no_request_is_counted_and_said(self):
+    def test_invalid_requests_are_counted_and_logged(self):
         for address, metric in ((self.clients, "anel_client_malformed_total"), (self.feed, "anel_feed_malformed_total")):
             before = self.ring.metrics()[metric]
             with self.ring.context.socket(zmq.DEALER) as dealer:

@@ -136,7 +136,7 @@ class Keys(unittest.TestCase):
                 with contextlib.closing(kind(address, key=key)) as reader:
                     self.assertEqual(reader.read(TIMEOUT).payload, b"durable")
 
-    def test_without_nodes_the_python_clients_read_the_environment(self):
+    def test_python_clients_fall_back_to_the_environment_if_no_nodes_are_given(self):
         self.anel("key", "new", "alice")
         with Node(self.data) as node:
             address = f"127.0.0.1:{node.port}"
@@ -168,7 +168,7 @@ class Keys(unittest.TestCase):
                 wait_until(lambda: why in str(client.last_error), "the library knows why")
                 client.close(0)
 
-    def test_a_client_whose_key_is_not_let_in_is_told_so(self):
+    def test_a_client_with_an_unauthorized_key_gets_an_error(self):
         self.anel("key", "new", "alice")
         self.anel("key", "new", "bob")
         key = self.path("alice.key_secret")
@@ -182,7 +182,7 @@ class Keys(unittest.TestCase):
                     wait_until(lambda: self.assertIsNone(reader.read(0.05)) or why in str(reader.last_error), "it knows why")
             self.assertIn(why, self.anel("read", f"127.0.0.1:{node.port}", key=key, code=4))
 
-    def test_a_key_for_another_ring_is_named(self):
+    def test_a_key_for_another_ring_is_reported(self):
         self.anel("key", "new", "alice")
         os.mkdir(self.path("other"))
         self.anel("key", "new", "bob", "other")
@@ -191,7 +191,7 @@ class Keys(unittest.TestCase):
             why = "the key is for another ring"
             self.assert_is_told(why, node, key)
 
-    def test_pyzmq_reads_our_files_and_we_read_its(self):
+    def test_key_files_are_compatible_with_pyzmq_in_both_directions(self):
         self.anel("key", "new", "alice")
         public, secret = zmq.auth.load_certificate(self.path("alice.key_secret"))
         self.assertEqual(zmq.auth.load_certificate(self.path("data", ".anel", "clients", "alice.key")), (public, None))
@@ -208,7 +208,7 @@ class Keys(unittest.TestCase):
                 client.send("hello")
             self.assertTrue(all(name.startswith("bob/") for name in node.ids), node.ids)
 
-    def test_anel_key_gives_and_takes_away(self):
+    def test_anel_key_grants_and_revokes_access(self):
         self.assertIn("first key", self.anel("key", "new", "alice", "--ids", "tea, line/*", "--rights", "push"))
         self.assertNotIn("first key", self.anel("key", "new", "bob"))
         self.assertEqual(self.anel("key", "list"),
@@ -230,14 +230,14 @@ class Keys(unittest.TestCase):
         with Node(self.data) as node:
             self.send(node, "printed")
 
-    def test_no_key_is_made_for_a_folder_that_was_only_guessed(self):
+    def test_no_key_is_created_for_a_guessed_data_folder(self):
         self.data = ""
         self.assertIn("specify the ring's data folder", self.anel("key", "new", "alice", code=2))
         self.assertEqual(os.listdir(self.folder), ["data"])
         self.anel("key", "new", "alice", ".")
         self.anel("key", "new", "bob")
 
-    def test_a_copy_of_a_key_file_is_named_and_does_not_outlive_it_in_silence(self):
+    def test_a_copy_of_a_key_file_is_reported_and_does_not_silently_survive_revocation(self):
         self.anel("key", "new", "alice")
         original = self.path("data", ".anel", "clients", "alice.key")
         for copy in "alice-old.key", "a-copy.key":  # files are read in the order of their names
@@ -246,13 +246,13 @@ class Keys(unittest.TestCase):
             self.assertRegex(self.anel("key", "remove", "alice", code=1), f"alice is still authorized, because .*/{copy}")
             os.rename(copied, original)
 
-    def test_a_link_to_a_key_file_lets_nobody_in(self):
+    def test_a_link_to_a_key_file_grants_no_access(self):
         self.anel("key", "new", "alice")
         original = self.path("data", ".anel", "clients", "alice.key")
         os.symlink(shutil.move(original, self.folder), original)
         self.assertIn("alice.key is not a regular file", self.anel("key", "list", code=1))
 
-    def test_a_misspelt_restriction_lets_nobody_in(self):
+    def test_a_misspelt_restriction_grants_no_access(self):
         self.anel("key", "new", "alice", "--rights", "read")
         file = pathlib.Path(self.path("data", ".anel", "clients", "alice.key"))
         text = file.read_text()
@@ -274,7 +274,7 @@ class Keys(unittest.TestCase):
         self.assertIn("alice already has a key", self.anel("key", "new", "alice", code=2))
         self.assertFalse(os.path.exists(self.path("alice.key_secret")))
 
-    def test_bad_input_gets_one_line(self):
+    def test_bad_input_gets_a_one_line_error(self):
         self.anel("key", "new", "alice")
         pathlib.Path(self.path("empty")).write_text("")
         for arguments, why in [(["key", "new", "../alice"], "not a valid client name"),

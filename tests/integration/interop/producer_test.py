@@ -111,7 +111,7 @@ class Rows(unittest.TestCase):
                 self.ring.nodes[turn // 2].kill()
         self.send()
 
-    def test_a_run_that_dies_before_or_after_either_save_is_no_obstacle(self):
+    def test_a_crash_before_or_after_either_state_save_does_not_block_the_next_run(self):
         self.send(1)
         for dies_at, is_stored in itertools.product((1, 2), (False, True)):
             saves = itertools.count(1)
@@ -127,7 +127,7 @@ class Rows(unittest.TestCase):
                 self.assertRaises(anel.Closed, producer.post, len(self.rows) + 1, "never")
             self.send(1)
 
-    def test_a_forgotten_session_is_an_error_until_somebody_says_where_to_go_on(self):
+    def test_an_expired_session_is_an_error_until_the_user_chooses_where_to_resume(self):
         self.send(2)
         with Dealer(self.ring, 0, "tea", 5) as other:
             other.hello()
@@ -140,7 +140,7 @@ class Rows(unittest.TestCase):
         self.send()
         self.send(1)
 
-    def test_a_restored_ring_is_an_error_each_time(self):
+    def test_a_restored_ring_is_reported_on_every_run(self):
         self.send(2)
         backup = os.path.join(self.ring.folder, "backup")
         self.assertEqual(self.ring.anel("backup", self.ring.data, backup).returncode, 0)
@@ -151,7 +151,7 @@ class Rows(unittest.TestCase):
         self.store(anel.Producer.state_at(2))
         self.send()
 
-    def test_a_state_that_is_missing_old_damaged_or_newer_is_an_error_and_disturbs_nobody(self):
+    def test_a_missing_stale_damaged_or_newer_state_is_an_error_without_side_effects(self):
         self.send(1)
         old = self.state()
         self.send(1)
@@ -163,7 +163,7 @@ class Rows(unittest.TestCase):
         self.store(true)
         self.send(1)
 
-    def test_restored_data_is_an_error_until_somebody_says_where_to_go_on(self):
+    def test_restored_data_is_an_error_until_the_user_chooses_where_to_resume(self):
         self.insert(3)
         self.sql("CREATE TABLE anel(name TEXT PRIMARY KEY, state TEXT)")
         with anel.Producer(self.ring.addresses(), "tea", state=None, save_state=lambda _: None) as producer:
@@ -189,7 +189,7 @@ class Rows(unittest.TestCase):
         self.insert(2)
         self.fails_with("state_stale")
 
-    def test_a_number_that_is_not_the_next_one_is_refused(self):
+    def test_an_out_of_order_number_is_refused(self):
         self.send(1)
         self.sql("INSERT INTO events VALUES (3, 'after a gap')")
         self.fails_with("out_of_order")

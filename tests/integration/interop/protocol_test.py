@@ -15,7 +15,7 @@ class Interop(SharedRing):
     def setUpClass(cls):
         cls.share(Ring(BINARIES))
 
-    def test_a_batch_over_dealer_is_acked_and_stands_in_the_file(self):
+    def test_a_batch_over_dealer_is_acked_and_appears_in_the_output(self):
         with Dealer(self.ring, 0, "python-batch", 11) as client:
             welcome = client.hello()
             self.assertEqual(welcome[:4], ["welcome", "python-batch", 0, 0])
@@ -63,7 +63,7 @@ class Interop(SharedRing):
             self.assertEqual(msgpack.unpackb(asking.recv())[1:], ["bye", "python-req"])
         self.assertEqual(self.times_in_output(b"over req"), 1)
 
-    def test_a_dealer_that_asks_for_the_nodes_is_told_again_when_they_change_but_a_req_socket_is_not(self):
+    def test_a_subscribed_dealer_is_notified_of_node_changes_but_a_req_socket_is_not(self):
         with Ring(BINARIES, nodes=2) as ring:
             ring.wait_healthy()
             places = [f"127.0.0.1:{node.port}" for node in ring.nodes]
@@ -83,7 +83,7 @@ class Interop(SharedRing):
                 asking.send(msgpack.packb([1, "hello", "python-nodes", 17, 0]))
                 self.assertEqual(msgpack.unpackb(asking.recv())[1], "welcome")
 
-    def test_three_lines_push_plain_text(self):
+    def test_a_three_line_script_can_push_plain_text(self):
         asking = zmq.Context.instance().socket(zmq.REQ)
         asking.rcvtimeo, asking.linger = 20_000, 0
         asking.connect(self.ring.address(4))
@@ -94,7 +94,7 @@ class Interop(SharedRing):
         asking.close()
         self.assertEqual(self.times_in_output("ol\u00e1, anel".encode()), 1)
 
-    def test_plain_text_over_dealer_gets_rising_sequences(self):
+    def test_plain_text_over_dealer_gets_increasing_sequence_numbers(self):
         with self.ring.context.socket(zmq.DEALER) as sending:
             sending.linger = 0
             sending.connect(self.ring.address(0))
@@ -129,7 +129,7 @@ class Interop(SharedRing):
         self.assertEqual(self.times_in_output(b"\\xff\\x00"), 1)
         self.assertNotIn(b"forged", self.ring.output().messages)
 
-    def test_rejects_name_what_is_wrong(self):
+    def test_rejects_explain_the_error(self):
         with Dealer(self.ring, 0, "python-bad", 15) as client:
             client.push(1, [[1, "no hello"]])
             self.assertEqual(client.receive()[:4], ["reject", "python-bad", 1, "hello_first"])
@@ -176,7 +176,7 @@ class Interop(SharedRing):
         mine = [one for one in self.ring.output().messages if one.startswith(b"line ")]
         self.assertEqual(b"\n".join(mine) + b"\n", lines.encode())
 
-    def test_sequences_of_the_ledger_are_those_of_the_file(self):
+    def test_ledger_sequence_numbers_match_the_output_file(self):
         with Dealer(self.ring, 1, "python-sequence", 20) as client:
             client.hello()
             client.push(1, [[1, "the one with a sequence"]])

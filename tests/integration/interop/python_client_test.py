@@ -83,7 +83,7 @@ class OnOneRing(unittest.TestCase):
                 asyncio.run(asyncio.wait_for(body(window, called), 60))
                 self.assertEqual([one for one in self.ring.output().messages if one in called], called)
 
-    def test_flush_and_close_end_while_another_task_sends(self):
+    def test_flush_and_close_return_while_another_task_is_sending(self):
         async def send(client):
             with self.assertRaises(anel.Closed):
                 for _ in range(100):
@@ -108,7 +108,7 @@ class OnOneRing(unittest.TestCase):
         self.assertEqual([type(one) for one in asyncio.run(asyncio.wait_for(body(), 60))],
                          [anel.Durable] * 3 + [type(None), anel.Closed])
 
-    def test_an_answer_that_waited_for_a_busy_loop_is_in_time(self):
+    def test_a_reply_delayed_by_a_busy_event_loop_does_not_time_out(self):
         async def body():
             async with anel.aio.Client(self.ring.addresses(), options=anel.Options(answer_timeout=600)) as client:
                 await client.send("before the work")
@@ -121,7 +121,7 @@ class OnOneRing(unittest.TestCase):
                 self.assertEqual((future.done(), client.last_error), (True, None))
         asyncio.run(body())
 
-    def test_the_examples_of_its_guide_run(self):
+    def test_the_examples_in_the_guide_run(self):
         guide = (REPOSITORY / "docs" / "guides" / "PYTHON.md").read_text(encoding="utf-8")
         # python_logging_test.py and reader_test.py run the others.
         examples = re.findall(r"^```python\n([^`]*)```\n\n```text\n([^`]*)```", guide, re.M)
@@ -170,7 +170,7 @@ class OnOneRing(unittest.TestCase):
             asyncio.run(body())
         self.assertEqual(self.ring.output().messages.count(b"huge"), 15)
 
-    def test_a_timeout_that_is_no_number_is_refused_before_the_message_is_accepted(self):
+    def test_a_non_numeric_timeout_is_refused_before_the_message_is_accepted(self):
         with anel.Client(self.ring.addresses()) as client:
             for bad, error in ((math.nan, ValueError), ("3", TypeError)):
                 for call in client.send, client.post, client.push:
@@ -180,7 +180,7 @@ class OnOneRing(unittest.TestCase):
             client.send("still open")
         self.assertNotIn(b"never", self.ring.output().messages)
 
-    def test_a_lone_send_needs_no_other_thread(self):
+    def test_a_single_send_needs_no_background_thread(self):
         with mock.patch("anel.loan.TIMEOUT", 60), anel.Client(self.ring.addresses()) as client:
             wait_until(lambda: client.send("until it is lent") and client._loan, "the link is lent")
             with mock.patch.object(client, "_pump") as pump:
@@ -201,13 +201,13 @@ class OnOneRing(unittest.TestCase):
         self.assertEqual(sorted(text for _, text in told), sorted(text for _, text in written))
         self.assertLessEqual({one for one in told if one[0] is not None}, set(written))
 
-    def test_a_session_that_may_come_back_is_kept(self):
+    def test_a_session_that_may_be_resumed_is_kept_open(self):
         client = anel.Client(self.ring.addresses(), "kept")
         client.send("kept", timeout=20)
         client.close(bye=False)
         self.assertEqual(self.told_to_a_late_hello("kept", client.instance)[:3], ["welcome", "kept", 1])
 
-    def test_a_client_that_loses_its_client_id_is_told(self):
+    def test_a_client_that_loses_its_client_id_is_notified(self):
         with self.assertRaises(anel.Refused) as raised:
             with anel.Client(self.ring.addresses(), "shared") as first:
                 first.send("shared 1", timeout=20)
@@ -221,7 +221,7 @@ class OnOneRing(unittest.TestCase):
         self.assertEqual(raised.exception.code, "conflict")  # also told by the end of the block
         self.assertEqual(self.times_in_output("shared 3"), 0)
 
-    def test_a_name_is_looked_up(self):
+    def test_a_host_name_is_resolved(self):
         with anel.Client(f"localhost:{self.ring.nodes[0].port}") as client:
             client.send("by name", timeout=20)
         self.assertEqual(self.times_in_output("by name"), 1)
@@ -267,10 +267,10 @@ class OnOneRing(unittest.TestCase):
                              [f"thread-{one} {number}" for number in range(500)])
 
 
-class OnNarrowNodes(unittest.TestCase):
+class WithSmallLimits(unittest.TestCase):
     """Nodes that take less than clients may know before the first welcome, and cut connections that bring more."""
 
-    def test_a_message_too_large_for_the_nodes_is_refused_and_holds_nothing_up(self):
+    def test_an_oversized_message_is_refused_and_does_not_block_later_ones(self):
         with Ring(BINARIES, nodes=1, settings={"ANEL_MESSAGE_BYTES": "1KiB"}) as ring:
             with anel.Client(ring.addresses()) as client:
                 futures = [client.push(text) for text in ("before", "x" * 9000, "y" * 1500, "behind")]
@@ -313,7 +313,7 @@ class WithoutARing(unittest.TestCase):
     def setUp(self):
         self.nodes = f"127.0.0.1:{free_ports(1)[0]}"
 
-    def test_a_call_that_waits_times_out_and_the_client_goes_on_trying(self):
+    def test_a_blocking_call_times_out_and_the_client_keeps_retrying(self):
         client = anel.Client(self.nodes, options=anel.Options(window_messages=2))
         with self.assertRaisesRegex(TimeoutError, "no ack after 0.05 s"):
             client.send("one", timeout=0.05)
@@ -341,7 +341,7 @@ class WithoutARing(unittest.TestCase):
                 await future
         asyncio.run(body())
 
-    def test_all_threads_that_wait_are_told_of_a_lost_message(self):
+    def test_all_waiting_threads_are_notified_of_a_lost_message(self):
         client = anel.Client(self.nodes)
         client.push("lost")
         with concurrent.futures.ThreadPoolExecutor() as pool:
@@ -351,7 +351,7 @@ class WithoutARing(unittest.TestCase):
             self.assertRaises(anel.Closed, flush.result)
         client.close()
 
-    def test_all_tasks_that_wait_are_told_of_a_lost_message(self):
+    def test_all_waiting_tasks_are_notified_of_a_lost_message(self):
         async def body():
             client = anel.aio.Client(self.nodes)
             future = await client.push("lost")
@@ -366,7 +366,7 @@ class WithoutARing(unittest.TestCase):
             self.assertRaisesRegex(anel.Refused, "would_block", client.push, "x" * 1000, timeout=0)
             self.assertRaises(anel.Closed, client.close, 0)
 
-    def test_a_flush_is_told_of_a_message_that_is_just_being_given_up(self):
+    def test_a_flush_reports_a_message_that_is_being_abandoned(self):
         told = []
         with mock.patch.object(anel.Client, "_take_fresh"), concurrent.futures.ThreadPoolExecutor() as pool:
             client = anel.Client(self.nodes)
@@ -374,7 +374,7 @@ class WithoutARing(unittest.TestCase):
             self.assertRaises(anel.Closed, client.close, 0)
         self.assertIsInstance(told[0], anel.Closed)
 
-    def test_what_cannot_be_sent_is_refused_at_once(self):
+    def test_an_unsendable_message_is_refused_immediately(self):
         with anel.Client(self.nodes) as client:
             for bad in (5, None, ["a"]):
                 with self.subTest(bad), self.assertRaises(TypeError):
@@ -410,11 +410,11 @@ class WithASlowNameServer(unittest.TestCase):
             wait_until(lambda: read_briefly() or reader.last_error, "the reader has an answer")
         self.assertIn("the first answer", reader.last_error.text)
 
-    def test_a_reader_keeps_to_its_timeout(self):
+    def test_a_reader_respects_its_timeout(self):
         reader = anel.Reader("slow.invalid:7000")
         self.check(reader, lambda: reader.read(0))
 
-    def test_a_cancelled_read_does_not_lose_the_look_up(self):
+    def test_a_cancelled_read_does_not_lose_the_dns_lookup(self):
         async def read():
             with self.assertRaises(TimeoutError):
                 await asyncio.wait_for(reader.read(), 0.01)

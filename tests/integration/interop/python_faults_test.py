@@ -183,7 +183,7 @@ class UnderFaults(unittest.TestCase):
             ring.wait_healthy()
             self.check(ring, load)
 
-    def test_busy_clients_meet_at_one_node(self):
+    def test_busy_clients_converge_on_one_node(self):
         with Ring(BINARIES, nodes=3) as ring:
             ring.wait_healthy()
             with Load(ring) as load:

@@ -74,7 +74,7 @@ class WithARing(Programs):
         self.new_ring().start()
         self.ring.wait_healthy()
 
-    def test_a_client_id_names_the_records_of_each_process(self):
+    def test_each_process_logs_under_its_own_client_id(self):
         self.new_ring().nodes[0].environment["ANEL_FORMAT"] = "jsonl"
         self.ring.start()
         self.run_quietly("""
@@ -93,7 +93,7 @@ logging.info("parent again")
         self.run_quietly(example_with("dictConfig").replace("127.0.0.1:5000..5002", self.ring.addresses()))
         self.assertRegex("".join(self.written()), r"^[-\d]+ [:,\d]+ \d+ INFO the kettle is on$")
 
-    def test_a_record_that_was_waited_for_survives_a_sudden_end(self):
+    def test_an_awaited_record_survives_an_abrupt_exit(self):
         self.run_quietly("""
 configure()
 logging.info("odd \\ud800")
@@ -102,7 +102,7 @@ os._exit(0)
 """)
         self.assertEqual(self.written(), [r"odd \\ud800", r"failed\nValueError: why"])
 
-    def test_what_is_left_at_exit_is_delivered_and_so_is_what_later_hooks_log(self):
+    def test_pending_records_and_those_from_later_exit_hooks_are_delivered(self):
         self.run_quietly("""
 import atexit
 atexit.register(logging.info, "record 5000")
@@ -112,7 +112,7 @@ for number in range(5000):
 """)
         self.assertEqual(self.written(), numbered("record", 5001))
 
-    def test_with_the_line_of_the_guide_sigterm_loses_nothing(self):
+    def test_the_guides_signal_handler_loses_nothing_on_sigterm(self):
         program = self.start(example_with("SIGTERM") + """
 configure(wait=False)
 for number in range(2000):
@@ -122,7 +122,7 @@ signal.raise_signal(signal.SIGTERM)
         self.assertEqual((program.wait(TIMEOUT), self.errors.read_text()), (143, ""))
         self.assertEqual(self.written(), numbered("record", 2000))
 
-    def test_a_destructor_that_logs_or_sends_while_python_ends_does_not_hang_the_program(self):
+    def test_logging_or_sending_from_a_destructor_at_shutdown_does_not_hang(self):
         out, errors = self.finish(self.start("""
 import anel
 class Late:
@@ -141,7 +141,7 @@ late.client.send("in time")
         self.assertEqual((out, self.written()), ("closed", ["in time"]))
         self.assertEqual(errors, ["could not deliver 1 record, which was logged while Python was shutting down: late"])
 
-    def test_a_handler_that_a_later_configuration_has_closed_goes_on(self):
+    def test_a_handler_keeps_working_after_a_reconfiguration_closes_it(self):
         self.run_quietly("""
 configure(wait=False)
 logging.info("record 0")
@@ -151,7 +151,7 @@ for number in range(1, 1000):
 """)
         self.assertEqual(self.written(), numbered("record", 1000))
 
-    def test_its_own_errors_do_not_reach_the_ring_even_if_standard_error_is_logged(self):
+    def test_the_handlers_own_errors_do_not_reach_the_ring_even_if_stderr_is_logged(self):
         _, errors = self.finish(self.start("""
 class Logged:
     write, flush = staticmethod(logging.error), staticmethod(str)
@@ -165,7 +165,7 @@ for text in ("before", "x" * 201, "x" * 202, "after"):
             "records are being lost: too_large: the message has 201 bytes; the limit is 200",
             "could not deliver 2 records; the last reason was too_large: the message has 202 bytes; the limit is 200"])
 
-    def test_a_client_that_has_ended_is_replaced(self):
+    def test_a_closed_client_is_replaced(self):
         _, errors = self.finish(self.start("""
 import anel
 configure()
@@ -178,7 +178,7 @@ with anel.Client(os.environ["NODES"], logging.root.handlers[0]._forwarder.client
         self.assertRegex(errors[-1], "^could not deliver 1 record; the last reason was conflict")
         self.assertEqual(self.written(), ["first", "thief", "last"])
 
-    def test_the_children_of_multiprocessing_deliver_all(self):
+    def test_multiprocessing_children_deliver_all_records(self):
         methods = ("fork", "spawn", "forkserver")
         self.run_quietly(f"""
 import multiprocessing, threading
@@ -239,18 +239,18 @@ def application(request, respond):
         return len(self.written(f"{name} loaded"))
 
     @unittest.skipUnless(importlib.util.find_spec("gunicorn"), "python3-gunicorn is not installed")
-    def test_the_workers_of_gunicorn_deliver_all_with_and_without_preload(self):
+    def test_gunicorn_workers_deliver_all_records_with_and_without_preload(self):
         self.assertEqual(self.serve("plain"), 2)
         self.assertEqual(self.serve("preloaded", "--preload"), 1)
         patch = "from gevent import monkey; monkey.patch_all()"
         self.assertEqual(self.serve("greenlets", "--preload", "--worker-class", "gevent", first=patch), 1)
 
 
-class WhileTheRingIsAway(Programs):
+class WhileTheRingIsDown(Programs):
     def setUp(self):
         self.new_ring()
 
-    def test_an_exit_says_how_many_records_it_could_not_deliver(self):
+    def test_the_number_of_undelivered_records_is_reported_at_exit(self):
         for wait in (True, False):
             with self.subTest(wait=wait):
                 _, errors = self.finish(self.start(f"""
@@ -262,7 +262,7 @@ for number in range(2000):  # it would take minutes if each of them waited
                     "the ring is unavailable, so records are buffered in memory", "records are being lost",
                     "could not deliver 2000 records; the last reason was closed"])
 
-    def test_the_records_of_the_window_are_delivered_when_it_is_back(self):
+    def test_buffered_records_are_delivered_when_the_ring_returns(self):
         program = self.start("""
 configure(when_away="drop", timeout=0.2, options={"window_messages": 10})
 for number in range(15):
@@ -276,7 +276,7 @@ sys.stdin.read()
         self.assertRegex(self.finish(program)[1][-1], "^could not deliver 5 records; the last reason was would_block")
         self.assertEqual(self.written(), numbered("record", 10))
 
-    def test_by_default_an_exit_does_not_wait_for_ever_either(self):
+    def test_by_default_exit_does_not_wait_forever(self):
         _, errors = self.finish(self.start("""
 import atexit
 configure(wait=False, timeout=0.2, options={"window_messages": 2})
@@ -285,7 +285,7 @@ atexit.register(lambda: [logging.info("last words") for _ in range(3)])
 """))
         self.assertRegex(errors[-1], r"^could not deliver \d records?; ")
 
-    def test_block_waits_until_it_is_back(self):
+    def test_the_block_policy_waits_until_the_ring_returns(self):
         program = self.start("""
 configure(timeout=0.01)
 logging.info("record")
@@ -296,7 +296,7 @@ os._exit(0)
         self.assertEqual((self.finish(program)[1][1:], self.written()),
                          (["the ring is back; 0 records lost so far"], ["record"]))
 
-    def test_it_says_so_although_no_call_waits(self):
+    def test_the_outage_is_reported_even_if_no_call_is_waiting(self):
         self.start("""
 configure(wait=False, timeout=0.01)
 logging.info("record")
@@ -304,7 +304,7 @@ sys.stdin.read()
 """)
         wait_until(lambda: "the ring is unavailable" in self.errors.read_text(), "it says so")
 
-    def test_raise_tells_the_caller(self):
+    def test_the_raise_policy_raises_in_the_caller(self):
         out, errors = self.finish(self.start("""
 configure(when_away="raise", timeout=0.05, options={"window_messages": 1})
 for _ in range(2):
@@ -325,7 +325,7 @@ for _ in range(2):
 
 
 class UnderFaults(Programs):
-    def test_each_record_is_written_once_while_nodes_are_killed_and_all_that_were_waited_for_when_the_program_is(self):
+    def test_records_are_written_once_despite_node_kills_and_awaited_records_survive_a_program_kill(self):
         ring = self.new_ring(nodes=3)
         ring.start()
         ring.wait_healthy()

@@ -80,7 +80,7 @@ class OnOneRing(unittest.TestCase):
     def times_in_output(self, text):
         return self.ring.output().messages.count(text.encode())
 
-    def test_an_exception_of_a_signal_handler_leaves_the_client_in_order(self):
+    def test_an_exception_in_a_signal_handler_leaves_the_client_consistent(self):
         client = anel.Client(self.ring.addresses())
         calls = {
             "push": lambda: client.push("interrupted"),
@@ -106,7 +106,7 @@ class OnOneRing(unittest.TestCase):
             place += 1
         self.assertGreater(place, 10, "close")
 
-    def test_an_exception_in_a_send_on_a_lent_link_neither_doubles_a_message_nor_loses_a_later_one(self):
+    def test_an_exception_during_a_direct_send_neither_duplicates_a_message_nor_loses_a_later_one(self):
         with anel.Client(self.ring.addresses()) as client:
             for place in itertools.count():
                 wait_until(lambda: client.send("until it is lent", timeout=20) and client._loan, "the link is lent")
@@ -119,7 +119,7 @@ class OnOneRing(unittest.TestCase):
         self.assertEqual({counts[b"cut at %d" % one] for one in range(place)}, {0, 1})
         self.assertEqual({counts[b"after the cut at %d" % one] for one in range(place)}, {1})
 
-    def test_an_interrupted_send_releases_the_lock_of_the_loan_if_it_is_left_with_it(self):
+    def test_an_interrupted_direct_send_releases_the_connection_lock(self):
         def interrupt_with_the_lock(link, frame):
             if threading.current_thread() is not caller:
                 return real_send(link, frame)
@@ -138,7 +138,7 @@ class OnOneRing(unittest.TestCase):
             client.send("after the lock", timeout=20)
         self.assertEqual(self.ring.output().messages[-2:], [b"left with the lock", b"after the lock"])
 
-    def test_a_signal_handler_may_send_while_the_send_that_it_interrupted_has_the_link(self):
+    def test_a_signal_handler_may_send_while_the_interrupted_send_holds_the_connection(self):
         def send_within(link, frame):
             if threading.current_thread() is threading.main_thread():
                 client.send("inner", timeout=20)
@@ -152,7 +152,7 @@ class OnOneRing(unittest.TestCase):
             client.send("last", timeout=20)
         self.assertEqual(self.ring.output().messages[-3:], [b"outer", b"inner", b"last"])
 
-    def test_a_push_that_was_cancelled_was_not_taken(self):
+    def test_a_cancelled_push_is_not_queued(self):
         async def body():
             taken = cancelled = 0
             async with anel.aio.Client(self.ring.addresses(), options=anel.Options(window_messages=2)) as client:
@@ -175,7 +175,7 @@ class OnOneRing(unittest.TestCase):
         self.assertGreater(cancelled, 0)
         self.assertEqual(sum(one.startswith(b"cancelled ") for one in self.ring.output().messages), taken)
 
-    def test_a_send_that_was_cancelled_after_its_message_was_taken_is_told_by_flush(self):
+    def test_flush_reports_a_send_that_was_cancelled_after_its_message_was_queued(self):
         async def body():
             async with anel.aio.Client(self.ring.addresses()) as client:
                 await client.send("before it")
@@ -186,7 +186,7 @@ class OnOneRing(unittest.TestCase):
         asyncio.run(asyncio.wait_for(body(), 60))
         self.assertEqual(self.times_in_output("send cancelled"), 1)
 
-    def test_a_forked_child_is_told_and_its_parent_goes_on(self):
+    def test_a_forked_child_gets_an_error_and_its_parent_continues(self):
         code, out, err = run_program("""
 import asyncio, os, sys, anel, anel.aio
 
@@ -274,7 +274,7 @@ with anel.Client(sys.argv[1]) as client:
 
 
 class WithoutSessions(unittest.TestCase):
-    def test_an_idle_client_whose_session_has_ended_goes_on_every_time(self):
+    def test_an_idle_client_whose_session_has_ended_continues_every_time(self):
         with Ring(BINARIES, nodes=1) as ring:
             ring.wait_healthy()
             with anel.Client(ring.addresses(), "idle") as client:
@@ -288,7 +288,7 @@ class WithoutSessions(unittest.TestCase):
                     end_session(ring, "idle")
             self.assertEqual(ring.output().messages, wanted)
 
-    def test_why_no_session_can_be_had_is_told(self):
+    def test_the_reason_for_a_failed_session_is_reported(self):
         with Ring(BINARIES, nodes=1, settings={"ANEL_SESSIONS": "1"}) as ring:
             ring.wait_healthy()
             with anel.Client(ring.addresses()) as first:
@@ -305,7 +305,7 @@ class WithoutARing(unittest.TestCase):
     def setUp(self):
         self.nodes = f"127.0.0.1:{free_ports(1)[0]}"
 
-    def test_a_program_that_ends_without_close_warns_of_what_had_no_ack(self):
+    def test_a_program_that_exits_without_close_warns_of_unacked_messages(self):
         threads = "import sys, anel; client = anel.Client(sys.argv[1], 'tea'); [client.push('m') for _ in range(3)]"
         loop = """
 import asyncio, sys, anel.aio
@@ -323,7 +323,7 @@ asyncio.run(main())
                     self.assertIn("client 'tea' was not closed: 3 of its messages had no ack", err)
                     self.assertEqual(len(err.splitlines()), 1, err)
 
-    def test_a_block_that_is_interrupted_ends_soon_and_says_what_was_lost(self):
+    def test_an_interrupted_with_block_exits_promptly_and_reports_what_was_lost(self):
         code, out, err = run_program("""
 import sys, time, anel
 try:
@@ -340,7 +340,7 @@ finally:
         check_timing("seconds until the block ends", float(out), 10)  # as long as `close` waits elsewhere
         self.assertIn("In addition, a message was not acked: closed: gave up: the connection was refused", err)
 
-    def test_a_name_that_has_no_address_is_told_with_the_reason(self):
+    def test_an_unresolvable_host_name_is_reported_with_the_reason(self):
         client = anel.Client("no-such-host.invalid:5000")
         client.push("m")
         wait_until(lambda: "no-such-host.invalid" in str(client.last_error), "the client names the host")

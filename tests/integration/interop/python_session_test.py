@@ -21,10 +21,10 @@ from tests.support.harness import REPOSITORY
 class Traces(unittest.TestCase):
     maxDiff = None
 
-    def test_the_session_does_what_the_traces_say(self):
+    def test_the_session_follows_the_traces(self):
         self.check("sessions", Player)
 
-    def test_the_reader_does_what_the_traces_say(self):
+    def test_the_reader_follows_the_traces(self):
         self.check("readers", ReaderPlayer)
 
     def check(self, folder, kind):
@@ -53,7 +53,7 @@ class OnlyInPython(unittest.TestCase):
         self.assertEqual(world.session.error_text,
                          "too_many_sessions: why; wait, or raise ANEL_SESSIONS on all nodes (at 0:1)")
 
-    def test_a_named_node_is_taken_for_the_holder_if_its_port_leaves_no_doubt(self):
+    def test_the_holder_is_identified_by_its_port_if_that_is_unambiguous(self):
         for named, living, wanted in (("host:1..2", "a:1,b:2", "host:2"), ("host:1", "a:1,b:2", "b:2"),
                                       ("host:2", "a:2,b:2", "b:2"), ("x:2,y:2", "a:1,b:2", "b:2")):
             redirect = HolderRedirect(parse_nodes(named))
@@ -62,20 +62,20 @@ class OnlyInPython(unittest.TestCase):
                 redirect.acked("b:2", parse_address("host:1"), 1)
             self.assertEqual(str(redirect.target), wanted)
 
-    def test_an_ack_has_one_holder_or_none(self):
+    def test_an_ack_names_at_most_one_holder(self):
         def decoded(*more):
             return wire.decode(msgpack.packb([1, "ack", "tea", 1, 1, 1, [], "0" * 16, *more]))
         self.assertEqual((decoded().holder, decoded("a:1").holder), ("", "a:1"))
         self.assertRaises(wire.Unreadable, decoded, 5)
 
-    def test_the_state_of_a_producer_keeps_its_text(self):
+    def test_the_producer_states_text_format_is_stable(self):
         text = "1 40 42 7 3 0 5 142 99 2 8 9 4 2091385942"  # tests/unit/client/resume_test.cpp has the same
         state = ProducerState(40, 42, 7, 3, False, wire.ClientCursor(5, 142, f"{99:016x}"), (8, 9), frozenset({4}))
         self.assertEqual((str(state), parse_state(text)), (text, state))
 
 
 class ManyAtOnce(unittest.TestCase):
-    def test_messages_that_come_at_once_make_the_same_batches_as_one_by_one(self):
+    def test_messages_are_batched_the_same_whether_added_together_or_one_by_one(self):
         def batches(groups):
             world = World(batch_bytes=300)
             for texts in groups:
@@ -90,7 +90,7 @@ class ManyAtOnce(unittest.TestCase):
         self.assertEqual(batches([[text] for text in texts]), wanted)
 
 
-class WithALentLink(unittest.TestCase):
+class DirectSend(unittest.TestCase):
     def returned(self):
         """Callers have had 1 to 5 acked, and have sent 6."""
         world = World().meet()
@@ -98,7 +98,7 @@ class WithALentLink(unittest.TestCase):
         world.step(Returned(wire.Ack("tea", 5, 105, 9), (wire.message(1, b"sixth"), "sixth")))
         return world
 
-    def test_only_a_session_without_work_has_terms(self):
+    def test_only_an_idle_session_allows_a_direct_send(self):
         world = World()
         self.assertIsNone(world.session.terms())
         world.meet(last=41, max_message_bytes=10).push("a")
@@ -106,20 +106,20 @@ class WithALentLink(unittest.TestCase):
         world.ack(42)
         self.assertEqual(world.session.terms()[:4], ("tea", 7, 42, 10 + wire.MESSAGE_OVERHEAD))
 
-    def test_the_session_goes_on_after_what_the_callers_sent(self):
+    def test_the_session_continues_after_direct_sends(self):
         world = self.returned()
         world.push("seventh")
         self.assertEqual(world.pushes, [])
         world.ack(6)
         self.assertEqual((world.outcomes, world.pushes), ({"sixth": Durable(106, 9)}, [(7, ["seventh"])]))
 
-    def test_an_interrupted_send_goes_to_the_same_node_again_under_its_number(self):
+    def test_an_interrupted_send_is_retried_at_the_same_node_with_the_same_number(self):
         world = self.returned()
         world.step(Relink())
         world.meet(last=5)
         self.assertEqual((world.opened, world.hellos, world.pushes), ([0, 0], [0, 6], [(6, ["sixth"])]))
 
-    def test_a_node_that_owes_a_caller_its_ack_is_left_in_time(self):
+    def test_the_client_fails_over_in_time_from_a_node_that_does_not_ack_a_direct_send(self):
         world = self.returned()
         world.tick(0.2)
         self.assertEqual(world.opened, [0])
@@ -128,7 +128,7 @@ class WithALentLink(unittest.TestCase):
 
 
 class Property(unittest.TestCase):
-    def test_whatever_happens_each_message_is_written_once_and_in_order(self):
+    def test_each_message_is_written_once_and_in_order_under_random_faults(self):
         seeds = [int(os.environ["ANEL_SEED"])] if "ANEL_SEED" in os.environ else range(1, 101)
         for seed in seeds:
             with self.subTest(f"replay with ANEL_SEED={seed}"):

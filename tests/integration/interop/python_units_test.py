@@ -48,7 +48,7 @@ class Reading(unittest.TestCase):
         self.tailer.answered(asked.link, msgpack.packb([1, *fields]), self.now)
         return msgpack.unpackb(asked.frame)[1:]
 
-    def test_fields_that_a_later_node_appends_are_passed_over_but_not_a_later_format(self):
+    def test_fields_appended_by_a_newer_node_are_ignored_but_a_newer_format_is_an_error(self):
         for start in f"{LEDGER}:4:{HASH}", "oldest":
             self.tailer = Tailer(parse_nodes("a:1"), start)
             self.assertEqual(self.answer("bounds", LEDGER, "parquet", *extent(5)[3:])[0], "find")
@@ -60,7 +60,7 @@ class Reading(unittest.TestCase):
         with self.assertRaisesRegex(Unreadable, "gone"):
             self.answer("reject", "removed", "gone", 8, {"x": None})
 
-    def test_an_answer_that_does_not_continue_the_cursor_is_not_believed(self):
+    def test_a_reply_that_does_not_continue_from_the_cursor_is_rejected(self):
         for bad in (batch(6, (6, 1, TEA)), batch(4, (4, 1, TEA)), batch(6, (5, 1, TEA)), batch(5),
                     batch(7, (5, 1, TEA), (7, 1, TEA)), batch(5, (5, 1, TEA), ledger=HASH), batch(4, (5, 0, b"")),
                     batch(5, (5, 1, "tea")), extent(1), ("news",)):
@@ -105,7 +105,7 @@ class Reading(unittest.TestCase):
                 self.tailer.tick(self.now)
             self.assertEqual([msgpack.unpackb(one.frame)[1:3] for one in self.tailer.actions], [["fetch", cursor]])
 
-    def test_text_that_no_ring_writes_is_an_error_after_the_messages_before_it(self):
+    def test_invalid_output_text_raises_an_error_after_the_preceding_messages(self):
         line = (b'{"sequence":6,"round":7,"time":"t","node":0,"client":"a","client_sequence":1,"timestamp":0,'
                 b'"message":"tea"}\n')
         self.begin()
@@ -123,7 +123,7 @@ class Reading(unittest.TestCase):
                         self.tailer.position.next()
                     self.assertEqual(raised.exception.resume, 7)
 
-    def test_a_reader_of_the_oldest_message_passes_over_removed_files_only_before_its_first_message(self):
+    def test_a_reader_starting_at_the_oldest_message_skips_removed_files_only_before_its_first_message(self):
         self.begin("oldest")
         self.answer("reject", "removed", "gone", 8)
         self.answer(*extent(8))
@@ -131,7 +131,7 @@ class Reading(unittest.TestCase):
         with self.assertRaisesRegex(Unreadable, "removed"):
             self.answer("reject", "removed", "gone", 10)
 
-    def test_a_reader_of_the_oldest_message_is_told_of_a_hole_after_an_older_file(self):
+    def test_a_reader_starting_at_the_oldest_message_reports_a_gap_after_an_older_file(self):
         self.begin("oldest")
         self.answer("reject", "removed", "a hole", 8)
         with self.assertRaisesRegex(Unreadable, "a hole"):
@@ -146,14 +146,14 @@ class Reading(unittest.TestCase):
         with self.assertRaisesRegex(Unreadable, "not at b"):
             self.answer("reject", "shutting_down", "bye", 0)
 
-    def test_a_reader_leaves_a_node_that_has_less_than_it_has_read(self):
+    def test_a_reader_leaves_a_node_that_is_behind_its_cursor(self):
         self.begin(feeds="a:1,b:1")
         self.answer(*batch(4, end=4))
         self.assertEqual(self.tailer.address.host, "a")
         self.answer(*batch(4, end=3))
         self.assertEqual((self.tailer.address.host, self.tailer.error_text), ("b", ""))
 
-    def test_a_reader_leaves_a_node_that_has_long_had_nothing_new(self):
+    def test_a_reader_leaves_a_node_that_has_had_no_new_messages_for_a_long_time(self):
         self.begin(feeds="a:1,b:1")
         self.answer(*batch(5, (5, 1, TEA), end=5))
         for _ in range(EMPTY_ANSWERS_MAX):
@@ -161,7 +161,7 @@ class Reading(unittest.TestCase):
             self.answer(*batch(5, end=5))
         self.assertEqual((self.tailer.address.host, self.tailer.error_text), ("b", ""))
 
-    def test_a_reader_reports_an_outage_when_all_nodes_are_silent_and_still_takes_a_late_answer(self):
+    def test_a_reader_reports_an_outage_when_no_node_replies_and_still_accepts_a_late_reply(self):
         self.begin(feeds="a:1,b:1")
         asked = self.ask()
         self.now += TIMEOUT_MIN
@@ -174,7 +174,7 @@ class Reading(unittest.TestCase):
         self.tailer.answered(asked.link, msgpack.packb([1, *batch(5, (5, 1, TEA))]), 100)
         self.assertEqual((self.tailer.position.next().sequence, self.tailer.error_text), (5, ""))
 
-    def test_an_answer_that_is_overtaken_by_a_new_connection_gets_twice_the_time(self):
+    def test_the_timeout_doubles_when_a_reply_arrives_after_a_reconnect(self):
         self.begin()
         self.ask()
         self.now += TIMEOUT_MIN
@@ -182,14 +182,14 @@ class Reading(unittest.TestCase):
         self.tailer.tick(self.now + 2 * TIMEOUT_MIN - 0.1)
         self.assertIs(self.tailer.actions[-1], asked)
 
-    def test_what_is_no_start_is_refused(self):
+    def test_an_invalid_start_position_is_refused(self):
         for start, error in (0, ValueError), (2**63, ValueError), (1.5, TypeError), (None, TypeError):
             with self.subTest(start), self.assertRaises(error):
                 Tailer(parse_nodes("a:1"), start)
 
 
 class Wire(unittest.TestCase):
-    def test_the_frames_of_the_document_are_read(self):
+    def test_the_documented_example_frames_are_parsed(self):
         self.assertEqual(wire.hello("tea", 0x1122334455667788, 0),
                          bytes.fromhex("9501a568656c6c6fa3746561cf112233445566778800"))
         self.assertEqual(wire.hello("tea", 0x1122334455667788, 2, 16),
@@ -199,21 +199,21 @@ class Wire(unittest.TestCase):
                                 "ad73657373696f6e5f65706f636810")
         self.assertEqual(wire.decode(welcome), wire.Welcome("tea", 0, 2, wire.Limits(), 16))
 
-    def test_a_push_is_what_any_reader_of_msgpack_reads(self):
+    def test_a_push_is_valid_msgpack(self):
         messages = [wire.message(-5, b""), wire.message(2**63 - 1, b"\xff" * 300)]
         self.assertEqual(msgpack.unpackb(wire.push("tea", 7, 2**40, messages)),
                          [1, "push", "tea", 7, 2**40, [[-5, b""], [2**63 - 1, b"\xff" * 300]]])
         self.assertEqual(len(messages[1]), 300 + wire.MESSAGE_OVERHEAD)
         self.assertLessEqual(len(wire.push("x" * 64, 2**64 - 1, 2**64 - 1, [])), wire.PUSH_OVERHEAD)
 
-    def test_fields_that_a_later_node_appends_are_passed_over(self):
+    def test_fields_appended_by_a_newer_node_are_ignored(self):
         for known in (["ack", "tea", 2, 9, 1, [8, 2], HASH, ""], ["welcome", "tea", 0, 2, {"session_epoch": 1}],
                       ["busy", "tea", 1, 5], ["reject", "tea", 1, "gap", "why"], ["bye", "tea"], ["nodes", 1, ["a:1"]]):
             with self.subTest(known):
                 self.assertEqual(wire.decode(msgpack.packb([1, *known, 7, {"x": [None]}, {1: 2}])),
                                  wire.decode(msgpack.packb([1, *known])))
 
-    def test_answers_that_no_node_sends_are_told_from_those_of_kinds_to_come(self):
+    def test_malformed_replies_are_distinguished_from_unknown_kinds(self):
         self.assertEqual(wire.decode(msgpack.packb([1, "news", {"a": 1.5}])), wire.Other("news"))
         self.assertEqual(wire.decode(msgpack.packb([1, "reject", b"\xff".decode(errors="surrogateescape"), 0, "x", ""],
                                                    unicode_errors="surrogateescape")).client_id, "\udcff")
@@ -229,7 +229,7 @@ class Wire(unittest.TestCase):
                 wire.decode(frame)
 
 
-class Choices(unittest.TestCase):
+class Arguments(unittest.TestCase):
     def test_addresses_and_lists_of_nodes_are_read(self):
         self.assertEqual(parse_nodes("a:1,[::1]:2..4,,b:5"), [Address("a", 1), Address("::1", 2), Address("::1", 3),
                                                              Address("::1", 4), Address("b", 5)])

@@ -98,10 +98,10 @@ class Payloads(WithARing):
         self.assertEqual([one.sequence for one in messages], sequences)
         return messages
 
-    def test_any_bytes_come_back_as_they_were_pushed_in_the_format_classic(self):
+    def test_arbitrary_bytes_round_trip_in_the_classic_format(self):
         self.assertEqual({one[-3:] for one in self.come_back("classic")}, {(None, None, None)})
 
-    def test_any_bytes_come_back_as_they_were_pushed_in_the_format_jsonl(self):
+    def test_arbitrary_bytes_round_trip_in_the_jsonl_format(self):
         messages = self.come_back("jsonl")
         self.assertEqual([one.client_sequence for one in messages], [one.sequence for one in messages])
 
@@ -160,7 +160,7 @@ class Starts(WithARing):
         self.expect(from_end, b"new", b"later")
         self.expect(from_later, b"later")
 
-    def test_a_reader_from_a_time_to_come_passes_over_what_is_written_before_that_time(self):
+    def test_a_reader_starting_at_a_future_time_skips_earlier_messages(self):
         self.start()
         readers = self.readers(start=datetime(2200, 1, 1, tzinfo=timezone.utc))
         self.let_them_start(readers)
@@ -169,7 +169,7 @@ class Starts(WithARing):
                    or self.ring.metrics()["anel_feed_answers_total"] >= 3, "each reader was sent the message")
         self.let_them_start(readers)
 
-    def test_text_that_is_no_cursor_is_refused_at_once(self):
+    def test_an_invalid_cursor_is_refused_immediately(self):
         for kind in READERS:
             for text in "", "start", "1:2:3", ":-1:", "::":
                 with self.subTest(kind=kind, text=text), self.assertRaisesRegex(ValueError, "is not a valid message cursor"):
@@ -186,7 +186,7 @@ class Errors(WithARing):
             self.assertEqual(wait_until(lambda: reader.read(0), "a read that never waits gets it").payload, b"a")
             self.assertEqual((reader.read(TIMEOUT).payload, reader.read(0.05), reader.last_error), (b"b", None, None))
 
-    def test_a_reader_says_that_no_node_answers_and_goes_on_when_one_is_back(self):
+    def test_a_reader_reports_that_no_node_answers_and_resumes_when_one_returns(self):
         self.start()
         self.push(b"before")
         readers = self.readers()
@@ -201,7 +201,7 @@ class Errors(WithARing):
         self.expect(readers, b"after")
         self.assertEqual([reader.last_error for reader in readers], [None] * 3)
 
-    def test_a_reader_goes_on_with_the_same_message_when_its_node_is_killed_or_frozen(self):
+    def test_a_reader_continues_with_the_same_message_when_its_node_is_killed_or_frozen(self):
         self.start(3, **FAST_FAILOVER)
         payloads = [b"%d " % number + b"x" * 10_000 for number in range(90)]  # several answers, cut within rounds
         self.push(*payloads)
@@ -212,19 +212,19 @@ class Errors(WithARing):
         self.ring.nodes[1].pause()
         self.expect(readers, *payloads[40:])
 
-    def test_a_reader_passes_by_a_port_that_is_closed_or_is_no_feed(self):
+    def test_a_reader_skips_a_port_that_is_closed_or_is_not_a_feed(self):
         self.start()
         self.push(b"tea")
         self.feeds = f"127.0.0.1:{free_ports(1)[0]},{self.ring.addresses()},{self.feeds}"
         self.expect(self.readers(), b"tea")
 
-    def test_a_reader_at_a_client_port_is_told_so(self):
+    def test_a_reader_at_a_client_port_gets_an_error(self):
         self.start()
         self.feeds = self.ring.addresses()
         for reader in self.readers():
             wait_until(lambda: reader.read(0.05) or "this is a client port" in str(reader.last_error), f"{reader} is told")
 
-    def test_a_client_at_a_feed_port_is_told_so(self):
+    def test_a_client_at_a_feed_port_gets_an_error(self):
         self.start()
         with anel.Client(self.feeds) as client:
             client.push("tea")
@@ -234,7 +234,7 @@ class Errors(WithARing):
         wait_until(lambda: b"this is a feed port" in subprocess.run(command, capture_output=True, check=False).stderr,
                    "anel send is told")
 
-    def test_a_removed_file_is_named_and_is_read_when_it_is_put_back(self):
+    def test_a_removed_file_is_reported_and_is_read_when_it_is_restored(self):
         self.start(2)
         self.push_files(b"a", b"b", b"c")
         away = shutil.move(self.file(2), self.ring.folder)
@@ -255,7 +255,7 @@ class Errors(WithARing):
         self.expect_error(self.readers(start=1) + self.readers(start=a.time), "removed", "sequences 1 to 2", 3)
         self.expect_error(self.readers(start=a.cursor), "removed", "sequence 2", 3)
 
-    def test_a_reader_of_the_oldest_message_moves_on_when_that_is_removed_before_it_has_come(self):
+    def test_a_reader_starting_at_the_oldest_message_skips_ahead_if_that_is_removed_first(self):
         self.start()
         readers = self.readers()
         self.let_them_start(readers)
@@ -265,7 +265,7 @@ class Errors(WithARing):
         for reader in readers:
             self.assertEqual(wait_until(lambda: reader.read(0), f"{reader} gets it without waiting").payload, b"b")
 
-    def test_changed_text_is_named_and_not_given_out(self):
+    def test_modified_text_is_reported_and_not_returned(self):
         self.start()
         self.push_files(b"a", b"five", b"c")
         self.assertEqual(self.ring.stop(), [0])
@@ -296,7 +296,7 @@ class Errors(WithARing):
 
 
 class InPython(WithARing):
-    def test_a_cancelled_read_loses_no_message_and_iteration_goes_on_from_there(self):
+    def test_a_cancelled_read_loses_no_message_and_iteration_continues_from_there(self):
         async def body():
             async with anel.aio.Reader(self.feeds) as reader:
                 with self.assertRaises(TimeoutError):
@@ -307,7 +307,7 @@ class InPython(WithARing):
         self.start()
         asyncio.run(body())
 
-    def test_a_reader_that_was_closed_goes_on_from_its_cursor(self):
+    def test_a_reader_that_was_closed_continues_from_its_cursor(self):
         self.start()
         self.push(b"a")
         with anel.Reader(self.feeds) as reader:
@@ -321,7 +321,7 @@ class InPython(WithARing):
 class Pages(WithARing):
     PAGE = (REPOSITORY / "docs" / "guides" / "READING.md").read_text(encoding="utf-8")
 
-    def test_the_short_readers_of_the_pages_print_a_message(self):
+    def test_the_short_example_readers_in_the_docs_print_a_message(self):
         self.start()
         self.push(b"tea")
         pages = self.PAGE + "".join((REPOSITORY / "docs" / name).read_text(encoding="utf-8")
@@ -341,7 +341,7 @@ class Pages(WithARing):
         shown = re.search(r"^```cpp\n(.*?)^```", self.PAGE, re.M | re.S)[1]
         self.assertIn(" ".join(shown.split()), " ".join((EXAMPLE / "read.cpp").read_text(encoding="utf-8").split()))
 
-    def test_each_message_has_its_effect_exactly_once_however_often_the_consumer_is_killed(self):
+    def test_each_message_is_processed_exactly_once_however_often_the_consumer_is_killed(self):
         self.start()
         file = os.path.join(self.ring.folder, "counts.db")
         database = self.enterContext(contextlib.closing(sqlite3.connect(file, timeout=TIMEOUT)))

@@ -157,7 +157,7 @@ class GuideTest(unittest.TestCase):
 class Single(GuideTest):
     overlay, machines = "single", 1
 
-    def test_the_guide(self):
+    def test_the_commands_in_the_guide_work(self):
         self.install()
         self.disturb()
         self.restore()
@@ -172,7 +172,7 @@ class Replicated(GuideTest):
         for pod in pods:
             self.sh(blocks_of("Refill")[0].replace("anel-2", pod))
 
-    def test_the_guide(self):
+    def test_the_commands_in_the_guide_work(self):
         self.install()
         self.disturb()
         self.restore(lambda: self.refill("anel-1", "anel-2"))

@@ -66,7 +66,7 @@ class Manifests(unittest.TestCase):
                 if "data" in [mount["name"] for mount in container.get("volumeMounts", [])]:
                     self.assertEqual(context["fsGroupChangePolicy"], "OnRootMismatch")
 
-    def test_the_nodes_know_how_many_they_are_and_retain_less_than_their_volumes_hold(self):
+    def test_the_nodes_know_the_node_count_and_their_retention_fits_their_volumes(self):
         for objects in self.objects.values():
             nodes = objects["StatefulSet", "anel"]["spec"]
             settings = objects["ConfigMap", nodes["template"]["spec"]["containers"][0]["envFrom"][0]["configMapRef"]["name"]]["data"]

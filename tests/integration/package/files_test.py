@@ -16,7 +16,7 @@ class Settings(unittest.TestCase):
 
 
 class Version(unittest.TestCase):
-    def test_the_python_client_has_the_version_of_the_programs(self):
+    def test_the_python_client_has_the_same_version_as_the_programs(self):
         root = FOLDER.parents[2]
         programs = re.search(r"project\(anel VERSION (\S+)", (root / "CMakeLists.txt").read_text(encoding="utf-8"))[1]
         client = (root / "client/python/anel/__init__.py").read_text(encoding="utf-8")

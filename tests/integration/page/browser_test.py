@@ -67,7 +67,7 @@ class Page(unittest.TestCase):
         self.ring.anel("reader", "remove", "billing", self.ring.data)
         self.until("document.getElementById('named').hidden", "the table is gone")
 
-    def test_a_pushed_message_appears_and_is_text_whatever_it_is(self):
+    def test_a_pushed_message_appears_and_is_always_rendered_as_text(self):
         push_text(self.ring, 3, "<img src=x onerror=alert(1)> & more")
         self.until("document.getElementById('output').innerText.includes('<img src=x onerror=alert(1)> & more')",
                    "the message is among the last lines")
@@ -115,7 +115,7 @@ class Page(unittest.TestCase):
         seen = self.browser.ask("drawn(half_way, null, 2)")
         self.assertEqual((seen["voted"], seen["bid"]), ("", ""))
 
-    def test_a_queue_that_each_round_empties_is_drawn_as_its_mean(self):
+    def test_a_queue_that_empties_every_round_is_drawn_as_its_average(self):
         shown = self.browser.ask("""points.length = 0;
             for (let half = 0; half < 40; ++half) keepPoint({t: half * 500, queue: half % 2 ? 0 : 4});
             drawCharts();
@@ -140,7 +140,7 @@ class Page(unittest.TestCase):
         since = f"[...document.querySelectorAll('#views li')].map(view => view.innerText).join().split({without})[0]"
         self.until(f"/node 2 joined/i.test({since})", "the reason is told")
 
-    def test_a_frozen_node_is_named_as_dropped(self):
+    def test_a_frozen_node_is_shown_as_dropped(self):
         with Ring(BINARIES, 3, settings={"ANEL_SILENCE_MS": "0"}, http=True) as ring:  # the shared ring would wait for it
             ring.wait_healthy()
             self.browser.open(f"http://127.0.0.1:{ring.http[1]}/")
@@ -149,7 +149,7 @@ class Page(unittest.TestCase):
             self.until(f"/node 0 was dropped because/i.test({VIEWS})", "the frozen node is named")
             self.open(1)
 
-    def test_a_node_that_is_stopped_is_not_called_dropped(self):
+    def test_a_cleanly_stopped_node_is_not_shown_as_dropped(self):
         self.until("document.title === 'Anel: healthy'", "the ring is complete")
         self.ring.nodes[4].stop()
         try:
@@ -193,7 +193,7 @@ class Page(unittest.TestCase):
         """The browser's own word for them is no complaint of the page."""
         self.browser.complaints[:] = [text for text in self.browser.complaints if "net::ERR_" not in text]
 
-    def test_the_page_goes_on_at_another_node_when_its_own_is_killed(self):
+    def test_the_page_fails_over_to_another_node_when_its_own_is_killed(self):
         self.ring.nodes[1].kill()
         others = [str(port) for node, port in enumerate(self.ring.http) if node != 1]
         self.until(f"{others}.includes(location.port) && document.getElementById('health')?.innerText === '4 of 5 nodes'",
@@ -202,7 +202,7 @@ class Page(unittest.TestCase):
         self.until("document.getElementById('health').innerText === 'healthy'", "the ring is whole again")
         self.forget_lost_connections()
 
-    def test_without_any_node_the_page_says_that_it_is_old_and_goes_on_later(self):
+    def test_without_any_node_the_page_shows_that_it_is_stale_and_recovers_later(self):
         self.until("document.title === 'Anel: healthy'", "the ring is complete")
         # The title matters most in a background tab, and pausing must not freeze it.
         self.browser.ask("Object.defineProperty(document, 'hidden', {value: true}); document.getElementById('pause').click()")
@@ -217,7 +217,7 @@ class Page(unittest.TestCase):
                    "document.getElementById('health')?.innerText === 'healthy'", "the page goes on by itself")
         self.forget_lost_connections()
 
-    def test_everything_is_reached_by_keyboard_and_the_focus_is_seen(self):
+    def test_everything_is_reachable_by_keyboard_and_the_focus_is_visible(self):
         reached = []
         while self.focus_moves_on():
             reached.append(self.browser.ask("document.activeElement.id || document.activeElement.className || "

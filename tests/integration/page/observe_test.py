@@ -114,13 +114,13 @@ class Observe(unittest.TestCase):
         self.assertTrue(asked or query.startswith("up{"), query)
         self.assertEqual(asked - self.names, set(), query)
 
-    def test_prometheus_finds_no_fault_in_the_metrics(self):
+    def test_prometheus_accepts_the_metrics(self):
         with Ring(BINARIES, 1, http=True) as ring:
             ring.wait_healthy()
             push_text(ring, 0, "counted")
             self.assertEqual(run_tool(self, PROMTOOL, "check", "metrics", input=ring.get("/metrics")[2]), "")
 
-    def test_prometheus_reads_its_configuration_and_its_alarms(self):
+    def test_prometheus_accepts_its_configuration_and_alert_rules(self):
         # Only the containers have the file of the token.
         run_tool(self, PROMTOOL, "check", "config", "--syntax-only", os.path.join(OBSERVE, "prometheus.yml"))
         rules = read("compose", "observe", "alarms.yml")
@@ -129,7 +129,7 @@ class Observe(unittest.TestCase):
         for query in queries:
             self.assert_known(query)
 
-    def test_the_dashboard_asks_for_metrics_that_exist(self):
+    def test_the_dashboard_queries_only_metrics_that_exist(self):
         queries = dashboard_queries()
         self.assertGreater(len(queries), 15)
         for query in queries:
@@ -140,7 +140,7 @@ class Observe(unittest.TestCase):
             for index, query in enumerate(queries)]}]}
         run_tool(self, PROMTOOL, "check", "rules", "/dev/stdin", input=json.dumps(rules))
 
-    def test_prometheus_asks_the_nodes_of_the_compose_file(self):
+    def test_prometheus_scrapes_the_nodes_of_the_compose_file(self):
         compose = read("compose", "docker-compose.yml")
         nodes = re.findall(r"(?m)^  (cluster_sync_\d+):$", compose)
         port = re.search(r"ANEL_HTTP_PORT: (\d+)", compose).group(1)
@@ -148,7 +148,7 @@ class Observe(unittest.TestCase):
         self.assertEqual(targets, [f"{node}:{port}" for node in nodes])
         self.assertEqual(len(targets), 5)
 
-    def test_a_real_prometheus_draws_the_dashboard_and_sounds_the_alarms_of_a_killed_node(self):
+    def test_a_real_prometheus_serves_the_dashboard_queries_and_fires_the_alerts_for_a_killed_node(self):
         with Ring(BINARIES, 3, http=True) as ring:
             ring.wait_healthy()
             targets = [f"127.0.0.1:{port}" for port in ring.http]
@@ -169,7 +169,7 @@ class Observe(unittest.TestCase):
                 ring.nodes[2].start()
                 wait_until(lambda: prometheus.alarms() == set(), "and that all are there again")
 
-    def test_each_alarm_sounds_when_it_should_and_not_before(self):
+    def test_each_alert_fires_when_it_should_and_not_before(self):
         # series of an instance, a value each 10 s; {alarm: when it is silent, and when it sounds}
         series = {
             'anel_taking_pushes{instance="a"}': "1x5 0x60",
@@ -224,7 +224,7 @@ class Observe(unittest.TestCase):
                 file.flush()
                 run_tool(self, PROMTOOL, "test", "rules", file.name)
 
-    def test_the_alarms_are_those_of_the_document(self):
+    def test_the_alerts_match_the_documentation(self):
         documented = read("docs", "reference", "alarms.md").split("\n## Alerts")[1].split("\n## ")[0]
         for metric in set(re.findall(r"anel_\w+", read("compose", "observe", "alarms.yml"))):
             self.assertIn(metric, documented)

@@ -63,7 +63,7 @@ class SearchView(ReadingTest):
         if PICTURES:
             self.browser.picture(os.path.join(PICTURES, name + ".png"), whole=False)
 
-    def test_a_typed_search_shows_the_newest_matches_then_more_and_goes_into_the_url(self):
+    def test_a_search_shows_the_newest_matches_loads_more_and_updates_the_url(self):
         self.open(self.ring.search_url(), "The newest 50")
         self.browser.call("Input.insertText", text="josé")
         self.click("[name=ignore_case]")
@@ -77,7 +77,7 @@ class SearchView(ReadingTest):
         self.browser.ask("history.back()")
         self.wait_for("The newest 50")
 
-    def test_a_click_lays_out_json_without_changing_it_and_shows_the_neighbors(self):
+    def test_a_click_pretty_prints_json_without_changing_it_and_shows_the_context(self):
         self.open(self.ring.search_url(text="tea, green", sender="orders/*"), "The newest 50")
         self.open_result(2)
         self.assertEqual(self.texts(".whole pre"), [json.dumps(json.loads(EVENT % 58), indent=2)])
@@ -94,7 +94,7 @@ class SearchView(ReadingTest):
         self.open(self.ring.search_url(text="needle"), "Found 1 message")
         self.assertRegex(self.texts("summary .text")[0], "^…x{59} needle y+…$")
 
-    def test_a_period_in_a_link_is_in_utc_and_includes_its_last_minute(self):
+    def test_a_time_range_in_a_link_is_in_utc_and_includes_its_last_minute(self):
         time = json_rows(self.run_ok("read", self.ring.data, "--json", "--count", 1))[0]["time"]
         minute = time[:16] + "Z"
         self.open(self.ring.search_url(text="oldest", since=minute, until=minute), "Found 1 message")

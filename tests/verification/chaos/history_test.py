@@ -53,42 +53,42 @@ class History(unittest.TestCase):
     def ending_with(self, last):
         return {"swap b": Swapped("b", b""), "new a": Seen("a", last), "new b": Seen("b", last)}
 
-    def test_a_loss_that_the_operator_caused_and_everybody_was_told_of_is_right(self):
+    def test_a_loss_that_the_operator_caused_is_accepted_if_all_clients_were_notified(self):
         self.check({})
 
-    def test_a_second_writer_is_found(self):
+    def test_a_second_writer_is_detected(self):
         self.check({"late": Outcome("stale 1", "acked", 3)}, "S1", "acked for")
         self.check({"new b": Seen("b", OLD)}, "S1", "another history")
 
-    def test_an_acked_message_that_is_missing_or_elsewhere_is_found(self):
+    def test_a_missing_or_misplaced_acked_message_is_detected(self):
         self.check({"in flight": Outcome("till 3", "acked")}, "S2", "till 3")
         self.check({"next": Outcome("till 4", "acked", 4)}, "S2", "till 4")
         self.check({"back": WentBack(OLD)}, "S2", "the copy")
 
-    def test_a_message_that_is_there_twice_or_was_never_sent_is_found(self):
+    def test_a_duplicated_or_unsent_message_is_detected(self):
         self.check(self.ending_with(NEW + output("till 4", first=4)), "S3", "twice")
         self.check(self.ending_with(NEW + output("till 9", first=4)), "S3", "nobody")
 
-    def test_a_gap_and_a_wrong_order_are_found(self):
+    def test_a_gap_and_a_wrong_order_are_detected(self):
         self.check(self.ending_with(NEW + output("till 3", first=4)), "S4", "after a later")
         self.check(self.ending_with(SNAPSHOT + output("web 1", "till 4", first=3)), "S4", "gap")
         self.check({"read again": Read("reader", 2, "web 1")}, "S4", "in place of 1")
 
-    def test_bytes_that_have_changed_are_found(self):
+    def test_bytes_that_have_changed_are_detected(self):
         self.check({"end": None, "advice": None, "swap b": None}, "S5", "bytes in b")
         self.check({"advice": Advised("b", SNAPSHOT, None)}, "S5", "bytes in b")
         self.check({"read lost": Read("reader", 2, "web 1")}, "S5", "reader got")
 
-    def test_a_dishonest_failure_is_found(self):
+    def test_a_misreported_outcome_or_a_crash_is_detected(self):
         self.check({"exit": Exited("till", 0, False)}, "S6", "code 0")
         self.check({"other": Outcome("web 1", "refused")}, "S6", "refused")
         self.check({"end": Ended(-11, "", True)}, "S6", "code -11")
 
-    def test_a_witness_that_goes_on_without_being_told_is_found(self):
+    def test_an_observer_that_continues_without_being_notified_of_a_loss_is_detected(self):
         self.check({"client told": None}, "S7", "till was not told")
         self.check({"reader told": None, "read again": Read("reader", 3, "till 4")}, "S7", "reader was not told")
 
-    def test_a_loss_that_is_told_twice_or_without_a_reason_is_found(self):
+    def test_a_loss_that_is_reported_twice_or_without_a_reason_is_detected(self):
         self.check({"in flight": Warned("till")}, "S7", "till was told")
         self.check({"late": Warned("web")}, "S7", "web was told")
 
@@ -96,11 +96,11 @@ class History(unittest.TestCase):
         self.check({"read lost": None}, "S7", "reader was told")
         self.check({"read lost": None, "back": WentBack(SNAPSHOT, is_adopted=True)})
 
-    def test_a_hint_that_gives_up_the_last_copy_of_a_message_is_found(self):
+    def test_a_hint_that_discards_the_last_copy_of_a_message_is_detected(self):
         self.check({"advice": Advised("b", OLD, None)}, "S7", "only b has")
         self.check({"advice": Advised("b", OLD, [1])}, "S7", "only b has")
 
-    def test_the_end_of_a_good_node_and_a_message_in_another_ring_are_found(self):
+    def test_the_exit_of_a_healthy_node_and_a_message_in_another_ring_are_detected(self):
         self.check({"end": Ended(12, "aneld: replace this folder", False)}, "S7", "true history")
         self.check({"stranger": Beside(output("till 5"))}, "S7", "not of the ring")
 

@@ -23,7 +23,7 @@ def entry(text, container=0):
     return b"Container %d \nMensagem: %s\n" % (container, shown(text))
 
 
-class Finds(unittest.TestCase):
+class OutputChecks(unittest.TestCase):
     def setUp(self):
         # 40 rounds of one message of a wire client, one of a sender, one text.
         self.wire = types.SimpleNamespace(client_id="wire-1", made=40, acked=40, acks=[])
@@ -47,7 +47,7 @@ class Finds(unittest.TestCase):
         for word in words:
             self.assertIn(word, findings)
 
-    def test_the_judge_finds_nothing_in_a_correct_output(self):
+    def test_the_judge_finds_no_error_in_a_correct_output(self):
         self.assertEqual(self.findings(), [])
 
     def test_the_judge_finds_a_lost_message(self):
@@ -66,11 +66,11 @@ class Finds(unittest.TestCase):
         self.rounds[30].append(entry(payload("send-1", 3, one_line=True)))
         self.assert_found("send-1: its message 3 stands where 32 is due")
 
-    def test_the_judge_finds_a_text_that_is_written_twice(self):
+    def test_the_judge_finds_a_plain_text_message_that_is_written_twice(self):
         self.rounds[30].append(entry(b"text-1 3 "))
         self.assert_found("text-1: a text stands twice")
 
-    def test_the_judge_finds_two_messages_of_one_client_that_changed_places(self):
+    def test_the_judge_finds_two_swapped_messages_of_one_client(self):
         self.rounds[3][0], self.rounds[4][0] = self.rounds[4][0], self.rounds[3][0]
         self.assert_found("wire-1: its message 5 stands where 4 is due", "wire-1: message 4 was acked as sequence 10")
 
@@ -90,7 +90,7 @@ class Finds(unittest.TestCase):
         del self.rounds[9][1]
         self.assert_found("send-1: its message 11 stands where 10 is due")
 
-    def test_the_judge_finds_that_an_answered_text_is_missing(self):
+    def test_the_judge_finds_that_an_acked_plain_text_message_is_missing(self):
         del self.rounds[39][2]
         self.assert_found("text-1: message 40 was acked as sequence 120, where 'nothing' stands")
 
@@ -106,7 +106,7 @@ class Finds(unittest.TestCase):
         self.wire.acks[10] = (11, 31, 110)
         self.assert_found("acks name round 110 for messages of two rounds")
 
-    def test_the_judge_finds_rounds_that_changed_places(self):
+    def test_the_judge_finds_swapped_rounds(self):
         self.wire.acks[10], self.wire.acks[11] = (11, 31, 112), (12, 34, 111)
         self.assert_found("is block 10, round 111 is 11")
 
@@ -128,7 +128,7 @@ class Finds(unittest.TestCase):
         self.assert_found("block 0: (0, 1, 'send-1', 1) stands behind", "order: 35 more")
 
 
-class Follows(unittest.TestCase):
+class Tailing(unittest.TestCase):
     def test_the_tailer_finds_bytes_that_changed_after_it_read_them(self):
         with tempfile.TemporaryDirectory() as folder:
             path = os.path.join(folder, "output.txt")
@@ -141,7 +141,7 @@ class Follows(unittest.TestCase):
             self.assertEqual(list(follower.findings(b"as it is.")), ["bytes that the reader saw have changed"])
             self.assertEqual(list(follower.findings(b"as it")), ["the reader saw 9 bytes, the output has 5"])
 
-    def test_the_tailer_goes_from_file_to_file_and_finds_a_name_that_went_back_to_an_older_file(self):
+    def test_the_tailer_follows_rotations_and_detects_a_name_that_reverts_to_an_older_file(self):
         with tempfile.TemporaryDirectory() as folder:
             def put(name, text):
                 with open(os.path.join(folder, name), "wb") as file:

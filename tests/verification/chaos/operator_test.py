@@ -88,7 +88,7 @@ def run(seed, turns):
 
 
 class Operator(unittest.TestCase):
-    def test_all_promises_hold_whatever_the_operator_does(self):
+    def test_all_guarantees_hold_under_random_operator_actions(self):
         run(SEED, int(os.environ.get("ANEL_TURNS", "0")))
 
 

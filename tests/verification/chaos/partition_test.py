@@ -90,7 +90,7 @@ class Partition(unittest.TestCase):
             time.sleep(0.002)
 
     # --- whole partitions -----------------------------------------------------------------------------
-    def test_the_larger_side_goes_on_and_the_other_says_no_ring(self):
+    def test_the_larger_partition_continues_and_the_other_rejects_with_no_ring(self):
         with ring_under_load(ALL) as (ring, load):
             for smaller in ([0, 3], [4]):
                 larger = [node for node in ALL if node not in smaller]
@@ -104,7 +104,7 @@ class Partition(unittest.TestCase):
                 ring.wait_healthy()
             self.finish(ring, load)
 
-    def test_of_three_sides_one_goes_on(self):
+    def test_one_of_three_partitions_continues(self):
         """None has more than half. The first that forms a ring says so in the ledger, and the others leave it alone."""
         sides = ([0, 1], [2, 3], [4])
         with ring_under_load(ALL) as (ring, load):
@@ -116,7 +116,7 @@ class Partition(unittest.TestCase):
             check_timing("view changes meanwhile", ring.status(going_on[0])["epoch"] - epoch, 2)
             self.finish(ring, load)
 
-    def test_a_client_of_the_library_moves_to_a_node_that_works(self):
+    def test_a_library_client_fails_over_to_a_working_node(self):
         with NetworkRing(BINARIES) as ring:
             ring.wait_healthy()
             client = LibraryClient(ring, 0)
@@ -135,7 +135,7 @@ class Partition(unittest.TestCase):
             verify(self, ring)
 
     # --- one direction --------------------------------------------------------------------------------
-    def test_a_node_that_hears_nobody_is_left_out(self):
+    def test_a_node_that_cannot_receive_is_excluded(self):
         with ring_under_load(ALL) as (ring, load):
             ring.cut([0, 1, 3, 4], [2])
             ring.wait_healthy([0, 1, 3, 4])
@@ -143,7 +143,7 @@ class Partition(unittest.TestCase):
             load.wait_acks(10)
             self.finish(ring, load)
 
-    def test_a_node_that_nobody_hears_is_left_out(self):
+    def test_a_node_that_cannot_send_is_excluded(self):
         with ring_under_load(ALL) as (ring, load):
             ring.cut([0], [1, 2, 3, 4])
             ring.wait_healthy([1, 2, 3, 4])
@@ -151,7 +151,7 @@ class Partition(unittest.TestCase):
             load.wait_acks(10)
             self.finish(ring, load)
 
-    def test_the_ring_goes_on_without_one_of_two_neighbours_whose_link_is_cut_in_one_direction(self):
+    def test_the_ring_continues_without_one_of_two_neighbours_whose_link_is_cut_in_one_direction(self):
         """All others hear both: one of the two has to stay out, or the ring would stop again and again."""
         with ring_under_load(ALL) as (ring, load):
             silence = self.longest_silence(load, lambda: ring.cut([1], [2]), lambda: ring.is_healthy([0, 1, 3, 4]))
@@ -172,13 +172,13 @@ class Partition(unittest.TestCase):
         ring.heal()
         ring.wait_healthy()
 
-    def test_the_ring_goes_on_when_the_holder_is_cut_off_under_load(self):
+    def test_the_ring_continues_when_the_holder_is_cut_off_under_load(self):
         with ring_under_load(ALL) as (ring, load):
             for _ in range(3):
                 self.cut_off(ring, load, ring.holder() or 0)
             self.finish(ring, load)
 
-    def test_the_ring_goes_on_when_the_holder_of_a_parked_token_is_cut_off(self):
+    def test_the_ring_continues_when_the_holder_of_a_parked_token_is_cut_off(self):
         with NetworkRing(BINARIES) as ring, Load(ring) as load:
             ring.wait_healthy()
             parked = wait_until(lambda: [node for node in ALL if ring.status(node).get("parked")],
@@ -202,7 +202,7 @@ class Partition(unittest.TestCase):
                 load.wait_acks(10)
             self.finish(ring, load)
 
-    def test_a_node_rejoins_although_its_address_was_given_to_another_node_while_it_was_away(self):
+    def test_a_node_rejoins_although_another_node_took_its_address_while_it_was_down(self):
         with ring_under_load(ALL) as (ring, load):
             ring.part([2], [3], [0, 1, 4])
             ring.wait_healthy([0, 1, 4])
@@ -216,7 +216,7 @@ class Partition(unittest.TestCase):
             self.finish(ring, load)
 
     # --- links ----------------------------------------------------------------------------------------
-    def test_a_node_whose_link_cannot_be_made_is_left_out_and_readmitted(self):
+    def test_a_node_whose_link_cannot_connect_is_excluded_and_readmitted(self):
         """Node 0 is the hardest one: the others wait for its call."""
         for blocked in (0, 3):
             others = [node for node in ALL if node != blocked]

@@ -16,7 +16,7 @@ def first_lie(**overrides):
     return None
 
 
-class Lies(unittest.TestCase):
+class WrongStatus(unittest.TestCase):
     def assert_lie(self, second, words, **overrides):
         at, lie = first_lie(**overrides)
         self.assertEqual(at, second)
@@ -32,7 +32,7 @@ class Lies(unittest.TestCase):
     def test_a_ring_with_a_stale_feed_is_not_healthy(self):
         self.assert_lie(41, "has been behind", feed_ends=lambda second: {"feed": min(second, 10)})
 
-    def test_a_warning_must_end(self):
+    def test_a_warning_must_clear_after_its_fault(self):
         self.assert_lie(71, "outlived", is_healthy=lambda second: False, seconds_since_fault=lambda second: second - 10)
 
 

@@ -75,7 +75,7 @@ class Arm64(unittest.TestCase):
     def test_pages_of_16_kib(self):
         self.check_ring("arm64-16k", 16)
 
-    def test_imitated_pages_of_64_kib(self):
+    def test_simulated_pages_of_64_kib(self):
         self.check_ring("arm64", 4, "export LD_PRELOAD=/bin/large_pages.so PAGE_BYTES=65536")
 
 

@@ -29,10 +29,10 @@ class Rows:
         code, lines = self.guest.run(f"TIMEOUT={TIMEOUT}\n{(HERE / 'io_errors.sh').read_text()}\n{story}")
         self.assertEqual(code, 0, "\n".join(lines))
 
-    def test_a_failed_record_that_stays_in_the_journal(self):
+    def test_a_write_fails_for_a_record_that_stays_in_the_journal(self):
         self.check("node_fails 64MiB")
 
-    def test_failed_text_whose_journal_is_then_trimmed(self):
+    def test_a_write_fails_for_output_text_whose_journal_is_then_trimmed(self):
         self.check("node_fails 512KiB")
 
     def test_a_block_that_f2fs_has_lost_and_that_is_still_cached(self):
@@ -41,7 +41,7 @@ class Rows:
     def test_a_block_that_f2fs_has_lost_and_that_has_left_the_cache(self):
         self.check("block_fails_on_f2fs remount f2fs")
 
-    def test_a_failed_update_of_a_backup(self):
+    def test_a_write_fails_during_a_backup_update(self):
         self.check("backup_fails")
 
 

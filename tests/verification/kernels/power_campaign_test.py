@@ -16,19 +16,19 @@ def tearDownModule():
 
 
 class Rows:
-    def test_every_promise_holds_on_ext4(self):
+    def test_every_guarantee_holds_on_ext4(self):
         self.check_cuts("ext4", 50)
 
-    def test_every_promise_holds_on_btrfs(self):
+    def test_every_guarantee_holds_on_btrfs(self):
         self.check_cuts("btrfs", 50)
 
-    def test_every_promise_holds_on_xfs(self):
+    def test_every_guarantee_holds_on_xfs(self):
         self.check_cuts("XFS", 20)
 
-    def test_every_promise_holds_on_f2fs(self):
+    def test_every_guarantee_holds_on_f2fs(self):
         self.check_cuts("f2fs", 20)
 
-    def test_every_promise_holds_with_data_writeback(self):
+    def test_every_guarantee_holds_with_data_writeback(self):
         self.check_cuts("ext4 data=writeback", 20)
 
 

@@ -26,10 +26,10 @@ class PowerCuts(CutsTest):
         faults, _ = self.restart(recording, Cut(recording.interval_of("step", 0)), recording.interval_of("step", 1))
         self.assertIn(judge.LOST, "\n".join(faults))
 
-    def test_every_promise_holds_on_ext4(self):
+    def test_every_guarantee_holds_on_ext4(self):
         self.check_cuts("ext4", 6)
 
-    def test_every_promise_holds_on_btrfs(self):
+    def test_every_guarantee_holds_on_btrfs(self):
         self.check_cuts("btrfs", 6)
 
 

@@ -24,13 +24,13 @@ class Build(unittest.TestCase):
         listed = json.loads(subprocess.check_output(["ctest", "--test-dir", self.folder, "--show-only=json-v1"]))
         return set().union(*map(run.labels_of, listed["tests"]))
 
-    def test_the_preset_and_a_second_run_change_no_command_of_the_compiler(self):
+    def test_the_preset_and_a_second_run_change_no_compiler_command(self):
         plain = self.configure("-G", "Ninja")
         self.assertEqual(plain ^ self.configure("--preset", "release"), set())
         token_handler, = (command for command in plain if "token_handler.cpp" in command)
         self.assertIn(" -O2 ", token_handler)
 
-    def test_the_default_target_builds_the_programs_of_the_tests_that_ctest_runs_and_no_others(self):
+    def test_the_default_target_builds_exactly_the_test_programs_that_ctest_runs(self):
         for tier in "quick", "full":
             self.configure("-G", "Ninja", f"-DANEL_TIER={tier}")
             labels = self.labels()
@@ -40,7 +40,7 @@ class Build(unittest.TestCase):
                              for targets in (["all"], needed))
             self.assertEqual(built ^ wanted, set())
 
-    def test_the_programs_do_not_need_the_libraries_of_the_tests_and_ctest_names_them(self):
+    def test_the_programs_build_without_the_test_libraries_and_ctest_reports_them_missing(self):
         self.configure("-G", "Ninja", "-DCMAKE_DISABLE_FIND_PACKAGE_CLI11=ON")
         done = subprocess.run(["ctest", "--test-dir", self.folder, "--output-on-failure"], capture_output=True, text=True, check=False)
         self.assertNotEqual(done.returncode, 0)

@@ -59,7 +59,7 @@ class Finding(unittest.TestCase):
         (self.root / "not added").touch()
         self.assertEqual(self.paths(), ["first", "moved", "not added", "old", "second"])
 
-    def test_only_a_wide_change_leaves_out_tests_with_their_own_build_and_it_says_so(self):
+    def test_only_a_large_change_skips_tests_with_their_own_build_and_this_is_reported(self):
         self.clone()
         tests = {*TESTS, "tsan:unit.feed"}
         for number in range(changes.WIDE_FILES):
@@ -92,7 +92,7 @@ class Selecting(unittest.TestCase):
         for path in "dev", "common/blob.hpp", "tests/support/ring.py", "new/file":
             self.assertEqual(changes.affected(TESTS, [path]), set(TESTS), path)
 
-    def test_clients_select_the_outages_and_archives_select_their_readers(self):
+    def test_client_changes_select_the_outage_tests_and_archive_changes_select_the_reader_tests(self):
         for path in "client/src/session/dialer.cpp", "client/python/anel/dialer.py", "common/reading/tailer.cpp":
             self.assertTrue(changes.affected(["process.outages"], [path]), path)
         self.assertIn("process.outages", [test["name"] for test in labelled("full")])
@@ -100,7 +100,7 @@ class Selecting(unittest.TestCase):
         for path in "ring/ledger/output/archive.cpp", "ring/services/retention/compress.cpp":
             self.assertEqual(changes.affected(tests, [path]), tests, path)
 
-    def test_each_test_has_one_turn_in_a_rotation_unless_it_needs_its_own_build(self):
+    def test_each_test_runs_once_per_rotation_unless_it_needs_its_own_build(self):
         turns = [changes.rotating_share([*TESTS, "tsan:unit.feed"], f"{commit:x}") for commit in range(changes.ROTATION)]
         self.assertCountEqual([test for turn in turns for test in turn], TESTS)
 

@@ -16,14 +16,14 @@ def dev(*words, **variables):
 
 
 class Dev(unittest.TestCase):
-    def test_the_programs_need_no_package_of_the_tests(self):
+    def test_building_the_programs_needs_no_test_packages(self):
         self.assertNotRegex(dev("packages", "build").stdout, "boost-test|boost-context|cli11|python")
 
     def test_a_test_cannot_install_a_package(self):
         done = dev("install", "no-such-package", DEV_NO_INSTALL="1", CONDA_PREFIX="")
         self.assertEqual((done.returncode, done.stdout), (77 if shutil.which("apt-get") and shutil.which("dpkg-query") else 0, ""))
 
-    def test_without_dpkg_it_goes_on_and_names_only_what_is_missing(self):
+    def test_without_dpkg_dev_continues_and_lists_only_what_is_missing(self):
         path = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
         for name in "bash", "dirname", "readlink", "awk", "tr", "cmake":
             (path / name).symlink_to(shutil.which(name))

@@ -19,7 +19,7 @@ KEY_TYPES = ["ring/transport/key_pair.hpp", "ring/transport/client_keys.hpp"]
 REPORT = ["ring/node/settings", *(f"ring/node/{name}.hpp" for name in ("report", "observer", "ack_timer", "histogram"))]
 # What each module may include beside itself and `common`. A file is in the module with the longest path that it begins
 # with.
-ARROWS = {
+ALLOWED_INCLUDES = {
     "common": [],
     "common/include": [],
     "ring/core": [],
@@ -77,10 +77,10 @@ def includes(root):
 def wrong_arrows(root):
     wrong = []
     for file, headers in includes(root).items():
-        room = max((room for room in ARROWS if is_in(file, room)), key=len)
+        room = max((room for room in ALLOWED_INCLUDES if is_in(file, room)), key=len)
         ours = [header for header in headers if (root / header).exists()]
         # Only the folders called `include` are installed.
-        allowed = ["common/include" if room.endswith("/include") else "common", room, *ARROWS[room]]
+        allowed = ["common/include" if room.endswith("/include") else "common", room, *ALLOWED_INCLUDES[room]]
         refused = [one for one in ours if ".." in one or not any(is_in(one, folder) for folder in allowed)]
         if room == "ring/core":
             refused += matching(headers, IMPURE_HEADERS)
@@ -96,24 +96,24 @@ def calls_of(library):
     return listed.splitlines()
 
 
-class Arrows(unittest.TestCase):
+class Layering(unittest.TestCase):
     BUILD = pathlib.Path(BINARIES).parent
 
-    def test_each_module_includes_only_what_it_may(self):
+    def test_each_module_includes_only_its_allowed_dependencies(self):
         self.assertGreater(len(includes(REPOSITORY)), 300)
         self.assertEqual(wrong_arrows(REPOSITORY), [])
 
-    def test_the_core_calls_no_socket_file_clock_thread_or_chance(self):
+    def test_the_core_uses_no_sockets_files_clocks_threads_or_randomness(self):
         self.assertEqual(matching(calls_of(self.BUILD / "ring/core/libring_core.a"), IMPURE_SYMBOLS + FILE_SYMBOLS), [])
 
-    def test_common_calls_no_socket_clock_thread_or_chance(self):
+    def test_common_uses_no_sockets_clocks_threads_or_randomness(self):
         self.assertEqual(matching(calls_of(self.BUILD / "common/libanel_common.a"), IMPURE_SYMBOLS), [])
 
-    def test_the_symbols_of_a_library_that_is_not_pure_are_found(self):
+    def test_impure_symbols_in_a_library_are_detected(self):
         found = matching(calls_of(self.BUILD / "ring/transport/libring_transport.a"), IMPURE_SYMBOLS)
         self.assertLessEqual({"zmq_bind", "std::chrono::_V2::steady_clock::now()"}, set(found))
 
-    def test_each_kind_of_wrong_include_is_found(self):
+    def test_each_kind_of_wrong_include_is_detected(self):
         root = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
         wrong = [("ring/core", "zmq.hpp"), ("ring/core", "thread"), ("ring/core", "common/random_number.hpp"),
                  ("ring/core", "ring/ledger/a.hpp"), ("common", "ring/core/a.hpp"), ("common", "mutex"),

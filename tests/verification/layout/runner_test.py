@@ -38,7 +38,7 @@ class Runner(unittest.TestCase):
         tests = {"unit.client": run.labels_of(test) for test in labelled("full") if test["name"] == "unit.client"}
         self.assertEqual((run.needs("target", tests), run.needs("packages", tests)), (["unit_client"], []))
 
-    def test_each_test_that_checks_a_time_is_in_the_part_that_enforces_it(self):
+    def test_each_timed_test_is_in_the_part_that_enforces_its_limits(self):
         commands = {word for test in labelled("limits") for word in test["command"]}
         files = {str(file) for file in REPOSITORY.glob("tests/**/*_test.py") if re.search(r"check_timing\(", file.read_text())}
         self.assertGreater(len(files), 10)
