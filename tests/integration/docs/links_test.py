@@ -8,6 +8,9 @@ from tests.integration.docs.common import REPOSITORY
 FOLDERS = ("client", "common", "compose", "docs", "findings", "ring", "tests")
 LINK = re.compile(r"\]\((?!https?:)([^)#\s]*)(?:#([^)]*))?\)(?:,\s+se(?:ction|ção)\s+(\d+(?:\.\d+)?))?")
 
+# Only the suffixes of source files count, which excludes files that are created at run time, such as output.txt.
+SOURCE_FILE = re.compile(r"`((?:\w[\w.-]*/)*\w[\w.-]*\.(?:c|cmake|cpp|go|h|hpp|js|md|pml|py|sh|toml|trace|ya?ml))`")
+
 
 def headings(page):
     """The text of all headings outside of code."""
@@ -32,6 +35,16 @@ def broken(page):
             yield f"{path}, section {section}"
 
 
+def source_files():
+    return [*REPOSITORY.glob("*"), *(path for folder in FOLDERS for path in (REPOSITORY / folder).rglob("*"))]
+
+
+def missing_files(text, files):
+    """Returns the file names in this text that match the end of no path in `files`. NAME is a placeholder."""
+    paths = "".join(f"{path}\n" for path in files)
+    return [name for name in SOURCE_FILE.findall(text) if f"/{name}\n" not in paths and "NAME" not in name]
+
+
 class Links(unittest.TestCase):
     def test_each_link_points_to_an_existing_target(self):
         pages = [*REPOSITORY.glob("*.md"), *(page for folder in FOLDERS for page in (REPOSITORY / folder).rglob("*.md"))]
@@ -39,6 +52,18 @@ class Links(unittest.TestCase):
         for page in pages:
             with self.subTest(str(page)):
                 self.assertEqual(list(broken(page)), [])
+
+    def test_each_file_mentioned_in_contributing_or_a_readme_exists(self):
+        files = source_files()
+        pages = [path for path in files if path.name == "CONTRIBUTING.md" or path.match("README*.md")]
+        self.assertGreater(len(pages), 10)
+        for page in pages:
+            with self.subTest(str(page)):
+                self.assertEqual(missing_files(page.read_text(encoding="utf-8"), files), [])
+
+    def test_a_missing_file_is_detected_with_or_without_its_folder(self):
+        text = "`links_test.py`, `docs/links_test.py`, `output.txt`, `inks_test.py` and `ring/links_test.py`"
+        self.assertEqual(missing_files(text, source_files()), ["inks_test.py", "ring/links_test.py"])
 
 
 if __name__ == "__main__":
