@@ -16,7 +16,8 @@ HOSTILE = "asan:process.*"
 STORAGE = ("unit.ledger.* asan:unit.ledger* asan:unit.replicated simulation.* kernels.* process.disk_errors process.full_disk "
            "process.lost_volume process.journal process.rotation process.rollback process.stalls process.retention")
 RING = "unit.core.* simulation.* chaos.* process.* bench.* nats.* compatibility.*"
-CLIENTS = "interop.* install.* chaos.processes process.slow_link process.dns_changes process.outages process.client_resources process.reader_filters"
+CLIENTS = ("interop.* install.* chaos.processes process.slow_link process.dns_changes process.outages "
+           "process.client_resources process.reader_filters")
 ARCHIVES = "process.archives process.search process.removed_files"
 # The tests of `full` that a path selects. The first matching pattern counts, and a path without one selects all tests.
 AFFECTED = {

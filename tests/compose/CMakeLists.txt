@@ -1,4 +1,4 @@
-# The ring in containers, on a real Docker engine; and what can be said of the files without one.
+# Tests of the Compose files: static checks, and real rings in Docker.
 anel_test(files)
 anel_test(check_output)
 anel_test(demo TIER full TIMED LOCK docker PACKAGES containers)
@@ -12,7 +12,7 @@ anel_test(from_sources TIER release COMPILES PACKAGES containers git COMMAND ${d
 anel_test(campaign TIER release LOCK docker PACKAGES containers
           COMMAND ${demo} ${CMAKE_RUNTIME_OUTPUT_DIRECTORY} --chaos --seconds 120)
 
-# With today's Compose, each on a Docker engine of its own.
+# These use the latest Compose, and each starts its own Docker daemon.
 set(latest_docker ${CMAKE_CURRENT_SOURCE_DIR}/latest_docker.sh)
 set(here ${CMAKE_CURRENT_SOURCE_DIR})
 set(bin ${CMAKE_RUNTIME_OUTPUT_DIRECTORY})

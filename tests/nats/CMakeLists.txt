@@ -1,5 +1,5 @@
-# Rings whose ledger three real NATS servers store; nodes and servers are killed, frozen and replaced. Whole machines
-# lose their power, or are cut off the network: only root can do that.
+# Tests of rings whose ledger is stored on three real NATS servers. Nodes and servers are killed, frozen and replaced. The
+# tests that cut the power or the network of a whole machine need root.
 anel_test(failover TIER full TIMED PACKAGES nats-server)
 anel_test(server_settings TIER full)
 anel_test(reading TIER full)

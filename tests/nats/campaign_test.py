@@ -38,7 +38,7 @@ class Campaign(unittest.TestCase):
         ring = IsolatedMachinesRing(BINARIES, ping_ms=0.2, feeds=True)
         clock = SteppedClock(ring)
         with ring:
-            cut_off = [(partial(ring.cut, one), partial(ring.mend, one)) for one in range(MACHINES)]
+            cut_off = [(partial(ring.cut, one), partial(ring.reconnect, one)) for one in range(MACHINES)]
             power_cuts = [(partial(ring.cut_power, [one]), lambda: None) for one in range(MACHINES)]
             lasting = [lambda machine: ring.disks[machine].frozen(),
                        lambda machine: slow_syncs([ring.nodes[machine]], 3),

@@ -10,10 +10,10 @@ import unittest
 
 from tests.nats.cluster import NatsCluster, NatsRing, find_server
 from tests.nats.judge import fail_at_random, finish
-from tests.support.status_page import wait_picture
 from tests.support.load import Load, Pusher
-from tests.support.process import (BINARIES, TIMEOUT, Ring, check_timing, free_ports, is_stopped, main, file_bytes,
+from tests.support.process import (BINARIES, TIMEOUT, Ring, check_timing, file_bytes, free_ports, is_stopped, main,
                                    output_bytes, push_text, wait_until)
+from tests.support.status_page import wait_picture
 
 
 def ask_doctor(environment, *arguments):

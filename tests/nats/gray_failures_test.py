@@ -9,12 +9,12 @@ import signal
 import time
 import unittest
 
-from tests.nats.disks import Disk, skip_without_disks
 from tests.nats.cluster import NatsRing
+from tests.nats.disks import Disk, skip_without_disks
+from tests.nats.error_hints_test import findings, wait_green
 from tests.nats.gray_faults import SteppedClock, altered_calls, altered_syncs, cut_routes, slow_syncs
 from tests.nats.judge import finish
 from tests.nats.machines import BINARIES, MachineRing, enter_machines
-from tests.nats.error_hints_test import findings, wait_green
 from tests.support.harness import check_timing
 from tests.support.load import Load
 from tests.support.process import TIMEOUT, Ring, main, push_text, wait_until

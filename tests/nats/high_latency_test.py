@@ -4,8 +4,8 @@ timeouts."""
 import unittest
 
 from tests.nats.cluster import NatsCluster, NatsRing
-from tests.support.slow_link import slow_link
 from tests.support.process import BINARIES, TIMEOUT, main
+from tests.support.slow_link import slow_link
 
 ROUND_TRIP = 1.2
 

@@ -80,7 +80,7 @@ class MachineRing(NatsRing):
         """Nothing from or to this machine arrives any more."""
         self.turn(machine)
 
-    def mend(self, machine):
+    def reconnect(self, machine):
         self.turn(machine)
 
     def turn(self, machine):

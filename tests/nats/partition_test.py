@@ -19,7 +19,7 @@ class Partition(unittest.TestCase):
             ring.cut(away)
             ring.wait_healthy([node.id for node in ring.nodes if node.id != away])
             load.wait_acks(100)
-            ring.mend(away)
+            ring.reconnect(away)
             finish(self, ring, load)
 
 

@@ -5,8 +5,8 @@ import os
 import random
 import unittest
 
-from tests.nats.disks import DiskRing, skip_without_disks
 from tests.nats.cluster import find_server
+from tests.nats.disks import DiskRing, skip_without_disks
 from tests.nats.judge import finish
 from tests.support.load import Load
 from tests.support.process import BINARIES, SEED, enter_namespaces, main

@@ -9,7 +9,7 @@ import unittest
 
 from tests.nats.cluster import HERE, NatsCluster, NatsRing, Ring, find_server
 from tests.nats.credentials import Nkey, certificate, operator_and_creds
-from tests.support.process import BINARIES, TIMEOUT, main, file_bytes, push_text, wait_until
+from tests.support.process import BINARIES, TIMEOUT, file_bytes, main, push_text, wait_until
 
 
 class OneNode(NatsRing):

@@ -1,4 +1,4 @@
-# Real nodes and commands on loopback. Each file says in its first line what it shows.
+# Tests with real nodes and commands on loopback. The first line of each file says what it tests.
 foreach(name addresses clients configuration doctor round_trip export gaps repair_from_copy keys strict_mode external_changes rotation_periods cursors read restart
              sequences terminal)
   anel_test(${name} SANITIZED)

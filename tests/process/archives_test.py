@@ -6,7 +6,7 @@ import pathlib
 import subprocess
 
 from tests.support.process import TIMEOUT, main, wait_until
-from tests.support.reading import SingleNodeRing, ReadingTest, change, exported, json_rows, lines, numbered, payload_of, run
+from tests.support.reading import ReadingTest, SingleNodeRing, change, exported, json_rows, lines, numbered, payload_of, run
 
 
 def archive(ring, number):
@@ -44,7 +44,7 @@ class Archives(ReadingTest):
         wait_for_archives(ring, 1, 2, 3)
         self.assertEqual(zstd("-dc", *(archive(ring, number) for number in (1, 2, 3))), texts)
         for options, given in zip(asked, before):
-            self.assertEqual(self.run_on_each_source(ring, "--json", *options), (0, given, ""), options)
+            self.assertEqual(self.run_on_sources(ring, "--json", *options), (0, given, ""), options)
         self.assert_reads(ring, ["--sequence", "2..", "--count", 9], numbered(2, 10), command="watch")
         self.run_ok("export", ring.data, ring.rows)
         self.assertEqual(list(map(payload_of, exported(ring.rows))), numbered(1, 18))
@@ -114,7 +114,7 @@ class Archives(ReadingTest):
             self.assert_reads(ring, ["--sequence", f"{first}..{last}"], messages[first - 1:last])
         self.run_ok("verify", ring.data)
         os.truncate(archive(ring, 1), archive(ring, 1).stat().st_size * 59 // 100)
-        self.assert_fails(self.run_on_each_source(ring, "--raw"), 1, "sequences 21 to 40 cannot be read", messages[:20])
+        self.assert_fails(self.run_on_sources(ring, "--raw"), 1, "sequences 21 to 40 cannot be read", messages[:20])
 
     def test_a_damaged_file_stays_uncompressed_and_is_reported_until_it_is_restored(self):
         def status():

@@ -22,7 +22,7 @@ class WithExcerpt(SigningTest):
         subprocess.run(["zstd", "-qd", "--rm", f"{self.ring.file(3)}.zst"], check=True, timeout=TIMEOUT)
         self.sign(self.ring.data, "--unnamed")
         self.times = {row["sequence"]: row["time"] for row in json_rows(self.run_ok("read", self.ring.data, "--json"))}
-        self.excerpt = self.signer_folder / "excerpt"
+        self.excerpt = self.workdir / "excerpt"
         self.said = self.run_ok(*self.exporting(self.excerpt, "--since", self.times[9], "--until", self.times[20])).decode()
 
     def exporting(self, target, *options):
@@ -61,37 +61,37 @@ class Excerpts(WithExcerpt):
 
     def test_export_reports_what_it_cannot_copy_and_its_hints_work(self):
         self.assert_fails(run(*self.exporting(self.excerpt)), 2, "is not empty")
-        self.assert_fails(run(*self.exporting(self.signer_folder / "none", "--until", "2001-01-01")), 1, "no messages in this period")
-        self.assert_fails(run(*self.exporting(self.signer_folder / "none", "--since", "soon")), 2, "--since 'soon': allowed")
-        code, out, said = run(*self.exporting(self.signer_folder / "open", "--until", self.times[32]))
+        self.assert_fails(run(*self.exporting(self.workdir / "none", "--until", "2001-01-01")), 1, "no messages in this period")
+        self.assert_fails(run(*self.exporting(self.workdir / "none", "--since", "soon")), 2, "--since 'soon': allowed")
+        code, out, said = run(*self.exporting(self.workdir / "open", "--until", self.times[32]))
         self.assertEqual((code, b"sequences 1 to 30," in out), (1, True))
         self.assertIn("rotated (anel rotate): sequences 31 to 32", said)
         self.ring.start()
         self.ring.write(numbered(33, 33))
         self.ring.rotate()
         self.ring.stop()
-        self.assert_fails(run(*self.exporting(self.signer_folder / "all")), 1, "let anel sign catch up")
+        self.assert_fails(run(*self.exporting(self.workdir / "all")), 1, "let anel sign catch up")
         self.sign(self.ring.data, "--unnamed")
-        self.run_ok(*self.exporting(self.signer_folder / "all"))
-        self.assert_passes(self.signer_folder / "all", self.signer_folder / "all/heads", vouched=[(1, 33)])
+        self.run_ok(*self.exporting(self.workdir / "all"))
+        self.assert_passes(self.workdir / "all", self.workdir / "all/heads", vouched=[(1, 33)])
 
-        self.run_ok("backup", self.ring.data, self.signer_folder / "backup")
+        self.run_ok("backup", self.ring.data, self.workdir / "backup")
         pathlib.Path(f"{self.ring.file(1)}.zst").unlink()
-        self.assertIn("export them from a backup", run(*self.exporting(self.signer_folder / "late", "--since", "2001-01-01"))[2])
-        backup = ["export", self.signer_folder / "backup", "--heads", self.heads, "--since", "2001-01-01"]
-        self.assertIn(b"sequences 1 to 33,", self.run_ok(*backup, self.signer_folder / "early"))
-        change(next((self.signer_folder / "backup").glob("output.000003*")), b"", b"x")  # its first byte
-        self.assertRegex(run(*backup, self.signer_folder / "damaged")[2], "does not match its heads")
+        self.assertIn("export them from a backup", run(*self.exporting(self.workdir / "late", "--since", "2001-01-01"))[2])
+        backup = ["export", self.workdir / "backup", "--heads", self.heads, "--since", "2001-01-01"]
+        self.assertIn(b"sequences 1 to 33,", self.run_ok(*backup, self.workdir / "early"))
+        change(next((self.workdir / "backup").glob("output.000003*")), b"", b"x")  # its first byte
+        self.assertRegex(run(*backup, self.workdir / "damaged")[2], "does not match its heads")
 
 
 class Classic(SigningTest):
     def test_an_excerpt_in_the_classic_format_is_refused_with_the_reason(self):
         ring = self.filled(1)
         self.sign(ring.data, "--unnamed")
-        self.assert_fails(run("export", ring.data, self.signer_folder / "out", "--heads", self.heads), 2, "classic.*requires jsonl")
-        shutil.copy(ring.file(1), self.signer_folder)
+        self.assert_fails(run("export", ring.data, self.workdir / "out", "--heads", self.heads), 2, "classic.*requires jsonl")
+        shutil.copy(ring.file(1), self.workdir)
         for words in ["read"], ["verify", "--heads", self.heads, "--public-key", self.public]:
-            self.assert_fails(run(*words, self.signer_folder), 2, "classic format.*specify the data folder")
+            self.assert_fails(run(*words, self.workdir), 2, "classic format.*specify the data folder")
 
 
 def edited(edit):
@@ -158,11 +158,11 @@ class Forgeries(WithExcerpt):
     def test_anel_verify_and_the_script_agree(self):
         for name, (forge, verdict) in FORGERIES.items():
             with self.subTest(name):
-                folder = shutil.copytree(self.excerpt, self.signer_folder / name)
+                folder = shutil.copytree(self.excerpt, self.workdir / name)
                 forge(folder)
                 self.assertEqual(self.verdicts(folder), 2 * [(0 if verdict[0].isdigit() else 1, {verdict})])
 
-        genuine, self.secret = self.secret, self.signer_folder / "forger.key"  # another key with the same name
+        genuine, self.secret = self.secret, self.workdir / "forger.key"  # another key with the same name
         self.run_ok("sign", "--new-key", "example.com/orders", "--signing-key", self.secret)
         shutil.rmtree(self.excerpt / "heads")
         self.sign(self.ring.data, "--unnamed", heads=self.excerpt / "heads")

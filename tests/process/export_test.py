@@ -4,7 +4,7 @@ import json
 import os
 
 from tests.support.process import TIMEOUT, main, wait_until
-from tests.support.reading import FORMATS, SingleNodeRing, ReadingTest, exported, blocked_open, json_rows, run
+from tests.support.reading import FORMATS, ReadingTest, SingleNodeRing, blocked_open, exported, json_rows, run
 
 
 class Export(ReadingTest):

@@ -4,7 +4,7 @@ import contextlib
 import os
 
 from tests.support.process import BINARIES, Ring, main, wait_until
-from tests.support.reading import SingleNodeRing, ReadingTest, blocked_open, lines, numbered, run
+from tests.support.reading import ReadingTest, SingleNodeRing, blocked_open, lines, numbered, run
 from tests.support.relay import as_release_1_2, feed_client, proxied_feed
 
 ANSWER_BYTES = 256 * 1024
@@ -49,7 +49,8 @@ class Traffic(ReadingTest):
         messages = [b"%s %d %s" % ((b"even", b"odd")[number % 2], number, b"." * 100_000) for number in range(14)]
         ring.write(messages)
         for second_node, wanted in (lambda _: None, b"odd"), (as_release_1_2, b"even"):
-            with proxied_feed(ring.feed(0), leaves_after_one_step) as (one, first), proxied_feed(ring.feed(0), second_node) as (other, second):
+            with proxied_feed(ring.feed(0), leaves_after_one_step) as (one, first), \
+                    proxied_feed(ring.feed(0), second_node) as (other, second):
                 self.assertEqual(self.run_ok("read", one, other, "--raw", "--grep", "odd"), lines(messages[1::2]))
             self.assertEqual([b"odd 1 " in b"".join(texts(exchanges)) for exchanges in (first, second)], [True, False])
             self.assertIn(wanted, b"".join(texts(second)))

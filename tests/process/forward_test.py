@@ -13,7 +13,7 @@ import threading
 import time
 
 from tests.support.process import TIMEOUT, main, wait_until
-from tests.support.reading import FORMATS, SingleNodeRing, ReadingTest, exported, json_rows, lines, numbered, payload_of, run
+from tests.support.reading import FORMATS, ReadingTest, SingleNodeRing, exported, json_rows, lines, numbered, payload_of, run
 
 
 def nested(levels):
@@ -32,7 +32,7 @@ class ParsedJson(ReadingTest):
         for output_format in FORMATS:
             ring = self.enterContext(SingleNodeRing(output_format))
             ring.write(OBJECTS + OTHERS, ',"message":')
-            code, out, _ = self.run_on_each_source(ring, "--parse-json")
+            code, out, _ = self.run_on_sources(ring, "--parse-json")
             rows = [json.loads(line) for line in out.decode().splitlines()]
             self.assertEqual((code, [row.get("message") for row in rows]),
                              (0, [*map(json.loads, OBJECTS), *[None] * len(OTHERS)]))
@@ -89,7 +89,7 @@ class Exec(ReadingTest):
         ring = self.filled(1)
 
         def batches(*options):
-            code, out, said = self.run_on_each_source(ring, "--raw", "--exec", self.RANGE, "--batch-ms", 600_000, *options)
+            code, out, said = self.run_on_sources(ring, "--raw", "--exec", self.RANGE, "--batch-ms", 600_000, *options)
             self.assertEqual((code, said), (0, ""))
             return out.decode().splitlines()
         self.assertEqual(batches(), ["1 8 8 8"])
@@ -121,7 +121,7 @@ class Exec(ReadingTest):
     def test_messages_before_a_missing_file_are_delivered(self):
         ring = self.filled(2)
         ring.file(2).unlink()
-        self.assert_fails(self.run_on_each_source(ring, "--raw", "--exec", "cat", "--batch-ms", 600_000), 1,
+        self.assert_fails(self.run_on_sources(ring, "--raw", "--exec", "cat", "--batch-ms", 600_000), 1,
                           "sequences 7 to 12 cannot be read", numbered(1, 6))
 
     def test_a_watch_retries_and_loses_nothing_when_it_is_killed_during_each_batch(self):
@@ -196,7 +196,7 @@ class Exec(ReadingTest):
         ring = self.filled(1)
 
         def keys():
-            return [row["key"] for row in json_rows(self.run_on_each_source(ring, "--json", "--exec", "cat")[1])]
+            return [row["key"] for row in json_rows(self.run_on_sources(ring, "--json", "--exec", "cat")[1])]
         self.run_ok("backup", ring.data, f"{ring.folder}/backup")
         ring.anel("send", "the same text").check_returncode()
         before = keys()

@@ -7,7 +7,7 @@ import pathlib
 import shutil
 
 from tests.support.process import TIMEOUT, main
-from tests.support.reading import (FORMATS, SingleNodeRing, ReadingTest, change, exported, json_rows, lines, numbered,
+from tests.support.reading import (FORMATS, ReadingTest, SingleNodeRing, change, exported, json_rows, lines, numbered,
                                    payload_of, run)
 
 
@@ -16,7 +16,7 @@ class Gaps(ReadingTest):
         """Readers stop before the sequences from `first` to `last`, and the way that they name leads to the `end`."""
         told = rf"sequences {first} to {last} cannot be read: {why}.*use --sequence {last + 1}\.\."
         for command in "read", "watch":
-            self.assert_fails(self.run_on_each_source(ring, "--raw", "--sequence", "1..", command=command), 1, told,
+            self.assert_fails(self.run_on_sources(ring, "--raw", "--sequence", "1..", command=command), 1, told,
                               numbered(1, first - 1))
         self.assert_reads(ring, ["--sequence", f"{last + 1}.."], numbered(last + 1, end))
 
@@ -59,11 +59,11 @@ class Gaps(ReadingTest):
             rest = numbered(1, 8) + numbered(11, 14)
             for options, shown in (([], rest), (["--sequence", "9.."], rest[8:]), (["--grep", "message"], rest),
                                    (["--grep", "message", "-n", 6], rest[-6:]), (["--grep", "message 8", "-A", 3], rest[7:9])):
-                self.assert_fails(self.run_on_each_source(ring, "--raw", *options), 1, told, shown)
-            self.assert_fails(self.run_on_each_source(ring, "--grep", "message", "-c"), 1, told, [b"12"])
+                self.assert_fails(self.run_on_sources(ring, "--raw", *options), 1, told, shown)
+            self.assert_fails(self.run_on_sources(ring, "--grep", "message", "-c"), 1, told, [b"12"])
             self.assert_reads(ring, ["--grep", "message", "-n", 4], rest[-4:])
             for command, *options in ("watch", "--sequence", "1.."), ("read", "--cursor", ":0:"):
-                self.assert_fails(self.run_on_each_source(ring, "--raw", *options, command=command), 1,
+                self.assert_fails(self.run_on_sources(ring, "--raw", *options, command=command), 1,
                                   told + r".*use --sequence 11\.\.", rest[:8])
             for options in ["--cursor-file", pathlib.Path(ring.folder, "cursor")], ["--reader", "careful"]:
                 self.assertEqual(run("read", ring.data, "--raw", *options)[:2], (1, lines(rest[:8])))
@@ -78,7 +78,7 @@ class Gaps(ReadingTest):
         ring.start()
         ring.write(numbered(1, 2))
         ring.rotate()
-        self.assert_fails(self.run_on_each_source(ring, "--raw"), 0, "skipped 11 bytes of output", numbered(1, 2))
+        self.assert_fails(self.run_on_sources(ring, "--raw"), 0, "skipped 11 bytes of output", numbered(1, 2))
         self.assert_fails(run("export", ring.data, ring.rows), 0, "left out: 11 bytes",
                           [b"output.000001.jsonl: 2 rows"])
 
@@ -92,12 +92,13 @@ class Gaps(ReadingTest):
         self.assert_gap(ring, 1, 12, 20, "output.000001.txt to output.000002.txt are not there")
         for place in (["--cursor", third["cursor"]], ["--until", third["time"]],
                       ["--until", third["time"], "-n", 1], ["--offset", 0], ["--offset", 30]):
-            self.assert_fails(self.run_on_each_source(ring, *place), 1, r"to 12 cannot be read.*--sequence 13\.\.")
+            self.assert_fails(self.run_on_sources(ring, *place), 1, r"to 12 cannot be read.*--sequence 13\.\.")
         for more in [], ["-n", 9], ["--grep", "message", "-B", 3]:
-            self.assert_fails(self.run_on_each_source(ring, "--raw", "--since", third["time"], *more), 1, "starts at sequence 13", numbered(13, 20))
+            self.assert_fails(self.run_on_sources(ring, "--raw", "--since", third["time"], *more), 1, "starts at sequence 13",
+                              numbered(13, 20))
         for options in [], ["-n", 100], ["--since", third["time"], "-n", 8], ["--cursor", cursor.read_text().strip()]:
             self.assert_reads(ring, options, numbered(13, 20))
-        self.assertEqual(self.run_on_each_source(ring, "--position")[1].split()[:2], [b"13", b"20"])
+        self.assertEqual(self.run_on_sources(ring, "--position")[1].split()[:2], [b"13", b"20"])
         self.assertIn("files were removed: sequences 1 to 12", run("export", ring.data, ring.rows)[2])
         self.assertEqual(list(map(payload_of, exported(ring.rows))), numbered(13, 18))
 
@@ -158,7 +159,7 @@ class Histories(ReadingTest):
 
     def assert_refused(self, ring, cursor, why):
         for command in "read", "watch":
-            self.assert_fails(self.run_on_each_source(ring, "--cursor", cursor, command=command), 1, f"{why}.*To continue")
+            self.assert_fails(self.run_on_sources(ring, "--cursor", cursor, command=command), 1, f"{why}.*To continue")
 
     def test_a_cursor_and_an_export_target_of_another_ledger_are_refused_though_the_messages_are_the_same(self):
         ring, other = self.filled(1), self.filled(2)
@@ -253,7 +254,7 @@ class Index(ReadingTest):
         backup = pathlib.Path(ring.folder, "backup")
         self.run_ok("backup", ring.data, backup)
         ring.index(2).unlink()
-        self.assert_fails(self.run_on_each_source(ring, "--raw"), 1, r"sequences 7 to 12 .*index/2.*--sequence 13\.\.",
+        self.assert_fails(self.run_on_sources(ring, "--raw"), 1, r"sequences 7 to 12 .*index/2.*--sequence 13\.\.",
                           numbered(1, 6))
         self.assert_verify_names(ring, ".anel/index/2 is damaged or missing")
         self.assertEqual(run("backup", ring.data, os.path.join(ring.folder, "second"))[0], 1)
@@ -283,7 +284,7 @@ class Index(ReadingTest):
         self.run_ok("repair", "--adopt", ring.data)
         ring.start()
         self.run_ok("verify", ring.data)
-        self.assert_fails(self.run_on_each_source(ring, "--raw"), 1, "sequences 1 to 6 .*adopt", numbered(7, 14))
+        self.assert_fails(self.run_on_sources(ring, "--raw"), 1, "sequences 1 to 6 .*adopt", numbered(7, 14))
         self.assert_reads(ring, ["--sequence", "7.."], numbered(7, 14))
 
 

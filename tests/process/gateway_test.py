@@ -16,7 +16,7 @@ import subprocess
 import time
 import unittest
 
-from tests.support.gateway import Gateway, read_response, make_certificate, request_bytes, rows_of
+from tests.support.gateway import Gateway, make_certificate, read_response, request_bytes, rows_of
 from tests.support.long_lines import MARK, joined_lines
 from tests.support.process import BINARIES, REPOSITORY, TIMEOUT, Ring, check_memory, end_session, main, wait_until
 from tests.support.reading import payload_of

@@ -13,10 +13,10 @@ import msgpack
 import zmq
 
 from tests.support.attackers import Attack, endless_request
-from tests.support.status_page import wait_picture
 from tests.support.load import read_output
 from tests.support.process import (BINARIES, REPOSITORY, TIMEOUT, TIMEOUT_MS, Dealer, Ring, check_timing, is_stopped, main,
                                    push_text, wait_until)
+from tests.support.status_page import wait_picture
 
 PAGES = [REPOSITORY / "docs" / f"{name}.md" for name in ("guides/MONITORING", "reference/alarms", "reference/metrics")]
 FEED_METRICS = ("connections", "waiting", "round", "answers_total", "bytes_total", "refused_total", "dropped_total")

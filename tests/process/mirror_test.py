@@ -10,7 +10,7 @@ import signal
 import subprocess
 
 from tests.support.process import ANELD, SEED, TIMEOUT, main, wait_until
-from tests.support.reading import SingleNodeRing, ReadingTest, change, numbered, run
+from tests.support.reading import ReadingTest, SingleNodeRing, change, numbered, run
 
 
 def texts(folder):

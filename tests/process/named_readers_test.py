@@ -12,7 +12,7 @@ import urllib.request
 
 from tests.support.library_readers import READERS, anel
 from tests.support.process import REPOSITORY, TIMEOUT, main, wait_until
-from tests.support.reading import ANEL, SingleNodeRing, ReadingTest, lines, numbered, run
+from tests.support.reading import ANEL, ReadingTest, SingleNodeRing, lines, numbered, run
 
 BIG = [b"x" * 40_000]
 
@@ -119,7 +119,7 @@ class NamedReaders(ReadingTest):
                          [("output.000001.txt", 1), ("output.000002.txt", 2)])
         self.assertEqual(self.run_ok(*prune, "--json"), trial)
         self.assertEqual(sorted(pathlib.Path(ring.data).glob("output.0*")), [ring.file(3)])
-        self.assert_fails(self.run_on_each_source(ring, "--sequence", 1), 1, "1 to 2 cannot be read.*retention")
+        self.assert_fails(self.run_on_sources(ring, "--sequence", 1), 1, "1 to 2 cannot be read.*retention")
         os.remove(ring.rows / "output.000003.jsonl")
         os.remove(ring.rows / "output.000002.jsonl")
         self.assertIn("create an empty file", run("export", ring.data, ring.rows)[2])

@@ -8,7 +8,7 @@ import random
 import urllib.parse
 
 from tests.support.process import SEED, TIMEOUT, main, wait_until
-from tests.support.reading import FORMATS, SingleNodeRing, ReadingTest, change, blocked_open, json_rows
+from tests.support.reading import FORMATS, ReadingTest, SingleNodeRing, blocked_open, change, json_rows
 
 ELSEWHERE = {"X-Forwarded-For": "192.0.2.1"}
 

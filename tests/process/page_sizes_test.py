@@ -3,7 +3,7 @@
 import os
 
 from tests.support.process import BINARIES, main
-from tests.support.reading import SingleNodeRing, ReadingTest, lines, numbered
+from tests.support.reading import ReadingTest, SingleNodeRing, lines, numbered
 
 
 class PageSizes(ReadingTest):

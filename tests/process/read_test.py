@@ -10,7 +10,7 @@ import tempfile
 
 from tests.support.load import read_output
 from tests.support.process import TIMEOUT, free_ports, main, wait_until
-from tests.support.reading import FORMATS, SingleNodeRing, ReadingTest, json_rows, lines, numbered, run
+from tests.support.reading import FORMATS, ReadingTest, SingleNodeRing, json_rows, lines, numbered, run
 
 
 def time_of(row):
@@ -33,7 +33,7 @@ class Options(ReadingTest):
 
     def test_without_options_read_prints_the_text_of_all_files(self):
         for ring in self.rings:
-            self.assertEqual(self.run_on_each_source(ring), (0, read_output(ring), ""))
+            self.assertEqual(self.run_on_sources(ring), (0, read_output(ring), ""))
 
     def test_a_sequence_or_a_range_selects_messages_inside_rounds_and_across_files(self):
         for text, first, last in (("1", 1, 1), ("6", 6, 6), ("14", 14, 14), ("4..13", 4, 13), ("12..", 12, 14),
@@ -43,12 +43,12 @@ class Options(ReadingTest):
 
     def test_a_sequence_that_does_not_exist_yet_is_an_error(self):
         for text, shown in ("15", []), ("13..20", numbered(13, 14)), ("17..", []):
-            self.assert_fails(self.run_on_each_source(self.classic, "--raw", "--sequence", text), 1,
+            self.assert_fails(self.run_on_sources(self.classic, "--raw", "--sequence", text), 1,
                               "ends at sequence 14", shown)
 
     def test_json_has_the_sequence_the_round_and_the_time_of_the_ring(self):
         for ring in self.rings:
-            rows = json_rows(self.run_on_each_source(ring, "--json")[1])
+            rows = json_rows(self.run_on_sources(ring, "--json")[1])
             self.assertEqual([(row["sequence"], row["node"], row["message"].encode()) for row in rows],
                              [(sequence, 0, text) for sequence, text in enumerate(numbered(1, 14), 1)])
             rounds = [(row["round"], time_of(row)) for row in rows]
@@ -102,7 +102,7 @@ class Options(ReadingTest):
             for offset, first in (0, 1), (eighth, 8), (eighth + 1, 9), (len(output), 15):
                 self.assert_reads(ring, ["--offset", offset], numbered(first, 14))
             for command in "read", "watch":
-                self.assert_fails(self.run_on_each_source(ring, "--offset", len(output) + 1, command=command), 2,
+                self.assert_fails(self.run_on_sources(ring, "--offset", len(output) + 1, command=command), 2,
                                   f"beyond the {len(output)} bytes")
 
     def test_a_leading_zero_does_not_make_a_number_octal(self):
@@ -112,10 +112,10 @@ class Options(ReadingTest):
 
     def test_a_cursor_continues_after_its_message(self):
         for ring in self.rings:
-            rows = json_rows(self.run_on_each_source(ring, "--json", "--show-cursor")[1])
+            rows = json_rows(self.run_on_sources(ring, "--json", "--show-cursor")[1])
             for sequence in 1, 6, 14:
                 self.assert_reads(ring, ["--cursor", rows[sequence - 1]["cursor"]], numbered(sequence + 1, 14))
-            self.assertEqual(json.loads(self.run_on_each_source(ring, "--position", "--json")[1]),
+            self.assertEqual(json.loads(self.run_on_sources(ring, "--position", "--json")[1]),
                              {"oldest_sequence": 1, "last_sequence": 14, "cursor": rows[-1]["cursor"]})
 
     def test_a_reader_with_a_cursor_does_not_end_where_the_feed_of_another_ring_ends(self):
@@ -132,7 +132,7 @@ class Options(ReadingTest):
                              lines(numbered(2, 14)))
 
     def test_the_client_filter_is_refused_if_the_format_has_no_sender(self):
-        self.assert_fails(self.run_on_each_source(self.classic, "--client", "writer"), 2, "classic.*jsonl")
+        self.assert_fails(self.run_on_sources(self.classic, "--client", "writer"), 2, "classic.*jsonl")
 
     def test_feed_addresses_have_the_same_syntax_as_node_addresses(self):
         port = int(self.classic.nodes[0].environment["ANEL_FEED_PORT"])

@@ -7,7 +7,7 @@ import random
 import anel
 import anel.aio
 from tests.support.process import SEED, TIMEOUT, main, wait_until
-from tests.support.reading import SingleNodeRing, ReadingTest, change, json_rows, lines, numbered, run
+from tests.support.reading import ReadingTest, SingleNodeRing, change, json_rows, lines, numbered, run
 from tests.support.relay import as_release_1_2, proxied_feed
 
 UNICODE = os.environ | {"LC_ALL": "C.UTF-8"}

@@ -8,7 +8,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 from tests.support.load import Load
 from tests.support.process import BINARIES, TIMEOUT, Ring, main, wait_until
-from tests.support.reading import ReadingTest, exported, blocked_open, lines, numbered, payload_of, run
+from tests.support.reading import ReadingTest, blocked_open, exported, lines, numbered, payload_of, run
 
 
 class RemovedFiles(ReadingTest):
@@ -106,7 +106,7 @@ class RemovedFiles(ReadingTest):
                     ring.start()
                     ring.write(numbered(end + 1, end := end + 2))
                     ring.rotate()
-                    code, _, said = self.run_on_each_source(ring, "--sequence", 6 * number)
+                    code, _, said = self.run_on_sources(ring, "--sequence", 6 * number)
                     self.assert_fails((code, b"", said), 1, f"{6 * number} cannot be read")
                 copy.write(text[-1:])
             self.assert_reads(ring, [], numbered(6 * number - 5, end))

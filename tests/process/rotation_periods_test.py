@@ -4,7 +4,7 @@ import glob
 import os
 import unittest
 
-from tests.support.process import BINARIES, Output, Ring, main, file_bytes, try_until, wait_until
+from tests.support.process import BINARIES, Output, Ring, file_bytes, main, try_until, wait_until
 
 
 def files(ring):

@@ -9,7 +9,7 @@ import signal
 import unittest
 
 from tests.support.load import Load, arm, check, read_output, verify
-from tests.support.process import BINARIES, FAST_FAILOVER, Output, Ring, is_stopped, main, file_bytes, push_text, wait_until
+from tests.support.process import BINARIES, FAST_FAILOVER, Output, Ring, file_bytes, is_stopped, main, push_text, wait_until
 from tests.support.readers import ANEL, ReaderProcess
 
 # Where a holder or whoever enters the new file may stand: before, in and behind everything that gives it its name.

@@ -33,7 +33,7 @@ class ByteForByte(RoundTrip):
                 self.run_ok("send", "--nodes", ring.addresses(), "--id", client_id.decode(errors="surrogateescape"), "x")
             rows = json_rows(self.run_ok("read", ring.data, "--json"))
             self.assertEqual((rows[0]["client"], rows[1]["client_base64"]), ('a "b\\', "/wo="))
-            self.assertEqual(json_rows(self.run_on_each_source(ring, "--json", "--client", "\udcff*")[1]), rows[1:])
+            self.assertEqual(json_rows(self.run_on_sources(ring, "--json", "--client", "\udcff*")[1]), rows[1:])
 
 
 if __name__ == "__main__":

@@ -16,7 +16,7 @@ import time
 from tests.support.harness import SEED, crc32c
 from tests.support.process import TIMEOUT, main, wait_until
 from tests.support.readers import ANEL
-from tests.support.reading import FORMATS, SingleNodeRing, ReadingTest, json_rows, lines, numbered, run
+from tests.support.reading import FORMATS, ReadingTest, SingleNodeRing, json_rows, lines, numbered, run
 from tests.support.relay import as_release_1_2, proxied_feed
 
 ASCII = os.environ | {"LC_ALL": "C"}
@@ -153,7 +153,8 @@ class Matches(Searching):
     def test_context_works_on_a_feed_and_in_a_watch(self):
         ring = self.filled(1)
         self.assert_reads(ring, ["--sequence", 6, "-C", 2], numbered(4, 8))
-        watches = [self.start("watch", where, "--from", "start", "--grep", "e 8", "-C", 1, "--count", 2, "--raw") for where in ring.sources()]
+        watches = [self.start("watch", where, "--from", "start", "--grep", "e 8", "-C", 1, "--count", 2, "--raw")
+                   for where in ring.sources()]
         for watch in watches:
             self.assertEqual(watch.stdout.readline() + watch.stdout.readline(), lines(numbered(7, 8)))
         ring.write([b"after", b"not shown", b"before", b"e 8"])
@@ -216,7 +217,8 @@ class Matches(Searching):
             self.assertEqual(self.run_ok(*search, "--reader", name), b"")
             self.assertEqual(cursor.read_text(), self.run_ok("read", ring.data, "--position").decode().split()[2] + "\n")
             self.assertRegex(self.run_ok("reader", "list", ring.data).decode(), f"{name} +9 +0")
-        watches = [self.start("watch", where, "--from", "start", "--grep", "user0005", "-w", "--json", "--count", 2) for where in ring.sources()]
+        watches = [self.start("watch", where, "--from", "start", "--grep", "user0005", "-w", "--json", "--count", 2)
+                   for where in ring.sources()]
         self.assertEqual([json.loads(watch.stdout.readline())["sequence"] for watch in watches], [5, 5])
         ring.write([b"user00055", b"user0005"])
         self.assertEqual([json.loads(watch.stdout.readline())["sequence"] for watch in watches], [11, 11])
@@ -225,7 +227,7 @@ class Matches(Searching):
 class Indexes(Searching):
     def test_damage_is_reported_if_and_only_if_the_search_has_to_read_it(self):
         def found(*options):
-            code, out, said = self.run_on_each_source(ring, "--json", *options)
+            code, out, said = self.run_on_sources(ring, "--json", *options)
             self.assertEqual(code, 0, said)
             return [row["sequence"] for row in json_rows(out)]
         ring = self.indexed()
@@ -235,13 +237,14 @@ class Indexes(Searching):
         self.assertEqual(found("--client", "sender/1", "--client", "sender/8", "-A", 1), [1, 2, 8, 9])
         self.assertEqual(found("--client", "sender/9"), [9])
         for options in (["--grep", "user0004", "-w"], ["--grep", "user0006"], ["--client", "sender/4"], ["--client", "*9"], ["-c"]):
-            self.assert_fails(self.run_on_each_source(ring, *options), 1, "sequence 4 cannot be read")
+            self.assert_fails(self.run_on_sources(ring, *options), 1, "sequence 4 cannot be read")
         self.assertEqual(found("--grep", "user000", "-n", 3), [7, 8, 9])
         self.assertEqual(found("--grep", "user0006", "-w", "--sequence", "4..6"), [6])  # the node has now cached this index
         os.truncate(archive(ring, 2), 1000)
-        self.assert_fails(self.run_on_each_source(ring, "--grep", "user0009", "-w", "--sequence", "4.."), 1, "sequences 4 to 6 cannot be read")
+        self.assert_fails(self.run_on_sources(ring, "--grep", "user0009", "-w", "--sequence", "4.."), 1,
+                          "sequences 4 to 6 cannot be read")
         archive(ring, 2).unlink()
-        self.assert_fails(self.run_on_each_source(ring, "--grep", "user0009", "-w"), 1, "output.000002.txt is not there")
+        self.assert_fails(self.run_on_sources(ring, "--grep", "user0009", "-w"), 1, "output.000002.txt is not there")
 
     def test_a_damaged_or_foreign_index_causes_a_full_scan_and_is_handled_by_verify_repair_and_nodes(self):
         ring = self.indexed()

@@ -53,7 +53,7 @@ class Heads(SigningTest):
     def test_an_auditor_can_check_a_backup_and_is_told_that_the_text_files_alone_are_not_enough(self):
         ring = self.filled(1)
         self.sign(ring.data)
-        copy = self.signer_folder / "copy"
+        copy = self.workdir / "copy"
         self.run_ok("backup", ring.data, copy)
         self.assert_passes(copy, vouched=[(1, 8)])
         shutil.rmtree(copy / ".anel")
@@ -61,21 +61,21 @@ class Heads(SigningTest):
         printed = run("verify", copy, "--heads", self.heads, "--public-key", self.public)[1]
         self.assertNotRegex(printed, b"NOT AS SIGNED|DIFFERS")
         self.assertRegex(printed, b"\nCOULD NOT BE CHECKED: [^\n]*\n$")
-        self.assert_fails(run("verify", self.signer_folder / "typo", "--heads", self.heads, "--public-key", self.public), 2, "typo")
+        self.assert_fails(run("verify", self.workdir / "typo", "--heads", self.heads, "--public-key", self.public), 2, "typo")
 
     def test_a_backup_without_the_secrets_of_the_ring_passes_an_audit_but_is_not_restored(self):
         ring = self.filled(0)
         self.sign(ring.data, "--unnamed")
         ring.stop()
-        self.run_ok("key", "new", "orders", ring.data, "--out", self.signer_folder / "orders.key_secret")
+        self.run_ok("key", "new", "orders", ring.data, "--out", self.workdir / "orders.key_secret")
         pathlib.Path(ring.data, ".anel/page.token").write_text("a token\n")
         for name in "server.key_secret", "page.token", "clients/orders.key":
-            copy = self.signer_folder / os.path.basename(name)
+            copy = self.workdir / os.path.basename(name)
             self.run_ok("backup", ring.data, copy)
             (copy / ".anel" / name).unlink()
             self.assertEqual(self.audit(copy)[:2], (1 if name.startswith("clients") else 0, {"vouched": [(1, 2)]}))
             self.assertEqual(run("verify", copy)[0], 1)
-            self.assertIn(f"{name} is missing", run("restore", copy, self.signer_folder / "restored")[2])
+            self.assertIn(f"{name} is missing", run("restore", copy, self.workdir / "restored")[2])
 
     def test_a_consistency_proof_needs_only_some_of_the_files_since_the_older_head(self):
         ring = self.filled(5)
@@ -88,11 +88,11 @@ class Heads(SigningTest):
     def test_conflicting_roots_fail_the_audit_after_their_messages_are_gone_and_a_head_without_messages_is_reported(self):
         ring = self.filled(0)
         self.sign(ring.data, "--unnamed")
-        self.run_ok("backup", ring.data, self.signer_folder / "old")
-        shutil.copytree(self.heads, self.signer_folder / "other")
+        self.run_ok("backup", ring.data, self.workdir / "old")
+        shutil.copytree(self.heads, self.workdir / "other")
         ring.write([b"pay 100"])
-        self.sign(ring.data, "--unnamed", heads=self.signer_folder / "other")
-        ring.restore(self.signer_folder / "old")
+        self.sign(ring.data, "--unnamed", heads=self.workdir / "other")
+        ring.restore(self.workdir / "old")
         ring.write([b"pay 900"])
         self.sign(ring.data, "--unnamed")
         shutil.copy(self.heads / "checkpoint", self.heads / "held 900")
@@ -103,18 +103,18 @@ class Heads(SigningTest):
         ring.file(1).unlink()
         self.assertRegex(self.run_ok("verify", ring.data, "--heads", self.heads, "--public-key", self.public),
                          rb"as signed: sequence 5\n.*\n.*classic.*\nnot checked, because its messages were deleted: .*/held 900\nclean")
-        shutil.copy(self.signer_folder / "other" / "checkpoint", self.heads / "held 100")
+        shutil.copy(self.workdir / "other" / "checkpoint", self.heads / "held 100")
         self.assert_caught(ring.data, "different roots for the same 3 messages")
 
     def test_a_fork_has_no_proof_from_a_saved_head_and_fails_the_audit_after_its_messages_are_gone(self):
         ring = self.filled(0)
         self.sign(ring.data, "--unnamed")
-        self.run_ok("backup", ring.data, self.signer_folder / "old")
-        shutil.copytree(self.heads, self.signer_folder / "true")
+        self.run_ok("backup", ring.data, self.workdir / "old")
+        shutil.copytree(self.heads, self.workdir / "true")
         ring.write([b"pay 100", b"fourth"])
-        self.sign(ring.data, "--unnamed", heads=self.signer_folder / "true")
-        held, second = self.signer_folder / "true" / "checkpoint", shutil.copy(self.heads / "checkpoint", self.signer_folder / "second")
-        ring.restore(self.signer_folder / "old")
+        self.sign(ring.data, "--unnamed", heads=self.workdir / "true")
+        held, second = self.workdir / "true" / "checkpoint", shutil.copy(self.heads / "checkpoint", self.workdir / "second")
+        ring.restore(self.workdir / "old")
         ring.write([b"pay 900", b"fourth", b"fifth", b"sixth"])
         ring.rotate()
         ring.write([b"seventh"])
@@ -136,10 +136,10 @@ class Heads(SigningTest):
     def test_two_forks_fail_the_audit_through_a_subtree_that_their_frontiers_share(self):
         ring = self.filled(0)
         self.sign(ring.data, "--unnamed")
-        self.run_ok("backup", ring.data, self.signer_folder / "old")
-        true = shutil.copytree(self.heads, self.signer_folder / "true")
+        self.run_ok("backup", ring.data, self.workdir / "old")
+        true = shutil.copytree(self.heads, self.workdir / "true")
         for heads, messages in (true, [b"pay 100", b"4", b"5"]), (self.heads, [b"pay 900", b"4", b"5", b"6"]):
-            ring.restore(self.signer_folder / "old")
+            ring.restore(self.workdir / "old")
             ring.write(messages)
             ring.rotate()
             ring.write([b"last"])
@@ -161,11 +161,11 @@ class Heads(SigningTest):
         self.assert_fails(run("prove", 4, ring.data, "--heads", self.heads), 1, "never signed.*begins with 5")
         self.assert_fails(run(*self.signing(ring.data), "--first", 1), 2, "begins with 5")
         ring.file(1).unlink()
-        self.assertEqual(json.loads(self.sign(ring.feed(0), "--json", heads=self.signer_folder / "late"))["first_sequence"], 7)
+        self.assertEqual(json.loads(self.sign(ring.feed(0), "--json", heads=self.workdir / "late"))["first_sequence"], 7)
 
     def test_a_signer_tails_across_kills_and_its_cursor_retains_unsigned_messages(self):
         ring = self.filled(0)
-        copies = self.signer_folder / "copies"
+        copies = self.workdir / "copies"
         copies.mkdir()
         for turn, where in enumerate(2 * ring.sources()):
             signer = self.start(*self.signing(where), "--interval-ms", 0)
@@ -207,14 +207,14 @@ class Heads(SigningTest):
 
     def test_a_signer_continues_after_an_adoption_but_not_after_a_restore_that_lacks_what_it_has_signed(self):
         ring = self.filled(1)
-        self.run_ok("backup", ring.data, self.signer_folder / "old")
+        self.run_ok("backup", ring.data, self.workdir / "old")
         ring.write(numbered(9, 10))
         signer = self.start(*self.signing(ring.feed(0)), "--interval-ms", 0)
         wait_until(lambda: self.signed() == 10, "all is signed")
-        self.run_ok("backup", ring.data, self.signer_folder / "whole")
+        self.run_ok("backup", ring.data, self.workdir / "whole")
 
         def restore(name):
-            ring.restore(self.signer_folder / name)
+            ring.restore(self.workdir / name)
         restore("whole")
         ring.write(numbered(11, 12))
         wait_until(lambda: self.signed() == 12 or signer.poll(), "the signer goes on")
@@ -226,23 +226,23 @@ class Heads(SigningTest):
         self.assert_fails(run(*self.signing(ring.data)), 1, "restored.*start a new tree in a different --heads folder")
         self.assertEqual((self.heads / "checkpoint").read_bytes(), newest)
         self.assertEqual(self.assert_caught(ring.data, "sequences 7 to 12")["vouched"], [(1, 6)])
-        self.sign(ring.data, heads=self.signer_folder / "new")
-        self.assert_passes(ring.data, self.signer_folder / "new", vouched=[(1, 14)])
-        self.assertNotEqual(head_in(self.signer_folder / "new" / "checkpoint")[0], head_in(self.heads / "checkpoint")[0])
+        self.sign(ring.data, heads=self.workdir / "new")
+        self.assert_passes(ring.data, self.workdir / "new", vouched=[(1, 14)])
+        self.assertNotEqual(head_in(self.workdir / "new" / "checkpoint")[0], head_in(self.heads / "checkpoint")[0])
 
     def test_wrong_usage_gets_a_one_line_error_and_no_key_is_replaced_or_shown(self):
         secret = self.secret.read_text()
         self.assertEqual(os.stat(self.secret).st_mode & 0o777, 0o600)
-        self.assertEqual((self.signer_folder / "signing.key.pub").read_text(), self.public + "\n")
+        self.assertEqual((self.workdir / "signing.key.pub").read_text(), self.public + "\n")
         for words, why in ((["sign", "--new-key", "a", "--signing-key", self.secret], "already exists"),
                            (["sign", "--new-key", "a b", "--signing-key", self.heads], "allowed: .*other than spaces"),
-                           (["sign", self.signer_folder, "--signing-key", self.secret], "--heads is required"),
-                           (["sign", self.signer_folder, "--signing-key", f"{self.secret}.pub", "--heads", self.heads], "not a signing key"),
-                           ([*self.signing(self.signer_folder), "--until-end"], "no ledger"),
-                           (["prove", 1, self.signer_folder, "--heads", self.signer_folder / "nothing"], "nothing: No such file"),
-                           (["verify", self.signer_folder, "--heads", self.heads], "--public-key"),
-                           (["verify", self.signer_folder, "--public-key", self.public], "needs --heads or --proof"),
-                           (["verify", self.signer_folder, "--heads", self.heads, "--public-key", ""], "--public-key"),
+                           (["sign", self.workdir, "--signing-key", self.secret], "--heads is required"),
+                           (["sign", self.workdir, "--signing-key", f"{self.secret}.pub", "--heads", self.heads], "not a signing key"),
+                           ([*self.signing(self.workdir), "--until-end"], "no ledger"),
+                           (["prove", 1, self.workdir, "--heads", self.workdir / "nothing"], "nothing: No such file"),
+                           (["verify", self.workdir, "--heads", self.heads], "--public-key"),
+                           (["verify", self.workdir, "--public-key", self.public], "needs --heads or --proof"),
+                           (["verify", self.workdir, "--heads", self.heads, "--public-key", ""], "--public-key"),
                            (["verify", "--proof", "-", "--public-key", secret.strip()], "--public-key: it is neither a key")):
             result = run(*words)
             self.assert_fails(result, 2, why)

@@ -4,8 +4,8 @@ import unittest
 from concurrent.futures import ThreadPoolExecutor
 
 import anel
-from tests.support.slow_link import slow_link
 from tests.support.process import BINARIES, TIMEOUT, Ring, free_ports, main, wait_until
+from tests.support.slow_link import slow_link
 
 ROUND_TRIP = 1.0
 

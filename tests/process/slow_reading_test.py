@@ -7,7 +7,7 @@ import time
 
 from tests.support.load import arm, read_output
 from tests.support.process import BINARIES, TIMEOUT, Ring, is_stopped, main, wait_until
-from tests.support.reading import SingleNodeRing, ReadingTest, blocked_open
+from tests.support.reading import ReadingTest, SingleNodeRing, blocked_open
 
 LONG_WORK_S = 2.5
 

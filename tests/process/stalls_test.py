@@ -10,8 +10,9 @@ import unittest
 
 from tests.support.gateway import Gateway
 from tests.support.load import Load
-from tests.support.process import BINARIES, FAST_FAILOVER, TIMEOUT, Dealer, Ring, is_stopped, main, file_bytes, push_text, wait_until
-from tests.support.reading import SingleNodeRing, ReadingTest, run
+from tests.support.process import (BINARIES, FAST_FAILOVER, TIMEOUT, Dealer, Ring, file_bytes, is_stopped, main, push_text,
+                                   wait_until)
+from tests.support.reading import ReadingTest, SingleNodeRing, run
 from tests.support.slow_disk import FOREVER, SlowDisk
 from tests.support.watched_process import Watched
 

@@ -179,7 +179,7 @@ class Tampering(SigningTest):
 
     def test_a_ledger_that_a_ring_has_rewritten_with_other_messages_is_detected(self):
         ring = self.filled(1)
-        self.run_ok("backup", ring.data, self.signer_folder / "backup")
+        self.run_ok("backup", ring.data, self.workdir / "backup")
         true = numbered(9, 14)
         ring.write(true)
         self.sign(ring.data, "--unnamed")
@@ -187,7 +187,7 @@ class Tampering(SigningTest):
                             (true[:2] + [b"inserted"] + true[2:], "changed, removed or inserted"),
                             (true[::-1], "changed, removed or inserted"),
                             (true[:-1], "truncated: the ledger ends at sequence 13, but is signed up to 14")):
-            ring.restore(self.signer_folder / "backup")
+            ring.restore(self.workdir / "backup")
             ring.write(forged)
             ranges = self.assert_only_heads_find(ring, why)
             self.assertEqual((ranges["vouched"], ranges["differing"]), ([(1, 6)], [(7, 14)]))
@@ -220,19 +220,19 @@ class Tampering(SigningTest):
     def test_an_audit_of_a_forged_backup_fails_and_suggests_no_repair_on_any_machine(self):
         ring = self.filled(0)
         self.sign(ring.data, "--unnamed")
-        (self.signer_folder / "boot").write_text(f"{uuid.uuid4()}\n", encoding="ascii")
+        (self.workdir / "boot").write_text(f"{uuid.uuid4()}\n", encoding="ascii")
         elsewhere = ["unshare", "-rm", "sh", "-c", 'mount --bind boot /proc/sys/kernel/random/boot_id && exec "$@"', "-"]
-        machines = [[], elsewhere] if subprocess.run([*elsewhere, "true"], cwd=self.signer_folder, check=False).returncode == 0 else [[]]
+        machines = [[], elsewhere] if subprocess.run([*elsewhere, "true"], cwd=self.workdir, check=False).returncode == 0 else [[]]
         heads = ["--heads", self.heads, "--public-key", self.public]
         edits = {"changed": (lambda text: text.replace(b"message 2", b"pay 90000"), [heads, []]),
                  "cut": (lambda text: text[:-70], [heads]),
                  "inserted": (lambda text: FORGED + text, [heads, []])}
         for name, (edit, audits) in edits.items():
-            self.run_ok("backup", ring.data, self.signer_folder / name)
-            output = self.signer_folder / name / "output.txt"
+            self.run_ok("backup", ring.data, self.workdir / name)
+            output = self.workdir / name / "output.txt"
             output.write_bytes(edit(output.read_bytes()))
             for machine, options in itertools.product(machines, audits):
-                done = subprocess.run([*machine, ANEL, "verify", name, *options], cwd=self.signer_folder, text=True, timeout=TIMEOUT,
+                done = subprocess.run([*machine, ANEL, "verify", name, *options], cwd=self.workdir, text=True, timeout=TIMEOUT,
                                       stdout=subprocess.PIPE, stderr=subprocess.STDOUT, check=False)
                 self.assertEqual(done.returncode, 1, done.stdout)
                 self.assertIn("keep this folder unchanged", done.stdout)
@@ -242,7 +242,7 @@ class Tampering(SigningTest):
     def test_a_loss_that_repair_has_accepted_and_a_missing_file_or_index_are_detected(self):
         ring = self.signed_ring()
         for path in ring.file(2), ring.index(2):
-            aside = shutil.move(path, self.signer_folder)
+            aside = shutil.move(path, self.workdir)
             self.assertEqual(self.assert_caught(ring.data, "sequences 7 to 12"),
                              {"vouched": [(1, 6), (13, 14)], "differing": [(7, 12)]})
             shutil.move(aside, path)
@@ -267,7 +267,7 @@ class Tampering(SigningTest):
 
     def test_removed_replaced_or_re_signed_heads_do_not_hide_a_change(self):
         ring = self.signed_ring()
-        held = shutil.copy(self.heads / "checkpoint", self.signer_folder / "held")
+        held = shutil.copy(self.heads / "checkpoint", self.workdir / "held")
         change(ring.file(1), b"message 3", b"pay 90000")
         fix_checksums(ring)
         self.assert_caught(ring.data, "sequences 1 to 14: a message was changed", held)
@@ -284,7 +284,7 @@ class Tampering(SigningTest):
         self.assert_caught(ring.data, "heads of two trees")
 
         shutil.rmtree(self.heads)
-        self.secret = self.signer_folder / "editor.key"
+        self.secret = self.workdir / "editor.key"
         self.run_ok("sign", "--new-key", "example.com/orders", "--signing-key", self.secret)
         self.sign(ring.data, "--unnamed")
         self.assert_caught(ring.data, "it is not signed with this key")

@@ -17,7 +17,7 @@ import urllib.request
 import zmq
 
 from tests.support.harness import anel_commands
-from tests.support.process import (BINARIES, TIMEOUT, TIMEOUT_MS, Output, Ring, free_ports, free_port_ranges, main,
+from tests.support.process import (BINARIES, TIMEOUT, TIMEOUT_MS, Output, Ring, free_port_ranges, free_ports, main,
                                    output_bytes, push_text, unittest, wait_until)
 
 ANEL = os.path.join(BINARIES, "anel")

@@ -9,7 +9,7 @@ import uuid
 
 from tests.support.process import TIMEOUT, enter_namespaces, main, skip_file, wait_until
 from tests.support.readers import ANEL
-from tests.support.reading import SingleNodeRing, ReadingTest, lines, numbered
+from tests.support.reading import ReadingTest, SingleNodeRing, lines, numbered
 
 
 class Share(ReadingTest):

@@ -158,7 +158,7 @@ class ReadingTest(unittest.TestCase):
         process = self.enterContext(Watched([ANEL, *map(str, words)], **pipes | options))
         return process if "--exec" in words else process.may_exit(0)
 
-    def run_on_each_source(self, ring, *options, command="read"):
+    def run_on_sources(self, ring, *options, command="read"):
         """Runs the command on both the data folder and the feed, checks that the results are equal, and returns the result."""
         first, *others = [run(command, where, *options) for where in ring.sources()]
         for other in others:
@@ -166,7 +166,7 @@ class ReadingTest(unittest.TestCase):
         return first
 
     def assert_reads(self, ring, options, messages, command="read"):
-        self.assertEqual(self.run_on_each_source(ring, "--raw", *options, command=command), (0, lines(messages), ""), options)
+        self.assertEqual(self.run_on_sources(ring, "--raw", *options, command=command), (0, lines(messages), ""), options)
 
     def assert_fails(self, result, code, pattern, messages=()):
         """Checks that the command printed these messages and then failed with a one-line error."""

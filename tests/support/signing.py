@@ -30,8 +30,8 @@ def head_in(path):
 
 class SigningTest(ReadingTest):
     def setUp(self):
-        self.signer_folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="anel-signer-")))
-        self.heads, self.secret = self.signer_folder / "heads", self.signer_folder / "signing.key"
+        self.workdir = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="anel-signer-")))
+        self.heads, self.secret = self.workdir / "heads", self.workdir / "signing.key"
         self.public = self.run_ok("sign", "--new-key", "example.com/orders", "--signing-key", self.secret).decode().strip()
 
     def signing(self, where, heads=None):

@@ -6,8 +6,8 @@ import pathlib
 import subprocess
 import unittest
 
-from tests.nats.cluster import NatsRing, find_server
 from tests.integration.compatibility.users import Users
+from tests.nats.cluster import NatsRing, find_server
 from tests.support.process import BINARIES, FAST_FAILOVER, TIMEOUT, Ring, main, wait_until
 
 PREVIOUS = os.environ["ANEL_PREVIOUS"]

@@ -5,9 +5,9 @@ import os
 import sys
 import unittest
 
-from tests.nats.cluster import NatsRing, find_server
 from tests.integration.compatibility.users import Users
-from tests.support.process import BINARIES, FAST_FAILOVER, TIMEOUT, Ring, main, file_bytes, push_text, wait_until
+from tests.nats.cluster import NatsRing, find_server
+from tests.support.process import BINARIES, FAST_FAILOVER, TIMEOUT, Ring, file_bytes, main, push_text, wait_until
 
 TODAY, LATER = (os.path.join(BINARIES, name) for name in ("aneld", "later_aneld"))
 

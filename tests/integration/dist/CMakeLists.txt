@@ -1,4 +1,4 @@
-# What `./dev dist` makes. CTest runs dist.make before any of the others.
+# Tests of the artefacts that `./dev dist` builds. CTest runs dist.make before the others.
 if(ANEL_SANITIZE)
   return()
 endif()

@@ -8,9 +8,9 @@ import tempfile
 import threading
 import unittest
 
+from tests.integration.dist.artefacts import artefact, extract, extract_programs
 from tests.nats.cluster import find_server
 from tests.nats.credentials import certificate
-from tests.integration.dist.artefacts import artefact, extract, extract_programs
 from tests.support.harness import REPOSITORY, enter_namespaces, wait_until
 from tests.verification.kernels.guest import Guest, unpack_kernel
 

@@ -1,4 +1,4 @@
-# The commands, tables, pictures and links of the pages. The commands use the default ports, as people do.
+# Tests of the commands, tables, pictures and links in the docs. The commands use the default ports, as a user would.
 anel_test(readme LOCK default_ports)
 anel_test(explained TIER full LOCK default_ports)
 anel_test(pictures NEEDS simulate)

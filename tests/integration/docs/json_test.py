@@ -10,7 +10,7 @@ import signal
 import subprocess
 import unittest
 
-from tests.integration.docs.common import BINARIES, REPOSITORY, TIMEOUT, free_ports, free_port_ranges, wait_until
+from tests.integration.docs.common import BINARIES, REPOSITORY, TIMEOUT, free_port_ranges, free_ports, wait_until
 from tests.support.ring import Ring, output_bytes  # after common, which says where it is
 
 PAGE = (REPOSITORY / "docs" / "reference" / "JSON.md").read_text(encoding="utf-8")

@@ -17,7 +17,7 @@ import unittest
 from tests.integration.docs import guide_runner
 from tests.integration.docs.recipes_test import Recipe
 from tests.process.forward_test import Receiver
-from tests.support.gateway import Gateway, read_response, make_certificate, request_bytes, rows_of
+from tests.support.gateway import Gateway, make_certificate, read_response, request_bytes, rows_of
 from tests.support.harness import TIMEOUT, wait_until
 from tests.support.kubernetes import from_debian
 from tests.support.process import free_ports

@@ -1,5 +1,5 @@
-# What `cmake --install` gives to others: a client outside of the tree is built against it, in both ways that it can be
-# found, and speaks to a real ring; man pages and completions have all that --help has; pip installs the Python package.
+# Tests of the installed files: an external client builds against the library with both CMake and pkg-config, the man pages
+# and completions match --help, and pip installs the Python package.
 anel_test(client TIER full COMPILES PACKAGES make libsqlite3-dev)
 anel_test(manual TIER full PACKAGES man-db zsh)
 anel_test(python TIER full PACKAGES python3-pip python3-setuptools)

@@ -1,4 +1,4 @@
-# The client protocol from Python, against a real ring.
+# Tests of the client protocol, from Python against a real ring.
 foreach(name protocol encodings envelopes)
   anel_test(${name})
 endforeach()

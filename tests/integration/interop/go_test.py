@@ -37,13 +37,13 @@ class Go(SigningTest):
         leaves = [leaf.decode() for leaf in leaves_of(self.run_ok("read", ring.data))][first - 1:]
         files = [self.head_file(6), self.head_file(12), self.heads / "checkpoint"]
         for sequence in range(first, 20):
-            files.append(self.signer_folder / f"{sequence}.tlog-proof")
+            files.append(self.workdir / f"{sequence}.tlog-proof")
             files[-1].write_bytes(self.run_ok("prove", sequence, ring.data, "--heads", self.heads))
         pairs = [(old, last - first + 1, head) for last, head in zip((6, 12, 19), files) for old in range(1, last - first + 2)]
         for old, size, head in pairs:
-            files.append(self.signer_folder / f"{old} to {size}")
+            files.append(self.workdir / f"{old} to {size}")
             files[-1].write_bytes(self.run_ok("prove", "--from", old, "--to", head, ring.feed(0), "--heads", self.heads))
-        listed = self.signer_folder / "leaves.json"
+        listed = self.workdir / "leaves.json"
         listed.write_text(json.dumps(leaves))
         done = self.go(self.public, listed, *files)
         self.assertEqual(done.stdout.splitlines(), [f"head {last - first + 1}" for last in (6, 12, 19)] +

@@ -7,7 +7,7 @@ import pathlib
 import shutil
 
 from tests.support.process import main, skip_file, wait_until
-from tests.support.reading import SingleNodeRing, ReadingTest, blocked_open, json_rows
+from tests.support.reading import ReadingTest, SingleNodeRing, blocked_open, json_rows
 
 if not shutil.which("chromium") or not importlib.util.find_spec("websocket"):
     skip_file("chromium or python3-websocket is not installed")

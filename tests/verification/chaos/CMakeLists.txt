@@ -1,4 +1,4 @@
-# Real nodes and clients under faults from a seed, and the judge of such runs; real nodes in network namespaces.
+# Chaos tests, which inject random faults into real nodes and clients, and the tests of their checkers.
 set(chaos ${python} ${CMAKE_CURRENT_SOURCE_DIR}/chaos.py)
 anel_test(judge)
 anel_test(history)

@@ -14,8 +14,8 @@ import subprocess
 from tests.support.process import FAST_FAILOVER, is_stopped, output_bytes, wait_until
 from tests.support.ring import Node
 from tests.verification.chaos.history import Advised, Beside, Ended, Seen, Swapped, judge, rows_of
-from tests.verification.chaos.snapshot import empty
 from tests.verification.chaos.observers import CursorReader, FeedReader, Library, PlainText, Resuming
+from tests.verification.chaos.snapshot import empty
 
 
 def settings_for(seed):

@@ -19,11 +19,11 @@ from tests.support.status_judge import StatusJudge
 from tests.verification.chaos.clients import AckTimes, TextClient, WireClient
 from tests.verification.chaos.containers import ContainerRing
 from tests.verification.chaos.faults import Faults
-from tests.verification.chaos.tailer import Follower
 from tests.verification.chaos.judge import Judge
 from tests.verification.chaos.operator_test import run as run_operator
 from tests.verification.chaos.plan import CONTAINERS, NODES, PROCESSES, Plan
 from tests.verification.chaos.senders import Sender
+from tests.verification.chaos.tailer import Follower
 
 # Small pieces, so that rotations, checkpoints and trimming happen all the time.
 SETTINGS = FAST_FAILOVER | {"ANEL_SEGMENT_BYTES": "262144", "ANEL_LINGER_MS": "0"}

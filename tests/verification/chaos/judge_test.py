@@ -6,9 +6,9 @@ import tempfile
 import types
 import unittest
 
-from tests.verification.chaos.tailer import Follower
 from tests.verification.chaos.judge import Judge
 from tests.verification.chaos.payloads import payload, timestamp
+from tests.verification.chaos.tailer import Follower
 
 SEPARATOR = b"#" * 56 + b"\n"
 ESCAPES = {0x0a: b"\\n", 0x0d: b"\\r", 0x09: b"\\t", 0x5c: b"\\\\"}

@@ -3,8 +3,8 @@ combination, and ANEL_SEED the seed. Select combinations with `-k btrfs`, `-k De
 
 import unittest
 
-from tests.verification.kernels.power_cuts import CutsTest
 from tests.verification.kernels.machine import install_qemu, print_table
+from tests.verification.kernels.power_cuts import CutsTest
 
 
 def setUpModule():

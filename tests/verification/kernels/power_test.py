@@ -3,9 +3,9 @@
 import unittest
 
 from tests.verification.kernels import judge
-from tests.verification.kernels.power_cuts import CutsTest
 from tests.verification.kernels.disk import Cut
 from tests.verification.kernels.machine import install_qemu, own_release, print_table
+from tests.verification.kernels.power_cuts import CutsTest
 
 
 def setUpModule():

@@ -1,4 +1,4 @@
-# Rules of the repository that a program can check.
+# Automated checks of the repository's conventions.
 anel_test(layering TIER full)
 anel_test(build TIER full COMPILES)
 anel_test(dev)
