@@ -1,11 +1,11 @@
-// Injects faults at the ledger's named fail points (ring/os/fail_points.hpp). This code is linked into the tests
-// and into the test node `failing_aneld`, but not into the production binaries.
+// Makes something happen at the named points of the ledger (ring/os/fail_points.hpp). Linked into the tests
+// and into `failing_aneld`, a node for tests, and not into what people run.
 //
-// ANEL_FAIL_POINTS="name=action[@N][,...]": triggers the N-th time that the point is reached (default 1)
-//   stop           the process sends itself SIGSTOP, once
-//   exit           the process exits immediately with code 77, as if it had crashed
+// ANEL_FAIL_POINTS="name=action[@N][,...]": at the N-th time the point is passed (default 1)
+//   stop           SIGSTOP to itself, once
+//   exit           ends at once with code 77, as a crash would, once
 //   error:NAME     the system call there fails with ENOSPC, EIO, EDQUOT or EROFS, from then on
-//   short          the write there is split into two short writes, from then on
+//   short          the write there is done in two pieces, from then on
 //
 // Points, in the order a round passes them:
 //   record.reserve output.reserve record.write record.written | decide.before decide.after |
@@ -31,7 +31,7 @@
 
 namespace anel::fail_points {
 
-/// Replaces the armed points with those in `text`, which may be empty. An invalid entry gives `bad_configuration`.
+/// Replaces everything armed by what `text` says; an empty text disarms. `bad_configuration` names the bad entry.
 [[nodiscard]] Result<void> arm(std::string_view text);
 
 }  // namespace anel::fail_points
