@@ -10,6 +10,7 @@ import re
 import shlex
 import shutil
 import subprocess
+import sys
 import unittest
 
 from tests.integration.docs.common import REPOSITORY, TIMEOUT, wait_until
@@ -46,7 +47,6 @@ int main() {
 """
 PYTHON = """
 import logging, logging.handlers, sys
-import sys
 logging.basicConfig(level="INFO", handlers=[logging.handlers.%s])
 for line in sys.stdin:
     logging.info(line.strip())
