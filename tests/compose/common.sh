@@ -1,5 +1,6 @@
 # shellcheck shell=bash
-# Sourced by the tests of the compose files: an image of this tree's programs, projects of our own, and their end.
+# Helpers for the Compose tests. They build an image from this tree, start isolated Compose projects, and clean up
+# afterwards.
 #
 # Sets $stage (a folder, removed at the end), $project, and the variables of the compose files, so that several tests
 # fit on one machine: no fixed ports, a user that nobody is.
@@ -163,7 +164,7 @@ load_image() {
     [ -z "$own" ] || docker tag "$own" localhost/anel:local
 }
 
-# build_image FOLDER_OF_PROGRAMS | --from-sources: the stage, an engine, and the image; that of $ANEL_IMAGE_FILE if it is set.
+# build_image FOLDER_OF_PROGRAMS | --from-sources: the stage, a Docker engine, and the image; that of $ANEL_IMAGE_FILE if it is set.
 build_image() {
     local version compose_limit=1800 # compilers take their time on a busy machine
     stage_clone "$1"

@@ -1,12 +1,12 @@
 #!/usr/bin/env bash
-# The demo in containers, from `up` to `up` again: healthy nodes, a right output.txt with the right owner, a stop
-# within seconds with exit code 0, and a file that is continued.
+# Starts, stops and restarts the Compose demo. The nodes must become healthy, write a correct output.txt with the right
+# owner, stop within seconds with exit code 0, and append to the same file after the restart.
 #
 #   demo_test.sh BIN_DIR               the programs of BIN_DIR put into the image (target `prebuilt`)
 #   demo_test.sh --from-sources        the image as people build it (target `runtime`)
 #   demo_test.sh BIN_DIR --chaos ARGS  chaos alone, with these arguments of tests/verification/chaos/chaos.py
 #
-# Exit code 77: no engine answers and we may not start one. Takes down whatever it started, and only that.
+# Exit code 77: no Docker engine answers and we may not start one. Takes down whatever it started, and only that.
 set -euo pipefail
 
 [ $# -eq 1 ] || [ "${2:-}" = --chaos ] || { echo "usage: demo_test.sh BIN_DIR [--chaos ARGS] | --from-sources" >&2; exit 2; }

@@ -1,4 +1,4 @@
-"""`anel doctor`: what it says before a node is started, beside a ring that runs, and when something is in the way."""
+"""Tests the output of `anel doctor` before a node starts, next to a running ring, and when something prevents a start."""
 
 import json
 import os
@@ -45,7 +45,7 @@ class Doctor(unittest.TestCase):
             self.assertNotIn("secret", told)
             self.assertIn(f"nats://***@{server}/orders", told)
 
-    def test_doctor_finds_all_well_before_the_first_start_and_leaves_no_file(self):
+    def test_doctor_passes_before_the_first_start_and_leaves_no_file_behind(self):
         code, found, told = self.ask()
         for what in ("space", "file system", "ledger", "client port", "cluster port"):
             self.assert_finding(found[what], "ok")

@@ -1,16 +1,16 @@
-"""`anel export`: rotated files of the output become rows, while it tails, however often it is killed."""
+"""`anel export` converts rotated files to rows while tailing the ledger, however often it is killed."""
 
 import json
 import os
 
 from tests.support.process import TIMEOUT, main, wait_until
-from tests.support.reading import FORMATS, KnownRing, ReadingTest, exported, held_at_open, json_rows, run
+from tests.support.reading import FORMATS, ReadingTest, SingleNodeRing, blocked_open, exported, json_rows, run
 
 
 class Export(ReadingTest):
-    def test_csv_and_json_have_the_rows_of_read_and_what_is_there_stays(self):
+    def test_csv_and_json_rows_match_anel_read_and_existing_files_are_kept(self):
         for output_format in FORMATS:
-            ring = self.enterContext(KnownRing(output_format))
+            ring = self.enterContext(SingleNodeRing(output_format))
             messages = ["plain", 'a "quoted", one', "ação", "two\nlines"]
             ring.write([message.encode() for message in messages])
             ring.rotate()
@@ -20,28 +20,28 @@ class Export(ReadingTest):
             self.assertEqual(run(*export), (0, b"", ""), "they stay")
             rows = exported(ring.rows)
             self.assertEqual([row["message"] for row in rows], messages)
-            self.assertEqual(rows, json_rows(self.must("read", ring.data, "--json")))
+            self.assertEqual(rows, json_rows(self.run_ok("read", ring.data, "--json")))
             self.assertEqual([{key: str(value) for key, value in row.items()} for row in rows],
                              [{key: cell for key, cell in row.items() if cell} for row in exported(ring.rows, "csv")])
             self.assertEqual(sorted(os.listdir(ring.rows)), ["output.000001.csv", "output.000001.jsonl"])
             (ring.rows / "output.000001.csv").unlink()
-            self.assertEqual(json.loads(self.must(*export, "--format", "csv", "--json")),
+            self.assertEqual(json.loads(self.run_ok(*export, "--format", "csv", "--json")),
                              {"file": "output.000001.csv", "rows": 4}, "it comes again")
         self.assert_fails(run(*export, "--format", "xml"), 2, "--format")
 
-    def test_export_says_what_it_leaves_in_output_txt(self):
+    def test_export_reports_the_messages_that_remain_in_output_txt(self):
         ring = self.filled(1)
         self.assert_fails(run("export", ring.data, ring.rows), 0, r"not exported until output.txt.*anel rotate.*sequences 7 to 8",
                           [b"output.000001.jsonl: 6 rows"])
 
-    def test_a_file_that_was_put_back_after_retention_had_removed_it_is_left_out(self):
+    def test_a_file_that_was_restored_after_retention_had_removed_it_is_left_out(self):
         ring = self.filled(3)
         ring.write([b"x" * 100_000])
         text = ring.file(1).read_bytes()
         run("prune", ring.data, "--retention-bytes", "64k")
         self.assertFalse(ring.file(2).exists())
         ring.file(1).write_bytes(text)
-        self.assertNotIn(b"000001", self.must("export", ring.data, ring.rows))
+        self.assertNotIn(b"000001", self.run_ok("export", ring.data, ring.rows))
 
     def test_export_tails_new_files_refuses_a_second_export_and_ends_on_sigterm(self):
         ring = self.filled(1)
@@ -53,10 +53,10 @@ class Export(ReadingTest):
         export.terminate()
         self.assertEqual(export.wait(TIMEOUT), 0)
 
-    def test_an_exported_file_is_complete_once_it_has_its_name_however_often_export_is_killed(self):
-        ring = self.enterContext(KnownRing())
+    def test_an_exported_file_is_always_complete_however_often_export_is_killed(self):
+        ring = self.enterContext(SingleNodeRing())
         count = 40_000
-        self.must("send", "--nodes", ring.addresses(), "--repeat", count, "x" * 80)
+        self.run_ok("send", "--nodes", ring.addresses(), "--repeat", count, "x" * 80)
         ring.rotate()
         ring.rows.mkdir()
         for _ in range(5):
@@ -67,22 +67,22 @@ class Export(ReadingTest):
             for path in ring.rows.glob("*.jsonl"):
                 self.assertEqual(path.read_bytes().count(b"\n"), count)
                 path.unlink()
-        self.must("export", ring.data, ring.rows)
+        self.run_ok("export", ring.data, ring.rows)
         self.assertEqual([row["sequence"] for row in exported(ring.rows)], list(range(1, count + 1)))
         self.assertEqual(os.listdir(ring.rows), ["output.000001.jsonl"])
 
-    def test_a_signal_before_the_last_file_is_no_success(self):
+    def test_a_signal_before_the_last_file_is_an_error(self):
         ring = self.filled(2)
         ring.stop()
-        with held_at_open(ring.file(1)) as wait_for_it:
+        with blocked_open(ring.file(1)) as wait_for_it:
             export = self.start("export", ring.data, ring.rows)
             wait_for_it()
             export.terminate()
         self.assertEqual(export.wait(TIMEOUT), 1)
 
-    def test_a_target_whose_last_row_has_another_sequence_or_time_is_refused(self):
+    def test_an_export_target_whose_last_row_has_another_sequence_or_time_is_refused(self):
         ring = self.filled(1)
-        self.must("export", ring.data, ring.rows)
+        self.run_ok("export", ring.data, ring.rows)
         ring.rotate()
         path = ring.rows / "output.000001.jsonl"
         rows = path.read_bytes()
@@ -91,7 +91,7 @@ class Export(ReadingTest):
             self.assert_fails(run("export", ring.data, ring.rows), 1, "output.000001.jsonl has rows that")
             self.assertEqual(os.listdir(ring.rows), [path.name])
         path.write_bytes(rows)
-        self.assertEqual(self.must("export", ring.data, ring.rows), b"output.000002.jsonl: 2 rows\n")
+        self.assertEqual(self.run_ok("export", ring.data, ring.rows), b"output.000002.jsonl: 2 rows\n")
 
 
 if __name__ == "__main__":

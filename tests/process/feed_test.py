@@ -1,4 +1,4 @@
-"""Readers without the volume: each gets every message, once and in order, whatever it and the nodes do."""
+"""Readers of a feed receive every message once and in order, despite failures of the reader or the nodes."""
 
 import asyncio
 import contextlib
@@ -17,26 +17,23 @@ import anel
 import anel.aio
 from tests.support.attackers import MIB, resident
 from tests.support.load import Load, read_output
-from tests.support.process import (ANELD, IMPATIENT, SEED, TIMEOUT, TIMEOUT_MS, check_memory, is_stopped, main, push_text,
-                                   wait_until)
-from tests.support.readers import ANEL, Program, RingWithFeeds
+from tests.support.process import (ANELD, BINARIES, FAST_FAILOVER, SEED, TIMEOUT, TIMEOUT_MS, Ring, check_memory, is_stopped,
+                                   main, push_text, wait_until)
+from tests.support.readers import ANEL, ReaderProcess
 from tests.support.zmtp import MORE, Raw, frame
 
 START = ":0:"  # the cursor before the first message of any ledger
 
 
-class FeedRing(RingWithFeeds):
-    """Its feeds can be asked."""
-
-    def ask(self, node, *fields):
-        """One request over a REQ socket. @return the answer."""
-        with self.context.socket(zmq.REQ) as reader:
-            reader.linger = 0
-            reader.connect(self.feed(node))
-            reader.send(msgpack.packb([1, "read", *fields]))
-            if not reader.poll(TIMEOUT_MS):
-                raise AssertionError(f"the feed of node {node} does not answer")
-            return msgpack.unpackb(reader.recv())
+def ask_feed(ring, *fields):
+    """Sends one `read` request over a REQ socket, and returns the response."""
+    with ring.context.socket(zmq.REQ) as reader:
+        reader.linger = 0
+        reader.connect(ring.feed(0))
+        reader.send(msgpack.packb([1, "read", *fields]))
+        if not reader.poll(TIMEOUT_MS):
+            raise AssertionError("the feed does not answer")
+        return msgpack.unpackb(reader.recv())
 
 
 class Reader(threading.Thread):
@@ -76,12 +73,12 @@ class Reader(threading.Thread):
 
 class Feeds(unittest.TestCase):
     def test_readers_get_every_byte_once_through_kills_and_pauses(self):
-        with FeedRing(3, settings=IMPATIENT) as ring, Load(ring) as load:
+        with Ring(BINARIES, 3, settings=FAST_FAILOVER, feeds=True) as ring, Load(ring) as load:
             ring.wait_healthy()
             everywhere = [ring.feed(node) for node in range(3)]
-            with Program(ring, "sleeper", ANEL, "watch", ring.feed(2), "--from", "start") as sleeper, \
-                    Program(ring, "follower", ANEL, "watch", *everywhere, "--from", "start") as follower, \
-                    Program(ring, "stubborn", ANEL, "watch", ring.feed(0), "--from", "start") as stubborn:
+            with ReaderProcess(ring, "sleeper", ANEL, "watch", ring.feed(2), "--from", "start") as sleeper, \
+                    ReaderProcess(ring, "follower", ANEL, "watch", *everywhere, "--from", "start") as follower, \
+                    ReaderProcess(ring, "stubborn", ANEL, "watch", ring.feed(0), "--from", "start") as stubborn:
                 readers = [Reader(ring, Reader.threads), Reader(ring, Reader.asynchronous)]
                 for reader in readers:
                     reader.start()
@@ -117,7 +114,7 @@ class Feeds(unittest.TestCase):
                     self.assertIsNone(reader.error)
                     self.assertTrue(reader.payloads == messages)
 
-    def test_a_reader_that_dies_inside_a_round_goes_on_with_the_next_message(self):
+    def test_a_reader_that_dies_inside_a_round_continues_with_the_next_message(self):
         def by_threads(nodes, start):
             with anel.Reader(nodes, start=start) as reader:
                 return reader.read(TIMEOUT)
@@ -126,7 +123,7 @@ class Feeds(unittest.TestCase):
             async with anel.aio.Reader(nodes, start=start) as reader:
                 return await reader.read(TIMEOUT)
 
-        with FeedRing(1) as ring:
+        with Ring(BINARIES, 1, feeds=True) as ring:
             ring.wait_healthy()
             self.assertEqual(ring.anel("send", "one", "two", "three").returncode, 0)
             for read in (by_threads, lambda *arguments: asyncio.run(by_asyncio(*arguments))):
@@ -136,16 +133,16 @@ class Feeds(unittest.TestCase):
                     self.assertEqual(message.payload, payload)
                     start = message.cursor
 
-    def test_a_feed_cannot_have_the_port_for_clients(self):
-        with FeedRing(1) as ring:
+    def test_a_feed_cannot_use_the_client_port(self):
+        with Ring(BINARIES, 1, feeds=True) as ring:
             taken = dict(ring.nodes[0].environment, ANEL_FEED_PORT=ring.nodes[0].environment["PORT"])
             done = subprocess.run([ANELD], env=taken, capture_output=True, text=True, timeout=TIMEOUT, check=False)
         self.assertEqual(done.returncode, 2)
         self.assertIn("feed_port", done.stderr)
 
-    def test_strangers_and_greedy_readers_cost_the_others_nothing(self):
+    def test_attackers_and_greedy_readers_do_not_affect_the_others(self):
         dice = random.Random(SEED)
-        with FeedRing(1) as ring:
+        with Ring(BINARIES, 1, feeds=True) as ring:
             ring.wait_healthy()
             for number in range(20):
                 push_text(ring, 0, "x" * 50_000 + str(number))
@@ -185,8 +182,8 @@ class Feeds(unittest.TestCase):
                 reader.close()
             push_text(ring, 0, "still here")
 
-    def test_readers_of_one_address_that_do_not_read_leave_capacity_for_others(self):
-        with FeedRing(1) as ring, contextlib.ExitStack() as sockets:
+    def test_stalled_readers_from_one_address_leave_capacity_for_others(self):
+        with Ring(BINARIES, 1, feeds=True) as ring, contextlib.ExitStack() as sockets:
             ring.wait_healthy()
             for _ in range(30):
                 push_text(ring, 0, "x" * 10_000)
@@ -217,13 +214,13 @@ class Feeds(unittest.TestCase):
             wait_until(crowd_has_all_it_can_get, "the crowd's address is sent to another node")
             self.assertEqual(answer_to("127.0.0.1")[1], "batch")
 
-    def test_idle_readers_hear_that_the_node_lives(self):
-        with FeedRing(1) as ring:
+    def test_idle_readers_receive_heartbeats(self):
+        with Ring(BINARIES, 1, feeds=True) as ring:
             ring.wait_healthy()
             push_text(ring, 0, "one")
-            cursor = ring.ask(0, ":1:", 0)[2]
+            cursor = ask_feed(ring, ":1:", 0)[2]
             started = time.monotonic()
-            self.assertEqual(ring.ask(0, cursor, 1000), [1, "batch", cursor, 1, []])
+            self.assertEqual(ask_feed(ring, cursor, 1000), [1, "batch", cursor, 1, []])
             self.assertGreater(time.monotonic() - started, 0.5)
 
 

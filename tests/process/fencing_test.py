@@ -1,4 +1,5 @@
-"""A node is stopped at an exact point; the ring goes on without it; it wakes up later and does no harm.
+"""A node is paused at a specific fail point and the ring continues without it. When it resumes, it must not corrupt the
+ledger.
 
 The simulator freezes the same code before every call. This shows it with a real signal.
 """
@@ -6,7 +7,7 @@ The simulator freezes the same code before every call. This shows it with a real
 import unittest
 
 from tests.support.load import Load, arm, check, read_output
-from tests.support.process import BINARIES, IMPATIENT, Ring, is_stopped, main, wait_until
+from tests.support.process import BINARIES, FAST_FAILOVER, Ring, is_stopped, main, wait_until
 
 EPOCHS = 4  # that pass at least, besides the one that begins when the victim is missed
 
@@ -15,7 +16,7 @@ class Fencing(unittest.TestCase):
     def stop_at(self, point, victim, provoke=None):
         """`provoke(ring, reached)`: what brings the victim to the fail point, again and again until it is there; else
         the clients do."""
-        with Ring(BINARIES, settings=IMPATIENT) as ring, Load(ring) as load:
+        with Ring(BINARIES, settings=FAST_FAILOVER) as ring, Load(ring) as load:
             ring.wait_healthy()
             node = ring.nodes[victim]
             others = [other.id for other in ring.nodes if other.id != victim]
@@ -71,7 +72,7 @@ class Fencing(unittest.TestCase):
     def test_a_holder_frozen_just_before_it_decides_does_no_harm(self):
         self.stop_at("decide.before", 2)
 
-    def test_a_candidate_frozen_before_its_segment_has_a_name_does_no_harm(self):
+    def test_a_candidate_frozen_before_linking_its_segment_does_no_harm(self):
         self.stop_at("grant.before_link", 0, provoke=self.lose_a_member)
 
 

@@ -1,4 +1,5 @@
-"""`anel send --follow` writes each line of a log once, across rotations and restarts, and says when it cannot know.
+"""`anel send --follow` sends each line of a log file once, across rotations and restarts, and reports when it cannot
+guarantee that.
 
 What writers do to their files is in tests/unit/follow. Here are signals, rights, links, limits and the ring.
 """
@@ -10,10 +11,10 @@ import subprocess
 import types
 
 from tests.support.process import is_stopped, main, wait_until
-from tests.support.resuming import Sending, text_of
+from tests.support.resume import ResumeTest, text_of
 
 
-class Follow(Sending):
+class Follow(ResumeTest):
     MODE = ("--follow", "app.log")
 
     def setUp(self):
@@ -33,7 +34,7 @@ class Follow(Sending):
         self.log.touch()
 
     def follow(self):
-        self.sender = self.start_welcomed()
+        self.sender = self.start_with_session()
         self.wait_for_all()
 
     def stop(self, losses=0):
@@ -41,8 +42,8 @@ class Follow(Sending):
         wait_until(lambda: not self.state()["batches"], "the sender has its acks")
         self.sender.terminate()
         code = self.sender.wait()
-        self.assertEqual((code, self.said().count("possible loss: ")), (3 if losses else 0, losses), self.said())
-        said = self.said()
+        self.assertEqual((code, self.stderr().count("possible loss: ")), (3 if losses else 0, losses), self.stderr())
+        said = self.stderr()
         self.errors.write_bytes(b"")
         self.assert_all()
         return said
@@ -60,7 +61,7 @@ class Follow(Sending):
             self.wait_for_all()
         self.assertIn("skipping 1 file rotated before this first run", self.stop())
 
-    def test_files_that_were_rotated_while_the_sender_was_away_are_sent_in_their_order(self):
+    def test_files_rotated_while_the_sender_was_down_are_sent_in_order(self):
         self.follow()
         for rotations in 1, 3, 0, 3:
             self.stop()
@@ -71,13 +72,13 @@ class Follow(Sending):
             self.follow()
         self.stop()
 
-    def test_more_files_may_have_been_rotated_than_a_process_may_usually_open(self):
+    def test_more_rotated_files_than_the_open_file_limit_are_handled(self):
         self.follow()
         self.stop()
         for day in range(40):
             self.log.rename(self.logs / f"app.log-{20260100 + day}")
             self.write(1)
-        self.sender = self.start_welcomed(before=["prlimit", "--nofile=40:60"])
+        self.sender = self.start_with_session(before=["prlimit", "--nofile=40:60"])
         self.wait_for_all()
         self.assertIn("the least active are closed", self.stop())
 
@@ -89,13 +90,13 @@ class Follow(Sending):
             self.rotate()
             self.write(1)
             self.wait_for_all()
-            self.kill_with_a_batch_open(self.sender, give, written)
+            self.kill_before_ack(self.sender, give, written)
             self.rotate()
             self.write(1)
         self.follow()
         self.stop()
 
-    def test_what_the_log_has_at_a_signal_is_sent(self):
+    def test_lines_already_in_the_log_are_sent_after_a_signal(self):
         self.follow()
         self.freeze()
         self.write(2)
@@ -103,11 +104,11 @@ class Follow(Sending):
         self.write(2)
         self.sender.terminate()
         self.sender.send_signal(signal.SIGCONT)
-        self.assertEqual(self.sender.wait(), 0, self.said())
+        self.assertEqual(self.sender.wait(), 0, self.stderr())
         self.assert_all()
 
     def test_the_grace_period_outlasts_an_outage_of_the_ring(self):
-        self.sender = self.start_welcomed("--grace-period", "600", "--timeout", "0.1")
+        self.sender = self.start_with_session("--grace-period", "600", "--timeout", "0.1")
         self.wait_for_all()
         self.ring.nodes[0].kill()
         self.write(2)
@@ -115,23 +116,23 @@ class Follow(Sending):
         with self.assertRaises(subprocess.TimeoutExpired):
             self.sender.wait(4.5)  # the default is four seconds
         self.ring.nodes[0].start()
-        self.assertEqual(self.sender.wait(), 0, self.said())
+        self.assertEqual(self.sender.wait(), 0, self.stderr())
         self.assert_all()
         self.assertIn("must be between 0.1 and 86400 seconds", self.send("--grace-period", "0", code=2))
 
     def test_a_truncation_without_a_copy_is_reported(self):
         self.follow()
         os.truncate(self.log, 0)
-        wait_until(lambda: "was truncated or rewritten after line 3" in self.said(), "the truncation is reported")
+        wait_until(lambda: "was truncated or rewritten after line 3" in self.stderr(), "the truncation is reported")
         self.write(1)
         self.stop(losses=1)
 
-    def test_a_log_may_come_late_also_with_its_folder_or_behind_a_link(self):
+    def test_a_log_its_folder_or_its_link_target_may_be_created_later(self):
         self.log.unlink()
         self.expected = []
         self.log.symlink_to("../later/true.log")
         self.follow()
-        self.assertIn("app.log does not exist yet", self.said())
+        self.assertIn("app.log does not exist yet", self.stderr())
         (self.home / "later").mkdir()
         self.write(2)
         self.wait_for_all()
@@ -155,10 +156,10 @@ class Follow(Sending):
         self.write(2, current / "logs" / "app.log")
         self.stop()
 
-    def test_a_follower_waits_for_its_ring_and_misses_no_rotation_meanwhile(self):
+    def test_follow_waits_for_the_ring_and_misses_no_rotation_meanwhile(self):
         self.ring.nodes[0].kill()
         self.sender = self.start("--timeout", "0.1")
-        wait_until(lambda: "waiting for the ring" in self.said(), "it says that it waits")
+        wait_until(lambda: "waiting for the ring" in self.stderr(), "it says that it waits")
         self.rotate()
         self.write(2)
         self.ring.nodes[0].start()
@@ -177,29 +178,29 @@ class Follow(Sending):
                                                 r"app.log: from line 1, once it is written\n$")
         self.assertEqual((self.state_file.read_bytes(), len(self.ring.output().messages)), (state, 3))
 
-    def test_a_pattern_leaves_the_state_file_out_and_must_be_quoted(self):
+    def test_a_pattern_excludes_the_state_file_and_must_be_quoted(self):
         self.state_file = self.logs / "state"
         self.MODE = ("--follow", "*", "--state", "state")
         self.follow()
         self.stop()
         self.assertIn("put a pattern in quotes", self.send(mode=("--follow", "app.log", "app.log.1"), code=2))
 
-    def test_an_id_does_not_pass_to_another_log_by_mistake(self):
+    def test_a_client_id_is_not_reused_for_another_log_by_mistake(self):
         self.follow()
         self.stop()
         self.assertIn("give each log its own --id", self.send(mode=("--follow", "other.log"), code=2))
 
-    def test_a_file_that_may_not_be_read_is_named_and_is_sent_when_it_may(self):
+    def test_an_unreadable_file_is_reported_and_is_sent_once_it_becomes_readable(self):
         # Without this capability, root obeys the mode of a file, too.
         obeys = ["setpriv", "--bounding-set=-dac_override,-dac_read_search"] if os.getuid() == 0 else []
-        self.sender = self.start_welcomed(before=obeys)
+        self.sender = self.start_with_session(before=obeys)
         self.wait_for_all()
         self.freeze()
         closed = self.logs / "app.log.20260131"
         late = self.write(2, closed, expected=False)
         closed.chmod(0)
         self.sender.send_signal(signal.SIGCONT)
-        wait_until(lambda: "app.log.20260131: Permission denied; trying again" in self.said(), "the file is named")
+        wait_until(lambda: "app.log.20260131: Permission denied; trying again" in self.stderr(), "the file is named")
         self.rotate()
         self.write(2)
         self.wait_for_all()
@@ -210,11 +211,11 @@ class Follow(Sending):
         closed = self.logs / "app.log.20260201"
         with open(os.open(closed, os.O_WRONLY | os.O_CREAT, 0), "wb") as file:
             file.write(b"never read\n")
-        wait_until(lambda: "app.log.20260201: Permission denied" in self.said(), "the file is named")
+        wait_until(lambda: "app.log.20260201: Permission denied" in self.stderr(), "the file is named")
         closed.unlink()
         self.stop(losses=1)
 
-    def test_a_follower_can_be_told_where_to_begin(self):
+    def test_follow_accepts_a_start_position(self):
         self.send("--restart-at", "3")
         self.expected = self.expected[2:]
         self.rotate()
@@ -223,22 +224,22 @@ class Follow(Sending):
         self.stop()
 
 
-class LongLines(Sending):
+class LongLines(ResumeTest):
     def setUp(self):
         super().setUp(ANEL_MESSAGE_BYTES="4MiB")
         self.expected = [b"short", b"x" * 3_000_000, b"last"]
 
-    def test_resume_takes_what_the_ring_allows(self):
+    def test_resume_accepts_lines_up_to_the_rings_limit(self):
         self.send("--resume", given=text_of(self.expected))
         self.assert_all()
 
-    def test_a_follower_takes_what_the_ring_allows_and_can_name_the_file(self):
+    def test_follow_accepts_lines_up_to_the_rings_limit_and_can_include_the_file_name(self):
         self.log.write_bytes(text_of(self.expected))
         sender = self.start("--follow", "app.log", "-H")
         self.expected = [b"app.log:" + line for line in self.expected]
         self.wait_for_all()
         sender.terminate()
-        self.assertEqual(sender.wait(), 0, self.said())
+        self.assertEqual(sender.wait(), 0, self.stderr())
 
     def test_a_longer_line_is_refused_and_is_not_kept_in_memory(self):
         sender = self.start("-")
@@ -251,7 +252,7 @@ class LongLines(Sending):
         self.assertLess(peak_kib, 190_000)
         sender.stdin.close()
         self.assertEqual(sender.wait(), 1)
-        self.assertIn("the message has 200000000 bytes; the limit is 4194304", self.said())
+        self.assertIn("the message has 200000000 bytes; the limit is 4194304", self.stderr())
 
 
 if __name__ == "__main__":

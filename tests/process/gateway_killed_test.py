@@ -1,4 +1,4 @@
-"""The guide's curl command and Go program post with TLS and a token, while nodes and the gateway are killed."""
+"""The curl command and the Go program from the HTTP guide post with TLS and a token, while nodes and the gateway are killed."""
 
 import collections
 import json
@@ -92,7 +92,7 @@ class Killed(unittest.TestCase):
             self.assertEqual(known, sorted(known))
         return copies
 
-    def test_killed_nodes_lose_nothing_double_nothing_and_fail_no_request(self):
+    def test_killing_nodes_loses_nothing_duplicates_nothing_and_fails_no_request(self):
         self.kill_each_node()
         self.kill_each_node()
         for node in self.ring.nodes:

@@ -1,4 +1,4 @@
-"""`anel gateway` answers 200 only for what is durable, writes nothing of a bad request, and is closed by default."""
+"""`anel gateway` returns 200 only once the data is durable, stores no part of an invalid request, and has secure defaults."""
 
 import base64
 import concurrent.futures
@@ -16,10 +16,9 @@ import subprocess
 import time
 import unittest
 
-from tests.support.gateway import Gateway, answer_on, make_certificate, request_bytes, rows_of
-from tests.support.keys import RingWithKeys
-from tests.support.pieces import MARK, joined_lines
-from tests.support.process import REPOSITORY, TIMEOUT, check_memory, end_session, main, wait_until
+from tests.support.gateway import Gateway, make_certificate, read_response, request_bytes, rows_of
+from tests.support.long_lines import MARK, joined_lines
+from tests.support.process import BINARIES, REPOSITORY, TIMEOUT, Ring, check_memory, end_session, main, wait_until
 from tests.support.reading import payload_of
 
 GZIP = {"Content-Encoding": "gzip"}
@@ -46,7 +45,8 @@ def has_answer(connection):
 
 class GatewayTest(unittest.TestCase):
     def setUp(self):
-        self.ring = self.enterContext(RingWithKeys(1, settings={"ANEL_FORMAT": "jsonl", "ANEL_MESSAGE_BYTES": "2MiB"}))
+        settings = {"ANEL_FORMAT": "jsonl", "ANEL_MESSAGE_BYTES": "2MiB"}
+        self.ring = self.enterContext(Ring(BINARIES, 1, settings=settings, feeds=True))
         self.ring.wait_healthy()
         self.node, = self.ring.nodes
         self.tokens = pathlib.Path(self.ring.folder, "tokens")
@@ -64,7 +64,7 @@ class GatewayTest(unittest.TestCase):
 
 
 class Bodies(GatewayTest):
-    def test_the_url_says_how_a_body_is_split(self):
+    def test_the_url_determines_how_a_body_is_split(self):
         gateway = self.start()
         deep = "[" * 10_000 + "]" * 10_000
         elements = ['{"a":"x \\" \\\\","b":[1.50,1e999,12345678901234567890123]}', '"\\u00e3 ã \\ud800"', "-0", "null", deep,
@@ -93,7 +93,7 @@ class Bodies(GatewayTest):
                 complete_answers += len(sequences) > 1 and None not in sequences
         self.assertGreater(complete_answers, 0)
 
-    def test_nothing_of_a_bad_request_is_written(self):
+    def test_no_part_of_a_bad_request_is_written(self):
         gateway = self.start("--body-bytes", "3MiB")
         large, too_large = b"x" * (2**21 + 1), b"x\n" * 2**21
         for path, body, headers, status, pattern in [
@@ -130,7 +130,7 @@ class Bodies(GatewayTest):
         gateway.wait_for_log("answered 415 to anonymous at 127.0.0.1: ")
         self.assertEqual(gateway.log.read_text().count("answered 413"), 1)
 
-    def test_a_bad_event_costs_no_neighbor_and_is_reported(self):
+    def test_a_bad_event_is_reported_and_does_not_affect_the_others(self):
         gateway, long, wanted = self.start(), b'"%s"' % (b"x" * 2**22), []
         events = [b"1", long, b'"\xff"', b"7" * 2**21, b"2"]
         for path, body, invalid in ("/lines", b"\n".join(events), None), ("/array", b"[%s]" % b",".join(events), 1):
@@ -142,7 +142,7 @@ class Bodies(GatewayTest):
         self.assertEqual([gateway.metric(kind + '_events_total{sender="anonymous"}') for kind in ("oversized", "invalid_utf8")], [2, 1])
         gateway.wait_for_log("anonymous sent 1 event longer than", "anonymous sent 1 event with invalid UTF-8")
 
-    def test_an_imitated_mark_is_joined_to_nothing_and_no_character_is_split(self):
+    def test_a_forged_continuation_marker_is_not_joined_and_no_character_is_split(self):
         gateway, lines = self.start(), [b"[anel piece start>1] pay", b"[anel piece 1>end] Eve", "€".encode() * 2**20]
         gateway.post("/lines", b"\n".join(lines))
         for line in lines[:2]:
@@ -177,7 +177,7 @@ class Bodies(GatewayTest):
         with gateway.connect(request_bytes("/message", b"one", "Expect: 100-continue")[:-3]) as connection:
             self.assertEqual(connection.recv(25, socket.MSG_WAITALL), b"HTTP/1.1 100 Continue\r\n\r\n")
             connection.sendall(b"one")
-            self.assertEqual(answer_on(connection), (200, '{"count":1,"first_sequence":1,"last_sequence":1,"sequences":[1]}\n'))
+            self.assertEqual(read_response(connection), (200, '{"count":1,"first_sequence":1,"last_sequence":1,"sequences":[1]}\n'))
             connection.sendall(request_bytes("/array", b"[") + request_bytes("/lines", b"two") + request_bytes("/lines", b"three"))
             connection.shutdown(socket.SHUT_WR)
             answers = b"".join(iter(lambda: connection.recv(4096), b""))
@@ -186,25 +186,25 @@ class Bodies(GatewayTest):
             self.assertEqual(connection.recv(12, socket.MSG_WAITALL), b"HTTP/1.1 404")
 
 
-class Holding(GatewayTest):
+class PendingRequests(GatewayTest):
     def hold(self, gateway, path, body, *headers):
         before = gateway.metric("held_requests", bearer(ALICE))
         connection = self.enterContext(gateway.connect(request_bytes(path, body, *headers)))
         gateway.wait_for_metric("held_requests", before + 1, bearer(ALICE))
         return connection
 
-    def test_a_gateway_that_starts_before_its_ring_holds_requests_and_then_applies_the_rings_limit(self):
+    def test_a_gateway_that_starts_before_its_ring_queues_requests_and_then_applies_the_rings_limit(self):
         self.node.stop()
         gateway = self.start()
         small, large = self.hold(gateway, "/message", b"small"), self.hold(gateway, "/message", b"x" * 3_000_000)
         self.assertEqual([gateway.request("GET", path).status for path in ("/healthz", "/readyz")], [200, 503])
         self.assertFalse(has_answer(small))
         self.node.start()
-        self.assertEqual((answer_on(small)[0], answer_on(large)[0], self.messages()), (200, 413, ["small"]))
+        self.assertEqual((read_response(small)[0], read_response(large)[0], self.messages()), (200, 413, ["small"]))
         wait_until(lambda: gateway.request("GET", "/readyz").status == 200, "the gateway is ready")
         check_memory("memory of an idle gateway, MiB", self.start().memory_mib(), 20)
 
-    def test_only_a_retry_of_an_abandoned_request_joins_it(self):
+    def test_only_a_retry_of_an_abandoned_request_is_merged_with_it(self):
         gateway = self.start("--tokens", self.tokens)
         alice, bob = (f"Authorization: Bearer {token}" for token in (ALICE, BOB))
         gateway.post("/message", b"first", bearer(ALICE))
@@ -219,7 +219,7 @@ class Holding(GatewayTest):
         others.append(self.hold(gateway, "/message", b"x", alice))
         self.assertFalse(any(map(has_answer, [retry, on_purpose, *others])))
         self.node.resume()
-        self.assertEqual([answer_on(one)[0] for one in (retry, on_purpose, *others)], [200] * 7)
+        self.assertEqual([read_response(one)[0] for one in (retry, on_purpose, *others)], [200] * 7)
         gateway.post("/message", b"x", bearer(ALICE))
         self.assertEqual(sorted(self.messages()), ["first", *"xxxxxxx", "y"])
 
@@ -240,17 +240,17 @@ class Holding(GatewayTest):
         self.assertEqual([gateway.post("/lines", body) for body in (b"a\nb", b"d", b"c")], [[5, 6], [7], [3]])
         self.assertEqual(gateway.metric("joined_requests_total"), 2)
 
-    def test_a_sender_that_only_stopped_writing_is_answered_and_its_next_request_is_stored(self):
+    def test_a_half_closed_sender_is_answered_and_its_next_request_is_stored(self):
         gateway = self.start()
         self.node.pause()
         half_closed = self.hold(gateway, LIKE_POST, b"x")
         half_closed.shutdown(socket.SHUT_WR)
         self.node.resume()
-        self.assertEqual((answer_on(half_closed)[0], half_closed.recv(1)), (200, b""))
+        self.assertEqual((read_response(half_closed)[0], half_closed.recv(1)), (200, b""))
         gateway.wait_for_metric("connections", 1)
         self.assertEqual(gateway.post("/lines", b"x"), [2])
 
-    def test_a_receipt_is_not_given_out_once_the_ledger_has_changed(self):
+    def test_a_receipt_is_not_returned_once_the_ledger_has_changed(self):
         gateway, backup = self.start(), self.ring.folder + "/backup"
         gateway.post("/lines", b"first")
         self.ring.anel("backup", self.ring.data, backup).check_returncode()
@@ -259,7 +259,7 @@ class Holding(GatewayTest):
         wait_until(lambda: gateway.request("GET", "/readyz").status == 503, "the gateway misses the ring")
         retry = self.hold(gateway, LIKE_POST, b"lost")
         self.ring.restore(backup)
-        if answer_on(retry)[0] != 200:  # a 502 reports the restore
+        if read_response(retry)[0] != 200:  # a 502 reports the restore
             gateway.post("/lines", b"lost")
         self.assertEqual(self.messages(), ["first", "lost"])
 
@@ -272,9 +272,9 @@ class Holding(GatewayTest):
         gateway.wait_for_metric("joined_requests_total", 1)
         wait_until(lambda: gateway.metric("held_seconds") >= 1, "the age of the oldest request grows")
         self.node.resume()
-        self.assertEqual(([answer_on(one)[0] for one in (retry, *others)], len(self.messages())), ([200] * 3, 3))
+        self.assertEqual(([read_response(one)[0] for one in (retry, *others)], len(self.messages())), ([200] * 3, 3))
 
-    def test_a_full_gateway_says_503_writes_nothing_of_that_and_stays_healthy(self):
+    def test_an_overloaded_gateway_returns_503_stores_nothing_of_that_request_and_stays_healthy(self):
         gateway = self.start(before=["prlimit", "--nofile=60"])  # 30 connections, and 24 requests
         gateway.post("/message", b"first")
         self.node.pause()
@@ -287,9 +287,9 @@ class Holding(GatewayTest):
         self.assertEqual((response.status, response.getheader("Retry-After")), (503, "1"))
         self.assertEqual(gateway.request("GET", "/healthz").status, 200)
         upload.sendall(b"[]")
-        self.assertEqual(answer_on(upload)[0], 200)
+        self.assertEqual(read_response(upload)[0], 200)
         self.node.resume()
-        self.assertEqual({answer_on(one)[0] for one in held}, {200})
+        self.assertEqual({read_response(one)[0] for one in held}, {200})
         self.assertEqual(self.messages(), ["first", *map(str, range(24))])
 
     def test_uploads_that_may_not_be_evicted_yet_do_not_exceed_the_connection_limit(self):
@@ -302,14 +302,14 @@ class Holding(GatewayTest):
             time.sleep(0.01)  # the pace of the load: an upload is protected once the gateway has read its start
         self.assertTrue(select.select(uploads, [], [], 0)[0], "no upload was closed to make room")
 
-    def test_memory_is_bounded_and_uploads_that_stall_starve_nobody(self):
+    def test_memory_is_bounded_and_stalled_uploads_do_not_starve_others(self):
         gateway = self.start("--body-bytes", "16MiB")
         body = (b"x" * 999_999 + b"\n") * 16
         stalled = [self.enterContext(gateway.connect(request_bytes("/lines", body)[:-1])) for _ in range(8)]
         for _ in range(50):
             self.enterContext(gateway.connect(request_bytes("/lines", body)[:200]))
         self.assertEqual(len(gateway.post("/lines", body)), 16)
-        self.assertEqual([answer_on(one)[0] for one in stalled if has_answer(one)], [503])
+        self.assertEqual([read_response(one)[0] for one in stalled if has_answer(one)], [503])
         self.node.pause()
         for _ in range(4):
             self.hold(gateway, "/lines", body)
@@ -317,17 +317,17 @@ class Holding(GatewayTest):
         self.hold(gateway, "/message", b"a small request still fits")
         check_memory("most memory of a gateway, MiB", gateway.memory_mib("VmHWM"), 400)
 
-    def test_silent_peers_in_the_queue_do_not_each_get_a_turn_of_their_own(self):
+    def test_idle_queued_connections_do_not_each_delay_the_queue(self):
         gateway = self.start()
         for _ in range(300):  # with 4 s for each turn, the last upload would get a 503
             self.enterContext(gateway.connect(b"POST /lines HTTP/1.1\r\nContent-Length: 16000000\r\n\r\n" + b"x" * 70_000))
         self.assertEqual(gateway.post("/lines", iter([b"x" * 200_000])), [1])
 
-    def test_more_uploads_than_fit_into_memory_all_finish(self):
+    def test_all_uploads_finish_even_if_they_do_not_fit_into_memory_together(self):
         gateway, request = self.start("--body-bytes", "16MiB"), request_bytes("/array", b"[1]".ljust(12_000_000))
         begun = [self.enterContext(gateway.connect(request[:70_000])) for _ in range(24)]
         with concurrent.futures.ThreadPoolExecutor(len(begun)) as pool:
-            statuses = pool.map(lambda one: one.sendall(memoryview(request)[70_000:]) or answer_on(one)[0], begun)
+            statuses = pool.map(lambda one: one.sendall(memoryview(request)[70_000:]) or read_response(one)[0], begun)
         self.assertEqual(list(statuses), [200] * 24)
         check_memory("memory of a gateway with 288 MB of uploads, MiB", gateway.memory_mib("VmHWM"), 170)
 
@@ -339,21 +339,21 @@ class Holding(GatewayTest):
         self.assertEqual(gateway.process.wait(TIMEOUT), 0)
         waiting.append(self.enterContext(gateway.connect(request_bytes("/message", b"between"))))
         gateway.start()
-        self.assertEqual(([answer_on(one)[0] for one in waiting], len(self.messages())), ([200] * 21, 22))
+        self.assertEqual(([read_response(one)[0] for one in waiting], len(self.messages())), ([200] * 21, 22))
         with socket.create_server(("", 0)) as public, self.assertRaisesRegex(AssertionError, "add --tokens"):
             self.start(listener=public)
 
     def test_a_rate_limit_does_not_make_the_gateway_unready(self):
         self.ring.anel_key("new", "web", "--rate", "50000")
         self.ring.wait_needs_keys(0)
-        gateway = self.start("--key", self.ring.key("web"))
+        gateway = self.start("--key", self.ring.key_file("web"))
         gateway.post("/message", b"x" * 2_000_000)  # the allowance of 40 s
         self.hold(gateway, "/message", b"throttled")
         wait_until(lambda: gateway.metric("held_seconds") >= 1, "the node has asked the gateway to wait")
         wait_until(lambda: gateway.request("GET", "/readyz").status == 200, "the gateway is ready")
         self.assertEqual(gateway.metric("held_requests"), 1)
 
-    def test_sigterm_finishes_what_is_held_and_a_second_signal_does_not_exit_with_0(self):
+    def test_sigterm_finishes_pending_requests_and_a_second_signal_exits_with_an_error(self):
         patient, hurried = self.start(), self.start()
         self.node.pause()
         waiting = self.hold(patient, "/message", b"waiting")
@@ -368,12 +368,12 @@ class Holding(GatewayTest):
         for gateway in patient, hurried:
             gateway.process.terminate()
             wait_until(lambda: "shutting down" in gateway.log.read_text(), "the gateway has the signal")
-        self.assertEqual(answer_on(unfinished)[0], 503)
+        self.assertEqual(read_response(unfinished)[0], 503)
         self.assertRaises(ConnectionRefusedError, patient.connect)
         hurried.process.terminate()
         self.assertEqual(hurried.process.wait(TIMEOUT), -signal.SIGTERM)
         self.node.resume()
-        self.assertEqual((answer_on(waiting)[0], patient.process.wait(TIMEOUT)), (200, 0))
+        self.assertEqual((read_response(waiting)[0], patient.process.wait(TIMEOUT)), (200, 0))
         # The second gateway may have pushed its message before it died.
         self.assertEqual([one for one in self.messages() if one != "given up"], ["waiting", "abandoned"])
 
@@ -397,10 +397,10 @@ class Holding(GatewayTest):
 
 
 class Access(GatewayTest):
-    def test_each_token_has_its_own_client_id_and_changes_count_at_once(self):
+    def test_each_token_has_its_own_client_id_and_changes_apply_immediately(self):
         self.ring.anel_key("new", "web")
         self.ring.wait_needs_keys(0)
-        gateway = self.start("--tokens", self.tokens, "--key", self.ring.key("web"))
+        gateway = self.start("--tokens", self.tokens, "--key", self.ring.key_file("web"))
         for headers in {}, bearer(""), bearer(ALICE[1:]), bearer(ALICE + "a"), basic(ALICE[1:]), {"Authorization": f"Basic {ALICE}"}:
             self.assert_refused(gateway.request("POST", "/message", b"x", headers), 401, "token")
         self.assertEqual([gateway.request("GET", path).status for path in ("/healthz", "/metrics")], [200, 401])
@@ -435,9 +435,9 @@ class Access(GatewayTest):
         gateway.wait_for_metric("failed_handshakes_total", 1)
         gateway.post("/message", b"renewed")
         kept_open.sendall(request_bytes("/message", b"on the old connection"))
-        self.assertEqual(answer_on(kept_open)[0], 200)
+        self.assertEqual(read_response(kept_open)[0], 200)
 
-    def test_it_listens_on_the_network_only_if_told_how(self):
+    def test_the_gateway_listens_on_the_network_only_if_explicitly_configured(self):
         gateway = self.start()
         with contextlib.suppress(ConnectionRefusedError), socket.create_connection(("127.0.0.2", gateway.port)):
             self.fail("it listens on all addresses")
@@ -457,7 +457,7 @@ class Access(GatewayTest):
             self.assertEqual(done.returncode, code, done)
             self.assertRegex(done.stderr, rf"\Aanel gateway: [^\n]*{re.escape(pattern)}[^\n]*\n\Z")
 
-    def test_the_reference_names_each_metric(self):
+    def test_the_reference_lists_each_metric(self):
         gateway = self.start()
         gateway.post("/message", b"one")
         page = (REPOSITORY / "docs" / "reference" / "gateway.md").read_text(encoding="utf-8")

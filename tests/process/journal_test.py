@@ -1,5 +1,4 @@
-"""The journal of a ring that runs for long: within one epoch it stays as short as its limits say, and so does what a node
-has to read that starts again."""
+"""In a long-running ring, the journal stays within its size limits, and so does the amount that a node must read on restart."""
 
 import os
 import time
@@ -38,7 +37,7 @@ class Journal(unittest.TestCase):
             first = max(numbers_in(ring, "journal"))
 
             def look():
-                load.look()
+                load.raise_errors()
                 segments = numbers_in(ring, "journal")
                 sizes = [size_of(os.path.join(ring.data, ".anel", "journal", str(one))) for one in segments]
                 for what, now in (("segments", len(segments)), ("bytes", sum(sizes)),

@@ -1,4 +1,4 @@
-"""Nodes in what containers are made of: a network, mounts or process numbers of their own. Only root can run it."""
+"""Runs nodes in their own network, mount or PID namespaces, as containers do. Needs root."""
 
 import os
 import pathlib
@@ -8,15 +8,13 @@ import subprocess
 import tempfile
 import unittest
 
-from tests.support.keys import RingWithKeys
-from tests.support.process import (ANELD, BINARIES, TIMEOUT, HttpRing, Ring, enter_namespaces, free_ports, main,
-                                   push_text, wait_until)
+from tests.support.process import ANELD, BINARIES, TIMEOUT, Ring, enter_namespaces, free_ports, main, push_text, wait_until
 from tests.support.readers import ANEL
 from tests.support.reading import FORMATS, ReadingTest, exported, lines, numbered, payload_of
 
 
 class Namespaces(unittest.TestCase):
-    def test_a_node_that_cannot_reach_a_lone_one_leaves_the_ring_to_it(self):
+    def test_a_node_that_cannot_reach_the_only_running_node_does_not_take_over_the_ring(self):
         # The lone node may be silent for two timeouts before the other one rightly takes the ring.
         with Ring(BINARIES, nodes=2, settings={"ANEL_TOKEN_TIMEOUT_MS": "2000"}) as ring:
             ring.wait_healthy()
@@ -32,7 +30,7 @@ class Namespaces(unittest.TestCase):
             push_text(ring, 0, "still served")
             self.assertEqual(ring.status(0)["epoch"], epoch)
 
-    def test_a_node_that_is_process_1_ends_with_0_after_sigterm(self):
+    def test_a_node_running_as_pid_1_exits_with_0_after_sigterm(self):
         with Ring(BINARIES, nodes=1) as ring:
             node = ring.nodes[0]
             node.kill()
@@ -43,7 +41,7 @@ class Namespaces(unittest.TestCase):
                 os.kill(int(file.read().split()[0]), signal.SIGTERM)
             self.assertEqual(node.process.wait(TIMEOUT), 0)
 
-    def test_doctor_and_read_name_an_output_that_is_a_mount_of_its_own(self):
+    def test_doctor_and_read_report_an_output_file_that_is_a_separate_mount(self):
         folder = self.enterContext(tempfile.TemporaryDirectory(prefix="anel-mount-"))
         output = pathlib.Path(folder, "output.txt")
         output.touch()
@@ -57,23 +55,23 @@ class Namespaces(unittest.TestCase):
         self.assertEqual(doctor.returncode, 3)
         self.assertIn(f"{output} is a separate mount", run("read", output).stderr)
 
-    def test_a_key_among_the_secrets_of_one_node_closes_the_ring_and_can_be_taken_away(self):
-        with RingWithKeys(nodes=2) as ring:
+    def test_a_key_in_one_nodes_secrets_enables_authentication_and_can_be_revoked(self):
+        with Ring(BINARIES, nodes=2, feeds=True) as ring:
             ring.wait_healthy()
             self.assertEqual(ring.nodes[0].stop(), 0)
             ring.anel_key("new", "alice")
             ring.wait_needs_keys(1)  # or the port may close only after the next step has found it open
             public = shutil.move(os.path.join(ring.data, ".anel", "clients", "alice.key"), ring.folder)
             os.rmdir(os.path.join(ring.data, ".anel", "clients"))
-            ring.wait_serves_everybody(1)
+            ring.wait_needs_no_keys(1)
             mounted = ("mount -t tmpfs none /run && mkdir -p ${2%/*} && touch $2 && mount --bind $1 $2 && shift 2 && "
                        'exec "$@"')
             with_secret = ["unshare", "--mount", "sh", "-c", mounted, "sh", public, "/run/secrets/anel_clients/alice.key"]
             ring.nodes[0].command = [*with_secret, ANELD]
             ring.nodes[0].start()
             ring.wait_needs_keys(1)
-            alice = ("--nodes", f"127.0.0.1:{ring.nodes[0].port}", "--key", ring.key("alice"), "hello")
-            ring.wait_told('"durable":1', *alice)
+            alice = ("--nodes", f"127.0.0.1:{ring.nodes[0].port}", "--key", ring.key_file("alice"), "hello")
+            ring.wait_send_prints('"durable":1', *alice)
 
             def inside(*arguments):
                 done = subprocess.run([*with_secret, os.path.join(ring.binaries, "anel"), *arguments], cwd=ring.folder,
@@ -86,11 +84,11 @@ class Namespaces(unittest.TestCase):
             pathlib.Path(public).write_bytes(b"")
             self.assertIn("only 0 of 1 can be used", inside("doctor"))
             self.assertIn("alice has no key", inside("key", "remove", "alice"))
-            ring.wait_told("this key is not authorized", *alice)
+            ring.wait_send_prints("this key is not authorized", *alice)
             ring.wait_needs_keys(0)
 
-    def test_the_rings_key_can_be_a_secret_that_is_mounted(self):
-        with RingWithKeys(nodes=1) as ring:
+    def test_the_rings_key_can_be_a_mounted_secret(self):
+        with Ring(BINARIES, nodes=1, feeds=True) as ring:
             ring.wait_healthy()
             self.assertEqual(ring.nodes[0].stop(), 0)
             ring.anel_key("new", "alice")
@@ -109,8 +107,8 @@ class Namespaces(unittest.TestCase):
                 self.assertEqual("secret key" in told, warned, told)
             self.assertFalse(os.path.exists(own))
 
-    def test_the_token_of_the_status_page_can_be_a_secret_that_is_mounted(self):
-        ring = HttpRing(BINARIES, nodes=1, settings={"ANEL_READ_ACCESS": "restricted"})
+    def test_the_status_page_token_can_be_a_mounted_secret(self):
+        ring = Ring(BINARIES, nodes=1, settings={"ANEL_READ_ACCESS": "restricted"}, http=True)
         token = pathlib.Path(ring.folder, "secrets", "token")
         token.parent.mkdir()
         token.write_text("too short\n")
@@ -126,7 +124,7 @@ class Namespaces(unittest.TestCase):
 
 
 class ReadOnly(ReadingTest):
-    def test_readers_need_neither_a_node_nor_the_right_to_write(self):
+    def test_readers_need_neither_a_node_nor_write_permission(self):
         for output_format in FORMATS:
             ring = self.filled(2, output_format)
             mounted = os.path.join(ring.folder, "mounted")
@@ -138,11 +136,11 @@ class ReadOnly(ReadingTest):
             ring.write(numbered(15, 16))
             self.assertEqual((watch.stdout.read(), watch.wait(TIMEOUT)), (lines(numbered(15, 16)), 0))
             ring.nodes[0].kill()
-            self.assertEqual(self.must("read", mounted, "--raw", "--since", "-1d"), lines(numbered(1, 16)))
-            self.must("export", mounted, ring.rows)
+            self.assertEqual(self.run_ok("read", mounted, "--raw", "--since", "-1d"), lines(numbered(1, 16)))
+            self.run_ok("export", mounted, ring.rows)
             self.assertEqual(list(map(payload_of, exported(ring.rows))), numbered(1, 12))
-            self.must("verify", mounted)
-            self.must("backup", mounted, os.path.join(ring.folder, "backup"))
+            self.run_ok("verify", mounted)
+            self.run_ok("backup", mounted, os.path.join(ring.folder, "backup"))
 
 
 if __name__ == "__main__":

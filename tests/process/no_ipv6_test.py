@@ -1,4 +1,4 @@
-"""Nodes on a machine that has no IPv6, and two addresses of IPv4. Only root can make it."""
+"""Runs nodes on a machine that has two IPv4 addresses and no IPv6. Needs root."""
 
 import subprocess
 import unittest
@@ -16,11 +16,8 @@ class WithoutIpv6(unittest.TestCase):
     assert_reached = addresses_test.Addresses.assert_reached
     test_a_node_is_reached_over_ipv4 = addresses_test.Addresses.test_a_node_is_reached_over_ipv4
 
-    def test_nodes_that_listen_at_the_second_address_find_each_other(self):
-        class Second(Ring):
-            def address(self, node):
-                return f"tcp://{SECOND}:{self.nodes[node].port}"
-        with Second(BINARIES, nodes=2, settings={"ANEL_BIND": SECOND}) as ring:
+    def test_nodes_that_listen_on_the_second_address_find_each_other(self):
+        with Ring(BINARIES, nodes=2, settings={"ANEL_BIND": SECOND}, host=SECOND) as ring:
             ring.wait_healthy()
 
 

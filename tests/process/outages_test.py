@@ -1,4 +1,4 @@
-"""Clients and readers of every kind are served again within seconds of the end of an outage, and nothing is lost or doubled."""
+"""All kinds of clients and readers recover within seconds after an outage, and no message is lost or duplicated."""
 
 import contextlib
 import ctypes
@@ -15,8 +15,8 @@ import unittest
 
 import anel
 from tests.support.gateway import Gateway
-from tests.support.process import IMPATIENT, TIMEOUT, check_timing, enter_namespaces, main, wait_until
-from tests.support.readers import ANEL, RingWithFeeds
+from tests.support.process import BINARIES, FAST_FAILOVER, TIMEOUT, Ring, check_timing, enter_namespaces, main, wait_until
+from tests.support.readers import ANEL
 
 USERS = 20  # before the outage, and as many again that start during it
 PAUSE = 0.2  # s between two messages of a sender
@@ -133,7 +133,7 @@ class Outages(unittest.TestCase):
             waits = [(in_flight + user.wait_after(since), user.kind.__name__) for user in users]
             check_timing(f"{self._testMethodName}: seconds {what} ({max(waits)[1]})", max(waits)[0], most)
 
-        with RingWithFeeds(nodes=nodes, settings=IMPATIENT | settings) as ring, contextlib.ExitStack() as lasting:
+        with Ring(BINARIES, nodes=nodes, settings=FAST_FAILOVER | settings, feeds=True) as ring, contextlib.ExitStack() as lasting:
             ring.data = settings.get("ANEL_DATA", ring.data)
             users = [User(ring, number) for number in range(USERS)]
             for user in users:
@@ -157,19 +157,19 @@ class Outages(unittest.TestCase):
                 self.assertEqual([text for text in written if text.startswith(f"{user.number} ")], user.sent)
                 self.assertEqual(user.read, written[:len(user.read)])
 
-    def test_all_nodes_freeze(self):
+    def test_clients_recover_after_all_nodes_freeze(self):
         self.check(frozen, 30, limit=3)
 
-    def test_one_node_stays_frozen(self):
+    def test_clients_recover_while_one_node_stays_frozen(self):
         self.check(frozen, 40, limit=4, staying_away=1)
 
-    def test_the_loop_of_a_lone_node_stalls(self):
+    def test_clients_recover_after_the_only_nodes_event_loop_stalls(self):
         self.check(loop_stalled, 30, limit=3, nodes=1)
 
-    def test_packets_are_dropped(self):
+    def test_clients_recover_after_packets_are_dropped(self):
         self.check(unreachable, 100, limit=5, staying_away=1)
 
-    def test_the_file_system_freezes(self):
+    def test_clients_recover_after_the_file_system_freezes(self):
         folder = self.enterContext(tempfile.TemporaryDirectory())
         run("mkfs.ext4", "-q", f"{folder}/image", "2G")
         run("mount", "--mkdir", f"{folder}/image", f"{folder}/disk")

@@ -1,4 +1,4 @@
-"""The whole ring is killed, again and again, and clients resend all they ever sent: each message stands once."""
+"""The whole ring is killed repeatedly while clients resend all their messages. Each message must be stored exactly once."""
 
 import unittest
 
@@ -11,7 +11,7 @@ class Restart(unittest.TestCase):
         for node in ring.nodes:
             node.kill()
 
-    def test_no_message_is_lost_when_all_nodes_are_killed_under_load_again_and_again(self):
+    def test_no_message_is_lost_when_all_nodes_are_repeatedly_killed_under_load(self):
         with Ring(BINARIES, settings={"ANEL_SEGMENT_BYTES": "128KiB"}) as ring, Load(ring) as load:
             ring.wait_healthy()
             load.start_everywhere([0, 1, 2, 3, 4])
@@ -40,7 +40,7 @@ class Restart(unittest.TestCase):
             load.start_everywhere([0, 1, 2, 3, 4])
 
             def all_crashed():
-                load.look()
+                load.raise_errors()
                 return not any(node.running for node in ring.nodes)
             wait_until(all_crashed, "all nodes have crashed")
             self.assertEqual({node.process.returncode for node in ring.nodes}, {77})

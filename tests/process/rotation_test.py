@@ -1,5 +1,5 @@
-"""The output goes on in new files while nodes are killed, frozen at exact points, and come back: readers by name and by
-feed get each byte once."""
+"""The output is rotated while nodes are killed, paused at fail points and restarted. Readers of the files and of the feed
+must receive each byte once."""
 
 import glob
 import itertools
@@ -9,8 +9,8 @@ import signal
 import unittest
 
 from tests.support.load import Load, arm, check, read_output, verify
-from tests.support.process import IMPATIENT, Output, is_stopped, main, open_bytes, push_text, wait_until
-from tests.support.readers import ANEL, Program, RingWithFeeds
+from tests.support.process import BINARIES, FAST_FAILOVER, Output, Ring, file_bytes, is_stopped, main, push_text, wait_until
+from tests.support.readers import ANEL, ReaderProcess
 
 # Where a holder or whoever enters the new file may stand: before, in and behind everything that gives it its name.
 PLACES = ("output.prepared", "rotate.sealed", "grant.before_link", "grant.linked", "manifest.write", "output.before_rename",
@@ -21,10 +21,9 @@ def finished(ring):
     return sorted(glob.glob(os.path.join(ring.data, "output.0*.txt")))
 
 
-class RotatingRing(RingWithFeeds):
-    def __init__(self, nodes=3, **settings):
-        short_files = {"ANEL_OUTPUT_BYTES": "20000", "ANEL_OUTPUT_SECONDS_MIN": "0"}
-        super().__init__(nodes, settings=IMPATIENT | short_files | settings)
+def rotating_ring(nodes=3, **settings):
+    short_files = {"ANEL_OUTPUT_BYTES": "20000", "ANEL_OUTPUT_SECONDS_MIN": "0"}
+    return Ring(BINARIES, nodes, settings=FAST_FAILOVER | short_files | settings, feeds=True)
 
 
 class Readers:
@@ -33,10 +32,10 @@ class Readers:
     def __init__(self, ring):
         # Debian's tail; a short interval, because it looks for another file only between two of them where it has no
         # events.
-        self.tail = Program(ring, "tail", "tail", "-n", "+1", "-s", "0.05", "-F", os.path.join(ring.data, "output.txt"))
-        self.watch = Program(ring, "watch", ANEL, "watch", ring.data, "--from", "start")
-        self.sleeper = Program(ring, "sleeper", ANEL, "watch", ring.data, "--from", "start")
-        self.feed = Program(ring, "feed", ANEL, "watch", *ring.feeds(), "--from", "start")
+        self.tail = ReaderProcess(ring, "tail", "tail", "-n", "+1", "-s", "0.05", "-F", os.path.join(ring.data, "output.txt"))
+        self.watch = ReaderProcess(ring, "watch", ANEL, "watch", ring.data, "--from", "start")
+        self.sleeper = ReaderProcess(ring, "sleeper", ANEL, "watch", ring.data, "--from", "start")
+        self.feed = ReaderProcess(ring, "feed", ANEL, "watch", *ring.feeds(), "--from", "start")
         self.all = (self.tail, self.watch, self.sleeper, self.feed)
         self.ring = ring
 
@@ -63,7 +62,7 @@ class Readers:
 def messages_of(path):
     """Of JSON lines, those that are whole."""
     # In one read: line by line, the rest of a line that was half written would come as a line of its own.
-    return [json.loads(line)["message"] for line in open_bytes(path).split(b"\n")[:-1]]
+    return [json.loads(line)["message"] for line in file_bytes(path).split(b"\n")[:-1]]
 
 
 class Makers:
@@ -73,10 +72,10 @@ class Makers:
 
     def __init__(self, ring):
         self.ring = ring
-        self.lines = Program(ring, "lines", ANEL, "watch", ring.data, "--from", "start", "--json")
-        self.sleeper = Program(ring, "sleeper", ANEL, "watch", *ring.feeds(), "--from", "start", "--json")
+        self.lines = ReaderProcess(ring, "lines", ANEL, "watch", ring.data, "--from", "start", "--json")
+        self.sleeper = ReaderProcess(ring, "sleeper", ANEL, "watch", *ring.feeds(), "--from", "start", "--json")
         self.rows = os.path.join(ring.folder, "rows")
-        self.export = Program(ring, "export", ANEL, "export", ring.data, self.rows, "--follow")
+        self.export = ReaderProcess(ring, "export", ANEL, "export", ring.data, self.rows, "--follow")
 
     def __enter__(self):
         return self
@@ -108,14 +107,14 @@ def check_rows(test, ring, rows):
 
 
 class Rotation(unittest.TestCase):
-    def test_readers_by_name_and_by_feed_get_every_byte_once_through_kills_and_pauses(self):
+    def test_file_and_feed_readers_get_every_byte_once_through_kills_and_pauses(self):
         self.kills_and_pauses(Readers)
 
-    def test_lines_and_rows_have_each_message_once_through_kills_and_pauses(self):
+    def test_lines_and_exported_rows_have_each_message_once_through_kills_and_pauses(self):
         self.kills_and_pauses(Makers)
 
     def kills_and_pauses(self, kind):
-        with RotatingRing() as ring, Load(ring) as load:
+        with rotating_ring() as ring, Load(ring) as load:
             ring.wait_healthy()
             with kind(ring) as readers:
                 load.start_everywhere([0, 1, 2], batch=5, filler=100, may_push=readers.keep_up)
@@ -151,7 +150,7 @@ class Rotation(unittest.TestCase):
                 self.one_place(place, "exit")
 
     def one_place(self, place, action):
-        with RotatingRing() as ring, Load(ring) as load:
+        with rotating_ring() as ring, Load(ring) as load:
             ring.wait_healthy()
             with Readers(ring) as readers:
                 load.start_everywhere([0, 1, 2], batch=5, filler=100, may_push=readers.keep_up)
@@ -187,11 +186,11 @@ class Rotation(unittest.TestCase):
                 readers.check(self, read_output(ring))
             check(self, ring, load)
 
-    def test_rotated_files_become_rows_while_the_ring_goes_on(self):
-        with RotatingRing(nodes=1, ANEL_OUTPUT_BYTES="2000") as ring:
+    def test_rotated_files_are_exported_while_the_ring_runs(self):
+        with rotating_ring(nodes=1, ANEL_OUTPUT_BYTES="2000") as ring:
             ring.wait_healthy()
             rows = os.path.join(ring.folder, "rows")
-            with Program(ring, "export", ANEL, "export", ring.data, rows, "--follow"):
+            with ReaderProcess(ring, "export", ANEL, "export", ring.data, rows, "--follow"):
                 for number in range(20):
                     push_text(ring, 0, f"message {number} " + "x" * 300)
                 files = finished(ring)
@@ -204,8 +203,8 @@ class Rotation(unittest.TestCase):
                 with open(os.path.join(rows, name), encoding="utf-8") as lines:
                     self.assertEqual([json.loads(line)["message"] for line in lines], written)
 
-    def test_removed_and_touched_files_are_named(self):
-        with RotatingRing(nodes=1, ANEL_OUTPUT_BYTES="2000") as ring:
+    def test_removed_and_modified_files_are_reported(self):
+        with rotating_ring(nodes=1, ANEL_OUTPUT_BYTES="2000") as ring:
             ring.wait_healthy()
             for number in range(30):
                 push_text(ring, 0, f"message {number} " + "x" * 300)
@@ -241,11 +240,11 @@ class Rotation(unittest.TestCase):
             self.assertRegex(short.stderr, rf"^anel read: .*{why}.*\n$")
 
     def test_watch_closes_the_files_that_it_has_read(self):
-        with RotatingRing(nodes=1, ANEL_OUTPUT_BYTES="2000") as ring:
+        with rotating_ring(nodes=1, ANEL_OUTPUT_BYTES="2000") as ring:
             ring.wait_healthy()
             while len(finished(ring)) < 2:
                 push_text(ring, 0, "x" * 1000)
-            with Program(ring, "watch", ANEL, "watch", ring.data, "--from", "start") as watch:
+            with ReaderProcess(ring, "watch", ANEL, "watch", ring.data, "--from", "start") as watch:
                 wait_until(lambda: watch.bytes == read_output(ring), "all is shown")
 
                 def is_closed():

@@ -1,14 +1,13 @@
-"""Readers and time: they show nothing before it is durable, and tell a person how far long work has come."""
+"""Readers show no message before it is durable, and report their progress during long operations."""
 
 import contextlib
 import os
 import pathlib
 import time
 
-from tests.support.http_ring import PageRing
 from tests.support.load import arm, read_output
-from tests.support.process import TIMEOUT, free_ports, is_stopped, main, wait_until
-from tests.support.reading import KnownRing, ReadingTest, held_at_open
+from tests.support.process import BINARIES, TIMEOUT, Ring, is_stopped, main, wait_until
+from tests.support.reading import ReadingTest, SingleNodeRing, blocked_open
 
 LONG_WORK_S = 2.5
 
@@ -28,10 +27,10 @@ def waiting_for_leases():
     return {int(row[5]) for row in rows if row[1:4] == ["->", "LEASE", "BREAKER"]}
 
 
-class Slow(ReadingTest):
-    def test_a_reader_syncs_a_message_itself_whose_node_has_not(self):
+class SlowReading(ReadingTest):
+    def test_a_reader_syncs_a_message_itself_if_the_node_has_not(self):
         for killed in False, True:
-            ring = self.enterContext(KnownRing())
+            ring = self.enterContext(SingleNodeRing())
             node = ring.nodes[0]
             arm(ring, 0, "segment.sync=stop@2")  # the first round has the client's hello
             ring.wait_healthy()
@@ -39,30 +38,26 @@ class Slow(ReadingTest):
             self.start("send", "--nodes", ring.addresses(), "--timeout", TIMEOUT, "pay")
             wait_until(lambda: is_stopped(node), "the node is about to sync")
             self.assertIn(b"pay", read_output(ring))
-            self.assertEqual(self.must("read", ring.data, "--raw"), b"pay\n")
+            self.assertEqual(self.run_ok("read", ring.data, "--raw"), b"pay\n")
             if killed:
                 arm(ring, 0, "")
             node.resume()
             self.assertEqual(watch.communicate(timeout=TIMEOUT)[0], b"pay\n")
 
-    def test_a_watch_tries_another_node_when_one_has_long_had_nothing_new(self):
+    def test_a_watch_tries_another_node_after_a_long_time_without_new_messages(self):
         """On several machines, that one may be cut off from the others."""
-        ring = PageRing(2)
-        ports = free_ports(2)
-        for node, port in zip(ring.nodes, ports):
-            node.environment["ANEL_FEED_PORT"] = str(port)
-        with ring:
+        with Ring(BINARIES, 2, feeds=True, http=True) as ring:
             ring.wait_healthy()
-            self.start("watch", *(f"127.0.0.1:{port}" for port in ports))
+            self.start("watch", *ring.feeds())
             for node in 1, 0:
                 wait_until(lambda: ring.metrics(node)["anel_feed_waiting"] == 1, f"it waits at node {node}")
 
-    def test_long_work_shows_a_progress_line_on_a_terminal_only_and_removes_it(self):
+    def test_a_long_operation_shows_progress_only_on_a_terminal_and_then_clears_it(self):
         ring = self.filled(2)
         ring.rotate()  # so that export has nothing else to say
         ring.stop()
         commands = []
-        with held_at_open(ring.file(2)):
+        with blocked_open(ring.file(2)):
             for name in "read", "verify", "export", "backup":
                 targets = [[os.path.join(ring.folder, name + end)] if name in ("export", "backup") else []
                            for end in (".shown", ".piped")]

@@ -1,4 +1,4 @@
-"""Slow syncs and a blocked log do not stop a node, and its log names the real cause of a stall."""
+"""Slow syncs and a blocked log pipe do not stop a node, and its log reports the real cause of a stall."""
 
 import contextlib
 import os
@@ -10,19 +10,19 @@ import unittest
 
 from tests.support.gateway import Gateway
 from tests.support.load import Load
-from tests.support.process import BINARIES, IMPATIENT, TIMEOUT, Dealer, Ring, is_stopped, main, open_bytes, push_text, wait_until
-from tests.support.reading import KnownRing, ReadingTest, run
-from tests.support.ring import HttpRing
+from tests.support.process import (BINARIES, FAST_FAILOVER, TIMEOUT, Dealer, Ring, file_bytes, is_stopped, main, push_text,
+                                   wait_until)
+from tests.support.reading import ReadingTest, SingleNodeRing, run
 from tests.support.slow_disk import FOREVER, SlowDisk
-from tests.support.watched import Watched
+from tests.support.watched_process import Watched
 
 
 def log_of(node):
-    return open_bytes(node.log).decode()
+    return file_bytes(node.log).decode()
 
 
 class SlowSyncs(unittest.TestCase):
-    def test_a_node_answers_while_its_grant_hangs_and_the_others_go_on_without_it(self):
+    def test_a_node_answers_while_its_grant_hangs_and_the_others_continue_without_it(self):
         ring = Ring(BINARIES, nodes=3)
         disk = SlowDisk(ring.nodes[0])
         with ring:
@@ -38,8 +38,8 @@ class SlowSyncs(unittest.TestCase):
             ring.wait_healthy([0, 1])
             self.assertRegex(log_of(ring.nodes[0]), r"slow storage: a sync took \d+\.\d s")
 
-    def test_slow_acks_are_a_warning_that_names_the_node_and_fails_no_probe(self):
-        ring = HttpRing(BINARIES, nodes=3)
+    def test_slow_acks_cause_a_warning_that_names_the_node_but_fail_no_probe(self):
+        ring = Ring(BINARIES, nodes=3, http=True)
         disk = SlowDisk(*ring.nodes)
         disk.syncs_take(0.002)
 
@@ -73,7 +73,7 @@ class SlowSyncs(unittest.TestCase):
 
 class SlowSyncsAtAFeed(ReadingTest):
     def setUp(self):
-        self.ring = KnownRing()
+        self.ring = SingleNodeRing()
         self.disk = SlowDisk(*self.ring.nodes)
         self.enterContext(self.ring)
         self.addCleanup(self.disk.syncs_take, 0)
@@ -90,7 +90,7 @@ class SlowSyncsAtAFeed(ReadingTest):
             client.hello()
             self.disk.syncs_take(FOREVER)
             client.push(1, [[0, b"second"]])
-            wait_until(lambda: b"second" in open_bytes(os.path.join(self.ring.data, "output.txt")), "the round is written")
+            wait_until(lambda: b"second" in file_bytes(os.path.join(self.ring.data, "output.txt")), "the round is written")
             ahead = self.start("watch", self.ring.feed(0), "--raw", "--sequence", "3..", "--count", "1")
             self.keep_reading(2.5)  # two of the feed's heartbeats
             self.disk.syncs_take(0)
@@ -119,7 +119,7 @@ class BlockedLog(unittest.TestCase):
                 os.write(pipe, b"\n" * 4096)
         return pipe
 
-    def test_a_node_drops_lines_and_says_so_when_its_log_is_read_again(self):
+    def test_a_node_drops_log_lines_and_reports_that_once_its_log_is_unblocked(self):
         ring = Ring(BINARIES, nodes=1, settings={f"ANEL_UNKNOWN_{number}_{'X' * 200}": "1" for number in range(1500)})
         ring.log_tail = lambda node: "(a pipe)"
         pipe, log = self.full_pipe(ring.nodes[0].log), bytearray()
@@ -135,7 +135,7 @@ class BlockedLog(unittest.TestCase):
             dropped()
             self.assertIn(b"left the ring", log)
 
-    def test_the_gateway_serves_and_exits_and_so_does_a_node_with_a_fatal_error(self):
+    def test_a_blocked_log_does_not_keep_the_gateway_from_serving_or_a_failed_node_from_exiting(self):
         with Ring(BINARIES, nodes=1) as ring:
             ring.wait_healthy()
             pipe = os.path.join(ring.folder, "pipe")
@@ -155,9 +155,9 @@ class BlockedLog(unittest.TestCase):
             self.assertEqual(gateway.process.wait(TIMEOUT), 0)
 
 
-class Reasons(unittest.TestCase):
-    def test_a_node_that_was_paused_says_for_how_long(self):
-        with Ring(BINARIES, nodes=3, settings=IMPATIENT) as ring:
+class StallCauses(unittest.TestCase):
+    def test_a_node_that_was_paused_logs_for_how_long(self):
+        with Ring(BINARIES, nodes=3, settings=FAST_FAILOVER) as ring:
             ring.wait_healthy()
             node = ring.nodes[1]
             node.pause()

@@ -1,4 +1,4 @@
-"""What the clients of a release said to its node, and what they were told. An exchange is a list of [request, answer]."""
+"""Records and replays the client protocol of a release. An exchange is a list of [request, reply] pairs."""
 
 import contextlib
 
@@ -6,7 +6,7 @@ import msgpack
 import zmq
 import zmq.auth
 
-from tests.integration.compatibility.workplace import anel
+from tests.integration.compatibility.scenario import anel
 from tests.support.process import TIMEOUT, TIMEOUT_MS
 
 

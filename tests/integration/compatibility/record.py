@@ -1,5 +1,5 @@
-"""Records what this build writes and says, for releases_test.py. Run it once for each minor release, and add a
-program.cpp if the C++ library has new names. What is recorded is never changed.
+"""Records this build's files and protocol messages as fixtures for releases_test.py. Run it once for each minor release,
+and add a program.cpp if the C++ library has new public names. Never change a recorded fixture.
 
 Usage: PYTHONPATH=$PWD:$PWD/client/python /usr/bin/python3 tests/integration/compatibility/record.py
 """
@@ -12,9 +12,9 @@ import tarfile
 import tempfile
 
 from tests.integration.compatibility.exchanges import CLIENTS, asking
-from tests.integration.compatibility.workplace import FORMATS, HERE, RING_MESSAGES, Workplace, documents, interface
+from tests.integration.compatibility.scenario import FORMATS, HERE, RING_MESSAGES, Workplace, documents, interface
 from tests.support.process import REPOSITORY, wait_until
-from tests.support.relay import serving
+from tests.support.relay import fake_server
 
 # Their exit codes and their JSON are recorded, while no node runs.
 REPORTS = [
@@ -74,7 +74,7 @@ def exchange_of(workplace, ring, client):
             answer = ask(request)
             frames.append([request.hex(), answer.hex()])
             return answer
-        with serving(passed_on) as address:
+        with fake_server(passed_on) as address:
             learnt = CLIENTS[client](workplace, address)
     return {"learnt": learnt, "frames": frames}
 

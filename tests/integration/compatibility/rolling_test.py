@@ -1,14 +1,13 @@
-"""Nodes are replaced one by one by those of a later release, and back again. later_release.cpp says how that differs."""
+"""Tests a rolling upgrade to a simulated future release (see later_release.cpp), and the rollback."""
 
 import json
 import os
 import sys
 import unittest
 
-from tests.engine.engine import find_server, ring_with_feeds
 from tests.integration.compatibility.users import Users
-from tests.support.process import BINARIES, IMPATIENT, TIMEOUT, main, open_bytes, push_text, wait_until
-from tests.support.readers import RingWithFeeds
+from tests.nats.cluster import NatsRing, find_server
+from tests.support.process import BINARIES, FAST_FAILOVER, TIMEOUT, Ring, file_bytes, main, push_text, wait_until
 
 TODAY, LATER = (os.path.join(BINARIES, name) for name in ("aneld", "later_aneld"))
 
@@ -34,9 +33,9 @@ class Rolling:
 
     def heard(self, node):
         """The version of the last message that a later node has got from another one."""
-        return int(open_bytes(node.log).rpartition(b"heard ring protocol ")[2].split()[0])
+        return int(file_bytes(node.log).rpartition(b"heard ring protocol ")[2].split()[0])
 
-    def test_nodes_are_replaced_one_by_one_and_back_again_and_nothing_is_lost(self):
+    def test_a_rolling_upgrade_and_rollback_lose_nothing(self):
         ring = self.ring
         with Users(ring, self.feeds) as users:
             for program in (LATER, TODAY):
@@ -53,33 +52,34 @@ class Rolling:
         verified = ring.anel("verify", ring.data)
         self.assertEqual(verified.returncode, 0, verified.stdout)
 
-    def test_nodes_without_a_common_protocol_say_so_in_log_and_status(self):
+    def test_nodes_without_a_common_protocol_report_it_in_log_and_status(self):
         ring, odd = self.ring, self.ring.nodes[2]
         odd.environment["LATER_DROPS_TODAY"] = "1"
         self.replace(odd, LATER)
         told = {0: "node 2 cannot be in a ring with this node: it runs Anel 1.99.0 with ring protocol 8, and this one runs",
                 2: "with ring protocol 7, and this one runs 1.99.0 with ring protocol 8"}
         for node, words in told.items():
-            wait_until(lambda: words.encode() in open_bytes(ring.nodes[node].log), f"node {node} logs the cause")
+            wait_until(lambda: words.encode() in file_bytes(ring.nodes[node].log), f"node {node} logs the cause")
             self.assertIn(words, ring.anel("status", "--timeout", str(TIMEOUT // 2)).stdout)
         ring.wait_healthy([0, 1])
         self.assertEqual(push_text(ring, 0, "the others go on"), 1)
         self.replace(odd, TODAY)
         ring.wait_healthy()
         wait_until(lambda: "protocol" not in json.dumps(ring.status(0)["warnings"]), "the warning is over")
-        self.assertNotIn(b"ANEL_ADVERTISE", open_bytes(ring.nodes[0].log))
+        self.assertNotIn(b"ANEL_ADVERTISE", file_bytes(ring.nodes[0].log))
 
 
 class OneMachine(Rolling, unittest.TestCase):
     def setUp(self):
-        self.ring = self.enterContext(RingWithFeeds(3, settings=IMPATIENT))
+        self.ring = self.enterContext(Ring(BINARIES, 3, settings=FAST_FAILOVER, feeds=True))
         self.feeds = self.ring.feeds()
         self.ring.wait_healthy()
 
 
 class SeveralMachines(Rolling, unittest.TestCase):
     def setUp(self):
-        ring, self.feeds = ring_with_feeds(BINARIES)
+        ring = NatsRing(BINARIES, feeds=True)
+        self.feeds = ring.feeds()
         self.ring = self.enterContext(ring)
         self.ring.wait_healthy()
 

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# The tests of the compose files pass with the image that `docker load` has read. Their folder has no sources, so
-# nothing can be compiled.
+# Runs the Compose tests with the released image, loaded by `docker load`. Their folder contains no sources, so the image
+# cannot be rebuilt by accident.
 set -euo pipefail
 tests=$(readlink -f "$(dirname "${BASH_SOURCE[0]}")/../..")
 
@@ -9,5 +9,5 @@ export ANEL_IMAGE_FILE
 for name in demo secure; do
     "$tests/compose/${name}_test.sh" "$1"
 done
-# The engine gives an empty volume to the user of the image, whatever the compose file says.
+# Docker gives an empty volume to the user of the image, whatever the compose file says.
 [ "$(id -u)" -ne 0 ] || ANEL_TEST_USER=1000 "$tests/compose/share_test.sh" "$1"

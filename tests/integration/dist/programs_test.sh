@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# The programs of the archive pass the tests of those parts that rest on libraries: ZeroMQ, NATS, OpenSSL, zstd, toml++
-# and prometheus-cpp.
+# Runs the tests that exercise third-party libraries against the binaries in the release archive: ZeroMQ, NATS, OpenSSL,
+# zstd, toml++ and prometheus-cpp.
 set -euo pipefail
 tests=$(readlink -f "$(dirname "${BASH_SOURCE[0]}")/../..")
 folder=$(mktemp -d)
@@ -9,6 +9,6 @@ trap 'rm -rf "$folder"' EXIT
 cp "$1"/* "$folder" # the tests need some more programs
 tar --extract --file "$tests"/../build/dist/anel-*-linux-"$(dpkg --print-architecture)".tar.gz -C "$folder" \
     --strip-components 2 --wildcards '*/bin/*'
-for name in process/{life,keys,http,sign,configuration} engine/servers; do
+for name in process/{lifecycle,keys,http,sign,configuration} nats/server_settings; do
     ANEL_BIN=$folder /usr/bin/python3 "$tests/${name}_test.py" --failfast
 done

@@ -1,4 +1,4 @@
-"""docs/reference/DISK.md is true: its tables describe the ledger that a node creates."""
+"""Checks the file formats in docs/reference/DISK.md by using its tables to parse a freshly written ledger."""
 
 import os
 import pathlib
@@ -74,7 +74,7 @@ class Disk(unittest.TestCase):
                 self.assertEqual(byte, end, f"{heading}: {name}")
                 end += size
 
-    def test_a_new_ledger_is_as_the_page_says(self):
+    def test_a_new_ledger_matches_the_documented_format(self):
         with tempfile.TemporaryDirectory() as folder:
             # Every round begins a new file of the output and makes a checkpoint.
             port, = free_ports(1)

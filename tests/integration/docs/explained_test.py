@@ -1,5 +1,4 @@
-"""The experiments of docs/internals/EXPLAINED.md, done as they stand there, one after another on one ring; and what the page says
-is to be expected."""
+"""Runs the experiments in docs/internals/EXPLAINED.md in order on one ring, and checks the results that the page describes."""
 
 import os
 import re
@@ -8,7 +7,7 @@ import tempfile
 import unittest
 
 from tests.integration.docs.common import BINARIES, REPOSITORY, need_default_ports, wait_healthy
-from tests.support.watched import SHELL_REPORTS_CRASH
+from tests.support.watched_process import SHELL_REPORTS_CRASH
 
 # What each experiment must print. The first block only names helpers.
 EXPECTED = {
@@ -52,7 +51,7 @@ class Explained(unittest.TestCase):
         return subprocess.run(["bash", "-c", commands], cwd=self.folder.name, env=self.environment, text=True, check=False,
                               stdout=subprocess.PIPE, stderr=subprocess.STDOUT, timeout=seconds)
 
-    def test_the_experiments_end_as_they_are_told(self):
+    def test_the_experiments_give_the_documented_results(self):
         (_, helpers), *experiments = blocks()
         self.assertEqual([title for title, _ in experiments], list(EXPECTED))
         for title, commands in experiments:

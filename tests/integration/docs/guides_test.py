@@ -1,4 +1,4 @@
-"""The sessions that the guides show: each command ends as the page says, and prints the lines that the page has.
+"""Runs the shell sessions in the guides, and checks each command's exit code and output against the page.
 
 A guide runs on three nodes with the settings of the Debian package, but at other ports and in another folder. The test
 does what systemctl would do. package.systemd follows the same guides with the real package.
@@ -11,7 +11,7 @@ import sys
 import unittest
 
 from tests.integration.docs.common import BINARIES, REPOSITORY, free_ports
-from tests.integration.docs.player import ORDER, Player, page, sessions
+from tests.integration.docs.guide_runner import ORDER, Player, page, sessions
 from tests.support.gateway import Gateway
 from tests.support.ring import Ring
 
@@ -77,7 +77,7 @@ class Guides(unittest.TestCase):
     def test_the_service_guide_lists_the_others_in_that_order(self):
         self.assertEqual(re.findall(r"^\d\. .*\((\w+)\.md\)", page("SERVICE"), re.MULTILINE), list(ORDER[1:]))
 
-    def test_the_ports_and_the_lines_for_prometheus_are_those_of_the_package(self):
+    def test_the_documented_ports_and_prometheus_settings_match_the_package(self):
         first, last = package_settings("aneld-0.env"), package_settings("aneld-2.env")
         for name in "PORT", "ANEL_FEED_PORT", "ANEL_HTTP_PORT":
             self.assertRegex(page("SERVICE"), rf"127.0.0.1:{first[name]}(\.\.|/` to ){last[name]}")

@@ -1,4 +1,4 @@
-"""The package's off-site script and the commands of BACKUP.md, with the restic of Debian 12 and of Debian 13. Needs root.
+"""Tests the package's off-site backup script and the commands in BACKUP.md, with restic from Debian 12 and 13. Needs root.
 
 The repository is a local folder. Only the class S3 uses a server: SeaweedFS from conda-forge.
 """
@@ -16,7 +16,7 @@ import subprocess
 import sys
 import unittest
 
-from tests.support.process import BINARIES, REPOSITORY, TIMEOUT, HttpRing, enter_namespaces, main, skip_file, wait_until
+from tests.support.process import BINARIES, REPOSITORY, TIMEOUT, Ring, enter_namespaces, main, skip_file, wait_until
 
 TOOLS = pathlib.Path(REPOSITORY, "build/tools")
 PACKAGE = pathlib.Path(REPOSITORY, "ring/package/debian")
@@ -39,7 +39,7 @@ class Machine(unittest.TestCase):
     RELEASE = "bookworm"
 
     def setUp(self):
-        self.ring = self.enterContext(HttpRing(BINARIES, nodes=1))
+        self.ring = self.enterContext(Ring(BINARIES, nodes=1, http=True))
         self.ring.wait_healthy()
         self.folder, self.sent = pathlib.Path(self.ring.folder), []
         self.data, self.backup = pathlib.Path(self.ring.data), self.folder / "anel"
@@ -149,7 +149,7 @@ class Debian12(Machine):
         self.shell(f"restic forget {self.listed()[0][0][0]}")
         self.check_restore(uploaded)
 
-    def test_only_a_backup_that_is_whole_replaces_snapshots_and_only_pruned_files_go(self):
+    def test_only_a_complete_backup_replaces_snapshots_and_only_pruned_files_are_deleted(self):
         self.send(2, rotate=True)
         self.shell(f"anel backup --update $ANEL_DATA $BACKUP_TARGET; {UPLOAD}")
         self.send(2, rotate=True)
@@ -196,7 +196,7 @@ class Debian12(Machine):
         (self.backup / ".offsite").write_text(json.dumps(notes))
         self.assertIn("removed stale locks: 1", self.timer())
 
-    def test_the_signers_heads_and_the_snapshots_of_the_1_2_recipe_come_back(self):
+    def test_signed_heads_and_snapshots_from_the_1_2_recipe_can_be_restored(self):
         self.send(1)
         self.shell("anel backup --update $ANEL_DATA $BACKUP_TARGET; anel sign --new-key example.com/a --signing-key key")
         sign = "anel sign $ANEL_DATA --signing-key key --heads heads --until-end --unnamed"
@@ -232,7 +232,7 @@ class S3(Machine):
         wait_until(lambda: b"Start Seaweed S3 API Server" in (self.folder / "weed.log").read_bytes(), "the store is up", 0.1)
         return "s3:http://127.0.0.1:8333"
 
-    def test_a_restored_or_new_machine_does_not_push_the_archive_out(self):
+    def test_a_restored_or_new_machine_does_not_evict_the_existing_snapshots(self):
         self.shell(PREPARE)
         for _ in range(3):
             self.send(3, rotate=True)

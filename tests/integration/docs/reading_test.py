@@ -1,4 +1,5 @@
-"""The commands of docs/guides/READING.md and its reference, and the reader of docs/PROTOCOL.md, do what those pages say."""
+"""The commands in docs/guides/READING.md and its reference page, and the example reader in docs/PROTOCOL.md, work as
+documented."""
 
 import json
 import os
@@ -59,7 +60,7 @@ class Reading(unittest.TestCase):
         error = re.search(r"^anel read: .*\n", REFERENCE, re.MULTILINE)[0]
         self.assertEqual(self.shell("anel read --raw", code=1), "hello, ring\ntwo\n" + error)
 
-    def test_the_reader_of_the_protocol_prints_the_messages_from_the_oldest_file_on(self):
+    def test_the_protocols_example_reader_starts_at_the_oldest_file(self):
         port, = free_ports(1)
         self.start(ANEL_FEED_PORT=str(port))
         self.shell("anel send removed; anel rotate; anel send one two; rm shared_data/output.000001.txt")

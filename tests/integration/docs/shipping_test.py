@@ -1,4 +1,4 @@
-"""The recipes of SHIPPERS.md and FORWARDING.md. The arguments name the classes to run."""
+"""Runs the recipes in SHIPPERS.md and FORWARDING.md. The arguments select the test classes."""
 
 import contextlib
 import gzip
@@ -14,21 +14,21 @@ import sqlite3
 import subprocess
 import unittest
 
-from tests.integration.docs import player
+from tests.integration.docs import guide_runner
 from tests.integration.docs.recipes_test import Recipe
 from tests.process.forward_test import Receiver
-from tests.support.gateway import Gateway, answer_on, make_certificate, request_bytes, rows_of
+from tests.support.gateway import Gateway, make_certificate, read_response, request_bytes, rows_of
 from tests.support.harness import TIMEOUT, wait_until
 from tests.support.kubernetes import from_debian
 from tests.support.process import free_ports
-from tests.support.watched import Watched
+from tests.support.watched_process import Watched
 
 TOKEN = "0123456789abcdef"
 RELEASE = platform.freedesktop_os_release()["VERSION_CODENAME"]
 
 
 def recipe(guide, heading):
-    return next(text for title, _, text in player.blocks(guide) if title == heading).replace("TOKEN", TOKEN)
+    return next(text for title, _, text in guide_runner.blocks(guide) if title == heading).replace("TOKEN", TOKEN)
 
 
 def libraries_in(root):
@@ -55,7 +55,7 @@ class Shipping(Recipe):
                 gateway.wait_for_metric("joined_requests_total", attempt, login)
                 if attempt == len(bodies) - 1:
                     self.ring.start()
-                    self.assertEqual(answer_on(connection)[0], 200)
+                    self.assertEqual(read_response(connection)[0], 200)
 
 
 class Fluents(Shipping):
@@ -128,7 +128,7 @@ class Proxies(Shipping):
         gateway.wait_for_metric("connections", 1, login)
         with socket.create_connection(("127.0.0.1", port), TIMEOUT) as connection:
             connection.sendall(request)
-            self.assertEqual((answer_on(connection)[0], self.messages().count("late")), (200, 1))
+            self.assertEqual((read_response(connection)[0], self.messages().count("late")), (200, 1))
 
     def test_nginx(self):
         paths = "".join(f"{kind}_temp_path {kind};" for kind in ("client_body", "proxy", "fastcgi", "uwsgi", "scgi"))
@@ -164,7 +164,7 @@ class Sinks(WithPostgreSQL):
     AWKWARD = ['C:\\new "quoted" a|b,c', "\\.", "two\nlines\t\x01\x02\x1f", "José"]
 
     def forward(self, options=""):
-        return self.start("sh", "-c", f"exec {next(player.blocks('FORWARDING'))[2].strip()} {self.ring.data} {options}",
+        return self.start("sh", "-c", f"exec {next(guide_runner.blocks('FORWARDING'))[2].strip()} {self.ring.data} {options}",
                           cwd=self.folder, popen=Watched)
 
     def send(self, messages):
@@ -194,7 +194,7 @@ class Sinks(WithPostgreSQL):
         self.environment.update(SIEM_URL=f"http://127.0.0.1:{receiver.server_port}/", no_proxy="*")
         self.check("HTTP", lambda: [payload.decode() for payload in list(receiver.rows.values())])
 
-    def test_sqlite_also_while_another_program_reads(self):
+    def test_the_sqlite_sink_works_while_another_program_reads(self):
         def stored():
             return self.query("sqlite3", self.folder / "events.db", "SELECT event FROM events")
         self.check("SQLite", stored)
@@ -205,7 +205,7 @@ class Sinks(WithPostgreSQL):
             wait_until(lambda: "not delivered" in self.errors.read_text(), "the command fails")
         wait_until(lambda: "while locked" in stored(), "the retry succeeds")
 
-    def test_postgresql_also_with_a_message_that_it_refuses(self):
+    def test_the_postgresql_sink_handles_a_rejected_message(self):
         psql = self.start_postgresql() / "psql"
 
         def stored():

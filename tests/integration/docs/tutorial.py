@@ -1,4 +1,4 @@
-"""Types the commands of a tutorial into one shell, and compares what they print with what the page shows.
+"""Runs a tutorial's commands in one shell, and compares their output with the page.
 
     tutorial.py PAGE SHELL...       for example: tutorial.py FIRST-LOG.md docker exec -i NAME bash
 
@@ -13,7 +13,7 @@ import tempfile
 import time
 
 from tests.support.harness import REPOSITORY
-from tests.support.watched import SHELL_REPORTS_CRASH
+from tests.support.watched_process import SHELL_REPORTS_CRASH
 
 DOCS = REPOSITORY / "docs" / "start"
 TIMEOUT = 120  # only ends a hang

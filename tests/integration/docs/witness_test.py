@@ -1,4 +1,5 @@
-"""The recipe of docs/reference/audit.md with a real witness, litewitness: it cosigns three heads in a row, and refuses a fork."""
+"""Runs the witness recipe in docs/reference/audit.md with litewitness, which must cosign three consecutive heads and
+reject a fork."""
 
 import os
 import pathlib
@@ -30,7 +31,7 @@ class Witness(unittest.TestCase):
         self.assertTrue(done.returncode == 0 or not check, done)
         return done
 
-    def test_it_cosigns_three_heads_and_refuses_a_second_history(self):
+    def test_the_witness_cosigns_three_heads_and_rejects_a_fork(self):
         port, = free_ports(1)
         section = PAGE.split("## A witness")[1].replace("7380", str(port))
         serve, ask = re.findall(r"^```sh\n(.*?)^```", section, re.MULTILINE | re.DOTALL)
@@ -70,7 +71,7 @@ class Witness(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    fetched = subprocess.run([REPOSITORY / "tests/engine/fetch.sh", "torchwood"], stdout=subprocess.PIPE, text=True, check=False)
+    fetched = subprocess.run([REPOSITORY / "tests/nats/fetch.sh", "torchwood"], stdout=subprocess.PIPE, text=True, check=False)
     if fetched.returncode != 0:
         sys.exit(fetched.returncode)
     PROGRAMS = os.path.dirname(fetched.stdout.strip())

@@ -1,4 +1,4 @@
-"""Code that is not ours accepts our keys, heads and proofs: Go's packages sumdb/note and sumdb/tlog."""
+"""Go's sumdb/note and sumdb/tlog packages accept Anel's keys, signed heads and proofs."""
 
 import json
 import os
@@ -34,16 +34,16 @@ class Go(SigningTest):
         ring.write([b"", b"two\nlines", b"\xff#", "ação".encode(), b"x" * 300_000])
         shutil.rmtree(self.heads, ignore_errors=True)
         self.sign(ring.feed(0), "--first", first)
-        leaves = [leaf.decode() for leaf in leaves_of(self.must("read", ring.data))][first - 1:]
-        files = [self.kept(6), self.kept(12), self.heads / "checkpoint"]
+        leaves = [leaf.decode() for leaf in leaves_of(self.run_ok("read", ring.data))][first - 1:]
+        files = [self.head_file(6), self.head_file(12), self.heads / "checkpoint"]
         for sequence in range(first, 20):
-            files.append(self.desk / f"{sequence}.tlog-proof")
-            files[-1].write_bytes(self.must("prove", sequence, ring.data, "--heads", self.heads))
+            files.append(self.workdir / f"{sequence}.tlog-proof")
+            files[-1].write_bytes(self.run_ok("prove", sequence, ring.data, "--heads", self.heads))
         pairs = [(old, last - first + 1, head) for last, head in zip((6, 12, 19), files) for old in range(1, last - first + 2)]
         for old, size, head in pairs:
-            files.append(self.desk / f"{old} to {size}")
-            files[-1].write_bytes(self.must("prove", "--from", old, "--to", head, ring.feed(0), "--heads", self.heads))
-        listed = self.desk / "leaves.json"
+            files.append(self.workdir / f"{old} to {size}")
+            files[-1].write_bytes(self.run_ok("prove", "--from", old, "--to", head, ring.feed(0), "--heads", self.heads))
+        listed = self.workdir / "leaves.json"
         listed.write_text(json.dumps(leaves))
         done = self.go(self.public, listed, *files)
         self.assertEqual(done.stdout.splitlines(), [f"head {last - first + 1}" for last in (6, 12, 19)] +
@@ -52,11 +52,11 @@ class Go(SigningTest):
         listed.write_text(json.dumps(["other\n", *leaves[1:]]))
         self.assertIn("not that of these leaves", self.go(self.public, listed, files[0]).stderr)
 
-    def test_go_accepts_each_head_and_the_proofs_of_each_message_and_between_heads(self):
+    def test_go_accepts_each_head_and_all_inclusion_and_consistency_proofs(self):
         for output_format in FORMATS:
             self.check_with_go(output_format, first=1)
 
-    def test_a_key_that_go_has_made_signs_a_tree_that_begins_late(self):
+    def test_a_key_generated_by_go_signs_a_tree_that_starts_mid_ledger(self):
         secret, self.public = self.go("new", "example.com/from-go").stdout.split()
         self.secret.write_text(secret + "\n")
         self.check_with_go("classic", first=4)

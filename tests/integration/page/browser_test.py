@@ -1,4 +1,4 @@
-"""The status page in a real browser, on a ring of five: what it shows, by keyboard, in the dark, on a phone."""
+"""Tests the status page of a five-node ring in a real browser, including keyboard navigation, dark mode and a phone screen."""
 
 import collections
 import contextlib
@@ -10,8 +10,7 @@ import shutil
 import time
 import unittest
 
-from tests.support.http_ring import PageRing
-from tests.support.process import main, push_text, skip_file, wait_until
+from tests.support.process import BINARIES, Ring, main, push_text, skip_file, wait_until
 from tests.support.ring import Dealer
 
 if not shutil.which("chromium") or not importlib.util.find_spec("websocket"):
@@ -27,7 +26,7 @@ VIEWS = "document.getElementById('views')?.textContent"
 class Page(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
-        cls.ring = PageRing(5)
+        cls.ring = Ring(BINARIES, 5, http=True)
         cls.addClassCleanup(lambda: cls.ring.__exit__(None, None, None))
         cls.ring.start()
         cls.ring.wait_healthy()
@@ -68,7 +67,7 @@ class Page(unittest.TestCase):
         self.ring.anel("reader", "remove", "billing", self.ring.data)
         self.until("document.getElementById('named').hidden", "the table is gone")
 
-    def test_a_pushed_message_appears_and_is_text_whatever_it_is(self):
+    def test_a_pushed_message_appears_and_is_always_rendered_as_text(self):
         push_text(self.ring, 3, "<img src=x onerror=alert(1)> & more")
         self.until("document.getElementById('output').innerText.includes('<img src=x onerror=alert(1)> & more')",
                    "the message is among the last lines")
@@ -116,7 +115,7 @@ class Page(unittest.TestCase):
         seen = self.browser.ask("drawn(half_way, null, 2)")
         self.assertEqual((seen["voted"], seen["bid"]), ("", ""))
 
-    def test_a_queue_that_each_round_empties_is_drawn_as_its_mean(self):
+    def test_a_queue_that_empties_every_round_is_drawn_as_its_average(self):
         shown = self.browser.ask("""points.length = 0;
             for (let half = 0; half < 40; ++half) keepPoint({t: half * 500, queue: half % 2 ? 0 : 4});
             drawCharts();
@@ -141,8 +140,8 @@ class Page(unittest.TestCase):
         since = f"[...document.querySelectorAll('#views li')].map(view => view.innerText).join().split({without})[0]"
         self.until(f"/node 2 joined/i.test({since})", "the reason is told")
 
-    def test_a_frozen_node_is_named_as_dropped(self):
-        with PageRing(3, ANEL_SILENCE_MS="0") as ring:  # the shared ring would wait for it
+    def test_a_frozen_node_is_shown_as_dropped(self):
+        with Ring(BINARIES, 3, settings={"ANEL_SILENCE_MS": "0"}, http=True) as ring:  # the shared ring would wait for it
             ring.wait_healthy()
             self.browser.open(f"http://127.0.0.1:{ring.http[1]}/")
             ring.nodes[0].pause()
@@ -150,7 +149,7 @@ class Page(unittest.TestCase):
             self.until(f"/node 0 was dropped because/i.test({VIEWS})", "the frozen node is named")
             self.open(1)
 
-    def test_a_node_that_is_stopped_is_not_called_dropped(self):
+    def test_a_cleanly_stopped_node_is_not_shown_as_dropped(self):
         self.until("document.title === 'Anel: healthy'", "the ring is complete")
         self.ring.nodes[4].stop()
         try:
@@ -194,7 +193,7 @@ class Page(unittest.TestCase):
         """The browser's own word for them is no complaint of the page."""
         self.browser.complaints[:] = [text for text in self.browser.complaints if "net::ERR_" not in text]
 
-    def test_the_page_goes_on_at_another_node_when_its_own_is_killed(self):
+    def test_the_page_fails_over_to_another_node_when_its_own_is_killed(self):
         self.ring.nodes[1].kill()
         others = [str(port) for node, port in enumerate(self.ring.http) if node != 1]
         self.until(f"{others}.includes(location.port) && document.getElementById('health')?.innerText === '4 of 5 nodes'",
@@ -203,7 +202,7 @@ class Page(unittest.TestCase):
         self.until("document.getElementById('health').innerText === 'healthy'", "the ring is whole again")
         self.forget_lost_connections()
 
-    def test_without_any_node_the_page_says_that_it_is_old_and_goes_on_later(self):
+    def test_without_any_node_the_page_shows_that_it_is_stale_and_recovers_later(self):
         self.until("document.title === 'Anel: healthy'", "the ring is complete")
         # The title matters most in a background tab, and pausing must not freeze it.
         self.browser.ask("Object.defineProperty(document, 'hidden', {value: true}); document.getElementById('pause').click()")
@@ -218,7 +217,7 @@ class Page(unittest.TestCase):
                    "document.getElementById('health')?.innerText === 'healthy'", "the page goes on by itself")
         self.forget_lost_connections()
 
-    def test_everything_is_reached_by_keyboard_and_the_focus_is_seen(self):
+    def test_everything_is_reachable_by_keyboard_and_the_focus_is_visible(self):
         reached = []
         while self.focus_moves_on():
             reached.append(self.browser.ask("document.activeElement.id || document.activeElement.className || "
@@ -265,7 +264,8 @@ class Page(unittest.TestCase):
     def test_the_last_round_matches_the_ledger_and_names_its_writer(self):
         """The linger usually puts all messages in one round, but the expectations come from whatever was written."""
         for output_format, each in ("classic", 1), ("jsonl", 4):
-            with self.subTest(output_format), PageRing(3, ANEL_FORMAT=output_format, ANEL_LINGER_MS="300") as ring:
+            settings = {"ANEL_FORMAT": output_format, "ANEL_LINGER_MS": "300"}
+            with self.subTest(output_format), Ring(BINARIES, 3, settings=settings, http=True) as ring:
                 ring.wait_healthy()
                 self.browser.open(f"http://127.0.0.1:{ring.http[1]}/")
                 self.until("document.querySelectorAll('.member').length === 3 && !at('last_none').hidden", "there is no round")

@@ -1,4 +1,4 @@
-"""The status page behind a real proxy that speaks TLS, configured as docs/reference/alarms.md shows."""
+"""Tests the status page behind a real TLS proxy, configured as shown in docs/reference/alarms.md."""
 
 import os
 import re
@@ -9,8 +9,7 @@ import unittest
 import urllib.error
 import urllib.request
 
-from tests.support.http_ring import PageRing
-from tests.support.process import REPOSITORY, free_ports, main, skip_file, wait_until
+from tests.support.process import BINARIES, REPOSITORY, Ring, free_ports, main, skip_file, wait_until
 
 CADDY = os.path.join(REPOSITORY, "build", "tools", "usr", "bin", "caddy")
 # Its certificate comes from an authority of its own, it changes nothing on this machine, and needs no port below 1024.
@@ -55,8 +54,8 @@ class Proxy(unittest.TestCase):
         except OSError:
             return None  # not yet
 
-    def test_a_browser_elsewhere_sees_the_page_after_it_opened_the_link_once(self):
-        with PageRing(1) as ring:
+    def test_a_remote_browser_sees_the_page_after_opening_the_link_once(self):
+        with Ring(BINARIES, 1, http=True) as ring:
             ring.wait_healthy()
             proxy = self.start_caddy(ring.http[0])
             wait_until(lambda: self.status(f"{proxy}/readyz") == 200, "the proxy answers")

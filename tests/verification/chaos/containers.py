@@ -1,4 +1,4 @@
-"""The ring of the compose file, started by tests/compose/demo_test.sh, as the faults of a chaos run see it."""
+"""Lets a chaos run inject faults into the Compose ring that tests/compose/demo_test.sh starts."""
 
 import os
 import subprocess
@@ -19,7 +19,7 @@ def docker(*words):
 
 
 class ContainerNode:
-    """Does what Node of ring.py does, by the engine's own commands."""
+    """Does what Node of ring.py does, with Docker's own commands."""
 
     def __init__(self, identity, project):
         self.id = identity
@@ -87,6 +87,7 @@ class ContainerNode:
 class ContainerRing(Ring):
     def __init__(self, binaries, project, folder, nodes):
         self.binaries = os.path.abspath(binaries)
+        self.host = "127.0.0.1"
         self.folder = folder
         self.data = os.path.join(folder, "shared_data")
         self.context = zmq.Context()

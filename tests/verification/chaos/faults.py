@@ -1,4 +1,4 @@
-"""Does what the plan says to the nodes and clients of a ring, and knows how each node may end."""
+"""Applies the planned faults to a ring's nodes and clients, and tracks which exit codes each node is allowed."""
 
 import collections
 import signal
@@ -123,7 +123,7 @@ class Faults:
             self.counts[fault.kind] += 1
 
     def side_by_side(self, those, action):
-        """At once, not one after the other: a node that leaves takes its time, and so does an engine.
+        """At once, not one after the other: a node that leaves takes its time, and so does Docker.
 
         @return those for which the action gave something true.
         """

@@ -1,4 +1,5 @@
-"""An operator works on a ring on one folder: snapshots, backups, old folders and foreign rings (campaign.py).
+"""Runs random operator actions on a single-folder ring: restoring snapshots, backups, stale folders and other rings' data
+(see campaign.py).
 
 ANEL_TURNS: so many faults in an order from ANEL_SEED; without it, a few in a fixed order.
 """
@@ -8,7 +9,7 @@ import shutil
 import unittest
 
 from tests.support.process import BINARIES, SEED, Ring, main
-from tests.verification.chaos.campaign import Campaign, freeze, output_of, settings_for, with_feeds
+from tests.verification.chaos.campaign import Campaign, freeze, output_of, settings_for
 from tests.verification.chaos.history import WentBack
 from tests.verification.chaos.snapshot import Snapshot
 
@@ -67,7 +68,7 @@ class OneFolder(Campaign):
         old = shutil.move(self.data, self.new_name("old"))
         self.snapshot = None  # it is of the old folder
         self.copy(backup, self.data)
-        self.must("repair", "--adopt", self.data)
+        self.run_ok("repair", "--adopt", self.data)
         self.went_back(is_adopted=True)
         self.ring.start()
         return old
@@ -81,13 +82,13 @@ class OneFolder(Campaign):
 
 def run(seed, turns):
     print(f"the operator on one folder: seed {seed}", flush=True)
-    with with_feeds(Ring(BINARIES, nodes=3, settings=settings_for(seed))) as ring:
+    with Ring(BINARIES, nodes=3, settings=settings_for(seed), feeds=True) as ring:
         campaign = OneFolder(ring, seed)
         campaign.run(campaign.deal(turns) if turns else ["put_back", "restore", "start_backup", "put_back"])
 
 
 class Operator(unittest.TestCase):
-    def test_all_promises_hold_whatever_the_operator_does(self):
+    def test_all_guarantees_hold_under_random_operator_actions(self):
         run(SEED, int(os.environ.get("ANEL_TURNS", "0")))
 
 

@@ -1,8 +1,8 @@
-"""The status judge notices each kind of wrong status, and accepts a right one."""
+"""Tests that the status judge detects each kind of incorrect status, and accepts a correct one."""
 
 import unittest
 
-from tests.support.status_judge import Sample, find_lie
+from tests.support.status_judge import Sample, find_wrong_status
 
 
 def first_lie(**overrides):
@@ -11,12 +11,12 @@ def first_lie(**overrides):
     for second in range(100):
         usual = Sample(second, True, second, second, {"feed": second}, 0)
         samples.append(usual._replace(**{field: at(second) for field, at in overrides.items()}))
-        if lie := find_lie(samples):
+        if lie := find_wrong_status(samples):
             return second, lie
     return None
 
 
-class Lies(unittest.TestCase):
+class WrongStatus(unittest.TestCase):
     def assert_lie(self, second, words, **overrides):
         at, lie = first_lie(**overrides)
         self.assertEqual(at, second)
@@ -32,7 +32,7 @@ class Lies(unittest.TestCase):
     def test_a_ring_with_a_stale_feed_is_not_healthy(self):
         self.assert_lie(41, "has been behind", feed_ends=lambda second: {"feed": min(second, 10)})
 
-    def test_a_warning_must_end(self):
+    def test_a_warning_must_clear_after_its_fault(self):
         self.assert_lie(71, "outlived", is_healthy=lambda second: False, seconds_since_fault=lambda second: second - 10)
 
 

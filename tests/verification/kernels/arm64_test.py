@@ -1,5 +1,5 @@
-"""Builds the programs for arm64, and runs a ring under Debian's kernels with pages of 4 and 16 KiB. Debian has none with
-64 KiB, so those are imitated. Emulation cannot show a wrong order of memory accesses."""
+"""Cross-compiles for arm64, and runs a ring under Debian's kernels with 4 KiB and 16 KiB pages. Debian has no kernel with
+64 KiB pages, so those are simulated. Emulation cannot reveal memory-ordering bugs."""
 
 import os
 import platform
@@ -75,7 +75,7 @@ class Arm64(unittest.TestCase):
     def test_pages_of_16_kib(self):
         self.check_ring("arm64-16k", 16)
 
-    def test_imitated_pages_of_64_kib(self):
+    def test_simulated_pages_of_64_kib(self):
         self.check_ring("arm64", 4, "export LD_PRELOAD=/bin/large_pages.so PAGE_BYTES=65536")
 
 

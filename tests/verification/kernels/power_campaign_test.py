@@ -1,10 +1,10 @@
-"""Many power cuts on each file system, under the kernels of Debian 12 and 13. ANEL_TURNS: cuts for each row, ANEL_SEED.
-Choose rows with `-k btrfs`, `-k Debian13` or `-k '*13*btrfs'`."""
+"""Runs many power cuts on each file system, under the kernels of Debian 12 and 13. ANEL_TURNS sets the number of cuts per
+combination, and ANEL_SEED the seed. Select combinations with `-k btrfs`, `-k Debian13` or `-k '*13*btrfs'`."""
 
 import unittest
 
-from tests.verification.kernels.cuts import CutsTest
 from tests.verification.kernels.machine import install_qemu, print_table
+from tests.verification.kernels.power_cuts import CutsTest
 
 
 def setUpModule():
@@ -16,19 +16,19 @@ def tearDownModule():
 
 
 class Rows:
-    def test_every_promise_holds_on_ext4(self):
+    def test_every_guarantee_holds_on_ext4(self):
         self.check_cuts("ext4", 50)
 
-    def test_every_promise_holds_on_btrfs(self):
+    def test_every_guarantee_holds_on_btrfs(self):
         self.check_cuts("btrfs", 50)
 
-    def test_every_promise_holds_on_xfs(self):
+    def test_every_guarantee_holds_on_xfs(self):
         self.check_cuts("XFS", 20)
 
-    def test_every_promise_holds_on_f2fs(self):
+    def test_every_guarantee_holds_on_f2fs(self):
         self.check_cuts("f2fs", 20)
 
-    def test_every_promise_holds_with_data_writeback(self):
+    def test_every_guarantee_holds_with_data_writeback(self):
         self.check_cuts("ext4 data=writeback", 20)
 
 

@@ -1,11 +1,11 @@
-"""A few power cuts under the kernel of this release of Debian. power_campaign_test.py has many."""
+"""Runs a few power cuts under this Debian release's kernel. power_campaign_test.py runs many more."""
 
 import unittest
 
 from tests.verification.kernels import judge
-from tests.verification.kernels.cuts import CutsTest
 from tests.verification.kernels.disk import Cut
 from tests.verification.kernels.machine import install_qemu, own_release, print_table
+from tests.verification.kernels.power_cuts import CutsTest
 
 
 def setUpModule():
@@ -26,10 +26,10 @@ class PowerCuts(CutsTest):
         faults, _ = self.restart(recording, Cut(recording.interval_of("step", 0)), recording.interval_of("step", 1))
         self.assertIn(judge.LOST, "\n".join(faults))
 
-    def test_every_promise_holds_on_ext4(self):
+    def test_every_guarantee_holds_on_ext4(self):
         self.check_cuts("ext4", 6)
 
-    def test_every_promise_holds_on_btrfs(self):
+    def test_every_guarantee_holds_on_btrfs(self):
         self.check_cuts("btrfs", 6)
 
 

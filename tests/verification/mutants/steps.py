@@ -1,4 +1,5 @@
-"""The tests that look for mutants: what each needs built, how it runs, and what of its output says why it failed."""
+"""Defines the tests that are run against mutants: what each needs built, how it runs, and how to find the failure in its
+output."""
 
 import contextlib
 import functools
@@ -78,7 +79,7 @@ class Step:
         if self.name == PYTHON_SESSION:
             # -B: a module that was broken and fixed within a second looks unchanged to what is compiled ahead.
             return [["/usr/bin/python3", "-B", os.path.join(source, "tests", "integration", "interop", name)]
-                    for name in ("python_session_test.py", "python_parts_test.py")]
+                    for name in ("python_session_test.py", "python_units_test.py")]
         if kind == "chaos":
             seconds, seed = rest.split()
             program = os.path.join(source, "tests", "verification", "chaos", "chaos.py")

@@ -1,0 +1,251 @@
+"""Unit tests for the Python package's reader logic, frame encoding and options."""
+
+import unittest
+
+import msgpack
+
+from anel import Options, Unreadable, wire
+from anel.events import OpenLink
+from anel.options import Address, parse_address, parse_nodes
+from anel.tailer import EMPTY_ANSWERS_MAX, TIMEOUT_MIN, UNREACHABLE_AFTER, Tailer
+
+LEDGER, HASH = "1" * 16, "2" * 16
+TEA = b"Container 0 \nMensagem: tea\n"
+
+
+def extent(oldest):
+    return "bounds", LEDGER, "classic", oldest, 9, 1, 9, 0, 0
+
+
+def batch(last, *rounds, ledger=LEDGER, end=9):
+    """rounds: the first sequence, the count and the text of each."""
+    return "batch", f"{ledger}:{last}:{HASH}", end, [[7, 1, HASH, *one] for one in rounds]
+
+
+class Reading(unittest.TestCase):
+    """What a reader makes of answers that real nodes give only in a race, or never. reader_test.py has the others."""
+
+    now = 0
+    greeting = b""  # the answer to the `find` that opens a connection
+
+    def begin(self, start=f"{LEDGER}:4:{HASH}", feeds="a:1"):
+        self.tailer = Tailer(parse_nodes(feeds), start)
+        self.answer(*extent(5))
+        self.answer(*batch(4))
+
+    def ask(self):
+        """Lets the reader connect, if it has to. Returns the Send of its question."""
+        self.now += 1
+        self.tailer.tick(self.now)
+        if isinstance(opened := self.tailer.actions[-1], OpenLink):
+            self.tailer.answered(opened.link, self.greeting, self.now)
+            self.tailer.tick(self.now)
+        return self.tailer.actions[-1]
+
+    def answer(self, *fields):
+        """Returns the question that this answers."""
+        asked = self.ask()
+        self.tailer.answered(asked.link, msgpack.packb([1, *fields]), self.now)
+        return msgpack.unpackb(asked.frame)[1:]
+
+    def test_fields_appended_by_a_newer_node_are_ignored_but_a_newer_format_is_an_error(self):
+        for start in f"{LEDGER}:4:{HASH}", "oldest":
+            self.tailer = Tailer(parse_nodes("a:1"), start)
+            self.assertEqual(self.answer("bounds", LEDGER, "parquet", *extent(5)[3:])[0], "find")
+            self.assertIn("newer than this reader", self.tailer.error_text)
+        self.answer(*extent(5), {1: 2}, {(1, 2): None})
+        self.answer(*batch(4), 0, {"x": None})
+        self.answer(*batch(5, (5, 1, TEA)), 0, {"x": None})
+        self.assertEqual(self.tailer.position.next().sequence, 5)
+        with self.assertRaisesRegex(Unreadable, "gone"):
+            self.answer("reject", "removed", "gone", 8, {"x": None})
+
+    def test_a_reply_that_does_not_continue_from_the_cursor_is_rejected(self):
+        for bad in (batch(6, (6, 1, TEA)), batch(4, (4, 1, TEA)), batch(6, (5, 1, TEA)), batch(5),
+                    batch(7, (5, 1, TEA), (7, 1, TEA)), batch(5, (5, 1, TEA), ledger=HASH), batch(4, (5, 0, b"")),
+                    batch(5, (5, 1, "tea")), extent(1), ("news",)):
+            with self.subTest(bad):
+                self.begin()
+                self.answer(*bad)
+                self.assertIsNone(self.tailer.position.next())
+                self.assertIn("invalid feed response", self.tailer.error_text)
+                self.assertEqual(self.answer(*batch(4))[1], f"{LEDGER}:4:{HASH}")
+
+    def test_rows_are_fetched_only_from_a_node_that_offers_them_and_must_continue_the_cursor(self):
+        def messages(*sequences):
+            rows = [[one, 7, msgpack.Timestamp(1), 0, b"tea", f"{LEDGER}:{one}:{HASH}", None, None, None] for one in sequences]
+            return "messages", f"{LEDGER}:6:{HASH}", 9, rows
+        self.begin()
+        self.greeting = msgpack.packb([1, *extent(5), 1])
+        self.tailer.disconnect()
+        for bad in messages(6), messages(5), messages(6, 5), messages(4, 5, 6), (*messages()[:3], [[5], [6]]):
+            self.assertEqual(self.answer(*bad)[:2], ["fetch", f"{LEDGER}:4:{HASH}"])
+            self.assertIsNone(self.tailer.position.next())
+        self.answer(*messages(5, 6))
+        self.assertEqual([self.tailer.position.next().sequence for _ in range(2)], [5, 6])
+        self.greeting = msgpack.packb([1, *extent(5)])
+        self.answer("reject", "malformed", "unknown kind", 0)  # the node was rolled back
+        self.assertEqual(self.answer(*batch(6))[:2], ["read", f"{LEDGER}:6:{HASH}"])
+
+    def test_the_next_batch_is_requested_early_and_once_and_a_slow_consumer_causes_no_timeout(self):
+        self.begin()
+        self.greeting = msgpack.packb([1, *extent(5), 1])
+        self.tailer.disconnect()
+        link = self.ask().link
+        for sequence in 5, 6, 7:
+            cursor = f"{LEDGER}:{sequence}:{HASH}"
+            frame = msgpack.packb([1, "messages", cursor, 7, [[sequence, 7, None, 0, b"tea", cursor, None, None, None]]])
+            self.tailer.actions.clear()
+            self.tailer.read_ahead(link, frame, self.now)
+            self.assertEqual(len(self.tailer.actions), int(sequence < 7))
+            self.assertTrue(self.tailer.answered(link, frame, self.now))
+            self.assertEqual(self.tailer.position.next().sequence, sequence)
+            self.now += 100
+            if sequence != 5:  # otherwise the response is already waiting
+                self.tailer.tick(self.now)
+            self.assertEqual([msgpack.unpackb(one.frame)[1:3] for one in self.tailer.actions], [["fetch", cursor]])
+
+    def test_invalid_output_text_raises_an_error_after_the_preceding_messages(self):
+        line = (b'{"sequence":6,"round":7,"time":"t","node":0,"client":"a","client_sequence":1,"timestamp":0,'
+                b'"message":"tea"}\n')
+        self.begin()
+        self.answer(*batch(6, (5, 2, TEA + line)))
+        self.assertEqual([self.tailer.position.next().payload for _ in range(2)], [b"tea"] * 2)
+        for bad in (b"", TEA[:-1], b"tea\n", *(TEA.replace(b"tea", one) for one in (b"\\", b"\\q", b"\\x4", b"\\u123")),
+                    line.replace(b":6", b":7"), line.replace(b'"message"', b'"message_base64"'),
+                    line.replace(b'"t"', b'"t\n"'), line.replace(b'"a"', b'"a\n"')):
+            with self.subTest(bad):
+                self.begin()
+                self.answer(*batch(7, (5, 2, TEA + bad), (7, 1, TEA)))
+                self.assertEqual(self.tailer.position.next().sequence, 5)
+                for _ in range(2):
+                    with self.assertRaisesRegex(Unreadable, "damaged: sequences 5 to 6") as raised:
+                        self.tailer.position.next()
+                    self.assertEqual(raised.exception.resume, 7)
+
+    def test_a_reader_starting_at_the_oldest_message_skips_removed_files_only_before_its_first_message(self):
+        self.begin("oldest")
+        self.answer("reject", "removed", "gone", 8)
+        self.answer(*extent(8))
+        self.assertEqual(self.answer(*batch(8, (8, 1, TEA)))[1], f"{LEDGER}:7:")
+        with self.assertRaisesRegex(Unreadable, "removed"):
+            self.answer("reject", "removed", "gone", 10)
+
+    def test_a_reader_starting_at_the_oldest_message_reports_a_gap_after_an_older_file(self):
+        self.begin("oldest")
+        self.answer("reject", "removed", "a hole", 8)
+        with self.assertRaisesRegex(Unreadable, "a hole"):
+            self.answer(*extent(5))
+
+    def test_an_error_is_final_only_when_no_other_node_can_help(self):
+        self.begin(feeds="a:1,b:1")
+        self.answer("reject", "removed", "not at a", 8)
+        self.answer(*batch(5, (5, 1, TEA)))
+        self.assertEqual((self.tailer.position.next().sequence, self.tailer.address.host), (5, "b"))
+        self.answer("reject", "damaged", "not at b", 8)
+        with self.assertRaisesRegex(Unreadable, "not at b"):
+            self.answer("reject", "shutting_down", "bye", 0)
+
+    def test_a_reader_leaves_a_node_that_is_behind_its_cursor(self):
+        self.begin(feeds="a:1,b:1")
+        self.answer(*batch(4, end=4))
+        self.assertEqual(self.tailer.address.host, "a")
+        self.answer(*batch(4, end=3))
+        self.assertEqual((self.tailer.address.host, self.tailer.error_text), ("b", ""))
+
+    def test_a_reader_leaves_a_node_that_has_had_no_new_messages_for_a_long_time(self):
+        self.begin(feeds="a:1,b:1")
+        self.answer(*batch(5, (5, 1, TEA), end=5))
+        for _ in range(EMPTY_ANSWERS_MAX):
+            self.assertEqual(self.tailer.address.host, "a")
+            self.answer(*batch(5, end=5))
+        self.assertEqual((self.tailer.address.host, self.tailer.error_text), ("b", ""))
+
+    def test_a_reader_reports_an_outage_when_no_node_replies_and_still_accepts_a_late_reply(self):
+        self.begin(feeds="a:1,b:1")
+        asked = self.ask()
+        self.now += TIMEOUT_MIN
+        self.tailer.tick(self.now)
+        self.tailer.opened(self.tailer.actions[-1].link, self.now)
+        self.tailer.tick(self.now + UNREACHABLE_AFTER - 0.1)
+        self.assertEqual(self.tailer.error_text, "")
+        self.tailer.tick(self.now + UNREACHABLE_AFTER)
+        self.assertIn("b:1: no response", self.tailer.error_text)
+        self.tailer.answered(asked.link, msgpack.packb([1, *batch(5, (5, 1, TEA))]), 100)
+        self.assertEqual((self.tailer.position.next().sequence, self.tailer.error_text), (5, ""))
+
+    def test_the_timeout_doubles_when_a_reply_arrives_after_a_reconnect(self):
+        self.begin()
+        self.ask()
+        self.now += TIMEOUT_MIN
+        asked = self.ask()
+        self.tailer.tick(self.now + 2 * TIMEOUT_MIN - 0.1)
+        self.assertIs(self.tailer.actions[-1], asked)
+
+    def test_an_invalid_start_position_is_refused(self):
+        for start, error in (0, ValueError), (2**63, ValueError), (1.5, TypeError), (None, TypeError):
+            with self.subTest(start), self.assertRaises(error):
+                Tailer(parse_nodes("a:1"), start)
+
+
+class Wire(unittest.TestCase):
+    def test_the_documented_example_frames_are_parsed(self):
+        self.assertEqual(wire.hello("tea", 0x1122334455667788, 0),
+                         bytes.fromhex("9501a568656c6c6fa3746561cf112233445566778800"))
+        self.assertEqual(wire.hello("tea", 0x1122334455667788, 2, 16),
+                         bytes.fromhex("9601a568656c6c6fa3746561cf11223344556677880210"))
+        welcome = bytes.fromhex("9601a777656c636f6d65a3746561000284b16d61785f6d6573736167655f6279746573ce00100000"
+                                "af6d61785f62617463685f6279746573ce00400000ac77696e646f775f6279746573ce00800000"
+                                "ad73657373696f6e5f65706f636810")
+        self.assertEqual(wire.decode(welcome), wire.Welcome("tea", 0, 2, wire.Limits(), 16))
+
+    def test_a_push_is_valid_msgpack(self):
+        messages = [wire.message(-5, b""), wire.message(2**63 - 1, b"\xff" * 300)]
+        self.assertEqual(msgpack.unpackb(wire.push("tea", 7, 2**40, messages)),
+                         [1, "push", "tea", 7, 2**40, [[-5, b""], [2**63 - 1, b"\xff" * 300]]])
+        self.assertEqual(len(messages[1]), 300 + wire.MESSAGE_OVERHEAD)
+        self.assertLessEqual(len(wire.push("x" * 64, 2**64 - 1, 2**64 - 1, [])), wire.PUSH_OVERHEAD)
+
+    def test_fields_appended_by_a_newer_node_are_ignored(self):
+        for known in (["ack", "tea", 2, 9, 1, [8, 2], HASH, ""], ["welcome", "tea", 0, 2, {"session_epoch": 1}],
+                      ["busy", "tea", 1, 5], ["reject", "tea", 1, "gap", "why"], ["bye", "tea"], ["nodes", 1, ["a:1"]]):
+            with self.subTest(known):
+                self.assertEqual(wire.decode(msgpack.packb([1, *known, 7, {"x": [None]}, {1: 2}])),
+                                 wire.decode(msgpack.packb([1, *known])))
+
+    def test_malformed_replies_are_distinguished_from_unknown_kinds(self):
+        self.assertEqual(wire.decode(msgpack.packb([1, "news", {"a": 1.5}])), wire.Other("news"))
+        self.assertEqual(wire.decode(msgpack.packb([1, "reject", b"\xff".decode(errors="surrogateescape"), 0, "x", ""],
+                                                   unicode_errors="surrogateescape")).client_id, "\udcff")
+        for bad in ([1, "ack", "tea", 1, 2], [1, "ack", "tea", -1, 1, 1, [], ""], [1, "ack", 5, 1, 1, 1, [], ""],
+                    [2, "news"], 5, [],
+                    *([1, "ack", "tea", 2, 9, 1, runs, ""] for runs in ([9], [9, 0], [7, 3], ["9", 1], 9)),
+                    [1], [1, "welcome", "tea", 0, 2, {"window_bytes": "all"}],
+                    [1, "welcome", "tea", 0, 2, {"session_epoch": -1}], [True, "bye", "tea"], {"a": 1}):
+            with self.subTest(bad), self.assertRaises(wire.Unreadable):
+                wire.decode(msgpack.packb(bad))
+        for frame in (b"", b"\xc1", b"\x92\x01", msgpack.packb([1, "bye", "tea"]) + b"\0"):
+            with self.subTest(frame), self.assertRaises(wire.Unreadable):
+                wire.decode(frame)
+
+
+class Arguments(unittest.TestCase):
+    def test_addresses_and_lists_of_nodes_are_read(self):
+        self.assertEqual(parse_nodes("a:1,[::1]:2..4,,b:5"), [Address("a", 1), Address("::1", 2), Address("::1", 3),
+                                                             Address("::1", 4), Address("b", 5)])
+        self.assertEqual(parse_nodes(["a:1", "tcp://b:2"]), [Address("a", 1), Address("b", 2)])
+        self.assertEqual(str(parse_address("[::1]:5000")), "[::1]:5000")
+
+    def test_invalid_addresses_and_options_are_refused(self):
+        for bad in ("", ",", "a", "a:0", "a:65536", ":1", "a b:1", "a:1..", "a:5..4", "a:1..100", "udp://a:1",
+                    "a:\u0661"):
+            with self.subTest(bad), self.assertRaises(ValueError):
+                parse_nodes(bad)
+        for bad in ({"batch_messages": 0}, {"batch_messages": 65_536}, {"window_bytes": 0}, {"answer_timeout": 0},
+                    {"window_messages": 1.5}, {"first_node": -1}):
+            with self.subTest(bad), self.assertRaises(ValueError):
+                Options(**bad)
+
+
+if __name__ == "__main__":
+    unittest.main()

@@ -1,0 +1,24 @@
+"""Tests the health endpoints that the Kubernetes liveness and readiness probes rely on."""
+
+import unittest
+
+from tests.nats.cluster import NatsRing, find_server
+from tests.support.load import Load
+from tests.support.process import BINARIES, main, wait_until
+
+
+class Probes(unittest.TestCase):
+    def test_a_node_that_waits_for_its_servers_is_alive_and_not_ready(self):
+        with NatsRing(BINARIES, nodes=1, http=True) as ring, Load(ring) as load:
+            ring.wait_healthy()
+            load.start_everywhere([0])
+            load.wait_acks()
+            ring.nats.stop()
+            wait_until(lambda: "ledger" in ring.get("/readyz")[2], "the node misses its servers")
+            self.assertEqual(ring.get("/readyz")[0], 503)
+            wait_until(lambda: ring.get("/healthz")[0] == 200, "its loop answers")
+
+
+if __name__ == "__main__":
+    find_server()
+    main()

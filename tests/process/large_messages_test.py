@@ -1,0 +1,82 @@
+"""Large messages in which every byte needs escaping do not delay the token, and are stored correctly."""
+
+import ctypes
+import mmap
+import os
+import subprocess
+import threading
+import unittest
+
+from tests.support.process import BINARIES, Dealer, Ring, check_timing, main, wait_until
+
+MIB = 1024 * 1024
+BATCHES = 4
+ROUND_MIB = 8  # the most that a round takes
+TOKEN_TIMEOUT_S = 0.3  # unless set otherwise
+
+
+def seconds_with_the_token(node):
+    """Processor time of the thread that moves the token, without that of the kernel: the same on a busy machine."""
+    pid = node.process.pid
+    with open(f"/proc/{pid}/task/{pid}/stat", encoding="ascii") as file:
+        return int(file.read().rsplit(")", 1)[1].split()[11]) / os.sysconf("SC_CLK_TCK")
+
+
+def cached_bytes(path):
+    """How much of the file is in the page cache."""
+    with open(path, "rb") as file, mmap.mmap(file.fileno(), 0, access=mmap.ACCESS_COPY) as mapped:
+        pages = (ctypes.c_ubyte * (len(mapped) // mmap.PAGESIZE + 1))()
+        address = ctypes.c_void_p(ctypes.addressof(ctypes.c_char.from_buffer(mapped)))
+        assert ctypes.CDLL(None).mincore(address, ctypes.c_size_t(len(mapped)), pages) == 0
+    return sum(page & 1 for page in pages) * mmap.PAGESIZE
+
+
+class LargeMessages(unittest.TestCase):
+    def test_old_text_leaves_the_page_cache(self):
+        with Ring(BINARIES, nodes=1) as ring, Dealer(ring, 0, "writer", 7) as client:
+            if subprocess.check_output(["stat", "-f", "-c", "%T", ring.data]).strip() == b"tmpfs":
+                self.skipTest("the page cache is all that this file system has")
+            ring.wait_healthy()
+            client.hello()
+            for number in range(1, 201):
+                client.push(number, [[1, b"x" * MIB]])
+                client.receive_ack(number)
+            # 64 MiB are not yet trimmed, and up to 32 have come since the last checkpoint.
+            wait_until(lambda: cached_bytes(os.path.join(ring.data, "output.txt")) < 128 * MIB, "the rest has left")
+
+    def test_a_round_with_megabytes_of_binary_data_finishes_within_the_token_timeout(self):
+        payloads = [bytes([control]) * MIB for control in (0x01, 0x80, 0x7f)]
+        batch = [[1, payload] for payload in payloads]
+        with Ring(BINARIES, nodes=3) as ring:
+            ring.wait_healthy()
+            before = sum(map(seconds_with_the_token, ring.nodes))
+            failed = []
+
+            def push_all(node):
+                try:
+                    with Dealer(ring, node, f"client {node}", 7) as client:
+                        self.assertEqual(client.hello()[0], "welcome")
+                        for number in range(BATCHES):
+                            client.push(1 + number * len(batch), batch)
+                            client.receive_ack((number + 1) * len(batch))
+                except AssertionError as error:
+                    failed.append(error)
+
+            threads = [threading.Thread(target=push_all, args=(node,)) for node in range(3)]
+            for thread in threads:
+                thread.start()
+            for thread in threads:
+                thread.join()
+            self.assertEqual(failed, [])
+            spent = sum(map(seconds_with_the_token, ring.nodes)) - before
+            check_timing("seconds of the largest round", spent / (3 * BATCHES * len(batch)) * ROUND_MIB, TOKEN_TIMEOUT_S)
+            for node in range(3):
+                written = [payload for one in ring.output().rounds for container, payload in one if container == node]
+                self.assertEqual(len(written), BATCHES * len(batch))
+                for at, payload in enumerate(written):
+                    self.assertTrue(payload == b"\\x%02x" % payloads[at % 3][0] * MIB, f"message {at} of node {node}")
+            self.assertEqual(ring.stop(), [0] * 3)
+
+
+if __name__ == "__main__":
+    main()

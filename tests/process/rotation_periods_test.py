@@ -1,0 +1,73 @@
+"""The output is rotated at the end of each period, even if the ring is idle, and whenever `anel rotate` is run."""
+
+import glob
+import os
+import unittest
+
+from tests.support.process import BINARIES, Output, Ring, file_bytes, main, try_until, wait_until
+
+
+def files(ring):
+    """The messages of each rotated file, and last those of output.txt."""
+    names = [*sorted(glob.glob(os.path.join(ring.data, "output.0*.txt"))), os.path.join(ring.data, "output.txt")]
+    return [Output(file_bytes(name)).messages for name in names]
+
+
+class Files(unittest.TestCase):
+    def run_ok(self, ring, *arguments):
+        done = ring.anel(*arguments)
+        self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+
+    def test_an_idle_ring_rotates_every_file_automatically_including_the_first(self):
+        for nodes in 1, 3:
+            with self.subTest(nodes=nodes), Ring(BINARIES, nodes=nodes, settings={"ANEL_OUTPUT_SECONDS": "1"}) as ring:
+                ring.wait_healthy()
+                self.run_ok(ring, "send", "one")
+                wait_until(lambda: files(ring) == [[b"one"], []], "the first file is rotated")
+                self.run_ok(ring, "send", "two")
+                wait_until(lambda: files(ring) == [[b"one"], [b"two"], []], "the second file is rotated")
+                self.run_ok(ring, "verify", ring.data)
+
+    def test_rotate_rotates_a_non_empty_file_and_the_ring_restarts_with_the_empty_one(self):
+        with Ring(BINARIES, nodes=3) as ring:
+            ring.wait_healthy()
+            self.run_ok(ring, "rotate")
+            self.assertEqual(files(ring), [[]])
+            self.run_ok(ring, "send", "one")
+            for _ in range(2):
+                self.run_ok(ring, "rotate")
+                self.assertEqual(files(ring), [[b"one"], []])
+            wait_until(lambda: os.listdir(os.path.join(ring.data, ".anel", "checkpoint")), "there is a checkpoint")
+            for node in ring.nodes:
+                node.kill()
+            self.run_ok(ring, "verify", ring.data)
+            ring.start()
+            ring.wait_healthy()
+            self.run_ok(ring, "send", "two")
+            self.run_ok(ring, "rotate")
+            self.assertEqual(files(ring), [[b"one"], [b"two"], []])
+            self.run_ok(ring, "verify", ring.data)
+
+    def test_rotate_fails_if_no_node_answers(self):
+        with Ring(BINARIES, nodes=1) as ring:
+            ring.nodes[0].kill()
+            done = ring.anel("rotate", "--timeout", "0.2")
+            self.assertEqual(done.returncode, 1)
+            self.assertRegex(done.stderr, r"^anel rotate: .*may not have been rotated\n$")
+
+    def test_with_keys_enabled_rotate_needs_its_own_key_and_reports_that(self):
+        with Ring(BINARIES, nodes=1, feeds=True) as ring:
+            ring.wait_healthy()
+            for name in "rotate", "alice":
+                ring.anel_key("new", name)
+            ring.wait_served("alice")
+            for key in [], ["--key", ring.key_file("alice")]:
+                try_until(lambda seconds: "anel key new rotate" in ring.anel("rotate", "--timeout", str(seconds), *key).stderr,
+                          "it is refused")
+            self.assertEqual(len(files(ring)), 1)
+            self.run_ok(ring, "rotate", "--key", ring.key_file("rotate"))
+            self.assertEqual(len(files(ring)), 2)
+
+
+if __name__ == "__main__":
+    main()

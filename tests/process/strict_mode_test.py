@@ -1,0 +1,75 @@
+"""A ring in strict mode uses none of the token-passing optimizations, and the status reports the ring's mode."""
+
+import subprocess
+import tempfile
+import unittest
+from pathlib import Path
+
+from tests.support.ports import free_ports
+from tests.support.process import BINARIES, TIMEOUT, Dealer, Ring, is_stopped, main, wait_until
+from tests.support.readers import ANEL
+
+STRICT = {"ANEL_MODE": "strict", "ANEL_SILENCE_MS": "60000"}
+
+
+def check_frozen_member_stops_the_ring(test, ring):
+    """The holder has a message, but cannot write it without the vote of the frozen member."""
+    ring.wait_healthy()
+    with Dealer(ring, 0, "tea", 7) as client:
+        client.hello()
+        for number in range(1, 20):
+            client.push(number, [[0, b"x" * 100_000]])
+            test.assertEqual(client.receive_ack(number)[7:], [], "the ack names no holder")
+        holder = wait_until(lambda: [node for node in range(3) if ring.status(node)["parked"]], "the token rests")[0]
+        frozen = ring.nodes[1 if holder == 2 else 2]
+        frozen.pause()
+        wait_until(lambda: is_stopped(frozen), "the member is frozen")
+        client.push(20, [[0, b"needs every vote"]])
+        wait_until(lambda: not ring.status(holder)["holder"], "the token has left for its lap")
+        test.assertEqual((ring.status(holder)["sequence"], ring.status(0)["pending_messages"]), (19, 1))
+        frozen.resume()
+        client.receive_ack(20)
+
+
+class StrictMode(unittest.TestCase):
+    def test_a_frozen_member_stops_a_strict_ring(self):
+        with Ring(BINARIES, nodes=3, settings=STRICT) as ring:
+            check_frozen_member_stops_the_ring(self, ring)
+
+    def test_large_messages_bypass_the_token_only_in_the_fast_mode(self):
+        for mode in "strict", "fast":
+            with self.subTest(mode), Ring(BINARIES, nodes=3, settings={"ANEL_MODE": mode}) as ring:
+                ring.wait_healthy()
+                with Dealer(ring, 0, "tea", 7) as one, Dealer(ring, 1, "mate", 7) as other:
+                    one.hello()
+                    other.hello()
+                    for client in one, other:
+                        client.push(1, [[0, b"x" * 100_000]])
+                        client.receive_ack(1)
+                in_files = sum(path.stat().st_size for path in Path(ring.data, ".anel", "bids").glob("*"))
+                self.assertEqual(in_files > 0, mode == "fast")
+
+    def test_the_status_names_the_mode_of_a_ring_that_is_changed_node_by_node(self):
+        with Ring(BINARIES, nodes=2) as ring:
+            for node, mode in zip([*ring.nodes, None], ["fast\n", "mixed (strict: 0; fast: 1)", "strict\n"]):
+                ring.wait_healthy()
+                self.assertIn(f"mode: {mode}", ring.anel("status").stdout)
+                self.assertEqual(ring.anel("send", "--nodes", ring.addresses(), "hello").returncode, 0)
+                if node:
+                    node.stop()
+                    node.environment["ANEL_MODE"] = "strict"
+                    node.start()
+
+    def test_the_demo_is_strict_prints_warnings_and_exempts_sessions_from_its_linger_time(self):
+        folder, port = self.enterContext(tempfile.TemporaryDirectory(dir="/dev/shm")), free_ports(2)[0]
+        up = self.enterContext(subprocess.Popen([ANEL, "up", folder, "--nodes", "2", "--clients", "0", "--base-port", str(port),
+                                                 "--linger-ms", "60000", "--seconds", str(TIMEOUT)], stderr=subprocess.PIPE, text=True))
+        self.addCleanup(up.terminate)
+        self.assertTrue(any(line.startswith("anel up: warning: ") and "is in memory" in line for line in up.stderr))
+        nodes = ["--nodes", f"127.0.0.1:{port + 1}", "--timeout", "50"]
+        self.assertIn("mode: strict", subprocess.run([ANEL, "status", *nodes], capture_output=True, text=True).stdout)
+        subprocess.run([ANEL, "rotate", *nodes], check=True)  # only opens and closes a session
+
+
+if __name__ == "__main__":
+    main()
