@@ -1,4 +1,4 @@
-"""Tests the health endpoints that the Kubernetes liveness and readiness probes rely on."""
+"""Tests the health endpoints that the Kubernetes liveness and readiness probes rely on, and the threads' names."""
 
 import unittest
 
@@ -17,6 +17,11 @@ class Probes(unittest.TestCase):
             wait_until(lambda: "ledger" in ring.get("/readyz")[2], "the node misses its servers")
             self.assertEqual(ring.get("/readyz")[0], 503)
             wait_until(lambda: ring.get("/healthz")[0] == 200, "its loop answers")
+
+    def test_every_thread_has_a_name_including_those_of_the_nats_library(self):
+        with NatsRing(BINARIES, nodes=1, http=True) as ring:
+            ring.wait_healthy()
+            ring.nodes[0].wait_threads_named("anel-replica", "anel-consumer", "anel-nats", "anel-path-check")
 
 
 if __name__ == "__main__":

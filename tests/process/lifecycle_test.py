@@ -7,6 +7,7 @@ import time
 import unittest
 
 from tests.support.process import BINARIES, FAST_FAILOVER, TIMEOUT, Dealer, Ring, is_stopped, main, push_text, wait_until
+from tests.support.ring import file_bytes
 
 
 class Lifecycle(unittest.TestCase):
@@ -26,6 +27,12 @@ class Lifecycle(unittest.TestCase):
                 wanted.append(text)
             self.assertEqual(ring.stop(), [0] * 5)
             self.check_output(ring, wanted)
+
+    def test_every_thread_has_a_name_and_the_process_keeps_its_own(self):
+        with Ring(BINARIES, nodes=1, feeds=True, http=True) as ring:
+            ring.wait_healthy()
+            ring.nodes[0].wait_threads_named("anel-ledger", "anel-sync", "anel-checkpoint", "anel-cursors", "anel-commit")
+            self.assertEqual(file_bytes(f"/proc/{ring.nodes[0].pid}/comm"), b"aneld\n")
 
     def test_one_node_leaves_and_rejoins_while_the_others_continue(self):
         with Ring(BINARIES, nodes=3) as ring:

@@ -8,6 +8,7 @@
 If a node exits unexpectedly, the test fails at the end of the block (see watched_process.py).
 """
 
+import contextlib
 import glob
 import json
 import os
@@ -136,6 +137,18 @@ class Node:
     def exit_code(self):
         """None if the node is running or was never started."""
         return None if self.process is None else self.process.poll()
+
+    def thread_names(self):
+        """Returns the names that `top -H` shows, except that of the main thread."""
+        names = set()
+        for task in set(os.listdir(f"/proc/{self.pid}/task")) - {str(self.pid)}:
+            with contextlib.suppress(FileNotFoundError, ProcessLookupError):  # the thread has just ended
+                names.add(file_bytes(f"/proc/{self.pid}/task/{task}/comm").decode().strip())
+        return names
+
+    def wait_threads_named(self, *expected):
+        """Waits until these threads exist, and no background thread still has the name of the program."""
+        wait_until(lambda: set(expected) <= (names := self.thread_names()) and "aneld" not in names, "all threads have names")
 
     def start(self):
         assert not self.running, f"node {self.id} runs already"

@@ -6,6 +6,7 @@
 #include <map>
 
 #include "common/random_number.hpp"
+#include "common/thread_name.hpp"
 
 namespace anel {
 namespace {
@@ -140,7 +141,11 @@ std::shared_ptr<NatsQueue> NatsSocket::request(NatsOutgoing outgoing) {
 NatsSubscription NatsSocket::subscribe(const std::string& subject, Handler handler) {
     auto owned = std::make_unique<Handler>(std::move(handler));
     natsSubscription* made = nullptr;
-    if (natsConnection_Subscribe(&made, handle_.get(), subject.c_str(), call_handler, owned.get()) == NATS_OK) {
+    auto status = std::async([&] {
+        name_this_thread("anel-nats");  // libnats starts a thread for the handler, which inherits this name
+        return natsConnection_Subscribe(&made, handle_.get(), subject.c_str(), call_handler, owned.get());
+    });
+    if (status.get() == NATS_OK) {
         NatsSubscription subscription{made};
         // This fails only if the connection has just closed. The handler may be running then, so it is never freed.
         if (natsSubscription_SetOnCompleteCB(made, end_handler, owned.release()) == NATS_OK) return subscription;
