@@ -1,4 +1,4 @@
-# The deterministic simulator: whole rings of production nodes with their ledgers in one process, from a seed.
+# The deterministic simulator, which runs whole rings of production nodes and ledgers in one process, driven by a seed.
 pkg_check_modules(zstd_of_judge REQUIRED IMPORTED_TARGET libzstd)
 # The unit tests of the ledger cut the power of the same disk.
 add_library(simulated_disk STATIC system/disk.cpp system/disk_images.cpp system/page_cache.cpp system/power_cut.cpp)
@@ -42,7 +42,7 @@ foreach(half 1 2)
     --from $((\${ANEL_SEED:-1} + ${half} * 25000)) --seeds 25000 --nodes 1..7 --faults all --every-kind")
 endforeach()
 
-# The trap: tests pass because nothing happened.
+# A run must fail if it injected too few faults. Otherwise, the tests could pass without testing anything.
 anel_test(missing_kind_of_fault COMMAND simulate --seeds 1 --nodes 3 --faults none --every-kind)
 # The kernel kills this worker after a second of processor time.
 anel_test(seed_of_a_crash COMMAND prlimit --cpu=1 --core=0 $<TARGET_FILE:simulate> --from 7000000 --jobs 1)

@@ -1,5 +1,5 @@
-// The process around one node. It does what aneld does, with the real core and the real ledger, but with the world's
-// network and register. It freezes, dies, and starts again.
+// The simulated process that runs one node. Like aneld, it uses the real core and the real ledger, but its network and
+// register are simulated. It can be frozen, killed and restarted.
 #pragma once
 
 #include <deque>

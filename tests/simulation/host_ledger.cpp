@@ -1,4 +1,4 @@
-// How a host opens its ledger and calls it, as the backends in ring/node/backend and Daemon do.
+// Opens and calls a simulated node's ledger, in the same way as Daemon and the backends in ring/node/backend.
 #include "ring/ledger/bid_files.hpp"
 #include "ring/node/ledger_queue.hpp"
 #include "ring/os/timed_files.hpp"

@@ -1,4 +1,5 @@
-// What lies between clients and nodes: DEALER lines to the nodes' ROUTERs, in order, lost with either end.
+// The simulated network between clients and nodes. Each connection delivers in order, and breaks if either end goes
+// down.
 #pragma once
 
 #include <functional>

@@ -1,4 +1,4 @@
-// simulate: runs seeds, each a whole simulated world; prints what broke and how to see it again.
+// The `simulate` command runs one simulation per seed, and prints each failure with a command that reproduces it.
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 #include <malloc.h>

@@ -1,4 +1,4 @@
-// A healthy ring stays in one epoch for months. What grows with its age must be the output alone.
+// Simulates a healthy ring that stays in one epoch for months, and checks that nothing grows except the output.
 #include <fmt/format.h>
 
 #include "tests/simulation/simulation.hpp"

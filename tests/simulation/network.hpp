@@ -1,4 +1,4 @@
-// What lies between the nodes: control messages that may do anything, and links that behave like PAIR over TCP.
+// The simulated network between nodes. Control messages are unreliable, and links behave like PAIR sockets over TCP.
 #pragma once
 
 #include <array>

@@ -1,4 +1,4 @@
-// How a host performs each action.
+// Performs the actions that a simulated node's core returns.
 #include <fmt/format.h>
 
 #include "tests/simulation/host.hpp"

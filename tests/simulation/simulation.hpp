@@ -1,4 +1,4 @@
-// One world from one seed: assembles it, runs its phases, says what broke.
+// Builds one simulated world from a seed, runs its phases, and reports any violation.
 #pragma once
 
 #include <functional>

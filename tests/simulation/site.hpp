@@ -1,4 +1,4 @@
-// The machines of a world with their folders, and the servers of a log. Nodes, readers and the operator work here.
+// The simulated machines, their data folders, and the servers of the replicated log.
 #pragma once
 
 #include <deque>
@@ -9,7 +9,7 @@
 
 namespace anel::simulation {
 
-/// A machine, and the judge's eye on its data folder.
+/// A machine, together with the watcher that reports changes in its data folder to the judge.
 struct Station : Machine {
     std::optional<FolderWatch> folder{};
     bool has_lost_pages = false;  ///< while processes ran, so its output may have holes until a checkpoint or a start

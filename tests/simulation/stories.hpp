@@ -1,4 +1,5 @@
-// Stories: worlds without chance faults, in which one thing happens at an exact moment. docs/internals/EXPLAINED.md draws their traces.
+// Stories are scripted scenarios without random faults. The diagrams in docs/internals/EXPLAINED.md are drawn from
+// their traces.
 #pragma once
 
 #include <functional>

@@ -1,4 +1,4 @@
-// Runs work in processes of their own. A process has one Env and one working directory, so it runs one world at a time.
+// Runs simulations in child processes. A process has only one Env and working directory, so it runs one at a time.
 #pragma once
 
 #include <sys/mman.h>

@@ -1,4 +1,4 @@
-// What every part of one simulated world shares: time, chance, the trace, the counts, and the way to say "broken".
+// The state that all parts of a simulation share: the clock, randomness, the trace, counters, and violation reporting.
 #pragma once
 
 #include <algorithm>

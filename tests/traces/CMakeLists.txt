@@ -1,4 +1,4 @@
-# The trace language, shared with the simulator, and the traces that drive one node each.
+# The trace language, which the simulator also uses, and the traces, each of which drives a single node.
 add_library(trace_text STATIC term.cpp print.cpp print_values.cpp parse.cpp)
 target_link_libraries(trace_text PUBLIC anel_common ring_core fmt::fmt)
 

@@ -1,4 +1,4 @@
-// Parsing: what can be put into a node.
+// Parses a node's inputs from the trace language.
 #include <fmt/format.h>
 
 #include "tests/traces/terms.hpp"

@@ -1,4 +1,4 @@
-// Printing: inputs and actions.
+// Prints inputs and actions in the trace language.
 #include "tests/traces/print.hpp"
 
 #include "tests/traces/terms.hpp"

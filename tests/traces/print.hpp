@@ -1,4 +1,4 @@
-// Inputs and actions as one readable line each: for traces, and for what the simulator tells of a failing seed.
+// Formats each input and action as one readable line, for traces and for the simulator's output.
 #pragma once
 
 #include <string>

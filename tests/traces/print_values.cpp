@@ -1,4 +1,4 @@
-// Printing: the values inside inputs and actions.
+// Prints the values inside inputs and actions.
 #include "tests/traces/terms.hpp"
 
 namespace anel::traces {

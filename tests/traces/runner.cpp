@@ -1,9 +1,9 @@
-// trace_runner: drives one node through a trace and compares what it does, action by action, with what is written.
+// trace_runner feeds a trace's inputs to one node, and compares the node's actions with the expected ones.
 //
-// A trace is made of blocks between blank lines. Comments begin with '#'. The first block names the node, and who lives
-// whenever it reads the register:
+// A trace consists of blocks separated by blank lines. Comments begin with '#'. The first block configures the node,
+// and lists the live nodes that it finds in the register:
 //   node self=0 nodes=[0, 1, 2] incarnation=10 seed=1 linger_us=0
-// The others have lines of input, `----`, and the actions that must follow, one a line:
+// Each later block has lines of input, then `----`, and then the expected actions, one per line:
 //   tick | control from=1 incarnation=11 message={...} | ...   as the simulator prints them
 //   wait ms=300        time goes on; then the node is ticked as often as it asked for
 //   sleep ms=300       time goes on and the node does not run

@@ -1,4 +1,4 @@
-// The small language of traces: `head key=value key={head key=value} key=[value, value]`, printed and parsed alike.
+// The syntax of traces, for both printing and parsing: `head key=value key={head key=value} key=[value, value]`.
 #pragma once
 
 #include <cstdint>

@@ -1,4 +1,4 @@
-// The values of the core as terms of the trace language.
+// Converts the core's values to and from terms of the trace language.
 #pragma once
 
 #include "ring/core/io.hpp"

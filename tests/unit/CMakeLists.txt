@@ -1,5 +1,5 @@
-# One executable a folder, without sockets, files or sleeps of the ring; each folder is written beside what it tests.
-# g++ takes a file that is compiled together with others for a header, where a fixture must not be local.
+# The unit tests. Each subfolder tests one part of the product, and builds one executable.
+# In a unity build, g++ treats source files as headers, and would warn about fixtures in anonymous namespaces.
 add_compile_options($<$<CXX_COMPILER_ID:GNU>:-Wno-subobject-linkage>)
 add_library(unit_main OBJECT main.cpp)
 target_link_libraries(unit_main PUBLIC Boost::unit_test_framework)

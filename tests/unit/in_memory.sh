@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
-# in_memory.sh COMMAND...: runs it with its temporary files in /dev/shm.
+# in_memory.sh COMMAND...: runs a command with its temporary files in /dev/shm.
 #
-# It is for tests that keep their own account of what a disk would have. They make and remove thousands of files, and a real
-# disk would only make them, and all tests beside them, wait.
+# Use it for tests that simulate the disk's state themselves. They create and delete thousands of files, so a real disk
+# would only slow them down, along with any tests that run in parallel.
 set -euo pipefail
 [ "$(df --output=avail /dev/shm | tail -n 1)" -ge 500000 ] || exec "$@"  # a container has only 64 MiB there by default
 TMPDIR=$(mktemp -d /dev/shm/anel-test-XXXXXX)

@@ -1,4 +1,4 @@
-// A folder for the files of one test.
+// A temporary folder for the files of one test.
 #pragma once
 
 #include <cerrno>
@@ -9,12 +9,12 @@
 
 namespace anel::testing {
 
-/// A new folder below TMPDIR that is gone with this object.
+/// Creates a folder in TMPDIR, and deletes it on destruction.
 class TemporaryFolder {
 public:
-    /// @param purpose  becomes a part of its name
+    /// @param purpose  included in the folder's name
     explicit TemporaryFolder(const std::string& purpose) {
-        // Some tests compare this path with what /proc/self/fd shows, and that has no links in it.
+        // Resolve symbolic links, because some tests compare this path with the paths in /proc/self/fd.
         const auto below = std::filesystem::canonical(std::filesystem::temp_directory_path());
         std::string name = (below / ("anel-" + purpose + "-XXXXXX")).string();
         if (::mkdtemp(name.data()) == nullptr) throw std::system_error{errno, std::generic_category(), name};

@@ -1,4 +1,4 @@
-// How tests wait for what must happen: long enough for any busy machine, but not for ever.
+// Waits for a condition, with a timeout that is long enough for a heavily loaded machine.
 #pragma once
 
 #include <boost/test/unit_test.hpp>
@@ -9,36 +9,36 @@
 
 namespace anel::testing {
 
-/// The deadline of every wait. It is only there to end a hang, and says nothing about how quick anything should be.
+/// The timeout for every wait. Its only purpose is to catch hangs, so it is not a performance requirement.
 inline constexpr std::chrono::seconds timeout{60};
-/// The same for options of sockets.
+/// The same timeout in milliseconds, for socket options.
 inline constexpr int timeout_ms = static_cast<int>(std::chrono::milliseconds{timeout}.count());
 
-/// Asks `condition` until it holds. Asserts nothing, so other threads than the test's may call it too.
-/// @return false: the deadline has passed.
+/// Polls `condition` until it is true. This function makes no assertions, so any thread may call it.
+/// @return false if the wait timed out
 template <class Condition>
 [[nodiscard]] bool comes_true(const Condition& condition) {
     const auto begun = std::chrono::steady_clock::now();
     while (true) {
-        // The clock is read first, so a thread that stood still until after the deadline asks once more.
+        // Read the clock first, so that a thread that was stalled past the deadline checks the condition once more.
         const auto waited = std::chrono::steady_clock::now() - begun;
         if (condition()) return true;
         if (waited > timeout) return false;
-        // Most waits are over at once, and some tests have thousands of them.
+        // Most waits end almost immediately, and some tests have thousands of them, so yield before sleeping.
         if (waited < std::chrono::milliseconds{10}) std::this_thread::yield();
         else std::this_thread::sleep_for(std::chrono::microseconds{100});
     }
 }
 
-/// Fails the test, with the caller's file and line, unless `condition` comes true. Only for the test's own thread,
-/// because the assertions of Boost.Test are not thread-safe.
+/// Waits for `condition`, and fails the test with the caller's file and line on a timeout. Call this only from the
+/// test's own thread, because Boost.Test assertions are not thread-safe.
 template <class Condition>
 void wait_until(const Condition& condition, std::source_location caller = std::source_location::current()) {
     if (comes_true(condition)) return;
-    BOOST_FAIL(caller.file_name() << ":" << caller.line() << ": waited " << timeout.count() << " s in vain");
+    BOOST_FAIL(caller.file_name() << ":" << caller.line() << ": timed out after " << timeout.count() << " s");
 }
 
-/// The value of a future. Fails the test as wait_until() does.
+/// Waits for a future and returns its value. Fails the test on a timeout, like wait_until().
 template <class Future>
 auto awaited(Future&& future, std::source_location caller = std::source_location::current()) {
     wait_until([&] { return future.wait_for(std::chrono::seconds{1}) == std::future_status::ready; }, caller);

@@ -1,12 +1,12 @@
-// The reason of a failure, for the messages of assertions.
+// Extracts the error text from a Result, for use in assertion messages.
 #pragma once
 
 #include <string>
 
 namespace anel {
 
-/// @return the text of the error, or nothing where `result` has a value. Boost.Test evaluates a message even when the assertion
-/// holds, and a Result that has a value must not be asked for its error.
+/// Returns the error's text, or an empty string if `result` holds a value. Boost.Test evaluates the message even when
+/// an assertion passes, and calling error() on a successful Result is not allowed.
 template <class Result>
 std::string why(const Result& result) {
     if (result) return {};

@@ -1,5 +1,4 @@
-// A client as docs/PROTOCOL.md wants it, in a world where everything it talks to fails. After a crash it resumes
-// as a producer does.
+// A simulated client that follows docs/PROTOCOL.md. After a crash, it resumes in the same way as a producer.
 #pragma once
 
 #include <deque>

@@ -1,4 +1,4 @@
-// Payloads that are unique, so that each names its message, and nasty, so that the output format is tried.
+// Generates payloads that are unique, so that each identifies its message, and awkward, to stress the output format.
 #pragma once
 
 #include <string>

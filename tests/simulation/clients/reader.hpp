@@ -1,5 +1,5 @@
-// A reader that tails a folder with the shipped FolderReader, and keeps its cursor when it is killed. It must get each
-// message once and in order, or be told why not. At the end of the folder it sleeps until a node wakes it.
+// A simulated reader that tails a folder with the real FolderReader, and keeps its cursor when it is killed. It must
+// receive each message once and in order, or get an error. At the end of the ledger, it sleeps until a node wakes it.
 #pragma once
 
 #include "tests/simulation/site.hpp"

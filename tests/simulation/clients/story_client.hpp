@@ -1,4 +1,4 @@
-// A client of a story: says what it is told to, to the node it is told, and keeps what is not acked.
+// A client for scripted scenarios. It sends the given messages to the given node, and keeps them until they are acked.
 #pragma once
 
 #include <deque>

@@ -1,4 +1,4 @@
-// A client in three lines of any language: plain text, one message at a time, no session.
+// The simplest possible client: it sends plain text, one message at a time, without a session.
 #pragma once
 
 #include <fmt/format.h>

@@ -1,4 +1,4 @@
-// Every kind of fault that a world knows, with the name under which it is counted. `simulate --kinds` prints them.
+// The kinds of faults that the simulator injects and counts. `simulate --kinds` lists them.
 #pragma once
 
 #include <array>

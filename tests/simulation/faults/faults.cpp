@@ -1,4 +1,4 @@
-// The faults of the fault phase: which, how often, and what they leave behind for heal() to undo.
+// Injects random faults during the fault phase, and records their lasting effects so that heal() can undo them.
 #include <fmt/format.h>
 
 #include "tests/simulation/simulation.hpp"

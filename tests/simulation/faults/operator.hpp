@@ -1,4 +1,4 @@
-// The operator as a fault. It uses the shipped commands, at any moment, and does what the last lines of nodes advise.
+// A simulated operator, who runs the real commands at random times and follows the hints in nodes' fatal errors.
 #pragma once
 
 #include "ring/os/files.hpp"

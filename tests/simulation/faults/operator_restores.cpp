@@ -1,4 +1,4 @@
-// What the operator does to whole folders: restores, migrations, and the hints that nodes name when they end.
+// The simulated operator's actions on whole folders: restores, migrations, and the fixes that fatal errors suggest.
 #include <fmt/format.h>
 
 #include "ring/services/backup/migrate.hpp"

@@ -1,4 +1,4 @@
-// What one seed is about: how many nodes and clients, which faults and how often. Drawn from the seed.
+// The parameters of one simulation, derived from its seed: the number of nodes and clients, and the rate of each fault.
 #pragma once
 
 #include <chrono>

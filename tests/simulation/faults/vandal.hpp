@@ -1,5 +1,5 @@
-// Somebody who sends what no client sends: cut frames, frames with something behind them, rubbish that begins like
-// msgpack, pushes without a hello, hellos under the nodes' names. Nobody may be harmed, and nothing may be written.
+// A hostile client. It sends truncated frames, trailing bytes, garbage that looks like msgpack, pushes without a hello,
+// and hellos with the nodes' reserved client ids. None of this may affect other clients or reach the ledger.
 #pragma once
 
 #include <string>

@@ -16,7 +16,7 @@ namespace {
 
 std::string_view take_line(std::string_view& text) {
     const auto end = text.find('\n');
-    if (end == std::string_view::npos) odd("a line does not end", text);
+    if (end == std::string_view::npos) odd("unterminated line", text);
     const auto line = text.substr(0, end);
     text.remove_prefix(end + 1);
     return line;
@@ -25,19 +25,19 @@ std::string_view take_line(std::string_view& text) {
 char hex_byte(std::string_view digits, std::string_view line) {
     unsigned value = 0;
     const auto read = std::from_chars(digits.data(), digits.data() + digits.size(), value, 16);
-    if (digits.size() != 2 || read.ptr != digits.data() + 2) odd("an escape without two digits", line);
+    if (digits.size() != 2 || read.ptr != digits.data() + 2) odd("a hex escape needs two digits", line);
     return static_cast<char>(value);
 }
 
 std::string unescape(std::string_view line) {
     std::string payload;
     for (std::size_t at = 0; at < line.size(); ++at) {
-        if (static_cast<unsigned char>(line[at]) < 0x20 || line[at] == 0x7f) odd("a control character", line);
+        if (static_cast<unsigned char>(line[at]) < 0x20 || line[at] == 0x7f) odd("unescaped control character", line);
         if (line[at] != '\\') {
             payload += line[at];
             continue;
         }
-        if (++at == line.size()) odd("a lonely backslash", line);
+        if (++at == line.size()) odd("backslash at the end of a line", line);
         switch (line[at]) {
             case '\\': payload += '\\'; break;
             case 'n': payload += '\n'; break;
@@ -48,7 +48,7 @@ std::string unescape(std::string_view line) {
                 payload += hex_byte(line.substr(at + 1, 2), line);
                 at += 2;
                 break;
-            default: odd("an unknown escape", line);
+            default: odd("unknown escape sequence", line);
         }
     }
     return payload;
@@ -75,8 +75,8 @@ std::vector<PrintedMessage> read_classic(std::string_view text) {
         made.payload = unescape(line.substr(message.size()));
         messages.push_back(std::move(made));
     }
-    if (messages.empty()) odd("an empty round left a trace", separator);
-    if (!text.empty()) odd("bytes behind the end of a round", text);
+    if (messages.empty()) odd("a separator without any messages", separator);
+    if (!text.empty()) odd("extra bytes after the end of a round", text);
     return messages;
 }
 

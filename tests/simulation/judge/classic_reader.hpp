@@ -1,4 +1,4 @@
-// Reads the classic output format back, from its description alone (docs/DESIGN.md section 8).
+// An independent parser for the classic output format, written from its specification (docs/DESIGN.md, section 8).
 #pragma once
 
 #include <string>
@@ -14,7 +14,7 @@ struct PrintedMessage {
     std::string payload;
 };
 
-/// The messages of one round's text. Throws Violation where a byte is not as described.
+/// Parses the messages in one round's text. Throws Violation if the text does not match the specification.
 [[nodiscard]] std::vector<PrintedMessage> read_classic(std::string_view text);
 
 }  // namespace anel::simulation

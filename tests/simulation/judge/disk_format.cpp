@@ -10,7 +10,7 @@
 namespace anel::simulation {
 namespace {
 
-/// CRC32C, bit by bit.
+/// Computes CRC32C one bit at a time.
 std::uint32_t plain_crc(std::string_view bytes) {
     std::uint32_t crc = ~0U;
     for (const char byte : bytes) {
@@ -22,7 +22,7 @@ std::uint32_t plain_crc(std::string_view bytes) {
 
 std::vector<SessionChange> read_changes(std::string_view bytes) {
     const auto take = [&](std::size_t size) {
-        if (bytes.size() < size) throw Violation{"the session changes of a record end too early"};
+        if (bytes.size() < size) throw Violation{"a record's session changes are truncated"};
         const auto part = bytes.substr(0, size);
         bytes.remove_prefix(size);
         return part;

@@ -1,4 +1,4 @@
-// Reads segments and records, from their description alone (docs/reference/DISK.md).
+// An independent parser for segments and records, written from their specification (docs/reference/DISK.md).
 #pragma once
 
 #include <optional>
@@ -8,15 +8,15 @@
 
 namespace anel::simulation {
 
-/// A record, and where it was found.
+/// A journal record and its location.
 struct StoredRound {
     RoundRecord record;
-    std::uint64_t offset = 0;  ///< of its text in the output
+    std::uint64_t offset = 0;  ///< the offset of its text in the output
     std::uint64_t hash = 0;
     std::uint64_t previous_hash = 0;
-    std::size_t length = 0;      ///< of the record, bytes
-    std::uint64_t file = 0;      ///< of the output
-    bool may_leave_gap = false;  ///< it is the first of its segment, so blanks may stand before it
+    std::size_t length = 0;      ///< the size of the record in bytes
+    std::uint64_t file = 0;      ///< the number of its output file
+    bool may_leave_gap = false;  ///< the first round in a segment may be preceded by spaces in the output
 };
 
 struct SegmentHead {
@@ -29,20 +29,21 @@ struct SegmentHead {
     std::uint64_t life = 0;
 };
 
-/// Those in `.anel/settings`; 0: none.
+/// The retention limits in `.anel/settings`. A value of 0 means no limit.
 struct StoredLimits {
     std::uint64_t bytes = 0;
     std::uint64_t days = 0;
 };
 
-/// A little-endian number; 0 where the bytes end before.
+/// Reads a little-endian number. Returns 0 if it would extend past the end of `bytes`.
 [[nodiscard]] std::uint64_t number_at(std::string_view bytes, std::size_t offset, std::size_t size = 8);
 [[nodiscard]] std::uint64_t xxh3_of(std::string_view bytes);
-/// The text of frames of Zstandard; empty if they are damaged. @param bytes  that it should have at most
+/// Decompresses Zstandard frames, or returns an empty string if they are corrupt. @param bytes  the expected size
 [[nodiscard]] std::string unpacked(std::string_view frames, std::size_t bytes);
-/// None: these bytes are no segment.
+/// Returns nullopt if these bytes are not a segment.
 [[nodiscard]] std::optional<SegmentHead> read_segment_head(std::string_view segment);
-/// The record that the bytes begin with; none: it is not whole, or is of another life of its segment's file.
+/// Parses the record at the start of `bytes`. Returns nullopt if the record is incomplete, or is left over from an
+/// earlier use of the segment's file.
 [[nodiscard]] std::optional<StoredRound> read_stored_round(std::string_view bytes, std::uint64_t life);
 
 }  // namespace anel::simulation

@@ -8,7 +8,7 @@
 namespace anel::simulation {
 namespace {
 
-/// 0: the name is not that of a rotated file.
+/// Returns the number in a rotated file's name, or 0 for any other name.
 std::uint64_t number_of_rotated(const std::string& name) {
     return name.starts_with("output.") ? std::strtoull(name.c_str() + 7, nullptr, 10) : 0;
 }
@@ -43,22 +43,23 @@ std::set<std::uint64_t> FolderWatch::rotated_files() const {
 
 void FolderWatch::saw(const Program& program, const FileCall& call, const SharedFile& file) {
     if (call.kind == FileCall::exchange) {
-        // A seal sets the highest bit.
+        // Sealing a segment sets the counter's highest bit.
         const bool decides =
             offset_of_counter(call) == 0 && *call.counter >> 63U == 0 && read_segment_head(file->bytes);
         if (decides) decided(program, file, *call.counter);
     } else if (call.kind == FileCall::write) {
-        // Not every file system can sync or recover such a file.
+        // Some file systems cannot sync or recover a file that has no name.
         if (file->name == SimFile::no_name)
             throw Violation{"S2: " + program.name + " writes a file that never had a name"};
-        if (is_copy_ && file != segment_ && file == newest_segment()) named(program, file);  // by an adoption
+        if (is_copy_ && file != segment_ && file == newest_segment()) named(program, file);  // an adopted ledger
         const bool is_open_segment = file == segment_ && number_at(file->bytes, 0) >> 63U == 0;
         if (is_open_segment && file == may_be_written_again_ &&
             std::cmp_equal(call.offset, SegmentHead::first_record)) {
             may_be_written_again_ = nullptr;
             named(program, file);
         }
-        // A complete record counts, decided or not. After a seal it is up to the grant.
+        // A complete record counts even before it is decided. Once the segment is sealed, the grant determines which
+        // records count.
         if (is_open_segment) {
             take_records(program.name, UINT64_MAX);
             take_part(program.name, static_cast<std::size_t>(call.offset));
@@ -94,7 +95,7 @@ void FolderWatch::pruned(std::uint64_t number) {
     judge_.removed(number);
 }
 
-/// Some things are worth counting, to show that the worlds come to them.
+/// Counts notable events, to show that the simulation actually exercises them.
 void FolderWatch::count_names(const FileCall& call, const SharedFile& folder) {
     if (call.kind == FileCall::rename && std::string_view{call.name} == "output.txt") {
         world_.strike(Fault::output_goes_on);
@@ -145,7 +146,7 @@ bool FolderWatch::take_record(const std::string& process, std::string_view bytes
     round->may_leave_gap = slots_ == 0;
     const auto output = find("output.txt");
     if (bases_.try_emplace(output->identity, head.file_base).first->second != head.file_base) {
-        throw Violation{fmt::format("S5: a round of file {} is decided while output.txt is another", head.file)};
+        throw Violation{fmt::format("S5: a round for file {} was decided while output.txt is a different file", head.file)};
     }
     ++slots_;
     records_end_ += round->length;
@@ -156,7 +157,7 @@ bool FolderWatch::take_record(const std::string& process, std::string_view bytes
         return true;
     }
     if (round->offset < std::exchange(seen_end_, 0)) {
-        throw Violation{fmt::format("S5: round {} is written over what a lost round has left", last_round_.value)};
+        throw Violation{fmt::format("S5: round {} overwrites text that a lost round left in the output", last_round_.value)};
     }
     unsynced_.push_back({last_round_, segment_, find(".anel/journal"), std::to_string(head.number),
                          records_end_ - round->length, head.life});
@@ -203,7 +204,7 @@ void FolderWatch::read_again(Judge::Cause cause) {
     slots_ = 0;
     records_end_ = SegmentHead::first_record;
     const auto head = segment_ ? read_segment_head(segment_->bytes) : SegmentHead{};
-    if (!head) throw Violation{"S2: the newest segment has a name and no header"};
+    if (!head) throw Violation{"S2: the newest segment is in the journal but has no header"};
     std::vector<StoredRound> rounds;
     for (tip_hash_ = head->base_hash; segment_; ++slots_) {
         auto round = read_stored_round(std::string_view{segment_->bytes}.substr(records_end_), head->life);
@@ -224,7 +225,7 @@ void FolderWatch::check_end() const {
     const auto base_of = [&](std::uint64_t file) -> std::uint64_t {
         if (file == 1) return 0;
         const auto chunk = find(fmt::format(".anel/manifest.{}", file - (file - 2) % 32));
-        if (!chunk) throw Violation{fmt::format("S2: {} has file {}, but not its entry of the manifest", data_, file)};
+        if (!chunk) throw Violation{fmt::format("S2: {} has file {}, but no manifest entry for it", data_, file)};
         return number_at(chunk->bytes, (file - 2) % 32 * 128 + 16);
     };
     const auto newest = newest_file();
@@ -234,12 +235,12 @@ void FolderWatch::check_end() const {
         const auto archive = find(name + ".zst");
         if (!file && !archive && number < newest && judge_.was_removed(number)) continue;
         if (!file && !archive)
-            throw Violation{fmt::format("S2: {}/{} is gone, and nobody has removed it", data_, name)};
+            throw Violation{fmt::format("S2: {}/{} is missing, although it was never deleted", data_, name)};
         const auto text = file ? file->bytes : unpacked(archive->bytes, base_of(number + 1) - base_of(number));
         judge_.check_text(base_of(number), text);
         const auto end = base_of(number) + text.size();
         if (number == newest ? end < judge_.output_bytes() : end != base_of(number + 1)) {
-            throw Violation{fmt::format("S2: {}/{} has a wrong length, {} bytes", data_, name, text.size())};
+            throw Violation{fmt::format("S2: {}/{} has the wrong size ({} bytes)", data_, name, text.size())};
         }
     }
 }

@@ -1,3 +1,4 @@
+// The judge's checks on what clients are told and what nodes send.
 #include "tests/simulation/judge/judge.hpp"
 
 #include <fmt/format.h>
@@ -8,7 +9,7 @@ namespace anel::simulation {
 
 void Judge::pushed(const std::string& payload, const PushedMessage& message, NodeId to) {
     auto& known = pushed_.try_emplace(payload, message).first->second;
-    if (known.instance != message.instance) {  // it was told that the one before wrote nothing
+    if (known.instance != message.instance) {  // the client was told that its previous instance wrote nothing
         pushed_earlier_[{payload, known.instance}] = known;
         known = message;
     }
@@ -17,8 +18,8 @@ void Judge::pushed(const std::string& payload, const PushedMessage& message, Nod
 
 const PushedMessage& Judge::known(const std::string& payload) const {
     const auto at = pushed_.find(payload);
-    if (at == pushed_.end()) throw Violation{fmt::format("S5: forged: nobody pushed '{}'", payload)};
-    // A restore may give the session back to an earlier instance, whose pushes still wait at a node.
+    if (at == pushed_.end()) throw Violation{fmt::format("S5: '{}' is in the ledger, but no client pushed it", payload)};
+    // A restore may return the session to an earlier instance, whose pushes are still queued at a node.
     const auto session = sessions_.find(at->second.client_id);
     if (!was_restored() || session == sessions_.end() || session->second.instance == at->second.instance) {
         return at->second;
@@ -29,9 +30,9 @@ const PushedMessage& Judge::known(const std::string& payload) const {
 
 void Judge::acked(const std::string& payload) {
     const auto at = written_.find(payload);
-    if (at == written_.end()) throw Violation{fmt::format("S2: '{}' is acked and not in the ledger", payload)};
+    if (at == written_.end()) throw Violation{fmt::format("S2: '{}' was acked, but is not in the ledger", payload)};
     if (at->second.round > durable_) {
-        throw Violation{fmt::format("S6: '{}' is acked, its round {} is not durable", payload, at->second.round.value)};
+        throw Violation{fmt::format("S6: '{}' was acked, but its round {} is not durable", payload, at->second.round.value)};
     }
     world_.count("acked messages");
     acked_.insert(payload);
@@ -39,9 +40,9 @@ void Judge::acked(const std::string& payload) {
 
 void Judge::acked_as(const std::string& payload, const Ack& ack) const {
     const auto at = written_.find(payload);
-    if (at == written_.end()) throw Violation{fmt::format("S2: '{}' is acked and not in the ledger", payload)};
+    if (at == written_.end()) throw Violation{fmt::format("S2: '{}' was acked, but is not in the ledger", payload)};
     if (at->second.sequence == ack.sequence && at->second.round == ack.round) return;
-    throw Violation{fmt::format("an ack of '{}' says sequence {} round {}, the ledger {} and {}", payload,
+    throw Violation{fmt::format("the ack for '{}' reports sequence {} in round {}, but the ledger has sequence {} in round {}", payload,
                                 ack.sequence.value, ack.round.value, at->second.sequence.value,
                                 at->second.round.value)};
 }
@@ -49,7 +50,7 @@ void Judge::acked_as(const std::string& payload, const Ack& ack) const {
 void Judge::text_acked(const std::string& payload, Sequence sequence) {
     acked(payload);
     if (written_.at(payload).sequence == sequence) return;
-    throw Violation{fmt::format("an OK of '{}' says sequence {}, the ledger {}", payload, sequence.value,
+    throw Violation{fmt::format("the OK for '{}' reports sequence {}, but the ledger has {}", payload, sequence.value,
                                 written_.at(payload).sequence.value)};
 }
 
@@ -62,14 +63,15 @@ void Judge::check_refusal(const std::string& payload) const {
     const auto refusal = refused_.find(payload);
     if (refusal == refused_.end() || !written_.contains(payload)) return;
     throw Violation{
-        fmt::format("S6: '{}' was refused with {}, and is in the ledger", payload, name_of(refusal->second))};
+        fmt::format("S6: '{}' was rejected with {}, but is in the ledger", payload, name_of(refusal->second))};
 }
 
 void Judge::byed(const std::string& client_id, Instance instance) const {
-    // An old hello of the same instance may have made the session once more since; so not: there is none.
+    // Check that the session was ended, rather than that none exists: a delayed hello from the same instance may have
+    // recreated it since.
     const auto at = retired_.find({client_id, instance});
     if (at != retired_.end() && at->second <= durable_) return;
-    throw Violation{fmt::format("S6: client {} was told bye, its session's end is not durable", client_id)};
+    throw Violation{fmt::format("S6: the bye of client {} was confirmed before it was durable", client_id)};
 }
 
 // --- nodes ---------------------------------------------------------------------------------------
@@ -78,7 +80,7 @@ const PrintedMessage* Judge::at(Sequence sequence, Round& round) const {
     const auto after = std::upper_bound(rounds_.begin(), rounds_.end(), sequence,
                                         [](Sequence wanted, const auto& each) { return wanted < each.record.first; });
     if (after == rounds_.begin()) return nullptr;
-    // Rounds without messages name the first sequence of the next one; step over them.
+    // An empty round has the same first sequence as the round after it, so skip empty rounds.
     auto found = std::prev(after);
     while (found->record.count == 0 && found != rounds_.begin()) --found;
     const auto index = sequence.value - found->record.first.value;
@@ -87,7 +89,7 @@ const PrintedMessage* Judge::at(Sequence sequence, Round& round) const {
     return &found->messages[index];
 }
 
-/// No ack names a wrong sequence: counted back from its last message, each one is where the runs say.
+/// Checks every sequence number in an ack, by walking its runs backwards from the last message.
 void Judge::check_runs(NodeId node, const Ack& ack) const {
     auto client_sequence = ack.last;
     for (auto run = ack.runs.rbegin(); run != ack.runs.rend(); ++run) {
@@ -98,7 +100,7 @@ void Judge::check_runs(NodeId node, const Ack& ack) const {
             const auto* message = at(sequence, round);
             const auto* pushed = message ? &known(message->payload) : nullptr;
             if (!pushed || pushed->client_id != ack.client_id || pushed->sequence != client_sequence) {
-                throw Violation{fmt::format("node {} tells {} the wrong ledger sequence {} for its message {}",
+                throw Violation{fmt::format("node {} sent client {} the wrong sequence {} for its message {}",
                                             node.value, ack.client_id, sequence.value, client_sequence.value)};
             }
             world_.count("sequences told");
@@ -111,16 +113,16 @@ void Judge::replied(NodeId node, const ClientReply& reply) const {
         Round round;
         const auto* message = at(sequence, round);
         if (!message) {
-            throw Violation{fmt::format("S2: node {} acks {} to '{}', which is not in the ledger", node.value,
+            throw Violation{fmt::format("S2: node {} acked sequence {} to '{}', but it is not in the ledger", node.value,
                                         sequence.value, client)};
         }
         if (said && *said != round) {
-            throw Violation{fmt::format("node {} acks sequence {} as of round {}, it is of {}", node.value,
+            throw Violation{fmt::format("node {} acked sequence {} in round {}, but it is in round {}", node.value,
                                         sequence.value, said->value, round.value)};
         }
         if (round > durable_) {
             throw Violation{
-                fmt::format("S6: node {} acks round {}, durable are {}", node.value, round.value, durable_.value)};
+                fmt::format("S6: node {} acked round {}, but the last durable round is {}", node.value, round.value, durable_.value)};
         }
         vouched_ = std::max(vouched_, round);
         return message;
@@ -129,7 +131,7 @@ void Judge::replied(NodeId node, const ClientReply& reply) const {
         const auto* message = check(ack->client_id, ack->sequence, &ack->round);
         const auto& pushed = known(message->payload);
         if (pushed.client_id != ack->client_id || pushed.sequence != ack->last) {
-            throw Violation{fmt::format("node {} acks {} of {} as ledger sequence {}, which is {} of {}", node.value,
+            throw Violation{fmt::format("node {} acked message {} of {} as sequence {}, which is message {} of {}", node.value,
                                         ack->last.value, ack->client_id, ack->sequence.value, pushed.sequence.value,
                                         pushed.client_id)};
         }
@@ -155,17 +157,17 @@ void Judge::token_sent(Process process, const Token& token) {
 
 void Judge::vouched(NodeId node, Round round) const {
     if (round > durable_) {
-        throw Violation{fmt::format("S6: node {} says round {} is durable, durable are {}", node.value, round.value,
+        throw Violation{fmt::format("S6: node {} reported round {} as durable, but the last durable round is {}", node.value, round.value,
                                     durable_.value)};
     }
     vouched_ = std::max(vouched_, round);
 }
 
 void Judge::granted(NodeId node, const Grant& grant) {
-    // A frozen candidate may hear of its grant when newer ones were made; but each epoch is granted once.
+    // A frozen candidate may learn of its grant after newer ones, so only check that each epoch is granted once.
     if (!granted_.insert(grant.epoch).second) {
         throw Violation{
-            fmt::format("S1: node {} was granted epoch {}, which another one has", node.value, grant.epoch.value)};
+            fmt::format("S1: node {} was granted epoch {}, which had already been granted", node.value, grant.epoch.value)};
     }
 }
 
@@ -180,7 +182,7 @@ void Judge::snapshot_taken(NodeId node, const Snapshot& snapshot) const {
     }
     const Sessions taken{snapshot.sessions.begin(), snapshot.sessions.end()};
     if (snapshot.round.value > newest_round() || taken != sessions || sequence != snapshot.sequence) {
-        throw Violation{fmt::format("node {}'s snapshot of round {} is not what was decided ({} sessions, {})",
+        throw Violation{fmt::format("node {}'s snapshot of round {} does not match the ledger ({} sessions, expected {})",
                                     node.value, snapshot.round.value, taken.size(), sessions.size())};
     }
 }

@@ -1,4 +1,4 @@
-// Which rounds the ledger has: as they are decided, and when a power cut or the operator has taken some back.
+// Tracks the ledger's history as rounds are decided, and as power cuts or the operator roll them back.
 #include <fmt/format.h>
 
 #include "tests/simulation/judge/judge.hpp"
@@ -56,7 +56,7 @@ void Judge::go_to(std::uint64_t hash) {
     std::vector<const DecidedRound*> chain;
     for (; hash != 0; hash = chain.back()->previous_hash) {
         const auto round = ever_.find(hash);
-        if (round == ever_.end()) throw Violation{"S4: the journal continues a round that nobody has decided"};
+        if (round == ever_.end()) throw Violation{"S4: the journal continues from a round that was never decided"};
         chain.push_back(&round->second);
     }
     rounds_.clear();
@@ -71,7 +71,7 @@ void Judge::found(std::uint64_t base_hash, std::vector<StoredRound> rounds, Caus
     const auto vouched_hash = vouched_.value == 0 ? 0 : rounds_.at(vouched_.value - 1).hash;
     go_to(base_hash);
     for (auto& stored : rounds) {
-        // A record that was written and not decided counts now, if it has survived: nobody has decided otherwise.
+        // A record that was written but never decided counts if it survived, because no other round took its slot.
         const DecidedRound round{std::move(stored)};
         if (cause == Cause::power_cut && !ever_.contains(round.hash)) check_round(round);
         add(round);
@@ -79,7 +79,7 @@ void Judge::found(std::uint64_t base_hash, std::vector<StoredRound> rounds, Caus
     if (cause == Cause::power_cut) {
         if (!has(vouched_hash)) {
             throw Violation{
-                fmt::format("S2: a power cut left {} rounds, {} were durable", rounds_.size(), vouched_.value)};
+                fmt::format("S2: only {} rounds survived a power cut, but {} were durable", rounds_.size(), vouched_.value)};
         }
         check_acked_written();
     } else {
@@ -97,7 +97,7 @@ void Judge::left_out(std::uint64_t last_hash) {
     world_.strike(Fault::round_lost);
     go_to(last_hash);
     if (newest() < durable_) {
-        throw Violation{fmt::format("S2: a grant keeps {} rounds, {} were durable", newest().value, durable_.value)};
+        throw Violation{fmt::format("S2: a grant kept only {} rounds, but {} were durable", newest().value, durable_.value)};
     }
     check_acked_written();
 }
@@ -110,7 +110,7 @@ void Judge::migrated() {
 
 void Judge::copied(const std::string& process, const StoredRound& round) const {
     if (ever_.contains(round.hash)) return;
-    throw Violation{fmt::format("S7: {} takes a round {} into its folder that the log has never had", process,
+    throw Violation{fmt::format("S7: {} copied round {} to its folder, but the log never contained it", process,
                                 round.record.round.value)};
 }
 
@@ -121,13 +121,13 @@ void Judge::check_text(std::uint64_t offset, std::string_view text) const {
         const bool is_of_round = at < wanted.size() && wanted[at] != '\0';
         if (is_of_round ? text[at] == wanted[at] : text[at] == ' ' || text[at] == '\n') continue;
         throw Violation{fmt::format("S5: byte {} of the output is {}", offset + at,
-                                    is_of_round ? "not what its round has there" : "of no round, and not blank")};
+                                    is_of_round ? "different from its round's text" : "outside any round, but not blank")};
     }
 }
 
 void Judge::check_acked_written() const {
     for (const auto& payload : acked_) {
-        if (!written_.contains(payload)) throw Violation{fmt::format("S2: the acked '{}' is lost", payload)};
+        if (!written_.contains(payload)) throw Violation{fmt::format("S2: the acked message '{}' was lost", payload)};
     }
 }
 
@@ -154,28 +154,28 @@ void Judge::forget_below(Round round) {
 
 void Judge::given(const std::string& reader, const Cursor& before, const RoundText& given, bool must_be_durable) const {
     const auto broken = [&](std::string_view promise, std::string_view what) {
-        throw Violation{fmt::format("{}: {} has read up to {}, and is given round {} from {} on: {}", promise, reader,
+        throw Violation{fmt::format("{}: {} had read up to sequence {}, and received round {} starting at {}: {}", promise, reader,
                                     before.sequence.value, given.round.value, given.first.value, what)};
     };
     const auto found = ever_.find(given.hash);
-    if (found == ever_.end()) broken("S5", "nobody has decided it");
+    if (found == ever_.end()) broken("S5", "the round was never decided");
     const auto& round = found->second;
-    if (must_be_durable && !round.was_durable) broken("S5", "it is not durable");
+    if (must_be_durable && !round.was_durable) broken("S5", "the round is not durable");
     if (given.first != before.sequence.next()) broken("S4", "that is not the next message");
     const auto& record = round.record;
-    // After a restore, a cursor without a hash may lie in the middle of a round.
+    // After a restore, a cursor without a hash may point into the middle of a round.
     const bool is_rest = was_restored() && before.hash == 0 && given.first > record.first;
     if (given.round != record.round || given.wall_us != record.wall_us ||
         given.first.value + given.count != record.first.value + record.count ||
         !(is_rest ? record.text.ends_with(given.text) : given.first == record.first && given.text == record.text)) {
-        broken("S5", "it was decided otherwise");
+        broken("S5", "it differs from the decided round");
     }
     auto previous = ever_.find(round.previous_hash);
     while (previous != ever_.end() && previous->second.record.count == 0) {
         previous = ever_.find(previous->second.previous_hash);
     }
     if (before.hash != 0 && (previous == ever_.end() || previous->first != before.hash)) {
-        broken("S7", "it is of another history, and the reader was not told");
+        broken("S7", "it belongs to a different history, and the reader got no error");
     }
     world_.count("messages read", given.count);
 }

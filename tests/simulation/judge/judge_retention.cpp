@@ -1,4 +1,4 @@
-// What retention may remove, by the settings that the folder stores and by the true time.
+// Checks that retention deletes only the files that the folder's settings allow, according to the true time.
 #include <fmt/format.h>
 
 #include <set>
@@ -13,7 +13,7 @@ std::map<std::uint64_t, Judge::FileSizes> Judge::sizes_up_to(std::uint64_t hash)
         const auto& round = at->second;
         at = ever_.find(round.previous_hash);
         const auto end_before = at == ever_.end() ? 0 : at->second.offset + at->second.record.text.size();
-        const auto blanks = round.offset - end_before;  // they may stand in either file
+        const auto blanks = round.offset - end_before;  // the spaces may be in either file
         sizes[round.file - 1].text += blanks;
         sizes[round.file].text += blanks + round.record.text.size();
         sizes[round.file].index += 56;
@@ -22,8 +22,8 @@ std::map<std::uint64_t, Judge::FileSizes> Judge::sizes_up_to(std::uint64_t hash)
 }
 
 void Judge::check_pruned(std::uint64_t file, StoredLimits limits, const std::map<std::uint64_t, FileSizes>& sizes) {
-    // Retention may have measured a file before it became an archive, and a copy may lack rounds, or have some that
-    // the log has lost. So each file counts with the most that it has had in any one history.
+    // Retention may have measured a file before it was compressed. A replica may also lack rounds, or have rounds that
+    // the log has lost. Each file is therefore counted at the largest size that it had in any history.
     auto largest = sizes;
     std::set<std::uint64_t> continued;
     for (const auto& [hash, round] : ever_) continued.insert(round.previous_hash);
@@ -46,7 +46,7 @@ void Judge::check_pruned(std::uint64_t file, StoredLimits limits, const std::map
     const auto age_us = world_.true_wall_us() - last_written_us.value_or(0);
     if (limits.days != 0 && age_us + clock_wrong_from_us >= days * day_us) return world_.count("files pruned by age");
     throw Violation{
-        fmt::format("S2: file {} is removed after {} hours, and with {} bytes from there on; the folder "
+        fmt::format("S2: file {} was deleted after {} hours, with {} bytes in it and newer files, but the folder "
                     "retains {} days and {} bytes",
                     file, age_us / (day_us / 24), bytes, limits.days, limits.bytes)};
 }

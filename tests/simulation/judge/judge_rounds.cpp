@@ -1,4 +1,4 @@
-// What the judge holds of one decided round: numbers, messages, order, session changes.
+// Checks each decided round: its numbering, its messages and their order, and its session changes.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -27,8 +27,8 @@ void Judge::check_numbers(const DecidedRound& round) const {
     const auto broken = [&](std::string_view what) {
         throw Violation{fmt::format("S4: round {}: {}", made.round.value, what)};
     };
-    if (made.round.value != newest_round() + 1) broken("not the next round");
-    if (round.previous_hash != newest_hash()) broken("it does not continue the round before");
+    if (made.round.value != newest_round() + 1) broken("its number is out of sequence");
+    if (round.previous_hash != newest_hash()) broken("it is not chained to the previous round");
     std::uint64_t first = 1;
     std::uint64_t end = 0;
     WallTime wall_us = 0;
@@ -39,13 +39,13 @@ void Judge::check_numbers(const DecidedRound& round) const {
         wall_us = last.record.wall_us;
     }
     if (made.first.value != first) broken(fmt::format("its first sequence is {}, not {}", made.first.value, first));
-    if (made.wall_us < wall_us && wall_us - made.wall_us <= clock_wrong_from_us) broken("its wall time goes back");
-    if (round.offset < end) broken("its bytes overlap the round before");
-    if (round.offset > end && !round.may_leave_gap) broken("a gap before its bytes");
+    if (made.wall_us < wall_us && wall_us - made.wall_us <= clock_wrong_from_us) broken("its timestamp is earlier than the previous round's");
+    if (round.offset < end) broken("its text overlaps the previous round");
+    if (round.offset > end && !round.may_leave_gap) broken("there is a gap before its text");
     const bool ends_period = period_of(made.wall_us) != period_of(wall_us);
     const bool may_serve_a_hello = world_.plan.config.remote_ledger;
     if (made.count == 0 && made.changes.empty() && !ends_period && !may_serve_a_hello && !may_be_empty_)
-        broken("a round of nothing took a slot");
+        broken("it is empty, and there was no reason to record it");
 }
 
 std::int64_t Judge::period_of(WallTime time) const {
@@ -58,7 +58,7 @@ const Judge::DecidedRound* Judge::last_with_text() const {
     return found == rounds_.rend() ? nullptr : &*found;
 }
 
-/// Text is in a rotated file from the first round of a new period on, and from a round that was asked to end it.
+/// Checks that the output is rotated by the first round of a new period, and by a round that requests a rotation.
 void Judge::check_file(const DecidedRound& round) const {
     const auto* text = last_with_text();
     if (!text) return;
@@ -69,7 +69,7 @@ void Judge::check_file(const DecidedRound& round) const {
     });
     const auto period = period_of(record.wall_us);
     if (!asked && (period == period_of(text->record.wall_us) || periods_.contains(period))) return;
-    // The writer's copy may have begun its next file already, for a round that was lost when the log went back.
+    // The writer's replica may already have started its next file, for a round that was lost in the rollback.
     const bool is_first_after_restore = restored_to_ && text->record.round <= *restored_to_;
     if (round.file == text->file && !(world_.plan.config.remote_ledger && is_first_after_restore)) {
         throw Violation{fmt::format("round {} does not rotate file {}", record.round.value, round.file)};
@@ -79,17 +79,17 @@ void Judge::check_file(const DecidedRound& round) const {
 
 void Judge::check_last_period() const {
     const auto& plan = world_.plan;
-    // By a clock that is a few minutes behind that of the last writer, the period is not over yet.
+    // If a node's clock is a few minutes behind the last writer's, the period has not ended for that node yet.
     if (plan.config.rotation.seconds != 1 || plan.wall_jump > 0 || plan.wall_jump_mean > Duration{0}) return;
     const auto* text = last_with_text();
     if (text && text->file == rounds_.back().file) {
-        throw Violation{fmt::format("liveness: file {} does not end with its period", text->file)};
+        throw Violation{fmt::format("liveness: file {} was not rotated at the end of its period", text->file)};
     }
 }
 
 void Judge::check_messages(const DecidedRound& round) const {
     if (round.messages.size() != round.record.count) {
-        throw Violation{fmt::format("S4: round {} has {} messages, its count is {}", round.record.round.value,
+        throw Violation{fmt::format("S4: round {} has {} messages, but its count is {}", round.record.round.value,
                                     round.messages.size(), round.record.count)};
     }
     std::set<std::string_view> here;
@@ -98,7 +98,7 @@ void Judge::check_messages(const DecidedRound& round) const {
         const auto& pushed = known(message.payload);
         if (!here.insert(message.payload).second || written_.contains(message.payload)) {
             throw Violation{
-                fmt::format("S3: '{}' is written twice, again in round {}", message.payload, round.record.round.value)};
+                fmt::format("S3: '{}' was written a second time in round {}", message.payload, round.record.round.value)};
         }
         if (!pushed.nodes.contains(message.node)) {
             throw Violation{fmt::format("S5: '{}' was never sent to node {}", message.payload, message.node.value)};
@@ -106,7 +106,7 @@ void Judge::check_messages(const DecidedRound& round) const {
         if (pushed.client_id.empty()) continue;
         const auto session = sessions_.find(pushed.client_id);
         if (session == sessions_.end() || session->second.instance != pushed.instance) {
-            throw Violation{fmt::format("S3: '{}' is written under no session of its instance", message.payload)};
+            throw Violation{fmt::format("S3: '{}' was written, but its instance has no session", message.payload)};
         }
         const auto& before = last.try_emplace(pushed.client_id, session->second.last).first->second;
         if (pushed.sequence != before.next()) {
@@ -116,14 +116,15 @@ void Judge::check_messages(const DecidedRound& round) const {
     }
 }
 
-/// (timestamp, node) is raised to that of the same client's message before; then the tuple decides.
+/// Checks the order of messages. The sort key starts with (timestamp, node), which is raised if necessary so that it
+/// never decreases within one client's messages.
 void Judge::check_order(const DecidedRound& round) const {
     using Place = std::tuple<Timestamp, std::uint64_t, std::string, std::uint64_t>;
     std::map<std::string, std::pair<Timestamp, std::uint64_t>> raised;
     std::vector<Place> places;
     for (const auto& message : round.messages) {
         const auto& pushed = known(message.payload);
-        // The node gives anonymous messages their time; where they stand is not known here.
+        // The node assigns the timestamps of plain text messages, so the judge cannot check their order.
         if (pushed.client_id.empty()) continue;
         const std::pair own{pushed.timestamp, message.node.value};
         auto& highest = raised.try_emplace(pushed.client_id, own).first->second;
@@ -131,11 +132,11 @@ void Judge::check_order(const DecidedRound& round) const {
         places.emplace_back(highest.first, highest.second, pushed.client_id, pushed.sequence.value);
     }
     if (!std::is_sorted(places.begin(), places.end())) {
-        throw Violation{fmt::format("S4: round {} is not in the voted order", round.record.round.value)};
+        throw Violation{fmt::format("S4: the messages in round {} are not sorted correctly", round.record.round.value)};
     }
 }
 
-/// Who did not say bye keeps its session, unless there are too many and it was idle for long enough.
+/// A session may end without a `bye` only if the session table is full and the session has been idle long enough.
 void Judge::check_end_of_session(const DecidedRound& round, const std::string& client_id,
                                  const SessionEntry& session) const {
     if (client_id.starts_with(anonymous_prefix) || leaving_.contains({client_id, session.instance})) return;
@@ -146,16 +147,16 @@ void Judge::check_end_of_session(const DecidedRound& round, const std::string& c
     const auto idle_us = round.record.wall_us - session.used_us();
     const auto allowed_us = is_ephemeral(session.instance) ? config.session_busy_us : config.session_idle_us;
     if (with_new > config.sessions && idle_us >= allowed_us) return;
-    throw Violation{fmt::format("S3: round {} ends the session of {}, one of {}, idle for {} us",
+    throw Violation{fmt::format("S3: round {} evicted the session of {} ({} sessions, idle for {} us)",
                                 round.record.round.value, client_id, with_new, idle_us)};
 }
 
-/// Each message of the round is in one run, of the client that pushed it.
+/// Checks that each message belongs to exactly one run, and that the run belongs to the client that pushed it.
 void Judge::check_runs(const DecidedRound& round) const {
     const auto& record = round.record;
     std::set<std::uint64_t> told;
     for (const auto& change : record.changes) {
-        // The judge does not know through which node's own client a plain text came.
+        // The judge does not know which node's built-in client pushed a plain text message.
         const auto client_id = change.client_id.starts_with(anonymous_prefix) ? "" : change.client_id;
         for (const auto& run : change.runs) {
             for (auto sequence = run.first.value; sequence < run.first.value + run.count; ++sequence) {
@@ -164,13 +165,13 @@ void Judge::check_runs(const DecidedRound& round) const {
                     told.insert(sequence).second) {
                     continue;
                 }
-                throw Violation{fmt::format("round {}: odd sequences of {}", record.round.value, change.client_id)};
+                throw Violation{fmt::format("round {}: the runs of client {} are wrong", record.round.value, change.client_id)};
             }
         }
     }
     if (told.size() != record.count) {
         throw Violation{
-            fmt::format("round {} has {} messages and tells of {}", record.round.value, record.count, told.size())};
+            fmt::format("round {} has {} messages, but its runs cover {}", record.round.value, record.count, told.size())};
     }
 }
 
@@ -194,36 +195,36 @@ void Judge::check_changes(const DecidedRound& round) const {
     std::set<std::string> changed;
     for (const auto& change : record.changes) {
         const auto& id = change.client_id;
-        if (!changed.insert(id).second && change.session) broken(id, "changed twice");  // its end may come second
+        if (!changed.insert(id).second && change.session) broken(id, "it was changed twice");  // except to end it
         const auto before = sessions_.find(id);
         const bool was = before != sessions_.end();
         if (!change.session) continue;
         const auto& now = *change.session;
-        if (now.round != record.round) broken(id, "its round is not this one");
-        if (now.instance.value == 0 && !id.starts_with(anonymous_prefix)) broken(id, "no instance");
+        if (now.round != record.round) broken(id, "it refers to a different round");
+        if (now.instance.value == 0 && !id.starts_with(anonymous_prefix)) broken(id, "it has no instance");
         const bool reborn = !was || before->second.instance != now.instance;
-        if (reborn && now.session_epoch != record.round) broken(id, "its session epoch is not this round");
+        if (reborn && now.session_epoch != record.round) broken(id, "it is new, but its session epoch is not this round");
         if (was && !reborn && now.session_epoch != before->second.session_epoch && now.session_epoch != record.round)
-            broken(id, "an odd session epoch");
-        if (now.inherited > now.last) broken(id, "it inherited more than there is");
+            broken(id, "its session epoch changed to a different round");
+        if (now.inherited > now.last) broken(id, "its inherited client sequence exceeds its last one");
         if (!reborn && now.session_epoch == before->second.session_epoch && now.inherited != before->second.inherited) {
-            broken(id, "its inheritance changed");
+            broken(id, "its inherited client sequence changed");
         }
         if (id.starts_with(anonymous_prefix)) continue;
         const auto wrote = last.find(id);
         if (wrote != last.end()) {
             if (now.last != wrote->second.first || now.sequence != wrote->second.second) {
-                broken(id, fmt::format("last {} at {}, written is {} at {}", now.last.value, now.sequence.value,
+                broken(id, fmt::format("it records message {} at sequence {}, but message {} was written at {}", now.last.value, now.sequence.value,
                                        wrote->second.first.value, wrote->second.second.value));
             }
         } else if (was && now.last != before->second.last && !(reborn && now.last.value == 0)) {
-            broken(id, "its last changed without a message");
+            broken(id, "its last client sequence changed without a message");
         } else if (!was && now.last.value != 0) {
-            broken(id, "a new session that has written");
+            broken(id, "it is new, but its last client sequence is not 0");
         }
     }
     for (const auto& [id, wrote] : last) {
-        if (!changed.contains(id)) broken(id, "it wrote and did not change");
+        if (!changed.contains(id)) broken(id, "it has messages in the round, but was not updated");
     }
 }
 

@@ -23,7 +23,7 @@ std::optional<StoredRound> LogWatch::take_next() {
     at_.pieces += (flags & is_compressed) != 0 ? unpacked(piece, piece_size_max) : std::string{piece};
     if (part + 1 < number_at(entry, 63, 4)) return std::nullopt;
     auto round = read_stored_round(at_.pieces, 0);
-    if (!round) throw Violation{"S4: the parts of a round in the log are no record"};
+    if (!round) throw Violation{"S4: the parts of a round in the log do not form a valid record"};
     if ((flags & begins_file) != 0) ++at_.file;
     round->file = at_.file;
     round->may_leave_gap = !std::exchange(at_.has_round, true);

@@ -1,4 +1,4 @@
-// Reads a replicated log, from its description alone (docs/reference/machines.md), and tells the judge what is decided.
+// Tells the judge which rounds the replicated log has decided. The parser is written from docs/reference/machines.md.
 #pragma once
 
 #include "common/blob.hpp"
@@ -10,24 +10,24 @@ class LogWatch {
 public:
     LogWatch(Judge& judge, const std::vector<Blob>& entries) : judge_{judge}, entries_{entries} {}
 
-    /// The log will continue a ledger whose last round has this hash, in this file of the output.
+    /// Declares that the log continues an existing ledger, whose last round has this hash and is in this output file.
     void begins_after(std::uint64_t hash, std::uint64_t file);
-    /// Takes the entries that were added since the last call.
+    /// Processes the entries that have been appended since the last call.
     void read_on();
-    /// The log has been put back.
+    /// Rereads the log after it has been rolled back.
     void read_again();
 
 private:
-    /// How far the log was read.
+    /// The parser's position in the log.
     struct Place {
         std::size_t entries = 0;
-        std::pair<std::uint64_t, std::uint64_t> link{};  ///< position and hash of the last entry that counts
+        std::pair<std::uint64_t, std::uint64_t> link{};  ///< the position and hash of the last valid entry
         std::string pieces{};
         std::uint64_t hash = 0;
         std::uint64_t file = 1;
         bool has_round = false;
     };
-    /// @return the round that the next entry completes
+    /// Parses the next entry. @return the round, if this entry completes one
     [[nodiscard]] std::optional<StoredRound> take_next();
 
     Judge& judge_;

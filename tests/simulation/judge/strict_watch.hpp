@@ -1,4 +1,4 @@
-// Checks the promises of a ring whose members are all strict, from what its nodes receive and do.
+// Checks the guarantees of strict mode, by observing each node's inputs and actions.
 #pragma once
 
 #include <fmt/format.h>
@@ -9,7 +9,7 @@
 
 namespace anel::simulation {
 
-/// Watches one node. If all obey, a round has passed every member before it is written.
+/// Checks one node. If every node passes, each round visits all members before it is written.
 class StrictWatch {
 public:
     void check(const Node& node, NodeId self, const Input& input, const Actions& actions) {
@@ -60,8 +60,8 @@ private:
             require(carried.find(message.payload) != carried.npos, "writes a message that was not on the token");
     }
 
-    Token token_;                        ///< as this node last sent it
-    std::optional<OpenRound> returned_;  ///< this node's round, if it has come back since then
+    Token token_;                        ///< the token that this node last sent
+    std::optional<OpenRound> returned_;  ///< the round that this node opened, once it has come back
 };
 
 }  // namespace anel::simulation

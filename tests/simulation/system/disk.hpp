@@ -1,5 +1,6 @@
-// The disks of a world. The files are real ones in memory (tmpfs), so names, locks and maps behave as the kernel's do.
-// Beside each of them this keeps what a disk would have of it, and that is what a power cut leaves (power_cut.hpp).
+// The simulated disks. Their files are real files on tmpfs, so names, locks and memory maps behave as usual. For each
+// file, the simulator also tracks what has reached the disk, which determines what survives a power cut
+// (power_cut.hpp).
 #pragma once
 
 #include <filesystem>

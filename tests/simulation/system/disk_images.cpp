@@ -1,4 +1,4 @@
-// Power cuts, snapshots and copies. Each of them makes the real files anew from what is kept beside them.
+// Simulates power cuts, snapshots and copies, by rebuilding the real files from the simulated disk's state.
 #include <fcntl.h>
 #include <unistd.h>
 

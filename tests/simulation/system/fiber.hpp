@@ -1,4 +1,4 @@
-// A function with a stack of its own, which can be stopped anywhere and continued later, all on one real thread.
+// A fiber is a function with its own stack, which can be suspended and resumed. All fibers share one real thread.
 #pragma once
 
 #include <boost/context/detail/fcontext.hpp>

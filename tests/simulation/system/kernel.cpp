@@ -1,4 +1,4 @@
-// Processes, threads and waiting.
+// The simulated kernel's processes, threads and blocking waits.
 #include "tests/simulation/system/kernel.hpp"
 
 #include <fmt/format.h>

@@ -1,6 +1,6 @@
-// The operating system of a world, as the ledger sees it through its Env. Each thread of each process is a fiber, which
-// runs until its next call. There the seed decides how long the call takes, whether it fails, and whether the process
-// is frozen or killed first.
+// The simulated operating system, which the ledger uses through Env. Each thread is a fiber that runs until its next
+// system call. The seed determines how long that call takes, whether it fails, and whether the process is frozen or
+// killed first.
 #pragma once
 
 #include <deque>

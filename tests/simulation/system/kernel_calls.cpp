@@ -1,4 +1,4 @@
-// What may become of a call on a file.
+// Injects delays and failures into simulated file operations.
 #include <fcntl.h>
 #include <fmt/format.h>
 #include <unistd.h>

@@ -1,5 +1,5 @@
-// What the page cache does by itself. Linux keeps a page that it could not write, counts it as clean, and may evict it at
-// any later moment, also if it is mapped. Here a page is one sector, which allows more outcomes.
+// Simulates write-back and eviction in the page cache. If Linux fails to write a page, it marks the page as clean and
+// may evict it at any time, even if it is mapped. A simulated page is only one sector, which allows more outcomes.
 #include <fcntl.h>
 #include <unistd.h>
 

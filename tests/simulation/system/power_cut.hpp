@@ -1,10 +1,10 @@
-// What a disk may hold after a power cut: all that a sync covers, and of the rest anything. The simulator and the unit
-// tests of the ledger both use this model. It is meant to be as weak as the weakest file system that Anel accepts:
+// Models what a disk may contain after a power cut: all synced data, and any subset of the rest. The simulator and the
+// ledger's unit tests share this model. It guarantees no more than the weakest file system that Anel supports:
 //
-// 1. A sector of 512 bytes has any of the states that it had since the last sync of its file, whatever the others have.
-// 2. A file has any size between that of its last sync and the present one.
-// 3. Each name that came or went since the last sync of its folder did so or not, whatever the others did.
-// 4. A sync of a file that has no name stores nothing (disk.cpp). btrfs of Linux 6.1 and 6.12 does that.
+// 1. Each 512-byte sector independently reverts to any state that it has had since its file was last synced.
+// 2. A file may have any size between its size at the last sync and its current size.
+// 3. Each name that was added or removed since its folder was last synced may independently revert.
+// 4. Syncing a file that has no name stores nothing (disk.cpp), as on btrfs in Linux 6.1 and 6.12.
 // 5. What a failed sync covered is lost, and no later sync stores it (disk.cpp).
 #pragma once
 

@@ -1,5 +1,5 @@
-// The servers of a replicated log, in memory. An append may be lost, come late or twice, or lose its answer. The servers
-// may be away, may never answer one node, and may be put back to a snapshot.
+// Simulates the servers of a replicated log. An append may be lost, delayed or duplicated, or lose its ack. The servers
+// may be down, ignore one node, or be rolled back to a snapshot.
 #pragma once
 
 #include "ring/services/replicated/engine.hpp"

@@ -1,4 +1,4 @@
-# What makes the fail points of the ledger do something, and a node that has it: the same objects as aneld, and this.
+# The code that triggers the ledger's fail points, and failing_aneld, which is aneld linked with that code.
 add_library(fail_points STATIC fail_points.cpp)
 target_link_libraries(fail_points PUBLIC ring_ledger PRIVATE fmt::fmt)
 add_executable(failing_aneld $<TARGET_OBJECTS:aneld> at_start.cpp)

@@ -1,4 +1,4 @@
-// Arms the fail points of a node before its main() begins, as ANEL_FAIL_POINTS says.
+// Arms the fail points listed in ANEL_FAIL_POINTS before the node's main() starts.
 #include <fmt/format.h>
 
 #include <cstdlib>

@@ -1,10 +1,10 @@
-// Makes something happen at the named points of the ledger (ring/os/fail_points.hpp). Linked into the tests
-// and into `failing_aneld`, a node for tests, and not into what people run.
+// Triggers faults at the ledger's named fail points (ring/os/fail_points.hpp). This code is linked only into the tests
+// and `failing_aneld`, never into production binaries.
 //
-// ANEL_FAIL_POINTS="name=action[@N][,...]": at the N-th time the point is passed (default 1)
-//   stop           SIGSTOP to itself, once
-//   exit           ends at once with code 77, as a crash would, once
-//   error:NAME     the system call there fails with ENOSPC, EIO, EDQUOT or EROFS, from then on
+// ANEL_FAIL_POINTS="name=action[@N][,...]": triggers the action the Nth time that the point is reached (default 1)
+//   stop           sends SIGSTOP to the process, once
+//   exit           exits immediately with status 77, to simulate a crash
+//   error:NAME     the system call fails from then on with ENOSPC, EIO, EDQUOT or EROFS
 //   short          the write there is done in two pieces, from then on
 //
 // Points, in the order a round passes them:

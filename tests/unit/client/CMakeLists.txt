@@ -1,4 +1,4 @@
-# The client library without a ring, and what of the commands is pure.
+# Tests the client library and the commands' own logic, without a ring.
 add_executable(unit_client redirect_test.cpp sequence_lines_test.cpp session_test.cpp session_traces_test.cpp
                session_property_test.cpp batch_test.cpp options_test.cpp rows_test.cpp status_test.cpp
                export_test.cpp lookup_test.cpp reader_traces_test.cpp resume_test.cpp shell_test.cpp disk.cpp)

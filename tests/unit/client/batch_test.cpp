@@ -1,3 +1,4 @@
+// Encoding, renumbering and splitting a client's batches.
 #include <boost/test/unit_test.hpp>
 
 #include "client/src/session/batch.hpp"

@@ -1,3 +1,4 @@
+// Intercepts fsync and fdatasync for the client tests.
 #include "tests/unit/client/disk.hpp"
 
 #include <sys/syscall.h>
@@ -5,7 +6,7 @@
 
 using namespace test_disk;
 
-// They stand in front of the C library's own.
+// These definitions override those in the C library.
 extern "C" int fdatasync(int file) {
     synced_bytes = std::filesystem::file_size("/proc/self/fd/" + std::to_string(file));
     errno = data_sync_error.exchange(0);

@@ -1,4 +1,4 @@
-// A folder for a test, and a way to watch the calls to its disk and to let them fail.
+// A temporary folder, and hooks that record sync calls and can make them fail.
 #pragma once
 
 #include <atomic>
@@ -10,10 +10,10 @@
 
 namespace test_disk {
 
-/// Everything that fsync was called for.
+/// The paths on which fsync has been called.
 inline std::vector<std::filesystem::path> synced;
-inline std::atomic<int> data_sync_error{0};          ///< what the next fdatasync fails with
-inline std::atomic<std::uintmax_t> synced_bytes{0};  ///< the size of the file when the last fdatasync began
+inline std::atomic<int> data_sync_error{0};          ///< the errno for the next fdatasync, or 0 for success
+inline std::atomic<std::uintmax_t> synced_bytes{0};  ///< the size of the file when the last fdatasync started
 
 struct Folder {
     [[nodiscard]] std::filesystem::path file() const { return path / "state"; }

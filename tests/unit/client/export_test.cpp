@@ -1,4 +1,4 @@
-// The folder of an export: a file has its name only when it is complete.
+// The output folder of `anel export`, where a file gets its final name only once it is complete.
 #include <boost/test/unit_test.hpp>
 #include <fstream>
 #include <iterator>

@@ -1,4 +1,4 @@
-// Names of nodes: each connection asks for the address anew, and a slow or missing name holds nobody else up.
+// Host name resolution. Each connection resolves the name again, and a slow or unknown name does not delay other nodes.
 #include <dlfcn.h>
 #include <netdb.h>
 #include <sys/mman.h>

@@ -1,3 +1,4 @@
+// Parsing and validation of the client library's options.
 #include <boost/test/unit_test.hpp>
 
 #include "anel/options.hpp"

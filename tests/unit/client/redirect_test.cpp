@@ -1,4 +1,4 @@
-// By which address a session redirects to the holder. tests/traces/sessions/redirect.trace says when it does.
+// Which address a session uses to redirect to the holder. tests/traces/sessions/redirect.trace covers when it does so.
 #include "client/src/session/holder_redirect.hpp"
 
 #include <boost/test/unit_test.hpp>

@@ -1,4 +1,4 @@
-// The states of a producer and of `anel send --resume`, and a state file that survives a power cut.
+// The saved state of a producer and of `anel send --resume`, which must survive a power cut.
 #include <fmt/format.h>
 
 #include <boost/test/unit_test.hpp>

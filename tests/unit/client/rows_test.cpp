@@ -1,4 +1,4 @@
-// What `anel read` and `anel export` print for a message, and the times that they are given.
+// The output formats of `anel read` and `anel export`, and the parsing of their time arguments.
 #include "ring/tools/read/rows.hpp"
 
 #include <boost/test/unit_test.hpp>

@@ -1,4 +1,4 @@
-// The lines of `anel send --sequences`.
+// The output of `anel send --sequences`.
 #include "ring/tools/send/sequence_lines.hpp"
 
 #include <boost/test/unit_test.hpp>

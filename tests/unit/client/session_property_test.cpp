@@ -1,4 +1,4 @@
-// Random faults against a small ring; the seed is printed with each failure.
+// Runs a session against a fake ring with random faults. Each failure prints its seed.
 #include <random>
 
 #include "tests/unit/client/world.hpp"

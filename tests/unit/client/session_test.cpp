@@ -1,4 +1,4 @@
-// What only the session of the C++ library does. The traces in tests/traces/sessions have the rest.
+// Session behavior that is specific to the C++ library. The traces in tests/traces/sessions cover the rest.
 #include "tests/unit/client/world.hpp"
 
 using namespace anel;

@@ -1,4 +1,4 @@
-// Runs the traces of tests/traces/sessions, whose README explains their words, on the session of the C++ library.
+// Runs the traces in tests/traces/sessions on the C++ library. The README in that folder explains their syntax.
 #include <fmt/ranges.h>
 
 #include "tests/unit/client/traces.hpp"

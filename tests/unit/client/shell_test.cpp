@@ -1,4 +1,4 @@
-// A whole client, with its thread. The test plays the node.
+// Tests a complete client, including its background thread, against a fake node.
 #include <boost/test/unit_test.hpp>
 #include <thread>
 

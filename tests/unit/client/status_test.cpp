@@ -1,3 +1,4 @@
+// Deriving the ring's health from the status of its nodes.
 #include <boost/test/unit_test.hpp>
 
 #include "ring/tools/status/status_view.hpp"

@@ -1,4 +1,4 @@
-// Reads and checks the traces that both libraries share.
+// Parses and runs the traces that the C++ and Python libraries share.
 #pragma once
 
 #include <boost/test/unit_test.hpp>
@@ -20,7 +20,7 @@ inline Texts split(std::string_view text, char separator) {
     return parts;
 }
 
-/// One input: its words, and its settings of the form name=value.
+/// One input from a trace: its positional words and its name=value settings.
 struct Step {
     explicit Step(std::string_view text) {
         for (const auto& word : split(text, ' ')) {
@@ -38,7 +38,7 @@ struct Step {
     std::map<std::string, std::string> named;
 };
 
-/// Plays all traces in a folder of tests/traces, and returns the number of cases.
+/// Runs all traces in a subfolder of tests/traces, and returns the number of cases.
 template <class Player>
 std::size_t check_traces(const char* folder) {
     std::size_t cases = 0;

@@ -1,4 +1,4 @@
-// A small world for a session: it records what the shell would have to do.
+// A fixture that drives a client session without sockets, and records the actions that the session returns.
 #pragma once
 
 #include <fmt/format.h>
@@ -39,7 +39,7 @@ public:
     }
 
     [[nodiscard]] LinkNumber newest_link() const { return links.empty() ? 0 : *links.rbegin(); }
-    /// @param link  0: the chosen link, or else the newest one
+    /// @param link  0 selects the session's current link, or the newest link if it has none
     Actions step(const Input& input, LinkNumber link = 0) {
         if (link == 0) link = session.link() != 0 ? session.link() : newest_link();
         const bool alone = std::holds_alternative<Ticked>(input) && session.sends_alone();
@@ -54,7 +54,7 @@ public:
         return step(Ticked{});
     }
     Actions reply(ClientReply one, LinkNumber link = 0) { return step(Replied{std::move(one)}, link); }
-    /// The newest link comes up and answers.
+    /// Connects the newest link, and delivers the node's first reply.
     void connect() {
         step(Connected{}, newest_link());
         reply(NodesReply{{5}, {}}, newest_link());
@@ -70,10 +70,10 @@ public:
 
     Session session;
     Instant now{std::chrono::seconds{1000}};
-    std::set<LinkNumber> links;  ///< the open ones
+    std::set<LinkNumber> links;  ///< the links that are open
     std::vector<SentPush> pushes;
-    std::map<std::uint64_t, Outcome> outcomes;  ///< by ordinal; each settled once, or the test fails
-    std::size_t runs = 0;                       ///< how many Settled have come
+    std::map<std::uint64_t, Outcome> outcomes;  ///< by ordinal; settling a message twice fails the test
+    std::size_t runs = 0;                       ///< the number of Settled actions so far
 
 private:
     void record(const Actions& actions) {

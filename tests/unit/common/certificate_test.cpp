@@ -1,4 +1,4 @@
-// Files with keys: what other tools write is read, and what is wrong is named with its line.
+// Parsing key files. Files from other tools are accepted, and errors are reported with their line number.
 #include <boost/test/data/test_case.hpp>
 #include <boost/test/unit_test.hpp>
 

@@ -1,4 +1,4 @@
-// Our strict reader against msgpack-c: what ours takes, msgpack-c takes with the same values.
+// Compares our strict parser with msgpack-c, which must decode everything that ours accepts to the same values.
 #include <bit>
 #include <boost/test/unit_test.hpp>
 #include <cmath>

@@ -1,5 +1,4 @@
-// What the usual encoders of other languages send for a right value is taken for that value, and whatever is wrong is
-// named with its field and its type.
+// Requests from other languages' msgpack encoders are accepted. Errors name the invalid field and its type.
 #include <bit>
 #include <boost/test/data/test_case.hpp>
 #include <cmath>
@@ -110,7 +109,7 @@ const std::vector<Refused> refused{
 
 }  // namespace
 
-// The trap: options must not get a hello past the check of its cursor.
+// Regression: a hello with options bypasses the check of its cursor.
 BOOST_AUTO_TEST_CASE(the_options_of_a_hello_are_passed_over_and_its_cursor_still_counts) {
     const auto with = [](std::string_view cursor, const std::string& options) {
         return "\x98\x01" + str("hello") + str("tea") + "\x07\x01\x02" + str(cursor) + options;
@@ -128,7 +127,7 @@ BOOST_AUTO_TEST_CASE(the_options_of_a_hello_are_passed_over_and_its_cursor_still
     }
 }
 
-// The trap: an encoder packs a whole number as a float, 64 random bits as a negative number, or text as bin.
+// Some encoders pack an integer as a float, 64 random bits as a negative number, or text as binary.
 BOOST_AUTO_TEST_CASE(whole_numbers_may_come_as_floats) {
     const auto request = read<HelloRequest>(hello(float64(0x1p53), float32(16), float64(4'294'967'296)));
     BOOST_TEST((request == HelloRequest{"tea", {std::uint64_t{1} << 53U}, {16}, {4'294'967'296}}));

@@ -1,4 +1,4 @@
-// Whatever a client sends, it costs one reason why not: nothing is allocated, read past the end, or taken for good.
+// Malformed frames are rejected with a reason, without allocating memory or reading past their end.
 #include <boost/test/data/test_case.hpp>
 
 #include "common/client_protocol.hpp"

@@ -1,4 +1,4 @@
-// What is encoded is decoded as it was, every kind and every size of number.
+// Every kind of request and reply survives encoding and decoding, with numbers of every size.
 #include <boost/test/unit_test.hpp>
 #include <fstream>
 #include <set>
@@ -149,7 +149,7 @@ BOOST_AUTO_TEST_CASE(reject_codes_have_names_of_their_own_and_seven_are_final) {
         BOOST_TEST(!reject_code_named(unknown).has_value());
 }
 
-// The trap: text in some script is taken for msgpack.
+// Regression: non-Latin text is mistaken for msgpack.
 BOOST_AUTO_TEST_CASE(a_frame_is_plain_text_unless_it_begins_like_msgpack_and_like_no_text) {
     BOOST_TEST(is_plain_text({}));
     for (unsigned byte = 0; byte < 256; ++byte) {

@@ -1,4 +1,4 @@
-// Random tests that can be repeated: the seed is printed with every failure, ANEL_SEED replays it.
+// Makes randomized tests reproducible. Each failure prints its seed, and setting ANEL_SEED replays it.
 #pragma once
 
 #include <boost/test/unit_test.hpp>
@@ -9,8 +9,8 @@
 
 namespace anel::testing {
 
-/// The seed of this run: ANEL_SEED if it is set, else always the same one, so that only a change of the
-/// code changes the result of a test.
+/// Returns the seed for this run, which is ANEL_SEED if that is set. The default is a constant, so that test results
+/// change only when the code does.
 inline std::uint64_t seed() {
     static const std::uint64_t chosen = [] {
         if (const char* given = std::getenv("ANEL_SEED")) return std::uint64_t{std::stoull(given)};
@@ -19,22 +19,22 @@ inline std::uint64_t seed() {
     return chosen;
 }
 
-/// A sweep tries one in this many of its cases: ANEL_SAMPLE, or else 1, which is all of them.
+/// Exhaustive tests run only every Nth case, where N is ANEL_SAMPLE. The default of 1 runs all cases.
 inline unsigned sample_stride() {
     const char* given = std::getenv("ANEL_SAMPLE");
     return given != nullptr ? static_cast<unsigned>(std::stoul(given)) : 1;
 }
 
-/// Everything random in a test comes from one of these.
+/// The source of all randomness in a test.
 class Dice {
 public:
     explicit Dice(std::uint64_t from) : random_{from} {}
 
-    /// 0 .. sides - 1.
+    /// Returns a number from 0 to sides - 1.
     std::uint64_t roll(std::uint64_t sides) { return random_() % sides; }
     bool once_in(std::uint64_t times) { return roll(times) == 0; }
     std::uint64_t word() { return random_(); }
-    /// Numbers of every magnitude, the borders of the msgpack encodings among them.
+    /// Returns a number of random magnitude. Half of the results are boundary values of msgpack's integer encodings.
     std::uint64_t number() {
         constexpr std::uint64_t borders[]{0,          1,          31,        32,         127,        128,
                                           255,        256,        65'535,    65'536,     0x7fffffff, 0x80000000,
@@ -54,5 +54,5 @@ private:
 
 }  // namespace anel::testing
 
-/// At the start of a random test: the failing message says how to see it again.
+/// Put this at the start of a randomized test, so that failure messages show how to reproduce the run.
 #define ANEL_TELL_SEED() BOOST_TEST_INFO_SCOPE("replay with ANEL_SEED=" << ::anel::testing::seed())

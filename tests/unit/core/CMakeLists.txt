@@ -1,4 +1,4 @@
-# The core: every module by itself, then whole nodes over an instant network and a ledger in memory.
+# Tests each module of the core on its own, and then complete nodes with an instant network and an in-memory ledger.
 find_package(nlohmann_json REQUIRED)
 add_executable(unit_core anonymous_test.cpp attack_test.cpp session_epochs_test.cpp bounds_test.cpp calling_test.cpp
                clients_test.cpp clients_errors_test.cpp demo_test.cpp exclusions_test.cpp gathering_test.cpp output_format_test.cpp

@@ -1,4 +1,4 @@
-// Plain text pushes: an OK is a promise as good as an ack, whatever happened between.
+// Plain text pushes. An OK is as reliable as an ack, regardless of any failures in between.
 #include <array>
 #include <boost/test/data/test_case.hpp>
 

@@ -1,4 +1,4 @@
-// Schedules that broke the clients' side of a node when it was attacked afresh.
+// Regression tests for how a node recovers after rejecting requests, and for delayed hellos.
 #include "tests/unit/core/world/desk.hpp"
 
 using namespace anel;

@@ -1,5 +1,4 @@
-// However many clients come, go and misbehave over time: what a node keeps of them is bounded, and who is forgotten is
-// told so.
+// A node's memory for clients stays bounded however many connect or misbehave, and an evicted client is notified.
 #include <algorithm>
 
 #include "tests/unit/core/world/desk.hpp"

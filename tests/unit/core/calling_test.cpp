@@ -1,4 +1,4 @@
-// Who calls for a new epoch, and when: in turn, so that as a rule one calls and the others answer.
+// Candidates take turns to call for a new epoch, so that normally one calls and the others answer.
 #include <boost/test/data/test_case.hpp>
 
 #include "tests/unit/core/world/small_ring.hpp"
@@ -16,7 +16,7 @@ constexpr Duration moment{1};
 
 }  // namespace
 
-// The trap: all candidates call at once, and nobody answers.
+// Regression: all candidates call at the same time, and none answers.
 BOOST_DATA_TEST_CASE(each_candidate_waits_one_turn_longer_than_the_one_before_when_none_hears_the_others,
                      boost::unit_test::data::xrange(std::uint64_t{5}), candidate) {
     SmallRing ring{5};

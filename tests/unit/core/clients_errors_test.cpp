@@ -1,4 +1,4 @@
-// Schedules in which the client side of a node once did, or could do, the wrong thing.
+// Sequences of events in which a node has mishandled its clients, or easily could.
 #include "tests/unit/core/world/desk.hpp"
 
 using namespace anel;

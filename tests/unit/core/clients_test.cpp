@@ -1,4 +1,4 @@
-// The client side of a node: what is taken, what is answered when, and that nothing is said before it is true.
+// How a node serves clients: which requests it accepts, when it replies, and that it never confirms anything too early.
 #include "tests/unit/core/world/desk.hpp"
 
 using namespace anel;
@@ -6,7 +6,7 @@ using namespace anel::testing;
 
 BOOST_AUTO_TEST_SUITE(clients)
 
-// The trap: a node that slept welcomes a client with the help of an old session table.
+// Regression: a node that was paused welcomes a client based on an outdated session table.
 BOOST_AUTO_TEST_CASE(a_welcome_comes_only_after_the_hello_is_decided_durable_and_the_table_is_fresh) {
     Desk desk;
     desk.arrive("c", hello("id", 7));
@@ -166,7 +166,7 @@ BOOST_AUTO_TEST_CASE(a_gap_is_refused_once_and_names_the_expected_sequence) {
     BOOST_TEST(desk.context.sessions.find("id")->last.value == 4U);
 }
 
-// The trap: two clients use one id and give one number to different messages.
+// Regression: two clients share an id, and use the same client sequence for different messages.
 BOOST_AUTO_TEST_CASE(when_two_instances_greet_at_two_nodes_in_one_round_one_is_told_conflict) {
     Desk desk;
     desk.arrive("c", hello("id", 7));
@@ -199,7 +199,7 @@ BOOST_AUTO_TEST_CASE(after_a_takeover_the_older_instance_is_told_conflict) {
     BOOST_TEST(!desk.clients.has_work());
 }
 
-// The trap: a session is taken over in the very round that wrote its last messages, and its client sends them again.
+// Regression: a session is taken over in the round that wrote its last messages, and its client resends them.
 BOOST_AUTO_TEST_CASE(what_was_written_in_the_round_of_a_takeover_is_acked_before_the_rest_is_refused) {
     Desk desk;
     desk.greet("c", "id", 7);
@@ -457,7 +457,7 @@ BOOST_AUTO_TEST_CASE(after_a_view_change_what_is_written_is_dropped_and_the_rest
     BOOST_TEST(desk.clients.idle());
 }
 
-// The trap: a bid counts as seen before it is decided, and is refused when it comes again.
+// Regression: a bid is marked as seen before it is decided, and is rejected when it is bid again.
 BOOST_AUTO_TEST_CASE(a_bid_that_was_not_decided_is_bid_again_in_the_same_order) {
     Desk desk;
     desk.greet("c", "id", 7);
@@ -504,8 +504,8 @@ BOOST_AUTO_TEST_CASE(an_ack_has_the_envelope_of_the_last_request) {
     BOOST_TEST(replies.front().connection.envelope == second);
 }
 
-// The trap: a proxy still has an old hello of one socket and an old push of another, and together they are written
-// again.
+// Regression: a proxy delivers an old hello from one socket and an old push from another, and the push is written a
+// second time.
 BOOST_AUTO_TEST_CASE(a_push_of_another_socket_behind_the_same_proxy_is_refused) {
     Desk desk;
     desk.clients.arrived({{"proxy", {"\3one\0", 5}}, hello("id", 7)});

@@ -1,4 +1,4 @@
-// The demonstration in simulated time: five nodes that linger, and five clients that keep in step as `anel demo` does.
+// Runs the demo in simulated time: five nodes with a linger, and five clients that stay in step as in `anel demo`.
 #include <fmt/format.h>
 
 #include "ring/tools/up/demo_step.hpp"

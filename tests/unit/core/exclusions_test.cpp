@@ -1,4 +1,4 @@
-// For how long somebody is left out whose links do not stand, and who counts as the cause.
+// How long a node with failing links is excluded from the ring, and which node gets the blame.
 #include <boost/test/unit_test.hpp>
 
 #include "ring/core/membership/exclusions.hpp"

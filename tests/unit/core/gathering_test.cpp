@@ -1,4 +1,4 @@
-// Busy clients in a whole ring: gathering before a sync, how rarely the token goes round, and which holder is named.
+// A ring with busy clients: group commit, how rarely the token circulates, and which holder the acks advertise.
 #include "ring/core/token/shortcuts/gathering.hpp"
 
 #include <string>

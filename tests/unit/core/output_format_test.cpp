@@ -1,4 +1,4 @@
-// The text of output.txt, byte for byte: what people and programs read of the ledger.
+// Checks the format of output.txt byte for byte.
 #include "ring/core/output_format.hpp"
 
 #include <boost/test/data/test_case.hpp>
@@ -193,7 +193,7 @@ BOOST_AUTO_TEST_CASE(classic_is_the_reference_format_byte_for_byte) {
                "########################################################\n");
 }
 
-// The trap: a payload looks like a line of the file.
+// Regression: a payload is mistaken for a line of the file's own format.
 BOOST_AUTO_TEST_CASE(a_payload_cannot_forge_a_line_of_the_file) {
     std::string text;
     const std::string forged = "x\n" + std::string(56, '#') + "\nContainer 1 \nMensagem: forged";

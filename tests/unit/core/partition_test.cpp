@@ -1,4 +1,4 @@
-// Nodes that share the folder and cannot reach each other: one side has the ring, and keeps it.
+// Network partitions between nodes that share a folder. One side forms the ring and keeps it.
 #include <boost/test/data/test_case.hpp>
 
 #include "tests/unit/core/world/ring_checks.hpp"
@@ -60,7 +60,7 @@ BOOST_DATA_TEST_CASE(the_larger_side_goes_on_and_the_other_sends_its_clients_the
     check_service(ring, "after");
 }
 
-// The trap: two halves that cannot talk take the epoch from each other for ever.
+// Regression: the two sides of a partition fence each other forever.
 BOOST_DATA_TEST_CASE(one_of_two_halves_goes_on_and_keeps_the_ring, data::make({2U, 4U, 6U}), count) {
     SmallRing ring{count};
     ring.boot_all();

@@ -1,4 +1,4 @@
-// A ledger on other machines answers late, and other inputs come before its answer.
+// A remote ledger replies with a delay, so other inputs can arrive before its reply.
 #include "ring/core/node.hpp"
 #include "tests/unit/core/world/ring_checks.hpp"
 

@@ -1,4 +1,4 @@
-// A whole ring that finds no space: for a round, or for an epoch.
+// A ring whose disk has no space for a round or for a new epoch.
 #include "tests/unit/core/world/ring_checks.hpp"
 
 using namespace anel;
@@ -122,8 +122,8 @@ BOOST_AUTO_TEST_CASE(where_no_epoch_can_be_granted_for_want_of_space_every_node_
     BOOST_TEST(ring.running() == 2U);
 }
 
-// The trap: nodes ask for an epoch in turn, and each call takes back what the one before has found. In a large ring the
-// first node's turn comes again before the last one has had its own.
+// Regression: nodes ask for an epoch in turn, and each call clears the previous node's report of a full disk. In a
+// large ring, the first node's turn comes again before the last node has had one.
 BOOST_AUTO_TEST_CASE(every_node_of_a_large_ring_learns_that_there_is_no_space_for_an_epoch_and_none_forgets_it) {
     constexpr std::uint64_t nodes = 24;
     SmallRing ring{nodes};

@@ -1,4 +1,4 @@
-// The strict ring, and what it has in common with the fast one, on both backends.
+// Strict mode, and the behavior that it shares with fast mode, on both ledger backends.
 #include "tests/unit/core/world/ring_checks.hpp"
 
 using namespace anel;

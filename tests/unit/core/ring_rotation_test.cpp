@@ -1,4 +1,4 @@
-// What a whole ring begins anew within an epoch: segments of the journal, files of the output, checkpoints.
+// Within one epoch, a ring starts new journal segments, rotates the output, and writes checkpoints.
 #include "tests/unit/core/world/ring_checks.hpp"
 
 using namespace anel;

@@ -1,4 +1,4 @@
-// Whole nodes: a ring forms, carries messages, survives a restart, a departure, two candidates, and all nodes but one.
+// A ring forms and delivers messages. It survives restarts, departures, rival candidates, and losing all but one node.
 #include <boost/test/data/test_case.hpp>
 
 #include "tests/unit/core/world/ring_checks.hpp"
@@ -131,8 +131,8 @@ BOOST_DATA_TEST_CASE(one_node_is_enough_for_a_ring, data::xrange(std::uint64_t{5
     check_service(ring, "after");
 }
 
-// The trap: most nodes are frozen, and the others wait for them. The frozen ones live, so they may have a ring that the
-// last one cannot see. Nothing says so for a while.
+// Regression: most nodes are frozen, and the rest wait for them forever. Frozen nodes are still alive, so they might
+// have a ring of their own. The last node proceeds once it has seen no heartbeat for a while.
 BOOST_AUTO_TEST_CASE(a_node_goes_on_without_more_than_half_that_are_frozen) {
     SmallRing ring{5};
     ring.boot_all();

@@ -1,4 +1,4 @@
-// How long a whole ring waits: for a token that is late, for a node that is dead, for a writer that is frozen.
+// How long a ring waits for a late token, a dead node or a frozen writer.
 #include "tests/unit/core/world/ring_checks.hpp"
 
 using namespace anel;

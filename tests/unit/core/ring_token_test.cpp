@@ -1,4 +1,4 @@
-// Where the token of a whole ring goes and rests, and what it gathers on a lap.
+// How the token moves around a ring, where it parks, and what it collects on a lap.
 #include "tests/unit/core/world/ring_checks.hpp"
 
 using namespace anel;
@@ -7,7 +7,7 @@ using namespace std::chrono_literals;
 
 BOOST_AUTO_TEST_SUITE(ring)
 
-// The trap: the token grows with the queue.
+// Regression: the token grows with the queue.
 BOOST_AUTO_TEST_CASE(under_a_token_that_is_always_full_every_node_gets_its_turn) {
     NodeConfig config;
     config.token_bytes = 3000;
@@ -99,7 +99,7 @@ BOOST_AUTO_TEST_CASE(only_the_holder_tells_how_the_resting_token_is) {
     }
 }
 
-// The trap: an idle ring uses the processor.
+// Regression: an idle ring uses CPU time.
 BOOST_AUTO_TEST_CASE(an_idle_ring_is_silent_for_an_hour) {
     SmallRing ring{3};
     ring.boot_all();

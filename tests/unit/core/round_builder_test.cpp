@@ -1,4 +1,4 @@
-// What an elected round becomes, against docs/DESIGN.md section 4 written down a second time, naively.
+// Building a record from an elected round, compared with a naive implementation of docs/DESIGN.md, section 4.
 #include <map>
 
 #include "ring/core/clients/own_client.hpp"
@@ -225,7 +225,7 @@ BOOST_AUTO_TEST_CASE(a_gap_is_filled_by_the_bid_of_another_node) {
                lines({{1, "a5"}, {1, "a6"}, {0, "a7"}, {0, "a8"}}));
 }
 
-// The trap: a message is written although the number before it is missing, and the next ack covers that number too.
+// Regression: a message is written after a gap, and the next ack then covers the missing message too.
 BOOST_AUTO_TEST_CASE(nothing_after_a_gap_is_written) {
     Builder world;
     world.has("a", session_of(1, 1, 4));
@@ -236,7 +236,7 @@ BOOST_AUTO_TEST_CASE(nothing_after_a_gap_is_written) {
     BOOST_TEST(!world.build({bid_of(0, {{1, push("a", 1, 6, {"a6"})}})}).has_value());
 }
 
-// The trap: a round has only repeats.
+// Regression: a round that contains only duplicates is recorded.
 BOOST_AUTO_TEST_CASE(a_round_of_repeats_alone_takes_no_slot) {
     Builder world;
     world.has("a", session_of(1, 1, 4));
@@ -329,7 +329,7 @@ BOOST_AUTO_TEST_CASE(a_bye_of_the_instance_that_is_taken_over_in_the_same_round_
     BOOST_TEST(change_of(*record, "a")->session->instance.value == 2U);
 }
 
-// The trap: a session ends, and its numbers are taken for new ones.
+// Regression: after a session ends, its client sequences are mistaken for new ones.
 BOOST_AUTO_TEST_CASE(the_idlest_session_retires_for_a_new_one_but_none_younger_than_a_day) {
     Builder world;
     world.context.config.sessions = 3;
@@ -387,7 +387,7 @@ BOOST_AUTO_TEST_CASE(sessions_that_a_wrong_clock_put_into_the_future_retire_a_da
     BOOST_TEST(!change_of(*record, "future")->session.has_value());
 }
 
-// The trap: a wall clock goes back.
+// Regression: the timestamps of rounds go backwards when a wall clock is set back.
 BOOST_AUTO_TEST_CASE(the_wall_time_of_rounds_goes_back_only_where_a_clock_was_minutes_ahead) {
     Builder world;
     world.context.tip.wall_us = world.context.now.wall_us + 5;

@@ -1,4 +1,4 @@
-// Schedules that break rings whose rules are a little weaker, each step by step. docs/internals/TESTING.md lists them.
+// Step-by-step race conditions, each of which would break a ring with slightly weaker rules.
 #include <boost/test/data/test_case.hpp>
 
 #include "tests/unit/core/world/desk.hpp"
@@ -41,9 +41,9 @@ std::size_t under_way(const SmallRing& ring) {
 
 }  // namespace
 
-// The trap: the holder decides another node's bid and dies before it tells anybody, and the bidder bids it again. The
-// bidder must learn of the round from the ledger first, or its messages stand in the file twice. That goes for a plain
-// text too.
+// Regression: the holder decides another node's bid and dies before announcing it, and the bidder bids it again. The
+// bidder must first learn of the round from the ledger, or its messages would be written twice. This also applies to
+// plain text.
 BOOST_AUTO_TEST_CASE(what_a_holder_decided_before_it_died_is_answered_and_not_bid_again) {
     auto ring = standing_ring();
     const auto holder = parked_at(ring);
@@ -71,8 +71,8 @@ BOOST_AUTO_TEST_CASE(what_a_holder_decided_before_it_died_is_answered_and_not_bi
     if (ring.hosts[NodeId{bidder}].node) BOOST_TEST(ring.told<Ack>(bidder, "c").size() == 1U);
 }
 
-// The trap: two nodes that cannot talk to each other end each other's epochs for ever. They would, if a candidate could
-// take a working ring apart. Here nodes 0 and 2 do not reach each other, and both reach 1.
+// Regression: two nodes that cannot reach each other keep ending each other's epochs. This would happen if a candidate
+// could break up a working ring. Here, nodes 0 and 2 cannot reach each other, but both reach node 1.
 BOOST_AUTO_TEST_CASE(two_nodes_that_cannot_talk_do_not_depose_each_other_for_ever) {
     SmallRing ring{3};
     ring.apart.insert({NodeId{0}, NodeId{2}});
@@ -87,9 +87,9 @@ BOOST_AUTO_TEST_CASE(two_nodes_that_cannot_talk_do_not_depose_each_other_for_eve
     BOOST_TEST(ring.running() == 3U);
 }
 
-// The trap: a member answers each call, but no link to it works, so views with it fail. Either no link of it ever
-// stands, or each to it is refused at once, before or after its predecessor's own link stood. It is left out for longer
-// and longer.
+// Regression: a member answers every call but its links fail, so every view that includes it fails. Its links either
+// never come up, or are refused immediately, before or after its predecessor's own link comes up. The member is
+// excluded for increasingly long periods.
 BOOST_DATA_TEST_CASE(a_member_that_answers_and_cannot_be_linked_does_not_stop_the_others,
                      boost::unit_test::data::make({false, true}) * boost::unit_test::data::make({0U, 1U, 2U}), refused,
                      bad) {
@@ -112,9 +112,9 @@ BOOST_DATA_TEST_CASE(a_member_that_answers_and_cannot_be_linked_does_not_stop_th
     BOOST_TEST(ring.status(good).view->members.size() == 3U);
 }
 
-// The trap: only one member leaves the coordinator out, and asks it again and again to join, although it would not
-// answer the call. Here no link from one node to its successor stands, and the word of it is lost except at the node
-// itself, so it alone leaves the other out.
+// Regression: a single member excludes the coordinator, but keeps asking to join although it would not answer the call.
+// Here, one node's link to its successor never comes up and its report is lost, so only that node excludes the
+// successor.
 BOOST_AUTO_TEST_CASE(a_member_that_leaves_the_coordinator_out_does_not_take_its_ring_apart) {
     SmallRing ring{3};
     ring.one_way.insert({NodeId{2}, NodeId{0}});
@@ -130,8 +130,8 @@ BOOST_AUTO_TEST_CASE(a_member_that_leaves_the_coordinator_out_does_not_take_its_
     BOOST_TEST(ring.running() == 2U);
 }
 
-// The trap: no link of one member works, and it accuses all the others in turn. What it sends over links does not
-// arrive, all else does. If it were never left out itself, no view would stand.
+// Regression: a member whose links all fail accuses every other member in turn. Only its link messages are lost. No
+// view could succeed unless that member is eventually excluded itself.
 BOOST_DATA_TEST_CASE(a_member_whose_own_links_lead_nowhere_does_not_stop_the_others,
                      boost::unit_test::data::make({3U, 5U}) * boost::unit_test::data::make({0U, 1U, 2U}), count, bad) {
     SmallRing ring{count};
@@ -155,9 +155,8 @@ BOOST_DATA_TEST_CASE(a_member_whose_own_links_lead_nowhere_does_not_stop_the_oth
     BOOST_TEST(ring.running() == count);
 }
 
-// The trap: links are slower than a timeout, and each node accuses its successor. Here a hello over a link and its
-// answer take a little too long. If that did not count as a silence from which the timeout grows, there would be no
-// ring as long as links are slow.
+// Regression: links are slower than the timeout, so each node accuses its successor. Here, the link handshake takes
+// slightly too long. Unless that raises the timeout, no ring can form while the links are slow.
 BOOST_DATA_TEST_CASE(a_ring_whose_links_are_slow_raises_its_timeout, boost::unit_test::data::make({3U, 5U}), count) {
     SmallRing ring{count};
     ring.link_delay = 160ms;
@@ -169,8 +168,7 @@ BOOST_DATA_TEST_CASE(a_ring_whose_links_are_slow_raises_its_timeout, boost::unit
     BOOST_TEST(ring.told<TextOk>(0, "t").size() == 1U);
 }
 
-// The trap: calls and views are believed although they belong to an older ring, or were meant for an earlier life of
-// this node.
+// Regression: a node accepts calls and views that belong to an older ring, or to its own earlier incarnation.
 BOOST_AUTO_TEST_CASE(views_of_another_incarnation_and_suspicions_of_an_older_epoch_change_nothing) {
     auto ring = standing_ring();
     const auto before = ring.status(1);
@@ -216,7 +214,7 @@ BOOST_AUTO_TEST_CASE(a_node_that_left_an_epoch_unheard_says_so_when_told_that_th
     BOOST_TEST(ring.status(0).view->members.size() == 3U);
 }
 
-// The trap: the last durable notice is lost while the ring is idle. A node that waits for it must check by itself.
+// Regression: the last durable notice is lost while the ring is idle. The waiting node must check for itself.
 BOOST_AUTO_TEST_CASE(an_ack_comes_though_the_durable_notice_was_lost_on_an_idle_ring) {
     auto ring = standing_ring();
     const auto bidder = (parked_at(ring) + 1) % 3;
@@ -232,9 +230,9 @@ BOOST_AUTO_TEST_CASE(an_ack_comes_though_the_durable_notice_was_lost_on_an_idle_
     BOOST_TEST(ring.told<TextOk>(bidder, "t").size() == 1U);
 }
 
-// The trap: a copy of a refused text is still under way when its number is given to another text. Here the text is
-// refused because the disk is full, and the copy, which came with a wake, is decided when there is space. The other
-// text must not be told that it is written.
+// Regression: a copy of a rejected plain text message is still in flight when its number is reused. Here, the message
+// is rejected because the disk is full, and its copy in a wake is decided once there is space. The new message must not
+// be confirmed in its place.
 BOOST_AUTO_TEST_CASE(a_text_after_a_full_disk_is_not_acked_for_one_whose_copy_came_late) {
     Desk desk;
     const auto say = [&](const std::string& from, const std::string& text) {
@@ -273,8 +271,8 @@ BOOST_AUTO_TEST_CASE(a_wake_brings_the_pushes_of_clients_past_the_texts_of_the_n
     BOOST_TEST((wake.frames == push("id", 7, 1, {"x"})));
 }
 
-// The trap: messages of one client are at two nodes with the same timestamp. The first copy of message 1 lies at node
-// 2; its client failed over to node 1 and pushed 1 and 2 there. The copy of node 2 must not end up after message 2.
+// Regression: a client's messages are reordered when two nodes have them with the same timestamp. Node 2 has message 1.
+// The client then failed over to node 1, and pushed messages 1 and 2. Node 2's copy must not be sorted after message 2.
 BOOST_AUTO_TEST_CASE(a_client_that_failed_over_keeps_its_order_within_one_round) {
     Desk desk;
     desk.decide({bid_of(1, {{0, hello("id", 7)}})});
@@ -289,9 +287,9 @@ BOOST_AUTO_TEST_CASE(a_client_that_failed_over_keeps_its_order_within_one_round)
     BOOST_TEST(desk.output.find("first", first + 1) == std::string::npos);
 }
 
-// The trap: a hello waits in a frozen node until its session has ended elsewhere, and creates it again with the count
-// 0. The client's messages would then be written twice. Here the hello sleeps in node 0. Its client goes on at node 1
-// and pushes; before it hears of an ack, another instance takes the session over and ends it.
+// Regression: a hello waits in a frozen node until its session has ended elsewhere, and then recreates the session from
+// zero. The client's messages would be written twice. Here, the hello waits in node 0 while the client pushes to node
+// 1. Before the client gets an ack, another instance takes over the session and ends it.
 BOOST_DATA_TEST_CASE(a_hello_that_slept_does_not_bring_an_ended_session_back,
                      boost::unit_test::data::make({"in the queue", "in a bid", "not judged yet"}), where) {
     const std::string place{where};

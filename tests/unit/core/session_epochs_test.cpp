@@ -1,4 +1,4 @@
-// The session epoch: what tells a hello that goes on with a session from a hello that begins one.
+// The session epoch, which distinguishes a hello that resumes a session from one that starts a new session.
 #include "tests/unit/core/world/desk.hpp"
 
 using namespace anel;
@@ -39,10 +39,9 @@ BOOST_AUTO_TEST_CASE(a_welcome_tells_the_session_epoch_and_a_hello_that_names_it
     BOOST_TEST((again.session_epoch == session_epoch));
 }
 
-// The trap: a hello waits unread in the socket of a frozen node until its session has ended elsewhere, creates it again
-// with the count 0, and its client continues in the new session. Here the client goes on at node 1 and pushes; before
-// it hears of an ack, another instance takes the session over and ends it. The node wakes up and cannot tell that hello
-// from a new one.
+// Regression: a hello waits in a frozen node's socket until its session has ended elsewhere, then recreates the session
+// from zero, and the client continues in it. Here, the client pushes to node 1. Before it gets an ack, another instance
+// takes over the session and ends it. When the frozen node resumes, it cannot tell the old hello from a new one.
 BOOST_AUTO_TEST_CASE(a_hello_that_slept_in_a_socket_makes_no_session_in_which_its_client_writes_twice) {
     Desk desk;
     desk.decide({bid_of(1, {{0, hello("id", 7)}})});

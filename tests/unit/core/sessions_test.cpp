@@ -1,4 +1,4 @@
-// The session table: one entry a client id, in the order of last changes.
+// The session table, which has one entry per client id, ordered by the time of its last change.
 #include <boost/test/unit_test.hpp>
 
 #include "ring/core/sessions.hpp"

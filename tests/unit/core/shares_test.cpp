@@ -1,4 +1,4 @@
-// How much of a node each client gets: of its memory, of each bid, and of each second.
+// How a node shares its memory, its bids and its throughput fairly among clients.
 #include "tests/unit/core/world/desk.hpp"
 
 using namespace anel;
@@ -6,7 +6,7 @@ using namespace anel::testing;
 
 BOOST_AUTO_TEST_SUITE(shares)
 
-// The trap: half of a push is taken.
+// Regression: only part of a push is accepted.
 BOOST_AUTO_TEST_CASE(a_full_window_is_busy_once_and_drops_until_the_expected_batch_comes) {
     Desk desk{small_limits()};
     desk.greet("c", "id", 7);

@@ -1,4 +1,4 @@
-// A node whose ledger is slow is waited for. One that is frozen, or whose ledger hangs, is not.
+// The ring waits for a node whose ledger is slow, but not for one that is frozen or whose ledger hangs.
 #include "ring/core/ledger_wait.hpp"
 #include "tests/unit/core/world/ring_checks.hpp"
 

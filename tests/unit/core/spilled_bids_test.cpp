@@ -1,5 +1,6 @@
-// Bids that lie on the volume: who takes their frames off the token, who brings them back, and which are not believed.
-// The trap: such a bid is overwritten, cut or torn while its round is open or a fenced holder reads it.
+// Large bids are spilled to files instead of traveling on the token, and are verified when they are read back.
+// Regression: a bid's file is overwritten, truncated or torn while its round is open, or while a fenced holder reads
+// it.
 #include "ring/core/token/shortcuts/spilled_bids.hpp"
 
 #include <map>

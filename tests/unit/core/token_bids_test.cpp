@@ -1,4 +1,4 @@
-// Bids that a node leaves on the volume, and what happens when one is lost there.
+// When the token handler spills a bid to a file, and what it does if that file is lost.
 #include "tests/unit/core/world/stand.hpp"
 
 using namespace anel;

@@ -1,4 +1,4 @@
-// The token on its lap: taken once, resent until acked, and its round written before it goes on.
+// A node accepts each token once, writes its round before forwarding it, and retransmits it until it is acked.
 #include "tests/unit/core/world/stand.hpp"
 
 using namespace anel;
@@ -20,7 +20,7 @@ BOOST_AUTO_TEST_CASE(a_token_gets_the_vote_and_the_bid_and_goes_one_hop_further)
     BOOST_TEST(stand.clients.has_bid());
 }
 
-// The trap: there are two holders in one epoch.
+// Regression: two holders in one epoch.
 BOOST_AUTO_TEST_CASE(a_duplicate_token_changes_nothing) {
     Stand stand;
     stand.with_work();
@@ -49,7 +49,7 @@ BOOST_AUTO_TEST_CASE(a_token_of_another_epoch_changes_nothing) {
     BOOST_TEST(stand.token_handler.holds());
 }
 
-// The trap: "sent" is taken for "delivered".
+// Regression: a token that was sent is assumed to have been delivered.
 BOOST_AUTO_TEST_CASE(a_hop_is_resent_as_it_was_until_its_own_ack_comes) {
     Stand stand;
     stand.take(stand.open_by_other(5));

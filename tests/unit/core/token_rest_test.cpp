@@ -1,4 +1,4 @@
-// A token that rests: standing votes, the held token, and linger.
+// Parked and held tokens, standing votes, and the linger.
 #include "tests/unit/core/world/stand.hpp"
 
 using namespace anel;

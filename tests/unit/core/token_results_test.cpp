@@ -1,4 +1,4 @@
-// The results of rounds: how they are merged, told and applied.
+// How the results of rounds are merged, distributed and applied.
 #include "ring/core/token/results.hpp"
 #include "tests/unit/core/world/stand.hpp"
 

@@ -1,4 +1,4 @@
-// Waking the holder, and the copies that come with a wake.
+// Waking the holder, and the messages that a wake carries.
 #include "tests/unit/core/world/stand.hpp"
 
 using namespace anel;
@@ -121,7 +121,7 @@ BOOST_AUTO_TEST_CASE(a_wake_brings_no_hello_and_nothing_that_came_after_one) {
     BOOST_TEST(wake.frames.empty());
 }
 
-// The trap: the holder rests with the token, and its core is stuck while its sockets work.
+// Regression: members wait forever for a holder whose core is stuck while its sockets still work.
 BOOST_AUTO_TEST_CASE(work_without_a_token_wakes_the_holder_until_it_answers_and_then_suspects_it) {
     Stand stand;
     stand.with_work();

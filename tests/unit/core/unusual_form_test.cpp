@@ -1,4 +1,4 @@
-// A request is written and answered however the client's encoder packed it.
+// A request is written and acked regardless of which msgpack encoding the client chose.
 #include <bit>
 
 #include "tests/unit/core/world/desk.hpp"
@@ -32,7 +32,7 @@ Blob bid_by(Desk& desk) {
 
 }  // namespace
 
-// The trap: the node that writes a round cannot read a request that a client packed in an unusual way.
+// Regression: the node that writes a round cannot parse a request with an unusual encoding.
 BOOST_AUTO_TEST_CASE(a_push_of_floats_and_binary_text_is_bid_as_it_came_and_acked) {
     Desk desk;
     desk.greet("c", "tea", instance);

@@ -1,4 +1,4 @@
-// What a reader and a node say to each other reads back, and nothing else is read.
+// The feed's requests and responses survive encoding and decoding, and invalid ones are rejected.
 #include <boost/test/unit_test.hpp>
 #include <limits>
 

@@ -1,4 +1,4 @@
-// Which readers wait, and which are answered: by the end of the ledger, by the capacity, and by the time.
+// When the feed responds to a waiting reader, depending on new messages, free capacity and deadlines.
 #include "ring/services/feed/waiting_readers.hpp"
 
 #include <fmt/format.h>
@@ -95,7 +95,7 @@ BOOST_FIXTURE_TEST_CASE(the_number_of_waiting_readers_is_bounded, World) {
     BOOST_TEST(readers.waiting() == 3U);
 }
 
-// The trap: a reader that does not read fills the memory.
+// Regression: a reader that does not consume its responses exhausts the node's memory.
 BOOST_FIXTURE_TEST_CASE(without_capacity_readers_wait_in_their_order, World) {
     must_ask("a", 0, 100);
     must_ask("b", 0, 100);

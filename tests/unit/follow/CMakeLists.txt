@@ -1,4 +1,4 @@
-# The source of `anel send --follow`, on real files and without a ring.
+# Tests how `anel send --follow` reads log files, with real files but without a ring.
 add_executable(unit_follow archives_test.cpp copies_test.cpp log_names_test.cpp losses_test.cpp
   many_logs_test.cpp model_test.cpp names_test.cpp pieces_test.cpp verdict_test.cpp volumes_test.cpp whole_lines_test.cpp)
 find_package(ZLIB REQUIRED)

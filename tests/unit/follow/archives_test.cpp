@@ -53,7 +53,7 @@ BOOST_AUTO_TEST_CASE(an_archive_that_has_just_begun_is_not_passed_by_a_later_one
     end();
 }
 
-// The trap: the sender finds the archives in the middle of a pass, and has not seen that the open file has grown.
+// Regression: the sender finds the archives in the middle of a pass, before it sees that the open file has grown.
 BOOST_AUTO_TEST_CASE(the_rest_of_an_open_file_that_was_compressed_comes_before_later_archives) {
     append("app.log", lines(2));
     start({"app.log", "app-*.log*"});
@@ -68,7 +68,7 @@ BOOST_AUTO_TEST_CASE(the_rest_of_an_open_file_that_was_compressed_comes_before_l
     end();
 }
 
-// The trap: the archive of a file is made after the last write to the next file.
+// Here, a file is compressed after the last write to the next file, so its archive looks newer.
 BOOST_AUTO_TEST_CASE(a_removed_file_that_still_waits_does_not_pass_the_archive_of_an_earlier_one) {
     append("app.log", "");
     start({"app.log", "app-*.log*"});

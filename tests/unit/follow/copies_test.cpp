@@ -1,4 +1,4 @@
-// Copies and rewrites of a file, and different files that begin alike.
+// Copies and rewrites of a file, and different files that start with the same bytes.
 #include "tests/unit/follow/log.hpp"
 
 using namespace anel;

@@ -1,4 +1,4 @@
-// A log whose lines are numbered, so that a test only says what its writer does to the files.
+// A log file with numbered lines, so that a test only has to describe what the writer does to the files.
 #pragma once
 
 #include "tests/unit/follow/world.hpp"
@@ -9,19 +9,19 @@ struct Log : FollowWorld {
     std::vector<std::string> expected;
     int count = 0;
 
-    /// New lines, which are expected in the ledger.
+    /// Generates new lines, and expects them to reach the ledger.
     std::string lines(int more) {
         std::string text;
         for (; more > 0; --more) text += expected.emplace_back(fmt::format("line {}", ++count)) + "\n";
         return text;
     }
     std::string header() { return expected.emplace_back("time,text") + "\n"; }
-    /// The lines of this text are expected, perhaps once more.
+    /// Expects the lines of this text in the ledger, even if they have already been sent once.
     std::string expect(const std::string& text) {
         for (std::string_view rest = text; !rest.empty();) expected.emplace_back(take_until('\n', rest));
         return text;
     }
-    /// A log of ten lines that were sent.
+    /// Creates a log with ten lines, and sends them.
     void begin(const std::vector<std::string>& names = {"app.log"}, const std::string& file = "app.log") {
         append(file, lines(10));
         start(names);
@@ -38,7 +38,7 @@ struct Log : FollowWorld {
         append(name + ".gz", gzip_of(read(name)));
         remove(name);
     }
-    /// Sends the rest, and checks the ledger and the number of warnings of each kind.
+    /// Sends the remaining lines, then checks the ledger and the number of warnings of each kind.
     void end(std::size_t losses = 0, std::size_t repeats = 0) {
         if (!runs()) start();
         BOOST_TEST_CONTEXT(said) BOOST_TEST(stop() == "");

@@ -1,4 +1,4 @@
-// What the name of a file says about it.
+// What the sender infers from a log file's name.
 #include "ring/tools/send/follow/log_names.hpp"
 
 #include <algorithm>

@@ -1,4 +1,4 @@
-// Lines that may have been lost are reported, and nothing else is.
+// The sender reports every possible loss of lines, and raises no false alarms.
 #include "tests/unit/follow/log.hpp"
 
 using namespace anel;

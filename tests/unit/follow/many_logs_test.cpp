@@ -1,4 +1,4 @@
-// Patterns that match many logs, none of which may delay another or hide its loss.
+// Patterns that match many logs. No log may delay another, or hide a loss in another.
 #include "tests/unit/follow/log.hpp"
 
 using namespace anel;

@@ -1,5 +1,5 @@
-// Random writers that rename, copy, truncate, compress and link, and a sender that is killed and away at random.
-// ANEL_WORLDS says how many worlds there are, and ANEL_SEED with which one they begin.
+// Random writers rename, copy, truncate, compress and link log files, while the sender is killed and restarted at
+// random. ANEL_WORLDS sets the number of runs, and ANEL_SEED sets the first seed.
 #include <functional>
 #include <map>
 #include <set>

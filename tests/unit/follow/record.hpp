@@ -1,5 +1,5 @@
-// What the writers of the model have done, and which of their files each warning of the sender is about.
-// A warning excuses only the file that it names.
+// Tracks what the simulated writers have done, and matches each of the sender's warnings to a file. A warning excuses
+// missing or repeated lines only in the file that it names.
 #pragma once
 
 #include <map>
@@ -12,25 +12,26 @@ namespace anel::testing {
 
 inline constexpr std::string_view header_line = "time,text";
 
-/// The text that a log gets between two rotations. It may be in several files: the original, copies and an archive.
+/// The text written to a log between two rotations. It may exist in several files: the original, copies and an archive.
 struct Generation {
     std::string log;
     std::vector<std::string> lines{};
     std::set<std::string> destroyed{};   ///< lines that the sender may be unable to send
-    std::set<std::string> unreported{};  ///< destroyed lines that need a warning unless they arrive, and have had none
-    /// Lines written after the rotation, with the run of the sender that had their removed file open, or 0. They may be lost without trace unless that run is the last.
+    std::set<std::string> unreported{};  ///< destroyed lines that must still either arrive or get a warning
+    /// Lines written after the rotation. Each maps to the run of the sender that had the deleted file open, or to 0.
+    /// These lines may be lost silently, unless that run is the last one.
     std::map<std::string, int> late_lines{};
-    bool may_lose = false;         ///< a warning of a possible loss is no false alarm
-    bool may_repeat = false;       ///< a warning of repeated lines is no false alarm
+    bool may_lose = false;         ///< a warning about a possible loss would be justified
+    bool may_repeat = false;       ///< a warning about repeated lines would be justified
     bool may_be_mistaken = false;  ///< later generations reuse its name, and are copied or compressed
     std::size_t repeat_warnings = 0;
-    std::vector<std::string> cut_lines{};  ///< according to the warnings
+    std::vector<std::string> cut_lines{};  ///< lines that the sender reported as cut
 };
 
 class Record {
 public:
     std::map<int, Generation> generations;
-    std::map<std::string, std::pair<int, int>> written;  ///< each line with its generation and its serial number
+    std::map<std::string, std::pair<int, int>> written;  ///< maps each line to its generation and serial number
     std::vector<std::string> false_alarms;
 
     explicit Record(FollowWorld& world) : world_{world} {
@@ -69,7 +70,7 @@ public:
             emptied->generation = generation;
         else files_.push_back({.generation = generation, .name = name, .created_in_run = current_run()});
     }
-    /// Gives the file a second name, which no other file has from now on.
+    /// Gives the file a second name, and removes that name from any other file.
     void linked(const std::string& name, const std::string& link) {
         for (auto& file : files_) {
             if (file.link == link) file.link.clear();
@@ -77,7 +78,7 @@ public:
         file_at(name).link = link;
     }
     void renamed(const std::string& from, const std::string& to) { file_at(from).name = to; }
-    /// What remains counts as a new file, which the sender may see before created() gives it its generation.
+    /// Treats the truncated file as a new one. The sender may see it before created() assigns its generation.
     void truncated(const std::string& name) {
         auto& file = file_at(name);
         mark_gone(file);
@@ -85,7 +86,7 @@ public:
     }
     void removed(const std::string& name) {
         auto& file = file_at(name);
-        // The kernel tells a running sender about a file that comes and goes between two scans.
+        // The kernel notifies a running sender even of a file that is created and deleted between two scans.
         if (file.known_as.empty() && world_.runs() && file.created_in_run == current_run()) file.known_as = {name};
         mark_gone(file);
     }
@@ -93,12 +94,12 @@ public:
 private:
     struct File {
         int generation = 0;
-        std::string name;  ///< empty: it was removed or truncated
+        std::string name;  ///< empty if the file was deleted or truncated
         std::string link{};
         int created_in_run = 0;
         int gone_after_scan = 0;
         std::set<std::string> known_as{};  ///< its names when the sender last saw it
-        bool is_reported = false;          ///< as a possible loss
+        bool is_reported = false;          ///< the sender has reported it as a possible loss
     };
 
     [[nodiscard]] int current_run() const { return world_.runs() ? world_.starts : 0; }
@@ -119,7 +120,7 @@ private:
         }
     }
 
-    /// Credits a warning to the first file that it names. @return false: it is a false alarm
+    /// Attributes a warning to the first file that it names. @return false if the warning is a false alarm
     bool accept(const std::string& notice, std::string_view message) {
         const auto word_after = [&](const std::string& words) {
             const auto at = notice.find(words);
@@ -141,11 +142,11 @@ private:
         auto& generation = generations.at(std::ranges::max(named, {}, has_message)->generation);
         if (!is_cut) ++generation.repeat_warnings;
         else if (line - 1 < generation.lines.size()) generation.cut_lines.push_back(generation.lines[line - 1]);
-        // A file that gets the name of a removed one may be an edited copy of it, for all the sender knows.
+        // The sender cannot tell a new file that replaces a deleted one from an edited copy.
         return notice.find(" replaces ") != notice.npos ? named.size() > 1 : generation.may_repeat;
     }
 
-    /// The newest first.
+    /// Returns the files that the sender knows by this name, newest first.
     [[nodiscard]] std::vector<File*> files_known_as(const std::string& name) {
         std::vector<File*> found;
         for (auto& file : files_ | std::views::reverse) {
@@ -154,8 +155,8 @@ private:
         return found;
     }
 
-    /// Several files may have gone under one name. The warning counts for one of them, preferably one that was read up
-    /// to the line that it gives, and only for lines that were destroyed before it.
+    /// Several deleted files may have had the same name. The warning is attributed to one of them, preferably one that
+    /// was read up to the reported line. It covers only lines that were destroyed before the warning.
     bool accept_loss(const std::string& notice, const std::string& name, std::size_t lines_read) {
         auto named = files_known_as(name);
         std::erase_if(named, [](const File* file) { return !file->name.empty() || file->is_reported; });
@@ -167,15 +168,17 @@ private:
             const bool fits = lines_read == sent || (lines_read == 0 && !has_sent_from(one->generation));
             return std::tuple{fits, !std::ranges::all_of(generation.unreported, is_sent), generation.may_lose};
         });
-        // A file that has shrunk is reported again if its text turns out to differ, too.
+        // A file that has shrunk is reported a second time if its text also turns out to differ.
         file.is_reported = notice.find(" shrank to ") == notice.npos;
         generations.at(file.generation).unreported.clear();
         excuse_unknown_after(file);
         return generations.at(file.generation).may_lose;
     }
 
-    /// The sender cannot name a file that came and went while it was down. Nor can it miss an unread file if the copy or archive of a later one passes for it. But retention goes by age, so an older file of that log has gone as well.
-    /// The warning about that file covers these, if they went between the same two scans.
+    /// The sender cannot report a file that was created and deleted while it was down. It also cannot notice that an
+    /// unread file is missing if it mistakes a later file's copy or archive for it. However, old files are deleted
+    /// first, so an older file of the same log has disappeared too. The warning about that file also covers these
+    /// files, provided that they were deleted between the same two scans.
     void excuse_unknown_after(const File& reported) {
         for (const auto& file : files_) {
             auto& generation = generations.at(file.generation);
@@ -192,7 +195,7 @@ private:
     }
 
     FollowWorld& world_;
-    std::vector<File> files_;  ///< all that have ever existed, the oldest first
+    std::vector<File> files_;  ///< every file that has ever existed, oldest first
     int scans_ = 0;
 };
 

@@ -1,4 +1,4 @@
-// Half lines, holes and mapped files: only whole lines are sent.
+// Only complete lines are sent, even from files that have partial lines or holes, or are memory-mapped.
 #include "tests/unit/follow/log.hpp"
 
 using namespace anel;

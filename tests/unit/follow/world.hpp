@@ -1,4 +1,4 @@
-// A folder with the files of a log, and a sender whose ring is a vector. The test turns the clock.
+// A fixture for `anel send --follow`: a folder of log files, a vector in place of the ring, and a manual clock.
 #pragma once
 
 #include <fcntl.h>
@@ -41,20 +41,20 @@ inline std::string zstd_of(const std::string& text) {
     return packed;
 }
 
-/// Each file is made in a later tick of the kernel's clock than the last, and each write has a later time. So the times
-/// of the files compare in the same way on every machine.
+/// Gives every new file and every write a later timestamp than the previous one, so that file times compare the same
+/// way on every machine.
 class LogDisk {
 public:
     [[nodiscard]] std::filesystem::path path(const std::string& name) const { return folder_.path() / name; }
     [[nodiscard]] bool has(const std::string& name) const { return exists(path(name)); }
 
-    /// Makes the file if it is not there.
+    /// Appends to a file, creating it if necessary.
     void append(const std::string& name, std::string_view text) {
         if (!has(name)) create(name);
         std::ofstream{path(name), std::ios::app | std::ios::binary} << text;
         touch(name);
     }
-    /// Opens a file as a writer does that keeps it open.
+    /// Opens a file for appending, to simulate a writer that keeps its log open.
     [[nodiscard]] std::shared_ptr<Descriptor> hold(const std::string& name) const {
         return std::make_shared<Descriptor>(::open(path(name).c_str(), O_WRONLY | O_APPEND | O_CLOEXEC));
     }
@@ -84,7 +84,7 @@ private:
         };
         while (tick() <= written_) std::this_thread::sleep_for(std::chrono::microseconds{500});
         create_directories(path(name).parent_path());
-        // While it is open, no later file gets its inode.
+        // Keep the file open, so that its inode is never reused.
         const auto& file = files_.emplace_back(::open(path(name).c_str(), O_RDONLY | O_CREAT | O_CLOEXEC, 0644));
         struct stat status{};
         BOOST_REQUIRE(::fstat(file.get(), &status) == 0);
@@ -101,23 +101,23 @@ private:
     std::chrono::nanoseconds written_{};
 };
 
-/// What `anel send --follow` does with its source and its state.
+/// Drives the line source and the saved state in the same way as `anel send --follow`.
 class FollowWorld : public LogDisk {
 public:
     command::SendOptions options;
     std::vector<std::string> ledger;
     std::string said;
-    std::string history;  ///< for the message of a failure
-    std::string journal;  ///< the state file
+    std::string history;  ///< included in failure messages
+    std::string journal;  ///< the contents of the state file
     std::size_t piece_bytes = 1024 * 1024;
     std::optional<std::size_t> open_files_max;
-    std::chrono::milliseconds clock_step{};  ///< passes whenever the source reads the clock
+    std::chrono::milliseconds clock_step{};  ///< added to the clock each time the source reads it
     int starts = 0;
-    std::function<void()> before_scan = [] {};  ///< is called whenever the sender gets a chance to scan its folders
-    /// Gets each notice, and the last message that was read in the same step, if there is one.
+    std::function<void()> before_scan = [] {};  ///< called whenever the sender might scan its folders
+    /// Called with each warning, and with the last message that was read in the same step, if any.
     std::function<void(const std::string&, std::string_view)> on_notice = [](const auto&, auto) {};
 
-    /// Starts a run. @param names  none: those of the last run
+    /// Starts the sender. @param names  the files to follow; if empty, those of the previous run
     void start(const std::vector<std::string>& names = {}) {
         if (!names.empty()) options.follow.clear();
         for (const auto& name : names) options.follow.push_back(path(name));
@@ -145,7 +145,7 @@ public:
     }
     [[nodiscard]] bool runs() const { return source_ != nullptr; }
 
-    /// Asks the source for one batch, and pushes it. @return whether it had one, or has more to do
+    /// Reads one batch from the source and pushes it. @return whether there was a batch, or more work is pending
     bool step() {
         before_scan();
         const auto lines = source_->next(piece_bytes, {});
@@ -158,37 +158,37 @@ public:
         in_flight_.insert(in_flight_.end(), lines->messages.begin(), lines->messages.end());
         return !lines->messages.empty() || lines->has_more;
     }
-    /// The ring writes so many of the messages that were pushed.
+    /// Writes up to `most` of the pushed messages to the ledger, and acks them.
     void ack(std::size_t most = SIZE_MAX) {
         for (; most > 0 && !in_flight_.empty(); --most, in_flight_.pop_front()) ledger.push_back(in_flight_.front());
         state_.settle(ledger.size());
     }
-    /// As while the ring takes nothing.
+    /// Lets the source track its files without sending, as it does while the ring accepts no messages.
     void keep_up() {
         before_scan();
         source_->keep_up();
         save();
     }
     void pass_time(std::chrono::milliseconds time) { now_ += time; }
-    /// Sends all that can be sent within this time.
+    /// Runs the sender for this much simulated time.
     void run(std::chrono::milliseconds time = std::chrono::seconds{5}) {
         constexpr std::chrono::milliseconds wait{250};
         for (const auto until = now_ + time; now_ <= until; pass_time(wait)) {
             for (ack(); step();) ack();
         }
     }
-    /// @param written  so many of the messages in flight reach the ledger all the same
+    /// Kills the sender. @param written  the number of in-flight messages that still reach the ledger
     void kill(std::size_t written = 0) {
         ack(written);
         in_flight_.clear();
         source_.reset();
     }
-    /// As after a signal. @return why it has not sent all; empty: it has
+    /// Stops the sender gracefully, as a signal would. @return the error, or an empty string if everything was sent
     std::string stop() {
         source_->stop();
         Result<bool> ended = false;
         for (int turns = 0; ended == false; ended = source_->has_ended()) {
-            BOOST_REQUIRE_MESSAGE(++turns < 10'000, "it does not end: " + said);
+            BOOST_REQUIRE_MESSAGE(++turns < 10'000, "the sender does not stop: " + said);
             if (!step()) pass_time(std::chrono::milliseconds{250});
             ack();
         }
@@ -213,7 +213,7 @@ private:
     command::FollowTime now_{std::chrono::hours{1}};
     std::unique_ptr<command::LineSource> source_;
     std::deque<std::string> in_flight_;
-    std::vector<std::string> notices_;  ///< of this step
+    std::vector<std::string> notices_;  ///< the warnings from the current step
 };
 
 }  // namespace anel::testing

@@ -1,4 +1,4 @@
-# Unit tests of the ledger on real files, each in a folder of its own below the temporary one.
+# Tests the ledger on real files. Each test uses its own temporary folder.
 add_executable(unit_ledger
   archive_test.cpp
   audit_test.cpp

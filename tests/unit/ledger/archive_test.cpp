@@ -1,4 +1,4 @@
-// Rotated files become archives while processes die and freeze, the power fails, and others read, copy and remove them.
+// Compressing rotated files, despite crashes, pauses, power cuts, and concurrent reads, copies and deletions.
 #include <fcntl.h>
 #include <fmt/format.h>
 
@@ -153,7 +153,7 @@ BOOST_AUTO_TEST_CASE(an_archive_gives_any_part_of_its_text_with_or_without_its_s
     BOOST_TEST(report.slow_archives == 1U);
 }
 
-// The trap: a check reads from the start and finds the right text, but a reader that jumps to a frame gets another.
+// Regression: a sequential check finds the right text, but a reader that seeks to a frame gets different text.
 BOOST_AUTO_TEST_CASE(a_seek_table_that_is_right_in_its_sum_and_wrong_at_a_frame_is_damage) {
     const std::string text(2000, 'x');
     for (const std::size_t first_frame_bytes : {999U, 1000U, 1001U}) {

@@ -1,4 +1,4 @@
-// The audit finds what differs and says where.
+// The audit detects differences between the output and the ledger, and reports their location.
 #include <sys/wait.h>
 
 #include <boost/test/unit_test.hpp>
@@ -185,7 +185,7 @@ BOOST_AUTO_TEST_CASE(each_byte_that_belongs_to_no_round_is_checked_after_its_jou
     BOOST_TEST(!must_audit(folder).difference);
 }
 
-// The trap: it is taken for text that the ring has written meanwhile.
+// Regression: the appended message is mistaken for text that the ring wrote during the audit.
 BOOST_AUTO_TEST_CASE(a_message_that_somebody_appended_is_a_difference_whether_the_ring_runs_or_not) {
     const Folder folder;
     auto ledger = must_open(options_for(folder));

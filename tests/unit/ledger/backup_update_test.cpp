@@ -1,5 +1,5 @@
-// `anel backup --update`: whatever the ring has done since the last run, and wherever the update is interrupted, the
-// backup can be restored, and the next update goes on.
+// `anel backup --update` always leaves a backup that can be restored and updated again, whatever the ring has done
+// since the last run, and wherever the update is interrupted.
 #include <fmt/format.h>
 
 #include <boost/test/unit_test.hpp>

@@ -1,4 +1,4 @@
-// Bids on the volume as files: they work or say that they do not, whatever became of the folder.
+// The files for spilled bids either work or report an error, whatever happens to their folder.
 #include <boost/test/unit_test.hpp>
 
 #include <cerrno>
@@ -54,7 +54,7 @@ struct Full : FileSystem {
 
 }  // namespace
 
-// The trap: a stranger's token announces a bid that is larger than any memory.
+// Regression: a forged token declares a bid that is too large to fit in memory.
 BOOST_AUTO_TEST_CASE(others_read_what_a_node_put_last_however_many_chunks_it_had) {
     Shared shared;
     auto bidder = shared.of(1);

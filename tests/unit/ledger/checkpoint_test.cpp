@@ -1,4 +1,4 @@
-// Checkpoints: what they keep, what they trim, and what late ones cannot break.
+// Checkpoints preserve the session table and trim the journal. A late checkpoint does no harm.
 #include <signal.h>
 #include <sys/wait.h>
 #include <boost/test/unit_test.hpp>
@@ -53,7 +53,7 @@ BOOST_AUTO_TEST_CASE(a_checkpoint_trims_what_is_wholly_below_it) {
     require_clean(folder);
 }
 
-// The trap: what a node has seen is only in its memory, or only for some time.
+// Regression: a node remembers sessions only in memory, or only for a limited time.
 BOOST_AUTO_TEST_CASE(a_restart_from_a_checkpoint_has_the_same_table) {
     const Folder folder;
     Tip tip;
@@ -102,7 +102,7 @@ BOOST_AUTO_TEST_CASE(a_node_that_slept_through_trimming_gets_the_checkpoint) {
     BOOST_TEST(sleeper->segment_state({1})->sealed);
 }
 
-// The trap: a frozen node links an old checkpoint after a newer one, whose journal is trimmed.
+// Regression: a frozen node publishes an old checkpoint after a newer one has trimmed the journal.
 BOOST_AUTO_TEST_CASE(a_late_lower_checkpoint_changes_nothing) {
     const Folder folder;
     auto ledger = must_open(options_for(folder));
@@ -142,7 +142,7 @@ BOOST_AUTO_TEST_CASE(a_damaged_checkpoint_is_passed_over_for_the_one_below) {
     BOOST_TEST(history->rounds.size() == 1U);
 }
 
-// The trap: a trimmed segment's number is free again, and a frozen candidate links it.
+// Regression: a frozen candidate reuses the number of a segment that has been trimmed.
 BOOST_AUTO_TEST_CASE(a_trimmed_number_that_a_sleeper_links_again_is_a_void_grant) {
     const Folder folder;
     const auto first = must_grant(*must_open(options_for(folder)), 0);

@@ -1,4 +1,4 @@
-// Checksums, headers and records: the bytes themselves.
+// The binary encoding of checksums, headers and records.
 #include <sys/mman.h>
 #include <unistd.h>
 
@@ -78,7 +78,8 @@ BOOST_AUTO_TEST_CASE(a_record_is_decoded_as_it_was_encoded) {
     BOOST_TEST(after.file_offset == 9000 + header.length);
 }
 
-// The trap: after a power cut a whole record of a lost history lies behind another round of the same number and length.
+// Regression: after a power cut, a complete record from a lost history follows a different round with the same number
+// and length.
 BOOST_AUTO_TEST_CASE(a_record_counts_only_behind_the_very_record_that_it_followed) {
     Position before{
         .slots = 2, .file_offset = 9000, .round = {6}, .sequence = {6}, .wall_us = 4, .output_end = 50, .hash = 99};

@@ -1,5 +1,5 @@
-// A process that dies in front of any system call that changes the volume, or in the middle of a write: whoever
-// comes next finds all that was vouched for, once, and goes on.
+// A process crashes before any system call that modifies the volume, or during a write. The next node must find every
+// durable round exactly once, and continue.
 #include <fcntl.h>
 #include <unistd.h>
 

@@ -1,4 +1,4 @@
-// A burst of connections can take all descriptors for a moment.
+// The ledger survives a burst of connections that briefly exhausts the file descriptors.
 #include <sys/resource.h>
 #include <unistd.h>
 

@@ -1,5 +1,6 @@
-// Every call that a ledger makes fails in every way: it refuses and goes on, or ends with its reason, or puts a checkpoint
-// off. It never vouches for what a failed sync lost, and the next node and the next power cut find all the rest.
+// Fails each of the ledger's system calls with each possible error. The ledger must reject the operation, exit with a
+// reason, or postpone a checkpoint. It never reports data as durable after a failed sync, and everything else survives
+// a restart or a power cut.
 #include <fmt/format.h>
 
 #include <atomic>

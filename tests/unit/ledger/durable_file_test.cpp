@@ -1,4 +1,4 @@
-// New files appear whole or not at all, and leave nothing behind for long.
+// New files are created atomically, and leftover temporary files are cleaned up.
 #include "ring/os/durable_file.hpp"
 
 #include <signal.h>

@@ -1,4 +1,4 @@
-// Folders of every kind, good and bad: one clear line each.
+// Opening valid and invalid data folders. Each problem is reported with a clear one-line error.
 #include <fcntl.h>
 #include <fmt/format.h>
 #include <sched.h>
@@ -134,7 +134,7 @@ BOOST_AUTO_TEST_CASE(the_refusal_of_a_folder_that_this_user_cannot_write_names_b
                fmt::format("data folder {0} (owner uid 12345, mode 555) {1}chmod -R u+rwX {0}", name, by));
 }
 
-// A container of a rootless engine, or of one that remaps users: its uid 1000 is another user to the host, where the
+// A container of a rootless runtime, or of one that remaps users: its uid 1000 is another user to the host, where the
 // folder has to be given away, and the host's users have no number in it.
 BOOST_AUTO_TEST_CASE(a_refusal_in_a_container_with_its_own_user_ids_names_those_of_the_host) {
     if (::geteuid() != 0) {
@@ -377,7 +377,7 @@ BOOST_AUTO_TEST_CASE(what_the_file_system_lacks_is_named) {
     has(refusal(options, ErrorCode::folder_unusable), "FALLOC_FL_KEEP_SIZE");
 }
 
-// The trap: nodes have different formats.
+// Regression: nodes write different formats to the same ledger.
 BOOST_AUTO_TEST_CASE(a_ledger_keeps_the_format_and_the_rotation_that_it_was_made_with) {
     const Folder folder;
     auto options = options_for(folder);
@@ -423,7 +423,7 @@ BOOST_AUTO_TEST_CASE(an_output_that_is_not_empty_is_adopted_only_when_told) {
     }
 }
 
-// The trap: the file is edited, shortened or replaced.
+// Here, the output is edited, truncated or replaced.
 BOOST_AUTO_TEST_CASE(outside_changes_to_the_output_are_noticed_at_the_start) {
     const auto prepare = [](const Folder& folder) {
         auto ledger = must_open(options_for(folder));

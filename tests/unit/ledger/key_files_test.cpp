@@ -1,4 +1,4 @@
-// The keys of nodes and clients beside the ledger.
+// The node and client keys that are stored in the data folder.
 #include <sys/stat.h>
 #include <unistd.h>
 

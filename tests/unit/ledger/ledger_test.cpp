@@ -1,4 +1,4 @@
-// One ledger, used as a node uses it.
+// The basic operations of a ledger, called in the same way as a node calls them.
 #include <unistd.h>
 
 #include <atomic>
@@ -113,7 +113,7 @@ BOOST_AUTO_TEST_CASE(a_taken_slot_fences_the_node_that_comes_second) {
     BOOST_TEST((second->write_record(grant.segment, make_round(1)).error().code == ErrorCode::epoch_must_end));
 }
 
-// The trap: a candidate that slept seals a healthy epoch.
+// Regression: a candidate that was paused seals a healthy epoch.
 BOOST_AUTO_TEST_CASE(a_newer_epoch_is_told_and_not_sealed) {
     const Folder folder;
     auto ledger = must_open(options_for(folder));
@@ -141,7 +141,7 @@ BOOST_AUTO_TEST_CASE(a_candidate_writes_the_round_its_holder_left_unwritten) {
     BOOST_TEST(folder.output() == text_of(1) + text_of(2));
 }
 
-// The trap: an epoch lasts for months, and its only segment cannot be trimmed.
+// Regression: an epoch lasts for months, and its only segment can never be trimmed.
 BOOST_AUTO_TEST_CASE(rotation_goes_on_in_the_same_epoch) {
     const Folder folder;
     auto ledger = must_open(options_for(folder));
@@ -328,7 +328,7 @@ BOOST_AUTO_TEST_CASE(a_full_disk_seals_nothing) {
     BOOST_TEST(!ledger->segment_state(grant.segment)->sealed);
 }
 
-// The trap: a write is short, or the disk is full in the middle of a record.
+// Regression: a short write leaves a record incomplete.
 BOOST_AUTO_TEST_CASE(short_writes_are_continued) {
     const Folder folder;
     auto ledger = must_open(options_for(folder));
@@ -340,7 +340,7 @@ BOOST_AUTO_TEST_CASE(short_writes_are_continued) {
     BOOST_TEST(ledger->read({0})->rounds.size() == 2U);
 }
 
-// The trap: a decided record cannot be read back.
+// Here, a decided record cannot be read back.
 BOOST_AUTO_TEST_CASE(a_damaged_record_stops_the_ring) {
     for (const int where : {8192 + 4, 8192 + 40, 8192 + 100, 8192 + 200}) {
         const Folder folder;
@@ -381,7 +381,7 @@ BOOST_AUTO_TEST_CASE(removed_or_shortened_files_are_noticed_before_the_next_deci
     BOOST_TEST((ledger->write_record(grant.segment, make_round(2)).error().code == ErrorCode::modified_externally));
 }
 
-// The trap: numbers begin again after a restart.
+// Regression: numbering starts over after a restart.
 BOOST_AUTO_TEST_CASE(a_ledger_goes_on_after_all_nodes_restarted) {
     const Folder folder;
     std::uint64_t id = 0;

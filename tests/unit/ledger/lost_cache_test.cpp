@@ -1,4 +1,4 @@
-// The page cache loses pages while the boot id stays: at an unmount, or after a write-back has failed.
+// The page cache loses pages without a reboot, after an unmount or a failed write-back.
 #include <fcntl.h>
 
 #include <boost/test/data/test_case.hpp>
@@ -93,7 +93,7 @@ BOOST_FIXTURE_TEST_CASE(a_paused_holder_is_fenced_even_if_the_seal_is_lost, Thre
     BOOST_TEST((append(*holder, {1}, make_round(4)).error().code == ErrorCode::epoch_must_end));
 }
 
-// The trap: the holder wakes up, and writes its text over that of a newer round.
+// Regression: the holder resumes, and overwrites the text of a newer round.
 BOOST_FIXTURE_TEST_CASE(no_epoch_begins_while_a_paused_holder_may_write_the_text_of_a_lost_record, ThreeRounds) {
     BOOST_REQUIRE(holder->write_record({1}, make_round(4)));
     BOOST_REQUIRE(holder->decide({1}, {4}));

@@ -1,4 +1,4 @@
-// The order of the calls that a power cut could tell apart: what is vouched for, or built on, is synced before.
+// The order of system calls matters in a power cut. Data must be synced before it is reported as durable or relied on.
 #include <unistd.h>
 
 #include <algorithm>
@@ -104,7 +104,7 @@ std::uint64_t durable_after(const std::function<void(FileLedger&, SegmentNumber)
 
 }  // namespace
 
-// The trap: acked rounds are in a segment whose name was never synced.
+// Regression: acked rounds are in a segment whose name was never synced.
 BOOST_AUTO_TEST_CASE(a_grant_makes_durable_what_it_builds_on_before_it_has_a_name) {
     const Folder folder;
     auto holder = must_open(options_for(folder));
@@ -159,7 +159,7 @@ BOOST_AUTO_TEST_CASE(a_checkpoint_syncs_a_folder_only_for_a_name_that_may_not_be
     BOOST_TEST(folders_synced_for(2) == Calls{});
     std::filesystem::remove(folder.path() / ".anel/index/1");
     BOOST_TEST(folders_synced_for(3) == (Calls{"sync .anel", "sync index"}));
-    // The trap: another node has made the file again, and has died before its sync of the folder.
+    // Here, another node has recreated the file, and died before syncing the folder.
     std::filesystem::resize_file(folder.path() / ".anel/index/1", 0);
     BOOST_TEST(folders_synced_for(4) == (Calls{"sync .anel", "sync index"}));
     // The word is as if the node that made the segment were paused before its sync of the folder.

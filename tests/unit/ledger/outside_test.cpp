@@ -1,5 +1,5 @@
-// Every part of a ledger that outside hands may remove or exchange, between runs: noticed at the start, named, with the
-// way out, and nothing is changed by the refusal.
+// Another program deletes, edits or replaces parts of a ledger. The node must detect this, name the file and the fix,
+// and refuse to continue without changing anything.
 #include <atomic>
 #include <boost/test/unit_test.hpp>
 #include <fstream>
@@ -167,7 +167,7 @@ BOOST_AUTO_TEST_CASE(outside_changes_while_the_ring_runs_are_noticed_before_the_
     }
 }
 
-// The trap: somebody appends to the file.
+// Here, another program appends to the output.
 BOOST_AUTO_TEST_CASE(text_appended_from_outside_stops_the_ring_until_it_is_gone_and_is_not_overwritten) {
     for (const bool reboot : {false, true}) {
         BOOST_TEST_CONTEXT((reboot ? "the machine was started again" : "only the ring was")) {
@@ -247,7 +247,7 @@ BOOST_AUTO_TEST_CASE(an_edit_while_the_ring_runs_is_noticed_at_the_next_checkpoi
     }
 }
 
-// The trap: the new tail hash makes every later start accept it.
+// Regression: a new checksum covers the edit, so that every later start accepts it.
 BOOST_AUTO_TEST_CASE(an_edit_just_before_the_previous_checkpoint_is_noticed_at_the_next_one) {
     const Folder folder;
     auto ledger = must_open(options_for(folder));

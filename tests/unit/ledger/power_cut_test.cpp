@@ -1,5 +1,5 @@
-// The power goes at any point of a ledger's life, and the disk has any part of what no sync covered: nothing that was
-// vouched for is lost, moved, doubled or changed, and the ledger goes on.
+// The power fails at every possible point, and any subset of the unsynced data survives. No durable round may be lost,
+// moved, duplicated or changed, and the ledger must keep working.
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 

@@ -1,4 +1,4 @@
-// Several processes on one volume, as several containers are.
+// Several processes share one volume, as containers do.
 #include <fcntl.h>
 #include <signal.h>
 #include <sys/mman.h>
@@ -114,7 +114,7 @@ int struggle(const Folder& folder, std::uint64_t self, const Shared& shared) {
 
 }  // namespace
 
-// The trap: two candidates are granted one epoch.
+// Regression: two candidates are granted the same epoch.
 BOOST_AUTO_TEST_CASE(exactly_one_of_several_simultaneous_candidates_wins) {
     for (int turn = 0; turn < 30; ++turn) {
         const Folder folder;

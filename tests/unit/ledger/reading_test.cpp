@@ -1,5 +1,5 @@
-// What a reader of a folder is given while nodes decide, sleep, rotate and trim, and while people remove, change and
-// restore files.
+// Reading a data folder while nodes decide, pause, rotate and trim, and while an operator deletes, edits or restores
+// files.
 #include <poll.h>
 
 #include <boost/test/unit_test.hpp>
@@ -184,7 +184,7 @@ BOOST_AUTO_TEST_CASE(in_a_replica_one_sync_serves_all_commits_that_it_covers) {
     BOOST_TEST(syncs_after_commit(3) == 2);
 }
 
-// The trap: a reader sees text that a power cut would take back.
+// Regression: a reader sees text that a power cut could still undo.
 BOOST_AUTO_TEST_CASE(a_message_is_given_once_it_is_durable) {
     const Folder folder;
     auto ledger = must_open(options_for(folder));
@@ -343,7 +343,7 @@ BOOST_FIXTURE_TEST_CASE(a_backup_can_be_searched_as_the_original_can, FiveFiles)
     BOOST_TEST(read_from(copy.path(), {.search = {5000, 11'000}}).sequences == from_to(9, 22));
 }
 
-// The trap: the ledger has the same name and the same sequences as before, but other messages.
+// Here, the ledger has the same id and sequence numbers as before, but different messages.
 BOOST_AUTO_TEST_CASE(a_cursor_from_a_history_that_was_taken_back_is_refused) {
     const Folder folder;
     const Folder snapshot;

@@ -1,4 +1,4 @@
-// After a restart of the machine the words are not to be trusted, the records are.
+// After a reboot, recovery trusts the records rather than the segment's counters.
 #include <boost/test/unit_test.hpp>
 #include <fstream>
 
@@ -53,7 +53,7 @@ BOOST_AUTO_TEST_CASE(after_a_reboot_valid_records_count_and_the_decided_word_doe
     BOOST_TEST(ledger->segment_state({1})->durable.value == 3U);
 }
 
-// The trap: a read error is taken for the end of the records.
+// Regression: a read error is mistaken for the end of the records.
 BOOST_AUTO_TEST_CASE(a_record_that_cannot_be_read_is_an_error_and_never_the_end_of_the_records) {
     int failures = 0;
     for (int read = 1; read < 100; ++read) {
@@ -108,7 +108,7 @@ BOOST_AUTO_TEST_CASE(rounds_below_the_durable_word_must_be_there) {
     BOOST_TEST((history.error().code == ErrorCode::ledger_damaged));
 }
 
-// The trap: a candidate computes the end of the output, freezes, and uses that number after others have written more.
+// Regression: a candidate computes the end of the output, freezes, and uses that offset after others have written more.
 BOOST_AUTO_TEST_CASE(after_a_reboot_an_unacked_tail_becomes_blanks) {
     const Folder folder;
     {
@@ -186,7 +186,7 @@ BOOST_AUTO_TEST_CASE(a_candidate_that_dies_before_its_blanks_leaves_them_to_the_
     BOOST_TEST(!audit(folder.path())->difference);
 }
 
-// The trap: a fenced holder leaves a valid record after the final count.
+// Regression: a fenced holder's valid record is counted although it comes after the segment's final count.
 BOOST_AUTO_TEST_CASE(a_fenced_record_after_a_sealed_count_never_counts) {
     const Folder folder;
     {
@@ -208,7 +208,7 @@ BOOST_AUTO_TEST_CASE(a_fenced_record_after_a_sealed_count_never_counts) {
     BOOST_TEST(folder.output() == text_of(1) + text_of(2, "new"));
 }
 
-// The trap: one descriptor swallows the error of a sync, and another one vouches for the data.
+// Regression: one descriptor consumes a sync error, and another one then reports the data as durable.
 BOOST_AUTO_TEST_CASE(what_a_descriptor_did_not_see_written_is_written_again_before_it_is_vouched_for) {
     struct Recorder : FileSystem {
         std::vector<std::string> calls;

@@ -1,4 +1,4 @@
-// Who lives, as the nodes of one folder see it.
+// The register, through which nodes that share a folder discover each other.
 #include <boost/test/unit_test.hpp>
 #include <filesystem>
 #include <fstream>
@@ -77,7 +77,7 @@ BOOST_AUTO_TEST_CASE(a_node_that_has_signed_off_does_not_come_back_under_any_id)
     BOOST_TEST(!std::filesystem::exists(folder.path() / ".anel" / "nodes" / "0"));
 }
 
-// The trap: two nodes take one id.
+// Regression: two nodes take the same id.
 BOOST_AUTO_TEST_CASE(an_id_that_a_living_node_has_is_refused) {
     const Folder folder;
     const Registered one{folder, NodeId{1}};
@@ -89,7 +89,7 @@ BOOST_AUTO_TEST_CASE(an_id_that_a_living_node_has_is_refused) {
     BOOST_TEST(refused.error().message().starts_with("id = 1: already used by a running or paused node"));
 }
 
-// The trap: a node that died is waited for, or one that was started is not seen.
+// Regression: nodes wait for a dead node, or overlook a new one.
 BOOST_AUTO_TEST_CASE(nodes_see_each_other_from_sign_on_to_the_end_of_their_lives) {
     const Folder folder;
     Registered zero{folder};

@@ -1,4 +1,4 @@
-// A folder that outside hands have changed is put in order, or accepted as it is, and the ring goes on.
+// `anel repair` restores or adopts a folder that another program has changed, so that the ring can continue.
 #include <fcntl.h>
 #include <fmt/format.h>
 

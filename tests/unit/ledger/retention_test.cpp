@@ -1,4 +1,5 @@
-// Retention and named readers on a real folder: what goes, what stays, and what readers, audits and backups see of it.
+// Retention and named readers on a real folder: which files are deleted, and how that affects readers, audits and
+// backups.
 #include <boost/test/unit_test.hpp>
 #include <fstream>
 #include <functional>
@@ -364,7 +365,7 @@ BOOST_FIXTURE_TEST_CASE(no_file_goes_of_which_a_named_reader_lacks_a_message, Ke
     BOOST_TEST(finished().empty());
 }
 
-// The trap: a power cut takes a committed cursor back into a file that is gone.
+// Regression: a power cut rewinds a committed cursor into a file that has been deleted.
 BOOST_FIXTURE_TEST_CASE(a_cursor_is_durable_before_the_file_that_it_has_passed_goes, KeptFolder) {
     struct Watching : FileSystem {
         int fdatasync(int fd) override {
@@ -384,7 +385,7 @@ BOOST_FIXTURE_TEST_CASE(a_cursor_is_durable_before_the_file_that_it_has_passed_g
     BOOST_TEST(watching.before_unlink.value() == Numbers{place});
 }
 
-// The trap: after a failed sync the kernel takes the page for written, and the next sync succeeds without it.
+// Regression: after a failed sync, the kernel marks the page as clean, and the next sync succeeds without writing it.
 BOOST_FIXTURE_TEST_CASE(a_cursor_whose_sync_has_failed_is_written_again_before_a_file_goes, KeptFolder) {
     struct FailingOnce : FileSystem {
         ssize_t write(int fd, const iovec* pieces, int count, off_t offset) override {
@@ -413,7 +414,7 @@ BOOST_FIXTURE_TEST_CASE(a_cursor_whose_sync_has_failed_is_written_again_before_a
     BOOST_TEST((content_of(folder.path() / ".anel/readers/billing") == before));
 }
 
-// The trap: the second attempt finds the name that the first one has left, and a power cut takes it.
+// Regression: the second attempt finds the unsynced name from the first attempt, and a power cut then removes it.
 BOOST_FIXTURE_TEST_CASE(no_reader_is_told_its_cursor_before_its_name_is_durable, KeptFolder) {
     {
         const Armed failing{"sync .anel/readers/billing=error:EIO,sync .anel/readers=error:EIO"};
@@ -425,7 +426,8 @@ BOOST_FIXTURE_TEST_CASE(no_reader_is_told_its_cursor_before_its_name_is_durable,
     BOOST_TEST(fault_of(FolderReader{folder.path()}.commit_cursor({"billing"})) == "none");
 }
 
-// The trap: a replica gives a round before it is on this disk. A power cut then leaves the name ahead of its folder.
+// Regression: a replica serves a round before it is on the local disk, and a power cut leaves the cursor ahead of the
+// folder.
 BOOST_FIXTURE_TEST_CASE(in_a_replica_a_cursor_is_committed_only_when_its_round_is_on_this_disk, KeptFolder) {
     struct FailingSyncs : Env {
         FailingSyncs() { set_env(this); }

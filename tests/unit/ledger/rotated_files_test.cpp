@@ -1,5 +1,4 @@
-// A rotated file of the output is left alone: nobody writes to it, nobody keeps it open, and it takes no more space
-// than its text.
+// Nodes never write to a rotated file or keep it open, and it uses no more disk space than its text needs.
 #include <fcntl.h>
 #include <sys/stat.h>
 

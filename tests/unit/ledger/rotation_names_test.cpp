@@ -1,4 +1,4 @@
-// output.txt's name goes to each new file once, whoever sleeps, dies or is late anywhere on the way.
+// Each new file is renamed to output.txt exactly once, even if nodes pause or die at any step of the rotation.
 #include <fcntl.h>
 #include <sys/inotify.h>
 #include <sys/wait.h>
@@ -265,7 +265,7 @@ void power_goes_at(const std::string& point, bool repaired) {
 
 }  // namespace
 
-// The trap: a node that slept gives output.txt's name to an older file, or makes a removed file again.
+// Regression: a node that was paused renames an older file to output.txt, or recreates a deleted file.
 BOOST_AUTO_TEST_CASE(a_holder_that_sleeps_at_any_call_of_its_rotation_takes_no_name_from_a_newer_file) {
     int calls = 0;
     const auto rotate = [](FileLedger& ledger, SegmentNumber segment) -> Result<void> {
@@ -281,7 +281,8 @@ BOOST_AUTO_TEST_CASE(a_holder_that_sleeps_at_any_call_of_its_rotation_takes_no_n
     BOOST_TEST(calls > 15);
 }
 
-// The trap: both holders make file 2. The one that was fenced cleans up, and removes the file that a segment names.
+// Regression: two holders both create file 2, and the fenced one cleans up by deleting the file that a segment refers
+// to.
 BOOST_AUTO_TEST_CASE(
     a_holder_that_sleeps_at_any_call_of_its_rotation_leaves_the_waiting_file_of_the_next_holder_alone) {
     int calls = 0;
@@ -405,8 +406,8 @@ BOOST_AUTO_TEST_CASE(a_watcher_of_the_old_file_sees_it_move_even_if_the_node_tha
     }
 }
 
-// The trap: the power fails between a new file's segment and its name, the file before is torn, and the next node
-// passes the name on.
+// Regression: the power fails after a new file's segment is created but before the file is renamed, and the next node
+// completes the rotation although the previous file is torn.
 BOOST_AUTO_TEST_CASE(after_a_power_cut_a_torn_file_is_whole_again_before_its_name_passes) {
     for (const char* point : {"grant.linked", "output.before_rename"}) {
         BOOST_TEST_CONTEXT(point) { power_goes_at(point, false); }

@@ -1,4 +1,4 @@
-// The output goes on in new files: when, what each of them has, and what is left when the oldest are removed.
+// Output rotation: when it happens, what each file contains, and what happens when the oldest files are deleted.
 #include <boost/test/unit_test.hpp>
 #include <fstream>
 #include <functional>

@@ -1,4 +1,4 @@
-// The file of a trimmed segment becomes a new segment, and its two lives never meet.
+// The file of a trimmed segment is reused for a new segment, and its old records never count as new ones.
 #include <fcntl.h>
 #include <signal.h>
 #include <sys/mman.h>
@@ -167,7 +167,7 @@ BOOST_FIXTURE_TEST_CASE(only_the_newest_spares_are_kept, Yard) {
     BOOST_TEST(folder.numbers("spare") == (std::vector<std::uint64_t>{4, 5, 6, 7, 8, 9}));
 }
 
-// The trap: short segments never write over the end of a file that once held a long one.
+// Regression: old text stays forever at the end of a file that is reused only for shorter segments.
 BOOST_FIXTURE_TEST_CASE(a_file_that_is_older_than_a_day_goes_and_takes_its_old_text_with_it, Yard) {
     struct Aging : Env {
         std::uint64_t old_inode = 0;
@@ -201,7 +201,7 @@ BOOST_FIXTURE_TEST_CASE(a_file_that_is_older_than_a_day_goes_and_takes_its_old_t
 
 // --- old bytes -----------------------------------------------------------------------------------
 
-// The trap: both lives of the file begin after the same round, so the old record has the right round and hash.
+// Here, both uses of the file start after the same round, so the old record has the expected round number and hash.
 BOOST_FIXTURE_TEST_CASE(a_record_of_an_earlier_life_does_not_count_after_a_power_cut, Yard) {
     for (int time = 0; time < 3; ++time) {
         work(*granted(), 1);
@@ -445,7 +445,7 @@ BOOST_FIXTURE_TEST_CASE(the_main_loop_of_a_node_that_was_idle_leaves_old_segment
     BOOST_TEST(descriptors_of(old.get()) == 1U);
 }
 
-// The trap: the node's own segment still has a name, as a spare, so it looks like a part of the journal.
+// Here, the node's own segment still exists as a spare, so it appears to be part of the journal.
 BOOST_FIXTURE_TEST_CASE(a_node_whose_segment_is_a_spare_notices_that_the_journal_was_put_back, Yard) {
     const auto sleeper = granted();
     say(*sleeper);

@@ -1,4 +1,4 @@
-# The ledger over a replicated log in memory, with copies on real files.
+# Tests the replicated ledger, with an in-memory log and replicas on real files.
 add_executable(unit_replicated log_ledger_test.cpp key_sync_test.cpp nats_text_test.cpp start_test.cpp ../ledger/world/world.cpp)
 target_link_libraries(unit_replicated PRIVATE ring_replicated ring_backup fail_points)
 anel_test(replicated TIER full SANITIZED ASAN TSAN COMMAND ${in_memory} $<TARGET_FILE:unit_replicated>)

@@ -1,4 +1,5 @@
-// A NATS server on loopback that answers requests as late as a test says, but answers pings at once.
+// A fake NATS server on the loopback interface. It delays responses as the test specifies, but answers pings
+// immediately.
 #pragma once
 
 #include <fmt/format.h>
@@ -82,7 +83,8 @@ private:
         }
     }
 
-    /// Ignores all other lines, including payloads. Responses go to the connection's first subscription.
+    /// Handles pings and publishes, and ignores all other lines, including payloads. Responses go to the connection's
+    /// first subscription.
     void handle(const std::string& line, Outbox& outbox) const {
         std::string verb;
         std::string subject;

@@ -1,4 +1,4 @@
-// How long a node waits for the servers of its ledger.
+// The adaptive timeout for requests to the replicated log's servers.
 #include "ring/services/replicated/growing_timeout.hpp"
 
 #include <boost/test/unit_test.hpp>

@@ -1,4 +1,4 @@
-// The keys of a ring on several machines: real folders and key syncs, and an engine in memory that can go back in time.
+// Key distribution across multiple machines, with real folders and an in-memory engine that can be rolled back.
 #include "ring/services/replicated/key_sync.hpp"
 
 #include <algorithm>

@@ -1,4 +1,4 @@
-// A ledger over a replicated log: who may write, what becomes of appends without an answer, and equal copies.
+// The replicated ledger fences old holders, copes with unacknowledged appends, and keeps all replicas identical.
 #include <boost/test/unit_test.hpp>
 #include <future>
 
@@ -361,7 +361,8 @@ BOOST_FIXTURE_TEST_CASE(a_copy_that_cannot_be_written_ends_an_idle_node_too, Two
     BOOST_TEST((two.ledger->read({}).error().code == ErrorCode::modified_externally));
 }
 
-// The trap: the node is told that the history ends a round early, and its own next round passes for the one in the log.
+// Regression: the node sees a history that is one round short, and mistakes the round in the log for its own next
+// round.
 BOOST_FIXTURE_TEST_CASE(a_node_whose_disk_has_lost_its_last_round_ends_instead_of_telling_a_shorter_history,
                         TwoMachines) {
     one.lead();
@@ -384,7 +385,8 @@ BOOST_FIXTURE_TEST_CASE(a_round_whose_number_the_log_has_already_is_refused, Two
     BOOST_TEST(one.has_failed);
 }
 
-// The trap: a holder that was restored with its memory reads the round of its earlier life, and acks its new one.
+// Regression: a holder that was restored from a memory snapshot reads a round that it wrote before the restore, and
+// acks its new round instead.
 BOOST_FIXTURE_TEST_CASE(a_holder_does_not_take_another_round_of_its_epoch_for_its_own, TwoMachines) {
     one.lead();
     static_cast<void>(two.tip());

@@ -1,4 +1,5 @@
-// Machines of a ring for tests: each has a real folder, and a ledger over the log in memory.
+// A fixture for rings on multiple machines. Each machine has a real data folder, and they share an in-memory replicated
+// log.
 #pragma once
 
 #include <boost/test/unit_test.hpp>
@@ -16,11 +17,11 @@ using test::text_of;
 
 inline constexpr LedgerId id{77};
 
-/// One machine: its folder, and the ledger that a node has open there.
+/// One machine, with its data folder and its node's ledger.
 struct Machine {
     explicit Machine(MemoryEngine& the_engine, OutputRotation the_rotation = {})
         : engine{&the_engine}, rotation{the_rotation} {}
-    ~Machine() { stop(); }  // its ledger's thread writes to the other members
+    ~Machine() { stop(); }  // stop first, because the ledger's thread writes to other fields
 
     [[nodiscard]] Result<void> start(std::optional<BootId> boot = {}) {
         auto copy = LocalReplica::open(
@@ -46,7 +47,7 @@ struct Machine {
         BOOST_REQUIRE_MESSAGE(started.has_value(), why(started));
     }
     void stop() { ledger.reset(); }
-    /// Is granted the next epoch, and knows all rounds.
+    /// Catches up with the log, and obtains the next epoch.
     void lead() {
         const auto tip = this->tip();
         const auto granted = ledger->grant(tip.epoch);
@@ -59,7 +60,7 @@ struct Machine {
         BOOST_REQUIRE_MESSAGE(history.has_value(), why(history));
         return history->tip;
     }
-    /// All of its output, once it has read the log to the end. A round is in the folder some time after it was decided.
+    /// Catches up with the log, and returns the whole output. The folder lags behind the log until then.
     [[nodiscard]] std::string output() const {
         static_cast<void>(tip());
         return test::output_of(folder.path());
@@ -93,7 +94,7 @@ inline std::string texts(std::uint64_t last, std::size_t filler = 0) {
     return text;
 }
 
-/// Two machines of one ring that have started.
+/// Two running machines that belong to the same ring.
 struct TwoMachines {
     TwoMachines() {
         one.must_start();

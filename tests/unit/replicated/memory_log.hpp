@@ -1,5 +1,6 @@
-// A replicated log in memory, as several nodes share it, with all that may become of an append: it is lost, its answer is
-// lost, it comes a second time, late, or it waits for a majority, makes the engine refuse others, and may still vanish.
+// An in-memory replicated log that several nodes share. An append can be lost, lose its ack, or be delivered again
+// later. It can also stall while waiting for a quorum, which makes the engine reject other appends, and may still be
+// lost after that.
 #pragma once
 
 #include <algorithm>
@@ -20,14 +21,15 @@ public:
     explicit MemoryEngine(std::uint64_t seed) : random_{seed} {}
 
     std::vector<Blob> entries;
-    std::uint64_t first = 1;       ///< entries below were trimmed
-    double faults = 0;             ///< how likely something becomes of an append
-    std::uint64_t barrier_at = 0;  ///< another node's entry is first at this position
-    std::uint64_t unreadable = 0;  ///< this position cannot be read alone
-    std::uint64_t misplaced = 0;   ///< the entry at this position should have been refused
+    std::uint64_t first = 1;       ///< earlier entries have been trimmed
+    double faults = 0;             ///< the probability of each kind of fault on an append
+    std::uint64_t barrier_at = 0;  ///< another node wins the race for this position
+    std::uint64_t unreadable = 0;  ///< a direct read of this position fails
+    std::uint64_t misplaced = 0;   ///< the entry at this position should have been rejected
     std::atomic<std::size_t> entry_bytes_max = 1 << 20;
-    std::atomic<std::uint64_t> starts = 1;  ///< of its servers; each ends all connections
-    /// The next append gets no answer, and so many after it are refused. Only then it is taken, or vanishes.
+    std::atomic<std::uint64_t> starts = 1;  ///< counts server starts; each one drops all connections
+    /// Stalls the next append without an ack, and rejects the following `refusals` appends. The stalled entry is then
+    /// either stored or lost.
     struct Hold {
         int refusals = 0;
         bool vanishes = false;
@@ -46,7 +48,7 @@ public:
         }
         if (holds_next && holds_next->refusals-- > 0) return false;
         end_hold();
-        // A late append is refused like any other if the log has gone on.
+        // A delayed append is rejected like any other if the log has grown in the meantime.
         if (const auto late = std::exchange(late_, std::nullopt)) take(late->entry, late->position);
         if (strikes()) late_ = Late{entry, position};
         if (strikes()) return false;
@@ -61,7 +63,7 @@ public:
         entries.push_back(entry);
         return strikes() ? std::nullopt : std::optional{entries.size()};
     }
-    /// The link for an entry that is to count after the last one.
+    /// Returns the link that the next entry needs in order to be chained to the last one.
     [[nodiscard]] LogLink last() {
         const std::lock_guard lock{mutex};
         return link_to(entries.size(), entries.back());
@@ -72,7 +74,7 @@ private:
         Blob entry;
         std::uint64_t position;
     };
-    /// Another node's entry.
+    /// Returns an entry such as another node might append.
     [[nodiscard]] static Blob barrier() { return encode(LogEntry{}); }
     [[nodiscard]] bool strikes() { return static_cast<double>(random_() % 1000) < faults * 1000; }
     void end_hold() {
@@ -88,7 +90,7 @@ private:
     std::optional<Late> late_;
 };
 
-/// The engine as one node sees it.
+/// One node's connection to the engine.
 class MemoryLog final : public ReplicatedLog {
 public:
     explicit MemoryLog(MemoryEngine& engine) : engine_{engine} {}
@@ -143,12 +145,12 @@ public:
     }
 
     std::function<void()> before_append;
-    std::function<void()> before_answer;  ///< once: the engine has answered, and the node has not heard it
+    std::function<void()> before_answer;  ///< called once, after the engine replies but before the node sees it
     struct {
         std::uint64_t position = 0;
         std::function<void()> act;
-    } before_delivery;               ///< the same for next(); the engine's mutex guards it
-    std::atomic<bool> deaf = false;  ///< next() finds nothing, until this node appends
+    } before_delivery;               ///< called once, before next() returns it; guarded by the engine's mutex
+    std::atomic<bool> deaf = false;  ///< next() returns nothing until this node appends
 
 private:
     MemoryEngine& engine_;

@@ -1,4 +1,5 @@
-// The right to continue a ledger is moved, never copied: which folders may begin a log, or a ring of their own.
+// A migration must never fork a ledger. These tests check which folders may start a replicated log or a ring of their
+// own.
 #include "ring/services/backup/migrate.hpp"
 
 #include "tests/unit/replicated/machine.hpp"

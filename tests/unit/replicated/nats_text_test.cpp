@@ -1,4 +1,4 @@
-// What servers of NATS say, and what other programs at their ports may say.
+// Parsing the responses of NATS servers, and of other programs that may be listening on their ports.
 #include "ring/services/replicated/nats/nats_text.hpp"
 
 #include <boost/test/unit_test.hpp>

@@ -1,4 +1,5 @@
-// The servers were put back to a snapshot, and the log has grown again: who notices, and what the others make of it.
+// The servers were rolled back to a snapshot, and the log has since grown again. Nodes must detect the different
+// history.
 #include "tests/unit/replicated/machine.hpp"
 #include "tests/unit/wait_until.hpp"
 
@@ -181,8 +182,9 @@ BOOST_FIXTURE_TEST_CASE(a_round_of_the_token_that_the_node_has_not_read_yet_is_n
     BOOST_TEST(!two.log->deaf);
 }
 
-/// The trap: two nodes are overtaken. One sends a barrier like the last one of the lost log, and it gets the same position.
-/// The other sends a grant that names it. A node that starts would begin at that grant, end, and start again for ever.
+/// Regression: two nodes know only the lost history. One appends a barrier that is identical to the lost log's last
+/// one, at the same position, and the other appends a grant that refers to it. A new node would then start at that
+/// grant, exit, and restart forever.
 BOOST_AUTO_TEST_CASE(nodes_that_know_the_same_do_not_append_the_same_bytes) {
     LostLastEntry one;
     LostLastEntry two;

@@ -1,4 +1,4 @@
-// A slow NATS server is waited for. It makes a node neither switch servers nor repeat a write forever.
+// A node waits for a slow NATS server, instead of switching servers or repeating a write forever.
 #include <boost/test/unit_test.hpp>
 
 #include "ring/services/replicated/nats/nats_probe.hpp"
@@ -45,7 +45,7 @@ BOOST_AUTO_TEST_CASE(a_leader_that_is_slow_to_hear_its_followers_looks_no_better
     BOOST_TEST(complete.is_better_than({.leader = "s1", .log = true, .keys = false}));
 }
 
-/// The trap: each renewal of the key lease reads quickly, and then abandons its write just before the ack arrives.
+/// Regression: each renewal of the key lease reads quickly, and then abandons its write just before the ack arrives.
 BOOST_AUTO_TEST_CASE(a_write_of_the_keys_succeeds_in_the_end_if_it_always_outlasts_the_initial_timeout) {
     const FakeNats server{[](std::string_view subject) {
         return FakeNats::Response{healthy_response(subject), subject.starts_with("anel.") ? 6s : 0s};

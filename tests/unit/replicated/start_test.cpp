@@ -1,4 +1,4 @@
-// A node starts on its folder: where it goes on in the log, and which folders are refused.
+// Starting a node on an existing replica: where it resumes in the log, and which folders it rejects.
 #include <fstream>
 #include <functional>
 #include <thread>

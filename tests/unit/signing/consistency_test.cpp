@@ -1,4 +1,4 @@
-// Proofs between two heads are those of RFC 6962, and hold for no other history.
+// Consistency proofs between two heads match RFC 6962, and fail for any other history.
 #include "ring/services/signing/consistency.hpp"
 
 #include <bit>

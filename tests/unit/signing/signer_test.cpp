@@ -1,4 +1,4 @@
-// A signer that is killed at any call never signs two trees, and keeps few heads.
+// The signer never signs two conflicting trees, even if it is killed at any system call. It retains only a few heads.
 #include "ring/services/signing/signer.hpp"
 
 #include <fcntl.h>

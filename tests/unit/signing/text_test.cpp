@@ -1,4 +1,4 @@
-// Keys, heads and proofs read back, and none of them does after any change.
+// Keys, heads and proofs can be parsed back from their text, and any modification is detected.
 #include <boost/test/unit_test.hpp>
 
 #include "ring/services/signing/proof.hpp"

@@ -1,4 +1,4 @@
-// The tree has the hashes of RFC 6962, and each leaf has exactly one path.
+// The Merkle tree's hashes match RFC 6962, and each leaf has exactly one valid inclusion path.
 #include "ring/services/signing/tree.hpp"
 
 #include <fmt/format.h>

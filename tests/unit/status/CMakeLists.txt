@@ -1,4 +1,4 @@
-# What people see of a node: histograms, the picture of the ring, the HTTP server.
+# Tests a node's monitoring: metrics, health warnings, the status page and its HTTP server.
 add_executable(unit_status ack_timer_test.cpp histogram_test.cpp http_access_test.cpp page_server_test.cpp
                observer_test.cpp cluster_health_test.cpp output_tail_test.cpp picture_test.cpp slow_acks_test.cpp
                disk_watch_test.cpp progress_watch_test.cpp cgroup_test.cpp)

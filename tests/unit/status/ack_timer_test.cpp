@@ -1,3 +1,4 @@
+// Measuring the latency from a push to its ack.
 #include <boost/test/unit_test.hpp>
 
 #include "ring/node/ack_timer.hpp"

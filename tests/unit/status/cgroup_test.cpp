@@ -1,4 +1,4 @@
-// The memory limit of a node's container, from files as the kernel shows them.
+// Reading a container's memory limit from its cgroup files.
 #include "ring/os/cgroup.hpp"
 
 #include <boost/test/unit_test.hpp>

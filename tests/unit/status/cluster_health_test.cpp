@@ -1,4 +1,4 @@
-// What a node concludes from the answers of the servers and of the other nodes.
+// How a node assesses the cluster's health from the responses of the servers and the other nodes.
 #include "ring/services/status/cluster_health.hpp"
 
 #include <boost/test/unit_test.hpp>

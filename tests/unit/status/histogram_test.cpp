@@ -1,3 +1,4 @@
+// The buckets of the histograms that a node's metrics use.
 #include <boost/test/unit_test.hpp>
 
 #include "ring/node/histogram.hpp"

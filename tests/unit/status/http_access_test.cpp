@@ -1,4 +1,4 @@
-// Who may see the status page. Tests on loopback cannot ask from another machine.
+// Access control for the status page. It is tested here because end-to-end tests cannot connect from another machine.
 #include "ring/services/status/http_access.hpp"
 
 #include <boost/test/unit_test.hpp>

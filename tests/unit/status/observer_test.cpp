@@ -1,4 +1,4 @@
-// What the log says of clients is worth a line, and a flood of it is one line every few seconds.
+// What a node logs about clients and view changes. Repeated messages are limited to one line every few seconds.
 #include <sys/mman.h>
 #include <unistd.h>
 

@@ -1,3 +1,4 @@
+// Reading the last lines of the output for the status page.
 #include <boost/test/unit_test.hpp>
 #include <fstream>
 

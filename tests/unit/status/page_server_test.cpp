@@ -1,4 +1,4 @@
-// The server of the status page, on loopback.
+// The status page's HTTP server, on the loopback interface.
 #include "ring/services/status/page_server.hpp"
 
 #include <netinet/in.h>

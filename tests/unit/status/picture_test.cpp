@@ -1,3 +1,4 @@
+// Combining the status of all nodes into the status page's picture of the ring.
 #include <boost/test/unit_test.hpp>
 
 #include "ring/node/histogram.hpp"

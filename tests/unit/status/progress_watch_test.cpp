@@ -1,4 +1,4 @@
-// When a node warns that its folder is behind the ring, and what it blames.
+// When a node warns that its folder lags behind the ring, and which cause it reports.
 #include "ring/node/progress_watch.hpp"
 
 #include <boost/test/unit_test.hpp>

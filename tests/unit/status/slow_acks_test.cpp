@@ -1,4 +1,4 @@
-// When slow acks become a warning, which cause it names, and when it ends.
+// When the warning about slow acks starts and ends, and which cause it reports.
 #include "ring/node/slow_acks.hpp"
 
 #include <boost/test/unit_test.hpp>

@@ -1,4 +1,4 @@
-// What clients are refused for their keys, and how the refusal reaches the right request.
+// Requests that a client's key does not permit are rejected, and each rejection identifies its request.
 #include <boost/test/unit_test.hpp>
 
 #include "ring/transport/client_keys.hpp"

@@ -1,4 +1,4 @@
-// What is encoded comes back as it was, and what bids bring is not copied.
+// Messages between nodes survive encoding and decoding, and the payloads of bids are not copied.
 #include <boost/test/unit_test.hpp>
 
 #include "tests/unit/transport/random_messages.hpp"

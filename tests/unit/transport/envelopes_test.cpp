@@ -1,4 +1,4 @@
-// What stands before a request comes back before its answer, as a REP socket does it; what is no request is told apart.
+// A reply carries its request's envelope, as with a REP socket. Messages that are not requests are recognized.
 #include <boost/test/data/test_case.hpp>
 #include <boost/test/unit_test.hpp>
 #include <chrono>
@@ -80,7 +80,7 @@ const std::vector<Row> no_requests{
 
 BOOST_FIXTURE_TEST_SUITE(envelopes_of_requests, Desk)
 
-// The trap: a REQ socket that numbers its requests, or is behind a proxy, does not accept the answer.
+// Regression: a REQ socket drops the reply if it numbers its requests or is behind a proxy.
 BOOST_DATA_TEST_CASE(the_envelope_of_a_request_comes_back_before_the_answer, data::make(envelopes)) {
     auto question = sample.before;
     question.emplace_back("question");

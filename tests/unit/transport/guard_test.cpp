@@ -1,4 +1,4 @@
-// Which connections the guard cuts, and whose address it logs.
+// Which connections the guard closes, and which address it logs.
 #include <fmt/format.h>
 #include <netinet/in.h>
 #include <sys/mman.h>

@@ -1,4 +1,4 @@
-// Bytes from the network may be anything.
+// The decoders must safely handle arbitrary bytes from the network.
 #include <boost/test/unit_test.hpp>
 
 #include "ring/transport/wire/wire.hpp"
@@ -140,7 +140,7 @@ BOOST_AUTO_TEST_CASE(the_entries_of_a_wake_fill_its_frames_exactly) {
     }
 }
 
-// The trap: a few bytes ask for gigabytes.
+// Regression: a tiny message makes the decoder allocate gigabytes.
 BOOST_AUTO_TEST_CASE(declared_counts_cost_no_memory) {
     // [version, "token", 1, 1, [], [2^32-1 elements and nothing of them
     const unsigned char bytes[] = {

@@ -1,4 +1,4 @@
-// Links over loopback: what goes through, and how their end is told.
+// Links on the loopback interface: delivering messages, and detecting disconnects.
 #include <arpa/inet.h>
 #include <netinet/in.h>
 #include <sys/socket.h>
@@ -165,7 +165,7 @@ BOOST_AUTO_TEST_CASE(a_link_may_be_closed_while_a_token_is_half_on_its_way) {
     BOOST_TEST(until([&] { return at_there.size() == tries + 1; }));
 }
 
-// The trap: a link to a dead peer looks alive, and the restarted peer is refused.
+// Regression: a link to a dead peer appears to be alive, and the restarted peer is rejected.
 BOOST_AUTO_TEST_CASE(closing_one_end_drops_the_other_at_once) {
     here.connect(LinkId{1}, there.bind(LinkId{2}, "127.0.0.1"));
     here.send(LinkId{1}, hello);
@@ -271,8 +271,8 @@ BOOST_AUTO_TEST_CASE(the_peer_stays_when_a_crowd_has_its_address_and_lower_descr
     BOOST_TEST(of<LinkDropped>(at_there).empty());
 }
 
-// The trap: a stranger poses as a node, with no key, with a key that is in no register, or with one of a life that
-// ended. This one has taken the place of the predecessor, as far as TCP can tell, and even knows the key of this end.
+// Regression: an intruder impersonates a node, with no key, an unregistered key, or the key of an earlier incarnation.
+// Here, the intruder has replaced the predecessor at the TCP level, and even knows this node's public key.
 BOOST_AUTO_TEST_CASE(a_stranger_that_comes_first_does_not_become_the_peer) {
     const auto address = there.bind(LinkId{1}, "127.0.0.1");
     Links stranger{context, guard, options(*new_key_pair())};
@@ -313,7 +313,7 @@ BOOST_AUTO_TEST_CASE(a_frame_over_the_limit_ends_the_link) {
     BOOST_REQUIRE(until([&] { return !of<LinkDropped>(at_there).empty(); }));
 }
 
-// The trap: a port in use keeps a node out of the ring.
+// Regression: a port that is already in use keeps a node out of the ring.
 BOOST_AUTO_TEST_CASE(links_stay_in_their_range_of_ports_and_binding_fails_when_it_is_used_up) {
     for (int attempt = 0; attempt < 10; ++attempt) {
         std::uint16_t first = 0;

@@ -1,3 +1,4 @@
+// Intercepts zmq_setsockopt() to implement NoHandshakeLimit.
 #include <dlfcn.h>
 #include <zmq.h>
 

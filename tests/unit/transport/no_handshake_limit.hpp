@@ -1,14 +1,13 @@
-// Keeps a busy machine from ending the connections of a test before they stand.
+// Disables the connect and handshake timeouts, so that tests do not lose connections on a busy machine.
 #pragma once
 
 #include <atomic>
 
 namespace anel::testing {
 
-/// A connection to a control port has one second to be made, and one for its first handshake. Sockets that are
-/// opened while this object lives have no such limits: see zmq_setsockopt() in no_handshake_limit.cpp.
-///
-/// A node whose key is refused learns that only by the limit, so its socket must be opened without this.
+/// A connection to a control port normally has one second to connect, and another for its first handshake. Sockets that
+/// are opened while this object exists have no such timeouts; see zmq_setsockopt() in no_handshake_limit.cpp.
+/// A node detects that its key was rejected only through the timeout, so do not use this class in such tests.
 struct NoHandshakeLimit {
     NoHandshakeLimit() { lives = true; }
     NoHandshakeLimit(const NoHandshakeLimit&) = delete;

@@ -1,4 +1,4 @@
-// What a node takes for its own address when its name is looked up again.
+// Which address a node adopts as its own when it resolves its host name again.
 #include <boost/test/unit_test.hpp>
 
 #include "ring/os/clock.hpp"

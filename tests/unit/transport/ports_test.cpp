@@ -185,7 +185,7 @@ BOOST_AUTO_TEST_CASE(a_slow_node_gets_more_time_after_a_handshake_has_timed_out)
     }));
 }
 
-// The trap: a node of another folder has the address of a known node.
+// Here, a node with a different data folder has taken over the address of a known node.
 BOOST_AUTO_TEST_CASE(a_node_at_the_address_of_another_one_is_not_taken_for_it) {
     auto zero = make(0, 10);
     std::optional<Shell> one{make(1, 11, free_port())};
@@ -297,8 +297,8 @@ BOOST_AUTO_TEST_CASE(dealers_and_reqs_are_heard_and_answered) {
     BOOST_TEST(answer.to_string() == "OK 7");
 }
 
-// The trap: a client returns under its name while its dead connection looks alive. That lasts for minutes if its
-// network was cut, or if it died without a word.
+// Regression: a client cannot reconnect with the same routing id while its dead connection appears to be alive. That
+// can last for minutes after a network failure or a crash.
 BOOST_AUTO_TEST_CASE(a_client_that_comes_back_under_its_name_is_served_though_its_first_connection_stands) {
     auto zero = make(0, 10);
     const auto under_one_name = [&] {
@@ -348,7 +348,7 @@ BOOST_AUTO_TEST_CASE(a_frame_over_the_limit_cuts_the_sender_off_and_nobody_else)
     BOOST_TEST(zero.clients.size() == 1);
 }
 
-// The trap: a client that is gone, or does not read, blocks the node.
+// Regression: a client that has disconnected, or does not read, blocks the node.
 BOOST_AUTO_TEST_CASE(a_client_that_does_not_read_or_is_gone_costs_dropped_answers_only) {
     auto zero = make(0, 10);
     {

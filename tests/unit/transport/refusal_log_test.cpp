@@ -1,4 +1,4 @@
-// Every refusal is counted, and the log names an address once a minute.
+// Every refused connection is counted, but each address is logged at most once a minute.
 #include <fmt/format.h>
 
 #include <boost/test/unit_test.hpp>

@@ -1,4 +1,4 @@
-// Settings: what wins, and what a wrong value is answered with.
+// The node's settings: the precedence of their sources, and the errors for invalid values.
 #include <boost/test/unit_test.hpp>
 
 #include "ring/node/settings/command_line.hpp"

@@ -1,4 +1,4 @@
-// What a socket of ours does that one of libzmq's does not.
+// How our sockets differ from libzmq's defaults.
 #include <boost/test/unit_test.hpp>
 #include <chrono>
 #include <tuple>
@@ -70,8 +70,8 @@ BOOST_AUTO_TEST_CASE(a_message_tells_its_connection_even_if_the_socket_was_asked
     BOOST_TEST(received->descriptor >= 0);
 }
 
-// The trap: heartbeats of a bound socket end the node; libzmq has ended processes in that way. So the end that connects
-// sends them, with the time after which the bound end may take it for gone.
+// Regression: heartbeats from a bound socket crash the node, which has happened with libzmq. The connecting side
+// therefore sends them, with a time to live after which the bound side may drop the connection.
 BOOST_AUTO_TEST_CASE(only_sockets_that_connect_send_heartbeats) {
     zmq::context_t context;
     const Heartbeat heartbeat{.every = 1000ms, .timeout = 3000ms};

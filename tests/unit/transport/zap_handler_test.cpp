@@ -1,4 +1,4 @@
-// Whom the ZAP handler lets in, asked as libzmq asks it.
+// Which peers the ZAP handler authorizes. The test sends the same requests as libzmq.
 #include <zmq.h>
 
 #include <boost/test/unit_test.hpp>

@@ -1,4 +1,4 @@
-// What clients say to a node, one request after the other, and who may say what.
+// Fuzzes sequences of client requests to a node, and the permission checks on them.
 #include <fmt/format.h>
 
 #include "ring/core/clients/clients.hpp"

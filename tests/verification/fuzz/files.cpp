@@ -1,6 +1,6 @@
-// Files that other processes write: of the ledger, of the register, of a producer's state, keys, and settings.
+// Fuzzes the files that other processes write: the ledger, the register, a producer's state, keys and settings.
 //
-// no_checksums.cpp makes all checksums and hashes 0. Otherwise every changed input would end at the first checksum.
+// no_checksums.cpp makes all checksums and hashes 0. Otherwise, every mutated input would fail the first checksum.
 #include <unistd.h>
 
 #include <cstring>

@@ -1,4 +1,4 @@
-// Requests over HTTP, to a node's real server on loopback, and the bodies that a gateway splits.
+// Fuzzes a node's real HTTP server on the loopback interface, and the gateway's splitting of request bodies.
 #include <netinet/in.h>
 #include <sys/socket.h>
 

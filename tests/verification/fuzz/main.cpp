@@ -1,7 +1,7 @@
-// fuzz TARGET CORPUS [options of libFuzzer]: feeds a reader with inputs that reach ever more of its code.
+// fuzz TARGET CORPUS [libFuzzer options]: runs coverage-guided fuzzing on one parser.
 //
-// libFuzzer has the loop (https://llvm.org/docs/LibFuzzer.html). This file chooses the target, and puts right inputs into
-// the corpus, which is a folder.
+// libFuzzer provides the main loop (https://llvm.org/docs/LibFuzzer.html). This file selects the target, and seeds the
+// corpus folder with valid inputs.
 #include <filesystem>
 #include <fstream>
 #include <iostream>

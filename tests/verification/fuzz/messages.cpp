@@ -1,4 +1,4 @@
-// Messages from the network: of clients, of nodes to clients, of readers of the feed, between nodes, and of the log.
+// Fuzzes network messages: client requests and replies, the feed, messages between nodes, and replicated log entries.
 #include <nlohmann/json.hpp>
 
 #include "common/client_protocol.hpp"

@@ -1,5 +1,5 @@
-// Takes the place of ring/os/crc32c.cpp, and of the two hashes of libxxhash that records have. Sums and hashes are
-// right if they are 0, so changed inputs reach the code after them.
+// Replaces ring/os/crc32c.cpp and the two libxxhash functions that records use. Every checksum and hash is 0, so
+// mutated inputs reach the code after those checks.
 #include "ring/core/xxh3.hpp"
 #include "ring/os/crc32c.hpp"
 

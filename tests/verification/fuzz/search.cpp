@@ -1,4 +1,4 @@
-// The feed's `search` request, from its bytes to the filter that a node runs.
+// Fuzzes the feed's `search` request, from parsing it to running its filter.
 #include "common/escape.hpp"
 #include "common/feed_protocol.hpp"
 #include "ring/services/reading/message_filter.hpp"

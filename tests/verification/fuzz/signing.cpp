@@ -1,4 +1,4 @@
-// Keys, heads and proofs, which an auditor gets from those whom it does not trust.
+// Fuzzes keys, heads and proofs, which an auditor receives from untrusted parties.
 #include "ring/services/signing/proof.hpp"
 #include "tests/verification/fuzz/target.hpp"
 

@@ -1,4 +1,4 @@
-// What can be fuzzed: each reader of bytes that come from outside this process.
+// The fuzz targets, one for each parser of input from outside the process.
 #pragma once
 
 #include <cstdio>

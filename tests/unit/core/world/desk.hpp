@@ -1,5 +1,5 @@
-// The client side of one node, with the rest of the ring played by the test: it closes rounds, makes them durable, and
-// reads the words when it is asked to.
+// A fixture for `Clients`, the part of a node that serves clients. The test stands in for the rest of the ring: it
+// decides rounds, makes them durable, and answers requests for the segment state.
 #pragma once
 
 #include <boost/test/unit_test.hpp>
@@ -11,7 +11,7 @@
 
 namespace anel::testing {
 
-/// @param session_epoch  of the session that it goes on with; 0: it knows of none.
+/// @param session_epoch  the epoch of the session to resume, or 0 if the client has none
 inline Blob hello(std::string client_id, std::uint64_t instance, std::uint64_t sent = 0,
                   std::uint64_t session_epoch = 0) {
     return Blob::of(
@@ -20,7 +20,7 @@ inline Blob hello(std::string client_id, std::uint64_t instance, std::uint64_t s
 inline Blob bye(std::string client_id, std::uint64_t instance) {
     return Blob::of(encode(ByeRequest{std::move(client_id), Instance{instance}}));
 }
-/// Messages `first`, `first` + 1, ... with these payloads, all at timestamp 100.
+/// Encodes a push of these payloads, with client sequences starting at `first`. Every timestamp is 100.
 inline Blob push(std::string_view client_id, std::uint64_t instance, std::uint64_t first,
                  const std::vector<std::string>& payloads) {
     std::vector<Message> messages;
@@ -42,7 +42,7 @@ inline NodeConfig one_of_three(std::uint64_t self = 0) {
     return config;
 }
 
-/// Limits that a few messages reach.
+/// Returns a configuration whose limits are small enough to reach with a few messages.
 inline NodeConfig small_limits() {
     auto config = one_of_three();
     config.client_limits = {.message_bytes = 1000, .batch_bytes = 4000, .window_bytes = 8000};
@@ -58,7 +58,7 @@ struct Desk {
     View view;
     std::string output;  ///< the text of all rounds
     std::size_t read = 0;
-    std::optional<Connection> closed;  ///< by its client, so replies to it are lost
+    std::optional<Connection> closed;  ///< replies to this connection are dropped, because its client has closed it
 
     explicit Desk(NodeConfig config = one_of_three())
         : context{.config = std::move(config),
@@ -74,12 +74,12 @@ struct Desk {
 
     static Connection line(const std::string& name) { return {name, {}}; }
 
-    /// What was said since the last call, and to whom.
+    /// Returns the replies that the node has sent since the last call.
     std::vector<ReplyClient> said() {
         std::vector<ReplyClient> replies;
         for (; read < context.actions.size(); ++read) {
             const auto* reply = std::get_if<ReplyClient>(&context.actions[read]);
-            BOOST_REQUIRE_MESSAGE(reply, "the client side does nothing but reply");
+            BOOST_REQUIRE_MESSAGE(reply, "Clients produced an action that is not a reply");
             if (const auto& [to, answer] = *reply; !closed || !closed->same_socket(to)) replies.push_back(*reply);
         }
         return replies;
@@ -92,17 +92,17 @@ struct Desk {
         }
         return found;
     }
-    /// The one thing that was said.
+    /// Returns the only new reply. Fails the test unless there is exactly one, and it has this type.
     template <class Reply>
     Reply only() {
         const auto replies = said();
         BOOST_REQUIRE_EQUAL(replies.size(), 1U);
         const auto* wanted = std::get_if<Reply>(&replies.front().reply);
         BOOST_REQUIRE_MESSAGE(wanted,
-                              "another kind of reply than expected: " << as_text(encode(replies.front().reply)));
+                              "unexpected type of reply: " << as_text(encode(replies.front().reply)));
         return *wanted;
     }
-    /// Of the session that the ledger has of this client id; 0: none.
+    /// Returns the epoch of this client's session, or 0 if it has no session.
     [[nodiscard]] std::uint64_t session_epoch(std::string_view client_id) const {
         const auto* session = context.sessions.find(client_id);
         return session ? session->session_epoch.value : 0;
@@ -133,14 +133,14 @@ struct Desk {
             {{1}, record->round, record->first, record->count, record->wall_us, record->text.size(), record->changes});
     }
     void apply(RoundResult result) { clients.apply_round(result); }
-    /// One lap: the node's bid, with those of others, decided and settled.
+    /// Simulates one lap: collects this node's bid, adds `others`, decides the round, and applies its result.
     void round(std::vector<Bid> others = {}) {
         if (auto bid = clients.make_bid(context.config.token_bytes, true)) others.push_back(std::move(*bid));
         decide(std::move(others));
         clients.bid_round_closed(false);
         clients.check_invariants();
     }
-    /// The epoch ended without a word about the node's bid, and the ledger shows nothing new.
+    /// Simulates a view change in which the node's pending bid was not decided.
     void view_change() {
         clients.epoch_left();
         clients.bid_again();
@@ -151,7 +151,7 @@ struct Desk {
         clients.durable_raised();
         clients.check_invariants();
     }
-    /// Rounds and syncs until nothing moves.
+    /// Runs enough rounds and syncs to finish all pending work.
     void run() {
         for (int turn = 0; turn < 8; ++turn) {
             words();

@@ -1,4 +1,4 @@
-// What the tests of whole rings look for again and again.
+// Common assertions for tests that run a whole ring.
 #pragma once
 
 #include "tests/unit/core/world/desk.hpp"
@@ -6,7 +6,7 @@
 
 namespace anel::testing {
 
-/// All nodes that run are in one epoch, with one table.
+/// Checks that all running nodes agree on the view, the last round and the number of sessions.
 inline void check_one_ring(const SmallRing& ring, std::size_t members) {
     BOOST_TEST(ring.running() == members);
     std::optional<NodeStatus> first;
@@ -22,10 +22,10 @@ inline void check_one_ring(const SmallRing& ring, std::size_t members) {
         }
         first = status;
     }
-    BOOST_TEST(!ring.outcome_not_last, "an action with an outcome is the last of its step");
+    BOOST_TEST(!ring.outcome_not_last, "an action that has an outcome must be the last one in its step");
 }
 
-/// How often a message with this payload stands in the output.
+/// Counts the messages with this payload in the output.
 inline std::size_t times(const SmallRing& ring, const std::string& payload) {
     const auto wanted = "Mensagem: " + payload + "\n";
     std::size_t found = 0;
@@ -35,10 +35,10 @@ inline std::size_t times(const SmallRing& ring, const std::string& payload) {
     return found;
 }
 
-/// What a ring at rest takes for a greeting, or for a message and its ack.
+/// The time within which an idle ring must answer a hello, or ack a message.
 constexpr Duration served_within = std::chrono::milliseconds{500};
 
-/// A client at every node that runs greets, pushes and is acked.
+/// Checks that every running node accepts a new client and acks its message.
 inline void check_service(SmallRing& ring, const std::string& prefix) {
     for (auto& [id, host] : ring.hosts) {
         if (host.node && !host.stopped) ring.say(id.value, prefix, hello(prefix + std::to_string(id.value), 7));
@@ -58,7 +58,7 @@ inline void check_service(SmallRing& ring, const std::string& prefix) {
         BOOST_TEST(acks.front().last.value == 1U);
         BOOST_TEST(times(ring, prefix + " of " + std::to_string(id.value)) == 1U);
     }
-    ring.run(NodeConfig{}.timing.hold_token);  // until all members have the results
+    ring.run(NodeConfig{}.timing.hold_token);  // lets the results reach all members
 }
 
 }  // namespace anel::testing

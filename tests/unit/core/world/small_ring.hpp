@@ -1,5 +1,5 @@
-// A few whole nodes, an instant network and a ledger in memory: enough to see that the modules fit together. Faults,
-// delays and crashes at every step are the simulator's (tests/simulation).
+// A small ring of complete nodes, with an instant network and an in-memory ledger. It shows that the modules work
+// together. For random faults, delays and crashes, see the simulator in tests/simulation.
 #pragma once
 
 #include <boost/test/unit_test.hpp>
@@ -14,7 +14,7 @@
 
 namespace anel::testing {
 
-/// The shared ledger. Every round it ever decided, in order.
+/// The shared ledger, which keeps every decided round in order.
 struct MemoryLedger {
     struct Segment {
         Epoch epoch;
@@ -26,11 +26,11 @@ struct MemoryLedger {
     Round durable;
     std::uint64_t beats = 0;
     bool disk_full = false;
-    bool space_for_segments = false;      ///< also on a full disk
-    std::uint64_t rounds_in_file = 0;     ///< more begin a new file of the output; 0: there is one
-    std::vector<std::uint64_t> files{0};  ///< rounds before each file of the output
+    bool space_for_segments = false;      ///< new segments can be created even if the disk is full
+    std::uint64_t rounds_in_file = 0;     ///< the output rotates after this many rounds; 0 means never
+    std::vector<std::uint64_t> files{0};  ///< the number of rounds before each output file
 
-    /// What the newest file of the output holds.
+    /// Returns the size and the last write time of the newest output file.
     OutputFill fill() const {
         OutputFill fill{.last_us = tip().wall_us};
         for (auto round = files.back(); round < rounds.size(); ++round) fill.bytes += rounds[round].output_bytes;
@@ -65,7 +65,7 @@ struct SmallRing {
         Incarnation incarnation;
         std::optional<Node> node;
         bool deregistered = false;
-        bool stopped = false;  ///< it said Stop
+        bool stopped = false;  ///< the node has issued the Stop action
         std::map<std::string, std::vector<ClientReply>> replies;
         std::size_t steps = 0;
     };
@@ -77,33 +77,33 @@ struct SmallRing {
 
     MemoryLedger ledger;
     std::map<NodeId, Host> hosts;
-    std::map<std::string, Link> bound;  ///< by address
-    std::map<Link, Link> peers;         ///< both directions of what is connected
+    std::map<std::string, Link> bound;  ///< listening links, by address
+    std::map<Link, Link> peers;         ///< maps each end of a connected link to the other end
     std::deque<Mail> mail;
-    std::deque<Mail> unread;                      ///< by frozen nodes
-    Duration link_delay{0};                       ///< of each message over a link
-    Duration ledger_delay{0};                     ///< of each answer of a remote ledger
-    Duration poll_delay{0};                       ///< instead, of the state of a segment; that is read on arrival
-    std::set<NodeId> unanswered;                  ///< their remote ledger does what they ask, and never says so
-    std::multimap<Instant, Mail> late;            ///< under way for so long
-    std::set<NodeId> cut;                         ///< no control or link message to or from these
-    std::set<std::pair<NodeId, NodeId>> apart;    ///< nor between these, the lower id first
-    std::set<NodeId> deaf;                        ///< they answer, but no link to or from them stands
-    std::set<NodeId> barred;                      ///< they answer, and whoever links to them is refused at once
-    std::set<std::pair<NodeId, NodeId>> one_way;  ///< no link from the first to the second stands
-    std::set<NodeId> frozen;                      ///< they live and do nothing; see freeze()
-    std::set<NodeId> stuck;                       ///< their syncs never end
-    std::set<NodeId> without_space;               ///< they find no space for a segment
-    std::function<bool(const Control&)> lose;     ///< these control messages do not arrive
-    std::function<void(NodeId)> decided;          ///< called behind each decide; may kill
+    std::deque<Mail> unread;                      ///< inputs that wait for frozen nodes
+    Duration link_delay{0};                       ///< the latency of each message on a link
+    Duration ledger_delay{0};                     ///< the latency of each reply from a remote ledger
+    Duration poll_delay{0};                       ///< replaces ledger_delay for polls of the segment state
+    std::set<NodeId> unanswered;                  ///< the ledger executes these nodes' requests but never replies
+    std::multimap<Instant, Mail> late;            ///< delayed inputs, by arrival time
+    std::set<NodeId> cut;                         ///< these nodes can neither send nor receive messages
+    std::set<std::pair<NodeId, NodeId>> apart;    ///< these pairs cannot reach each other (lower id first)
+    std::set<NodeId> deaf;                        ///< these nodes answer calls, but their links never come up
+    std::set<NodeId> barred;                      ///< these nodes answer calls, but refuse incoming links
+    std::set<std::pair<NodeId, NodeId>> one_way;  ///< links from the first node to the second never come up
+    std::set<NodeId> frozen;                      ///< these nodes are alive but do not run; see freeze()
+    std::set<NodeId> stuck;                       ///< these nodes' syncs never complete
+    std::set<NodeId> without_space;               ///< these nodes have no disk space for a new segment
+    std::function<bool(const Control&)> lose;     ///< returns true for control messages that should be dropped
+    std::function<void(NodeId)> decided;          ///< called after each decided round; may kill the node
     Instant now{std::chrono::seconds{100}};
     std::uint64_t lives = 0;
-    bool outcome_not_last = false;  ///< the contract of Action was broken
+    bool outcome_not_last = false;  ///< set if a node violated the contract of Action
     bool tokens_lost = false;
     std::size_t hops = 0;
     std::size_t checkpoints = 0;
     std::size_t asked_to_decide = 0;
-    std::size_t looks = 0;  ///< at the state of a segment
+    std::size_t looks = 0;  ///< how often nodes have polled the segment state
 
     explicit SmallRing(std::size_t count, const NodeConfig& base = {}) {
         for (std::uint64_t id = 0; id < count; ++id) {
@@ -122,7 +122,7 @@ struct SmallRing {
             if (other.value != id) post(other, living());
         }
     }
-    /// What the register says.
+    /// Returns the contents of the register.
     [[nodiscard]] LivingNodes living() const {
         LivingNodes found{frozen, ledger.beats};
         for (const auto& [id, host] : hosts) {
@@ -145,7 +145,7 @@ struct SmallRing {
             if (link.first == NodeId{id}) disconnect(link);
         }
     }
-    /// Nothing is read and nothing is done, but the connections stand. @return what thaw() takes
+    /// Pauses a node, but keeps its connections open. @return the node, to be passed to thaw()
     [[nodiscard]] std::optional<Node> freeze(std::uint64_t id) {
         frozen.insert({id});
         auto node = std::move(hosts[{id}].node);
@@ -155,7 +155,7 @@ struct SmallRing {
     void thaw(std::uint64_t id, std::optional<Node> node) {
         frozen.erase({id});
         hosts[{id}].node = std::move(node);
-        mail.insert(mail.end(), unread.begin(), unread.end());  // who is still frozen leaves it unread
+        mail.insert(mail.end(), unread.begin(), unread.end());  // requeued for nodes that are still frozen
         unread.clear();
         step({id}, Ticked{});
     }
@@ -323,7 +323,7 @@ struct SmallRing {
 
     void deliver() {
         for (std::size_t count = 0; !mail.empty(); ++count) {
-            BOOST_REQUIRE_MESSAGE(count < 200'000, "the ring talks without end and no time passes");
+            BOOST_REQUIRE_MESSAGE(count < 200'000, "the nodes exchange messages endlessly while no time passes");
             auto next = std::move(mail.front());
             mail.pop_front();
             if (auto* read = std::get_if<SegmentStateRead>(&next.input)) *read = state_of(read->segment);
@@ -350,11 +350,11 @@ struct SmallRing {
             deliver();
             for (auto& [id, host] : hosts) {
                 if (!host.node || !host.node->next_wakeup() || *host.node->next_wakeup() > now) continue;
-                // A few times in a row is a chain of turns; more is a processor that burns for nothing.
+                // A few consecutive wakeups are normal. Any more would mean that the node is spinning.
                 for (int turn = 0; host.node && host.node->next_wakeup() && *host.node->next_wakeup() <= now; ++turn) {
                     BOOST_REQUIRE_MESSAGE(turn < 4, "node " << id.value << " was woken in phase "
                                                             << name_of(host.node->status().phase)
-                                                            << " and wants to be woken at once again");
+                                                            << " and immediately asks for another wakeup");
                     step(id, Ticked{});
                 }
             }

@@ -1,4 +1,4 @@
-// The token handler of one node, with its neighbours and the ledger played by the test.
+// A fixture for one node's token handler. The test stands in for the neighboring nodes and the ledger.
 #pragma once
 
 #include "ring/core/token/shortcuts/fast_token_handler.hpp"
@@ -6,7 +6,7 @@
 
 namespace anel::testing {
 
-/// Node 1 of three; the token comes from node 0 and goes to node 2.
+/// The node under test is node 1 of three. It receives the token from node 0 and forwards it to node 2.
 struct Stand : Desk {
     FastTokenHandler token_handler{context, clients};
     std::size_t seen = 0;
@@ -34,14 +34,14 @@ struct Stand : Desk {
         token_handler.token_arrived(std::move(token));
         token_handler.check_invariants();
     }
-    /// A session and a batch in the queue, without the token's help.
+    /// Opens a session and queues one batch, without involving the token.
     void with_work() {
         greet("c", "id", 7);
         arrive("c", push("id", 7, 1, {"x"}));
     }
     static Token parked(std::uint64_t hop, std::uint64_t epoch = 1) { return {{epoch}, {hop}, std::nullopt, {}}; }
     Token open_by_other(std::uint64_t hop) { return {{1}, {hop}, OpenRound{{hop - 1}, {0}, 1, false, {}}, {}}; }
-    /// Own round comes back with the votes of the others.
+    /// Returns the token as it comes back to this node, which opened the round, with the other members' votes.
     Token open_by_self(std::uint64_t opened) {
         return {{1}, {opened + 3}, OpenRound{{opened}, {1}, 0b101, false, {}}, {}};
     }
@@ -54,7 +54,7 @@ struct Stand : Desk {
         token_handler.act_on_work();
         token_handler.check_invariants();
     }
-    /// The token rests here, and this request of a client becomes a round.
+    /// Writes a client's request as one round. The token must be parked at this node.
     void write(const std::string& connection, const Blob& request) {
         arrive(connection, request);
         token_handler.act_on_work();

@@ -72,7 +72,7 @@ void Book::decided(const RoundRecord& record, std::size_t moment) {
     keep(std::move(kept));
 }
 
-/// The last try of the next round is the one.
+/// Accepts the most recent attempt at the next round as the decided one.
 void Book::keep(Try kept) {
     tries_[decided_].back().offset = end_;
     ++decided_;
@@ -106,7 +106,7 @@ void Book::found(std::string_view output, std::uint64_t rounds, std::uint64_t vo
     decided_ = sequence_ = 0;
     end_ = start_.size();
     sessions_.resize(1);
-    // One line of blanks; several cuts in a row leave one each. Says whether there was one.
+    // Skips one line of spaces, and returns whether there was one. Each power cut can leave such a line.
     const auto skip_blanks = [&] {
         const auto begin = end_;
         while (end_ < output.size() && output[end_] == ' ') {
@@ -128,7 +128,7 @@ void Book::found(std::string_view output, std::uint64_t rounds, std::uint64_t vo
             return each.decided && (*each.decided <= moment || round <= vouched);
         });
         if (last != tries.end()) {
-            BOOST_REQUIRE_MESSAGE(one == last, "round " << round << " was decided, and is another one now");
+            BOOST_REQUIRE_MESSAGE(one == last, "round " << round << " has changed since it was decided");
         }
         if (round <= vouched && !one->record.text.empty()) {
             BOOST_REQUIRE(one->offset.has_value());

@@ -1,4 +1,4 @@
-// A file system that says so in front of each call that changes the volume.
+// A file system that calls a hook before each operation that modifies the volume.
 #pragma once
 
 #include <fcntl.h>

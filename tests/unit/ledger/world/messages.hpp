@@ -1,4 +1,4 @@
-// What a reader gets from a folder, in forms that are easy to compare.
+// Reads the messages in a data folder, and returns them in a form that is easy to compare.
 #pragma once
 
 #include <boost/test/unit_test.hpp>
@@ -8,7 +8,7 @@
 
 namespace anel::test {
 
-/// What a reader was given, up to the end or the first error.
+/// Everything that a reader received, up to the end of the ledger or the first error.
 struct Given {
     std::string text;
     std::vector<std::uint64_t> sequences;
@@ -37,7 +37,7 @@ inline Given read_from(const std::filesystem::path& folder, const Selection& sel
     return read_from(source, selection);
 }
 
-/// The text of all messages; any error fails the test.
+/// Returns the text of all messages. Any error fails the test.
 inline std::string must_read(auto&& from, const Selection& selection = {}) {
     auto given = read_from(from, selection);
     BOOST_REQUIRE_MESSAGE(!given.error, (given.error ? given.error->text : ""));

@@ -1,4 +1,4 @@
-// A process that dies in front of the n-th system call that changes the volume, or in the middle of that write.
+// A file system that crashes the process at a chosen system call, either before the call or halfway through a write.
 #pragma once
 
 #include <unistd.h>
@@ -13,7 +13,7 @@ inline constexpr int died = 77;
 
 enum class Cut { before, within_write };
 
-/// Ends the process at the n-th call that changes something.
+/// Lets `calls` calls modify the volume, and exits the process at the next one.
 class Mortal : public HookedFiles {
 public:
     Mortal(int calls, Cut cut) : left_{calls}, cut_{cut} {}

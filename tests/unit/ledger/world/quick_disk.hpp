@@ -1,11 +1,11 @@
-// For tests that need neither free space nor durability.
+// A file system that skips syncs and space reservations, for tests that do not need them.
 #pragma once
 
 #include "ring/os/files.hpp"
 
 namespace anel::test {
 
-/// A disk that is always quick and never full.
+/// Simulates a disk that is always fast and never full.
 class QuickDisk : public FileSystem {
 public:
     int reserve(int, off_t, off_t) override { return 0; }

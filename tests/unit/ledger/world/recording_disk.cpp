@@ -23,8 +23,9 @@ SharedFile image_of_real(const std::filesystem::path& path) {
     return file;
 }
 
-/// The last round that segment `number` reports as durable. After a power cut, the old name of a reused file may lead to
-/// the header of the new segment and the counters of the old one. The ledger treats that as trimmed, and so does this.
+/// Returns the last round that segment `number` reports as durable. After a power cut, the old name of a reused file
+/// may refer to the new segment's header and the old segment's counters. Like the ledger, this function treats such a
+/// segment as trimmed.
 std::uint64_t durable_by(std::uint64_t number, const std::string& segment) {
     SegmentHeader header;
     std::uint64_t slots = 0;
@@ -34,7 +35,7 @@ std::uint64_t durable_by(std::uint64_t number, const std::string& segment) {
     return header.number == number ? header.base_round + slots : 0;
 }
 
-/// As calls() has it; none: it does not count.
+/// Returns the kind under which calls() lists this call, or nullopt if it is not listed.
 std::optional<FileCall::Kind> counted_kind(const FileCall& call) {
     if (call.kind == FileCall::open && (call.flags & O_CREAT) == 0 && (call.flags & O_TMPFILE) != O_TMPFILE) return {};
     if (call.kind == FileCall::extend) return FileCall::reserve;
@@ -74,7 +75,7 @@ std::int64_t RecordingDisk::call(const FileCall& what, const std::function<std::
         to_hold_ = nullptr;
         is_held_ = true;
         changed_.notify_all();
-        // A test that has failed releases nothing, and then waits for this thread to end.
+        // The timeout prevents a deadlock: a failed test never calls release(), but still joins this thread.
         changed_.wait_for(lock, testing::timeout, [this] { return !is_held_; });
         is_held_ = false;
     }
@@ -167,12 +168,12 @@ void RecordingDisk::hold(const std::string& path) {
 
 void RecordingDisk::wait_held() {
     std::unique_lock lock{mutex_};
-    BOOST_REQUIRE_MESSAGE(changed_.wait_for(lock, testing::timeout, [this] { return is_held_; }), "no sync has begun");
+    BOOST_REQUIRE_MESSAGE(changed_.wait_for(lock, testing::timeout, [this] { return is_held_; }), "the sync never started");
 }
 
 void RecordingDisk::release() {
     const std::scoped_lock guard{mutex_};
-    BOOST_REQUIRE_MESSAGE(std::exchange(is_held_, false), "the test has waited for the sync that it held");
+    BOOST_REQUIRE_MESSAGE(std::exchange(is_held_, false), "the held sync timed out before the test released it");
     changed_.notify_all();
 }
 

@@ -1,5 +1,5 @@
-// The simulator's disk under ledgers with real threads. It keeps what a power cut would find after each call, and lets a
-// chosen call fail.
+// Runs ledgers with real threads on the simulator's disk. It records what a power cut could leave after each call, and
+// can make a chosen call fail.
 #pragma once
 
 #include <condition_variable>
@@ -14,22 +14,22 @@ namespace anel::test {
 using simulation::PowerCut;
 using simulation::SharedFile;
 
-/// One of the calls fails.
+/// Specifies which call fails, and how.
 struct Fault {
     enum class How {
-        once,     ///< this call alone
-        lasting,  ///< and all of its kind from then on, until heal()
-        half      ///< a write comes half, and the next write fails
+        once,     ///< only this call fails
+        lasting,  ///< this call and all later calls of its kind fail, until heal() is called
+        half      ///< this write stores only half of its bytes, and the next write fails
     };
-    std::size_t call = 0;  ///< its index in calls()
+    std::size_t call = 0;  ///< the index of the call in calls()
     int error = 0;
     How how = How::once;
 };
 
-/// While this exists, it is the Env of the process. It has one data folder.
+/// Acts as the process's Env for as long as it exists. It contains one data folder.
 class RecordingDisk final : public Env {
 public:
-    /// The time after a call that has changed something.
+    /// The state of the disk after a call that modified it.
     struct Moment {
         PowerCut cut;
         std::uint64_t vouched = 0;
@@ -38,40 +38,41 @@ public:
     RecordingDisk();
     ~RecordingDisk() override;
     [[nodiscard]] std::filesystem::path folder() const { return root_.path() / "data"; }
-    /// Makes the folder anew, durably, and forgets all that was recorded. No ledger may be open.
+    /// Replaces the folder with a durable copy of `image`, and discards the recording. No ledger may be open.
     void put(const SharedFile& image);
-    /// The same with a copy of a real folder.
+    /// Replaces the folder with a copy of a real folder.
     void put(const std::filesystem::path& other);
 
-    /// Records each moment from now on.
+    /// Starts recording the state of the disk after each change.
     void record();
-    /// Ends that. @return the moments
+    /// Stops recording, and returns the recorded states.
     [[nodiscard]] std::vector<Moment> take_moments();
-    /// The index of the present moment among them; 0 if none is recorded.
+    /// Returns the index of the current state in the recording, or 0 if the recording is empty.
     [[nodiscard]] std::size_t moment() const;
     [[nodiscard]] PowerCut cut_power() const;
 
     void vouch(std::uint64_t round);
-    /// All rounds up to here were called durable: by vouch(), by the word of a segment, or by the name of its successor.
+    /// Returns the last round that has been reported as durable, whether through report_durable(), by a segment's
+    /// durable counter, or by the existence of the next segment.
     [[nodiscard]] std::uint64_t vouched() const;
 
-    /// The next sync of this file does not return before release(); wait_held() returns when it has begun.
+    /// Makes the next sync of this file block until release() is called. wait_held() waits for that sync to start.
     void hold(const std::string& path);
     void wait_held();
     void release();
 
     void fail(const Fault& fault);
     void heal();
-    /// The kind of each call so far that makes, changes or syncs something. `extend` counts as `reserve`.
+    /// Lists the kind of each call so far that created, modified or synced a file. `extend` is listed as `reserve`.
     [[nodiscard]] const std::vector<FileCall::Kind>& calls() const { return calls_; }
-    /// A descriptor was synced again after that had failed.
+    /// Returns true if a file descriptor was synced again after a failed sync.
     [[nodiscard]] bool synced_again() const { return synced_again_; }
 
     std::int64_t call(const FileCall& what, const std::function<std::int64_t()>& make) override;
     int status(int fd, const char* name, int flags, unsigned mask, struct statx& into) override;
 
 private:
-    /// Counts the call. @return the errno with which it has to fail, or 0
+    /// Records the call. @return the errno with which it must fail, or 0
     [[nodiscard]] int error_for(FileCall::Kind kind);
     [[nodiscard]] std::int64_t change(const FileCall& what, const std::function<std::int64_t()>& make);
     void note_moment();
@@ -87,7 +88,7 @@ private:
     bool is_held_ = false;
     std::vector<FileCall::Kind> calls_;
     std::optional<Fault> fault_;
-    std::set<std::pair<int, std::uint64_t>> failed_;  ///< descriptors whose sync has failed, with their files
+    std::set<std::pair<int, std::uint64_t>> failed_;  ///< the descriptor and file of each failed sync
     bool synced_again_ = false;
 };
 

@@ -25,7 +25,7 @@ LedgerOptions options_of(const Site& site) {
 
 namespace {
 
-/// Also where a rotated file has lost its end.
+/// Returns the size of the whole output, even if a rotated file has been truncated.
 std::size_t size_of_output(const std::filesystem::path& folder) {
     FileSystem files;
     auto folders = open_folder_to_read(folder);
@@ -47,10 +47,10 @@ void recover(Site& site, std::uint64_t vouched, std::size_t moment) {
     const auto tip = history.value().tip;
     const auto output = output_of(site.disk.folder());
     site.book.found(output, tip.round.value, vouched, moment);
-    // A reader needs no recovery: it gets what the recovery finds, and the same afterwards.
+    // Readers do not depend on recovery: they must get the same messages before and after it.
     BOOST_REQUIRE_MESSAGE(!read_before.error || tip.round.value == 0,
                           (read_before.error ? read_before.error->text : ""));
-    // Only a grant writes a record again that the disk has refused, so until then no reader may take it.
+    // After a failed write, readers must not return the record until a grant has rewritten it.
     const auto least = site.has_failed_write ? site.book.text(vouched) : site.book.text();
     BOOST_REQUIRE((read_before.text.starts_with(least) && site.book.text().starts_with(read_before.text)));
     BOOST_REQUIRE((must_read(site.disk.folder()) == site.book.text()));
@@ -64,7 +64,7 @@ void recover(Site& site, std::uint64_t vouched, std::size_t moment) {
     }
     BOOST_REQUIRE((sessions == site.book.sessions()));
     BOOST_REQUIRE((tip.sequence == site.book.snapshot().sequence));
-    const std::string client = fmt::format("of {} behind {}", site.boot_name, tip.round.value);
+    const std::string client = fmt::format("boot {} after {}", site.boot_name, tip.round.value);
     const auto round = site.book.hello(client);
     must_append(*ledger, grant.segment, round);
     site.book.decided(round, 0);

@@ -1,4 +1,4 @@
-// A folder on which ledgers live and fail, with the checker's book about it, and what has to hold when one recovers.
+// A data folder for crash tests, with a model of its expected contents and the checks that every recovery must pass.
 #pragma once
 
 #include "tests/unit/ledger/world/book.hpp"
@@ -10,20 +10,20 @@ namespace anel::test {
 struct Site {
     RecordingDisk& disk;
     Book book;
-    char boot_name = 'A';           ///< of the machine as it runs now
-    bool has_failed_write = false;  ///< the page cache may have records that the disk lacks
+    char boot_name = 'A';           ///< identifies the machine's current boot
+    bool has_failed_write = false;  ///< if so, the page cache may contain records that are not on the disk
 };
 
-/// What the ledger calls durable is told to the disk.
+/// Returns options that make the ledger report its durable rounds to the RecordingDisk.
 [[nodiscard]] LedgerOptions options_of(const Site& site);
 
-/// Record, decide, output; each recorded in the book.
+/// Writes the round's record, decides it and writes its text. The model is updated accordingly.
 [[nodiscard]] Result<void> add_round(FileLedger& ledger, SegmentNumber segment, const RoundRecord& round, Site& site);
 
-/// A node recovers what others left, is granted an epoch, adds rounds that become durable, and writes a checkpoint.
-/// Everything up to round `vouched` must be there; what was decided up to that `moment` is not another one now.
+/// Starts a node that recovers the ledger, obtains an epoch, appends durable rounds, and writes a checkpoint. All
+/// rounds up to `last_durable` must have survived, and no round that was decided by `moment` may have changed.
 void recover(Site& site, std::uint64_t vouched, std::size_t moment);
-/// The machine starts again, and nothing is lost.
+/// Simulates a reboot, and checks that nothing was lost.
 void reboot_and_audit(Site& site);
 
 }  // namespace anel::test

@@ -31,7 +31,7 @@ std::string content_of(const std::filesystem::path& file) {
 std::string output_of(const std::filesystem::path& folder) {
     std::string text;
     const auto add = [&](const std::filesystem::path& file) { text += content_of(file); };
-    // A file that has its name as a rotated one, and output.txt's still.
+    // During a rotation, output.txt may already have its numbered name as well. Do not count it twice.
     std::set<std::filesystem::path> finished;
     for (const auto& entry : std::filesystem::directory_iterator{folder}) {
         const auto name = entry.path().filename().string();
@@ -57,7 +57,7 @@ std::vector<std::uint64_t> Folder::numbers(const char* folder) const {
 Armed::Armed(std::string_view text) { BOOST_REQUIRE(fail_points::arm(text).has_value()); }
 Armed::~Armed() { static_cast<void>(fail_points::arm("")); }
 
-/// Letters that look random, and are always the same.
+/// Returns a fixed sequence of pseudo-random letters.
 std::string letters(std::size_t count) {
     static const std::string some = [] {
         std::string text(70'000, '\0');
@@ -65,7 +65,7 @@ std::string letters(std::size_t count) {
         for (char& letter : text) {
             number = number * 1'664'525 + 1'013'904'223;
             letter = static_cast<char>('@' + (number >> 26U));
-            if (letter == '\\') letter = '?';  // it would begin an escape
+            if (letter == '\\') letter = '?';  // a backslash would start an escape sequence
         }
         return text;
     }();

@@ -1,4 +1,4 @@
-// A small world for ledger tests: a folder, nodes that open a ledger in it, rounds that are easy to check.
+// Helpers for the ledger tests: temporary data folders, simple test rounds, and child processes.
 #pragma once
 
 #include <filesystem>
@@ -12,14 +12,14 @@
 
 namespace anel::test {
 
-/// Empty if there is no such file.
+/// Returns the contents of a file, or an empty string if it does not exist.
 [[nodiscard]] std::string content_of(const std::filesystem::path& file);
-/// Changes bytes of a file in place.
+/// Overwrites part of a file in place.
 void overwrite(const std::filesystem::path& file, std::uint64_t offset, std::string_view bytes);
-/// All files of the output, joined.
+/// Returns the contents of all output files, concatenated in order.
 [[nodiscard]] std::string output_of(const std::filesystem::path& folder);
 
-/// A folder for a ledger. It is gone with this object.
+/// A temporary data folder, which is deleted on destruction.
 class Folder : public testing::TemporaryFolder {
 public:
     Folder() : TemporaryFolder{"ledger"} {}
@@ -27,7 +27,7 @@ public:
     [[nodiscard]] std::vector<std::uint64_t> numbers(const char* folder) const;
 };
 
-/// Fail points that are disarmed with this object.
+/// Arms fail points, and disarms them on destruction.
 struct Armed {
     explicit Armed(std::string_view text);
     Armed(const Armed&) = delete;
@@ -35,33 +35,33 @@ struct Armed {
     ~Armed();
 };
 
-/// Round `round` as every test writes it: one message of client "c", whose client sequence is the round.
+/// Builds the standard test round: one message from client "c", whose client sequence equals the round number.
 [[nodiscard]] RoundRecord make_round(std::uint64_t round, std::string_view who = "a", std::size_t filler = 0);
 [[nodiscard]] std::string text_of(std::uint64_t round, std::string_view who = "a", std::size_t filler = 0);
-/// The session table after `round`.
+/// Returns the session table as of `round`.
 [[nodiscard]] Snapshot make_snapshot(std::uint64_t round);
 
 [[nodiscard]] LedgerOptions options_for(const Folder& folder);
 
-/// Opens, or fails the test with the reason.
+/// Opens a ledger, and fails the test on an error.
 [[nodiscard]] std::unique_ptr<FileLedger> must_open(const LedgerOptions& options);
 [[nodiscard]] Grant must_grant(FileLedger& ledger, std::uint64_t highest_named);
-/// Record, decide, output.
+/// Writes the round's record, decides it and writes its text.
 [[nodiscard]] Result<void> append(FileLedger& ledger, SegmentNumber segment, const RoundRecord& record);
 void must_append(FileLedger& ledger, SegmentNumber segment, const RoundRecord& record);
-/// Opens a ledger with a callback, syncs up to `round` and waits until it is durable.
+/// Syncs the segment, and waits until `round` is durable.
 void must_sync(FileLedger& ledger, SegmentNumber segment, std::uint64_t round);
 void must_checkpoint(FileLedger& ledger, std::uint64_t round);
 
-/// Runs `work` in a process of its own; returns its exit code, or -signal. SIGALRM ends the process if it takes longer
-/// than the timeout of tests, and it does not outlive this one.
+/// Runs `work` in a child process, and returns its exit code or the negated signal number. The child is killed if it
+/// exceeds the test timeout, or if the parent exits.
 int in_process(const std::function<int()>& work);
 [[nodiscard]] int start_process(const std::function<int()>& work);
 int wait_process(int pid);
-/// In such a process: it does not hang, so its time begins anew.
+/// Restarts the timeout of a child process. Call this from a long-running child that is making progress.
 void renew_deadline();
 
-/// 40 bytes of a boot that is not ours.
+/// Returns a fake boot id, which differs from the real one.
 [[nodiscard]] BootId boot(char name);
 
 }  // namespace anel::test
