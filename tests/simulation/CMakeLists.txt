@@ -5,8 +5,8 @@ add_library(simulated_disk STATIC system/disk.cpp system/disk_images.cpp system/
 target_link_libraries(simulated_disk PUBLIC anel_common ring_ledger)
 add_library(simulation STATIC
   clients/client.cpp clients/reader.cpp clients/story_client.cpp
-  faults/fault_kinds.cpp faults/faults.cpp faults/operator.cpp faults/operator_restores.cpp faults/plan.cpp faults/vandal.cpp
-  host.cpp host_ledger.cpp mail.cpp months.cpp network.cpp perform.cpp simulation.cpp slow_disk.cpp
+  faults/fault_kinds.cpp faults/faults.cpp faults/operator.cpp faults/operator_restores.cpp faults/plan.cpp faults/hostile_client.cpp
+  host.cpp host_ledger.cpp client_network.cpp long_epoch.cpp network.cpp host_actions.cpp simulation.cpp slow_disk.cpp
   judge/classic_reader.cpp judge/disk_format.cpp judge/folder_watch.cpp judge/judge.cpp judge/judge_history.cpp
   judge/judge_retention.cpp judge/judge_rounds.cpp judge/log_watch.cpp
   system/fiber.cpp system/kernel.cpp system/kernel_calls.cpp system/servers.cpp

@@ -30,7 +30,7 @@ std::optional<std::uint64_t> Host::life() const { return alive() ? std::optional
 
 void Host::start() {
     if (started() || removed_) return;
-    station_ = &site_.station_of(node_id_);
+    station_ = &cluster_.station_of(node_id_);
     if (station_->is_closed) {
         if (world_.is_healed && self_ == first_process_of(node_id_)) world_.events.after(50ms, [this] { start(); });
         return;
@@ -79,7 +79,7 @@ void Host::ended() {
     world_.count("deaths");
     world_.trace.mix(life_ << 8U | self_.value);
     world_.candidates.erase(self_);
-    site_.living.erase(self_);
+    cluster_.living.erase(self_);
     network_.process_died(self_);
     // After the faults everything that is down comes back, so that the ring has to become whole.
     if (world_.is_healed && self_ == first_process_of(node_id_)) world_.events.after(100ms, [this] { start(); });
@@ -88,9 +88,9 @@ void Host::ended() {
 void Host::end(const Error& error) {
     kernel_.check_alive();
     // A ring on a shared disk waits for free space. A node that starts, or has a disk of its own, steps aside.
-    const bool lacks_space = program_->met_full_disk && (!alive() || site_.has_log());
+    const bool lacks_space = program_->met_full_disk && (!alive() || cluster_.has_log());
     const bool found_by_reading_back = program_->outlived_failed_write && error.code == ErrorCode::sync_failed;
-    if (!program_->met_error && !lacks_space && !found_by_reading_back) site_.complain(*station_, error);
+    if (!program_->met_error && !lacks_space && !found_by_reading_back) cluster_.complain(*station_, error);
     kernel_.exit(error.message());
 }
 
@@ -135,8 +135,8 @@ void Host::live() {
     if (world_.plan.is_mixed && (node_id_.value + life_) % 2 == 0) config.mode = Mode::strict;
     strict_watch_ = {};
     node_.emplace(config, incarnation_, *history, std::mt19937_64{world_.random.number()}, clock_.read(world_.now()));
-    site_.living.insert(self_);
-    site_.registered();
+    cluster_.living.insert(self_);
+    cluster_.registered();
     kernel_.sleep(1us);
     check_path_at_ = world_.now() + 1s;
     while (true) run_cycle();
@@ -159,7 +159,7 @@ void Host::step(Input input) {
     for (outcomes_.push_back(std::move(input)); !outcomes_.empty();) {
         auto next = std::move(outcomes_.front());
         outcomes_.pop_front();
-        if (auto* arrived = std::get_if<LinkArrived>(&next); arrived != nullptr && !site_.has_log()) {
+        if (auto* arrived = std::get_if<LinkArrived>(&next); arrived != nullptr && !cluster_.has_log()) {
             if (auto* token = std::get_if<Token>(&arrived->message)) fetch_bids(*token, node_id_, *this);
         }
         if (is_ledger_answer(next)) note_answer(next);

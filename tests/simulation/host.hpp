@@ -10,16 +10,16 @@
 #include "ring/core/token/shortcuts/spilled_bids.hpp"
 #include "ring/ledger/output_settings.hpp"
 #include "ring/node/ledger_calls.hpp"
+#include "tests/simulation/client_network.hpp"
+#include "tests/simulation/cluster.hpp"
 #include "tests/simulation/judge/strict_watch.hpp"
-#include "tests/simulation/mail.hpp"
 #include "tests/simulation/network.hpp"
-#include "tests/simulation/site.hpp"
 
 namespace anel::simulation {
 
 class Host : private BidStore {
 public:
-    Host(Site& site, Process self, Network& network, Mail& mail);
+    Host(Cluster& cluster, Process self, Network& network, ClientNetwork& client_network);
     Host(const Host&) = delete;
     Host& operator=(const Host&) = delete;
     ~Host() override;
@@ -77,7 +77,7 @@ private:
     /// What a node says counts only as long as the operator has not taken back what it knows.
     [[nodiscard]] bool is_judged() const { return !program_->knows_lost_rounds; }
 
-    // perform.cpp
+    // host_actions.cpp
     void perform(Action& action);
     void perform_send(const SendControl& send);
     void perform_link(SendLink& send);
@@ -98,14 +98,14 @@ private:
     void take_inbox();
     void note_answer(const Input& answer);
 
-    Site& site_;
+    Cluster& cluster_;
     World& world_;
     Kernel& kernel_;
     Judge& judge_;
     Process self_;
     NodeId node_id_;
     Network& network_;
-    Mail& mail_;
+    ClientNetwork& client_network_;
 
     // Of one life.
     Program* program_ = nullptr;

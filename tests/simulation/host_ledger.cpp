@@ -18,28 +18,28 @@ struct Host::OpenLedger {
     std::optional<BidFiles> bids;
 };
 
-Host::Host(Site& site, Process self, Network& network, Mail& mail)
-    : site_{site},
-      world_{site.world},
-      kernel_{site.kernel},
-      judge_{site.judge},
+Host::Host(Cluster& cluster, Process self, Network& network, ClientNetwork& client_network)
+    : cluster_{cluster},
+      world_{cluster.world},
+      kernel_{cluster.kernel},
+      judge_{cluster.judge},
       self_{self},
       node_id_{node_of(self)},
       network_{network},
-      mail_{mail} {}
+      client_network_{client_network} {}
 
 Host::~Host() = default;
 
 Result<History> Host::open_ledger() {
     ledger_ = std::make_unique<OpenLedger>();
-    ANEL_TRY(site_.has_log() ? open_log() : open_folder());
+    ANEL_TRY(cluster_.has_log() ? open_log() : open_folder());
     auto history = ANEL_TRY(ledger_->ledger->read(Round{}));
-    if (history.has_many_segments) judge_.segments_pile_up();
+    if (history.has_many_segments) judge_.checkpoint_requested();
     ledger_->queue.emplace(*ledger_->ledger, [this](Result<Input> answer) {
         kernel_.check_alive();
         take(std::move(answer));
     });
-    if (!site_.has_log()) ledger_->bids.emplace(ledger_->files, station_->data(), node_id_);
+    if (!cluster_.has_log()) ledger_->bids.emplace(ledger_->files, station_->data(), node_id_);
     return history;
 }
 
@@ -71,7 +71,7 @@ Result<void> Host::open_folder() {
 
 Result<void> Host::open_log() {
     const auto& config = world_.plan.config;
-    auto& start_of_log = site_.servers.start;
+    auto& start_of_log = cluster_.servers.start;
     const auto own = ANEL_TRY(LocalReplica::id_of(station_->data()));
     kernel_.check_alive();
     if (!own && !start_of_log) start_of_log = LogStart{LedgerId{kernel_.random()}, {}, 0};
@@ -88,7 +88,7 @@ Result<void> Host::open_log() {
     while (!start_of_log) kernel_.sleep(50ms);
     ledger_->check_path = [files = copy.get()] { return files->check_path(); };
     const auto failed = [this](const Result<Round>& durable) { take(tl::unexpected{durable.error()}); };
-    ledger_->ledger = ANEL_TRY(LogLedger::open(site_.servers.connect(), std::move(copy), *start_of_log,
+    ledger_->ledger = ANEL_TRY(LogLedger::open(cluster_.servers.connect(), std::move(copy), *start_of_log,
                                                {.rotation = given_settings().rotation, .durable = failed}));
     return {};
 }
@@ -143,7 +143,7 @@ void Host::sync(bool is_idle) {
 
 void Host::note_answer(const Input& answer) {
     const auto note_history = [&](const History& history) {
-        if (history.has_many_segments) judge_.segments_pile_up();
+        if (history.has_many_segments) judge_.checkpoint_requested();
         if (history.snapshot && node_->status().tip.round > Round{}) world_.strike(Fault::overtaken_by_trimming);
     };
     if (is_one_of<Granted, GrantRefused>(answer)) world_.candidates.erase(self_);

@@ -10,10 +10,10 @@ Simulation::Simulation(std::uint64_t seed, const Plan& plan, std::function<void(
     : world_{plan, seed, std::move(sink)},
       network_{world_, [this](Process to, Input input) { host_of(to).arrive(std::move(input)); },
                [this](NodeId node) { return process_at(node); }},
-      mail_{world_, [this](NodeId to, Input input) { hosts_.at(to.value)->arrive(std::move(input)); },
-            [this](NodeId node) { return hosts_.at(node.value)->life(); }},
-      vandal_{world_, mail_},
-      operator_{site_, [this] { end_history(); },
+      client_network_{world_, [this](NodeId to, Input input) { hosts_.at(to.value)->arrive(std::move(input)); },
+                      [this](NodeId node) { return hosts_.at(node.value)->life(); }},
+      hostile_client_{world_, client_network_},
+      operator_{cluster_, [this] { end_history(); },
                 [this] {
                     network_.power_cut();
                     for (auto& reader : readers_) reader->restart();
@@ -21,20 +21,20 @@ Simulation::Simulation(std::uint64_t seed, const Plan& plan, std::function<void(
     add_station("shared");
     const bool needs_machines = plan.config.remote_ledger || plan.migrate_mean > Duration{0};
     for (std::uint64_t id = 0; needs_machines && id < plan.nodes; ++id) add_station(fmt::format("machine{}", id));
-    site_.servers.appended = [this] {
-        site_.log.read_on();
+    cluster_.servers.appended = [this] {
+        cluster_.log.read_new_entries();
         operator_.log_has_grown();
     };
     for (std::size_t index = 0; index < plan.readers; ++index) {
-        readers_.push_back(std::make_unique<Reader>(site_, index));
+        readers_.push_back(std::make_unique<Reader>(cluster_, index));
     }
     for (std::uint64_t id = 0; id < plan.nodes; ++id) {
         for (auto* processes : {&hosts_, &seconds_}) {
             const Process process{processes == &hosts_ ? id : id + limits::nodes_max};
-            processes->push_back(std::make_unique<Host>(site_, process, network_, mail_));
+            processes->push_back(std::make_unique<Host>(cluster_, process, network_, client_network_));
         }
     }
-    site_.registered = [this] {
+    cluster_.registered = [this] {
         for (auto* processes : {&hosts_, &seconds_}) {
             for (const auto& host : *processes) host->register_changed();
         }
@@ -42,16 +42,17 @@ Simulation::Simulation(std::uint64_t seed, const Plan& plan, std::function<void(
     for (std::size_t index = 0; index < plan.clients; ++index) {
         const bool rotates = plan.client_rotates && index + 1 == plan.clients;
         const auto id = fmt::format("{}c{}", rotates ? rotate_prefix : "", index);
-        clients_.push_back(std::make_unique<Client>(world_, mail_, judge_, id, id));
+        clients_.push_back(std::make_unique<Client>(world_, client_network_, judge_, id, id));
     }
     for (std::size_t index = 0; index < plan.text_clients; ++index) {
-        text_clients_.push_back(std::make_unique<TextClient>(world_, mail_, judge_, fmt::format("t{}", index)));
+        text_clients_.push_back(
+            std::make_unique<TextClient>(world_, client_network_, judge_, fmt::format("t{}", index)));
     }
-    if (plan.rival) rival_ = std::make_unique<Client>(world_, mail_, judge_, "c0", "rival");
+    if (plan.rival) rival_ = std::make_unique<Client>(world_, client_network_, judge_, "c0", "rival");
 }
 
 void Simulation::add_station(const std::string& path) {
-    auto& station = site_.stations.emplace_back();
+    auto& station = cluster_.stations.emplace_back();
     station.path = path;
     station.cut_power = [this, &station] {
         if (world_.faults) cut_power(station);
@@ -60,14 +61,14 @@ void Simulation::add_station(const std::string& path) {
     station.lose_pages = [this, &station] {
         if (world_.faults) lose_pages(station);
     };
-    site_.kernel.disk.make_empty(path);
-    site_.kernel.disk.make_empty(station.data());
-    station.folder.emplace(world_, site_.kernel.disk, judge_, station, site_.stations.size() > 1);
+    cluster_.kernel.disk.make_empty(path);
+    cluster_.kernel.disk.make_empty(station.data());
+    station.folder.emplace(world_, cluster_.kernel.disk, judge_, station, cluster_.stations.size() > 1);
 }
 
 void Simulation::end_history() {
     network_.power_cut();
-    mail_.lose_all();
+    client_network_.lose_all();
     for (auto& client : clients_) client->begin_anew();
     for (auto& client : text_clients_) client->begin_anew();
     if (rival_) rival_->begin_anew();
@@ -112,7 +113,7 @@ void Simulation::fault_phase() {
         rival_->start();
     }
     for (auto& reader : readers_) reader->start();
-    if (world_.plan.vandal) vandal_.start();
+    if (world_.plan.hostile_client) hostile_client_.start();
     begin_faults();
     run_until(world_.plan.fault_phase);
 }
@@ -125,14 +126,14 @@ void Simulation::heal() {
     network_.heal_links();
     for (auto& second : seconds_) second->kill("one of an id is enough");
     if (rival_) rival_->vanish();
-    for (auto& station : site_.stations) station.is_disk_full = false;
+    for (auto& station : cluster_.stations) station.is_disk_full = false;
     // After a disk has lost writes, the operator restarts the nodes.
-    for (auto& station : site_.stations) {
-        if (station.has_lost_pages && !station.is_closed) site_.kernel.kill_all(station, "its disk has lost writes");
+    for (auto& station : cluster_.stations) {
+        if (station.has_lost_pages && !station.is_closed) cluster_.kernel.kill_all(station, "its disk has lost writes");
     }
     if (!operator_.is_busy()) remove_some();
     // One node can do without a silent one, but a log may still have to be made, or a folder to be put back.
-    if (world_.nodes.size() == 1 || operator_.is_busy() || judge_.was_restored()) site_.servers.answer_at_last();
+    if (world_.nodes.size() == 1 || operator_.is_busy() || judge_.was_restored()) cluster_.servers.answer_at_last();
     for (auto& reader : readers_) reader->restart();
     for (auto& host : hosts_) {
         world_.events.after(world_.random.between(0us, Duration{200ms}), [&host = *host] {
@@ -202,7 +203,7 @@ void Simulation::liveness_phase() {
 /// A ring with nothing to do is whole, parks its token, and uses next to no processor.
 void Simulation::idle_phase() {
     world_.tell([] { return "--- everything is acked"; });
-    site_.servers.answer_at_last();
+    cluster_.servers.answer_at_last();
     run_until(world_.now() + world_.plan.whole_within);
     for (const auto& host : hosts_) {
         if (host->removed()) continue;
@@ -247,9 +248,9 @@ void Simulation::check_agreement() {
                 fmt::format("node {} knows {} rounds, the ledger has {}", id, snapshot.round.value, newest.value)};
         }
         judge_.snapshot_taken(NodeId{id}, snapshot);
-        if (site_.has_log()) site_.station_of(NodeId{id}).folder->check_end();
+        if (cluster_.has_log()) cluster_.station_of(NodeId{id}).folder->check_end();
     }
-    if (!site_.has_log()) site_.stations.front().folder->check_end();
+    if (!cluster_.has_log()) cluster_.stations.front().folder->check_end();
     judge_.check_acked_written();
 }
 

@@ -9,8 +9,8 @@
 #include "tests/simulation/clients/client.hpp"
 #include "tests/simulation/clients/reader.hpp"
 #include "tests/simulation/clients/text_client.hpp"
+#include "tests/simulation/faults/hostile_client.hpp"
 #include "tests/simulation/faults/operator.hpp"
-#include "tests/simulation/faults/vandal.hpp"
 #include "tests/simulation/host.hpp"
 
 namespace anel::simulation {
@@ -30,7 +30,7 @@ public:
     Simulation(std::uint64_t seed, const Plan& plan, std::function<void(const std::string&)> sink);
     Simulation(const Simulation&) = delete;
     Simulation& operator=(const Simulation&) = delete;
-    ~Simulation() { site_.kernel.shut_down(); }
+    ~Simulation() { cluster_.kernel.shut_down(); }
     void run();
     /// One epoch of so many rounds: what a node keeps, reads at its start, and leaves on the volume stays bounded.
     void run_months(std::uint64_t rounds);
@@ -84,10 +84,10 @@ private:
     [[nodiscard]] Host& any_host() { return *hosts_[world_.random.below(hosts_.size())]; }
 
     World world_;
-    Site site_{world_};
-    Judge& judge_{site_.judge};
+    Cluster cluster_{world_};
+    Judge& judge_{cluster_.judge};
     Network network_;
-    Mail mail_;
+    ClientNetwork client_network_;
     /// Whoever hears what is sent to a node; with two processes of one id, either.
     [[nodiscard]] Process process_at(NodeId node);
     [[nodiscard]] Host& host_of(Process process);
@@ -98,7 +98,7 @@ private:
     std::vector<std::unique_ptr<TextClient>> text_clients_;
     std::unique_ptr<Client> rival_;
     std::vector<std::unique_ptr<Reader>> readers_;
-    Vandal vandal_;
+    HostileClient hostile_client_;
     Operator operator_;
 };
 

@@ -10,7 +10,7 @@ using namespace std::chrono_literals;
 void Simulation::run_slow_disk() {
     const auto sync = world_.plan.slow_sync;
     const auto long_bound = 2s + 16 * sync;
-    const auto view_change_bound = site_.has_log() ? long_bound : 1500ms + 8 * sync;
+    const auto view_change_bound = cluster_.has_log() ? long_bound : 1500ms + 8 * sync;
     for (auto& host : hosts_) host->start();
     for (auto& client : clients_) client->start();
     for (auto& reader : readers_) reader->start();
@@ -34,7 +34,7 @@ void Simulation::run_slow_disk() {
     // An append takes two syncs, and a message may have to wait for the append before its own.
     const auto grants = world_.counts["grants"];
     for (int count = 0; count < 30; ++count) world_.events.after(count * sync / 3, [this] { add_visitor(""); });
-    expect_acks("new clients came", 500ms + (site_.has_log() ? 5 : 3) * sync);
+    expect_acks("new clients came", 500ms + (cluster_.has_log() ? 5 : 3) * sync);
     if (world_.counts["grants"] != grants) throw Violation{"liveness: a slow disk alone has ended an epoch"};
     liveness_phase();
 
@@ -42,13 +42,13 @@ void Simulation::run_slow_disk() {
     for (auto& host : hosts_)
         world_.events.after(world_.random.between(0us, Duration{200ms}), [&host] { host->start(); });
     expect_acks("all nodes restarted",
-                long_bound + (site_.has_log() ? 2 * sync * static_cast<int>(hosts_.size()) : 0s));
+                long_bound + (cluster_.has_log() ? 2 * sync * static_cast<int>(hosts_.size()) : 0s));
     world_.slow_sync = {};
 }
 
 void Simulation::add_visitor(std::string_view prefix) {
     const auto id = fmt::format("{}v{}", prefix, clients_.size());
-    clients_.emplace_back(std::make_unique<Client>(world_, mail_, judge_, id, id))->start();
+    clients_.emplace_back(std::make_unique<Client>(world_, client_network_, judge_, id, id))->start();
 }
 
 void Simulation::expect_acks(std::string_view after, Duration bound) {

@@ -21,8 +21,8 @@ public:
                       }},
           world_{simulation_.world()} {
         for (const auto* id : {"a", "b", "c"}) {
-            clients_.push_back(
-                std::make_unique<StoryClient>(world_, simulation_.mail_, simulation_.judge_, std::string{id}));
+            clients_.push_back(std::make_unique<StoryClient>(world_, simulation_.client_network_, simulation_.judge_,
+                                                             std::string{id}));
         }
     }
 
@@ -62,15 +62,15 @@ public:
     void wait(Duration length) { simulation_.run_until(world_.now() + length); }
     /// The disk has no new record, and all of the output but its last bytes.
     void cut_power(std::size_t lost_bytes) {
-        auto& site = simulation_.site_;
-        for (const auto& [name, segment] : site.kernel.disk.find("shared/data/.anel/journal")->names)
+        auto& cluster = simulation_.cluster_;
+        for (const auto& [name, segment] : cluster.kernel.disk.find("shared/data/.anel/journal")->names)
             segment->dirty.clear();
-        auto& output = *site.kernel.disk.find("shared/data/output.txt");
+        auto& output = *cluster.kernel.disk.find("shared/data/output.txt");
         output.bytes.resize(output.bytes.size() - lost_bytes);
         output.dirty.clear();
         output.stored = output.bytes;
         output.stored_size = output.bytes.size();
-        simulation_.cut_power(site.stations.front());
+        simulation_.cut_power(cluster.stations.front());
     }
     void start_all() {
         for (auto& host : simulation_.hosts_) host->start();
@@ -80,7 +80,7 @@ public:
         world_.tell([&] {
             return fmt::format("volume: round {}, durable {}, output.txt has {} bytes",
                                simulation_.judge_.newest().value, simulation_.judge_.durable().value,
-                               simulation_.site_.kernel.disk.find("shared/data/output.txt")->bytes.size());
+                               simulation_.cluster_.kernel.disk.find("shared/data/output.txt")->bytes.size());
         });
     }
 

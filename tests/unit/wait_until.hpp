@@ -17,7 +17,7 @@ inline constexpr int timeout_ms = static_cast<int>(std::chrono::milliseconds{tim
 /// Polls `condition` until it is true. This function makes no assertions, so any thread may call it.
 /// @return false if the wait timed out
 template <class Condition>
-[[nodiscard]] bool comes_true(const Condition& condition) {
+[[nodiscard]] bool eventually(const Condition& condition) {
     const auto begun = std::chrono::steady_clock::now();
     while (true) {
         // Read the clock first, so that a thread that was stalled past the deadline checks the condition once more.
@@ -34,13 +34,13 @@ template <class Condition>
 /// test's own thread, because Boost.Test assertions are not thread-safe.
 template <class Condition>
 void wait_until(const Condition& condition, std::source_location caller = std::source_location::current()) {
-    if (comes_true(condition)) return;
+    if (eventually(condition)) return;
     BOOST_FAIL(caller.file_name() << ":" << caller.line() << ": timed out after " << timeout.count() << " s");
 }
 
 /// Waits for a future and returns its value. Fails the test on a timeout, like wait_until().
 template <class Future>
-auto awaited(Future&& future, std::source_location caller = std::source_location::current()) {
+auto await_value(Future&& future, std::source_location caller = std::source_location::current()) {
     wait_until([&] { return future.wait_for(std::chrono::seconds{1}) == std::future_status::ready; }, caller);
     return future.get();
 }

@@ -50,7 +50,7 @@ void Client::crash() {
     } else if (may_push() == 0 || sent_.value == 0) {
         new_instance();
     } else {
-        is_copy_ = is_copy_ && probing_;
+        is_replica_ = is_replica_ && probing_;
         probing_ = true;
         connect();
     }
@@ -74,7 +74,7 @@ void Client::become_copy_of(const Client& other) {
     acked_ = other.acked_;
     session_epoch_ = other.session_epoch_;
     history_.clear();
-    is_copy_ = true;
+    is_replica_ = true;
     probing_ = true;
     connect();
 }
@@ -94,13 +94,13 @@ void Client::settle_in_doubt(const Welcome& welcome) {
     // A producer's count is exact only if no stranger gets between its probe and its takeover (decision 0051).
     if (!judge_.took_over(id_, welcome.session_epoch, probed_session_epoch_))
         return world_.count("resumes with somebody in between");
-    if (welcome.last.next() < items.front().sequence || (welcome.last > items.back().sequence && !is_copy_))
+    if (welcome.last.next() < items.front().sequence || (welcome.last > items.back().sequence && !is_replica_))
         throw Violation{fmt::format("S2: client {} resumes at {}, outside of its messages", id_, welcome.last.value)};
     world_.count("resumes");
     for (; !items.empty() && items.front().sequence <= welcome.last; items.pop_front())
         judge_.acked(items.front().payload);
     // The original of a copy is no producer: when it is fenced, it pushes the rest again by itself.
-    if (!is_copy_) unacked_.insert(unacked_.begin(), items.begin(), items.end());
+    if (!is_replica_) unacked_.insert(unacked_.begin(), items.begin(), items.end());
 }
 
 /// How many at the front were pushed under this instance.
@@ -119,7 +119,7 @@ void Client::vanish() {
     left_ = 0;
     unacked_.clear();
     in_doubt_.clear();
-    if (line_) mail_.close(*line_);
+    if (line_) client_network_.close(*line_);
     line_.reset();
     welcomed_ = true;
     leaving_ = false;
@@ -132,11 +132,11 @@ void Client::hurry() {
 }
 
 void Client::connect() {
-    if (line_) mail_.close(*line_);
+    if (line_) client_network_.close(*line_);
     node_ = world_.any_node();
-    node_life_ = mail_.life_of(node_);
+    node_life_ = client_network_.life_of(node_);
     const auto line = std::make_shared<LineNumber>();
-    *line = mail_.open(node_, [this, line](const ClientReply& reply) { heard(*line, reply); });
+    *line = client_network_.open(node_, [this, line](const ClientReply& reply) { heard(*line, reply); });
     line_ = *line;
     hello();
 }
@@ -151,9 +151,9 @@ void Client::hello() {
     });
     const auto frame = Blob::of(
         encode(HelloRequest{id_, instance_, sent_, session_epoch_to_name(), {}, Judge::is_ephemeral(instance_)}));
-    mail_.send(*line_, frame);
+    client_network_.send(*line_, frame);
     // The same was said to a node that is frozen, and given up there.
-    if (world_.fault(world_.plan.hello_sleeps)) mail_.sleep({world_.random.below(world_.plan.nodes)}, frame);
+    if (world_.fault(world_.plan.hello_sleeps)) client_network_.sleep({world_.random.below(world_.plan.nodes)}, frame);
     wait_for(200ms, 1500ms);
 }
 
@@ -215,7 +215,7 @@ void Client::push_some() {
         world_.count("byes");
         leaving_ = true;
         judge_.said_bye(id_, instance_);
-        mail_.send(*line_, Blob::of(encode(ByeRequest{id_, instance_})));
+        client_network_.send(*line_, Blob::of(encode(ByeRequest{id_, instance_})));
         wait_for(200ms, 1500ms);
     }
 }
@@ -229,7 +229,7 @@ void Client::push(const std::deque<Item>& items, std::size_t from, std::size_t c
         sent_ = std::max(sent_, item.sequence);
     }
     world_.count("pushes");
-    mail_.send(*line_, Blob::of(encode_push(id_, instance_, items[from].sequence, messages)));
+    client_network_.send(*line_, Blob::of(encode_push(id_, instance_, items[from].sequence, messages)));
 }
 
 void Client::push_acked_again() {
@@ -239,7 +239,8 @@ void Client::push_acked_again() {
 }
 
 bool Client::is_overdue() const {
-    return has_timeouts() ? world_.now() >= timeout_until_ : !node_life_ || node_life_ != mail_.life_of(node_);
+    return has_timeouts() ? world_.now() >= timeout_until_
+                          : !node_life_ || node_life_ != client_network_.life_of(node_);
 }
 
 void Client::time_out() {
@@ -274,7 +275,7 @@ void Client::on(const Welcome& welcome) {
     }
     session_epoch_ = welcome.session_epoch;
     // What an instance that has sent nothing believes is what it inherited; that session may have retired since.
-    if (sent_.value > 0 && (welcome.last < acked_ || (welcome.last > sent_ && !(probing_ && is_copy_)))) {
+    if (sent_.value > 0 && (welcome.last < acked_ || (welcome.last > sent_ && !(probing_ && is_replica_)))) {
         throw Violation{fmt::format("S2: client {} is welcomed at {}, acked are {}, sent {}", id_, welcome.last.value,
                                     acked_.value, sent_.value)};
     }
@@ -363,7 +364,7 @@ void Client::go_on_anew(ClientSequence unwritten) {
 void Client::on(const Byed& byed) {
     if (byed.client_id != id_) throw Violation{"a bye for another client"};
     if (!leaving_) return;
-    judge_.byed(id_, instance_);
+    judge_.bye_confirmed(id_, instance_);
     world_.count("byes answered");
     new_instance();
 }

@@ -6,16 +6,16 @@
 #include <optional>
 #include <string>
 
+#include "tests/simulation/client_network.hpp"
 #include "tests/simulation/judge/judge.hpp"
-#include "tests/simulation/mail.hpp"
 
 namespace anel::simulation {
 
 class Client {
 public:
     /// @param name  begins every payload; two clients with one id have two names.
-    Client(World& world, Mail& mail, Judge& judge, std::string id, std::string name)
-        : world_{world}, mail_{mail}, judge_{judge}, id_{std::move(id)}, name_{std::move(name)} {}
+    Client(World& world, ClientNetwork& client_network, Judge& judge, std::string id, std::string name)
+        : world_{world}, client_network_{client_network}, judge_{judge}, id_{std::move(id)}, name_{std::move(name)} {}
 
     void start();
     /// The process dies and comes back, with its state and its messages or without.
@@ -77,7 +77,7 @@ private:
     void wait_for(Duration at_least, Duration at_most);
 
     World& world_;
-    Mail& mail_;
+    ClientNetwork& client_network_;
     Judge& judge_;
     std::string id_;
     std::string name_;
@@ -90,7 +90,7 @@ private:
     std::deque<Item> unacked_;
     std::deque<Item> history_;  ///< acked lately
     bool probing_ = false;      ///< the instance is an earlier process's. It only says hello, and pushes nothing
-    bool is_copy_ = false;      ///< its original still has the same messages, and may push them
+    bool is_replica_ = false;   ///< its original still has the same messages, and may push them
     /// What the probed instance has pushed without an ack. The welcome of the takeover says how much of it is written.
     std::deque<Item> in_doubt_;
     Round probed_session_epoch_;

@@ -8,50 +8,51 @@ namespace anel::simulation {
 
 using namespace std::chrono_literals;
 
-Reader::Reader(Site& site, std::size_t number)
-    : site_{site},
-      world_{site.world},
+Reader::Reader(Cluster& cluster, std::size_t number)
+    : cluster_{cluster},
+      world_{cluster.world},
       name_{fmt::format("reader {}", number)},
-      is_named_{number == 0 && site.world.plan.has_named_reader} {}
+      is_named_{number == 0 && cluster.world.plan.has_named_reader} {}
 
 void Reader::start() {
     if (program_ != nullptr) return;
-    auto& station = site_.any_station();
+    auto& station = cluster_.any_station();
     const auto again = [this] {
         program_ = nullptr;
         world_.events.after(world_.random.between(1ms, 200ms), [this] { start(); });
     };
     // A copy is no replica of the log before its node has said so in the folder.
-    if (site_.has_log() && !station.folder->is_in_use()) return again();
-    program_ = &site_.kernel.spawn(name_, station, Program::Role::tool, [this, &station] { follow(station); }, again);
+    if (cluster_.has_log() && !station.folder->is_in_use()) return again();
+    program_ =
+        &cluster_.kernel.spawn(name_, station, Program::Role::tool, [this, &station] { follow(station); }, again);
 }
 
 void Reader::restart() {
-    if (program_ != nullptr) site_.kernel.kill(*program_, "it starts again");
+    if (program_ != nullptr) cluster_.kernel.kill(*program_, "it starts again");
 }
 
 std::optional<Cursor> Reader::commit_cursor(FolderReader& folder, std::optional<Cursor> done) {
-    const auto committed = folder.commit_cursor({"tea", done, done && !site_.reader_has_name});
-    site_.kernel.check_alive();
+    const auto committed = folder.commit_cursor({"tea", done, done && !cluster_.reader_has_name});
+    cluster_.kernel.check_alive();
     if (committed) return committed->cursor;
-    if (program_->met_error || program_->met_full_disk) site_.kernel.exit(committed.error().text);
+    if (program_->met_error || program_->met_full_disk) cluster_.kernel.exit(committed.error().text);
     throw Violation{fmt::format("S6: the name of {} is refused without a cause: {}", name_, committed.error().text)};
 }
 
 void Reader::take_cursor(FolderReader& folder) {
     const auto cursor = commit_cursor(folder, std::nullopt);
-    if (!cursor && site_.reader_has_name) throw Violation{"S2: the name of a reader is lost"};
+    if (!cursor && cluster_.reader_has_name) throw Violation{"S2: the name of a reader is lost"};
     if (cursor && cursor->sequence > handled_) throw Violation{"S2: a name is ahead of its reader"};
-    if (cursor && cursor->sequence > folder.end() && !site_.judge.was_restored()) {
+    if (cursor && cursor->sequence > folder.end() && !cluster_.judge.was_restored()) {
         throw Violation{"S7: a name is ahead of its folder"};
     }
     cursor_ = cursor ? *cursor : commit_cursor(folder, Cursor{}).value();
-    site_.reader_has_name = true;
+    cluster_.reader_has_name = true;
 }
 
 void Reader::follow(Station& station) {
     // Its name must not be in a ledger whose own name a power cut may still take.
-    while (is_named_ && !station.folder->is_in_use()) site_.kernel.sleep(20ms);
+    while (is_named_ && !station.folder->is_in_use()) cluster_.kernel.sleep(20ms);
     FolderReader folder{station.data()};
     if (is_named_) take_cursor(folder);
     while (true) {
@@ -61,20 +62,21 @@ void Reader::follow(Station& station) {
         if (outcome == Outcome::messages) continue;
         const auto pause = world_.random.between(100us, 1000ms);
         // Now and then it falls behind by many checkpoints.
-        if (outcome == Outcome::error || world_.random.chance(0.05)) site_.kernel.sleep(pause);
+        if (outcome == Outcome::error || world_.random.chance(0.05)) cluster_.kernel.sleep(pause);
         if (outcome == Outcome::error || wakes != station.wakes) continue;
         // Without faults no wake-up may be lost. If one is, this reader never gets to the end.
-        site_.kernel.wait_for(&station.wakes, was_calm ? std::nullopt : std::optional{world_.now() + pause});
+        cluster_.kernel.wait_for(&station.wakes, was_calm ? std::nullopt : std::optional{world_.now() + pause});
     }
 }
 
 Reader::Outcome Reader::read_some(Station& station, FolderReader& folder) {
     const auto closings = station.closings;
     const bool was_closed = station.is_closed;
-    const Before before{.was_empty = site_.judge.newest() == Round{}, .was_recovered = station.folder->is_recovered()};
+    const Before before{.was_empty = cluster_.judge.newest() == Round{},
+                        .was_recovered = station.folder->is_recovered()};
     const auto looked = folder.refresh();
     const auto batch = looked ? folder.read(cursor_, world_.random.between(1, 3000)) : tl::unexpected{looked.error()};
-    site_.kernel.check_alive();
+    cluster_.kernel.check_alive();
     const bool is_disturbed = was_closed || closings != station.closings;
     if (!batch) {
         told(batch.error(), before, is_disturbed);
@@ -82,7 +84,7 @@ Reader::Outcome Reader::read_some(Station& station, FolderReader& folder) {
     }
     for (const auto& round : batch->rounds) {
         // A backup may have a round that was decided and not durable yet.
-        site_.judge.given(name_, cursor_, round, !is_disturbed);
+        cluster_.judge.check_read_round(name_, cursor_, round, !is_disturbed);
         cursor_ = {batch->next.ledger, round.last(), round.hash};
     }
     handled_ = std::max(handled_, cursor_.sequence);
@@ -92,12 +94,12 @@ Reader::Outcome Reader::read_some(Station& station, FolderReader& folder) {
 
 void Reader::told(const ReadError& error, Before before, bool is_disturbed) {
     world_.tell([&] { return fmt::format("{} is told {}: {}", name_, name_of(error.fault), error.text); });
-    if (program_->met_error) site_.kernel.exit("its disk has failed");
+    if (program_->met_error) cluster_.kernel.exit("its disk has failed");
     if (is_disturbed) return;
-    const auto& judge = site_.judge;
+    const auto& judge = cluster_.judge;
     if (error.fault == ReadFault::no_ledger && (before.was_empty || judge.newest() == Round{})) return;
     // A snapshot may have the reader's round without the mark that it is durable. The first grant makes up for that.
-    const bool may_lack_cursor = site_.has_log() || !before.was_recovered || !judge.has(cursor_.hash);
+    const bool may_lack_cursor = cluster_.has_log() || !before.was_recovered || !judge.has(cursor_.hash);
     if (error.fault == ReadFault::removed && !is_named_ && error.resume > cursor_.sequence.next() &&
         (judge.was_restored() || judge.are_removed(cursor_.sequence.next(), error.resume))) {
         world_.strike(Fault::reader_told_removed);
@@ -113,16 +115,16 @@ void Reader::told(const ReadError& error, Before before, bool is_disturbed) {
 }
 
 bool Reader::done() const {
-    const auto& judge = site_.judge;
+    const auto& judge = cluster_.judge;
     // A copy does not refuse a cursor beyond its end, because other machines may be ahead. Nor does any folder refuse
     // one without a hash.
-    const bool is_beyond = judge.was_restored() && (site_.has_log() || cursor_.hash == 0);
+    const bool is_beyond = judge.was_restored() && (cluster_.has_log() || cursor_.hash == 0);
     if (is_beyond && cursor_.sequence > judge.last_sequence()) return true;
     return cursor_.sequence == judge.last_sequence() && judge.has(cursor_.hash);
 }
 
 std::string Reader::describe() const {
-    return fmt::format("{}: at {} of {}", name_, cursor_.sequence.value, site_.judge.last_sequence().value);
+    return fmt::format("{}: at {} of {}", name_, cursor_.sequence.value, cluster_.judge.last_sequence().value);
 }
 
 }  // namespace anel::simulation

@@ -2,7 +2,7 @@
 // receive each message once and in order, or get an error. At the end of the ledger, it sleeps until a node wakes it.
 #pragma once
 
-#include "tests/simulation/site.hpp"
+#include "tests/simulation/cluster.hpp"
 
 namespace anel {
 class FolderReader;
@@ -12,7 +12,7 @@ namespace anel::simulation {
 
 class Reader {
 public:
-    Reader(Site& site, std::size_t number);
+    Reader(Cluster& cluster, std::size_t number);
 
     /// At any machine, and again whenever its process has ended.
     void start();
@@ -38,7 +38,7 @@ private:
     [[nodiscard]] Outcome read_some(Station& station, FolderReader& folder);
     void told(const ReadError& error, Before before, bool is_disturbed);
 
-    Site& site_;
+    Cluster& cluster_;
     World& world_;
     std::string name_;
     bool is_named_;  ///< then retention must remove nothing that it has not read

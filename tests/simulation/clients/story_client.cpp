@@ -5,11 +5,11 @@
 namespace anel::simulation {
 
 void StoryClient::meet(NodeId node) {
-    if (line_) mail_.close(*line_);
+    if (line_) client_network_.close(*line_);
     node_ = node;
     welcomed_ = false;
     const auto line = std::make_shared<LineNumber>();
-    *line = mail_.open(node, [this, line](const ClientReply& reply) { heard(*line, reply); });
+    *line = client_network_.open(node, [this, line](const ClientReply& reply) { heard(*line, reply); });
     line_ = *line;
     world_.tell([&] { return fmt::format("client {} meets node {} on line {}", id_, node_.value, *line_); });
     HelloRequest hello;
@@ -17,7 +17,7 @@ void StoryClient::meet(NodeId node) {
     hello.instance = instance_;
     hello.sent = sent_;
     world_.tell([&] { return fmt::format("client {} -> hello sent={}", id_, sent_.value); });
-    mail_.send(*line_, Blob::of(encode(hello)));
+    client_network_.send(*line_, Blob::of(encode(hello)));
 }
 
 void StoryClient::say(const std::string& payload) {
@@ -33,7 +33,7 @@ void StoryClient::push(const std::string& payload, ClientSequence sequence) {
     judge_.pushed(payload, message, node_);
     sent_ = std::max(sent_, sequence);
     world_.tell([&] { return fmt::format("client {} -> push first={} text=\"{}\"", id_, sequence.value, payload); });
-    mail_.send(*line_, Blob::of(encode_push(id_, instance_, sequence, {{0, payload}})));
+    client_network_.send(*line_, Blob::of(encode_push(id_, instance_, sequence, {{0, payload}})));
 }
 
 void StoryClient::heard(LineNumber line, const ClientReply& reply) {

@@ -6,15 +6,19 @@
 #include <optional>
 #include <string>
 
+#include "tests/simulation/client_network.hpp"
 #include "tests/simulation/judge/judge.hpp"
-#include "tests/simulation/mail.hpp"
 
 namespace anel::simulation {
 
 class StoryClient {
 public:
-    StoryClient(World& world, Mail& mail, Judge& judge, std::string id)
-        : world_{world}, mail_{mail}, judge_{judge}, id_{std::move(id)}, instance_{world.random.number() | 1U} {}
+    StoryClient(World& world, ClientNetwork& client_network, Judge& judge, std::string id)
+        : world_{world},
+          client_network_{client_network},
+          judge_{judge},
+          id_{std::move(id)},
+          instance_{world.random.number() | 1U} {}
 
     /// Says hello to a node, and pushes there what is not acked once it is welcome.
     void meet(NodeId node);
@@ -33,7 +37,7 @@ private:
     }
 
     World& world_;
-    Mail& mail_;
+    ClientNetwork& client_network_;
     Judge& judge_;
     std::string id_;
     Instance instance_;

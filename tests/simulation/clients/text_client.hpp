@@ -7,16 +7,16 @@
 #include <optional>
 #include <string>
 
+#include "tests/simulation/client_network.hpp"
 #include "tests/simulation/clients/payloads.hpp"
 #include "tests/simulation/judge/judge.hpp"
-#include "tests/simulation/mail.hpp"
 
 namespace anel::simulation {
 
 class TextClient {
 public:
-    TextClient(World& world, Mail& mail, Judge& judge, std::string id)
-        : world_{world}, mail_{mail}, judge_{judge}, id_{std::move(id)} {}
+    TextClient(World& world, ClientNetwork& client_network, Judge& judge, std::string id)
+        : world_{world}, client_network_{client_network}, judge_{judge}, id_{std::move(id)} {}
 
     void start() {
         left_ = world_.plan.messages_each / 2;
@@ -51,12 +51,12 @@ private:
         if (!line_) {
             node_ = world_.any_node();
             const auto line = std::make_shared<LineNumber>();
-            *line = mail_.open(node_, [this, line](const ClientReply& reply) { heard(*line, reply); });
+            *line = client_network_.open(node_, [this, line](const ClientReply& reply) { heard(*line, reply); });
             line_ = *line;
         }
         payload_ = fmt::format("{}/{}{}", id_, ++made_, world_.random.chance(0.2) ? "\n\\\u00e9" : "");
         judge_.pushed(payload_, {}, node_);
-        mail_.send(*line_, Blob::copy(payload_));
+        client_network_.send(*line_, Blob::copy(payload_));
         timeout_until_ = world_.now() + world_.random.between(500ms, 2000ms);
     }
 
@@ -89,7 +89,7 @@ private:
     }
 
     World& world_;
-    Mail& mail_;
+    ClientNetwork& client_network_;
     Judge& judge_;
     std::string id_;
     std::uint64_t left_ = 0;

@@ -27,8 +27,8 @@ void Simulation::begin_faults() {
     repeat_fault(plan.all_killed_mean, [this] { kill_all(); });
     repeat_fault(plan.second_process_mean, [this] { start_second_process(); });
     repeat_fault(plan.wall_jump_mean, [this] { any_host().jump_wall(); });
-    repeat_fault(plan.power_cut_mean, [this] { cut_power(site_.any_station()); });
-    repeat_fault(plan.pages_lost_mean, [this] { lose_pages(site_.any_station()); });
+    repeat_fault(plan.power_cut_mean, [this] { cut_power(cluster_.any_station()); });
+    repeat_fault(plan.pages_lost_mean, [this] { lose_pages(cluster_.any_station()); });
     repeat_fault(plan.partition_mean, [this] { part(); });
     repeat_fault(plan.link_reset_mean, [this] { network_.reset_some_link(); });
     repeat_fault(plan.deaf_mean, [this] { deafen_one(); });
@@ -114,7 +114,7 @@ void Simulation::kill_all() {
 /// A second process with the id of a node: an operator's mistake, or a container that was believed dead.
 void Simulation::start_second_process() {
     auto& second = *world_.random.pick(seconds_);
-    if (second.started() || site_.has_log()) return;
+    if (second.started() || cluster_.has_log()) return;
     world_.strike(Fault::second_process);
     second.start();
     world_.events.after(world_.random.between(10ms, 2000ms), [&second] { second.kill("one of an id is enough"); });
@@ -129,30 +129,30 @@ void Simulation::deafen_one() {
 }
 
 void Simulation::cut_power(Station& station) {
-    const bool is_shared = &station == &site_.stations.front();
-    if (station.is_closed || (is_shared && site_.has_log())) return;
+    const bool is_shared = &station == &cluster_.stations.front();
+    if (station.is_closed || (is_shared && cluster_.has_log())) return;
     const bool keeps_boot_id = world_.random.chance(world_.plan.keeps_boot_id);
     world_.strike(keeps_boot_id ? Fault::volume_lost : Fault::power_cut);
     world_.tell([&] {
         if (keeps_boot_id) return "the volume of " + station.path + " is lost, and mounted again";
         return is_shared ? "the power goes" : "the power of " + station.path + " goes";
     });
-    site_.kernel.kill_all(station, "power cut");
+    cluster_.kernel.kill_all(station, "power cut");
     if (is_shared) network_.power_cut();
     if (!keeps_boot_id) ++station.boots;
-    const PowerCut cut{site_.kernel.disk.current(station.path)};
+    const PowerCut cut{cluster_.kernel.disk.current(station.path)};
     const auto outcome = cut.at_random([this](std::size_t limit) { return world_.random.below(limit); });
     for (std::size_t at = 0; at < outcome.size(); ++at) {
         const auto& doubt = cut.doubts()[at];
         if (outcome[at] == doubt.newest) continue;
         world_.strike(doubt.kind == PowerCut::Doubt::Kind::name ? Fault::name_lost : Fault::bytes_lost);
     }
-    site_.kernel.disk.put(station.path, cut.image(outcome), Disk::Identities::same);
-    station.folder->read_again(Judge::Cause::power_cut);
+    cluster_.kernel.disk.put(station.path, cut.image(outcome), Disk::Identities::same);
+    station.folder->reread(Judge::Cause::power_cut);
 }
 
 void Simulation::lose_pages(Station& station) {
-    if (station.is_closed || (&station == &site_.stations.front() && site_.has_log())) return;
+    if (station.is_closed || (&station == &cluster_.stations.front() && cluster_.has_log())) return;
     auto& random = world_.random;
     // All pages, those with the words, all others, or any.
     const auto some_pages = [&random](std::uint64_t kind) {
@@ -160,11 +160,11 @@ void Simulation::lose_pages(Station& station) {
             return kind == 0 || (kind == 3 ? random.chance(0.5) : (kind == 1) == (sector == 0));
         };
     };
-    auto& disk = site_.kernel.disk;
+    auto& disk = cluster_.kernel.disk;
     if (random.chance(0.5)) disk.write_back(station.data(), some_pages(random.between(1, 3)));
     if (disk.fail_write_back(station.data(), some_pages(random.below(4)))) {
         world_.strike(Fault::write_back_failed);
-        for (auto* program : site_.kernel.programs_on(station)) program->outlived_failed_write = true;
+        for (auto* program : cluster_.kernel.programs_on(station)) program->outlived_failed_write = true;
         world_.tell([&] { return "the disk of " + station.path + " refuses a write-back"; });
     }
     // Also those of a sync that has failed, and perhaps only after other nodes have started and read them.
@@ -177,7 +177,7 @@ void Simulation::lose_pages(Station& station) {
 void Simulation::evict(Station& station, double share) {
     if (!world_.faults || station.is_closed) return;
     const auto is_chosen = [&](const SimFile&, std::size_t) { return world_.random.chance(share); };
-    if (site_.kernel.disk.evict(station.data(), is_chosen)) pages_evicted(station);
+    if (cluster_.kernel.disk.evict(station.data(), is_chosen)) pages_evicted(station);
 }
 
 void Simulation::pages_evicted(Station& station) {
@@ -186,7 +186,7 @@ void Simulation::pages_evicted(Station& station) {
     station.has_lost_pages = true;
     station.folder->lost_pages();
     // Those that run may end now. Any process that starts later has no such excuse.
-    for (auto* program : site_.kernel.programs_on(station)) program->met_error = true;
+    for (auto* program : cluster_.kernel.programs_on(station)) program->met_error = true;
 }
 
 void Simulation::part() {
@@ -211,7 +211,7 @@ void Simulation::part() {
 }
 
 void Simulation::fill_disk() {
-    auto& station = site_.any_station();
+    auto& station = cluster_.any_station();
     station.is_disk_full = true;
     world_.tell([&] { return fmt::format("the disk of {} is full", station.path); });
     world_.events.after(world_.random.between(1ms, 1000ms), [&station] { station.is_disk_full = false; });
@@ -219,14 +219,14 @@ void Simulation::fill_disk() {
 
 /// For less than the three seconds that a node waits for one.
 void Simulation::use_up_descriptors() {
-    auto& until = site_.any_station().without_descriptors_until;
+    auto& until = cluster_.any_station().without_descriptors_until;
     if (until + 100ms < world_.now()) until = world_.now() + world_.random.between(1ms, 500ms);
 }
 
 void Simulation::take_log_away() {
-    if (!site_.has_log()) return;
+    if (!cluster_.has_log()) return;
     world_.strike(Fault::ledger_away);
-    site_.servers.away_until = world_.now() + world_.random.between(10ms, world_.random.chance(0.2) ? 7s : 1s);
+    cluster_.servers.away_until = world_.now() + world_.random.between(10ms, world_.random.chance(0.2) ? 7s : 1s);
 }
 
 }  // namespace anel::simulation

@@ -10,18 +10,18 @@
 
 namespace anel::simulation {
 
-Operator::Operator(Site& site, std::function<void()> history_ends, std::function<void()> nodes_moved)
-    : site_{site},
-      world_{site.world},
-      kernel_{site.kernel},
+Operator::Operator(Cluster& cluster, std::function<void()> history_ends, std::function<void()> nodes_moved)
+    : cluster_{cluster},
+      world_{cluster.world},
+      kernel_{cluster.kernel},
       history_ends_{std::move(history_ends)},
       nodes_moved_{std::move(nodes_moved)} {
-    site.complain = [this](Station& station, const Error& error) { follow_hint(station, error); };
+    cluster.complain = [this](Station& station, const Error& error) { follow_hint(station, error); };
 }
 
 void Operator::run_tool(const std::string& name, const std::function<void(Station&)>& command,
                         const std::function<void(Station&)>& afterwards) {
-    auto& station = site_.any_station();
+    auto& station = cluster_.any_station();
     if (station.is_closed || !station.folder->is_in_use()) return;
     kernel_.spawn(
         name, station, Program::Role::tool, [command, &station] { command(station); },
@@ -36,7 +36,7 @@ void Operator::remove_oldest_file() {
         if (finished.empty() || !station.folder->is_recovered()) return;
         const auto number = *finished.begin();
         world_.strike(Fault::file_removed);
-        site_.judge.removed(number);
+        cluster_.judge.removed(number);
         // At once and durably. Otherwise a power cut could bring back an older file and not a newer one.
         for (const auto& name : {rotated_name(number), temporary_archive_name(number), archive_name(number)}) {
             kernel_.disk.remove(station.data() + "/" + name);
@@ -47,7 +47,7 @@ void Operator::remove_oldest_file() {
 
 void Operator::run_retention(const std::string& name,
                              const std::function<Result<void>(FileSystem&, const std::string&)>& work) {
-    auto& station = site_.any_station();
+    auto& station = cluster_.any_station();
     // Also after a power cut, before any grant.
     if (station.is_closed || !station.folder->is_in_use()) return;
     const auto keep = [this, name, work, &station] {
@@ -61,7 +61,7 @@ void Operator::run_retention(const std::string& name,
 }
 
 void Operator::prune() {
-    if (world_.plan.has_named_reader && !site_.reader_has_name) return;
+    if (world_.plan.has_named_reader && !cluster_.reader_has_name) return;
     run_retention("prune", [this](FileSystem& files, const std::string& folder) {
         const bool is_of_node_0 = world_.any_node().value == 0;
         const PruneOptions options{.now_us = world_.true_wall_us() + (is_of_node_0 ? world_.plan.wrong_clock_us : 0)};
@@ -82,14 +82,14 @@ void Operator::compress() {
 void Operator::verify() {
     run_tool("verify", [this](Station& station) {
         const bool may_be_torn = !station.folder->is_recovered() || station.has_lost_pages;
-        const Round durable = site_.judge.durable();
+        const Round durable = cluster_.judge.durable();
         const auto report = audit(station.data());
         kernel_.check_alive();
         if (kernel_.self().met_error) return;
         // It gives up if it is frozen again and again while the journal is trimmed, and says so.
         if (!report && kernel_.self().freezes > 0 && report.error().cause.starts_with("the journal changes")) return;
         world_.strike(Fault::verified);
-        if (report && !site_.has_log() && !report->failure && report->last_round < durable) {
+        if (report && !cluster_.has_log() && !report->failure && report->last_round < durable) {
             throw Violation{"S2: verify does not find rounds that were durable"};
         }
         if (report && (!report->difference || (may_be_torn && report->awaits_recovery))) return;
@@ -102,8 +102,8 @@ void Operator::back_up() {
     const auto name = fmt::format("/backup{}", ++copies_);
     const auto make = [this, name](Station& station) {
         const auto target = station.path + name;
-        const bool is_shared = !site_.has_log();
-        const Round durable = site_.judge.durable();
+        const bool is_shared = !cluster_.has_log();
+        const Round durable = cluster_.judge.durable();
         kernel_.disk.make_empty(target);
         const auto report = backup(station.data(), target);
         kernel_.check_alive();
@@ -131,13 +131,13 @@ void Operator::start_old_folder(const std::string& path) {
 }
 
 void Operator::take_snapshot() {
-    if (is_busy() || log_went_back_ || (site_.has_log() && !site_.servers.start)) return;
+    if (is_busy() || log_went_back_ || (cluster_.has_log() && !cluster_.servers.start)) return;
     snapshot_.clear();
-    for (auto& station : site_.stations) {
-        const bool is_used = site_.has_log() != (&station == &site_.stations.front());
+    for (auto& station : cluster_.stations) {
+        const bool is_used = cluster_.has_log() != (&station == &cluster_.stations.front());
         if (is_used) snapshot_[station.path] = kernel_.disk.image_of(station.data());
     }
-    snapshot_entries_ = site_.servers.entries.size();
+    snapshot_entries_ = cluster_.servers.entries.size();
     world_.tell([] { return "a snapshot is taken"; });
 }
 

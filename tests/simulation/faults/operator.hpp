@@ -2,7 +2,7 @@
 #pragma once
 
 #include "ring/os/files.hpp"
-#include "tests/simulation/site.hpp"
+#include "tests/simulation/cluster.hpp"
 
 namespace anel::simulation {
 
@@ -10,7 +10,7 @@ class Operator {
 public:
     /// @param history_ends  acked messages may be taken back now, so clients have to begin anew
     /// @param nodes_moved   they have other folders from now on
-    Operator(Site& site, std::function<void()> history_ends, std::function<void()> nodes_moved);
+    Operator(Cluster& cluster, std::function<void()> history_ends, std::function<void()> nodes_moved);
 
     // --- beside a ring that runs (operator.cpp) --------------------------------------------------
     void remove_oldest_file();
@@ -50,7 +50,7 @@ private:
     void put_machine_back(Station& station);
     void follow_hint(Station& station, const Error& error);
 
-    Site& site_;
+    Cluster& cluster_;
     World& world_;
     Kernel& kernel_;
     std::function<void()> history_ends_;

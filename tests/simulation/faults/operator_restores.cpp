@@ -23,7 +23,8 @@ void run_repair(Kernel& kernel, const std::string& folder, RepairMode mode) {
 }  // namespace
 
 bool Operator::is_busy() const {
-    return std::ranges::any_of(site_.stations, &Machine::is_closed) || (site_.has_log() && !site_.servers.start);
+    return std::ranges::any_of(cluster_.stations, &Machine::is_closed) ||
+           (cluster_.has_log() && !cluster_.servers.start);
 }
 
 void Operator::close(Station& station) {
@@ -52,13 +53,13 @@ void Operator::run_offline(const std::string& name, Station& station, const std:
 
 void Operator::restore() {
     if (is_busy()) return;
-    if (site_.has_log()) return put_log_back();
+    if (cluster_.has_log()) return put_log_back();
     if (!backups_.empty() && world_.random.chance(0.5)) return restore_backup();
     if (!snapshot_.empty()) restore_snapshot();
 }
 
 void Operator::restore_backup() {
-    auto& station = site_.stations.front();
+    auto& station = cluster_.stations.front();
     world_.strike(Fault::backup_restored);
     world_.tell([] { return "a backup is restored"; });
     close(station);
@@ -66,14 +67,14 @@ void Operator::restore_backup() {
     kernel_.disk.put(station.data(), world_.random.pick(backups_), Disk::Identities::fresh);
     const auto adopt = [this, &station] { run_repair(kernel_, station.data(), RepairMode::adopt); };
     run_offline("repair", station, adopt, [&station] {
-        station.folder->read_again(Judge::Cause::operator_);
+        station.folder->reread(Judge::Cause::operator_);
         station.is_closed = false;
     });
 }
 
 void Operator::restore_snapshot() {
     world_.strike(Fault::snapshot_restored);
-    put_machine_back(site_.stations.front());
+    put_machine_back(cluster_.stations.front());
     history_ends_();
 }
 
@@ -82,21 +83,21 @@ void Operator::put_machine_back(Station& station) {
     kernel_.kill_all(station, "its machine is put back");
     if (world_.random.chance(0.5)) ++station.boots;
     kernel_.disk.put(station.data(), snapshot_.at(station.path), Disk::Identities::same);
-    station.folder->read_again(Judge::Cause::operator_);
+    station.folder->reread(Judge::Cause::operator_);
 }
 
 /// Some machines go back with the servers. The nodes of the others keep running, or sleep through it.
 void Operator::put_log_back() {
-    if (log_went_back_ || !snapshot_.contains(site_.stations.back().path)) return;
+    if (log_went_back_ || !snapshot_.contains(cluster_.stations.back().path)) return;
     log_went_back_ = true;
     world_.strike(Fault::log_put_back);
     world_.tell([&] { return fmt::format("the log is put back to {} entries", snapshot_entries_); });
-    site_.log.read_on();
-    wake_at_entries_ = site_.servers.entries.size();
-    site_.servers.go_back(snapshot_entries_);
-    site_.log.read_again();
+    cluster_.log.read_new_entries();
+    wake_at_entries_ = cluster_.servers.entries.size();
+    cluster_.servers.go_back(snapshot_entries_);
+    cluster_.log.reread();
     for (const auto node : world_.nodes) {
-        auto& station = site_.station_of(node);
+        auto& station = cluster_.station_of(node);
         if (world_.random.chance(0.6)) {
             put_machine_back(station);
             continue;
@@ -113,7 +114,7 @@ void Operator::put_log_back() {
 }
 
 void Operator::log_has_grown() {
-    if (site_.servers.entries.size() != wake_at_entries_) return;
+    if (cluster_.servers.entries.size() != wake_at_entries_) return;
     for (auto* program : std::exchange(sleepers_, {})) {
         if (!program->is_dead) world_.strike(Fault::sleeper_met_other_log);
         kernel_.thaw(*program);
@@ -121,13 +122,13 @@ void Operator::log_has_grown() {
 }
 
 void Operator::migrate() {
-    auto& source = site_.stations.front();
-    if (site_.has_log() || is_busy() || site_.judge.newest() == Round{}) return;
+    auto& source = cluster_.stations.front();
+    if (cluster_.has_log() || is_busy() || cluster_.judge.newest() == Round{}) return;
     world_.strike(Fault::migrated);
     close(source);
     std::vector<std::filesystem::path> targets;
-    for (std::size_t number = 1; number < site_.stations.size(); ++number) {
-        targets.emplace_back(site_.stations[number].data());
+    for (std::size_t number = 1; number < cluster_.stations.size(); ++number) {
+        targets.emplace_back(cluster_.stations[number].data());
     }
     const auto move = [this, &source, targets] {
         const auto report = anel::migrate(source.data(), targets);
@@ -139,10 +140,10 @@ void Operator::migrate() {
         start_old_folder(source.data());
     };
     run_offline("migrate", source, move, [this, &source] {
-        auto& judge = site_.judge;
-        source.folder->read_again(Judge::Cause::power_cut);  // the copies have exactly its complete records
+        auto& judge = cluster_.judge;
+        source.folder->reread(Judge::Cause::power_cut);  // the copies have exactly its complete records
         judge.migrated();
-        site_.log.begins_after(judge.newest_hash(), source.folder->newest_file());
+        cluster_.log.begins_after(judge.newest_hash(), source.folder->newest_file());
         world_.plan.use_log();
         source.is_closed = false;
         nodes_moved_();
@@ -159,7 +160,7 @@ void Operator::follow_hint(Station& station, const Error& error) {
         });
     };
     const auto open = [&station] { station.is_closed = false; };
-    if (site_.has_log() && says("was interrupted: stop all nodes and run anel repair")) {
+    if (cluster_.has_log() && says("was interrupted: stop all nodes and run anel repair")) {
         // A node that takes over the copy of a migration runs a repair, and may be killed in it.
         const auto mend = [this, &station] { run_repair(kernel_, station.data(), RepairMode::rewrite); };
         return soon([=, this, &station] { run_offline("repair", station, mend, open); });

@@ -29,7 +29,7 @@ void draw_link_faults(Plan& plan, Random& random) {
     if (random.chance(0.3)) plan.client_slow = 0.02;
     if (random.chance(0.3)) plan.failover_mean = random.between(50ms, 1000ms);
     if (random.chance(0.2)) plan.rival = true;
-    if (random.chance(0.2)) plan.vandal = true;
+    if (random.chance(0.2)) plan.hostile_client = true;
 }
 
 void draw_node_faults(Plan& plan, Random& random) {
@@ -373,7 +373,7 @@ std::string describe(const Plan& plan) {
     if (plan.settings_differ) text += " settings_differ";
     if (plan.config.rotation.bytes == 1) text += " many_files";
     if (plan.rival) text += " rival";
-    if (plan.vandal) text += " vandal";
+    if (plan.hostile_client) text += " vandal";
     if (plan.config.remote_ledger) text += " remote_ledger";
     if (plan.config.sessions < 100) text += fmt::format(" sessions<={}", plan.config.sessions);
     return text;

@@ -25,8 +25,8 @@ struct Plan {
     std::size_t clients = 3;
     std::size_t text_clients = 1;
     std::size_t readers = 1;
-    bool rival = false;   ///< a second client has the first one's id
-    bool vandal = false;  ///< somebody sends what no client sends
+    bool rival = false;           ///< a second client has the first one's id
+    bool hostile_client = false;  ///< somebody sends what no client sends
     std::uint64_t messages_each = 20;
     std::size_t padding = 0;  ///< bytes that each message is longer
     Duration fault_phase{0};

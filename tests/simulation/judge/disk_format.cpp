@@ -11,7 +11,7 @@ namespace anel::simulation {
 namespace {
 
 /// Computes CRC32C one bit at a time.
-std::uint32_t plain_crc(std::string_view bytes) {
+std::uint32_t bitwise_crc32c(std::string_view bytes) {
     std::uint32_t crc = ~0U;
     for (const char byte : bytes) {
         crc ^= static_cast<unsigned char>(byte);
@@ -52,7 +52,7 @@ std::uint64_t number_at(std::string_view bytes, std::size_t offset, std::size_t 
 
 std::uint64_t xxh3_of(std::string_view bytes) { return XXH3_64bits(bytes.data(), bytes.size()); }
 
-std::string unpacked(std::string_view frames, std::size_t bytes) {
+std::string decompressed(std::string_view frames, std::size_t bytes) {
     std::string text(bytes + 1, '\0');
     const auto size = ZSTD_decompress(text.data(), text.size(), frames.data(), frames.size());
     text.resize(ZSTD_isError(size) != 0 ? 0 : size);
@@ -76,7 +76,7 @@ std::optional<StoredRound> read_stored_round(std::string_view bytes, std::uint64
     const auto tag = life == 0 ? 0 : XXH3_64bits_withSeed(bytes.data(), head_size - 4, life) & UINT32_MAX;
     if (number_at(bytes, head_size - 4, 4) != tag) return std::nullopt;
     const auto head = std::string{bytes.substr(0, head_size - 4)} + std::string(4, '\0');
-    if (number_at(bytes, 4, 4) != plain_crc(head.substr(8))) return std::nullopt;
+    if (number_at(bytes, 4, 4) != bitwise_crc32c(head.substr(8))) return std::nullopt;
     if (bytes.size() < number_at(bytes, 8)) return std::nullopt;
     const auto changes = bytes.substr(head_size, number_at(bytes, 80, 4));
     const auto text = bytes.substr(head_size + changes.size(), number_at(bytes, 56));

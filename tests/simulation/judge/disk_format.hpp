@@ -39,7 +39,7 @@ struct StoredLimits {
 [[nodiscard]] std::uint64_t number_at(std::string_view bytes, std::size_t offset, std::size_t size = 8);
 [[nodiscard]] std::uint64_t xxh3_of(std::string_view bytes);
 /// Decompresses Zstandard frames, or returns an empty string if they are corrupt. @param bytes  the expected size
-[[nodiscard]] std::string unpacked(std::string_view frames, std::size_t bytes);
+[[nodiscard]] std::string decompressed(std::string_view frames, std::size_t bytes);
 /// Returns nullopt if these bytes are not a segment.
 [[nodiscard]] std::optional<SegmentHead> read_segment_head(std::string_view segment);
 /// Parses the record at the start of `bytes`. Returns nullopt if the record is incomplete, or is left over from an

@@ -15,10 +15,10 @@ std::uint64_t number_of_rotated(const std::string& name) {
 
 }  // namespace
 
-FolderWatch::FolderWatch(World& world, Disk& disk, Judge& judge, Machine& machine, bool is_copy)
-    : world_{world}, disk_{disk}, judge_{judge}, machine_{machine}, data_{machine.data()}, is_copy_{is_copy} {
+FolderWatch::FolderWatch(World& world, Disk& disk, Judge& judge, Machine& machine, bool is_replica)
+    : world_{world}, disk_{disk}, judge_{judge}, machine_{machine}, data_{machine.data()}, is_replica_{is_replica} {
     machine.watch = [this](const Program& program, const FileCall& call, const SharedFile& file) {
-        saw(program, call, file);
+        on_file_call(program, call, file);
     };
 }
 
@@ -41,7 +41,7 @@ std::set<std::uint64_t> FolderWatch::rotated_files() const {
     return numbers;
 }
 
-void FolderWatch::saw(const Program& program, const FileCall& call, const SharedFile& file) {
+void FolderWatch::on_file_call(const Program& program, const FileCall& call, const SharedFile& file) {
     if (call.kind == FileCall::exchange) {
         // Sealing a segment sets the counter's highest bit.
         const bool decides =
@@ -51,12 +51,13 @@ void FolderWatch::saw(const Program& program, const FileCall& call, const Shared
         // Some file systems cannot sync or recover a file that has no name.
         if (file->name == SimFile::no_name)
             throw Violation{"S2: " + program.name + " writes a file that never had a name"};
-        if (is_copy_ && file != segment_ && file == newest_segment()) named(program, file);  // an adopted ledger
+        if (is_replica_ && file != segment_ && file == newest_segment())
+            segment_linked(program, file);  // an adopted ledger
         const bool is_open_segment = file == segment_ && number_at(file->bytes, 0) >> 63U == 0;
         if (is_open_segment && file == may_be_written_again_ &&
             std::cmp_equal(call.offset, SegmentHead::first_record)) {
             may_be_written_again_ = nullptr;
-            named(program, file);
+            segment_linked(program, file);
         }
         // A complete record counts even before it is decided. Once the segment is sealed, the grant determines which
         // records count.
@@ -75,9 +76,9 @@ void FolderWatch::saw(const Program& program, const FileCall& call, const Shared
         pruned(number_of_rotated(call.name));
     } else {
         if (call.kind == FileCall::link && file == find(".anel/journal") && file->find(call.name) == newest_segment()) {
-            named(program, newest_segment());
+            segment_linked(program, newest_segment());
         }
-        count_names(call, file);
+        count_events(call, file);
     }
 }
 
@@ -96,7 +97,7 @@ void FolderWatch::pruned(std::uint64_t number) {
 }
 
 /// Counts notable events, to show that the simulation actually exercises them.
-void FolderWatch::count_names(const FileCall& call, const SharedFile& folder) {
+void FolderWatch::count_events(const FileCall& call, const SharedFile& folder) {
     if (call.kind == FileCall::rename && std::string_view{call.name} == "output.txt") {
         world_.strike(Fault::output_goes_on);
     }
@@ -117,7 +118,7 @@ void FolderWatch::decided(const Program& program, const SharedFile& segment, std
             fmt::format("S1: {} decides in segment {}, which is not the newest", program.name, head.number)};
     }
     // When a replica rewrites a record that its disk lost, the next record may have survived, and is then counted too.
-    if (is_copy_ ? slot > slots_ : slot != slots_) {
+    if (is_replica_ ? slot > slots_ : slot != slots_) {
         throw Violation{fmt::format("S1: {} decides slot {} of segment {}, which is not the next one or has no record",
                                     program.name, slot, head.number)};
     }
@@ -146,18 +147,20 @@ bool FolderWatch::take_record(const std::string& process, std::string_view bytes
     round->may_leave_gap = slots_ == 0;
     const auto output = find("output.txt");
     if (bases_.try_emplace(output->identity, head.file_base).first->second != head.file_base) {
-        throw Violation{fmt::format("S5: a round for file {} was decided while output.txt is a different file", head.file)};
+        throw Violation{
+            fmt::format("S5: a round for file {} was decided while output.txt is a different file", head.file)};
     }
     ++slots_;
     records_end_ += round->length;
     tip_hash_ = round->hash;
     last_round_ = round->record.round;
-    if (is_copy_) {
+    if (is_replica_) {
         judge_.copied(process, *round);
         return true;
     }
     if (round->offset < std::exchange(seen_end_, 0)) {
-        throw Violation{fmt::format("S5: round {} overwrites text that a lost round left in the output", last_round_.value)};
+        throw Violation{
+            fmt::format("S5: round {} overwrites text that a lost round left in the output", last_round_.value)};
     }
     unsynced_.push_back({last_round_, segment_, find(".anel/journal"), std::to_string(head.number),
                          records_end_ - round->length, head.life});
@@ -165,11 +168,11 @@ bool FolderWatch::take_record(const std::string& process, std::string_view bytes
     return true;
 }
 
-void FolderWatch::named(const Program& program, const SharedFile& segment) {
+void FolderWatch::segment_linked(const Program& program, const SharedFile& segment) {
     const auto head = *read_segment_head(segment->bytes);
-    if (segment_ && !is_copy_) take_records(program.name, head.previous_slots);
-    if (head.base_hash != tip_hash_ && !is_copy_) {
-        judge_.left_out(head.base_hash);
+    if (segment_ && !is_replica_) take_records(program.name, head.previous_slots);
+    if (head.base_hash != tip_hash_ && !is_replica_) {
+        judge_.rounds_discarded(head.base_hash);
         std::erase_if(unsynced_, [&](const Unsynced& one) { return one.round > judge_.newest(); });
         note_text_end();
     }
@@ -197,7 +200,7 @@ void FolderWatch::find_durable() {
     }
 }
 
-void FolderWatch::read_again(Judge::Cause cause) {
+void FolderWatch::reread(Judge::Cause cause) {
     is_recovered_ = false;
     unsynced_.clear();
     segment_ = newest_segment();
@@ -218,7 +221,7 @@ void FolderWatch::read_again(Judge::Cause cause) {
     if (cause == Judge::Cause::operator_) is_in_use_ = false;
     seen_end_ = 0;
     if (cause == Judge::Cause::power_cut) note_text_end();
-    if (!is_copy_) judge_.found(head->base_hash, std::move(rounds), cause);
+    if (!is_replica_) judge_.recovered(head->base_hash, std::move(rounds), cause);
 }
 
 void FolderWatch::check_end() const {
@@ -236,7 +239,7 @@ void FolderWatch::check_end() const {
         if (!file && !archive && number < newest && judge_.was_removed(number)) continue;
         if (!file && !archive)
             throw Violation{fmt::format("S2: {}/{} is missing, although it was never deleted", data_, name)};
-        const auto text = file ? file->bytes : unpacked(archive->bytes, base_of(number + 1) - base_of(number));
+        const auto text = file ? file->bytes : decompressed(archive->bytes, base_of(number + 1) - base_of(number));
         judge_.check_text(base_of(number), text);
         const auto end = base_of(number) + text.size();
         if (number == newest ? end < judge_.output_bytes() : end != base_of(number + 1)) {

@@ -11,14 +11,14 @@ namespace anel::simulation {
 
 class FolderWatch {
 public:
-    /// @param is_copy  true for a replica, where the replicated log decides rounds and the folder only has to match it
-    FolderWatch(World& world, Disk& disk, Judge& judge, Machine& machine, bool is_copy);
+    /// @param is_replica  true if a replicated log decides the rounds, and this folder only has to match it
+    FolderWatch(World& world, Disk& disk, Judge& judge, Machine& machine, bool is_replica);
 
     /// Rereads the folder after its files have changed while no process was running.
-    void read_again(Judge::Cause cause);
+    void reread(Judge::Cause cause);
     /// Notes that the page cache has dropped unwritten pages. If a replica then finds its newest segment empty, it
     /// rewrites those rounds from the replicated log.
-    void lost_pages() { may_be_written_again_ = is_copy_ ? segment_ : nullptr; }
+    void lost_pages() { may_be_written_again_ = is_replica_ ? segment_ : nullptr; }
     /// Checks at the end of a run that the output contains the text of every round, except in files that were deleted.
     void check_end() const;
 
@@ -40,7 +40,7 @@ private:
         std::size_t begin = 0;
         std::uint64_t life = 0;
     };
-    void saw(const Program& program, const FileCall& call, const SharedFile& file);
+    void on_file_call(const Program& program, const FileCall& call, const SharedFile& file);
     void decided(const Program& program, const SharedFile& segment, std::uint64_t slot);
     /// Passes any new complete records in `segment_` to the judge, up to slot `last`.
     void take_records(const std::string& process, std::uint64_t last);
@@ -50,11 +50,11 @@ private:
     /// If `bytes` start with a complete record, takes it as the next record of `segment_` and returns true.
     bool take_record(const std::string& process, std::string_view bytes);
     /// Called when a new segment is linked into the journal, which fixes the number of rounds in the previous one.
-    void named(const Program& program, const SharedFile& segment);
+    void segment_linked(const Program& program, const SharedFile& segment);
     void pruned(std::uint64_t number);
     void find_durable();
     void note_text_end();
-    void count_names(const FileCall& call, const SharedFile& folder);
+    void count_events(const FileCall& call, const SharedFile& folder);
     [[nodiscard]] SharedFile find(const std::string& path) const { return disk_.find(data_ + "/" + path); }
     [[nodiscard]] SharedFile newest_segment() const;
 
@@ -63,7 +63,7 @@ private:
     Judge& judge_;
     Machine& machine_;
     std::string data_;
-    bool is_copy_;
+    bool is_replica_;
     bool is_in_use_ = false;
     bool is_recovered_ = false;
     std::uint64_t tip_hash_ = 0;

@@ -18,7 +18,8 @@ void Judge::pushed(const std::string& payload, const PushedMessage& message, Nod
 
 const PushedMessage& Judge::known(const std::string& payload) const {
     const auto at = pushed_.find(payload);
-    if (at == pushed_.end()) throw Violation{fmt::format("S5: '{}' is in the ledger, but no client pushed it", payload)};
+    if (at == pushed_.end())
+        throw Violation{fmt::format("S5: '{}' is in the ledger, but no client pushed it", payload)};
     // A restore may return the session to an earlier instance, whose pushes are still queued at a node.
     const auto session = sessions_.find(at->second.client_id);
     if (!was_restored() || session == sessions_.end() || session->second.instance == at->second.instance) {
@@ -32,7 +33,8 @@ void Judge::acked(const std::string& payload) {
     const auto at = written_.find(payload);
     if (at == written_.end()) throw Violation{fmt::format("S2: '{}' was acked, but is not in the ledger", payload)};
     if (at->second.round > durable_) {
-        throw Violation{fmt::format("S6: '{}' was acked, but its round {} is not durable", payload, at->second.round.value)};
+        throw Violation{
+            fmt::format("S6: '{}' was acked, but its round {} is not durable", payload, at->second.round.value)};
     }
     world_.count("acked messages");
     acked_.insert(payload);
@@ -42,9 +44,9 @@ void Judge::acked_as(const std::string& payload, const Ack& ack) const {
     const auto at = written_.find(payload);
     if (at == written_.end()) throw Violation{fmt::format("S2: '{}' was acked, but is not in the ledger", payload)};
     if (at->second.sequence == ack.sequence && at->second.round == ack.round) return;
-    throw Violation{fmt::format("the ack for '{}' reports sequence {} in round {}, but the ledger has sequence {} in round {}", payload,
-                                ack.sequence.value, ack.round.value, at->second.sequence.value,
-                                at->second.round.value)};
+    throw Violation{
+        fmt::format("the ack for '{}' reports sequence {} in round {}, but the ledger has sequence {} in round {}",
+                    payload, ack.sequence.value, ack.round.value, at->second.sequence.value, at->second.round.value)};
 }
 
 void Judge::text_acked(const std::string& payload, Sequence sequence) {
@@ -66,7 +68,7 @@ void Judge::check_refusal(const std::string& payload) const {
         fmt::format("S6: '{}' was rejected with {}, but is in the ledger", payload, name_of(refusal->second))};
 }
 
-void Judge::byed(const std::string& client_id, Instance instance) const {
+void Judge::bye_confirmed(const std::string& client_id, Instance instance) const {
     // Check that the session was ended, rather than that none exists: a delayed hello from the same instance may have
     // recreated it since.
     const auto at = retired_.find({client_id, instance});
@@ -109,31 +111,31 @@ void Judge::check_runs(NodeId node, const Ack& ack) const {
 }
 
 void Judge::replied(NodeId node, const ClientReply& reply) const {
-    const auto check = [&](std::string_view client, Sequence sequence, const Round* said) {
+    const auto check = [&](std::string_view client, Sequence sequence, const Round* claimed_round) {
         Round round;
         const auto* message = at(sequence, round);
         if (!message) {
-            throw Violation{fmt::format("S2: node {} acked sequence {} to '{}', but it is not in the ledger", node.value,
-                                        sequence.value, client)};
+            throw Violation{fmt::format("S2: node {} acked sequence {} to '{}', but it is not in the ledger",
+                                        node.value, sequence.value, client)};
         }
-        if (said && *said != round) {
+        if (claimed_round && *claimed_round != round) {
             throw Violation{fmt::format("node {} acked sequence {} in round {}, but it is in round {}", node.value,
-                                        sequence.value, said->value, round.value)};
+                                        sequence.value, claimed_round->value, round.value)};
         }
         if (round > durable_) {
-            throw Violation{
-                fmt::format("S6: node {} acked round {}, but the last durable round is {}", node.value, round.value, durable_.value)};
+            throw Violation{fmt::format("S6: node {} acked round {}, but the last durable round is {}", node.value,
+                                        round.value, durable_.value)};
         }
-        vouched_ = std::max(vouched_, round);
+        reported_durable_ = std::max(reported_durable_, round);
         return message;
     };
     if (const auto* ack = std::get_if<Ack>(&reply)) {
         const auto* message = check(ack->client_id, ack->sequence, &ack->round);
         const auto& pushed = known(message->payload);
         if (pushed.client_id != ack->client_id || pushed.sequence != ack->last) {
-            throw Violation{fmt::format("node {} acked message {} of {} as sequence {}, which is message {} of {}", node.value,
-                                        ack->last.value, ack->client_id, ack->sequence.value, pushed.sequence.value,
-                                        pushed.client_id)};
+            throw Violation{fmt::format("node {} acked message {} of {} as sequence {}, which is message {} of {}",
+                                        node.value, ack->last.value, ack->client_id, ack->sequence.value,
+                                        pushed.sequence.value, pushed.client_id)};
         }
         check_runs(node, *ack);
         world_.count("acks");
@@ -155,19 +157,19 @@ void Judge::token_sent(Process process, const Token& token) {
     }
 }
 
-void Judge::vouched(NodeId node, Round round) const {
+void Judge::reported_durable(NodeId node, Round round) const {
     if (round > durable_) {
-        throw Violation{fmt::format("S6: node {} reported round {} as durable, but the last durable round is {}", node.value, round.value,
-                                    durable_.value)};
+        throw Violation{fmt::format("S6: node {} reported round {} as durable, but the last durable round is {}",
+                                    node.value, round.value, durable_.value)};
     }
-    vouched_ = std::max(vouched_, round);
+    reported_durable_ = std::max(reported_durable_, round);
 }
 
 void Judge::granted(NodeId node, const Grant& grant) {
     // A frozen candidate may learn of its grant after newer ones, so only check that each epoch is granted once.
     if (!granted_.insert(grant.epoch).second) {
-        throw Violation{
-            fmt::format("S1: node {} was granted epoch {}, which had already been granted", node.value, grant.epoch.value)};
+        throw Violation{fmt::format("S1: node {} was granted epoch {}, which had already been granted", node.value,
+                                    grant.epoch.value)};
     }
 }
 
@@ -182,8 +184,9 @@ void Judge::snapshot_taken(NodeId node, const Snapshot& snapshot) const {
     }
     const Sessions taken{snapshot.sessions.begin(), snapshot.sessions.end()};
     if (snapshot.round.value > newest_round() || taken != sessions || sequence != snapshot.sequence) {
-        throw Violation{fmt::format("node {}'s snapshot of round {} does not match the ledger ({} sessions, expected {})",
-                                    node.value, snapshot.round.value, taken.size(), sessions.size())};
+        throw Violation{
+            fmt::format("node {}'s snapshot of round {} does not match the ledger ({} sessions, expected {})",
+                        node.value, snapshot.round.value, taken.size(), sessions.size())};
     }
 }
 

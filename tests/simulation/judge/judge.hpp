@@ -42,7 +42,7 @@ public:
     [[nodiscard]] static bool is_ephemeral(Instance instance) { return instance.value % 2 == 0; }
     /// A client has sent `bye`, so its session may end.
     void said_bye(const std::string& client_id, Instance instance) { leaving_.insert({client_id, instance}); }
-    void byed(const std::string& client_id, Instance instance) const;
+    void bye_confirmed(const std::string& client_id, Instance instance) const;
     /// Returns whether the session with epoch `later` directly replaced the session with epoch `earlier`.
     [[nodiscard]] bool took_over(const std::string& client_id, Round later, Round earlier) const {
         const auto found = predecessors_.find({client_id, later});
@@ -52,11 +52,11 @@ public:
     // --- what nodes do ---------------------------------------------------------------------------
     void replied(NodeId node, const ClientReply& reply) const;
     void token_sent(Process process, const Token& token);
-    void vouched(NodeId node, Round round) const;
+    void reported_durable(NodeId node, Round round) const;
     void granted(NodeId node, const Grant& grant);
     void snapshot_taken(NodeId node, const Snapshot& snapshot) const;
     /// The ledger has requested a checkpoint, which may require an empty round.
-    void segments_pile_up() { may_be_empty_ = true; }
+    void checkpoint_requested() { may_be_empty_ = true; }
 
     // --- what happens in the ledger (judge_history.cpp) ------------------------------------------
     void decided(StoredRound stored);
@@ -65,9 +65,9 @@ public:
     enum class Cause { power_cut, operator_ };
     /// After a power cut or a restore, the ledger consists of the round with `base_hash`, its predecessors, and
     /// `rounds`. Only the operator may roll back acked messages.
-    void found(std::uint64_t base_hash, std::vector<StoredRound> rounds, Cause cause);
+    void recovered(std::uint64_t base_hash, std::vector<StoredRound> rounds, Cause cause);
     /// A grant has discarded the rounds after the one with this hash. None of them may have been durable.
-    void left_out(std::uint64_t last_hash);
+    void rounds_discarded(std::uint64_t last_hash);
     /// The ledger has been migrated to a replicated log, where epochs restart at 1.
     void migrated();
     /// A machine has copied a round from the replicated log to its data folder.
@@ -83,7 +83,8 @@ public:
     /// Checks that retention was allowed to delete this file. @param sizes  the folder's current files, by number
     void check_pruned(std::uint64_t file, StoredLimits limits, const std::map<std::uint64_t, FileSizes>& sizes);
     /// Checks a round that a reader received at the cursor `before`.
-    void given(const std::string& reader, const Cursor& before, const RoundText& given, bool must_be_durable) const;
+    void check_read_round(const std::string& reader, const Cursor& before, const RoundText& given,
+                          bool must_be_durable) const;
 
     [[nodiscard]] Round newest() const { return {newest_round()}; }
     [[nodiscard]] std::uint64_t newest_hash() const { return rounds_.empty() ? 0 : rounds_.back().hash; }
@@ -118,7 +119,7 @@ private:
 
     void add(const DecidedRound& round);
     /// Rebuilds the judge's state so that the ledger ends with the round that has this hash.
-    void go_to(std::uint64_t hash);
+    void rebuild_up_to(std::uint64_t hash);
     void check_round(const DecidedRound& round) const;
     void check_numbers(const DecidedRound& round) const;
     void check_messages(const DecidedRound& round) const;
@@ -146,9 +147,9 @@ private:
     std::unordered_map<std::string, WrittenMessage> written_;
     std::set<std::string> acked_;
     std::unordered_map<std::string, RejectCode> refused_;
-    std::vector<DecidedRound> rounds_;                      ///< the rounds after the first `forgotten_`
-    std::unordered_map<std::uint64_t, DecidedRound> ever_;  ///< by hash, including rounds that were rolled back
-    std::string text_;                                      ///< the whole output, with zeros in the gaps between rounds
+    std::vector<DecidedRound> rounds_;                            ///< the rounds after the first `forgotten_`
+    std::unordered_map<std::uint64_t, DecidedRound> all_rounds_;  ///< by hash, including rounds that were rolled back
+    std::string text_;  ///< the whole output, with zeros in the gaps between rounds
     Round durable_;
     std::set<std::uint64_t> removed_;   ///< the output files that were deliberately deleted
     std::optional<Round> restored_to_;  ///< the last round that survived the latest restore
@@ -160,7 +161,7 @@ private:
     Sessions sessions_;
     std::map<std::pair<std::string, Instance>, Round> retired_;
     std::map<std::pair<std::string, Round>, Round> predecessors_;  ///< each session's previous epoch, or 0
-    mutable Round vouched_;
+    mutable Round reported_durable_;
     std::set<Epoch> granted_;
     std::map<std::pair<Epoch, Hop>, Process> hops_;
     std::set<std::pair<std::string, Instance>> leaving_;

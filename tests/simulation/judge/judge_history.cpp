@@ -36,27 +36,28 @@ void Judge::add(const DecidedRound& round) {
     text_.resize(round.offset);
     text_ += record.text;
     rounds_.push_back(round);
-    ever_.try_emplace(round.hash, round);
+    all_rounds_.try_emplace(round.hash, round);
 }
 
 void Judge::became_durable(Round round) {
     for (; durable_ < round; durable_ = durable_.next()) {
-        ever_.at(rounds_.at(durable_.value - forgotten_).hash).was_durable = true;
+        all_rounds_.at(rounds_.at(durable_.value - forgotten_).hash).was_durable = true;
     }
 }
 
 bool Judge::has(std::uint64_t hash) const {
-    const auto found = ever_.find(hash);
-    if (found == ever_.end()) return hash == 0;
+    const auto found = all_rounds_.find(hash);
+    if (found == all_rounds_.end()) return hash == 0;
     const auto number = found->second.record.round.value;
     return number <= newest_round() && rounds_.at(number - forgotten_ - 1).hash == hash;
 }
 
-void Judge::go_to(std::uint64_t hash) {
+void Judge::rebuild_up_to(std::uint64_t hash) {
     std::vector<const DecidedRound*> chain;
     for (; hash != 0; hash = chain.back()->previous_hash) {
-        const auto round = ever_.find(hash);
-        if (round == ever_.end()) throw Violation{"S4: the journal continues from a round that was never decided"};
+        const auto round = all_rounds_.find(hash);
+        if (round == all_rounds_.end())
+            throw Violation{"S4: the journal continues from a round that was never decided"};
         chain.push_back(&round->second);
     }
     rounds_.clear();
@@ -67,24 +68,24 @@ void Judge::go_to(std::uint64_t hash) {
     for (auto round = chain.rbegin(); round != chain.rend(); ++round) add(**round);
 }
 
-void Judge::found(std::uint64_t base_hash, std::vector<StoredRound> rounds, Cause cause) {
-    const auto vouched_hash = vouched_.value == 0 ? 0 : rounds_.at(vouched_.value - 1).hash;
-    go_to(base_hash);
+void Judge::recovered(std::uint64_t base_hash, std::vector<StoredRound> rounds, Cause cause) {
+    const auto durable_hash = reported_durable_.value == 0 ? 0 : rounds_.at(reported_durable_.value - 1).hash;
+    rebuild_up_to(base_hash);
     for (auto& stored : rounds) {
         // A record that was written but never decided counts if it survived, because no other round took its slot.
         const DecidedRound round{std::move(stored)};
-        if (cause == Cause::power_cut && !ever_.contains(round.hash)) check_round(round);
+        if (cause == Cause::power_cut && !all_rounds_.contains(round.hash)) check_round(round);
         add(round);
     }
     if (cause == Cause::power_cut) {
-        if (!has(vouched_hash)) {
-            throw Violation{
-                fmt::format("S2: only {} rounds survived a power cut, but {} were durable", rounds_.size(), vouched_.value)};
+        if (!has(durable_hash)) {
+            throw Violation{fmt::format("S2: only {} rounds survived a power cut, but {} were durable", rounds_.size(),
+                                        reported_durable_.value)};
         }
         check_acked_written();
     } else {
         restored_to_ = newest();
-        vouched_ = {};
+        reported_durable_ = {};
         std::erase_if(acked_, [&](const std::string& payload) { return !written_.contains(payload); });
     }
     durable_ = {};
@@ -93,11 +94,12 @@ void Judge::found(std::uint64_t base_hash, std::vector<StoredRound> rounds, Caus
     granted_.clear();
 }
 
-void Judge::left_out(std::uint64_t last_hash) {
+void Judge::rounds_discarded(std::uint64_t last_hash) {
     world_.strike(Fault::round_lost);
-    go_to(last_hash);
+    rebuild_up_to(last_hash);
     if (newest() < durable_) {
-        throw Violation{fmt::format("S2: a grant kept only {} rounds, but {} were durable", newest().value, durable_.value)};
+        throw Violation{
+            fmt::format("S2: a grant kept only {} rounds, but {} were durable", newest().value, durable_.value)};
     }
     check_acked_written();
 }
@@ -109,7 +111,7 @@ void Judge::migrated() {
 }
 
 void Judge::copied(const std::string& process, const StoredRound& round) const {
-    if (ever_.contains(round.hash)) return;
+    if (all_rounds_.contains(round.hash)) return;
     throw Violation{fmt::format("S7: {} copied round {} to its folder, but the log never contained it", process,
                                 round.record.round.value)};
 }
@@ -120,8 +122,9 @@ void Judge::check_text(std::uint64_t offset, std::string_view text) const {
     for (std::size_t at = 0; at < text.size(); ++at) {
         const bool is_of_round = at < wanted.size() && wanted[at] != '\0';
         if (is_of_round ? text[at] == wanted[at] : text[at] == ' ' || text[at] == '\n') continue;
-        throw Violation{fmt::format("S5: byte {} of the output is {}", offset + at,
-                                    is_of_round ? "different from its round's text" : "outside any round, but not blank")};
+        throw Violation{
+            fmt::format("S5: byte {} of the output is {}", offset + at,
+                        is_of_round ? "different from its round's text" : "outside any round, but not blank")};
     }
 }
 
@@ -140,7 +143,7 @@ void Judge::forget_below(Round round) {
             pushed_.erase(message.payload);
             acked_.erase(message.payload);
         }
-        ever_.erase(last->hash);
+        all_rounds_.erase(last->hash);
         ++forgotten_;
         forgotten_sequence_ = {last->record.first.value + last->record.count - 1};
     }
@@ -152,30 +155,32 @@ void Judge::forget_below(Round round) {
 
 // --- readers -------------------------------------------------------------------------------------
 
-void Judge::given(const std::string& reader, const Cursor& before, const RoundText& given, bool must_be_durable) const {
-    const auto broken = [&](std::string_view promise, std::string_view what) {
-        throw Violation{fmt::format("{}: {} had read up to sequence {}, and received round {} starting at {}: {}", promise, reader,
-                                    before.sequence.value, given.round.value, given.first.value, what)};
+void Judge::check_read_round(const std::string& reader, const Cursor& before, const RoundText& given,
+                             bool must_be_durable) const {
+    const auto fail = [&](std::string_view promise, std::string_view what) {
+        throw Violation{fmt::format("{}: {} had read up to sequence {}, and received round {} starting at {}: {}",
+                                    promise, reader, before.sequence.value, given.round.value, given.first.value,
+                                    what)};
     };
-    const auto found = ever_.find(given.hash);
-    if (found == ever_.end()) broken("S5", "the round was never decided");
+    const auto found = all_rounds_.find(given.hash);
+    if (found == all_rounds_.end()) fail("S5", "the round was never decided");
     const auto& round = found->second;
-    if (must_be_durable && !round.was_durable) broken("S5", "the round is not durable");
-    if (given.first != before.sequence.next()) broken("S4", "that is not the next message");
+    if (must_be_durable && !round.was_durable) fail("S5", "the round is not durable");
+    if (given.first != before.sequence.next()) fail("S4", "that is not the next message");
     const auto& record = round.record;
     // After a restore, a cursor without a hash may point into the middle of a round.
     const bool is_rest = was_restored() && before.hash == 0 && given.first > record.first;
     if (given.round != record.round || given.wall_us != record.wall_us ||
         given.first.value + given.count != record.first.value + record.count ||
         !(is_rest ? record.text.ends_with(given.text) : given.first == record.first && given.text == record.text)) {
-        broken("S5", "it differs from the decided round");
+        fail("S5", "it differs from the decided round");
     }
-    auto previous = ever_.find(round.previous_hash);
-    while (previous != ever_.end() && previous->second.record.count == 0) {
-        previous = ever_.find(previous->second.previous_hash);
+    auto previous = all_rounds_.find(round.previous_hash);
+    while (previous != all_rounds_.end() && previous->second.record.count == 0) {
+        previous = all_rounds_.find(previous->second.previous_hash);
     }
-    if (before.hash != 0 && (previous == ever_.end() || previous->first != before.hash)) {
-        broken("S7", "it belongs to a different history, and the reader got no error");
+    if (before.hash != 0 && (previous == all_rounds_.end() || previous->first != before.hash)) {
+        fail("S7", "it belongs to a different history, and the reader got no error");
     }
     world_.count("messages read", given.count);
 }

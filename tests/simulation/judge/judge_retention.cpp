@@ -9,10 +9,10 @@ namespace anel::simulation {
 
 std::map<std::uint64_t, Judge::FileSizes> Judge::sizes_up_to(std::uint64_t hash) const {
     std::map<std::uint64_t, FileSizes> sizes;
-    for (auto at = ever_.find(hash); at != ever_.end();) {
+    for (auto at = all_rounds_.find(hash); at != all_rounds_.end();) {
         const auto& round = at->second;
-        at = ever_.find(round.previous_hash);
-        const auto end_before = at == ever_.end() ? 0 : at->second.offset + at->second.record.text.size();
+        at = all_rounds_.find(round.previous_hash);
+        const auto end_before = at == all_rounds_.end() ? 0 : at->second.offset + at->second.record.text.size();
         const auto blanks = round.offset - end_before;  // the spaces may be in either file
         sizes[round.file - 1].text += blanks;
         sizes[round.file].text += blanks + round.record.text.size();
@@ -26,8 +26,8 @@ void Judge::check_pruned(std::uint64_t file, StoredLimits limits, const std::map
     // the log has lost. Each file is therefore counted at the largest size that it had in any history.
     auto largest = sizes;
     std::set<std::uint64_t> continued;
-    for (const auto& [hash, round] : ever_) continued.insert(round.previous_hash);
-    for (const auto& [hash, round] : ever_) {
+    for (const auto& [hash, round] : all_rounds_) continued.insert(round.previous_hash);
+    for (const auto& [hash, round] : all_rounds_) {
         if (continued.contains(hash)) continue;
         for (const auto& [number, size] : sizes_up_to(hash)) {
             largest[number] = {std::max(largest[number].text, size.text), std::max(largest[number].index, size.index)};

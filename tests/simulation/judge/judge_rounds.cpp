@@ -24,11 +24,11 @@ void Judge::check_round(const DecidedRound& round) const {
 
 void Judge::check_numbers(const DecidedRound& round) const {
     const auto& made = round.record;
-    const auto broken = [&](std::string_view what) {
+    const auto fail = [&](std::string_view what) {
         throw Violation{fmt::format("S4: round {}: {}", made.round.value, what)};
     };
-    if (made.round.value != newest_round() + 1) broken("its number is out of sequence");
-    if (round.previous_hash != newest_hash()) broken("it is not chained to the previous round");
+    if (made.round.value != newest_round() + 1) fail("its number is out of sequence");
+    if (round.previous_hash != newest_hash()) fail("it is not chained to the previous round");
     std::uint64_t first = 1;
     std::uint64_t end = 0;
     WallTime wall_us = 0;
@@ -38,14 +38,15 @@ void Judge::check_numbers(const DecidedRound& round) const {
         end = last.offset + last.record.text.size();
         wall_us = last.record.wall_us;
     }
-    if (made.first.value != first) broken(fmt::format("its first sequence is {}, not {}", made.first.value, first));
-    if (made.wall_us < wall_us && wall_us - made.wall_us <= clock_wrong_from_us) broken("its timestamp is earlier than the previous round's");
-    if (round.offset < end) broken("its text overlaps the previous round");
-    if (round.offset > end && !round.may_leave_gap) broken("there is a gap before its text");
+    if (made.first.value != first) fail(fmt::format("its first sequence is {}, not {}", made.first.value, first));
+    if (made.wall_us < wall_us && wall_us - made.wall_us <= clock_wrong_from_us)
+        fail("its timestamp is earlier than the previous round's");
+    if (round.offset < end) fail("its text overlaps the previous round");
+    if (round.offset > end && !round.may_leave_gap) fail("there is a gap before its text");
     const bool ends_period = period_of(made.wall_us) != period_of(wall_us);
     const bool may_serve_a_hello = world_.plan.config.remote_ledger;
     if (made.count == 0 && made.changes.empty() && !ends_period && !may_serve_a_hello && !may_be_empty_)
-        broken("it is empty, and there was no reason to record it");
+        fail("it is empty, and there was no reason to record it");
 }
 
 std::int64_t Judge::period_of(WallTime time) const {
@@ -97,8 +98,8 @@ void Judge::check_messages(const DecidedRound& round) const {
     for (const auto& message : round.messages) {
         const auto& pushed = known(message.payload);
         if (!here.insert(message.payload).second || written_.contains(message.payload)) {
-            throw Violation{
-                fmt::format("S3: '{}' was written a second time in round {}", message.payload, round.record.round.value)};
+            throw Violation{fmt::format("S3: '{}' was written a second time in round {}", message.payload,
+                                        round.record.round.value)};
         }
         if (!pushed.nodes.contains(message.node)) {
             throw Violation{fmt::format("S5: '{}' was never sent to node {}", message.payload, message.node.value)};
@@ -119,9 +120,9 @@ void Judge::check_messages(const DecidedRound& round) const {
 /// Checks the order of messages. The sort key starts with (timestamp, node), which is raised if necessary so that it
 /// never decreases within one client's messages.
 void Judge::check_order(const DecidedRound& round) const {
-    using Place = std::tuple<Timestamp, std::uint64_t, std::string, std::uint64_t>;
+    using SortKey = std::tuple<Timestamp, std::uint64_t, std::string, std::uint64_t>;
     std::map<std::string, std::pair<Timestamp, std::uint64_t>> raised;
-    std::vector<Place> places;
+    std::vector<SortKey> keys;
     for (const auto& message : round.messages) {
         const auto& pushed = known(message.payload);
         // The node assigns the timestamps of plain text messages, so the judge cannot check their order.
@@ -129,9 +130,9 @@ void Judge::check_order(const DecidedRound& round) const {
         const std::pair own{pushed.timestamp, message.node.value};
         auto& highest = raised.try_emplace(pushed.client_id, own).first->second;
         highest = std::max(highest, own);
-        places.emplace_back(highest.first, highest.second, pushed.client_id, pushed.sequence.value);
+        keys.emplace_back(highest.first, highest.second, pushed.client_id, pushed.sequence.value);
     }
-    if (!std::is_sorted(places.begin(), places.end())) {
+    if (!std::is_sorted(keys.begin(), keys.end())) {
         throw Violation{fmt::format("S4: the messages in round {} are not sorted correctly", round.record.round.value)};
     }
 }
@@ -154,7 +155,7 @@ void Judge::check_end_of_session(const DecidedRound& round, const std::string& c
 /// Checks that each message belongs to exactly one run, and that the run belongs to the client that pushed it.
 void Judge::check_runs(const DecidedRound& round) const {
     const auto& record = round.record;
-    std::set<std::uint64_t> told;
+    std::set<std::uint64_t> covered;
     for (const auto& change : record.changes) {
         // The judge does not know which node's built-in client pushed a plain text message.
         const auto client_id = change.client_id.starts_with(anonymous_prefix) ? "" : change.client_id;
@@ -162,16 +163,17 @@ void Judge::check_runs(const DecidedRound& round) const {
             for (auto sequence = run.first.value; sequence < run.first.value + run.count; ++sequence) {
                 const auto index = sequence - record.first.value;
                 if (index < record.count && known(round.messages[index].payload).client_id == client_id &&
-                    told.insert(sequence).second) {
+                    covered.insert(sequence).second) {
                     continue;
                 }
-                throw Violation{fmt::format("round {}: the runs of client {} are wrong", record.round.value, change.client_id)};
+                throw Violation{
+                    fmt::format("round {}: the runs of client {} are wrong", record.round.value, change.client_id)};
             }
         }
     }
-    if (told.size() != record.count) {
-        throw Violation{
-            fmt::format("round {} has {} messages, but its runs cover {}", record.round.value, record.count, told.size())};
+    if (covered.size() != record.count) {
+        throw Violation{fmt::format("round {} has {} messages, but its runs cover {}", record.round.value, record.count,
+                                    covered.size())};
     }
 }
 
@@ -184,7 +186,7 @@ void Judge::apply(const RoundRecord& record, Sessions& sessions) {
 
 void Judge::check_changes(const DecidedRound& round) const {
     const auto& record = round.record;
-    const auto broken = [&](const std::string& id, std::string_view what) {
+    const auto fail = [&](const std::string& id, std::string_view what) {
         throw Violation{fmt::format("round {}: session of {}: {}", record.round.value, id, what)};
     };
     std::map<std::string, std::pair<ClientSequence, Sequence>> last;
@@ -195,36 +197,40 @@ void Judge::check_changes(const DecidedRound& round) const {
     std::set<std::string> changed;
     for (const auto& change : record.changes) {
         const auto& id = change.client_id;
-        if (!changed.insert(id).second && change.session) broken(id, "it was changed twice");  // except to end it
+        if (!changed.insert(id).second && change.session) fail(id, "it was changed twice");  // except to end it
         const auto before = sessions_.find(id);
-        const bool was = before != sessions_.end();
+        const bool existed = before != sessions_.end();
         if (!change.session) continue;
         const auto& now = *change.session;
-        if (now.round != record.round) broken(id, "it refers to a different round");
-        if (now.instance.value == 0 && !id.starts_with(anonymous_prefix)) broken(id, "it has no instance");
-        const bool reborn = !was || before->second.instance != now.instance;
-        if (reborn && now.session_epoch != record.round) broken(id, "it is new, but its session epoch is not this round");
-        if (was && !reborn && now.session_epoch != before->second.session_epoch && now.session_epoch != record.round)
-            broken(id, "its session epoch changed to a different round");
-        if (now.inherited > now.last) broken(id, "its inherited client sequence exceeds its last one");
-        if (!reborn && now.session_epoch == before->second.session_epoch && now.inherited != before->second.inherited) {
-            broken(id, "its inherited client sequence changed");
+        if (now.round != record.round) fail(id, "it refers to a different round");
+        if (now.instance.value == 0 && !id.starts_with(anonymous_prefix)) fail(id, "it has no instance");
+        const bool is_new_instance = !existed || before->second.instance != now.instance;
+        if (is_new_instance && now.session_epoch != record.round)
+            fail(id, "it is new, but its session epoch is not this round");
+        if (existed && !is_new_instance && now.session_epoch != before->second.session_epoch &&
+            now.session_epoch != record.round)
+            fail(id, "its session epoch changed to a different round");
+        if (now.inherited > now.last) fail(id, "its inherited client sequence exceeds its last one");
+        if (!is_new_instance && now.session_epoch == before->second.session_epoch &&
+            now.inherited != before->second.inherited) {
+            fail(id, "its inherited client sequence changed");
         }
         if (id.starts_with(anonymous_prefix)) continue;
         const auto wrote = last.find(id);
         if (wrote != last.end()) {
             if (now.last != wrote->second.first || now.sequence != wrote->second.second) {
-                broken(id, fmt::format("it records message {} at sequence {}, but message {} was written at {}", now.last.value, now.sequence.value,
-                                       wrote->second.first.value, wrote->second.second.value));
+                fail(id, fmt::format("it records message {} at sequence {}, but message {} was written at {}",
+                                     now.last.value, now.sequence.value, wrote->second.first.value,
+                                     wrote->second.second.value));
             }
-        } else if (was && now.last != before->second.last && !(reborn && now.last.value == 0)) {
-            broken(id, "its last client sequence changed without a message");
-        } else if (!was && now.last.value != 0) {
-            broken(id, "it is new, but its last client sequence is not 0");
+        } else if (existed && now.last != before->second.last && !(is_new_instance && now.last.value == 0)) {
+            fail(id, "its last client sequence changed without a message");
+        } else if (!existed && now.last.value != 0) {
+            fail(id, "it is new, but its last client sequence is not 0");
         }
     }
     for (const auto& [id, wrote] : last) {
-        if (!changed.contains(id)) broken(id, "it has messages in the round, but was not updated");
+        if (!changed.contains(id)) fail(id, "it has messages in the round, but was not updated");
     }
 }
 

@@ -20,7 +20,7 @@ std::optional<StoredRound> LogWatch::take_next() {
     const auto part = number_at(entry, 59, 4);
     if (part == 0) at_.pieces.clear();
     const auto piece = entry.substr(fields_size);
-    at_.pieces += (flags & is_compressed) != 0 ? unpacked(piece, piece_size_max) : std::string{piece};
+    at_.pieces += (flags & is_compressed) != 0 ? decompressed(piece, piece_size_max) : std::string{piece};
     if (part + 1 < number_at(entry, 63, 4)) return std::nullopt;
     auto round = read_stored_round(at_.pieces, 0);
     if (!round) throw Violation{"S4: the parts of a round in the log do not form a valid record"};
@@ -31,7 +31,7 @@ std::optional<StoredRound> LogWatch::take_next() {
     return round;
 }
 
-void LogWatch::read_on() {
+void LogWatch::read_new_entries() {
     while (at_.entries < entries_.size()) {
         auto round = take_next();
         if (!round) continue;
@@ -41,9 +41,9 @@ void LogWatch::read_on() {
     }
 }
 
-void LogWatch::read_again() {
+void LogWatch::reread() {
     for (at_ = first_; at_.entries < entries_.size();) static_cast<void>(take_next());
-    judge_.found(at_.hash, {}, Judge::Cause::operator_);
+    judge_.recovered(at_.hash, {}, Judge::Cause::operator_);
 }
 
 }  // namespace anel::simulation

@@ -13,13 +13,13 @@ public:
     /// Declares that the log continues an existing ledger, whose last round has this hash and is in this output file.
     void begins_after(std::uint64_t hash, std::uint64_t file);
     /// Processes the entries that have been appended since the last call.
-    void read_on();
+    void read_new_entries();
     /// Rereads the log after it has been rolled back.
-    void read_again();
+    void reread();
 
 private:
     /// The parser's position in the log.
-    struct Place {
+    struct Position {
         std::size_t entries = 0;
         std::pair<std::uint64_t, std::uint64_t> link{};  ///< the position and hash of the last valid entry
         std::string pieces{};
@@ -32,8 +32,8 @@ private:
 
     Judge& judge_;
     const std::vector<Blob>& entries_;
-    Place first_;
-    Place at_;
+    Position first_;
+    Position at_;
 };
 
 }  // namespace anel::simulation

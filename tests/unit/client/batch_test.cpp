@@ -25,7 +25,7 @@ std::vector<Message> messages_of(const Blob& frame, ClientSequence first) {
 
 }  // namespace
 
-BOOST_AUTO_TEST_CASE(the_codec_reads_what_a_batch_writes) {
+BOOST_AUTO_TEST_CASE(the_codec_can_decode_a_batch) {
     Batch batch{"id"};
     const std::string middle(300, 'm');
     const std::string large(70'000, 'l');
@@ -40,7 +40,7 @@ BOOST_AUTO_TEST_CASE(the_codec_reads_what_a_batch_writes) {
     BOOST_TEST((messages[2] == Message{INT64_MIN, large}));
 }
 
-BOOST_AUTO_TEST_CASE(a_frame_given_out_keeps_its_bytes_when_the_batch_is_renumbered) {
+BOOST_AUTO_TEST_CASE(a_returned_frame_is_unchanged_when_the_batch_is_renumbered) {
     Batch batch{"id"};
     batch.append(1, "a");
     const auto before = batch.frame({UINT64_MAX}, {5});

@@ -5,17 +5,17 @@
 
 #include "common/try.hpp"
 #include "ring/tools/export/export_folder.hpp"
-#include "tests/unit/client/disk.hpp"
+#include "tests/unit/client/sync_hooks.hpp"
 #include "tests/unit/temporary_folder.hpp"
 
 using namespace anel;
 using namespace anel::command;
 
-BOOST_AUTO_TEST_SUITE(an_export)
+BOOST_AUTO_TEST_SUITE(export_folder)
 
 namespace {
 
-struct Places {
+struct ExportFixture {
     [[nodiscard]] std::filesystem::path target() const { return path / "rows"; }
     [[nodiscard]] std::string read(const std::string& name) const {
         std::ifstream file{target() / name};
@@ -35,8 +35,8 @@ RowMaker rows(std::string text, bool is_whole = true) {
 
 }  // namespace
 
-BOOST_AUTO_TEST_CASE(an_export_has_its_name_only_when_it_is_whole) {
-    const Places places;
+BOOST_AUTO_TEST_CASE(an_exported_file_gets_its_name_only_when_it_is_complete) {
+    const ExportFixture places;
     const auto target = ExportFolder::open(places.target(), RowFormat::csv);
     BOOST_REQUIRE(target.has_value());
     std::ofstream{places.target() / ".export.0123456789abcdef.new"} << "what a killed export left behind";
@@ -49,8 +49,8 @@ BOOST_AUTO_TEST_CASE(an_export_has_its_name_only_when_it_is_whole) {
     BOOST_TEST(std::distance(std::filesystem::directory_iterator{places.target()}, {}) == 1);
 }
 
-BOOST_AUTO_TEST_CASE(a_line_of_an_exported_file_is_found_wherever_it_begins) {
-    const Places places;
+BOOST_AUTO_TEST_CASE(a_line_in_an_exported_file_is_found_at_any_offset) {
+    const ExportFixture places;
     const auto target = ExportFolder::open(places.target(), RowFormat::json);
     for (const std::size_t bytes : {0U, 1024U * 1024 - 3, 3U * 1024 * 1024}) {
         BOOST_REQUIRE(target && target->add(1, rows("one\ntwo," + std::string(bytes, 'x') + "\n")));
@@ -59,8 +59,8 @@ BOOST_AUTO_TEST_CASE(a_line_of_an_exported_file_is_found_wherever_it_begins) {
     }
 }
 
-BOOST_AUTO_TEST_CASE(one_process_at_a_time_has_the_folder) {
-    const Places places;
+BOOST_AUTO_TEST_CASE(only_one_process_at_a_time_can_use_the_folder) {
+    const ExportFixture places;
     {
         const auto first = ExportFolder::open(places.target(), RowFormat::csv);
         BOOST_REQUIRE(first.has_value());
@@ -73,8 +73,8 @@ BOOST_AUTO_TEST_CASE(one_process_at_a_time_has_the_folder) {
                 ErrorCode::bad_configuration));
 }
 
-BOOST_AUTO_TEST_CASE(a_power_cut_leaves_a_new_target_its_name) {
-    const Places places;
+BOOST_AUTO_TEST_CASE(a_new_target_folder_survives_a_power_cut) {
+    const ExportFixture places;
     test_disk::synced.clear();
     BOOST_REQUIRE(ExportFolder::open(places.target(), RowFormat::csv));
     BOOST_TEST((test_disk::synced == std::vector{places.path}));

@@ -69,13 +69,13 @@ extern "C" int getaddrinfo(const char* host, const char* service, const addrinfo
         ++names.asked[name];
         address = names.addresses[name];
     }
-    if (name == slow_name && !testing::comes_true([] { return may_end.load(); })) never_let_end = true;
+    if (name == slow_name && !testing::eventually([] { return may_end.load(); })) never_let_end = true;
     return address.empty() ? EAI_NONAME : lookup(address.c_str(), service, hints, found);
 }
 
 BOOST_AUTO_TEST_SUITE(lookups)
 
-BOOST_AUTO_TEST_CASE(a_name_is_asked_for_again_for_each_connection) {
+BOOST_AUTO_TEST_CASE(a_host_name_is_resolved_again_for_each_connection) {
     Resolver resolver{[] {}};
     const Endpoint node{"moving.example", 5000};
     names.set(node.host, "127.0.0.11");
@@ -84,7 +84,7 @@ BOOST_AUTO_TEST_CASE(a_name_is_asked_for_again_for_each_connection) {
     BOOST_TEST(ask(resolver, node).value() == "tcp://127.0.0.12:5000");
 }
 
-BOOST_AUTO_TEST_CASE(a_name_that_nobody_knows_is_named_with_the_reason) {
+BOOST_AUTO_TEST_CASE(an_unknown_host_name_is_reported_with_the_reason) {
     Resolver resolver{[] {}};
     const auto answer = ask(resolver, {"nobody.example", 5000});
     BOOST_REQUIRE(!answer);
@@ -110,7 +110,7 @@ BOOST_AUTO_TEST_CASE(while_one_name_is_looked_up_the_other_nodes_are_tried) {
     may_end = true;
 }
 
-BOOST_AUTO_TEST_CASE(a_client_ends_without_waiting_for_a_lookup_and_the_lookup_writes_into_no_other_file) {
+BOOST_AUTO_TEST_CASE(closing_a_client_does_not_wait_for_a_lookup_and_the_lookup_writes_to_no_reused_descriptor) {
     may_end = false;
     const auto before = names.times(slow_name);
     auto client = Client::start({.nodes = {std::string{slow_name} + ":1"}});
@@ -132,7 +132,7 @@ BOOST_AUTO_TEST_CASE(a_client_ends_without_waiting_for_a_lookup_and_the_lookup_w
 
 BOOST_AUTO_TEST_SUITE_END()
 
-BOOST_AUTO_TEST_CASE(a_link_that_nobody_polls_does_not_pile_up_events) {
+BOOST_AUTO_TEST_CASE(events_do_not_accumulate_on_a_link_that_is_never_polled) {
     zmq::context_t context;
     Dealer dealer{context};
     dealer.open("tcp://127.0.0.1:1", [](zmq::socket_t&) {});

@@ -9,7 +9,7 @@ using namespace anel::client;
 
 BOOST_AUTO_TEST_SUITE(options)
 
-BOOST_AUTO_TEST_CASE(addresses_are_read) {
+BOOST_AUTO_TEST_CASE(addresses_are_parsed) {
     BOOST_TEST((parse_address("localhost:5000").value() == Endpoint{"localhost", 5000}));
     BOOST_TEST((parse_address("[::1]:65535").value() == Endpoint{"::1", 65535}));
     for (const auto* bad :
@@ -18,7 +18,7 @@ BOOST_AUTO_TEST_CASE(addresses_are_read) {
     }
 }
 
-BOOST_AUTO_TEST_CASE(lists_and_ranges_of_nodes_are_read) {
+BOOST_AUTO_TEST_CASE(lists_and_ranges_of_nodes_are_parsed) {
     BOOST_TEST((parse_nodes("a:1,b:2").value() == std::vector<std::string>{"a:1", "b:2"}));
     BOOST_TEST((parse_nodes("a:5000..5002").value() == std::vector<std::string>{"a:5000", "a:5001", "a:5002"}));
     BOOST_TEST((parse_nodes("[::1]:1..2").value() == std::vector<std::string>{"[::1]:1", "[::1]:2"}));

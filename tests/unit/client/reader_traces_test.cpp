@@ -2,8 +2,8 @@
 #include <fmt/ranges.h>
 
 #include "client/src/session/asker.hpp"
+#include "tests/unit/client/session_fixture.hpp"
 #include "tests/unit/client/traces.hpp"
-#include "tests/unit/client/world.hpp"
 
 namespace anel::client::traces {
 namespace {
@@ -25,7 +25,7 @@ private:
     static Dialer dialer_of(const Step& head) {
         std::size_t nodes = 3;
         head.set("nodes", nodes);
-        return {World::options(nodes).nodes, 0, Timing{}, 7};
+        return {SessionFixture::options(nodes).nodes, 0, Timing{}, 7};
     }
 
     void perform(const Step& step) {
@@ -80,6 +80,6 @@ private:
 
 }  // namespace
 
-BOOST_AUTO_TEST_CASE(the_reader_does_what_the_traces_say) { BOOST_TEST(check_traces<ReaderPlayer>("readers") > 5U); }
+BOOST_AUTO_TEST_CASE(the_reader_matches_the_traces) { BOOST_TEST(check_traces<ReaderPlayer>("readers") > 5U); }
 
 }  // namespace anel::client::traces

@@ -23,7 +23,7 @@ std::string target_for(const std::vector<std::string>& named, const std::vector<
 
 BOOST_AUTO_TEST_SUITE(redirect_to_the_holder)
 
-BOOST_AUTO_TEST_CASE(the_holder_is_found_under_the_address_that_the_user_knows) {
+BOOST_AUTO_TEST_CASE(a_redirect_uses_the_address_that_the_user_configured) {
     const std::vector<std::string> own_ports{"172.18.0.2:5000", "172.18.0.3:5001"};
     const std::vector<std::string> one_port{"172.18.0.2:5000", "172.18.0.3:5000"};
     BOOST_TEST(target_for({"localhost:5000", "localhost:5001"}, own_ports, own_ports[1]) == "localhost:5001");

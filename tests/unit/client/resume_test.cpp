@@ -8,7 +8,7 @@
 #include "client/src/producer_state.hpp"
 #include "ring/core/xxh3.hpp"
 #include "ring/tools/send/state_file.hpp"
-#include "tests/unit/client/disk.hpp"
+#include "tests/unit/client/sync_hooks.hpp"
 
 using namespace anel;
 using namespace anel::client;
@@ -29,7 +29,7 @@ command::SendState state_with_batches() {
 
 }  // namespace
 
-BOOST_AUTO_TEST_CASE(the_state_of_a_producer_keeps_its_text_and_any_damage_is_found) {
+BOOST_AUTO_TEST_CASE(a_producer_state_has_a_stable_text_format_and_any_corruption_is_detected) {
     const std::string text = "1 40 42 7 3 0 5 142 99 2 8 9 4 2091385942";  // python_session_test.py has the same
     BOOST_TEST(to_text(ProducerState{40, {42}, {7}, {3}, false, {{5}, {142}, 99}, {{8}, {9}}, {{4}}}) == text);
     BOOST_TEST(to_text(parse_producer_state(text).value()) == text);
@@ -42,7 +42,7 @@ BOOST_AUTO_TEST_CASE(the_state_of_a_producer_keeps_its_text_and_any_damage_is_fo
     BOOST_TEST((parse_producer_state(with_crc("2 more to come")).error().code == Code::state_newer));
 }
 
-BOOST_AUTO_TEST_CASE(a_state_file_of_a_newer_version_is_called_newer_also_after_lines_of_this_one) {
+BOOST_AUTO_TEST_CASE(a_state_file_from_a_newer_version_is_recognized_even_after_lines_from_this_version) {
     const test_disk::Folder folder;
     const std::string newer = R"({"version":2})";
     std::ofstream{folder.file()} << command::line_of_state({}, {})
@@ -52,7 +52,7 @@ BOOST_AUTO_TEST_CASE(a_state_file_of_a_newer_version_is_called_newer_also_after_
     BOOST_TEST(file.error().message().find("is newer than this program") != std::string::npos);
 }
 
-BOOST_AUTO_TEST_CASE(a_count_inside_a_batch_says_how_many_of_its_messages_are_in_the_ledger) {
+BOOST_AUTO_TEST_CASE(the_state_tracks_how_many_messages_of_a_partly_stored_batch_are_durable) {
     auto state = state_with_batches();
     BOOST_TEST(state.saved_count() == 702U);
     state.settle(599);
@@ -69,7 +69,7 @@ BOOST_AUTO_TEST_CASE(a_count_inside_a_batch_says_how_many_of_its_messages_are_in
     BOOST_TEST(state.durable_lines(7) == 700U);
 }
 
-BOOST_AUTO_TEST_CASE(a_state_file_that_is_torn_at_any_byte_of_its_last_line_has_the_state_before) {
+BOOST_AUTO_TEST_CASE(a_state_file_with_a_torn_last_line_yields_the_previous_state) {
     const test_disk::Folder folder;
     const auto before = state_with_batches();
     auto after = before;
@@ -83,7 +83,7 @@ BOOST_AUTO_TEST_CASE(a_state_file_that_is_torn_at_any_byte_of_its_last_line_has_
     }
 }
 
-BOOST_AUTO_TEST_CASE(a_state_is_synced_with_its_name_and_a_failed_sync_is_never_tried_again) {
+BOOST_AUTO_TEST_CASE(a_state_file_and_its_folder_are_synced_and_a_failed_sync_is_never_retried) {
     const test_disk::Folder folder;
     auto file = command::StateFile::open(folder.file());
     auto state = state_with_batches();

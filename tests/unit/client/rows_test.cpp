@@ -32,14 +32,14 @@ std::string rows_of(const std::vector<std::string>& payloads, OutputFormat outpu
 
 }  // namespace
 
-BOOST_AUTO_TEST_CASE(raw_rows_are_the_payloads_in_both_formats) {
+BOOST_AUTO_TEST_CASE(raw_rows_are_the_bare_payloads_in_both_output_formats) {
     for (const auto output : {OutputFormat::classic, OutputFormat::jsonl}) {
         BOOST_TEST(rows_of({"a\\n\n", "", "\xff\0"s}, output, RowFormat::raw) == "a\\n\n\n\n\xff\0\n"s);
         BOOST_TEST(rows_of({"a\n", ""}, output, RowFormat::nul) == "a\n\0\0"s);
     }
 }
 
-BOOST_AUTO_TEST_CASE(json_has_the_payload_itself_or_else_its_base64) {
+BOOST_AUTO_TEST_CASE(json_rows_contain_the_payload_as_text_or_as_base64) {
     BOOST_TEST(rows_of({"C:\\tmp \"x\"", "\xff"}, OutputFormat::classic, RowFormat::json) ==
                R"({"sequence":7,"round":2,"time":"2026-12-26T12:00:00.000250Z","node":1,"message":"C:\\tmp \"x\""})"
                "\n"
@@ -47,7 +47,7 @@ BOOST_AUTO_TEST_CASE(json_has_the_payload_itself_or_else_its_base64) {
                "\n");
 }
 
-BOOST_AUTO_TEST_CASE(csv_quotes_each_text_and_has_a_column_for_base64) {
+BOOST_AUTO_TEST_CASE(csv_rows_quote_all_text_and_have_a_base64_column) {
     BOOST_TEST(rows_of({"a \"b\",\nc", "", "\xff"}, OutputFormat::classic, RowFormat::csv) ==
                "7,2,2026-12-26T12:00:00.000250Z,1,\"a \"\"b\"\",\nc\",\n"
                "8,2,2026-12-26T12:00:00.000250Z,1,\"\",\n"
@@ -56,7 +56,7 @@ BOOST_AUTO_TEST_CASE(csv_quotes_each_text_and_has_a_column_for_base64) {
                "7,2,2026-12-26T12:00:00.000250Z,1,\"tea\",,3,9,\"x\",\n");
 }
 
-BOOST_AUTO_TEST_CASE(a_round_with_other_text_than_messages_is_an_error_that_names_its_sequences) {
+BOOST_AUTO_TEST_CASE(a_round_with_unparsable_text_is_an_error_that_names_its_sequences) {
     std::string rows;
     const auto written = RowWriter{RowFormat::raw}.append(rows, {{2}, noon, 0, {7}, 2, "Container 1 \nMensagem: a\n"});
     BOOST_REQUIRE(!written);
@@ -65,7 +65,7 @@ BOOST_AUTO_TEST_CASE(a_round_with_other_text_than_messages_is_an_error_that_name
 }
 
 // Batches are split by counting lines, so a message that spanned an extra line would shift all later ones.
-BOOST_AUTO_TEST_CASE(a_line_feed_anywhere_within_a_message_is_damage) {
+BOOST_AUTO_TEST_CASE(a_raw_line_feed_inside_a_message_is_reported_as_damage) {
     for (const auto output : {OutputFormat::classic, OutputFormat::jsonl}) {
         const auto text = rows_of({"payload"}, output, RowFormat::text);
         std::string rows;
@@ -77,7 +77,7 @@ BOOST_AUTO_TEST_CASE(a_line_feed_anywhere_within_a_message_is_damage) {
     }
 }
 
-BOOST_AUTO_TEST_CASE(times_are_read_with_their_zone_or_back_from_now) {
+BOOST_AUTO_TEST_CASE(times_are_parsed_with_a_time_zone_or_relative_to_now) {
     for (const auto* text : {"2026-12-26T12:00:00Z", "2026-12-26 12:00 UTC", "2026-12-26T09:00:00-03:00",
                              "2026-12-26t17:30:00.000+0530"}) {
         BOOST_TEST((parse_time(text, 0) == noon), text);

@@ -8,7 +8,7 @@ using namespace anel::client;
 
 BOOST_AUTO_TEST_SUITE(sequence_lines)
 
-BOOST_AUTO_TEST_CASE(lines_come_in_the_order_of_the_input_whatever_the_order_of_the_outcomes) {
+BOOST_AUTO_TEST_CASE(lines_are_printed_in_input_order_even_if_outcomes_arrive_out_of_order) {
     command::SequenceLines lines;
     lines.taken({{1}, {1}});
     lines.not_taken();

@@ -1,7 +1,7 @@
 // Runs a session against a fake ring with random faults. Each failure prints its seed.
 #include <random>
 
-#include "tests/unit/client/world.hpp"
+#include "tests/unit/client/session_fixture.hpp"
 
 using namespace anel;
 using namespace anel::client;
@@ -18,7 +18,7 @@ struct FakeRing {
     bool deaf = false;      ///< after a refusal, until the expected sequence comes
 };
 
-void run_ring(World& world, FakeRing& ring, std::mt19937_64& random) {
+void run_ring(SessionFixture& world, FakeRing& ring, std::mt19937_64& random) {
     const auto dice = [&](unsigned sides) { return random() % sides == 0; };
     if (world.links.empty()) world.tick(400ms);
     if (world.newest_link() != world.session.link()) {
@@ -54,11 +54,11 @@ void run_ring(World& world, FakeRing& ring, std::mt19937_64& random) {
 
 }  // namespace
 
-BOOST_AUTO_TEST_CASE(whatever_happens_each_message_is_written_once_and_in_order) {
+BOOST_AUTO_TEST_CASE(each_message_is_written_once_and_in_order_despite_random_faults) {
     for (std::uint64_t seed = 1; seed <= 300; ++seed) {
         BOOST_TEST_INFO_SCOPE("seed " << seed);
         std::mt19937_64 random{seed};
-        World world;
+        SessionFixture world;
         FakeRing ring;
         std::vector<std::string> pushed;
         world.tick();

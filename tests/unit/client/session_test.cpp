@@ -1,5 +1,5 @@
 // Session behavior that is specific to the C++ library. The traces in tests/traces/sessions cover the rest.
-#include "tests/unit/client/world.hpp"
+#include "tests/unit/client/session_fixture.hpp"
 
 using namespace anel;
 using namespace anel::client;
@@ -7,8 +7,8 @@ using namespace std::chrono_literals;
 
 BOOST_AUTO_TEST_SUITE(session)
 
-BOOST_AUTO_TEST_CASE(what_one_ack_covers_is_told_as_one_run) {
-    World world;
+BOOST_AUTO_TEST_CASE(the_messages_that_one_ack_covers_are_reported_as_one_run) {
+    SessionFixture world;
     for (int number = 0; number < 12; ++number) BOOST_REQUIRE(push(world.session, 1, "x"));
     world.tick();
     world.connect();
@@ -19,14 +19,14 @@ BOOST_AUTO_TEST_CASE(what_one_ack_covers_is_told_as_one_run) {
     BOOST_TEST((world.outcomes.size() == 12U && world.runs == 2U));
 }
 
-BOOST_AUTO_TEST_CASE(a_full_window_says_would_block) {
-    World world;
+BOOST_AUTO_TEST_CASE(a_full_window_returns_would_block) {
+    SessionFixture world;
     for (int number = 0; number < 64; ++number) BOOST_REQUIRE(push(world.session, 1, "x"));
     BOOST_TEST((push(world.session, 1, "x").error().code == Code::would_block));
 }
 
-BOOST_AUTO_TEST_CASE(a_name_that_is_still_looked_up_is_left_for_the_next_node_and_named) {
-    World world;
+BOOST_AUTO_TEST_CASE(a_pending_name_lookup_is_reported_and_the_next_node_is_tried) {
+    SessionFixture world;
     world.tick();
     world.step(LookingUp{"slow.example"});
     world.tick(500ms);

@@ -1,8 +1,8 @@
 // Runs the traces in tests/traces/sessions on the C++ library. The README in that folder explains their syntax.
 #include <fmt/ranges.h>
 
+#include "tests/unit/client/session_fixture.hpp"
 #include "tests/unit/client/traces.hpp"
-#include "tests/unit/client/world.hpp"
 
 using namespace anel;
 using namespace anel::client;
@@ -33,7 +33,7 @@ private:
     static Options options_of(const Step& head) {
         std::size_t nodes = 3;
         head.set("nodes", nodes);
-        auto options = World::options(nodes);
+        auto options = SessionFixture::options(nodes);
         head.set("batch", options.batch_messages);
         head.set("window", options.window_messages);
         head.set("message_bytes", options.message_bytes);
@@ -159,7 +159,7 @@ private:
     }
     void note_one(const OpenLink& open) { log_.push_back("open " + split(open.node, ':')[0]); }
     void note_one(const SendFrame& send) {
-        const auto request = World::request_of(send);
+        const auto request = SessionFixture::request_of(send);
         if (std::holds_alternative<ByeRequest>(request)) log_.emplace_back("bye");
         if (std::holds_alternative<NodesRequest>(request)) log_.emplace_back("probe");
         if (const auto* hello = std::get_if<HelloRequest>(&request)) {
@@ -189,7 +189,7 @@ private:
         }
     }
 
-    World world_;
+    SessionFixture world_;
     LinkNumber link_ = 0;  ///< of the present input
     LedgerId ledger_{5};
     Round session_epoch_{3};
@@ -199,6 +199,6 @@ private:
     Texts log_;
 };
 
-BOOST_AUTO_TEST_CASE(the_session_does_what_the_traces_say) { BOOST_TEST(check_traces<Player>("sessions") > 50U); }
+BOOST_AUTO_TEST_CASE(the_session_matches_the_traces) { BOOST_TEST(check_traces<Player>("sessions") > 50U); }
 
 }  // namespace session_traces

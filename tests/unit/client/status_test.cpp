@@ -29,7 +29,7 @@ BOOST_AUTO_TEST_CASE(the_health_of_the_ring_is_read_from_its_nodes) {
     BOOST_TEST((health_of({silent(), silent()}) == Health::no_answer));
 }
 
-BOOST_AUTO_TEST_CASE(nodes_of_two_ledgers_or_of_two_rings_of_one_ledger_are_not_one_healthy_ring) {
+BOOST_AUTO_TEST_CASE(nodes_with_different_ledgers_or_in_different_rings_are_not_reported_as_healthy) {
     const auto member = [](const char* ledger, const char* own, const std::vector<std::string>& view) {
         auto answer = node("operational", true, {0, 1, 2});
         answer.status->update({{"ledger", ledger}, {"incarnation", own}, {"incarnations", view}});
@@ -42,13 +42,13 @@ BOOST_AUTO_TEST_CASE(nodes_of_two_ledgers_or_of_two_rings_of_one_ledger_are_not_
     BOOST_TEST(two_rings_of({ours, silent(), member("2", "b", {"a", "b", "c"})}).starts_with("two rings"));
 }
 
-BOOST_AUTO_TEST_CASE(a_node_that_serves_is_healthy_though_another_is_missing) {
+BOOST_AUTO_TEST_CASE(a_serving_node_is_healthy_even_if_another_is_missing) {
     BOOST_TEST(is_serving(node("operational", true, {0, 1})));
     BOOST_TEST(!is_serving(node("operational", false, {0, 1})));
     BOOST_TEST(!is_serving(silent()));
 }
 
-BOOST_AUTO_TEST_CASE(a_warning_degrades_the_ring_is_told_once_and_takes_no_node_out_of_service) {
+BOOST_AUTO_TEST_CASE(a_warning_degrades_the_ring_and_is_shown_once_but_takes_no_node_out_of_service) {
     auto warning = node("operational", true, {0, 1, 2});
     (*warning.status)["warnings"] = json::array({"a copy is missing"});
     BOOST_TEST((health_of({warning}) == Health::degraded));

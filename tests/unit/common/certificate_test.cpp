@@ -3,7 +3,7 @@
 #include <boost/test/unit_test.hpp>
 
 #include "common/certificate.hpp"
-#include "tests/unit/why.hpp"
+#include "tests/unit/error_text.hpp"
 
 using namespace anel;
 namespace data = boost::unit_test::data;
@@ -28,14 +28,14 @@ ClientRights rights(const std::string& metadata) {
     const auto certificate = parse_certificate(with(metadata));
     BOOST_REQUIRE(certificate);
     const auto read = rights_of(*certificate, "alice");
-    BOOST_REQUIRE_MESSAGE(read, why(read));
+    BOOST_REQUIRE_MESSAGE(read, error_text(read));
     return *read;
 }
 
 }  // namespace
 
 // The file has what zmq.auth.create_certificates("...", "alice", {"ids": "alice, tea*"}) of pyzmq 24 wrote.
-BOOST_AUTO_TEST_CASE(a_file_of_pyzmq_is_read) {
+BOOST_AUTO_TEST_CASE(a_key_file_from_pyzmq_can_be_read) {
     const auto read = parse_certificate(
         "#   ****  Generated on 2026-12-20 18:20:00.000000 by pyzmq  ****\n"
         "#   ZeroMQ CURVE **Secret** Certificate\n"
@@ -49,20 +49,20 @@ BOOST_AUTO_TEST_CASE(a_file_of_pyzmq_is_read) {
         "\"\n"
         "    secret-key = \"" +
         secret_key + "\"\n");
-    BOOST_REQUIRE_MESSAGE(read, why(read));
+    BOOST_REQUIRE_MESSAGE(read, error_text(read));
     BOOST_TEST((*read == Certificate{public_key, secret_key, {{"ids", "alice, tea*"}}}));
 }
 
-BOOST_AUTO_TEST_CASE(what_was_written_is_read) {
+BOOST_AUTO_TEST_CASE(a_key_file_round_trips) {
     for (const auto& secret : {std::string{}, secret_key}) {
         const Certificate written{public_key, secret, {{"ids", "a, b/*"}, {"server", public_key}}};
         const auto read = parse_certificate(text_of(written));
-        BOOST_REQUIRE_MESSAGE(read, why(read));
+        BOOST_REQUIRE_MESSAGE(read, error_text(read));
         BOOST_TEST((*read == written));
     }
 }
 
-BOOST_AUTO_TEST_CASE(what_is_wrong_is_named_with_its_line) {
+BOOST_AUTO_TEST_CASE(errors_are_reported_with_their_line_number) {
     BOOST_TEST(error_of("") == "it has no public-key");
     BOOST_TEST(error_of("curve\n  public-key = \"short\"\n") ==
                "line 2: public-key must be a Z85 key of 40 characters");
@@ -76,7 +76,7 @@ BOOST_AUTO_TEST_CASE(what_is_wrong_is_named_with_its_line) {
                "line 2: only metadata, and public-key and secret-key under curve, are allowed");
 }
 
-BOOST_AUTO_TEST_CASE(a_client_has_its_name_as_client_id_unless_its_file_says_more) {
+BOOST_AUTO_TEST_CASE(a_clients_id_defaults_to_the_name_of_its_key) {
     const auto usual = rights("");
     BOOST_TEST((usual.push && usual.read));
     BOOST_TEST((usual.may_use("alice") && usual.may_use("alice/1")));
@@ -88,7 +88,7 @@ BOOST_AUTO_TEST_CASE(a_client_has_its_name_as_client_id_unless_its_file_says_mor
     BOOST_TEST((!reader.may_use("alice") && !reader.may_use("tea/1")));
 }
 
-BOOST_DATA_TEST_CASE(rights_that_cannot_be_read_are_refused,
+BOOST_DATA_TEST_CASE(invalid_permissions_are_rejected,
                      data::make({"    ids = \"\"", "    ids = \"a,,b\"", "    ids = \"*a\"", "    rights = \"\"",
                                  "    rights = \"write\"", "    rights = \"push read\"", "    rate = 0",
                                  "    rate = -1", "    rate = 1M", "    rate = \"\"",
@@ -96,14 +96,14 @@ BOOST_DATA_TEST_CASE(rights_that_cannot_be_read_are_refused,
     BOOST_TEST(!rights_of(*parse_certificate(with(sample)), "alice"));
 }
 
-BOOST_AUTO_TEST_CASE(no_key_may_push_under_ids_that_could_take_all_sessions) {
+BOOST_AUTO_TEST_CASE(no_key_may_use_client_ids_that_could_fill_the_session_table) {
     for (const std::string ids : {"*", "web-*", "alice/*, web*", "alice/*, web/*"}) {
         BOOST_TEST(!rights_of(*parse_certificate(with("    ids = " + ids)), "alice"), ids);
     }
     BOOST_TEST(rights("    ids = web, alice/db/*, alice/web-*").may_use("alice/web-7"));
 }
 
-BOOST_AUTO_TEST_CASE(a_client_name_is_the_name_of_a_file) {
+BOOST_AUTO_TEST_CASE(a_client_name_must_be_a_valid_file_name) {
     for (const auto* name : {"alice", "line-7", "a.b_c", "7"}) BOOST_TEST(is_client_name(name), name);
     for (const auto* name : {"", ".", "../a", "a/b", "-a", "a b", "a*", "\xc3\xa9"}) {
         BOOST_TEST(!is_client_name(name), name);

@@ -6,7 +6,7 @@
 
 #include "common/client_protocol.hpp"
 #include "tests/unit/common/seed.hpp"
-#include "tests/unit/why.hpp"
+#include "tests/unit/error_text.hpp"
 
 using namespace anel;
 using namespace anel::testing;
@@ -168,21 +168,21 @@ std::string request_of(Dice& dice) {
 
 }  // namespace
 
-BOOST_AUTO_TEST_CASE(requests_in_every_encoding_are_taken_by_both_with_the_same_values) {
-    ANEL_TELL_SEED();
+BOOST_AUTO_TEST_CASE(both_parsers_decode_every_encoding_of_a_request_to_the_same_values) {
+    ANEL_LOG_SEED();
     Dice dice{seed()};
     for (int turn = 0; turn < 20'000; ++turn) {
         const auto frame = request_of(dice);
         const auto request = decode_request(as_bytes(frame), defaults);
-        BOOST_REQUIRE_MESSAGE(request, why(request));
+        BOOST_REQUIRE_MESSAGE(request, error_text(request));
         const auto handle = unpack(frame);
         BOOST_REQUIRE(handle);
         check_same(*request, handle->get());
     }
 }
 
-BOOST_AUTO_TEST_CASE(damaged_requests_that_ours_takes_msgpack_takes_with_the_same_values) {
-    ANEL_TELL_SEED();
+BOOST_AUTO_TEST_CASE(msgpack_c_agrees_on_every_corrupted_request_that_our_parser_accepts) {
+    ANEL_LOG_SEED();
     Dice dice{seed()};
     std::size_t taken = 0;
     for (int turn = 0; turn < 100'000; ++turn) {
@@ -207,8 +207,8 @@ BOOST_AUTO_TEST_CASE(damaged_requests_that_ours_takes_msgpack_takes_with_the_sam
     BOOST_TEST(taken > 1000U);  // else the test says nothing
 }
 
-BOOST_AUTO_TEST_CASE(damaged_replies_that_ours_takes_are_whole_msgpack) {
-    ANEL_TELL_SEED();
+BOOST_AUTO_TEST_CASE(every_corrupted_reply_that_our_parser_accepts_is_valid_msgpack) {
+    ANEL_LOG_SEED();
     Dice dice{seed()};
     const std::vector<Bytes> replies{encode(ClientReply{Welcome{"id", {1}, {2}, {}}}),
                                      encode(ClientReply{Ack{"id", {1}, {2}, {3}}}),

@@ -110,7 +110,7 @@ const std::vector<Refused> refused{
 }  // namespace
 
 // Regression: a hello with options bypasses the check of its cursor.
-BOOST_AUTO_TEST_CASE(the_options_of_a_hello_are_passed_over_and_its_cursor_still_counts) {
+BOOST_AUTO_TEST_CASE(the_options_in_a_hello_are_skipped_but_its_cursor_is_still_read) {
     const auto with = [](std::string_view cursor, const std::string& options) {
         return "\x98\x01" + str("hello") + str("tea") + "\x07\x01\x02" + str(cursor) + options;
     };
@@ -128,7 +128,7 @@ BOOST_AUTO_TEST_CASE(the_options_of_a_hello_are_passed_over_and_its_cursor_still
 }
 
 // Some encoders pack an integer as a float, 64 random bits as a negative number, or text as binary.
-BOOST_AUTO_TEST_CASE(whole_numbers_may_come_as_floats) {
+BOOST_AUTO_TEST_CASE(integers_may_be_encoded_as_floats) {
     const auto request = read<HelloRequest>(hello(float64(0x1p53), float32(16), float64(4'294'967'296)));
     BOOST_TEST((request == HelloRequest{"tea", {std::uint64_t{1} << 53U}, {16}, {4'294'967'296}}));
     BOOST_TEST(read<HelloRequest>(hello("\x07", float64(-0.0), "\x01")).sent.value == 0U);
@@ -138,7 +138,7 @@ BOOST_AUTO_TEST_CASE(whole_numbers_may_come_as_floats) {
     BOOST_TEST((read<PushRequest>(all).first == ClientSequence{5}));
 }
 
-BOOST_AUTO_TEST_CASE(a_fraction_of_a_timestamp_is_rounded_down) {
+BOOST_AUTO_TEST_CASE(a_fractional_timestamp_is_rounded_down) {
     BOOST_TEST(time_of(float64(1'760'000'000'123'456)) == 1'760'000'000'123'456);
     BOOST_TEST(time_of(float64(1'760'000'000'123'456.75)) == 1'760'000'000'123'456);
     BOOST_TEST(time_of(float64(-0.5)) == -1);
@@ -147,7 +147,7 @@ BOOST_AUTO_TEST_CASE(a_fraction_of_a_timestamp_is_rounded_down) {
     BOOST_TEST(time_of(float64(std::nextafter(0x1p63, 0))) == INT64_MAX - 1023);
 }
 
-BOOST_AUTO_TEST_CASE(a_negative_instance_is_its_64_bits) {
+BOOST_AUTO_TEST_CASE(a_negative_instance_is_read_as_unsigned) {
     for (const auto& [packed, bits] :
          std::vector<std::pair<std::string, std::uint64_t>>{{int64(INT64_MIN), std::uint64_t{1} << 63U},
                                                             {int64(-2), UINT64_MAX - 1},
@@ -167,7 +167,7 @@ BOOST_AUTO_TEST_CASE(kind_and_client_id_may_be_binary) {
     BOOST_TEST((read<StatusRequest>("\x92\x01" + bin("status")) == StatusRequest{}));
 }
 
-BOOST_AUTO_TEST_CASE(the_array_of_a_request_may_have_a_wide_head) {
+BOOST_AUTO_TEST_CASE(a_request_may_use_a_16_or_32_bit_array_header) {
     using namespace std::string_literals;
     for (const auto& head : {"\xdc\x00\x02"s, "\xdd\x00\x00\x00\x02"s}) {
         const auto frame = head + "\x01" + str("status");
@@ -176,7 +176,7 @@ BOOST_AUTO_TEST_CASE(the_array_of_a_request_may_have_a_wide_head) {
     }
 }
 
-BOOST_AUTO_TEST_CASE(a_push_in_an_unusual_form_is_the_same_push) {
+BOOST_AUTO_TEST_CASE(a_push_with_an_unusual_encoding_decodes_to_the_same_values) {
     const auto head = "\x96\x01" + str("push");
     for (const auto& frame : {push(float64(1), "\x92\x05" + str("x")), push("\x01", "\x92" + float64(5.5) + str("x")),
                               "\x96\x01" + bin("push") + str("tea") + "\x07\x01\x91\x92\x05" + str("x"),
@@ -189,7 +189,7 @@ BOOST_AUTO_TEST_CASE(a_push_in_an_unusual_form_is_the_same_push) {
     }
 }
 
-BOOST_DATA_TEST_CASE(the_refusal_of_a_badly_encoded_request_names_what_is_wrong, data::make(refused)) {
+BOOST_DATA_TEST_CASE(the_error_for_a_badly_encoded_request_explains_the_problem, data::make(refused)) {
     BOOST_TEST(refusal(sample.frame) == sample.text);
 }
 

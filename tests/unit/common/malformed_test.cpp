@@ -113,7 +113,7 @@ BOOST_DATA_TEST_CASE(a_malformed_request_is_refused_with_a_reason, data::make(ro
     BOOST_TEST(request.error().text.find('\n') == std::string::npos);
 }
 
-BOOST_AUTO_TEST_CASE(a_frame_cut_at_any_byte_or_with_one_more_is_refused) {
+BOOST_AUTO_TEST_CASE(a_truncated_frame_or_one_with_a_trailing_byte_is_rejected) {
     for (const auto& bytes :
          {encode(HelloRequest{std::string(64, 'i'), {UINT64_MAX}, {UINT64_MAX}}),
           encode(HelloRequest{"id", {1}, {1}, {UINT64_MAX}}), encode(ByeRequest{"id", {1}}), encode(StatusRequest{}),
@@ -125,7 +125,7 @@ BOOST_AUTO_TEST_CASE(a_frame_cut_at_any_byte_or_with_one_more_is_refused) {
     }
 }
 
-BOOST_AUTO_TEST_CASE(the_borders_of_what_is_allowed_are_taken) {
+BOOST_AUTO_TEST_CASE(values_exactly_at_the_limits_are_accepted) {
     BOOST_TEST(decode(hello_head + str("i") + "\x01\x00"s).has_value());
     BOOST_TEST(decode(hello_head + "\xd9\x40" + std::string(64, 'i') + "\xd0\x01\xd3\x00\x00\x00\x00\x00\x00\x00\x00"s)
                    .has_value());
@@ -133,7 +133,7 @@ BOOST_AUTO_TEST_CASE(the_borders_of_what_is_allowed_are_taken) {
     BOOST_TEST(decode(push_head + "\xdd\x00\x00\x00\x01\xdd\x00\x00\x00\x02\xe0\xdb\x00\x00\x00\x00"s).has_value());
 }
 
-BOOST_AUTO_TEST_CASE(a_message_over_the_limit_is_too_large_and_named) {
+BOOST_AUTO_TEST_CASE(a_message_over_the_limit_is_reported_as_too_large) {
     const limits::ClientLimits limits{.message_bytes = 10, .batch_bytes = 200, .window_bytes = 1000};
     BOOST_TEST(decode(text_of(encode_push("id", {1}, {5}, {{1, "0123456789"}})), limits).has_value());
     const auto refused = decode(text_of(encode_push("id", {1}, {5}, {{1, "x"}, {1, "0123456789x"}})), limits);
@@ -143,7 +143,7 @@ BOOST_AUTO_TEST_CASE(a_message_over_the_limit_is_too_large_and_named) {
     BOOST_TEST(refused.error().sequence.value == 6U);
 }
 
-BOOST_AUTO_TEST_CASE(a_batch_over_the_limit_is_too_large_and_names_its_client_even_when_it_is_cut) {
+BOOST_AUTO_TEST_CASE(a_batch_over_the_limit_is_rejected_with_its_client_id_even_if_it_is_truncated) {
     const limits::ClientLimits limits{.message_bytes = 100, .batch_bytes = 200, .window_bytes = 1000};
     const auto frame = text_of(encode_push("id", {1}, {5}, std::vector<Message>(50, Message{1, "0123456789"})));
     for (const auto& large : {frame, frame.substr(0, frame.size() - 1), frame + "x"}) {
@@ -156,7 +156,7 @@ BOOST_AUTO_TEST_CASE(a_batch_over_the_limit_is_too_large_and_names_its_client_ev
     BOOST_TEST((decode(std::string(201, 'x'), limits).error().code == ErrorCode::too_large));
 }
 
-BOOST_AUTO_TEST_CASE(what_can_be_read_of_the_sender_stands_beside_the_reason) {
+BOOST_AUTO_TEST_CASE(an_error_includes_whatever_could_be_parsed_about_the_sender) {
     const auto bad = decode(push_head + "\x91\x01");
     BOOST_REQUIRE(!bad);
     BOOST_TEST(bad.error().client_id == "id");
@@ -164,7 +164,7 @@ BOOST_AUTO_TEST_CASE(what_can_be_read_of_the_sender_stands_beside_the_reason) {
     BOOST_TEST(decode("\x92\x01" + str("dance")).error().client_id.empty());
 }
 
-BOOST_AUTO_TEST_CASE(replies_that_are_cut_or_longer_or_of_another_shape_are_refused) {
+BOOST_AUTO_TEST_CASE(truncated_overlong_and_malformed_replies_are_rejected) {
     for (const auto& reply : std::vector<ClientReply>{Welcome{"id", {1}, {2}, {}}, Welcome{"id", {1}, {2}, {}, {3}},
                                                       Ack{"id", {1}, {2}, {3}}, Busy{"id", {1}, 5},
                                                       Reject{"id", {1}, RejectCode::gap, "why"}, Byed{"id"},
@@ -192,7 +192,7 @@ BOOST_AUTO_TEST_CASE(replies_that_are_cut_or_longer_or_of_another_shape_are_refu
     BOOST_TEST(!decode_reply(as_bytes("OK 5")));
 }
 
-BOOST_AUTO_TEST_CASE(fields_that_a_later_node_appends_to_a_reply_are_passed_over) {
+BOOST_AUTO_TEST_CASE(reply_fields_from_a_newer_release_are_ignored) {
     Ack ack{"id", {1}, {2}, {3}};
     ack.holder = "a:1";
     for (const auto& reply : std::vector<ClientReply>{Welcome{"id", {1}, {2}, {}, {3}}, ack, Busy{"id", {1}, 5},
@@ -216,8 +216,8 @@ BOOST_AUTO_TEST_CASE(a_reply_of_an_unknown_kind_is_ignored_without_an_error) {
     BOOST_TEST(!decode_reply(as_bytes("\x93\x02" + str("dance") + "\x01")));  // of another version
 }
 
-BOOST_AUTO_TEST_CASE(random_bytes_are_refused_or_read_but_never_past_their_end) {
-    ANEL_TELL_SEED();
+BOOST_AUTO_TEST_CASE(random_bytes_never_cause_a_read_past_their_end) {
+    ANEL_LOG_SEED();
     Dice dice{seed()};
     for (int turn = 0; turn < 50'000; ++turn) {
         auto frame = dice.once_in(2) ? dice.bytes(dice.roll(40)) : push_head + dice.bytes(dice.roll(30));

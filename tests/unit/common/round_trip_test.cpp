@@ -35,8 +35,8 @@ std::uint64_t not_zero(Dice& dice) { return std::max<std::uint64_t>(dice.number(
 
 }  // namespace
 
-BOOST_AUTO_TEST_CASE(every_request_comes_back_as_it_was) {
-    ANEL_TELL_SEED();
+BOOST_AUTO_TEST_CASE(every_request_round_trips) {
+    ANEL_LOG_SEED();
     Dice dice{seed()};
     check_request(StatusRequest{});
     check_request(NodesRequest{});
@@ -49,8 +49,8 @@ BOOST_AUTO_TEST_CASE(every_request_comes_back_as_it_was) {
     }
 }
 
-BOOST_AUTO_TEST_CASE(every_push_comes_back_as_it_was) {
-    ANEL_TELL_SEED();
+BOOST_AUTO_TEST_CASE(every_push_round_trips) {
+    ANEL_LOG_SEED();
     Dice dice{seed()};
     for (int turn = 0; turn < 3000; ++turn) {
         std::vector<std::string> payloads;
@@ -79,7 +79,7 @@ BOOST_AUTO_TEST_CASE(every_push_comes_back_as_it_was) {
     }
 }
 
-BOOST_AUTO_TEST_CASE(the_largest_batch_is_read_and_one_message_more_is_too_large) {
+BOOST_AUTO_TEST_CASE(the_largest_batch_is_accepted_and_one_more_message_is_too_large) {
     const std::vector<Message> most(limits::batch_messages_max, Message{1, "x"});
     BOOST_TEST(decode_request(encode_push("id", {1}, {1}, most), defaults).has_value());
     const std::vector<Message> more(limits::batch_messages_max + 1, Message{1, "x"});
@@ -90,7 +90,7 @@ BOOST_AUTO_TEST_CASE(the_largest_batch_is_read_and_one_message_more_is_too_large
     BOOST_TEST(refused.error().sequence.value == 9U);
 }
 
-BOOST_AUTO_TEST_CASE(an_ack_whose_runs_cannot_be_true_is_not_read) {
+BOOST_AUTO_TEST_CASE(an_ack_with_impossible_runs_is_rejected) {
     for (const SequenceRuns& runs : {SequenceRuns{{{5}, 0}}, SequenceRuns{{{0}, 1}}, SequenceRuns{{{5}, 2}, {{9}, 2}},
                                      SequenceRuns{{{5}, UINT64_MAX}, {{9}, 2}}}) {
         BOOST_TEST(!decode_reply(encode(ClientReply{Ack{"id", {3}, {10}, {1}, runs}})).has_value());
@@ -106,8 +106,8 @@ BOOST_AUTO_TEST_CASE(an_ack_has_one_more_field_if_it_names_a_holder) {
     }
 }
 
-BOOST_AUTO_TEST_CASE(every_reply_comes_back_as_it_was) {
-    ANEL_TELL_SEED();
+BOOST_AUTO_TEST_CASE(every_reply_round_trips) {
+    ANEL_LOG_SEED();
     Dice dice{seed()};
     for (int turn = 0; turn < 3000; ++turn) {
         const auto id = dice.bytes(dice.roll(65));
@@ -124,14 +124,14 @@ BOOST_AUTO_TEST_CASE(every_reply_comes_back_as_it_was) {
     }
 }
 
-BOOST_AUTO_TEST_CASE(plain_answers_are_lines_of_text) {
+BOOST_AUTO_TEST_CASE(replies_to_plain_text_are_lines_of_text) {
     BOOST_TEST(as_text(encode(ClientReply{TextOk{{42}}})) == "OK 42");
     BOOST_TEST(as_text(encode(ClientReply{TextError{RejectCode::no_ring, "try another"}})) ==
                "ERR no_ring try another");
     BOOST_TEST(is_plain_text(encode(ClientReply{TextOk{{42}}})));
 }
 
-BOOST_AUTO_TEST_CASE(reject_codes_have_names_of_their_own_and_seven_are_final) {
+BOOST_AUTO_TEST_CASE(reject_codes_have_unique_names_and_seven_are_final) {
     std::set<std::string_view> names;
     std::size_t final_codes = 0;
     for (const auto code : all_codes) {
@@ -150,7 +150,7 @@ BOOST_AUTO_TEST_CASE(reject_codes_have_names_of_their_own_and_seven_are_final) {
 }
 
 // Regression: non-Latin text is mistaken for msgpack.
-BOOST_AUTO_TEST_CASE(a_frame_is_plain_text_unless_it_begins_like_msgpack_and_like_no_text) {
+BOOST_AUTO_TEST_CASE(a_frame_is_plain_text_unless_it_starts_like_msgpack_and_not_like_text) {
     BOOST_TEST(is_plain_text({}));
     for (unsigned byte = 0; byte < 256; ++byte) {
         const Bytes frame{static_cast<std::byte>(byte), std::byte{0x80}};
@@ -168,7 +168,7 @@ BOOST_AUTO_TEST_CASE(a_frame_is_plain_text_unless_it_begins_like_msgpack_and_lik
     }
 }
 
-BOOST_AUTO_TEST_CASE(the_page_of_the_protocol_has_each_reject_code_and_says_whether_it_is_final) {
+BOOST_AUTO_TEST_CASE(the_protocol_document_lists_each_reject_code_and_whether_it_is_final) {
     std::ifstream page{ANEL_DOCS "/PROTOCOL.md"};
     std::string line;
     while (std::getline(page, line) && !line.ends_with("Reject codes")) {

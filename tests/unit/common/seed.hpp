@@ -55,4 +55,4 @@ private:
 }  // namespace anel::testing
 
 /// Put this at the start of a randomized test, so that failure messages show how to reproduce the run.
-#define ANEL_TELL_SEED() BOOST_TEST_INFO_SCOPE("replay with ANEL_SEED=" << ::anel::testing::seed())
+#define ANEL_LOG_SEED() BOOST_TEST_INFO_SCOPE("replay with ANEL_SEED=" << ::anel::testing::seed())

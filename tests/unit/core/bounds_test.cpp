@@ -1,7 +1,7 @@
 // A node's memory for clients stays bounded however many connect or misbehave, and an evicted client is notified.
 #include <algorithm>
 
-#include "tests/unit/core/world/desk.hpp"
+#include "tests/unit/core/fixtures/clients_fixture.hpp"
 
 using namespace anel;
 using namespace anel::testing;
@@ -14,16 +14,16 @@ constexpr std::size_t few_sessions = 3;
 
 /// Few sessions, idle after a second.
 NodeConfig crowded() {
-    auto config = one_of_three();
+    auto config = three_node_config();
     config.sessions = few_sessions;
     config.session_idle_us = 1'000'000;
     return config;
 }
 
-struct Crowd : Desk {
-    Crowd() : Desk{crowded()} {
+struct Crowd : ClientsFixture {
+    Crowd() : ClientsFixture{crowded()} {
         for (const char* id : {"a", "b", "c"}) {
-            greet(id, id, 7);
+            open_session(id, id, 7);
             tick(std::chrono::milliseconds{100});
         }
     }
@@ -33,16 +33,16 @@ struct Crowd : Desk {
 Blob ephemeral_hello(const std::string& id) { return Blob::of(encode(HelloRequest{id, {7}, {}, {}, {}, true})); }
 
 /// A full table: a resumable session that could be evicted by now, and two ephemeral ones that were just used.
-struct EphemeralCrowd : Desk {
-    EphemeralCrowd() : Desk{crowded()} {
-        greet("follower", "follower", 7);
+struct EphemeralCrowd : ClientsFixture {
+    EphemeralCrowd() : ClientsFixture{crowded()} {
+        open_session("follower", "follower", 7);
         tick(std::chrono::hours{1});
         BOOST_REQUIRE(admits("a") && admits("b"));
     }
     bool admits(const std::string& id) {
         arrive(id, ephemeral_hello(id));
         run();
-        return said_of<Welcome>().size() == 1;
+        return take_replies_of<Welcome>().size() == 1;
     }
 };
 
@@ -70,139 +70,139 @@ BOOST_FIXTURE_TEST_CASE(an_outage_does_not_make_a_busy_session_idle, EphemeralCr
 }
 
 BOOST_FIXTURE_TEST_CASE(the_instance_that_takes_a_session_over_decides_whether_it_is_ephemeral, EphemeralCrowd) {
-    greet("a", "a", 8);
+    open_session("a", "a", 8);
     BOOST_TEST(!context.sessions.find("a")->is_ephemeral());
     BOOST_TEST(context.sessions.ephemeral().size() == 1U);
 }
 
 // The runs take three and a half days, and none of them says bye. The test `unit.core.million_sessions` enables this.
-BOOST_AUTO_TEST_CASE(a_million_short_runs_are_all_served_beside_a_quiet_follower, *boost::unit_test::disabled()) {
-    Desk desk{one_of_three()};
-    desk.greet("follower", "follower", 7);
+BOOST_AUTO_TEST_CASE(a_million_short_sessions_are_all_served_next_to_an_idle_client, *boost::unit_test::disabled()) {
+    ClientsFixture fixture{three_node_config()};
+    fixture.open_session("follower", "follower", 7);
     for (int run = 0; run < 1'000'000;) {
         std::vector<std::pair<std::uint64_t, Blob>> hellos, pushes;
         for (const int end = run + 1000; run < end; ++run) {
             const auto id = std::to_string(run);
             hellos.push_back({0, ephemeral_hello(id)});
-            pushes.push_back({desk.context.tip.round.value + 1, push(id, 7, 1, {"x"})});
+            pushes.push_back({fixture.context.tip.round.value + 1, push(id, 7, 1, {"x"})});
         }
-        desk.decide({bid_of(1, hellos)});
-        desk.decide({bid_of(1, pushes)});
-        desk.output.clear();
-        desk.tick(std::chrono::minutes{5});
+        fixture.decide({bid_of(1, hellos)});
+        fixture.decide({bid_of(1, pushes)});
+        fixture.output.clear();
+        fixture.tick(std::chrono::minutes{5});
     }
-    BOOST_TEST(desk.context.sessions.size() == 100'000U);
-    desk.arrive("follower", push("follower", 7, 1, {"still here"}));
-    desk.run();
-    BOOST_TEST(desk.only<Ack>().sequence.value == 1'000'001U);
+    BOOST_TEST(fixture.context.sessions.size() == 100'000U);
+    fixture.arrive("follower", push("follower", 7, 1, {"still here"}));
+    fixture.run();
+    BOOST_TEST(fixture.only_reply<Ack>().sequence.value == 1'000'001U);
 }
 
-BOOST_FIXTURE_TEST_CASE(a_client_whose_session_retired_is_told_so_and_none_of_its_messages_is_taken, Crowd) {
+BOOST_FIXTURE_TEST_CASE(a_client_whose_session_was_evicted_is_notified_and_its_messages_are_rejected, Crowd) {
     let_idle();
-    greet("d", "d", 7);  // the idlest, "a", gave up its slot
+    open_session("d", "d", 7);  // the idlest, "a", gave up its slot
     BOOST_TEST(session_epoch("a") == 0U);
     BOOST_TEST(context.sessions.size() == few_sessions);
     arrive("a", push("a", 7, 1, {"too late"}));
-    BOOST_TEST((only<Reject>().code == RejectCode::session_retired));
+    BOOST_TEST((only_reply<Reject>().code == RejectCode::session_retired));
     BOOST_TEST(!clients.has_work());
     run();
-    BOOST_TEST(silent());
+    BOOST_TEST(has_no_replies());
     arrive("a", push("a", 7, 2, {"behind it"}));
-    BOOST_TEST(silent());
+    BOOST_TEST(has_no_replies());
     arrive("a", push("a", 7, 1, {"too late"}));
-    BOOST_TEST((only<Reject>().code == RejectCode::session_retired));
+    BOOST_TEST((only_reply<Reject>().code == RejectCode::session_retired));
     arrive("a", hello("a", 7, 1));
     run();
-    BOOST_TEST((only<Reject>().code == RejectCode::session_retired));
+    BOOST_TEST((only_reply<Reject>().code == RejectCode::session_retired));
     BOOST_TEST(output.empty());
 }
 
-BOOST_FIXTURE_TEST_CASE(a_batch_that_waits_while_its_session_retires_is_refused_and_not_written, Crowd) {
+BOOST_FIXTURE_TEST_CASE(a_queued_batch_is_rejected_if_its_session_is_evicted, Crowd) {
     let_idle();
     arrive("a", push("a", 7, 1, {"taken and lost"}));
-    BOOST_TEST(silent());
+    BOOST_TEST(has_no_replies());
     // Another node's client takes the slot before this node's bid comes into a round.
     decide({bid_of(1, {{0, hello("d", 9)}})});
     BOOST_TEST(session_epoch("a") == 0U);
     run();
-    BOOST_TEST((only<Reject>().code == RejectCode::session_retired));
+    BOOST_TEST((only_reply<Reject>().code == RejectCode::session_retired));
     BOOST_TEST(output.empty());
 }
 
-BOOST_FIXTURE_TEST_CASE(where_none_is_idle_a_hello_is_refused_until_one_says_bye, Crowd) {
+BOOST_FIXTURE_TEST_CASE(if_no_session_is_idle_a_hello_is_rejected_until_a_client_says_bye, Crowd) {
     arrive("d", hello("d", 7));
     run();
-    BOOST_TEST((only<Reject>().code == RejectCode::too_many_sessions));
+    BOOST_TEST((only_reply<Reject>().code == RejectCode::too_many_sessions));
     BOOST_TEST(session_epoch("d") == 0U);
     arrive("d", push("d", 7, 1, {"not welcomed"}));
-    BOOST_TEST((only<Reject>().code == RejectCode::hello_first));
+    BOOST_TEST((only_reply<Reject>().code == RejectCode::hello_first));
     arrive("b", bye("b", 7));
     run();
-    BOOST_TEST(said_of<Byed>().size() == 1U);
-    greet("d", "d", 7);
+    BOOST_TEST(take_replies_of<Byed>().size() == 1U);
+    open_session("d", "d", 7);
     BOOST_TEST(context.sessions.size() == few_sessions);
 }
 
-BOOST_FIXTURE_TEST_CASE(a_retired_client_that_starts_anew_does_not_get_its_old_batches_written, Crowd) {
+BOOST_FIXTURE_TEST_CASE(an_evicted_client_that_starts_over_does_not_get_its_old_batches_written, Crowd) {
     arrive("a", push("a", 7, 1, {"first life"}));
     run();
-    BOOST_TEST(said_of<Ack>().size() == 1U);
+    BOOST_TEST(take_replies_of<Ack>().size() == 1U);
     let_idle();
-    for (const char* id : {"d", "e", "f"}) greet(id, id, 7);
+    for (const char* id : {"d", "e", "f"}) open_session(id, id, 7);
     BOOST_TEST(session_epoch("a") == 0U);
     let_idle();
-    greet("a", "a", 8);
+    open_session("a", "a", 8);
     arrive("a", push("a", 8, 1, {"second life"}));
     run();
-    BOOST_TEST(only<Ack>().last.value == 1U);
+    BOOST_TEST(only_reply<Ack>().last.value == 1U);
     arrive("a", push("a", 7, 2, {"from the grave"}));
-    const auto replies = said();
+    const auto replies = take_replies();
     BOOST_REQUIRE(!replies.empty());
     BOOST_TEST((std::get<Reject>(replies.back().reply).code == RejectCode::conflict));
     BOOST_TEST(output.find("grave") == std::string::npos);
 }
 
 // Half of them say bye, the others vanish; each pushes once.
-BOOST_AUTO_TEST_CASE(ten_times_more_client_ids_than_sessions_leave_bounded_counts) {
+BOOST_AUTO_TEST_CASE(memory_stays_bounded_with_ten_times_more_client_ids_than_sessions) {
     constexpr std::size_t ids = 20'000;
     constexpr std::size_t at_once = 500;
-    auto config = one_of_three();
+    auto config = three_node_config();
     config.clients = 1200;
     config.sessions = 2000;
     config.session_idle_us = 1'000'000;
-    Desk desk{config};
+    ClientsFixture fixture{config};
     std::size_t most_known = 0;
     std::size_t most_sessions = 0;
     std::size_t welcomed = 0;
     std::size_t acked = 0;
     std::size_t byed = 0;
     const auto turn = [&] {
-        desk.run();
-        for (const auto& said : desk.said()) {
+        fixture.run();
+        for (const auto& said : fixture.take_replies()) {
             welcomed += std::holds_alternative<Welcome>(said.reply) ? 1 : 0;
             acked += std::holds_alternative<Ack>(said.reply) ? 1 : 0;
             byed += std::holds_alternative<Byed>(said.reply) ? 1 : 0;
         }
-        desk.context.actions.clear();
-        desk.read = 0;
-        desk.output.clear();
-        most_known = std::max(most_known, desk.clients.known());
-        most_sessions = std::max(most_sessions, desk.context.sessions.size());
+        fixture.context.actions.clear();
+        fixture.actions_read = 0;
+        fixture.output.clear();
+        most_known = std::max(most_known, fixture.clients.known());
+        most_sessions = std::max(most_sessions, fixture.context.sessions.size());
     };
     for (std::size_t first = 0; first < ids; first += at_once) {
-        const auto each = [&](auto&& say) {
-            for (std::size_t id = first; id < first + at_once; ++id) say(std::to_string(id), id);
+        const auto each = [&](auto&& send_request) {
+            for (std::size_t id = first; id < first + at_once; ++id) send_request(std::to_string(id), id);
             turn();
         };
         const auto send = [&](const std::string& id, const Blob& frame) {
-            desk.clients.arrived({Desk::line(id), frame});
+            fixture.clients.arrived({ClientsFixture::connection_of(id), frame});
         };
         each([&](const std::string& id, std::size_t) { send(id, hello(id, 7)); });
         each([&](const std::string& id, std::size_t) { send(id, push(id, 7, 1, {"x"})); });
         each([&](const std::string& id, std::size_t number) {
             if (number % 2 == 0) send(id, bye(id, 7));
         });
-        desk.tick(std::chrono::seconds{1});
+        fixture.tick(std::chrono::seconds{1});
     }
     BOOST_TEST(welcomed == ids);
     BOOST_TEST(acked == ids);
@@ -210,36 +210,37 @@ BOOST_AUTO_TEST_CASE(ten_times_more_client_ids_than_sessions_leave_bounded_count
     BOOST_TEST(most_known <= config.clients);
     BOOST_TEST(most_sessions <= config.sessions);
     BOOST_TEST(most_sessions > config.sessions / 2);  // the limit was in the way of somebody
-    BOOST_TEST(desk.clients.pending_bytes() == 0U);
-    BOOST_TEST(desk.clients.idle());
+    BOOST_TEST(fixture.clients.pending_bytes() == 0U);
+    BOOST_TEST(fixture.clients.idle());
 }
 
-BOOST_AUTO_TEST_CASE(endless_instances_of_one_client_id_leave_one_session_and_bounded_counts) {
-    auto config = one_of_three();
+BOOST_AUTO_TEST_CASE(memory_stays_bounded_with_endless_instances_of_one_client_id) {
+    auto config = three_node_config();
     config.clients = 50;
-    Desk desk{config};
+    ClientsFixture fixture{config};
     for (std::uint64_t instance = 1; instance <= 5000; ++instance) {
-        desk.arrive("c" + std::to_string(instance), hello("id", instance));
-        if (instance % 10 == 0) desk.run();
-        BOOST_REQUIRE(desk.clients.known() <= config.clients);
+        fixture.arrive("c" + std::to_string(instance), hello("id", instance));
+        if (instance % 10 == 0) fixture.run();
+        BOOST_REQUIRE(fixture.clients.known() <= config.clients);
     }
-    desk.run();
-    BOOST_TEST(desk.context.sessions.size() == 1U);
-    BOOST_TEST(desk.clients.idle());
+    fixture.run();
+    BOOST_TEST(fixture.context.sessions.size() == 1U);
+    BOOST_TEST(fixture.clients.idle());
 }
 
-BOOST_AUTO_TEST_CASE(a_client_that_ignores_busy_costs_no_more_than_the_window) {
-    auto config = one_of_three();
+BOOST_AUTO_TEST_CASE(a_client_that_ignores_busy_uses_no_more_memory_than_its_window) {
+    auto config = three_node_config();
     config.client_limits = {.message_bytes = 1000, .batch_bytes = 4000, .window_bytes = 8000};
-    Desk desk{config};
-    desk.greet("c", "greedy", 7);
+    ClientsFixture fixture{config};
+    fixture.open_session("c", "greedy", 7);
     for (std::uint64_t message = 1; message <= 10'000; ++message) {
-        desk.clients.arrived({Desk::line("c"), push("greedy", 7, message, {std::string(900, 'x')})});
+        fixture.clients.arrived(
+            {ClientsFixture::connection_of("c"), push("greedy", 7, message, {std::string(900, 'x')})});
     }
-    BOOST_TEST(desk.clients.pending_bytes() < 10'000U);
-    BOOST_TEST(desk.said_of<Busy>().size() == 1U);
-    desk.run();
-    BOOST_TEST(desk.said_of<Ack>().size() == 1U);
+    BOOST_TEST(fixture.clients.pending_bytes() < 10'000U);
+    BOOST_TEST(fixture.take_replies_of<Busy>().size() == 1U);
+    fixture.run();
+    BOOST_TEST(fixture.take_replies_of<Ack>().size() == 1U);
 }
 
 BOOST_AUTO_TEST_SUITE_END()

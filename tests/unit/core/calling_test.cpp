@@ -1,7 +1,7 @@
 // Candidates take turns to call for a new epoch, so that normally one calls and the others answer.
 #include <boost/test/data/test_case.hpp>
 
-#include "tests/unit/core/world/small_ring.hpp"
+#include "tests/unit/core/fixtures/small_ring.hpp"
 
 using namespace anel;
 using namespace anel::testing;
@@ -17,11 +17,11 @@ constexpr Duration moment{1};
 }  // namespace
 
 // Regression: all candidates call at the same time, and none answers.
-BOOST_DATA_TEST_CASE(each_candidate_waits_one_turn_longer_than_the_one_before_when_none_hears_the_others,
-                     boost::unit_test::data::xrange(std::uint64_t{5}), candidate) {
+BOOST_DATA_TEST_CASE(isolated_candidates_call_one_turn_apart, boost::unit_test::data::xrange(std::uint64_t{5}),
+                     candidate) {
     SmallRing ring{5};
     ring.boot_all();
-    for (const auto& [id, host] : ring.hosts) ring.cut.insert(id);
+    for (const auto& [id, host] : ring.hosts) ring.isolated.insert(id);
     if (candidate > 0) {
         ring.run(stagger * candidate - moment);
         BOOST_TEST((ring.status(candidate).phase == Phase::seeking));
@@ -36,7 +36,8 @@ BOOST_AUTO_TEST_CASE(a_candidate_does_not_wait_for_the_turn_of_a_dead_node) {
     ring.boot_all();
     ring.run(2s);
     BOOST_REQUIRE_EQUAL(ring.running(), 5U);
-    for (const std::uint64_t id : {1, 2, 3, 4}) ring.cut.insert({id});  // each hears of the death by its own link alone
+    for (const std::uint64_t id : {1, 2, 3, 4})
+        ring.isolated.insert({id});  // each hears of the death by its own link alone
     ring.kill(0);
     ring.deliver();
     BOOST_REQUIRE((ring.status(1).phase == Phase::seeking));

@@ -1,5 +1,5 @@
 // Sequences of events in which a node has mishandled its clients, or easily could.
-#include "tests/unit/core/world/desk.hpp"
+#include "tests/unit/core/fixtures/clients_fixture.hpp"
 
 using namespace anel;
 using namespace anel::testing;
@@ -9,174 +9,174 @@ BOOST_AUTO_TEST_SUITE(clients_errors)
 namespace {
 
 NodeConfig small() {
-    auto config = one_of_three();
+    auto config = three_node_config();
     config.client_limits = {.message_bytes = 1000, .batch_bytes = 4000, .window_bytes = 8000};
     return config;
 }
 
 }  // namespace
 
-BOOST_AUTO_TEST_CASE(what_follows_a_malformed_batch_is_dropped_without_a_word) {
-    Desk desk{small()};
-    desk.greet("c", "id", 7);
-    desk.arrive("c", push("id", 7, 1, {std::string(1001, 'x')}));
-    desk.arrive("c", push("id", 7, 2, {"y"}));
-    desk.arrive("c", push("id", 7, 3, {"z"}));
-    const auto rejects = desk.said_of<Reject>();
+BOOST_AUTO_TEST_CASE(batches_after_a_malformed_one_are_dropped_silently) {
+    ClientsFixture fixture{small()};
+    fixture.open_session("c", "id", 7);
+    fixture.arrive("c", push("id", 7, 1, {std::string(1001, 'x')}));
+    fixture.arrive("c", push("id", 7, 2, {"y"}));
+    fixture.arrive("c", push("id", 7, 3, {"z"}));
+    const auto rejects = fixture.take_replies_of<Reject>();
     BOOST_REQUIRE_EQUAL(rejects.size(), 1U);
     BOOST_TEST((rejects.front().code == RejectCode::too_large));
 }
 
-BOOST_AUTO_TEST_CASE(a_push_and_a_bye_in_one_bid_are_acked_both) {
-    Desk desk;
-    desk.greet("c", "id", 7);
-    desk.arrive("c", push("id", 7, 1, {"x"}));
-    desk.arrive("c", bye("id", 7));
-    desk.run();
+BOOST_AUTO_TEST_CASE(a_push_and_a_bye_in_the_same_bid_are_both_acked) {
+    ClientsFixture fixture;
+    fixture.open_session("c", "id", 7);
+    fixture.arrive("c", push("id", 7, 1, {"x"}));
+    fixture.arrive("c", bye("id", 7));
+    fixture.run();
     bool acked = false;
     bool byed = false;
-    for (const auto& reply : desk.said()) {
+    for (const auto& reply : fixture.take_replies()) {
         acked |= std::holds_alternative<Ack>(reply.reply);
         byed |= std::holds_alternative<Byed>(reply.reply);
         BOOST_TEST(!std::holds_alternative<Reject>(reply.reply));
     }
-    BOOST_TEST(desk.context.tip.sequence.value == 1U);  // it is in the file, so no answer may say that it is not
+    BOOST_TEST(fixture.context.tip.sequence.value == 1U);  // it is in the file, so no answer may say that it is not
     BOOST_TEST(acked);
     BOOST_TEST(byed);
 }
 
-BOOST_AUTO_TEST_CASE(after_no_ring_a_batch_that_was_decided_after_all_is_not_in_the_way_of_the_next) {
-    Desk desk;
-    desk.greet("c", "id", 7);
-    desk.arrive("c", push("id", 7, 1, {"x", "y", "z"}));
-    auto bid = desk.clients.make_bid(1'000'000, true);
+BOOST_AUTO_TEST_CASE(a_batch_that_was_decided_despite_no_ring_does_not_block_the_next_one) {
+    ClientsFixture fixture;
+    fixture.open_session("c", "id", 7);
+    fixture.arrive("c", push("id", 7, 1, {"x", "y", "z"}));
+    auto bid = fixture.clients.make_bid(1'000'000, true);
     BOOST_REQUIRE(bid);
-    desk.clients.refuse_all(RejectCode::no_ring, "no ring");
-    static_cast<void>(desk.said());
-    desk.clients.accept_all();
-    desk.decide({*bid});  // the others decided it; this node learns of it from the ledger
-    desk.view_change();
-    desk.durable();
-    BOOST_TEST(desk.only<Ack>().last.value == 3U);
-    desk.arrive("c", push("id", 7, 4, {"next"}));
-    desk.run();
-    BOOST_TEST(desk.said_of<Ack>().size() == 1U, "the next batch is taken and acked");
-    BOOST_TEST(desk.context.sessions.find("id")->last.value == 4U);
+    fixture.clients.refuse_all(RejectCode::no_ring, "no ring");
+    static_cast<void>(fixture.take_replies());
+    fixture.clients.accept_all();
+    fixture.decide({*bid});  // the others decided it; this node learns of it from the ledger
+    fixture.view_change();
+    fixture.make_durable();
+    BOOST_TEST(fixture.only_reply<Ack>().last.value == 3U);
+    fixture.arrive("c", push("id", 7, 4, {"next"}));
+    fixture.run();
+    BOOST_TEST(fixture.take_replies_of<Ack>().size() == 1U, "the next batch is taken and acked");
+    BOOST_TEST(fixture.context.sessions.find("id")->last.value == 4U);
 }
 
-BOOST_AUTO_TEST_CASE(a_client_that_comes_to_another_node_hears_its_welcome_first) {
-    Desk desk;
-    desk.decide({bid_of(1, {{0, hello("id", 7)}})});
-    desk.durable();
-    desk.arrive("c", hello("id", 7, 1));
+BOOST_AUTO_TEST_CASE(a_client_that_moves_to_another_node_gets_its_welcome_first) {
+    ClientsFixture fixture;
+    fixture.decide({bid_of(1, {{0, hello("id", 7)}})});
+    fixture.make_durable();
+    fixture.arrive("c", hello("id", 7, 1));
     // Only now this node hears of what the client wrote through another one.
-    desk.decide({bid_of(1, {{1, push("id", 7, 1, {"a"})}})});
-    desk.durable();
-    BOOST_TEST(desk.said().empty());
-    desk.words();
-    BOOST_TEST(desk.only<Welcome>().last.value == 1U);
+    fixture.decide({bid_of(1, {{1, push("id", 7, 1, {"a"})}})});
+    fixture.make_durable();
+    BOOST_TEST(fixture.take_replies().empty());
+    fixture.answer_segment_polls();
+    BOOST_TEST(fixture.only_reply<Welcome>().last.value == 1U);
     // It had no ack from there, so it sends the message again.
-    desk.arrive("c", push("id", 7, 1, {"a"}));
-    BOOST_TEST(desk.only<Ack>().last.value == 1U);
+    fixture.arrive("c", push("id", 7, 1, {"a"}));
+    BOOST_TEST(fixture.only_reply<Ack>().last.value == 1U);
 }
 
-BOOST_AUTO_TEST_CASE(a_client_that_comes_back_while_its_old_batch_waits_goes_on_where_the_welcome_says) {
-    Desk desk;
-    desk.greet("c", "id", 7);
-    desk.arrive("c", push("id", 7, 1, {"a"}));
+BOOST_AUTO_TEST_CASE(a_client_that_reconnects_while_its_old_batch_is_queued_resumes_from_the_welcome) {
+    ClientsFixture fixture;
+    fixture.open_session("c", "id", 7);
+    fixture.arrive("c", push("id", 7, 1, {"a"}));
     // Through another node the client wrote on.
-    desk.decide({bid_of(1, {{1, push("id", 7, 1, {"a", "b", "c"})}})});
-    desk.durable();
-    static_cast<void>(desk.said());
-    desk.arrive("c", hello("id", 7, 3));
-    desk.words();
-    BOOST_TEST(desk.only<Welcome>().last.value == 3U);
-    desk.arrive("c", push("id", 7, 4, {"d"}));
-    for (const auto& reply : desk.said()) BOOST_TEST(!std::holds_alternative<Reject>(reply.reply));
-    desk.run();
-    BOOST_TEST(desk.context.sessions.find("id")->last.value == 4U);
+    fixture.decide({bid_of(1, {{1, push("id", 7, 1, {"a", "b", "c"})}})});
+    fixture.make_durable();
+    static_cast<void>(fixture.take_replies());
+    fixture.arrive("c", hello("id", 7, 3));
+    fixture.answer_segment_polls();
+    BOOST_TEST(fixture.only_reply<Welcome>().last.value == 3U);
+    fixture.arrive("c", push("id", 7, 4, {"d"}));
+    for (const auto& reply : fixture.take_replies()) BOOST_TEST(!std::holds_alternative<Reject>(reply.reply));
+    fixture.run();
+    BOOST_TEST(fixture.context.sessions.find("id")->last.value == 4U);
 }
 
-BOOST_AUTO_TEST_CASE(an_instance_with_a_new_session_while_a_batch_of_its_first_one_is_in_a_bid_can_go_on) {
-    Desk desk;
-    desk.greet("c", "id", 7);
-    desk.arrive("c", push("id", 7, 1, {"a", "b"}));
-    auto bid = desk.clients.make_bid(1'000'000, true);
+BOOST_AUTO_TEST_CASE(an_instance_can_use_a_new_session_while_a_batch_from_its_old_one_is_in_a_bid) {
+    ClientsFixture fixture;
+    fixture.open_session("c", "id", 7);
+    fixture.arrive("c", push("id", 7, 1, {"a", "b"}));
+    auto bid = fixture.clients.make_bid(1'000'000, true);
     BOOST_REQUIRE(bid);
-    desk.decide({bid_of(1, {{desk.session_epoch("id"), hello("id", 8)}})});
-    desk.decide({bid_of(1, {{desk.session_epoch("id"), hello("id", 7)}})});
-    desk.closed = Desk::line("c");
-    desk.arrive("d", hello("id", 7));
-    desk.durable();
-    desk.words();
-    BOOST_TEST(desk.only<Welcome>().last.value == 0U);
-    desk.arrive("d", push("id", 7, 1, {"second life"}));
-    desk.decide({*bid});
-    desk.clients.bid_round_closed(false);
-    desk.run();
-    const auto acks = desk.said_of<Ack>();
+    fixture.decide({bid_of(1, {{fixture.session_epoch("id"), hello("id", 8)}})});
+    fixture.decide({bid_of(1, {{fixture.session_epoch("id"), hello("id", 7)}})});
+    fixture.closed = ClientsFixture::connection_of("c");
+    fixture.arrive("d", hello("id", 7));
+    fixture.make_durable();
+    fixture.answer_segment_polls();
+    BOOST_TEST(fixture.only_reply<Welcome>().last.value == 0U);
+    fixture.arrive("d", push("id", 7, 1, {"second life"}));
+    fixture.decide({*bid});
+    fixture.clients.bid_round_closed(false);
+    fixture.run();
+    const auto acks = fixture.take_replies_of<Ack>();
     BOOST_REQUIRE_EQUAL(acks.size(), 1U);
-    BOOST_TEST(desk.output.find("second life") != std::string::npos);
+    BOOST_TEST(fixture.output.find("second life") != std::string::npos);
 }
 
-BOOST_AUTO_TEST_CASE(a_stale_reject_does_not_come_for_a_batch_that_another_node_wrote) {
-    Desk desk;
-    desk.greet("c", "id", 7);
-    desk.arrive("c", push("id", 7, 1, {"a"}));
-    desk.round({bid_of(1, {{1, push("id", 7, 1, {"a"})}})});
-    desk.durable();
-    BOOST_TEST(desk.only<Ack>().last.value == 1U);
-    BOOST_TEST(desk.context.tip.sequence.value == 1U);
+BOOST_AUTO_TEST_CASE(no_stale_reject_is_sent_for_a_batch_that_another_node_wrote) {
+    ClientsFixture fixture;
+    fixture.open_session("c", "id", 7);
+    fixture.arrive("c", push("id", 7, 1, {"a"}));
+    fixture.round({bid_of(1, {{1, push("id", 7, 1, {"a"})}})});
+    fixture.make_durable();
+    BOOST_TEST(fixture.only_reply<Ack>().last.value == 1U);
+    BOOST_TEST(fixture.context.tip.sequence.value == 1U);
 }
 
 // The writer froze behind its decide and before its sync; all windows were full, so nobody missed the token.
-BOOST_AUTO_TEST_CASE(answers_that_wait_a_token_time_out_for_a_round_to_be_durable_make_this_node_sync) {
-    Desk desk{small()};
-    desk.greet("c", "id", 7);
-    BOOST_TEST(!desk.clients.wants_sync());
-    desk.arrive("c", push("id", 7, 1, {"written by a node that is frozen now"}));
-    desk.round();
-    const auto timeout = desk.context.config.timing.token_timeout;
-    desk.tick(timeout - Duration{1});
-    desk.words();
-    BOOST_TEST(!desk.clients.wants_sync());
-    desk.tick(Duration{1});
-    BOOST_TEST(desk.clients.wants_sync());
-    BOOST_TEST(desk.silent());  // to want is not to have
-    desk.durable();
-    BOOST_TEST(desk.only<Ack>().last.value == 1U);
-    BOOST_TEST(!desk.clients.wants_sync());
+BOOST_AUTO_TEST_CASE(a_node_syncs_the_journal_itself_if_replies_have_waited_a_token_timeout) {
+    ClientsFixture fixture{small()};
+    fixture.open_session("c", "id", 7);
+    BOOST_TEST(!fixture.clients.wants_sync());
+    fixture.arrive("c", push("id", 7, 1, {"written by a node that is frozen now"}));
+    fixture.round();
+    const auto timeout = fixture.context.config.timing.token_timeout;
+    fixture.tick(timeout - Duration{1});
+    fixture.answer_segment_polls();
+    BOOST_TEST(!fixture.clients.wants_sync());
+    fixture.tick(Duration{1});
+    BOOST_TEST(fixture.clients.wants_sync());
+    BOOST_TEST(fixture.has_no_replies());  // to want is not to have
+    fixture.make_durable();
+    BOOST_TEST(fixture.only_reply<Ack>().last.value == 1U);
+    BOOST_TEST(!fixture.clients.wants_sync());
 }
 
-BOOST_AUTO_TEST_CASE(while_rounds_become_durable_nobody_syncs_for_the_writer) {
-    Desk desk{small()};
-    desk.greet("c", "id", 7);
+BOOST_AUTO_TEST_CASE(no_other_node_syncs_while_the_writer_keeps_making_rounds_durable) {
+    ClientsFixture fixture{small()};
+    fixture.open_session("c", "id", 7);
     for (std::uint64_t sequence = 1; sequence <= 8; ++sequence) {
-        desk.arrive("c", push("id", 7, sequence, {"x"}));
-        desk.round();
-        desk.tick(desk.context.config.timing.token_timeout / 2);
+        fixture.arrive("c", push("id", 7, sequence, {"x"}));
+        fixture.round();
+        fixture.tick(fixture.context.config.timing.token_timeout / 2);
         // The one before; the last one always waits.
-        desk.context.durable = Round{desk.context.tip.round.value - 1};
-        desk.clients.durable_raised();
-        desk.words();
-        BOOST_TEST(!desk.clients.wants_sync());
+        fixture.context.durable = Round{fixture.context.tip.round.value - 1};
+        fixture.clients.durable_raised();
+        fixture.answer_segment_polls();
+        BOOST_TEST(!fixture.clients.wants_sync());
     }
 }
 
 // The hello of one whose session is decided and not durable.
-BOOST_AUTO_TEST_CASE(a_welcome_that_waits_a_token_time_out_makes_this_node_sync) {
-    Desk desk{small()};
-    desk.decide({bid_of(1, {{0, hello("id", 7)}})});
-    desk.arrive("c", hello("id", 7));
-    desk.words();
-    desk.tick(desk.context.config.timing.token_timeout);
-    BOOST_TEST(desk.clients.wants_sync());
-    desk.words();
-    BOOST_TEST(desk.silent());
-    desk.durable();
-    desk.words();
-    static_cast<void>(desk.only<Welcome>());
-    BOOST_TEST(!desk.clients.wants_sync());
+BOOST_AUTO_TEST_CASE(a_node_syncs_the_journal_itself_if_a_welcome_has_waited_a_token_timeout) {
+    ClientsFixture fixture{small()};
+    fixture.decide({bid_of(1, {{0, hello("id", 7)}})});
+    fixture.arrive("c", hello("id", 7));
+    fixture.answer_segment_polls();
+    fixture.tick(fixture.context.config.timing.token_timeout);
+    BOOST_TEST(fixture.clients.wants_sync());
+    fixture.answer_segment_polls();
+    BOOST_TEST(fixture.has_no_replies());
+    fixture.make_durable();
+    fixture.answer_segment_polls();
+    static_cast<void>(fixture.only_reply<Welcome>());
+    BOOST_TEST(!fixture.clients.wants_sync());
 }
 
 BOOST_AUTO_TEST_SUITE_END()

@@ -2,7 +2,7 @@
 #include <fmt/format.h>
 
 #include "ring/tools/up/demo_step.hpp"
-#include "tests/unit/core/world/ring_checks.hpp"
+#include "tests/unit/core/fixtures/ring_checks.hpp"
 
 using namespace anel;
 using namespace anel::testing;
@@ -33,7 +33,7 @@ struct Demonstration {
         ring.boot_all();
         ring.run(2s);
         for (std::uint64_t node = 0; node < 5; ++node) {  // they start over several seconds
-            ring.say(node, "c", hello(std::to_string(node), 7));
+            ring.send_request(node, "c", hello(std::to_string(node), 7));
             ring.run(Duration{random() % 1'000'000});
         }
         ring.run(2s);
@@ -60,7 +60,7 @@ struct Demonstration {
         if (!client.sends_at || ring.now < *client.sends_at) return;
         client.sends_at.reset();
         for (; client.due > 0; --client.due, ++client.sent) {
-            ring.say(node, "c", push(client.id, 7, client.sent + 1, {std::to_string(client.sent)}));
+            ring.send_request(node, "c", push(client.id, 7, client.sent + 1, {std::to_string(client.sent)}));
         }
     }
 
@@ -84,7 +84,7 @@ std::string round_in_step(std::size_t number) {
 
 }  // namespace
 
-BOOST_AUTO_TEST_CASE(each_second_has_a_round_with_one_message_of_each_client_and_all_have_the_same_number) {
+BOOST_AUTO_TEST_CASE(each_second_has_one_round_with_the_same_message_number_from_every_client) {
     for (std::uint64_t seed = 0; seed < 10; ++seed) {
         BOOST_TEST_INFO_SCOPE("seed " << seed);
         Demonstration demo{seed};
@@ -97,7 +97,7 @@ BOOST_AUTO_TEST_CASE(each_second_has_a_round_with_one_message_of_each_client_and
     }
 }
 
-BOOST_AUTO_TEST_CASE(a_client_that_has_missed_rounds_comes_into_step_again) {
+BOOST_AUTO_TEST_CASE(a_client_that_missed_rounds_gets_back_in_step) {
     for (std::uint64_t seed = 0; seed < 10; ++seed) {
         BOOST_TEST_INFO_SCOPE("seed " << seed);
         Demonstration demo{seed};
@@ -111,7 +111,7 @@ BOOST_AUTO_TEST_CASE(a_client_that_has_missed_rounds_comes_into_step_again) {
     }
 }
 
-BOOST_AUTO_TEST_CASE(a_client_that_reads_its_ack_late_comes_into_step_again) {
+BOOST_AUTO_TEST_CASE(a_client_that_reads_its_ack_late_gets_back_in_step) {
     for (std::uint64_t seed = 0; seed < 30; ++seed) {
         BOOST_TEST_INFO_SCOPE("seed " << seed);
         Demonstration demo{seed};
@@ -125,13 +125,13 @@ BOOST_AUTO_TEST_CASE(a_client_that_reads_its_ack_late_comes_into_step_again) {
     }
 }
 
-BOOST_AUTO_TEST_CASE(the_rounds_of_other_sessions_do_not_count_as_missed) {
+BOOST_AUTO_TEST_CASE(rounds_from_other_sessions_do_not_count_as_missed) {
     Demonstration demo{1};
     demo.run(5s);
     for (std::uint64_t visit = 1; visit <= 20; ++visit) {
-        demo.ring.say(visit % 5, "visitor", hello("visitor", visit));
+        demo.ring.send_request(visit % 5, "visitor", hello("visitor", visit));
         demo.run(130ms);
-        demo.ring.say(visit % 5, "visitor", bye("visitor", visit));
+        demo.ring.send_request(visit % 5, "visitor", bye("visitor", visit));
         demo.run(340ms);
     }
     demo.run(3s);

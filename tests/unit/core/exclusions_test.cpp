@@ -15,7 +15,7 @@ constexpr NodeId other{2};
 constexpr NodeId third{3};
 constexpr Duration timeout = 300ms;
 
-struct Left {
+struct ExclusionsFixture {
     Exclusions out{self};
     Instant now{1s};
 
@@ -30,12 +30,12 @@ struct Left {
 
 }  // namespace
 
-BOOST_FIXTURE_TEST_CASE(a_node_that_fails_again_is_left_out_for_twice_as_long_and_64_time_outs_at_most, Left) {
+BOOST_FIXTURE_TEST_CASE(the_exclusion_doubles_with_each_failure_up_to_64_timeouts, ExclusionsFixture) {
     for (const std::int64_t times : {1, 2, 4, 8, 16, 32, 64, 64, 64}) BOOST_TEST(again(other) == times);
     BOOST_TEST(again(third) == 1);  // each by itself
 }
 
-BOOST_FIXTURE_TEST_CASE(a_node_that_is_left_out_is_readmitted_exactly_when_its_time_is_over, Left) {
+BOOST_FIXTURE_TEST_CASE(an_excluded_node_is_readmitted_exactly_when_its_exclusion_expires, ExclusionsFixture) {
     out.add(other, now, timeout);
     BOOST_TEST(out.has(other, now));
     BOOST_TEST(out.has(other, now + timeout - Duration{1}));
@@ -44,7 +44,7 @@ BOOST_FIXTURE_TEST_CASE(a_node_that_is_left_out_is_readmitted_exactly_when_its_t
 }
 
 /// Waiting alone fixes nothing: only a ring with it shows that its links stand.
-BOOST_FIXTURE_TEST_CASE(a_working_link_resets_the_time_that_a_node_is_left_out_and_waiting_does_not, Left) {
+BOOST_FIXTURE_TEST_CASE(a_working_link_resets_the_exclusion_backoff_but_waiting_does_not, ExclusionsFixture) {
     BOOST_TEST(again(other) == 1);
     now += 3600s;
     BOOST_TEST(again(other) == 2);
@@ -53,7 +53,7 @@ BOOST_FIXTURE_TEST_CASE(a_working_link_resets_the_time_that_a_node_is_left_out_a
     BOOST_TEST(again(other) == 1);
 }
 
-BOOST_FIXTURE_TEST_CASE(a_node_that_accuses_two_others_in_turn_takes_itself_for_the_cause, Left) {
+BOOST_FIXTURE_TEST_CASE(a_node_that_accuses_two_others_in_a_row_blames_itself, ExclusionsFixture) {
     BOOST_TEST((out.cause_of_dead_link(other) == other));
     BOOST_TEST((out.cause_of_dead_link(other) == other));  // the same one again tells nothing new
     BOOST_TEST((out.cause_of_dead_link(third) == self));
@@ -62,7 +62,7 @@ BOOST_FIXTURE_TEST_CASE(a_node_that_accuses_two_others_in_turn_takes_itself_for_
     BOOST_TEST((out.cause_of_dead_link(other) == other));
 }
 
-BOOST_FIXTURE_TEST_CASE(a_node_keeps_away_itself_for_as_long_as_it_would_leave_out_another, Left) {
+BOOST_FIXTURE_TEST_CASE(a_node_excludes_itself_for_as_long_as_it_would_exclude_another, ExclusionsFixture) {
     BOOST_TEST(!out.keeps_away_until(now));
     out.add(self, now, timeout);
     BOOST_TEST((out.keeps_away_until(now) == now + timeout));

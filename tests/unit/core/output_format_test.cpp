@@ -178,7 +178,7 @@ const std::vector<Row> rows{
 
 }  // namespace
 
-BOOST_AUTO_TEST_CASE(classic_is_the_reference_format_byte_for_byte) {
+BOOST_AUTO_TEST_CASE(the_classic_format_matches_the_reference_byte_for_byte) {
     std::string text;
     append_message(text, OutputFormat::classic,
                    {{2}, "a", {1}, {1}, {1}, {368186, "client 2 time: 368186 - message: 3"}});
@@ -201,7 +201,7 @@ BOOST_AUTO_TEST_CASE(a_payload_cannot_forge_a_line_of_the_file) {
     BOOST_TEST(std::count(text.begin(), text.end(), '\n') == 2);
 }
 
-BOOST_DATA_TEST_CASE(what_is_not_printable_is_escaped, data::make(rows)) {
+BOOST_DATA_TEST_CASE(unprintable_characters_are_escaped, data::make(rows)) {
     BOOST_TEST(escaped(sample.payload) == sample.shown);
     // At every position of a word of eight, and behind every other row.
     for (std::size_t shift = 0; shift < 9; ++shift) {
@@ -211,7 +211,7 @@ BOOST_DATA_TEST_CASE(what_is_not_printable_is_escaped, data::make(rows)) {
     BOOST_TEST(naive_escape(sample.payload) == sample.shown);
 }
 
-BOOST_AUTO_TEST_CASE(every_byte_at_every_position_agrees_with_the_naive_rule) {
+BOOST_AUTO_TEST_CASE(every_byte_at_every_position_is_escaped_as_in_a_naive_implementation) {
     for (int byte = 0; byte < 256; ++byte) {
         for (std::size_t place = 0; place < 17; ++place) {
             std::string text(17, 'x');
@@ -222,7 +222,7 @@ BOOST_AUTO_TEST_CASE(every_byte_at_every_position_agrees_with_the_naive_rule) {
     }
 }
 
-BOOST_AUTO_TEST_CASE(every_pair_of_bytes_agrees_with_the_naive_rule) {
+BOOST_AUTO_TEST_CASE(every_pair_of_bytes_is_escaped_as_in_a_naive_implementation) {
     for (int pair = 0; pair < 65536; ++pair) {
         const std::string text{static_cast<char>(pair >> 8), static_cast<char>(pair & 0xff)};
         if (escaped(text) != naive_escape(text)) BOOST_FAIL("pair " << pair);
@@ -230,8 +230,8 @@ BOOST_AUTO_TEST_CASE(every_pair_of_bytes_agrees_with_the_naive_rule) {
     }
 }
 
-BOOST_AUTO_TEST_CASE(random_strings_agree_with_the_naive_rule) {
-    ANEL_TELL_SEED();
+BOOST_AUTO_TEST_CASE(random_strings_are_escaped_as_in_a_naive_implementation) {
+    ANEL_LOG_SEED();
     Dice dice{seed()};
     for (int turn = 0; turn < 30'000; ++turn) {
         const auto text = mixed(dice);
@@ -242,7 +242,7 @@ BOOST_AUTO_TEST_CASE(random_strings_agree_with_the_naive_rule) {
 }
 
 BOOST_AUTO_TEST_CASE(every_message_is_read_back_exactly_in_both_formats) {
-    ANEL_TELL_SEED();
+    ANEL_LOG_SEED();
     Dice dice{seed()};
     for (int turn = 0; turn < 10'000; ++turn) {
         const auto format = turn % 2 == 0 ? OutputFormat::classic : OutputFormat::jsonl;
@@ -269,7 +269,7 @@ BOOST_AUTO_TEST_CASE(every_message_is_read_back_exactly_in_both_formats) {
     }
 }
 
-BOOST_AUTO_TEST_CASE(jsonl_writes_one_object_a_message_and_nothing_at_the_end_of_a_round) {
+BOOST_AUTO_TEST_CASE(jsonl_writes_one_object_per_message_and_no_round_separator) {
     BOOST_TEST(json_line("hi \"you\"\n") ==
                R"({"sequence":5,"round":6,"time":"noon","node":3,"client":"id","client_sequence":4,)"
                R"("timestamp":-7,"message":"hi \"you\"\u000a"})"
@@ -279,8 +279,8 @@ BOOST_AUTO_TEST_CASE(jsonl_writes_one_object_a_message_and_nothing_at_the_end_of
     BOOST_TEST(text.empty());
 }
 
-BOOST_AUTO_TEST_CASE(jsonl_is_json_on_one_line_and_gives_back_every_utf8_payload) {
-    ANEL_TELL_SEED();
+BOOST_AUTO_TEST_CASE(jsonl_is_valid_json_on_one_line_and_preserves_every_utf8_payload) {
+    ANEL_LOG_SEED();
     Dice dice{seed()};
     for (int turn = 0; turn < 10'000; ++turn) {
         const auto payload = mixed(dice);

@@ -1,7 +1,7 @@
 // Network partitions between nodes that share a folder. One side forms the ring and keeps it.
 #include <boost/test/data/test_case.hpp>
 
-#include "tests/unit/core/world/ring_checks.hpp"
+#include "tests/unit/core/fixtures/ring_checks.hpp"
 
 using namespace anel;
 using namespace anel::testing;
@@ -22,7 +22,7 @@ void part(SmallRing& ring, std::uint64_t border) {
     }
     for (const auto& [id, host] : ring.hosts) {
         for (const auto& [other, unused] : ring.hosts) {
-            if (id.value < border && other.value >= border) ring.apart.insert({id, other});
+            if (id.value < border && other.value >= border) ring.partitioned.insert({id, other});
         }
     }
 }
@@ -37,7 +37,8 @@ std::set<std::uint64_t> running_of(const SmallRing& ring) {
 
 }  // namespace
 
-BOOST_DATA_TEST_CASE(the_larger_side_goes_on_and_the_other_sends_its_clients_there, data::make({1, 2, 3, 4}), border) {
+BOOST_DATA_TEST_CASE(the_larger_side_continues_and_the_smaller_side_makes_its_clients_fail_over,
+                     data::make({1, 2, 3, 4}), border) {
     SmallRing ring{5};
     ring.boot_all();
     ring.run(2s);
@@ -47,21 +48,21 @@ BOOST_DATA_TEST_CASE(the_larger_side_goes_on_and_the_other_sends_its_clients_the
     BOOST_TEST((running_of(ring).contains(0) == lower));
     BOOST_TEST(ring.running() == static_cast<std::size_t>(lower ? border : 5 - border));
     const std::uint64_t outside = lower ? 4 : 0;
-    ring.say(outside, "t", Blob::copy("text"));
+    ring.send_request(outside, "t", Blob::copy("text"));
     ring.run(100ms);
-    BOOST_REQUIRE_EQUAL(ring.told<TextError>(outside, "t").size(), 1U);
-    BOOST_TEST((ring.told<TextError>(outside, "t").front().code == RejectCode::no_ring));
+    BOOST_REQUIRE_EQUAL(ring.replies_at<TextError>(outside, "t").size(), 1U);
+    BOOST_TEST((ring.replies_at<TextError>(outside, "t").front().code == RejectCode::no_ring));
     const auto epochs = ring.ledger.segments.size();
     ring.run(60s);
     BOOST_TEST(ring.ledger.segments.size() <= epochs + 1);
-    ring.apart.clear();
+    ring.partitioned.clear();
     ring.run(3s);
     check_one_ring(ring, 5);
     check_service(ring, "after");
 }
 
 // Regression: the two sides of a partition fence each other forever.
-BOOST_DATA_TEST_CASE(one_of_two_halves_goes_on_and_keeps_the_ring, data::make({2U, 4U, 6U}), count) {
+BOOST_DATA_TEST_CASE(after_an_even_split_one_side_keeps_the_ring, data::make({2U, 4U, 6U}), count) {
     SmallRing ring{count};
     ring.boot_all();
     ring.run(2s);
@@ -71,12 +72,12 @@ BOOST_DATA_TEST_CASE(one_of_two_halves_goes_on_and_keeps_the_ring, data::make({2
     BOOST_TEST(side.size() == count / 2);
     const auto epochs = ring.ledger.segments.size();
     for (int minute = 0; minute < 5; ++minute) {
-        ring.say(*side.begin(), "t", Blob::copy("still here"));
+        ring.send_request(*side.begin(), "t", Blob::copy("still here"));
         ring.run(60s);
         BOOST_TEST((running_of(ring) == side));
     }
     BOOST_TEST(ring.ledger.segments.size() <= epochs + 1);
-    BOOST_TEST(ring.told<TextOk>(*side.begin(), "t").size() == 5U);
+    BOOST_TEST(ring.replies_at<TextOk>(*side.begin(), "t").size() == 5U);
     // All of that side die: the other one goes on.
     for (const auto id : side) ring.kill(id);
     ring.run(500ms);
@@ -84,7 +85,7 @@ BOOST_DATA_TEST_CASE(one_of_two_halves_goes_on_and_keeps_the_ring, data::make({2
 }
 
 /// The ring rests. It hears of the new node from the register, and says there that it works.
-BOOST_DATA_TEST_CASE(a_node_that_starts_beyond_a_border_does_not_disturb_a_resting_ring, data::make({1U, 3U}),
+BOOST_DATA_TEST_CASE(a_node_that_starts_across_a_partition_does_not_disturb_an_idle_ring, data::make({1U, 3U}),
                      members) {
     SmallRing ring{members + 1};
     part(ring, members);
@@ -93,12 +94,12 @@ BOOST_DATA_TEST_CASE(a_node_that_starts_beyond_a_border_does_not_disturb_a_resti
     const auto epochs = ring.ledger.segments.size();
     ring.boot(members);
     for (int minute = 0; minute < 5; ++minute) {
-        ring.say(0, "t", Blob::copy("served"));
+        ring.send_request(0, "t", Blob::copy("served"));
         ring.run(60s);
     }
     BOOST_TEST(ring.ledger.segments.size() == epochs);
     BOOST_TEST(ring.running() == members);
-    BOOST_TEST(ring.told<TextOk>(0, "t").size() == 5U);
+    BOOST_TEST(ring.replies_at<TextOk>(0, "t").size() == 5U);
 }
 
 BOOST_AUTO_TEST_SUITE_END()

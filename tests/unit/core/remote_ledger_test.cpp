@@ -1,6 +1,6 @@
 // A remote ledger replies with a delay, so other inputs can arrive before its reply.
 #include "ring/core/node.hpp"
-#include "tests/unit/core/world/ring_checks.hpp"
+#include "tests/unit/core/fixtures/ring_checks.hpp"
 
 namespace anel::testing {
 namespace {
@@ -18,9 +18,11 @@ struct RemoteRing {
         return remote;
     }
     /// The client of this node pushes its next message.
-    void push_at(std::uint64_t id) { ring.say(id, "c", push("c" + std::to_string(id), 7, ++pushed.at(id), {"x"})); }
+    void push_at(std::uint64_t id) {
+        ring.send_request(id, "c", push("c" + std::to_string(id), 7, ++pushed.at(id), {"x"}));
+    }
     [[nodiscard]] bool all_acked_at(std::uint64_t id) {
-        return ring.told<Ack>(id, "c").back().last.value == pushed.at(id);
+        return ring.replies_at<Ack>(id, "c").back().last.value == pushed.at(id);
     }
 
     SmallRing ring{3, config()};
@@ -48,40 +50,40 @@ struct LoneCandidate {
 BOOST_AUTO_TEST_SUITE(remote_ledger)
 
 BOOST_AUTO_TEST_CASE(a_hello_that_comes_after_a_poll_waits_for_the_next_one) {
-    Desk desk;
-    desk.greet("a", "tea", 7);
-    desk.greet("b", "rum", 8);
-    desk.arrive("c", hello("tea", 7));
-    BOOST_REQUIRE(desk.clients.wants_segment_state());
-    desk.clients.segment_state_asked();
-    BOOST_TEST(!desk.clients.wants_segment_state());
+    ClientsFixture fixture;
+    fixture.open_session("a", "tea", 7);
+    fixture.open_session("b", "rum", 8);
+    fixture.arrive("c", hello("tea", 7));
+    BOOST_REQUIRE(fixture.clients.wants_segment_state());
+    fixture.clients.segment_state_asked();
+    BOOST_TEST(!fixture.clients.wants_segment_state());
     // "rum" may have written something at another node since the poll, and its next message would get the same number.
-    desk.arrive("d", hello("rum", 8));
-    desk.clients.segment_state_read(desk.context.tip.round);
-    BOOST_TEST(desk.only<Welcome>().client_id == "tea");
-    BOOST_REQUIRE(desk.clients.wants_segment_state());
-    desk.clients.segment_state_asked();
-    desk.clients.segment_state_read(desk.context.tip.round);
-    BOOST_TEST(desk.only<Welcome>().client_id == "rum");
-    BOOST_TEST(!desk.clients.wants_segment_state());
+    fixture.arrive("d", hello("rum", 8));
+    fixture.clients.segment_state_read(fixture.context.tip.round);
+    BOOST_TEST(fixture.only_reply<Welcome>().client_id == "tea");
+    BOOST_REQUIRE(fixture.clients.wants_segment_state());
+    fixture.clients.segment_state_asked();
+    fixture.clients.segment_state_read(fixture.context.tip.round);
+    BOOST_TEST(fixture.only_reply<Welcome>().client_id == "rum");
+    BOOST_TEST(!fixture.clients.wants_segment_state());
 }
 
-BOOST_AUTO_TEST_CASE(a_hello_that_is_said_again_waits_for_the_next_poll_too) {
-    Desk desk;
-    desk.greet("a", "tea", 7);
-    desk.arrive("b", hello("tea", 7));
-    desk.clients.segment_state_asked();
-    desk.closed = Desk::line("b");
-    desk.arrive("c", hello("tea", 7));
-    desk.clients.segment_state_read(desk.context.tip.round);
-    BOOST_TEST(desk.silent());
-    desk.clients.segment_state_asked();
-    desk.clients.segment_state_read(desk.context.tip.round);
-    BOOST_TEST(desk.only<Welcome>().client_id == "tea");
+BOOST_AUTO_TEST_CASE(a_repeated_hello_also_waits_for_the_next_poll) {
+    ClientsFixture fixture;
+    fixture.open_session("a", "tea", 7);
+    fixture.arrive("b", hello("tea", 7));
+    fixture.clients.segment_state_asked();
+    fixture.closed = ClientsFixture::connection_of("b");
+    fixture.arrive("c", hello("tea", 7));
+    fixture.clients.segment_state_read(fixture.context.tip.round);
+    BOOST_TEST(fixture.has_no_replies());
+    fixture.clients.segment_state_asked();
+    fixture.clients.segment_state_read(fixture.context.tip.round);
+    BOOST_TEST(fixture.only_reply<Welcome>().client_id == "tea");
 }
 
 /// For example, a server of the ledger died, and the others take seconds to elect a leader.
-BOOST_FIXTURE_TEST_CASE(clients_are_told_while_the_ledger_is_away, LoneCandidate) {
+BOOST_FIXTURE_TEST_CASE(clients_get_an_error_while_the_ledger_is_unreachable, LoneCandidate) {
     for (const auto until = now.steady + RemoteRing::config().timing.no_ring_after; now.steady < until;) {
         now.steady = node.next_wakeup().value();
         static_cast<void>(step(Ticked{}));
@@ -97,46 +99,46 @@ BOOST_FIXTURE_TEST_CASE(clients_are_told_while_the_ledger_is_away, LoneCandidate
 }
 
 /// It reads the log before each attempt to join, and the log answers.
-BOOST_AUTO_TEST_CASE(a_node_that_cannot_join_the_ring_refuses_its_clients_in_time) {
+BOOST_AUTO_TEST_CASE(a_node_that_cannot_join_the_ring_rejects_its_clients_promptly) {
     SmallRing ring{3, RemoteRing::config()};
     ring.boot_all_but(2);
     ring.run(std::chrono::seconds{2});
-    ring.lose = [](const Control& message) { return std::holds_alternative<Join>(message); };
+    ring.should_drop = [](const Control& message) { return std::holds_alternative<Join>(message); };
     ring.boot(2);
-    ring.say(2, "text", Blob::copy("hi"));
-    ring.say(2, "program", hello("tea", 7));
+    ring.send_request(2, "text", Blob::copy("hi"));
+    ring.send_request(2, "program", hello("tea", 7));
     ring.run(ring.hosts[{2}].config.timing.no_ring_after);
     BOOST_REQUIRE_EQUAL(ring.running(), 2U);
-    BOOST_TEST((ring.told<TextError>(2, "text").at(0).code == RejectCode::no_ring));
-    BOOST_TEST((ring.told<Reject>(2, "program").at(0).code == RejectCode::no_ring));
+    BOOST_TEST((ring.replies_at<TextError>(2, "text").at(0).code == RejectCode::no_ring));
+    BOOST_TEST((ring.replies_at<Reject>(2, "program").at(0).code == RejectCode::no_ring));
 }
 
 /// Its machine is cut off from all others, but not from its clients.
-BOOST_FIXTURE_TEST_CASE(so_does_a_node_that_reaches_neither_a_ring_nor_the_ledger, RemoteRing) {
+BOOST_FIXTURE_TEST_CASE(a_node_that_reaches_neither_the_ring_nor_the_ledger_rejects_its_clients_promptly, RemoteRing) {
     ring.unanswered.insert({2});
-    ring.cut = {{2}};
-    ring.say(2, "text", Blob::copy("hi"));
+    ring.isolated = {{2}};
+    ring.send_request(2, "text", Blob::copy("hi"));
     ring.run(std::chrono::seconds{3});
     // The heartbeats have found that out.
     for (const auto& [link, peer] : std::map{ring.peers}) {
         if (peer.first == NodeId{2}) ring.disconnect(link);
     }
     ring.run(ring.hosts[{2}].config.timing.no_ring_after);
-    BOOST_TEST((ring.told<TextError>(2, "text").at(0).code == RejectCode::ledger_away));
+    BOOST_TEST((ring.replies_at<TextError>(2, "text").at(0).code == RejectCode::ledger_away));
 }
 
-BOOST_AUTO_TEST_CASE(a_hello_gets_its_poll_while_the_rounds_of_an_earlier_one_have_not_come) {
-    Desk desk;
-    desk.clients.segment_state_asked();
-    desk.clients.segment_state_read(Round{5});
-    desk.arrive("c", hello("tea", 7));
-    BOOST_TEST(desk.clients.wants_segment_state());
+BOOST_AUTO_TEST_CASE(a_hello_triggers_a_poll_while_an_earlier_hello_still_waits_for_rounds) {
+    ClientsFixture fixture;
+    fixture.clients.segment_state_asked();
+    fixture.clients.segment_state_read(Round{5});
+    fixture.arrive("c", hello("tea", 7));
+    BOOST_TEST(fixture.clients.wants_segment_state());
 }
 
 /// "tea" has a session, and has said hello again. The node has made an empty bid for that.
-struct EmptyBid : Desk {
+struct EmptyBid : ClientsFixture {
     EmptyBid() {
-        greet("a", "tea", 7);
+        open_session("a", "tea", 7);
         context.config.remote_ledger = true;
         arrive("b", hello("tea", 7));
         bid_nothing();
@@ -148,24 +150,24 @@ struct EmptyBid : Desk {
     }
 };
 
-BOOST_FIXTURE_TEST_CASE(a_round_vouches_only_for_the_hellos_that_came_before_its_bid, EmptyBid) {
-    closed = line("b");
+BOOST_FIXTURE_TEST_CASE(a_round_replaces_the_poll_only_for_hellos_that_arrived_before_its_bid, EmptyBid) {
+    closed = connection_of("b");
     arrive("c", hello("tea", 7));
     clients.judge_by_round(true);
-    BOOST_TEST(silent());
+    BOOST_TEST(has_no_replies());
     bid_nothing();
     clients.judge_by_round(true);
-    BOOST_TEST(only<Welcome>().client_id == "tea");
+    BOOST_TEST(only_reply<Welcome>().client_id == "tea");
 }
 
 /// As with a holder of release 1.1.
-BOOST_FIXTURE_TEST_CASE(a_round_that_was_not_decided_vouches_for_nothing_and_a_poll_follows, EmptyBid) {
+BOOST_FIXTURE_TEST_CASE(an_undecided_round_does_not_replace_the_poll, EmptyBid) {
     clients.judge_by_round(false);
-    BOOST_TEST(silent());
+    BOOST_TEST(has_no_replies());
     BOOST_REQUIRE(clients.wants_segment_state() && !clients.has_work());
     clients.segment_state_asked();
     clients.segment_state_read(context.tip.round);
-    BOOST_TEST(only<Welcome>().client_id == "tea");
+    BOOST_TEST(only_reply<Welcome>().client_id == "tea");
 }
 
 BOOST_FIXTURE_TEST_CASE(nodes_stay_ready_on_a_slow_ledger_but_not_on_one_that_hangs, RemoteRing) {
@@ -181,7 +183,7 @@ BOOST_FIXTURE_TEST_CASE(nodes_stay_ready_on_a_slow_ledger_but_not_on_one_that_ha
     for (std::uint64_t id = 0; id < 3; ++id) BOOST_TEST(!is_ready(ring.status(id).readiness));
 }
 
-BOOST_FIXTURE_TEST_CASE(a_member_that_waits_for_the_holder_tells_its_clients_too, RemoteRing) {
+BOOST_FIXTURE_TEST_CASE(a_member_that_waits_for_the_holder_also_sends_its_clients_an_error, RemoteRing) {
     const auto epoch = ring.status(0).view->epoch;
     ring.ledger_delay = std::chrono::seconds{5};
     for (std::uint64_t id = 0; id < 3; ++id) push_at(id);
@@ -196,31 +198,31 @@ BOOST_FIXTURE_TEST_CASE(a_member_that_waits_for_the_holder_tells_its_clients_too
     }
 }
 
-BOOST_FIXTURE_TEST_CASE(neither_a_waiting_member_nor_a_hello_gets_in_the_way_of_a_slow_append, RemoteRing) {
+BOOST_FIXTURE_TEST_CASE(neither_a_waiting_member_nor_a_hello_interrupts_a_slow_append, RemoteRing) {
     ring.ledger_delay = std::chrono::seconds{5};
     ring.poll_delay = std::chrono::milliseconds{10};
-    ring.looks = 0;
+    ring.segment_polls = 0;
     for (std::uint64_t id = 0; id < 3; ++id) push_at(id);
-    ring.say(1, "new", hello("tea", 7));
+    ring.send_request(1, "new", hello("tea", 7));
     ring.run(std::chrono::seconds{30});
-    BOOST_TEST(ring.told<Welcome>(1, "new").size() == 1U);
-    BOOST_TEST(ring.looks == 0U);
+    BOOST_TEST(ring.replies_at<Welcome>(1, "new").size() == 1U);
+    BOOST_TEST(ring.segment_polls == 0U);
 }
 
 /// The holder decides more rounds during each poll by node 1, so that node never finds its own table up to date.
-BOOST_FIXTURE_TEST_CASE(a_hello_is_answered_while_another_node_decides_without_a_pause, RemoteRing) {
+BOOST_FIXTURE_TEST_CASE(a_hello_is_answered_while_another_node_decides_rounds_continuously, RemoteRing) {
     ring.ledger_delay = std::chrono::milliseconds{1};
     ring.poll_delay = std::chrono::milliseconds{10};
     for (int turn = 0; turn < 300; ++turn) {
-        if (turn == 50) ring.say(1, "new", hello("tea", 7));
+        if (turn == 50) ring.send_request(1, "new", hello("tea", 7));
         push_at(0);
         ring.run(std::chrono::milliseconds{1});
     }
-    BOOST_TEST(ring.told<Welcome>(1, "new").size() == 1U);
+    BOOST_TEST(ring.replies_at<Welcome>(1, "new").size() == 1U);
 }
 
 /// For example, the disk of its folder hangs. Its main loop goes on, and could answer every call.
-BOOST_AUTO_TEST_CASE(the_others_go_on_without_a_node_whose_ledger_never_answers) {
+BOOST_AUTO_TEST_CASE(the_ring_continues_without_a_node_whose_ledger_never_replies) {
     for (std::uint64_t hung = 0; hung < 3; ++hung) {
         RemoteRing world;
         world.ring.unanswered.insert({hung});
@@ -233,14 +235,14 @@ BOOST_AUTO_TEST_CASE(the_others_go_on_without_a_node_whose_ledger_never_answers)
         world.ring.run(std::chrono::seconds{12});
         BOOST_REQUIRE_EQUAL(world.ring.running(), 2U);
         const auto view = world.ring.status(other).view;
-        world.ring.say(other, "new", hello("tea", 7));
+        world.ring.send_request(other, "new", hello("tea", 7));
         world.ring.run(std::chrono::seconds{10});
-        BOOST_TEST(world.ring.told<Welcome>(other, "new").size() == 1U);
+        BOOST_TEST(world.ring.replies_at<Welcome>(other, "new").size() == 1U);
         BOOST_TEST((world.ring.status(other).view == view));
     }
 }
 
-BOOST_AUTO_TEST_CASE(busy_members_take_turns_at_the_larger_bid_of_the_opener) {
+BOOST_AUTO_TEST_CASE(busy_members_take_turns_using_the_openers_larger_bid) {
     auto config = RemoteRing::config();
     config.bid_bytes = 2000;  // one of the pushes below
     SmallRing ring{3, config};
@@ -264,7 +266,7 @@ BOOST_AUTO_TEST_CASE(busy_members_take_turns_at_the_larger_bid_of_the_opener) {
     for (std::size_t turn = 1; turn < 20; ++turn) {
         BOOST_TEST(writers_of_six[turn].value == (writers_of_six[turn - 1].value + 1) % 3);
     }
-    for (std::uint64_t id = 0; id < 3; ++id) BOOST_TEST(ring.told<Ack>(id, "c").back().last.value == 60U);
+    for (std::uint64_t id = 0; id < 3; ++id) BOOST_TEST(ring.replies_at<Ack>(id, "c").back().last.value == 60U);
 }
 
 BOOST_AUTO_TEST_SUITE_END()

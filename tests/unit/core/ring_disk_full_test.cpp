@@ -1,5 +1,5 @@
 // A ring whose disk has no space for a round or for a new epoch.
-#include "tests/unit/core/world/ring_checks.hpp"
+#include "tests/unit/core/fixtures/ring_checks.hpp"
 
 using namespace anel;
 using namespace anel::testing;
@@ -7,26 +7,26 @@ using namespace std::chrono_literals;
 
 BOOST_AUTO_TEST_SUITE(ring)
 
-BOOST_AUTO_TEST_CASE(a_full_disk_refuses_and_the_ring_goes_on_when_there_is_space) {
+BOOST_AUTO_TEST_CASE(a_full_disk_rejects_messages_and_the_ring_resumes_when_there_is_space) {
     SmallRing ring{3};
     ring.boot_all();
     ring.run(2s);
     check_service(ring, "before");
     ring.ledger.disk_full = true;
-    ring.say(1, "before", push("before1", 7, 2, {"no space"}));
+    ring.send_request(1, "before", push("before1", 7, 2, {"no space"}));
     ring.run(500ms);
-    BOOST_REQUIRE_EQUAL(ring.told<Reject>(1, "before").size(), 1U);
-    BOOST_TEST((ring.told<Reject>(1, "before").front().code == RejectCode::disk_full));
+    BOOST_REQUIRE_EQUAL(ring.replies_at<Reject>(1, "before").size(), 1U);
+    BOOST_TEST((ring.replies_at<Reject>(1, "before").front().code == RejectCode::disk_full));
     ring.ledger.disk_full = false;
-    ring.say(1, "before", push("before1", 7, 2, {"space"}));
+    ring.send_request(1, "before", push("before1", 7, 2, {"space"}));
     ring.run(500ms);
-    BOOST_TEST(ring.told<Ack>(1, "before").back().last.value == 2U);
-    BOOST_TEST(times(ring, "no space") == 0U);
+    BOOST_TEST(ring.replies_at<Ack>(1, "before").back().last.value == 2U);
+    BOOST_TEST(count_in_output(ring, "no space") == 0U);
     BOOST_TEST(ring.status(0).view->epoch.value == 1U);
 }
 
 // Nobody sends anything after the refusal: the nodes find out by themselves.
-BOOST_AUTO_TEST_CASE(all_nodes_say_that_there_is_no_space_until_there_is) {
+BOOST_AUTO_TEST_CASE(all_nodes_report_a_full_disk_until_space_is_freed) {
     SmallRing ring{3};
     ring.boot_all();
     ring.run(2s);
@@ -36,7 +36,7 @@ BOOST_AUTO_TEST_CASE(all_nodes_say_that_there_is_no_space_until_there_is) {
     };
     all_are(Readiness::ready);
     ring.ledger.disk_full = true;
-    ring.say(1, "before", push("before1", 7, 2, {"no space"}));
+    ring.send_request(1, "before", push("before1", 7, 2, {"no space"}));
     ring.run(100ms);
     all_are(Readiness::no_space);
     ring.run(60s);
@@ -46,36 +46,36 @@ BOOST_AUTO_TEST_CASE(all_nodes_say_that_there_is_no_space_until_there_is) {
     all_are(Readiness::ready);
 }
 
-BOOST_AUTO_TEST_CASE(a_round_that_fits_into_reserved_space_does_not_make_a_full_disk_healthy) {
+BOOST_AUTO_TEST_CASE(a_full_disk_is_still_reported_after_a_round_that_fits_into_reserved_space) {
     SmallRing ring{3};
     ring.boot_all();
     ring.run(2s);
     check_service(ring, "before");
     ring.ledger.disk_full = true;
-    ring.say(1, "before", push("before1", 7, 2, {"too large"}));
+    ring.send_request(1, "before", push("before1", 7, 2, {"too large"}));
     ring.run(100ms);
-    const auto acks = ring.told<Ack>(1, "before").size();
+    const auto acks = ring.replies_at<Ack>(1, "before").size();
     ring.ledger.disk_full = false;  // for this round, which comes before the next check
-    ring.say(1, "before", push("before1", 7, 2, {"small"}));
+    ring.send_request(1, "before", push("before1", 7, 2, {"small"}));
     ring.run(100ms);
     ring.ledger.disk_full = true;
-    BOOST_TEST(ring.told<Ack>(1, "before").size() == acks + 1);
+    BOOST_TEST(ring.replies_at<Ack>(1, "before").size() == acks + 1);
     ring.run(5s);
     for (std::uint64_t node = 0; node < 3; ++node) BOOST_TEST((ring.status(node).readiness == Readiness::no_space));
 }
 
-BOOST_AUTO_TEST_CASE(a_node_whose_clients_wait_for_a_disk_that_hangs_says_so) {
+BOOST_AUTO_TEST_CASE(a_node_reports_that_its_clients_are_waiting_for_a_hung_disk) {
     SmallRing ring{3};
     ring.boot_all();
     ring.run(2s);
     check_service(ring, "before");
-    ring.stuck = {{0}, {1}, {2}};
-    ring.say(1, "before", push("before1", 7, 2, {"waits"}));
+    ring.with_hung_syncs = {{0}, {1}, {2}};
+    ring.send_request(1, "before", push("before1", 7, 2, {"waits"}));
     ring.run(5s);
     BOOST_TEST((ring.status(1).readiness == Readiness::ready));  // a slow disk, perhaps
     ring.run(5s);
     BOOST_TEST((ring.status(1).readiness == Readiness::no_sync));
-    ring.stuck.clear();
+    ring.with_hung_syncs.clear();
     ring.run(1s);
     BOOST_TEST((ring.status(1).readiness == Readiness::ready));
 }
@@ -95,7 +95,7 @@ BOOST_AUTO_TEST_CASE(a_node_that_finds_no_space_for_an_epoch_lets_all_others_try
     }
 }
 
-BOOST_AUTO_TEST_CASE(where_no_epoch_can_be_granted_for_want_of_space_every_node_says_so) {
+BOOST_AUTO_TEST_CASE(every_node_reports_a_full_disk_if_it_prevents_a_grant) {
     SmallRing ring{3};
     ring.boot_all();
     ring.run(2s);
@@ -104,10 +104,10 @@ BOOST_AUTO_TEST_CASE(where_no_epoch_can_be_granted_for_want_of_space_every_node_
     ring.kill(0);
     ring.run(5s);
     const auto refusal_of = [&](std::uint64_t node, const std::string& client) {
-        ring.say(node, client, hello(client + std::to_string(node), 7));
+        ring.send_request(node, client, hello(client + std::to_string(node), 7));
         ring.run(100ms);
-        BOOST_REQUIRE_EQUAL(ring.told<Reject>(node, client).size(), 1U);
-        return ring.told<Reject>(node, client).front().code;
+        BOOST_REQUIRE_EQUAL(ring.replies_at<Reject>(node, client).size(), 1U);
+        return ring.replies_at<Reject>(node, client).front().code;
     };
     BOOST_TEST((refusal_of(1, "full") == RejectCode::disk_full));
     BOOST_TEST((refusal_of(2, "full") == RejectCode::disk_full));
@@ -124,7 +124,7 @@ BOOST_AUTO_TEST_CASE(where_no_epoch_can_be_granted_for_want_of_space_every_node_
 
 // Regression: nodes ask for an epoch in turn, and each call clears the previous node's report of a full disk. In a
 // large ring, the first node's turn comes again before the last node has had one.
-BOOST_AUTO_TEST_CASE(every_node_of_a_large_ring_learns_that_there_is_no_space_for_an_epoch_and_none_forgets_it) {
+BOOST_AUTO_TEST_CASE(every_node_in_a_large_ring_keeps_reporting_a_full_disk_that_prevents_a_grant) {
     constexpr std::uint64_t nodes = 24;
     SmallRing ring{nodes};
     ring.boot_all();

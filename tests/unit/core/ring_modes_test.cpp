@@ -1,5 +1,5 @@
 // Strict mode, and the behavior that it shares with fast mode, on both ledger backends.
-#include "tests/unit/core/world/ring_checks.hpp"
+#include "tests/unit/core/fixtures/ring_checks.hpp"
 
 using namespace anel;
 using namespace anel::testing;
@@ -18,7 +18,7 @@ void on_every_ring(std::initializer_list<Mode> modes, Duration linger, void (*ch
                 3, {.self = {}, .linger = linger, .client_limits = {}, .remote_ledger = variant >= 3, .mode = mode}};
             ring.boot_all();
             ring.run(2s);
-            ring.say(variant % 3, "tea", hello("tea", 7));
+            ring.send_request(variant % 3, "tea", hello("tea", 7));
             ring.run(10s);
             check(ring, variant % 3);
         }
@@ -31,10 +31,10 @@ BOOST_AUTO_TEST_CASE(a_strict_round_takes_one_lap_to_vote_and_one_for_its_result
     on_every_ring({Mode::strict}, {}, [](SmallRing& ring, std::uint64_t node) {
         for (std::uint64_t number = 1; number <= 20; ++number) {
             ring.hops = 0;
-            ring.say(node, "tea", push("tea", 7, number, {"x"}));
+            ring.send_request(node, "tea", push("tea", 7, number, {"x"}));
             ring.run(10ms);
             BOOST_TEST(ring.hops == 6U);
-            BOOST_TEST(ring.told<Ack>(node, "tea").size() == number);
+            BOOST_TEST(ring.replies_at<Ack>(node, "tea").size() == number);
             BOOST_TEST(!ring.hosts[{node}].node->holder_hint());
         }
     });
@@ -45,41 +45,41 @@ BOOST_AUTO_TEST_CASE(a_strict_ring_writes_nothing_in_an_epoch_with_a_frozen_memb
         const auto epoch = ring.ledger.tip().epoch;
         ring.decided = [&](NodeId) { BOOST_TEST((ring.ledger.tip().epoch > epoch)); };
         const auto frozen = ring.freeze((node + 1) % 3);
-        ring.say(node, "tea", push("tea", 7, 1, {"x"}));
+        ring.send_request(node, "tea", push("tea", 7, 1, {"x"}));
         ring.run(2s);
-        BOOST_TEST(times(ring, "x") == 1U);
+        BOOST_TEST(count_in_output(ring, "x") == 1U);
     });
 }
 
-BOOST_AUTO_TEST_CASE(sessions_neither_wait_for_the_linger_nor_start_it_nor_cut_it_short) {
+BOOST_AUTO_TEST_CASE(hellos_and_byes_neither_wait_for_the_linger_nor_start_or_shorten_it) {
     on_every_ring({Mode::strict, Mode::fast}, 5s, [](SmallRing& ring, std::uint64_t node) {
         const auto come_and_go = [&](const std::string& name) {
             for (std::uint64_t at = 0; at < 3; ++at) {
-                ring.say(at, name, hello(name, at + 1));
+                ring.send_request(at, name, hello(name, at + 1));
                 ring.run(30ms);
-                BOOST_TEST(ring.told<Welcome>(at, name).size() == 1U);
-                ring.say(at, name, bye(name, at + 1));
+                BOOST_TEST(ring.replies_at<Welcome>(at, name).size() == 1U);
+                ring.send_request(at, name, bye(name, at + 1));
                 ring.run(30ms);
-                BOOST_TEST(ring.told<Byed>(at, name).size() == 1U);
+                BOOST_TEST(ring.replies_at<Byed>(at, name).size() == 1U);
             }
         };
         come_and_go("before");
         const auto due = ring.now + 5s;
-        ring.say(node, "tea", push("tea", 7, 1, {"x"}));
-        ring.say(node, "tea", bye("tea", 7));  // must not overtake the message
+        ring.send_request(node, "tea", push("tea", 7, 1, {"x"}));
+        ring.send_request(node, "tea", bye("tea", 7));  // must not overtake the message
         come_and_go("during");
         ring.run(due - 1ms - ring.now);
-        BOOST_TEST(times(ring, "x") == 0U);
+        BOOST_TEST(count_in_output(ring, "x") == 0U);
         ring.run(2ms);
-        BOOST_TEST(times(ring, "x") == 1U);
-        BOOST_TEST(ring.told<Byed>(node, "tea").size() == 1U);
+        BOOST_TEST(count_in_output(ring, "x") == 1U);
+        BOOST_TEST(ring.replies_at<Byed>(node, "tea").size() == 1U);
     });
 }
 
 BOOST_AUTO_TEST_CASE(a_frozen_holder_is_noticed_although_nobody_needs_the_token) {
     on_every_ring({Mode::strict, Mode::fast}, {}, [](SmallRing& ring, std::uint64_t node) {
         for (std::uint64_t number = 1; number < 40 + 2 * node; ++number) {
-            ring.say(node, "tea", push("tea", 7, number, {"x"}));
+            ring.send_request(node, "tea", push("tea", 7, number, {"x"}));
             ring.run(130ms);
         }
         std::uint64_t holder = 0;
@@ -90,9 +90,9 @@ BOOST_AUTO_TEST_CASE(a_frozen_holder_is_noticed_although_nobody_needs_the_token)
     });
 }
 
-BOOST_AUTO_TEST_CASE(pings_move_no_token_and_end_when_the_ring_is_idle) {
+BOOST_AUTO_TEST_CASE(pings_do_not_move_the_token_and_stop_when_the_ring_is_idle) {
     on_every_ring({Mode::strict, Mode::fast}, {}, [](SmallRing& ring, std::uint64_t node) {
-        ring.say(node, "tea", push("tea", 7, 1, {"x"}));
+        ring.send_request(node, "tea", push("tea", 7, 1, {"x"}));
         ring.run(1100ms);
         ring.hops = 0;
         ring.run(4s);

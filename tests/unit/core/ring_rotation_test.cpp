@@ -1,5 +1,5 @@
 // Within one epoch, a ring starts new journal segments, rotates the output, and writes checkpoints.
-#include "tests/unit/core/world/ring_checks.hpp"
+#include "tests/unit/core/fixtures/ring_checks.hpp"
 
 using namespace anel;
 using namespace anel::testing;
@@ -7,7 +7,7 @@ using namespace std::chrono_literals;
 
 BOOST_AUTO_TEST_SUITE(ring)
 
-BOOST_AUTO_TEST_CASE(the_journal_goes_on_in_new_segments_within_an_epoch) {
+BOOST_AUTO_TEST_CASE(the_journal_starts_new_segments_within_an_epoch) {
     for (const std::size_t count : {1U, 3U}) {
         NodeConfig config;
         config.segment_bytes = 2000;
@@ -16,10 +16,10 @@ BOOST_AUTO_TEST_CASE(the_journal_goes_on_in_new_segments_within_an_epoch) {
         ring.run(2s);
         check_service(ring, "before");
         for (std::uint64_t sequence = 2; sequence < 40; ++sequence) {
-            ring.say(0, "before", push("before0", 7, sequence, {std::string(300, 'x')}));
+            ring.send_request(0, "before", push("before0", 7, sequence, {std::string(300, 'x')}));
             ring.run(20ms);
         }
-        BOOST_TEST(ring.told<Ack>(0, "before").back().last.value == 39U);
+        BOOST_TEST(ring.replies_at<Ack>(0, "before").back().last.value == 39U);
         BOOST_TEST(ring.ledger.segments.size() > 4U);
         BOOST_TEST(ring.ledger.segments.back().epoch.value == 1U);
         ring.run(NodeConfig{}.timing.hold_token);
@@ -47,7 +47,7 @@ void run_until(SmallRing& ring, Duration time) {
 
 }  // namespace
 
-BOOST_AUTO_TEST_CASE(a_quiet_ring_rotates_its_file_when_the_period_ends_and_then_sleeps) {
+BOOST_AUTO_TEST_CASE(an_idle_ring_rotates_its_file_when_the_period_ends_and_then_sleeps) {
     auto lingering = with_periods();
     lingering.linger = 5ms;
     auto remote = with_periods();
@@ -76,11 +76,11 @@ BOOST_AUTO_TEST_CASE(a_quiet_ring_rotates_its_file_when_the_period_ends_and_then
     }
 }
 
-BOOST_AUTO_TEST_CASE(a_holder_checks_its_clock_each_minute_but_only_while_a_period_has_text) {
+BOOST_AUTO_TEST_CASE(a_holder_checks_its_clock_every_minute_only_while_there_is_text_to_rotate) {
     SmallRing ring{3, with_periods()};
     ring.boot_all();
     ring.run(2s);
-    ring.say(0, "silent", hello("silent", 7));
+    ring.send_request(0, "silent", hello("silent", 7));
     ring.run(10s);
     BOOST_TEST(!ring.next_wakeup());
     check_service(ring, "text");
@@ -98,7 +98,7 @@ BOOST_AUTO_TEST_CASE(a_ring_that_was_down_at_the_end_of_a_period_rotates_the_fil
     BOOST_TEST(ring.ledger.files.size() == 2U);
 }
 
-BOOST_AUTO_TEST_CASE(on_a_full_disk_the_end_of_a_period_waits_for_space) {
+BOOST_AUTO_TEST_CASE(on_a_full_disk_a_periodic_rotation_waits_for_space) {
     for (const std::size_t count : {1U, 3U}) {
         SmallRing ring{count, with_periods()};
         write_in_the_first_period(ring);
@@ -112,7 +112,7 @@ BOOST_AUTO_TEST_CASE(on_a_full_disk_the_end_of_a_period_waits_for_space) {
     }
 }
 
-BOOST_AUTO_TEST_CASE(the_output_goes_on_in_new_files_within_an_epoch) {
+BOOST_AUTO_TEST_CASE(the_output_is_rotated_within_an_epoch) {
     for (const std::size_t count : {1U, 3U}) {
         SmallRing ring{count};
         ring.boot_all();
@@ -121,10 +121,10 @@ BOOST_AUTO_TEST_CASE(the_output_goes_on_in_new_files_within_an_epoch) {
         const auto made = ring.checkpoints;
         ring.ledger.rounds_in_file = 5;
         for (std::uint64_t sequence = 2; sequence < 40; ++sequence) {
-            ring.say(0, "before", push("before0", 7, sequence, {"text"}));
+            ring.send_request(0, "before", push("before0", 7, sequence, {"text"}));
             ring.run(20ms);
         }
-        BOOST_TEST(ring.told<Ack>(0, "before").back().last.value == 39U);
+        BOOST_TEST(ring.replies_at<Ack>(0, "before").back().last.value == 39U);
         BOOST_TEST(ring.ledger.files.size() > 5U);
         BOOST_TEST(ring.checkpoints - made == ring.ledger.files.size() - 1);  // nobody needs a rotated file for long
         BOOST_TEST(ring.ledger.segments.back().epoch.value == 1U);
@@ -134,20 +134,20 @@ BOOST_AUTO_TEST_CASE(the_output_goes_on_in_new_files_within_an_epoch) {
         // No space for the new file: refused like a round without space, and decided when there is some.
         ring.ledger.rounds_in_file = 1;
         ring.ledger.disk_full = true;
-        ring.say(0, "before", push("before0", 7, 40, {"text"}));
+        ring.send_request(0, "before", push("before0", 7, 40, {"text"}));
         ring.run(200ms);
-        BOOST_TEST(ring.told<Ack>(0, "before").back().last.value == 39U);
+        BOOST_TEST(ring.replies_at<Ack>(0, "before").back().last.value == 39U);
         ring.ledger.disk_full = false;
-        ring.say(0, "before", push("before0", 7, 40, {"text"}));
+        ring.send_request(0, "before", push("before0", 7, 40, {"text"}));
         ring.run(200ms);
-        BOOST_TEST(ring.told<Ack>(0, "before").back().last.value == 40U);
+        BOOST_TEST(ring.replies_at<Ack>(0, "before").back().last.value == 40U);
         ring.run(NodeConfig{}.timing.hold_token);
         check_one_ring(ring, count);
         check_service(ring, "after");
     }
 }
 
-BOOST_AUTO_TEST_CASE(all_follow_into_a_new_segment_in_which_nothing_could_be_decided) {
+BOOST_AUTO_TEST_CASE(all_members_switch_to_a_new_segment_even_if_no_round_was_decided_in_it) {
     NodeConfig config;
     config.segment_bytes = 2000;
     config.bid_bytes = 1;  // one frame a bid
@@ -156,7 +156,7 @@ BOOST_AUTO_TEST_CASE(all_follow_into_a_new_segment_in_which_nothing_could_be_dec
     ring.run(2s);
     check_service(ring, "one");
     check_service(ring, "two");
-    ring.say(0, "one", push("one0", 7, 2, {std::string(2000, 'x')}));
+    ring.send_request(0, "one", push("one0", 7, 2, {std::string(2000, 'x')}));
     ring.run(100ms);
     std::uint64_t holder = 0;
     while (!ring.status(holder).holder) ++holder;
@@ -167,52 +167,52 @@ BOOST_AUTO_TEST_CASE(all_follow_into_a_new_segment_in_which_nothing_could_be_dec
     // The holder makes a new segment for the first frame, and finds no space. The second one is closed by its own node.
     ring.ledger.disk_full = ring.ledger.space_for_segments = true;
     for (const int attempt : {1, 2}) {
-        ring.say(other, "one", push("one" + name, 7, sequence, {"no space"}));
-        ring.say(other, "two", push("two" + name, 7, 2, {"no space"}));
+        ring.send_request(other, "one", push("one" + name, 7, sequence, {"no space"}));
+        ring.send_request(other, "two", push("two" + name, 7, 2, {"no space"}));
         ring.run(100ms);
         for (const auto* client : {"one", "two"}) {
-            BOOST_REQUIRE_EQUAL(ring.told<Reject>(other, client).size(), static_cast<std::size_t>(attempt));
-            BOOST_TEST((ring.told<Reject>(other, client).back().code == RejectCode::disk_full));
+            BOOST_REQUIRE_EQUAL(ring.replies_at<Reject>(other, client).size(), static_cast<std::size_t>(attempt));
+            BOOST_TEST((ring.replies_at<Reject>(other, client).back().code == RejectCode::disk_full));
         }
     }
     BOOST_TEST(ring.ledger.segments.size() == segments + 1);
     ring.ledger.disk_full = false;
-    ring.say(other, "two", push("two" + name, 7, 2, {"space"}));
+    ring.send_request(other, "two", push("two" + name, 7, 2, {"space"}));
     ring.run(100ms);
-    BOOST_TEST(ring.told<Ack>(other, "two").back().last.value == 2U);
+    BOOST_TEST(ring.replies_at<Ack>(other, "two").back().last.value == 2U);
     BOOST_TEST(ring.ledger.segments.size() == segments + 1);
     ring.run(NodeConfig{}.timing.hold_token);
     check_one_ring(ring, 3);
     BOOST_TEST(ring.status(0).view->epoch.value == 1U);
 }
 
-BOOST_AUTO_TEST_CASE(no_space_for_a_new_segment_refuses_the_round_and_the_epoch_goes_on) {
+BOOST_AUTO_TEST_CASE(without_space_for_a_new_segment_the_round_is_rejected_but_the_epoch_continues) {
     NodeConfig config;
     config.segment_bytes = 2000;
     SmallRing ring{3, config};
     ring.boot_all();
     ring.run(2s);
     check_service(ring, "before");
-    ring.say(0, "before", push("before0", 7, 2, {std::string(2000, 'x')}));
+    ring.send_request(0, "before", push("before0", 7, 2, {std::string(2000, 'x')}));
     ring.run(100ms);
     ring.ledger.disk_full = true;
     for (const std::uint64_t node : {0U, 1U, 2U}) {
         const auto name = "before" + std::to_string(node);
-        ring.say(node, "before", push(name, 7, node == 0 ? 3 : 2, {"no space"}));
+        ring.send_request(node, "before", push(name, 7, node == 0 ? 3 : 2, {"no space"}));
         ring.run(100ms);
-        BOOST_REQUIRE_EQUAL(ring.told<Reject>(node, "before").size(), 1U);
-        BOOST_TEST((ring.told<Reject>(node, "before").back().code == RejectCode::disk_full));
+        BOOST_REQUIRE_EQUAL(ring.replies_at<Reject>(node, "before").size(), 1U);
+        BOOST_TEST((ring.replies_at<Reject>(node, "before").back().code == RejectCode::disk_full));
     }
     const auto segments = ring.ledger.segments.size();
     ring.ledger.disk_full = false;
-    ring.say(1, "before", push("before1", 7, 2, {"space"}));
+    ring.send_request(1, "before", push("before1", 7, 2, {"space"}));
     ring.run(100ms);
-    BOOST_TEST(ring.told<Ack>(1, "before").back().last.value == 2U);
+    BOOST_TEST(ring.replies_at<Ack>(1, "before").back().last.value == 2U);
     BOOST_TEST(ring.ledger.segments.size() == segments + 1);
     BOOST_TEST(ring.status(0).view->epoch.value == 1U);
 }
 
-BOOST_AUTO_TEST_CASE(nodes_that_write_in_turn_make_one_checkpoint_when_it_is_time_and_not_one_each) {
+BOOST_AUTO_TEST_CASE(nodes_that_take_turns_writing_create_one_checkpoint_instead_of_one_each) {
     NodeConfig config;
     config.checkpoint_rounds = 20;
     SmallRing ring{5, config};
@@ -224,8 +224,8 @@ BOOST_AUTO_TEST_CASE(nodes_that_write_in_turn_make_one_checkpoint_when_it_is_tim
     for (std::uint64_t turn = 0; turn < 12; ++turn) {
         const auto id = turn % 5;
         for (int message = 0; message < 10; ++message) {
-            const auto next = ring.told<Ack>(id, "one").back().last.value + 1;
-            ring.say(id, "one", push("one" + std::to_string(id), 7, next, {"x"}));
+            const auto next = ring.replies_at<Ack>(id, "one").back().last.value + 1;
+            ring.send_request(id, "one", push("one" + std::to_string(id), 7, next, {"x"}));
             ring.run(50ms);
         }
         BOOST_REQUIRE_MESSAGE(ring.status(id).holder, "the token has followed the messages");

@@ -1,7 +1,7 @@
 // A ring forms and delivers messages. It survives restarts, departures, rival candidates, and losing all but one node.
 #include <boost/test/data/test_case.hpp>
 
-#include "tests/unit/core/world/ring_checks.hpp"
+#include "tests/unit/core/fixtures/ring_checks.hpp"
 
 using namespace anel;
 using namespace anel::testing;
@@ -10,7 +10,8 @@ namespace data = boost::unit_test::data;
 
 BOOST_AUTO_TEST_SUITE(ring)
 
-BOOST_DATA_TEST_CASE(a_ring_forms_from_cold_carries_messages_and_parks, data::make({1, 2, 3, 5, 64}), count) {
+BOOST_DATA_TEST_CASE(a_ring_forms_from_a_cold_start_delivers_messages_and_parks_the_token, data::make({1, 2, 3, 5, 64}),
+                     count) {
     SmallRing ring{static_cast<std::size_t>(count)};
     ring.boot_all();
     ring.run(2s);
@@ -27,7 +28,7 @@ BOOST_DATA_TEST_CASE(a_ring_forms_from_cold_carries_messages_and_parks, data::ma
     BOOST_TEST(!ring.next_wakeup().has_value());
 }
 
-BOOST_AUTO_TEST_CASE(nodes_that_start_one_after_another_end_in_one_ring) {
+BOOST_AUTO_TEST_CASE(nodes_that_start_one_after_another_form_one_ring) {
     SmallRing ring{5};
     for (const std::uint64_t id : {3, 1, 4, 0, 2}) {
         ring.boot(id);
@@ -38,7 +39,7 @@ BOOST_AUTO_TEST_CASE(nodes_that_start_one_after_another_end_in_one_ring) {
     check_service(ring, "hi");
 }
 
-BOOST_AUTO_TEST_CASE(a_killed_node_is_replaced_and_nothing_is_lost_or_doubled) {
+BOOST_AUTO_TEST_CASE(a_killed_node_is_replaced_and_nothing_is_lost_or_duplicated) {
     for (std::uint64_t victim = 0; victim < 3; ++victim) {
         SmallRing ring{3};
         ring.boot_all();
@@ -53,12 +54,13 @@ BOOST_AUTO_TEST_CASE(a_killed_node_is_replaced_and_nothing_is_lost_or_doubled) {
         check_one_ring(ring, 3);
         check_service(ring, "after");
         for (const auto* prefix : {"before", "without", "after"}) {
-            for (const auto* id : {"0", "1", "2"}) BOOST_TEST(times(ring, std::string{prefix} + " of " + id) <= 1U);
+            for (const auto* id : {"0", "1", "2"})
+                BOOST_TEST(count_in_output(ring, std::string{prefix} + " of " + id) <= 1U);
         }
     }
 }
 
-BOOST_AUTO_TEST_CASE(a_killed_node_costs_no_more_than_100_ms_of_ring) {
+BOOST_AUTO_TEST_CASE(a_killed_node_pauses_the_ring_for_at_most_100_ms) {
     for (std::uint64_t victim = 0; victim < 3; ++victim) {
         SmallRing ring{3};
         ring.boot_all();
@@ -69,24 +71,24 @@ BOOST_AUTO_TEST_CASE(a_killed_node_costs_no_more_than_100_ms_of_ring) {
     }
 }
 
-BOOST_AUTO_TEST_CASE(a_node_that_leaves_stops_and_the_others_go_on) {
+BOOST_AUTO_TEST_CASE(a_node_that_leaves_stops_and_the_others_continue) {
     for (std::uint64_t leaver = 0; leaver < 3; ++leaver) {
         SmallRing ring{3};
         ring.boot_all();
         ring.run(2s);
         const std::string name = "c";
-        ring.say(leaver, name, hello("id", 7));
+        ring.send_request(leaver, name, hello("id", 7));
         ring.run(200ms);
-        ring.say(leaver, name, push("id", 7, 1, {"last words"}));
+        ring.send_request(leaver, name, push("id", 7, 1, {"last words"}));
         ring.step({leaver}, LeaveAsked{});
-        ring.say(leaver, name, push("id", 7, 2, {"too late"}));
+        ring.send_request(leaver, name, push("id", 7, 2, {"too late"}));
         ring.run(200ms);
         BOOST_TEST(ring.hosts[{leaver}].stopped);
-        BOOST_TEST(ring.told<Ack>(leaver, name).size() == 1U);
-        BOOST_REQUIRE_EQUAL(ring.told<Reject>(leaver, name).size(), 1U);
-        BOOST_TEST((ring.told<Reject>(leaver, name).front().code == RejectCode::shutting_down));
-        BOOST_TEST(times(ring, "last words") == 1U);
-        BOOST_TEST(times(ring, "too late") == 0U);
+        BOOST_TEST(ring.replies_at<Ack>(leaver, name).size() == 1U);
+        BOOST_REQUIRE_EQUAL(ring.replies_at<Reject>(leaver, name).size(), 1U);
+        BOOST_TEST((ring.replies_at<Reject>(leaver, name).front().code == RejectCode::shutting_down));
+        BOOST_TEST(count_in_output(ring, "last words") == 1U);
+        BOOST_TEST(count_in_output(ring, "too late") == 0U);
         ring.kill(leaver);
         ring.run(500ms);
         check_one_ring(ring, 2);
@@ -94,7 +96,7 @@ BOOST_AUTO_TEST_CASE(a_node_that_leaves_stops_and_the_others_go_on) {
     }
 }
 
-BOOST_AUTO_TEST_CASE(two_candidates_at_once_end_in_one_ring) {
+BOOST_AUTO_TEST_CASE(two_simultaneous_candidates_form_one_ring) {
     const auto stagger = NodeConfig{}.timing.call_stagger;
     for (const auto& [low, high] : {std::pair{0, 1}, {0, 2}, {1, 2}, {2, 4}}) {
         SmallRing ring{5};
@@ -104,7 +106,7 @@ BOOST_AUTO_TEST_CASE(two_candidates_at_once_end_in_one_ring) {
             ring.boot(static_cast<std::uint64_t>(id));
         }
         ring.boot(static_cast<std::uint64_t>(high));
-        ring.mail.clear();
+        ring.in_flight.clear();
         ring.now += stagger * (high - low);
         ring.boot(static_cast<std::uint64_t>(low));
         ring.run(3s);
@@ -133,65 +135,66 @@ BOOST_DATA_TEST_CASE(one_node_is_enough_for_a_ring, data::xrange(std::uint64_t{5
 
 // Regression: most nodes are frozen, and the rest wait for them forever. Frozen nodes are still alive, so they might
 // have a ring of their own. The last node proceeds once it has seen no heartbeat for a while.
-BOOST_AUTO_TEST_CASE(a_node_goes_on_without_more_than_half_that_are_frozen) {
+BOOST_AUTO_TEST_CASE(a_node_continues_even_if_most_nodes_are_frozen) {
     SmallRing ring{5};
     ring.boot_all();
     ring.run(2s);
     std::vector<std::optional<Node>> frozen;
     for (const std::uint64_t id : {0, 1, 2, 3}) frozen.push_back(ring.freeze(id));
-    ring.say(4, "t", Blob::copy("alone"));
+    ring.send_request(4, "t", Blob::copy("alone"));
     ring.run(1500ms);
     BOOST_TEST(ring.running() == 1U);
-    BOOST_TEST(ring.told<TextOk>(4, "t").size() == 1U);
+    BOOST_TEST(ring.replies_at<TextOk>(4, "t").size() == 1U);
     for (std::uint64_t id = 0; id < 4; ++id) ring.thaw(id, std::move(frozen[id]));
     ring.run(3s);
     check_one_ring(ring, 5);
     check_service(ring, "after");
 }
 
-BOOST_AUTO_TEST_CASE(a_node_that_is_cut_off_comes_back_and_no_text_is_answered_falsely) {
+BOOST_AUTO_TEST_CASE(an_isolated_node_rejoins_and_sends_no_wrong_reply_to_plain_text) {
     for (std::uint64_t lonely = 0; lonely < 3; ++lonely) {
         SmallRing ring{3};
         ring.boot_all();
         ring.run(2s);
-        ring.say(lonely, "warm", Blob::copy("warm"));
+        ring.send_request(lonely, "warm", Blob::copy("warm"));
         ring.run(300ms);
-        BOOST_TEST(ring.told<TextOk>(lonely, "warm").size() == 1U);
-        ring.say(lonely, "old", Blob::copy("old"));
-        ring.cut = {{lonely}};
+        BOOST_TEST(ring.replies_at<TextOk>(lonely, "warm").size() == 1U);
+        ring.send_request(lonely, "old", Blob::copy("old"));
+        ring.isolated = {{lonely}};
         ring.run(3s);
         BOOST_TEST(ring.running() == 2U);
-        BOOST_TEST(ring.told<TextError>(lonely, "old").size() + ring.told<TextOk>(lonely, "old").size() == 1U);
-        ring.cut.clear();
+        BOOST_TEST(ring.replies_at<TextError>(lonely, "old").size() + ring.replies_at<TextOk>(lonely, "old").size() ==
+                   1U);
+        ring.isolated.clear();
         ring.run(3s);
         check_one_ring(ring, 3);
-        ring.say(lonely, "new", Blob::copy("new"));
+        ring.send_request(lonely, "new", Blob::copy("new"));
         ring.run(1s);
-        BOOST_TEST(ring.told<TextOk>(lonely, "new").size() == 1U);
-        BOOST_TEST(times(ring, "new") == 1U);
+        BOOST_TEST(ring.replies_at<TextOk>(lonely, "new").size() == 1U);
+        BOOST_TEST(count_in_output(ring, "new") == 1U);
     }
 }
 
-BOOST_AUTO_TEST_CASE(a_node_that_slept_finds_its_way_back) {
+BOOST_AUTO_TEST_CASE(a_paused_node_rejoins_the_ring) {
     for (std::uint64_t sleeper = 0; sleeper < 3; ++sleeper) {
         SmallRing ring{3};
         ring.boot_all();
         ring.run(2s);
         auto node = ring.freeze(sleeper);
         const auto awake = (sleeper + 1) % 3;
-        ring.say(awake, "c", hello("meanwhile", 7));
+        ring.send_request(awake, "c", hello("meanwhile", 7));
         ring.run(2s);
         BOOST_TEST(ring.running() == 2U);
-        BOOST_TEST(ring.told<Welcome>(awake, "c").size() == 1U);
+        BOOST_TEST(ring.replies_at<Welcome>(awake, "c").size() == 1U);
         ring.thaw(sleeper, std::move(node));
-        ring.say(sleeper, "c", hello("sleeper", 7));
+        ring.send_request(sleeper, "c", hello("sleeper", 7));
         ring.run(3s);
         check_one_ring(ring, 3);
-        BOOST_TEST(ring.told<Welcome>(sleeper, "c").size() == 1U);
+        BOOST_TEST(ring.replies_at<Welcome>(sleeper, "c").size() == 1U);
     }
 }
 
-BOOST_AUTO_TEST_CASE(a_coordinator_whose_members_never_get_ready_is_not_woken_without_end) {
+BOOST_AUTO_TEST_CASE(a_coordinator_does_not_spin_if_its_members_never_become_ready) {
     SmallRing ring{3};
     ring.boot_all();
     ring.run(2s);
@@ -201,44 +204,44 @@ BOOST_AUTO_TEST_CASE(a_coordinator_whose_members_never_get_ready_is_not_woken_wi
         ring.run(1ms);
         if (ring.status(0).phase == Phase::entering || ring.status(1).phase == Phase::entering) break;
     }
-    ring.cut = {{0}, {1}};
+    ring.isolated = {{0}, {1}};
     ring.run(5s);
-    ring.cut.clear();
+    ring.isolated.clear();
     ring.run(3s);
     check_one_ring(ring, 2);
 }
 
-BOOST_AUTO_TEST_CASE(a_view_whose_links_do_not_stand_is_given_up_without_being_woken_in_vain) {
+BOOST_AUTO_TEST_CASE(a_view_whose_links_never_come_up_is_abandoned_without_needless_wakeups) {
     SmallRing ring{3};
     ring.boot(0);
     ring.boot(1);
     while (ring.status(0).phase != Phase::entering && ring.status(1).phase != Phase::entering) {
-        BOOST_REQUIRE(ring.next_wakeup().has_value() || !ring.mail.empty());
-        if (ring.mail.empty()) {
+        BOOST_REQUIRE(ring.next_wakeup().has_value() || !ring.in_flight.empty());
+        if (ring.in_flight.empty()) {
             ring.now = *ring.next_wakeup();
             ring.step({0}, Ticked{});
             ring.step({1}, Ticked{});
         } else {
-            const auto next = ring.mail.front();
-            ring.mail.pop_front();
+            const auto next = ring.in_flight.front();
+            ring.in_flight.pop_front();
             ring.step(next.to, next.input);
         }
     }
-    ring.cut = {{0}, {1}};
+    ring.isolated = {{0}, {1}};
     ring.run(3s);
-    ring.cut.clear();
+    ring.isolated.clear();
     ring.run(3s);
     check_one_ring(ring, 2);
 }
 
-BOOST_AUTO_TEST_CASE(a_node_that_is_forced_to_leave_does_not_wait_for_what_it_has_accepted) {
+BOOST_AUTO_TEST_CASE(a_node_that_is_forced_to_leave_does_not_wait_for_its_pending_messages) {
     for (std::uint64_t leaver = 0; leaver < 3; ++leaver) {
         SmallRing ring{3};
         ring.boot_all();
         ring.run(2s);
-        ring.say(leaver, "c", hello("id", 7));
+        ring.send_request(leaver, "c", hello("id", 7));
         ring.run(200ms);
-        ring.say(leaver, "c", push("id", 7, 1, {"last words"}));
+        ring.send_request(leaver, "c", push("id", 7, 1, {"last words"}));
         ring.step({leaver}, LeaveForced{});
         BOOST_TEST(ring.hosts[{leaver}].stopped);
     }

@@ -1,5 +1,5 @@
 // How long a ring waits for a late token, a dead node or a frozen writer.
-#include "tests/unit/core/world/ring_checks.hpp"
+#include "tests/unit/core/fixtures/ring_checks.hpp"
 
 using namespace anel;
 using namespace anel::testing;
@@ -7,7 +7,7 @@ using namespace std::chrono_literals;
 
 BOOST_AUTO_TEST_SUITE(ring)
 
-BOOST_AUTO_TEST_CASE(a_late_token_among_living_nodes_makes_the_ring_wait_longer_for_a_while) {
+BOOST_AUTO_TEST_CASE(a_false_alarm_about_a_late_token_raises_the_timeouts_temporarily) {
     SmallRing ring{3};
     ring.boot_all();
     ring.run(2s);
@@ -16,7 +16,7 @@ BOOST_AUTO_TEST_CASE(a_late_token_among_living_nodes_makes_the_ring_wait_longer_
     BOOST_TEST((ring.status(0).overdue_after == timeout));
     const auto before = ring.status(0).view->epoch.value;
     ring.tokens_lost = true;
-    ring.say(1, "one", push("one1", 7, 2, {"late"}));
+    ring.send_request(1, "one", push("one1", 7, 2, {"late"}));
     ring.run(20s);
     const auto epochs = ring.status(0).view->epoch.value - before;
     BOOST_TEST(epochs >= 5U);
@@ -25,25 +25,25 @@ BOOST_AUTO_TEST_CASE(a_late_token_among_living_nodes_makes_the_ring_wait_longer_
     ring.tokens_lost = false;
     ring.run(15s);
     check_one_ring(ring, 3);
-    BOOST_TEST(times(ring, "late") == 1U);
+    BOOST_TEST(count_in_output(ring, "late") == 1U);
     ring.run(timeout * TimeoutFactor::forgotten_after * 5);
-    ring.say(0, "one", push("one0", 7, 2, {"much later"}));
+    ring.send_request(0, "one", push("one0", 7, 2, {"much later"}));
     BOOST_TEST((ring.status(0).overdue_after == timeout));
 }
 
-BOOST_AUTO_TEST_CASE(a_dead_node_costs_the_others_no_timeout) {
+BOOST_AUTO_TEST_CASE(a_dead_node_is_detected_without_waiting_for_a_timeout) {
     SmallRing ring{3};
     ring.boot_all();
     ring.run(2s);
     check_service(ring, "one");
-    ring.cut = {{2}};
-    ring.say(1, "one", push("one1", 7, 2, {"without it"}));
+    ring.isolated = {{2}};
+    ring.send_request(1, "one", push("one1", 7, 2, {"without it"}));
     ring.run(3s);
-    BOOST_TEST(times(ring, "without it") == 1U);
+    BOOST_TEST(count_in_output(ring, "without it") == 1U);
     BOOST_TEST((ring.status(0).overdue_after == ring.hosts[{0}].config.timing.token_timeout));
 }
 
-BOOST_AUTO_TEST_CASE(a_ring_that_is_told_to_bear_long_silences_forms_quickly_and_waits_for_a_silent_member) {
+BOOST_AUTO_TEST_CASE(a_ring_with_a_long_silence_timeout_forms_quickly_but_waits_for_a_silent_member) {
     SmallRing ring{3};
     for (auto& [id, host] : ring.hosts) host.config.timing = Timing::from(300ms, 10s);
     ring.boot_all();
@@ -51,66 +51,66 @@ BOOST_AUTO_TEST_CASE(a_ring_that_is_told_to_bear_long_silences_forms_quickly_and
     check_one_ring(ring, 3);
     check_service(ring, "one");
     const auto epoch = ring.status(0).view->epoch;
-    ring.cut = {{2}};
-    ring.say(1, "one", push("one1", 7, 2, {"without it"}));
+    ring.isolated = {{2}};
+    ring.send_request(1, "one", push("one1", 7, 2, {"without it"}));
     ring.run(9s);
     BOOST_TEST((ring.status(0).phase == Phase::operational));
     BOOST_TEST((ring.status(0).view->epoch == epoch));
     ring.run(3s);
     BOOST_TEST(ring.status(0).view->members.size() == 2U);
-    BOOST_TEST(times(ring, "without it") == 1U);
+    BOOST_TEST(count_in_output(ring, "without it") == 1U);
 }
 
 // The writer told its round and its sync never ends, because it is frozen since or its disk is. Nobody has work, so
 // nobody misses the token.
-BOOST_AUTO_TEST_CASE(an_ack_comes_though_the_sync_of_the_writer_never_ends) {
+BOOST_AUTO_TEST_CASE(an_ack_arrives_even_if_the_writers_sync_never_completes) {
     SmallRing ring{3};
     ring.boot_all();
     ring.run(2s);
     const auto epoch = ring.status(0).view->epoch;
     const std::uint64_t member = 1;
-    ring.say(member, "c", hello("id", 7));
+    ring.send_request(member, "c", hello("id", 7));
     ring.run(500ms);
-    BOOST_REQUIRE_EQUAL(ring.told<Welcome>(member, "c").size(), 1U);
-    ring.say(2, "other", hello("other", 7));  // takes the token with it
+    BOOST_REQUIRE_EQUAL(ring.replies_at<Welcome>(member, "c").size(), 1U);
+    ring.send_request(2, "other", hello("other", 7));  // takes the token with it
     ring.run(500ms);
     BOOST_REQUIRE(!ring.status(member).parked);
-    ring.decided = [&](NodeId writer) { ring.stuck.insert(writer); };
-    ring.say(member, "c", push("id", 7, 1, {"x"}));
+    ring.decided = [&](NodeId writer) { ring.with_hung_syncs.insert(writer); };
+    ring.send_request(member, "c", push("id", 7, 1, {"x"}));
     ring.run(290ms);
-    BOOST_TEST(times(ring, "x") == 1U);
-    BOOST_TEST(!ring.stuck.contains({member}));
-    BOOST_TEST(ring.told<Ack>(member, "c").empty());
+    BOOST_TEST(count_in_output(ring, "x") == 1U);
+    BOOST_TEST(!ring.with_hung_syncs.contains({member}));
+    BOOST_TEST(ring.replies_at<Ack>(member, "c").empty());
     ring.run(210ms);
-    BOOST_TEST(ring.told<Ack>(member, "c").size() == 1U);
+    BOOST_TEST(ring.replies_at<Ack>(member, "c").size() == 1U);
     BOOST_TEST((ring.status(member).view->epoch == epoch));
 }
 
 // The same with a writer that is frozen: who waits for its sync misses the token too, and not only when a client has more.
-BOOST_AUTO_TEST_CASE(a_node_that_waits_for_the_sync_of_a_frozen_writer_misses_the_token) {
+BOOST_AUTO_TEST_CASE(a_node_that_waits_for_a_frozen_writers_sync_suspects_that_the_token_is_lost) {
     for (const bool has_result : {false, true}) {
         BOOST_TEST_INFO_SCOPE("has the result: " << has_result);
         SmallRing ring{5};
         ring.boot_all();
         ring.run(2s);
-        ring.say(1, "c", hello("id", 7));
+        ring.send_request(1, "c", hello("id", 7));
         ring.run(500ms);
-        BOOST_REQUIRE_EQUAL(ring.told<Welcome>(1, "c").size(), 1U);
-        ring.say(2, "other", hello("other", 7));  // takes the token with it
+        BOOST_REQUIRE_EQUAL(ring.replies_at<Welcome>(1, "c").size(), 1U);
+        ring.send_request(2, "other", hello("other", 7));  // takes the token with it
         ring.run(500ms);
         BOOST_REQUIRE(ring.status(2).parked);
-        ring.stuck.insert({2});
-        ring.say(1, "c", push("id", 7, 1, {"x"}));
+        ring.with_hung_syncs.insert({2});
+        ring.send_request(1, "c", push("id", 7, 1, {"x"}));
         ring.run(10ms);
-        BOOST_TEST(times(ring, "x") == 1U);
+        BOOST_TEST(count_in_output(ring, "x") == 1U);
         // Once a lap has delivered the result, node 1 has no queued message that would make it request the token.
         if (has_result) ring.run(50ms);
         BOOST_REQUIRE((ring.status(1).pending_messages == 0) == has_result);
         BOOST_REQUIRE(ring.status(2).holder);
-        BOOST_REQUIRE(ring.told<Ack>(1, "c").empty());
-        ring.cut.insert({2});
+        BOOST_REQUIRE(ring.replies_at<Ack>(1, "c").empty());
+        ring.isolated.insert({2});
         ring.run(450ms);
-        BOOST_TEST(ring.told<Ack>(1, "c").size() == 1U);
+        BOOST_TEST(ring.replies_at<Ack>(1, "c").size() == 1U);
         BOOST_REQUIRE(ring.status(1).view);
         BOOST_TEST(ring.status(1).view->members.size() == 4U);
         BOOST_TEST((ring.status(1).phase == Phase::operational));

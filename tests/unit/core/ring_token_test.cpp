@@ -1,5 +1,5 @@
 // How the token moves around a ring, where it parks, and what it collects on a lap.
-#include "tests/unit/core/world/ring_checks.hpp"
+#include "tests/unit/core/fixtures/ring_checks.hpp"
 
 using namespace anel;
 using namespace anel::testing;
@@ -8,7 +8,7 @@ using namespace std::chrono_literals;
 BOOST_AUTO_TEST_SUITE(ring)
 
 // Regression: the token grows with the queue.
-BOOST_AUTO_TEST_CASE(under_a_token_that_is_always_full_every_node_gets_its_turn) {
+BOOST_AUTO_TEST_CASE(every_node_gets_to_bid_even_if_the_token_is_always_full) {
     NodeConfig config;
     config.token_bytes = 3000;
     config.bid_bytes = 2000;
@@ -22,23 +22,24 @@ BOOST_AUTO_TEST_CASE(under_a_token_that_is_always_full_every_node_gets_its_turn)
     for (int turn = 0; turn < 300; ++turn) {
         for (std::uint64_t id = 0; id < 3; ++id) {
             while (ring.status(id).pending_messages < 4) {
-                ring.say(id, "warm", push("warm" + std::to_string(id), 7, next[id]++, {std::string(1800, 'x')}));
+                ring.send_request(id, "warm",
+                                  push("warm" + std::to_string(id), 7, next[id]++, {std::string(1800, 'x')}));
             }
         }
-        if (ring.mail.empty()) ring.run(1ms);
-        for (int letters = 0; letters < 5 && !ring.mail.empty(); ++letters) {
-            const auto letter = ring.mail.front();
-            ring.mail.pop_front();
+        if (ring.in_flight.empty()) ring.run(1ms);
+        for (int letters = 0; letters < 5 && !ring.in_flight.empty(); ++letters) {
+            const auto letter = ring.in_flight.front();
+            ring.in_flight.pop_front();
             ring.step(letter.to, letter.input);
         }
     }
     for (std::uint64_t id = 0; id < 3; ++id) {
-        const auto acks = ring.told<Ack>(id, "warm");
+        const auto acks = ring.replies_at<Ack>(id, "warm");
         BOOST_TEST(acks.back().last.value > 5U, "node " << id << " got to " << acks.back().last.value);
     }
 }
 
-BOOST_AUTO_TEST_CASE(with_linger_one_lap_gathers_what_several_nodes_have_and_all_are_acked) {
+BOOST_AUTO_TEST_CASE(with_a_linger_one_lap_collects_the_messages_of_several_nodes) {
     NodeConfig config;
     config.linger = 20ms;
     SmallRing ring{3, config};
@@ -52,23 +53,23 @@ BOOST_AUTO_TEST_CASE(with_linger_one_lap_gathers_what_several_nodes_have_and_all
 
 // Who alone has work, again and again, has the token soon: then its messages need no wake and no notice. Two who take
 // turns do not pull it to and fro.
-BOOST_AUTO_TEST_CASE(the_token_comes_to_rest_where_the_work_is) {
+BOOST_AUTO_TEST_CASE(the_token_parks_at_the_node_that_receives_the_messages) {
     SmallRing ring{5};
     ring.boot_all();
     ring.run(2s);
     std::uint64_t number = 0;
     const auto welcome = [&](std::uint64_t node) {
         const auto client = "c" + std::to_string(node);
-        ring.say(node, client, hello(client, 7));
+        ring.send_request(node, client, hello(client, 7));
         ring.run(500ms);
-        BOOST_REQUIRE_EQUAL(ring.told<Welcome>(node, client).size(), 1U);
+        BOOST_REQUIRE_EQUAL(ring.replies_at<Welcome>(node, client).size(), 1U);
     };
     std::map<std::uint64_t, std::uint64_t> sent;
     const auto push_at = [&](std::uint64_t node) {
         const auto client = "c" + std::to_string(node);
-        ring.say(node, client, push(client, 7, ++sent[node], {"message " + std::to_string(++number)}));
+        ring.send_request(node, client, push(client, 7, ++sent[node], {"message " + std::to_string(++number)}));
         ring.run(40ms);
-        BOOST_REQUIRE_EQUAL(ring.told<Ack>(node, client).size(), sent[node]);
+        BOOST_REQUIRE_EQUAL(ring.replies_at<Ack>(node, client).size(), sent[node]);
     };
     welcome(3);
     welcome(1);
@@ -88,7 +89,7 @@ BOOST_AUTO_TEST_CASE(the_token_comes_to_rest_where_the_work_is) {
     BOOST_TEST(ring.status(1).holder);
 }
 
-BOOST_AUTO_TEST_CASE(only_the_holder_tells_how_the_resting_token_is) {
+BOOST_AUTO_TEST_CASE(only_the_holder_reports_the_state_of_a_parked_token) {
     SmallRing ring{3};
     ring.boot_all();
     ring.run(2s);

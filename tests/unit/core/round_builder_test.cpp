@@ -3,7 +3,7 @@
 
 #include "ring/core/clients/own_client.hpp"
 #include "tests/unit/common/seed.hpp"
-#include "tests/unit/core/world/desk.hpp"
+#include "tests/unit/core/fixtures/clients_fixture.hpp"
 
 using namespace anel;
 using namespace anel::testing;
@@ -25,7 +25,7 @@ SessionEntry session_of(std::uint64_t instance, std::uint64_t session_epoch, std
 }
 
 /// A world whose next round is 11, whose next sequence is 101.
-struct Builder : Desk {
+struct Builder : ClientsFixture {
     Builder() {
         context.tip.round = {10};
         context.tip.sequence = {100};
@@ -167,7 +167,7 @@ Expected expect(const Context& context, const std::vector<PlainPush>& pushes, co
 
 }  // namespace
 
-BOOST_AUTO_TEST_CASE(messages_stand_by_timestamp_then_node_then_client) {
+BOOST_AUTO_TEST_CASE(messages_are_sorted_by_timestamp_then_node_then_client) {
     Builder world;
     world.has("a", session_of(1, 1, 0));
     world.has("b", session_of(2, 2, 0));
@@ -188,7 +188,7 @@ BOOST_AUTO_TEST_CASE(messages_stand_by_timestamp_then_node_then_client) {
     BOOST_TEST(messages_in(change_of(*record, "a")->runs) == 2U);
 }
 
-BOOST_AUTO_TEST_CASE(messages_of_one_client_never_swap_whatever_their_timestamps) {
+BOOST_AUTO_TEST_CASE(one_clients_messages_stay_in_order_regardless_of_their_timestamps) {
     Builder world;
     world.has("a", session_of(1, 1, 0));
     world.has("b", session_of(2, 2, 0));
@@ -197,7 +197,7 @@ BOOST_AUTO_TEST_CASE(messages_of_one_client_never_swap_whatever_their_timestamps
                lines({{0, "b1"}, {1, "a1"}, {1, "a2"}, {1, "a3"}, {0, "b2"}}));
 }
 
-BOOST_AUTO_TEST_CASE(the_node_id_is_raised_with_the_timestamp_and_the_line_still_names_the_accepting_node) {
+BOOST_AUTO_TEST_CASE(a_message_sorts_with_its_predecessors_node_but_is_printed_with_its_own) {
     Builder world;
     world.has("a", session_of(1, 1, 0));
     world.has("b", session_of(2, 2, 0));
@@ -208,7 +208,7 @@ BOOST_AUTO_TEST_CASE(the_node_id_is_raised_with_the_timestamp_and_the_line_still
                lines({{1, "b1"}, {2, "a1"}, {0, "a2"}}));
 }
 
-BOOST_AUTO_TEST_CASE(the_copy_of_a_repeat_at_the_lowest_node_stays_and_gives_the_timestamp) {
+BOOST_AUTO_TEST_CASE(among_duplicates_the_one_from_the_lowest_node_is_kept_with_its_timestamp) {
     Builder world;
     world.has("a", session_of(1, 1, 0));
     world.has("b", session_of(2, 2, 0));
@@ -217,7 +217,7 @@ BOOST_AUTO_TEST_CASE(the_copy_of_a_repeat_at_the_lowest_node_stays_and_gives_the
                            bid_of(0, {{2, push_at("b", 2, 1, {{5, "b1"}})}})}) == lines({{0, "b1"}, {1, "copy of 1"}}));
 }
 
-BOOST_AUTO_TEST_CASE(a_gap_is_filled_by_the_bid_of_another_node) {
+BOOST_AUTO_TEST_CASE(a_gap_in_a_clients_messages_can_be_filled_by_another_nodes_bid) {
     Builder world;
     world.has("a", session_of(1, 1, 4));
     BOOST_TEST(world.text({bid_of(0, {{1, push_at("a", 1, 7, {{1, "a7"}, {1, "a8"}})}}),
@@ -237,7 +237,7 @@ BOOST_AUTO_TEST_CASE(nothing_after_a_gap_is_written) {
 }
 
 // Regression: a round that contains only duplicates is recorded.
-BOOST_AUTO_TEST_CASE(a_round_of_repeats_alone_takes_no_slot) {
+BOOST_AUTO_TEST_CASE(a_round_with_only_duplicates_is_not_recorded) {
     Builder world;
     world.has("a", session_of(1, 1, 4));
     BOOST_TEST(!world.build({bid_of(0, {{1, push("a", 1, 1, {"a", "b", "c", "d"})}})}).has_value());
@@ -245,7 +245,7 @@ BOOST_AUTO_TEST_CASE(a_round_of_repeats_alone_takes_no_slot) {
     BOOST_TEST(!world.build({bid_of(0, {{0, hello("a", 1)}})}).has_value());
 }
 
-BOOST_AUTO_TEST_CASE(a_message_under_another_session_epoch_or_instance_is_not_written) {
+BOOST_AUTO_TEST_CASE(a_message_from_another_session_epoch_or_instance_is_not_written) {
     Builder world;
     world.has("a", session_of(1, 5, 0));
     BOOST_TEST(!world.build({bid_of(0, {{4, push("a", 1, 1, {"x"})}})}).has_value());
@@ -255,7 +255,7 @@ BOOST_AUTO_TEST_CASE(a_message_under_another_session_epoch_or_instance_is_not_wr
     BOOST_TEST(world.build({bid_of(0, {{5, push("a", 1, 1, {"x"})}})}).has_value());
 }
 
-BOOST_AUTO_TEST_CASE(a_hello_creates_a_session_whose_epoch_is_this_round) {
+BOOST_AUTO_TEST_CASE(a_new_sessions_epoch_is_the_round_of_its_hello) {
     Builder world;
     const auto record = world.build({bid_of(1, {{0, hello("a", 7)}})});
     BOOST_REQUIRE(record);
@@ -266,7 +266,7 @@ BOOST_AUTO_TEST_CASE(a_hello_creates_a_session_whose_epoch_is_this_round) {
     BOOST_TEST((*change_of(*record, "a")->session == expected));
 }
 
-BOOST_AUTO_TEST_CASE(a_hello_takes_over_and_goes_on_after_the_last_sequence) {
+BOOST_AUTO_TEST_CASE(a_hello_that_takes_over_a_session_continues_after_its_last_sequence) {
     Builder world;
     world.has("a", session_of(1, 1, 4));
     const auto record = world.build({bid_of(1, {{1, hello("a", 7)}, {1, push("a", 1, 5, {"old"})}})});
@@ -286,14 +286,14 @@ BOOST_AUTO_TEST_CASE(the_lowest_node_wins_when_two_hellos_are_in_one_round) {
     BOOST_TEST(change_of(*record, "a")->session->instance.value == 7U);
 }
 
-BOOST_AUTO_TEST_CASE(a_hello_that_has_sent_before_creates_nothing) {
+BOOST_AUTO_TEST_CASE(a_hello_that_resumes_a_session_never_creates_one) {
     Builder world;
     BOOST_TEST(!world.build({bid_of(2, {{0, hello("a", 9, 1)}})}).has_value());
     world.has("b", session_of(1, 1, 4));
     BOOST_TEST(!world.build({bid_of(2, {{1, hello("b", 9, 1)}})}).has_value());
 }
 
-BOOST_AUTO_TEST_CASE(a_bye_retires_its_own_instance_alone) {
+BOOST_AUTO_TEST_CASE(a_bye_ends_only_its_own_instances_session) {
     Builder world;
     world.has("a", session_of(1, 1, 4));
     const auto record = world.build({bid_of(1, {{1, bye("a", 1)}})});
@@ -303,7 +303,7 @@ BOOST_AUTO_TEST_CASE(a_bye_retires_its_own_instance_alone) {
     BOOST_TEST(!world.build({bid_of(1, {{1, bye("nobody", 2)}})}).has_value());
 }
 
-BOOST_AUTO_TEST_CASE(a_session_that_writes_in_the_round_of_its_bye_is_told_how_far_it_came) {
+BOOST_AUTO_TEST_CASE(a_session_that_writes_in_the_round_of_its_bye_gets_its_final_position) {
     Builder world;
     world.has("a", session_of(1, 1, 4));
     const auto record = world.build({bid_of(1, {{1, bye("a", 1)}}), bid_of(2, {{1, push("a", 1, 5, {"x", "y"})}})});
@@ -314,13 +314,13 @@ BOOST_AUTO_TEST_CASE(a_session_that_writes_in_the_round_of_its_bye_is_told_how_f
     BOOST_TEST(!record->changes.back().session.has_value());
 }
 
-BOOST_AUTO_TEST_CASE(a_bye_accepted_under_another_session_epoch_retires_nothing) {
+BOOST_AUTO_TEST_CASE(a_bye_from_another_session_epoch_has_no_effect) {
     Builder world;
     world.has("a", session_of(1, 5, 4));  // the same instance, with a new session since that bye was accepted
     BOOST_TEST(!world.build({bid_of(1, {{3, bye("a", 1)}})}).has_value());
 }
 
-BOOST_AUTO_TEST_CASE(a_bye_of_the_instance_that_is_taken_over_in_the_same_round_retires_nothing) {
+BOOST_AUTO_TEST_CASE(a_bye_has_no_effect_if_its_session_is_taken_over_in_the_same_round) {
     Builder world;
     world.has("a", session_of(1, 1, 4));
     const auto record = world.build({bid_of(1, {{1, bye("a", 1)}}), bid_of(2, {{1, hello("a", 2)}})});
@@ -330,7 +330,7 @@ BOOST_AUTO_TEST_CASE(a_bye_of_the_instance_that_is_taken_over_in_the_same_round_
 }
 
 // Regression: after a session ends, its client sequences are mistaken for new ones.
-BOOST_AUTO_TEST_CASE(the_idlest_session_retires_for_a_new_one_but_none_younger_than_a_day) {
+BOOST_AUTO_TEST_CASE(the_idlest_session_is_evicted_for_a_new_one_only_after_a_day) {
     Builder world;
     world.context.config.sessions = 3;
     const auto now = world.context.now.wall_us;
@@ -356,7 +356,7 @@ BOOST_AUTO_TEST_CASE(the_idlest_session_retires_for_a_new_one_but_none_younger_t
     BOOST_TEST(world.context.sessions.size() == 3U);
 }
 
-BOOST_AUTO_TEST_CASE(a_session_with_something_in_the_round_is_not_idle) {
+BOOST_AUTO_TEST_CASE(a_session_that_is_active_in_the_round_is_not_idle) {
     Builder world;
     world.context.config.sessions = 2;
     auto old = session_of(1, 1, 4);
@@ -369,7 +369,7 @@ BOOST_AUTO_TEST_CASE(a_session_with_something_in_the_round_is_not_idle) {
     BOOST_TEST(!change_of(*record, "old")->session.has_value());
 }
 
-BOOST_AUTO_TEST_CASE(sessions_that_a_wrong_clock_put_into_the_future_retire_a_day_after_the_clock_was_set_right) {
+BOOST_AUTO_TEST_CASE(sessions_dated_in_the_future_can_be_evicted_a_day_after_the_clock_is_corrected) {
     Builder world;
     world.context.config.sessions = 2;
     const auto now = world.context.now.wall_us;
@@ -388,7 +388,7 @@ BOOST_AUTO_TEST_CASE(sessions_that_a_wrong_clock_put_into_the_future_retire_a_da
 }
 
 // Regression: the timestamps of rounds go backwards when a wall clock is set back.
-BOOST_AUTO_TEST_CASE(the_wall_time_of_rounds_goes_back_only_where_a_clock_was_minutes_ahead) {
+BOOST_AUTO_TEST_CASE(round_timestamps_go_backwards_only_if_a_clock_was_minutes_ahead) {
     Builder world;
     world.context.tip.wall_us = world.context.now.wall_us + 5;
     const auto record = world.build({bid_of(0, {{0, hello("new", 7)}})});
@@ -401,7 +401,7 @@ BOOST_AUTO_TEST_CASE(the_wall_time_of_rounds_goes_back_only_where_a_clock_was_mi
     BOOST_TEST(world.build({bid_of(0, {{0, hello("new", 7)}})})->wall_us == now);
 }
 
-BOOST_AUTO_TEST_CASE(anonymous_sessions_tell_each_sequence_and_those_of_replaced_incarnations_retire) {
+BOOST_AUTO_TEST_CASE(plain_text_sessions_report_every_sequence_and_end_when_their_node_restarts) {
     Builder world;
     const auto mine = anonymous_client_id({1}, {0xb});
     const auto replaced = anonymous_client_id({1}, {0xbbb});
@@ -432,7 +432,7 @@ BOOST_AUTO_TEST_CASE(the_order_of_bids_on_the_token_does_not_matter) {
 }
 
 BOOST_AUTO_TEST_CASE(random_bids_agree_with_the_naive_reference) {
-    ANEL_TELL_SEED();
+    ANEL_LOG_SEED();
     Dice dice{seed()};
     for (int turn = 0; turn < 3000; ++turn) {
         Builder world;
@@ -482,7 +482,7 @@ BOOST_AUTO_TEST_CASE(random_bids_agree_with_the_naive_reference) {
     }
 }
 
-BOOST_AUTO_TEST_CASE(bids_whose_chunks_do_not_match_their_entries_hurt_nobody) {
+BOOST_AUTO_TEST_CASE(bids_whose_chunks_do_not_match_their_entries_do_no_harm) {
     Builder world;
     world.has("a", session_of(1, 1, 0));
     const auto good = push("a", 1, 1, {"x"});
@@ -507,7 +507,7 @@ BOOST_AUTO_TEST_CASE(bids_whose_chunks_do_not_match_their_entries_hurt_nobody) {
     BOOST_TEST(world.build({hostile[7]}).has_value());  // what is whole before the mismatch counts
 }
 
-BOOST_AUTO_TEST_CASE(nothing_is_written_of_a_batch_that_cannot_be_read_to_its_end) {
+BOOST_AUTO_TEST_CASE(no_part_of_a_malformed_batch_is_written) {
     Builder world;
     world.has("a", session_of(1, 1, 0));
     const std::string whole{push("a", 1, 1, {"x", "y", "z"}).text()};
@@ -521,7 +521,7 @@ BOOST_AUTO_TEST_CASE(nothing_is_written_of_a_batch_that_cannot_be_read_to_its_en
 }
 
 BOOST_AUTO_TEST_CASE(random_damage_to_a_bid_never_writes_a_message_twice_or_out_of_order) {
-    ANEL_TELL_SEED();
+    ANEL_LOG_SEED();
     Dice dice{seed()};
     for (int turn = 0; turn < 5000; ++turn) {
         Builder world;

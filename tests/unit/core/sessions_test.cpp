@@ -30,7 +30,7 @@ std::vector<std::string> order(const SessionTable& table) {
 
 }  // namespace
 
-BOOST_AUTO_TEST_CASE(a_changed_session_becomes_the_least_idle) {
+BOOST_AUTO_TEST_CASE(a_changed_session_becomes_the_most_recently_used) {
     SessionTable table;
     table.change({"a", at_round(1), {}});
     table.change({"b", at_round(2), {}});
@@ -58,7 +58,7 @@ BOOST_AUTO_TEST_CASE(only_recent_sessions_that_are_not_ephemeral_count_as_resuma
     BOOST_TEST(table.resumable_since(6 * hour) == 0U);
 }
 
-BOOST_AUTO_TEST_CASE(a_retired_session_is_gone_and_retiring_it_again_changes_nothing) {
+BOOST_AUTO_TEST_CASE(a_deleted_session_is_gone_and_deleting_it_again_has_no_effect) {
     SessionTable table;
     table.change({"a", at_round(1), {}});
     table.change({"a", std::nullopt, {}});
@@ -80,7 +80,7 @@ BOOST_AUTO_TEST_CASE(the_nodes_own_sessions_are_listed) {
     BOOST_TEST(table.anonymous().empty());
 }
 
-BOOST_AUTO_TEST_CASE(a_reset_leaves_what_the_snapshot_says_and_nothing_else) {
+BOOST_AUTO_TEST_CASE(a_reset_replaces_the_table_with_the_snapshot) {
     SessionTable table;
     table.change({"old", at_round(1), {}});
     table.change({"anon:1:2", at_round(1), {}});
@@ -90,8 +90,8 @@ BOOST_AUTO_TEST_CASE(a_reset_leaves_what_the_snapshot_says_and_nothing_else) {
     BOOST_TEST(table.anonymous() == std::set<std::string>{"anon:0:1"}, boost::test_tools::per_element());
 }
 
-BOOST_AUTO_TEST_CASE(random_changes_agree_with_a_plain_list) {
-    ANEL_TELL_SEED();
+BOOST_AUTO_TEST_CASE(random_changes_give_the_same_result_as_a_simple_list) {
+    ANEL_LOG_SEED();
     Dice dice{seed()};
     SessionTable table;
     std::vector<std::pair<std::string, SessionEntry>> plain;

@@ -1,6 +1,6 @@
 // The ring waits for a node whose ledger is slow, but not for one that is frozen or whose ledger hangs.
 #include "ring/core/ledger_wait.hpp"
-#include "tests/unit/core/world/ring_checks.hpp"
+#include "tests/unit/core/fixtures/ring_checks.hpp"
 
 namespace anel::testing {
 
@@ -29,20 +29,20 @@ struct SlowGrant {
     Epoch epoch;
 };
 
-BOOST_FIXTURE_TEST_CASE(nobody_starts_a_rival_grant_or_refuses_a_client, SlowGrant) {
+BOOST_FIXTURE_TEST_CASE(no_node_starts_a_rival_grant_or_rejects_a_client_during_a_slow_grant, SlowGrant) {
     for (std::uint64_t id = 1; id < 4; ++id) BOOST_TEST((ring.status(id).phase == Phase::seeking));
-    ring.say(2, "c", hello("tea", 7));
+    ring.send_request(2, "c", hello("tea", 7));
     check_one_grant_forms_a_ring_of(4);
-    BOOST_TEST(ring.told<Reject>(2, "c").empty());
+    BOOST_TEST(ring.replies_at<Reject>(2, "c").empty());
     BOOST_TEST((ring.status(0).overdue_after == 300ms));
 }
 
-BOOST_FIXTURE_TEST_CASE(a_node_that_starts_during_the_grant_is_in_its_view, SlowGrant) {
+BOOST_FIXTURE_TEST_CASE(a_node_that_starts_during_the_grant_is_in_the_new_view, SlowGrant) {
     ring.boot(4);
     check_one_grant_forms_a_ring_of(5);
 }
 
-BOOST_FIXTURE_TEST_CASE(nodes_that_die_or_freeze_during_the_grant_are_not, SlowGrant) {
+BOOST_FIXTURE_TEST_CASE(nodes_that_die_or_freeze_during_the_grant_are_not_in_the_new_view, SlowGrant) {
     ring.kill(3);
     const auto frozen = ring.freeze(2);
     check_one_grant_forms_a_ring_of(2);
@@ -55,8 +55,8 @@ BOOST_FIXTURE_TEST_CASE(a_candidate_that_freezes_is_replaced_within_a_second, Sl
     check_one_ring(ring, 3);
 }
 
-BOOST_FIXTURE_TEST_CASE(a_grant_is_waited_for_as_long_as_its_syncs_end, SlowGrant) {
-    ring.late.clear();
+BOOST_FIXTURE_TEST_CASE(nodes_wait_for_a_grant_as_long_as_its_syncs_keep_completing, SlowGrant) {
+    ring.delayed.clear();
     ring.ledger_delay = {};
     for (int sync = 0; sync < 15; ++sync) {
         ring.run(2s);
@@ -67,7 +67,7 @@ BOOST_FIXTURE_TEST_CASE(a_grant_is_waited_for_as_long_as_its_syncs_end, SlowGran
     BOOST_TEST(ring.running() == 3U);
 }
 
-BOOST_AUTO_TEST_CASE(limits_follow_a_ledger_that_stays_slow_but_not_a_single_outage) {
+BOOST_AUTO_TEST_CASE(timeouts_adapt_to_a_persistently_slow_ledger_but_not_to_a_single_outage) {
     LedgerWait wait;
     Instant now{100s};
     wait.progressed(300s, now += 300s);

@@ -5,7 +5,7 @@
 
 #include <map>
 
-#include "tests/unit/core/world/desk.hpp"
+#include "tests/unit/core/fixtures/clients_fixture.hpp"
 
 using namespace anel;
 using namespace anel::testing;
@@ -45,7 +45,7 @@ Token with_bids() {
 
 }  // namespace
 
-BOOST_AUTO_TEST_CASE(a_bidders_own_frames_leave_the_token_and_come_back_where_its_round_is_closed) {
+BOOST_AUTO_TEST_CASE(a_spilled_bid_leaves_the_token_and_is_fetched_by_the_node_that_closes_the_round) {
     MemoryBids store;
     auto token = with_bids();
     spill_bid(token, NodeId{1}, store);

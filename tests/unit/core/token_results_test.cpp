@@ -1,6 +1,6 @@
 // How the results of rounds are merged, distributed and applied.
 #include "ring/core/token/results.hpp"
-#include "tests/unit/core/world/stand.hpp"
+#include "tests/unit/core/fixtures/token_fixture.hpp"
 
 using namespace anel;
 using namespace anel::testing;
@@ -24,31 +24,31 @@ RoundResult round_of(const std::string& client_id, std::uint64_t round) {
 
 }  // namespace
 
-BOOST_AUTO_TEST_CASE(a_holder_that_holds_the_token_tells_a_member_just_the_rounds_that_it_lacks) {
-    Stand stand;
-    stand.greet("c", "own", 7);
-    stand.context.sessions.change({"id", SessionEntry{{7}, {1}, {}, {}, {1}, 0, {}}, {}});
-    stand.take(stand.open_by_self(5));
+BOOST_AUTO_TEST_CASE(a_holder_that_keeps_the_token_sends_a_member_only_the_results_that_it_lacks) {
+    TokenFixture fixture;
+    fixture.open_session("c", "own", 7);
+    fixture.context.sessions.change({"id", SessionEntry{{7}, {1}, {}, {}, {1}, 0, {}}, {}});
+    fixture.receive_token(fixture.opened_by_self(5));
     const auto write_copy = [&](std::uint64_t sequence) {
-        auto wake = Stand::wake_with(push("id", 7, sequence, {"x"}), 1);
+        auto wake = TokenFixture::wake_with(push("id", 7, sequence, {"x"}), 1);
         wake.all = true;
-        stand.woken(2, wake);
-        stand.token_handler.round_written();
-        stand.forget();
-        stand.token_handler.became_durable(stand.context.tip.round);
-        BOOST_REQUIRE_EQUAL(stand.acts<SendControl>().size(), 1U);
-        return std::get<DurableNotice>(stand.acts<SendControl>()[0].message).results;
+        fixture.receive_wake(2, wake);
+        fixture.token_handler.round_written();
+        fixture.clear_actions();
+        fixture.token_handler.became_durable(fixture.context.tip.round);
+        BOOST_REQUIRE_EQUAL(fixture.actions_of<SendControl>().size(), 1U);
+        return std::get<DurableNotice>(fixture.actions_of<SendControl>()[0].message).results;
     };
     const auto first = write_copy(1);
     BOOST_REQUIRE_EQUAL(first.size(), 1U);
-    BOOST_TEST((first[0].round == stand.context.tip.round));
-    stand.arrive("c", push("own", 7, 1, {"x"}));
-    stand.token_handler.act_on_work();
-    stand.token_handler.round_written();
+    BOOST_TEST((first[0].round == fixture.context.tip.round));
+    fixture.arrive("c", push("own", 7, 1, {"x"}));
+    fixture.token_handler.act_on_work();
+    fixture.token_handler.round_written();
     const auto later = write_copy(2);
     BOOST_REQUIRE_EQUAL(later.size(), 1U);
     BOOST_TEST(later[0].continues(first[0].round));
-    BOOST_TEST((later[0].round == stand.context.tip.round));
+    BOOST_TEST((later[0].round == fixture.context.tip.round));
     BOOST_TEST(later[0].changes.size() == 2U);
     const auto last = write_copy(3);
     BOOST_REQUIRE_EQUAL(last.size(), 1U);
@@ -57,24 +57,24 @@ BOOST_AUTO_TEST_CASE(a_holder_that_holds_the_token_tells_a_member_just_the_round
     BOOST_TEST((last[0].changes[0].runs == SequenceRuns{{{3}, 2}}));  // not that of its first message
 }
 
-BOOST_AUTO_TEST_CASE(a_merged_result_does_what_its_rounds_do_however_many_of_them_a_member_has) {
+BOOST_AUTO_TEST_CASE(a_merged_result_is_equivalent_to_its_rounds_even_if_a_member_already_has_some_of_them) {
     const std::vector rounds{round_of("a", 1), round_of("a", 2), round_of("b", 3), round_of("c", 4), round_of("b", 5)};
     auto merged = rounds[1];
     for (const std::size_t next : {2U, 3U, 4U}) BOOST_REQUIRE(merge(merged, rounds[next]));
-    Stand one_by_one;
+    TokenFixture one_by_one;
     one_by_one.token_handler.results_arrived({0}, rounds);
     BOOST_REQUIRE_EQUAL(one_by_one.context.tip.round.value, 5U);
     for (int has = 0; has <= 5; ++has) {
-        Stand stand;
-        stand.token_handler.results_arrived({0}, {rounds.begin(), rounds.begin() + has});
-        stand.token_handler.results_arrived({0}, {merged});
-        BOOST_TEST((stand.context.tip == one_by_one.context.tip) == (has > 0));
-        BOOST_TEST((stand.context.sessions.by_idleness() == one_by_one.context.sessions.by_idleness()) == (has > 0));
+        TokenFixture fixture;
+        fixture.token_handler.results_arrived({0}, {rounds.begin(), rounds.begin() + has});
+        fixture.token_handler.results_arrived({0}, {merged});
+        BOOST_TEST((fixture.context.tip == one_by_one.context.tip) == (has > 0));
+        BOOST_TEST((fixture.context.sessions.by_idleness() == one_by_one.context.sessions.by_idleness()) == (has > 0));
     }
     BOOST_TEST((rest_after({{}, {}, {4}, {4}, 0}, merged) == rounds[4]));
 }
 
-BOOST_AUTO_TEST_CASE(a_round_that_does_more_than_advance_sessions_is_not_merged) {
+BOOST_AUTO_TEST_CASE(a_round_is_merged_only_if_it_merely_advances_existing_sessions) {
     using Edit = void (*)(RoundResult&);
     for (const Edit edit : std::initializer_list<Edit>{
              [](RoundResult& result) { result.changes[0].session.reset(); },
@@ -100,7 +100,7 @@ BOOST_AUTO_TEST_CASE(a_merged_result_has_the_sequences_of_all_its_rounds_in_as_f
     BOOST_TEST((rounds[0].changes[1].runs == SequenceRuns{{{2}, 2}, {{5}, 1}}));
 }
 
-BOOST_AUTO_TEST_CASE(a_merged_result_has_no_runs_from_before_a_round_whose_runs_were_taken_out) {
+BOOST_AUTO_TEST_CASE(a_merged_result_omits_all_runs_before_a_round_whose_runs_were_removed) {
     std::vector rounds{round_of("a", 2), round_of("a", 3), round_of("a", 4)};
     for (const std::size_t told : {0U, 2U}) rounds[told].changes[0].runs = {{rounds[told].first, 1}};
     BOOST_REQUIRE(merge(rounds[0], rounds[1]));
@@ -109,98 +109,98 @@ BOOST_AUTO_TEST_CASE(a_merged_result_has_no_runs_from_before_a_round_whose_runs_
     BOOST_TEST((rounds[0].changes[0].runs == SequenceRuns{{{4}, 1}}));
 }
 
-BOOST_AUTO_TEST_CASE(a_member_takes_the_runs_of_its_own_clients_off_the_token_and_leaves_the_others) {
-    Stand stand;
-    stand.greet("d", "gone", 7);
-    stand.with_work();
-    const auto record = build_round(stand.context, stand.view,
-                                    {bid_of(2, {{stand.session_epoch("gone"), push("gone", 7, 1, {"y"})}}),
-                                     bid_of(1, {{stand.session_epoch("id"), push("id", 7, 1, {"x"})}})});
-    auto token = stand.open_by_other(5);
+BOOST_AUTO_TEST_CASE(a_member_removes_only_its_own_clients_runs_from_the_token) {
+    TokenFixture fixture;
+    fixture.open_session("d", "gone", 7);
+    fixture.queue_batch();
+    const auto record = build_round(fixture.context, fixture.view,
+                                    {bid_of(2, {{fixture.session_epoch("gone"), push("gone", 7, 1, {"y"})}}),
+                                     bid_of(1, {{fixture.session_epoch("id"), push("id", 7, 1, {"x"})}})});
+    auto token = fixture.opened_by_other(5);
     token.closed.push_back({{2}, {0}, {1}, false, RoundResult{{1}, record->round, {1}, 2, 0, 0, record->changes}});
-    stand.take(token);
-    const auto changes = stand.sent().at(0).closed.at(0).result->changes;
+    fixture.receive_token(token);
+    const auto changes = fixture.sent_tokens().at(0).closed.at(0).result->changes;
     BOOST_TEST(changes.at(0).runs.size() == 1U);
     BOOST_TEST(changes.at(1).runs.empty());
 }
 
 BOOST_AUTO_TEST_CASE(the_runs_of_the_holders_own_clients_go_into_their_acks_and_not_onto_the_token) {
-    Stand stand;
-    stand.greet("c", "odd", 7);
-    stand.greet("c", "even", 7);
-    stand.take(stand.open_by_self(5));
-    stand.forget();
+    TokenFixture fixture;
+    fixture.open_session("c", "odd", 7);
+    fixture.open_session("c", "even", 7);
+    fixture.receive_token(fixture.opened_by_self(5));
+    fixture.clear_actions();
     for (const std::string client_id : {"odd", "even"}) {
         std::vector<Message> messages;
         for (Timestamp time = 0; time < 200; ++time) messages.push_back({time, "x"});
-        stand.arrive("c", Blob::of(encode_push(client_id, {7}, {1}, messages)));
+        fixture.arrive("c", Blob::of(encode_push(client_id, {7}, {1}, messages)));
     }
-    stand.token_handler.act_on_work();
-    stand.token_handler.round_written();
-    BOOST_TEST(weight_of(*stand.token_handler.held().value().closed.at(0).result) == 2U);
-    stand.read = stand.context.actions.size();
-    stand.durable();
-    BOOST_TEST(stand.said_of<Ack>().at(0).runs.size() == 200U);
+    fixture.token_handler.act_on_work();
+    fixture.token_handler.round_written();
+    BOOST_TEST(weight_of(*fixture.token_handler.held().value().closed.at(0).result) == 2U);
+    fixture.actions_read = fixture.context.actions.size();
+    fixture.make_durable();
+    BOOST_TEST(fixture.take_replies_of<Ack>().at(0).runs.size() == 200U);
 }
 
-BOOST_AUTO_TEST_CASE(a_member_that_is_told_results_is_served_unless_it_missed_one) {
+BOOST_AUTO_TEST_CASE(a_member_applies_results_that_are_sent_directly_unless_it_has_missed_one) {
     for (const std::uint64_t missed : {0, 1}) {
-        Stand stand;
-        stand.with_work();
-        stand.token_handler.act_on_work();  // wakes the holder
-        SessionEntry after = *stand.context.sessions.find("id");
+        TokenFixture fixture;
+        fixture.queue_batch();
+        fixture.token_handler.act_on_work();  // wakes the holder
+        SessionEntry after = *fixture.context.sessions.find("id");
         after.last = {1};
-        after.round = {stand.context.tip.round.value + 1 + missed};
-        stand.token_handler.results_arrived({0}, {{{1}, after.round, {1}, 1, 0, 10, {{"id", after, {}}}}});
-        BOOST_TEST(stand.clients.has_work() == (missed != 0));
-        stand.wait(stand.context.config.timing.wake_resend);
-        BOOST_TEST(stand.acts<SendControl>().empty() == (missed == 0));
+        after.round = {fixture.context.tip.round.value + 1 + missed};
+        fixture.token_handler.results_arrived({0}, {{{1}, after.round, {1}, 1, 0, 10, {{"id", after, {}}}}});
+        BOOST_TEST(fixture.clients.has_work() == (missed != 0));
+        fixture.wait(fixture.context.config.timing.wake_resend);
+        BOOST_TEST(fixture.actions_of<SendControl>().empty() == (missed == 0));
     }
 }
 
 BOOST_AUTO_TEST_CASE(the_durable_notice_goes_only_to_members_with_a_bid_in_the_round) {
-    Stand stand;
-    stand.with_work();
-    stand.take(Stand::parked(5));
-    auto token = stand.open_by_self(5);
+    TokenFixture fixture;
+    fixture.queue_batch();
+    fixture.receive_token(TokenFixture::parked(5));
+    auto token = fixture.opened_by_self(5);
     token.open->bids.push_back(bid_of(2, {{0, hello("other", 3)}}));
-    stand.take(token);
-    stand.token_handler.round_written();
-    BOOST_TEST(!stand.token_handler.may_leave());
-    stand.forget();
-    stand.token_handler.became_durable(stand.context.tip.round);
-    BOOST_REQUIRE_EQUAL(stand.acts<SendControl>().size(), 1U);
-    BOOST_TEST(stand.acts<SendControl>()[0].to.value == 2U);
-    BOOST_TEST(stand.token_handler.may_leave());
+    fixture.receive_token(token);
+    fixture.token_handler.round_written();
+    BOOST_TEST(!fixture.token_handler.may_leave());
+    fixture.clear_actions();
+    fixture.token_handler.became_durable(fixture.context.tip.round);
+    BOOST_REQUIRE_EQUAL(fixture.actions_of<SendControl>().size(), 1U);
+    BOOST_TEST(fixture.actions_of<SendControl>()[0].to.value == 2U);
+    BOOST_TEST(fixture.token_handler.may_leave());
 }
 
-BOOST_AUTO_TEST_CASE(a_result_that_does_not_follow_the_own_table_ends_the_epoch_here) {
-    Stand stand;
-    auto token = Stand::parked(5);
+BOOST_AUTO_TEST_CASE(a_node_leaves_the_epoch_if_a_result_does_not_follow_its_tip) {
+    TokenFixture fixture;
+    auto token = TokenFixture::parked(5);
     token.closed.push_back({{2}, {0}, {1}, false, RoundResult{{1}, {7}, {1}, 0, 0, 0, {}}});
-    stand.take(token);
-    BOOST_TEST(stand.token_handler.take_suspicion().has_value());
-    BOOST_TEST(stand.context.tip.round.value == 0U);
-    BOOST_TEST(stand.sent().empty());
+    fixture.receive_token(token);
+    BOOST_TEST(fixture.token_handler.take_suspicion().has_value());
+    BOOST_TEST(fixture.context.tip.round.value == 0U);
+    BOOST_TEST(fixture.sent_tokens().empty());
 }
 
-BOOST_AUTO_TEST_CASE(a_result_that_the_own_table_has_already_changes_nothing) {
-    Stand stand;
-    stand.greet("c", "id", 7);
-    const auto tip = stand.context.tip;
-    const auto session = *stand.context.sessions.find("id");
+BOOST_AUTO_TEST_CASE(a_result_that_has_already_been_applied_changes_nothing) {
+    TokenFixture fixture;
+    fixture.open_session("c", "id", 7);
+    const auto tip = fixture.context.tip;
+    const auto session = *fixture.context.sessions.find("id");
     SessionEntry other = session;
     other.last = {9};
     ClosedRound closed;
     closed.opened = {2};
     closed.result = RoundResult{{1}, tip.round, {1}, 9, 0, 10, {{"id", other, {}}}};
-    auto token = stand.open_by_other(5);
+    auto token = fixture.opened_by_other(5);
     token.closed.push_back(std::move(closed));
-    stand.take(token);
-    BOOST_TEST((stand.context.tip == tip));
-    BOOST_TEST((*stand.context.sessions.find("id") == session));
-    BOOST_TEST(!stand.token_handler.take_suspicion().has_value());
-    BOOST_TEST(stand.sent().size() == 1U);
+    fixture.receive_token(token);
+    BOOST_TEST((fixture.context.tip == tip));
+    BOOST_TEST((*fixture.context.sessions.find("id") == session));
+    BOOST_TEST(!fixture.token_handler.take_suspicion().has_value());
+    BOOST_TEST(fixture.sent_tokens().size() == 1U);
 }
 
 BOOST_AUTO_TEST_SUITE_END()

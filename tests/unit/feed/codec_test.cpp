@@ -7,7 +7,7 @@
 
 using namespace anel;
 
-BOOST_AUTO_TEST_SUITE(the_feed_codec)
+BOOST_AUTO_TEST_SUITE(feed_codec)
 
 namespace {
 
@@ -23,7 +23,7 @@ const FeedAnswer some_batch = ReadBatch{{{{3}, 99, 5, {7}, 1, "abc"}}, {{0xabc},
 
 }  // namespace
 
-BOOST_AUTO_TEST_CASE(a_request_reads_back) {
+BOOST_AUTO_TEST_CASE(a_request_round_trips) {
     for (const FeedRequest& request : {FeedRequest{FeedRead{}}, some_read, FeedRequest{FeedRead{{}, 1, false, true}},
                                        FeedRequest{Search{-1, 2, largest}}, FeedRequest{CommitCursor{"a"}},
                                        FeedRequest{CommitCursor{"b", Cursor{{1}, {2}, 3}, true}},
@@ -34,7 +34,7 @@ BOOST_AUTO_TEST_CASE(a_request_reads_back) {
     }
 }
 
-BOOST_AUTO_TEST_CASE(an_answer_reads_back) {
+BOOST_AUTO_TEST_CASE(a_response_round_trips) {
     const std::string text(300'000, 'm');
     const RoundText large{{largest}, -1, UINT64_MAX, {8}, 1000, text};
     for (const FeedAnswer& answer :
@@ -49,7 +49,7 @@ BOOST_AUTO_TEST_CASE(an_answer_reads_back) {
     }
 }
 
-BOOST_AUTO_TEST_CASE(a_search_with_the_largest_filter_and_its_matches_read_back) {
+BOOST_AUTO_TEST_CASE(a_search_with_the_largest_filter_and_its_matches_round_trip) {
     const FilterOptions filter{.clients = {"a/*"},
                                .excluded_clients = {"a/b"},
                                .texts = {std::string(limits::filter_bytes_max - 9, 'x'), "\xff"},
@@ -63,7 +63,7 @@ BOOST_AUTO_TEST_CASE(a_search_with_the_largest_filter_and_its_matches_read_back)
     BOOST_TEST((decode_feed_answer(frame).value() == answer));
 }
 
-BOOST_AUTO_TEST_CASE(the_question_whether_a_batch_begins_a_file_and_both_answers_read_back) {
+BOOST_AUTO_TEST_CASE(the_query_for_file_boundaries_and_both_of_its_responses_round_trip) {
     const FeedRequest request = FeedRead{.cursor = {}, .bytes = 1, .asks_files = true};
     BOOST_TEST((decode_feed_request(encode(request)).value() == request));
     for (const bool begins : {false, true}) {
@@ -72,7 +72,7 @@ BOOST_AUTO_TEST_CASE(the_question_whether_a_batch_begins_a_file_and_both_answers
     }
 }
 
-BOOST_AUTO_TEST_CASE(rows_end_before_a_round_that_cannot_be_parsed_and_the_next_fetch_reports_it) {
+BOOST_AUTO_TEST_CASE(a_fetch_stops_before_an_unparsable_round_and_the_next_fetch_reports_it) {
     const RoundText intact{{3}, 99, 5, {7}, 1, "Container 1 \nMensagem: tea\n"};
     const RoundText damaged{{4}, 99, 6, {8}, 2, "Container 1 \nMensagem: tea\nContainer 1 \nMensagem: \\q\n"};
     BOOST_TEST((encode_rows({{intact, damaged}, {{1}, {9}, 6}, {9}}).value() ==
@@ -81,7 +81,7 @@ BOOST_AUTO_TEST_CASE(rows_end_before_a_round_that_cannot_be_parsed_and_the_next_
     BOOST_TEST((!refused && refused.error() == not_messages(damaged)));
 }
 
-BOOST_AUTO_TEST_CASE(each_fault_has_a_name_of_its_own) {
+BOOST_AUTO_TEST_CASE(each_error_has_a_unique_name) {
     for (int number = 0; number <= static_cast<int>(ReadFault::shutting_down); ++number) {
         const auto fault = static_cast<ReadFault>(number);
         BOOST_TEST((read_fault_named(name_of(fault)) == fault));
@@ -89,7 +89,7 @@ BOOST_AUTO_TEST_CASE(each_fault_has_a_name_of_its_own) {
     BOOST_TEST(!read_fault_named("busy"));
 }
 
-BOOST_AUTO_TEST_CASE(a_cursor_is_read_only_in_its_own_form) {
+BOOST_AUTO_TEST_CASE(a_cursor_is_parsed_only_in_its_exact_format) {
     BOOST_TEST(to_text(Cursor{{0xabc}, {27}, 0xf}) == "0000000000000abc:27:000000000000000f");
     BOOST_TEST((parse_cursor(":027:") == Cursor{.sequence = {27}}));
     for (const auto* text :
@@ -98,7 +98,7 @@ BOOST_AUTO_TEST_CASE(a_cursor_is_read_only_in_its_own_form) {
     }
 }
 
-BOOST_AUTO_TEST_CASE(a_feed_message_that_is_cut_or_has_extra_bytes_is_refused) {
+BOOST_AUTO_TEST_CASE(a_feed_message_that_is_truncated_or_has_extra_bytes_is_rejected) {
     const auto request = encode(some_read);
     for (std::size_t length = 0; length < request.size(); ++length) {
         BOOST_TEST(!decode_feed_request(BytesView{request}.first(length)).has_value());
@@ -112,7 +112,7 @@ BOOST_AUTO_TEST_CASE(a_feed_message_that_is_cut_or_has_extra_bytes_is_refused) {
     }
 }
 
-BOOST_AUTO_TEST_CASE(fields_that_a_later_node_appends_to_an_answer_are_passed_over) {
+BOOST_AUTO_TEST_CASE(response_fields_from_a_newer_release_are_ignored) {
     auto batch = std::get<ReadBatch>(some_batch);
     batch.begins_file = true;
     Bounds bounds;
@@ -128,7 +128,7 @@ BOOST_AUTO_TEST_CASE(fields_that_a_later_node_appends_to_an_answer_are_passed_ov
     BOOST_TEST(std::get<ReadError>(decode_feed_answer(as_bytes(frame)).value()).text.ends_with("reader supports"));
 }
 
-BOOST_AUTO_TEST_CASE(the_refusal_of_a_feed_request_says_what_is_wrong) {
+BOOST_AUTO_TEST_CASE(the_error_for_an_invalid_feed_request_explains_the_problem) {
     const auto text_of = [](const Bytes& frame) { return decode_feed_request(frame).error().message(); };
     const auto request = encode(FeedRequest{FeedRead{}});
     BOOST_TEST(text_of(with_byte(request, 1, 2)) == "version 2 is not supported, only version 1");
@@ -140,14 +140,14 @@ BOOST_AUTO_TEST_CASE(the_refusal_of_a_feed_request_says_what_is_wrong) {
     BOOST_TEST(text_of(Bytes{}) == "a feed message is missing; it must be an array [1, kind, ...]");
 }
 
-BOOST_AUTO_TEST_CASE(a_round_without_messages_or_with_more_than_it_has_bytes_is_not_believed) {
+BOOST_AUTO_TEST_CASE(a_round_with_no_messages_or_more_messages_than_bytes_is_rejected) {
     for (const std::uint64_t count : {0U, 4U}) {
         BOOST_TEST(!decode_feed_answer(encode(FeedAnswer{ReadBatch{{{{3}, 99, 5, {7}, count, "abc"}}, {}, {}}})));
     }
 }
 
-BOOST_AUTO_TEST_CASE(a_randomly_changed_message_is_refused_or_is_the_same_after_packing_it_again) {
-    ANEL_TELL_SEED();
+BOOST_AUTO_TEST_CASE(a_randomly_changed_message_is_either_rejected_or_round_trips) {
+    ANEL_LOG_SEED();
     testing::Dice dice{testing::seed()};
     const auto changed = [&](const Bytes& frame) {
         return with_byte(frame, dice.roll(frame.size()), static_cast<unsigned>(dice.roll(256)));

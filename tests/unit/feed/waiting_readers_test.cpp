@@ -19,7 +19,7 @@ std::string told(const Refusal& refusal) {
     return fmt::format("{}:{} ", refusal.to.routing_id, name_of(refusal.why.fault));
 }
 
-struct World {
+struct WaitingReadersFixture {
     WaitingReaders readers{3};
     Instant now{1h};
     WaitingReaders::BytesOf in_flight;
@@ -51,14 +51,14 @@ struct World {
 
 }  // namespace
 
-BOOST_FIXTURE_TEST_CASE(a_reader_before_the_end_is_answered_at_once_with_a_bounded_batch, World) {
+BOOST_FIXTURE_TEST_CASE(a_reader_that_is_behind_gets_a_bounded_batch_immediately, WaitingReadersFixture) {
     must_ask("a", 10, UINT64_MAX);
     must_ask("b", 29, 5);
     BOOST_TEST(due(30) == fmt::format("a:{} b:5 ", limits::feed_answer_bytes_max));
     BOOST_TEST(readers.waiting() == 0U);
 }
 
-BOOST_FIXTURE_TEST_CASE(a_reader_at_the_end_waits_for_more_or_for_the_heartbeat, World) {
+BOOST_FIXTURE_TEST_CASE(a_reader_at_the_end_waits_for_new_messages_or_for_the_heartbeat, WaitingReadersFixture) {
     must_ask("a", 30, 1000);
     must_ask("b", 31, 1000);
     BOOST_TEST(due(30) == "");
@@ -71,24 +71,24 @@ BOOST_FIXTURE_TEST_CASE(a_reader_at_the_end_waits_for_more_or_for_the_heartbeat,
     BOOST_TEST(!readers.next_wakeup());
 }
 
-BOOST_FIXTURE_TEST_CASE(a_search_and_the_check_of_a_cursor_wait_neither_for_messages_nor_for_capacity, World) {
+BOOST_FIXTURE_TEST_CASE(searches_and_cursor_checks_wait_neither_for_messages_nor_for_capacity, WaitingReadersFixture) {
     BOOST_TEST(ask("a", Search{}) == "");
     must_ask("b", 50, 0);
     BOOST_TEST(due(30, 0) == "a:0 b:0 ");
 }
 
-BOOST_FIXTURE_TEST_CASE(rubbish_costs_one_refusal_and_no_slot, World) {
+BOOST_FIXTURE_TEST_CASE(an_invalid_request_gets_one_error_and_uses_no_slot, WaitingReadersFixture) {
     BOOST_TEST(told(readers.add_request({"a", {}}, {}, as_bytes("rubbish"), now).value()) == "a:malformed ");
     BOOST_TEST(readers.waiting() == 0U);
 }
 
-BOOST_FIXTURE_TEST_CASE(a_new_request_of_a_reader_replaces_its_old_one, World) {
+BOOST_FIXTURE_TEST_CASE(a_readers_new_request_replaces_its_old_one, WaitingReadersFixture) {
     must_ask("a", 20, 1000);
     must_ask("a", 20, 10);
     BOOST_TEST(due(30) == "a:10 ");
 }
 
-BOOST_FIXTURE_TEST_CASE(the_number_of_waiting_readers_is_bounded, World) {
+BOOST_FIXTURE_TEST_CASE(the_number_of_waiting_readers_is_bounded, WaitingReadersFixture) {
     for (const auto* who : {"a", "b", "c"}) must_ask(who, 0, 1000);
     BOOST_TEST(ask("d", 0, 1000) == "d:too_many_readers ");
     must_ask("c", 1, 1000);
@@ -96,7 +96,7 @@ BOOST_FIXTURE_TEST_CASE(the_number_of_waiting_readers_is_bounded, World) {
 }
 
 // Regression: a reader that does not consume its responses exhausts the node's memory.
-BOOST_FIXTURE_TEST_CASE(without_capacity_readers_wait_in_their_order, World) {
+BOOST_FIXTURE_TEST_CASE(without_free_capacity_readers_wait_in_order_of_arrival, WaitingReadersFixture) {
     must_ask("a", 0, 100);
     must_ask("b", 0, 100);
     must_ask("c", 0, 10);
@@ -108,7 +108,7 @@ BOOST_FIXTURE_TEST_CASE(without_capacity_readers_wait_in_their_order, World) {
     BOOST_TEST(!readers.lacks_capacity());
 }
 
-BOOST_FIXTURE_TEST_CASE(a_sender_that_has_all_slots_gives_up_its_newest, World) {
+BOOST_FIXTURE_TEST_CASE(a_sender_that_occupies_all_slots_loses_its_newest_one, WaitingReadersFixture) {
     for (const auto* who : {"a1", "a2", "a3"}) must_ask(who, 0, 10);
     BOOST_TEST(ask("a4", 0, 10) == "a4:too_many_readers ");
     BOOST_TEST(ask("b1", 0, 10) == "a3:too_many_readers ");
@@ -116,26 +116,27 @@ BOOST_FIXTURE_TEST_CASE(a_sender_that_has_all_slots_gives_up_its_newest, World) 
     BOOST_TEST(due(10) == "a1:10 a2:10 b1:10 ");
 }
 
-BOOST_FIXTURE_TEST_CASE(a_sender_that_does_not_read_leaves_capacity_for_others, World) {
+BOOST_FIXTURE_TEST_CASE(a_sender_that_does_not_read_leaves_capacity_for_others, WaitingReadersFixture) {
     in_flight[Sender::at("a")] = 800;
     for (const auto* who : {"a1", "a2", "b"}) must_ask(who, 0, 100);
     BOOST_TEST(due(5000, 1000) == "a1:100 b:100 ");
 }
 
-BOOST_FIXTURE_TEST_CASE(what_a_sender_has_in_flight_counts_against_no_other_sender, World) {
+BOOST_FIXTURE_TEST_CASE(one_senders_bytes_in_flight_do_not_count_against_other_senders, WaitingReadersFixture) {
     for (int host = 0; host < 1000; ++host) in_flight[Sender::at(fmt::format("host {}", host))] = 1000;
     in_flight[Sender::with_key("a")] = 1000;
     must_ask("a", 0, 100);
     BOOST_TEST(due(5000, 1000) == "a:100 ");
 }
 
-BOOST_FIXTURE_TEST_CASE(a_reader_that_finds_no_capacity_for_a_whole_heartbeat_is_sent_to_another_node, World) {
+BOOST_FIXTURE_TEST_CASE(a_reader_that_waits_for_capacity_for_a_whole_heartbeat_is_told_to_use_another_node,
+                        WaitingReadersFixture) {
     must_ask("a", 0, 100);
     now += feed_heartbeat;
     BOOST_TEST(due(1000, 99) == "a:too_many_readers ");
 }
 
-BOOST_FIXTURE_TEST_CASE(all_are_told_when_the_node_leaves, World) {
+BOOST_FIXTURE_TEST_CASE(all_readers_are_notified_when_the_node_leaves, WaitingReadersFixture) {
     must_ask("a", 30, 1000);
     must_ask("b", 99, 1000);
     std::string answers;
@@ -144,7 +145,8 @@ BOOST_FIXTURE_TEST_CASE(all_are_told_when_the_node_leaves, World) {
     BOOST_TEST(readers.waiting() == 0U);
 }
 
-BOOST_FIXTURE_TEST_CASE(commits_wait_without_a_deadline_and_only_repeats_by_one_sender_are_merged, World) {
+BOOST_FIXTURE_TEST_CASE(commits_wait_without_a_deadline_and_only_duplicates_from_one_sender_are_merged,
+                        WaitingReadersFixture) {
     const auto taken = [&] {
         std::string who;
         for (const auto& one : readers.take_equal(readers.oldest_commit().value())) who += one.from.routing_id + " ";
@@ -162,7 +164,7 @@ BOOST_FIXTURE_TEST_CASE(commits_wait_without_a_deadline_and_only_repeats_by_one_
     BOOST_TEST(!readers.oldest_commit());
 }
 
-BOOST_FIXTURE_TEST_CASE(a_search_waits_for_the_rounds_that_were_known_when_it_arrived, World) {
+BOOST_FIXTURE_TEST_CASE(a_search_waits_for_the_rounds_that_were_known_when_it_arrived, WaitingReadersFixture) {
     known = {7};
     BOOST_TEST(ask("a", Search{}) == "");
     known = {8};
@@ -176,7 +178,7 @@ BOOST_FIXTURE_TEST_CASE(a_search_waits_for_the_rounds_that_were_known_when_it_ar
     BOOST_TEST(due(0) == "b:0 ");
 }
 
-BOOST_FIXTURE_TEST_CASE(senders_take_turns_to_search_however_many_connections_they_have, World) {
+BOOST_FIXTURE_TEST_CASE(senders_take_turns_to_search_however_many_connections_they_have, WaitingReadersFixture) {
     for (const auto* who : {"a1", "a2", "b"}) BOOST_REQUIRE_EQUAL(ask(who, FeedSearch{{}, {9}, {.texts = {who}}}), "");
     std::string turns;
     for (int step = 0; step < 5; ++step) {
@@ -188,7 +190,7 @@ BOOST_FIXTURE_TEST_CASE(senders_take_turns_to_search_however_many_connections_th
     BOOST_TEST(turns == "a1 b a2 b a1 ");
 }
 
-BOOST_FIXTURE_TEST_CASE(a_search_is_answered_at_its_deadline_and_then_no_longer_runs, World) {
+BOOST_FIXTURE_TEST_CASE(a_search_is_answered_at_its_deadline_and_then_no_longer_runs, WaitingReadersFixture) {
     BOOST_REQUIRE_EQUAL(ask("a", FeedSearch{}), "");
     must_ask("b", 29, 5);
     BOOST_TEST(due(30) == "b:5 ");
@@ -199,7 +201,7 @@ BOOST_FIXTURE_TEST_CASE(a_search_is_answered_at_its_deadline_and_then_no_longer_
     BOOST_TEST(!readers.take_newest_equal(running).has_value());
 }
 
-BOOST_FIXTURE_TEST_CASE(a_search_does_not_run_while_there_is_no_capacity_for_its_response, World) {
+BOOST_FIXTURE_TEST_CASE(a_search_does_not_run_while_there_is_no_capacity_for_its_response, WaitingReadersFixture) {
     BOOST_REQUIRE_EQUAL(ask("a", FeedSearch{}), "");
     BOOST_TEST(due(30, limits::feed_answer_bytes_max - 1) == "");
     BOOST_TEST(!readers.next_search().has_value());

@@ -1,13 +1,13 @@
 // Rotated files that are compressed before they have been read.
-#include "tests/unit/follow/log.hpp"
+#include "tests/unit/follow/numbered_log.hpp"
 
 using namespace anel;
 using namespace anel::testing;
 using namespace std::chrono_literals;
 
-BOOST_FIXTURE_TEST_SUITE(archives, Log)
+BOOST_FIXTURE_TEST_SUITE(archives, NumberedLog)
 
-BOOST_AUTO_TEST_CASE(gzip_and_zstd_are_known_by_their_bytes_and_may_have_several_members) {
+BOOST_AUTO_TEST_CASE(gzip_and_zstd_are_detected_by_content_and_may_have_several_members) {
     begin({"current", "@*.s"}, "current");
     stop();
     append("@1.s", gzip_of(read("current")) + gzip_of(lines(2)));
@@ -17,7 +17,7 @@ BOOST_AUTO_TEST_CASE(gzip_and_zstd_are_known_by_their_bytes_and_may_have_several
     end();
 }
 
-BOOST_AUTO_TEST_CASE(an_archive_with_a_date_comes_after_an_older_plain_file) {
+BOOST_AUTO_TEST_CASE(an_archive_with_a_date_in_its_name_is_sent_after_an_older_plain_file) {
     begin();
     stop();
     append("app.log-20260102", lines(2));
@@ -27,7 +27,7 @@ BOOST_AUTO_TEST_CASE(an_archive_with_a_date_comes_after_an_older_plain_file) {
     end();
 }
 
-BOOST_AUTO_TEST_CASE(half_an_archive_is_waited_for) {
+BOOST_AUTO_TEST_CASE(the_sender_waits_for_an_incomplete_archive) {
     begin();
     stop();
     const auto archive = gzip_of(read("app.log") + lines(500));
@@ -41,7 +41,7 @@ BOOST_AUTO_TEST_CASE(half_an_archive_is_waited_for) {
     end();
 }
 
-BOOST_AUTO_TEST_CASE(an_archive_that_has_just_begun_is_not_passed_by_a_later_one) {
+BOOST_AUTO_TEST_CASE(an_archive_that_was_just_created_is_not_overtaken_by_a_later_one) {
     begin({"app*"});
     const auto first = gzip_of(lines(2));
     append("app-1.gz", first.substr(0, 10));
@@ -69,7 +69,7 @@ BOOST_AUTO_TEST_CASE(the_rest_of_an_open_file_that_was_compressed_comes_before_l
 }
 
 // Here, a file is compressed after the last write to the next file, so its archive looks newer.
-BOOST_AUTO_TEST_CASE(a_removed_file_that_still_waits_does_not_pass_the_archive_of_an_earlier_one) {
+BOOST_AUTO_TEST_CASE(a_deleted_file_with_unsent_lines_does_not_overtake_an_earlier_archive) {
     append("app.log", "");
     start({"app.log", "app-*.log*"});
     remove("app.log");
@@ -86,7 +86,7 @@ BOOST_AUTO_TEST_CASE(a_removed_file_that_still_waits_does_not_pass_the_archive_o
     end();
 }
 
-BOOST_AUTO_TEST_CASE(a_file_that_cannot_be_read_is_named_once_and_stops_nothing_else) {
+BOOST_AUTO_TEST_CASE(an_unreadable_file_is_reported_once_and_blocks_nothing_else) {
     begin({"app.log*"});
     const auto archive = gzip_of("some lines that nobody gets\n");
     append("app.log.3.gz", archive.substr(0, archive.size() - 1));
@@ -96,11 +96,11 @@ BOOST_AUTO_TEST_CASE(a_file_that_cannot_be_read_is_named_once_and_stops_nothing_
     run(30s);
     BOOST_TEST(ledger == expected, boost::test_tools::per_element());
     for (const auto* words : {"3.gz is an incomplete archive", "2.gz is damaged", "1.xz is compressed with xz"})
-        BOOST_TEST(times_said(words) == 1U, said);
+        BOOST_TEST(count_warnings(words) == 1U, warning_text);
     BOOST_TEST(stop() != "");
 }
 
-BOOST_AUTO_TEST_CASE(an_archive_that_lacks_late_lines_does_not_continue_the_header_of_the_next_file) {
+BOOST_AUTO_TEST_CASE(an_archive_without_the_last_lines_is_not_mistaken_for_the_next_file_with_the_same_header) {
     append("app.log", header());
     begin();
     const auto archived = read("app.log");

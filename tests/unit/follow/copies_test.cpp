@@ -1,13 +1,13 @@
 // Copies and rewrites of a file, and different files that start with the same bytes.
-#include "tests/unit/follow/log.hpp"
+#include "tests/unit/follow/numbered_log.hpp"
 
 using namespace anel;
 using namespace anel::testing;
 using namespace std::chrono_literals;
 
-BOOST_FIXTURE_TEST_SUITE(copies, Log)
+BOOST_FIXTURE_TEST_SUITE(copies, NumberedLog)
 
-BOOST_AUTO_TEST_CASE(a_longer_copy_and_a_new_inode_go_on_after_the_match) {
+BOOST_AUTO_TEST_CASE(a_longer_copy_or_a_new_inode_is_resumed_after_the_matching_prefix) {
     begin();
     for (const int more : {0, 3, 0, 3}) {
         if (more == 0) stop();
@@ -20,7 +20,7 @@ BOOST_AUTO_TEST_CASE(a_longer_copy_and_a_new_inode_go_on_after_the_match) {
     end();
 }
 
-BOOST_AUTO_TEST_CASE(a_header_in_common_does_not_hide_that_a_file_has_gone) {
+BOOST_AUTO_TEST_CASE(a_shared_header_does_not_hide_that_a_file_has_disappeared) {
     append("app.log", header());
     start({"app.log"});
     run({});
@@ -33,7 +33,7 @@ BOOST_AUTO_TEST_CASE(a_header_in_common_does_not_hide_that_a_file_has_gone) {
     end(1, 1);
 }
 
-BOOST_AUTO_TEST_CASE(the_archive_of_a_log_with_another_number_is_no_copy) {
+BOOST_AUTO_TEST_CASE(the_archive_of_a_differently_numbered_log_is_not_a_copy) {
     start({"job.*", "run-*"});
     for (const auto* name : {"job.2026-01-01.log", "run-1.log"}) append(name, expect(fmt::format("{:.3}\n", name)));
     run();
@@ -42,7 +42,7 @@ BOOST_AUTO_TEST_CASE(the_archive_of_a_log_with_another_number_is_no_copy) {
     end(0, 2);
 }
 
-BOOST_AUTO_TEST_CASE(the_archive_of_a_log_with_another_number_hides_no_loss) {
+BOOST_AUTO_TEST_CASE(the_archive_of_a_differently_numbered_log_does_not_hide_a_loss) {
     append("job.1.log", expect("start\n"));
     start({"job.*"});
     stop();
@@ -57,7 +57,7 @@ BOOST_AUTO_TEST_CASE(the_archive_of_a_log_with_another_number_hides_no_loss) {
     end(2, 1);
 }
 
-BOOST_AUTO_TEST_CASE(the_archive_of_the_next_run_does_not_continue_a_file_that_has_ended) {
+BOOST_AUTO_TEST_CASE(the_next_runs_archive_is_not_treated_as_the_continuation_of_a_finished_file) {
     begin({"job.log"}, "job.log");
     const auto text = read("job.log");
     remove("job.log");
@@ -66,10 +66,10 @@ BOOST_AUTO_TEST_CASE(the_archive_of_the_next_run_does_not_continue_a_file_that_h
     end(0, 1);
     append("job.log-20260131.gz", gzip_of(text));
     end(0, 1);
-    BOOST_TEST(times_said("looks like a copy of") == 1U);
+    BOOST_TEST(count_warnings("looks like a copy of") == 1U);
 }
 
-BOOST_AUTO_TEST_CASE(a_rewrite_in_place_is_found_far_behind_the_position) {
+BOOST_AUTO_TEST_CASE(a_rewrite_in_place_is_detected_even_far_before_the_read_position) {
     const auto filler = [](std::size_t lines) {
         return fmt::format("{}\n", fmt::join(std::vector<std::string>(lines, "filler"), "\n"));
     };
@@ -94,11 +94,11 @@ BOOST_AUTO_TEST_CASE(a_rewrite_in_place_is_found_far_behind_the_position) {
         append(name, grows ? "more\n" : "");
         run();
         BOOST_TEST(std::ranges::count(ledger, "new") == losses);
-        BOOST_TEST(times_said("truncated or rewritten") == losses);
+        BOOST_TEST(count_warnings("truncated or rewritten") == losses);
     }
 }
 
-BOOST_AUTO_TEST_CASE(a_file_that_is_written_anew_in_place_goes_on_after_the_match) {
+BOOST_AUTO_TEST_CASE(a_file_that_is_rewritten_in_place_is_resumed_after_the_matching_prefix) {
     begin();
     const auto text = read("app.log");
     truncate("app.log", 31);
@@ -107,7 +107,7 @@ BOOST_AUTO_TEST_CASE(a_file_that_is_written_anew_in_place_goes_on_after_the_matc
     end();
 }
 
-BOOST_AUTO_TEST_CASE(a_copy_is_not_sent_whenever_it_was_made) {
+BOOST_AUTO_TEST_CASE(a_copy_is_never_sent_regardless_of_when_it_was_made) {
     begin();
     append("app.log.20260130", read("app.log"));
     run();
@@ -118,10 +118,10 @@ BOOST_AUTO_TEST_CASE(a_copy_is_not_sent_whenever_it_was_made) {
     compress("app.log.20260130");
     append("app.log", lines(3));
     end();
-    BOOST_TEST(times_said("looks like a copy of") == 3U);
+    BOOST_TEST(count_warnings("looks like a copy of") == 3U);
 }
 
-BOOST_AUTO_TEST_CASE(files_with_the_same_header_arrive_whole_also_if_one_has_nothing_else) {
+BOOST_AUTO_TEST_CASE(files_with_the_same_header_are_sent_in_full_even_if_one_has_only_the_header) {
     start({"*.csv"});
     for (const bool is_away : {false, true}) {
         if (is_away) stop();
@@ -136,10 +136,10 @@ BOOST_AUTO_TEST_CASE(files_with_the_same_header_arrive_whole_also_if_one_has_not
     start();
     stop();
     BOOST_TEST(ledger == expected, boost::test_tools::per_element());
-    BOOST_TEST(times_said("possible loss") == 0U);
+    BOOST_TEST(count_warnings("possible loss") == 0U);
 }
 
-BOOST_AUTO_TEST_CASE(a_banner_may_be_longer_than_any_fixed_fingerprint) {
+BOOST_AUTO_TEST_CASE(files_are_told_apart_even_if_they_start_with_a_very_long_common_banner) {
     const auto banner = [&] { return expected.emplace_back(100'000, '=') + "\n"; };
     start({"app.log"});
     for (int file = 0; file < 3; ++file) {
@@ -161,7 +161,7 @@ BOOST_AUTO_TEST_CASE(many_short_files_with_a_long_banner_arrive_in_their_order) 
     end(0, 1);  // the last one is shorter than the others, as a copy may be
 }
 
-BOOST_AUTO_TEST_CASE(the_random_bytes_of_shred_are_not_sent) {
+BOOST_AUTO_TEST_CASE(the_random_bytes_that_shred_writes_are_not_sent) {
     begin();
     shift();
     append("app.log", lines(1));
@@ -176,7 +176,7 @@ BOOST_AUTO_TEST_CASE(the_random_bytes_of_shred_are_not_sent) {
     end();
 }
 
-BOOST_AUTO_TEST_CASE(a_job_that_logs_the_same_line_each_day_loses_none) {
+BOOST_AUTO_TEST_CASE(no_line_is_lost_if_a_job_logs_the_same_line_every_day) {
     start({"app.log"});
     for (int day = 0; day < 3; ++day) {
         append("app.log", expected.emplace_back("backup done") + "\n");
@@ -191,7 +191,7 @@ BOOST_AUTO_TEST_CASE(a_job_that_logs_the_same_line_each_day_loses_none) {
     end(0, 3);
 }
 
-BOOST_AUTO_TEST_CASE(the_next_run_of_a_job_is_no_copy_of_the_archive_of_the_last_one) {
+BOOST_AUTO_TEST_CASE(the_next_run_of_a_job_is_not_mistaken_for_a_copy_of_the_previous_runs_archive) {
     append("job.log.gz", gzip_of(expected.emplace_back("done") + "\n"));
     append("job.log", expected.emplace_back("done") + "\n");
     start({"job.log*"});
@@ -203,7 +203,7 @@ BOOST_AUTO_TEST_CASE(the_next_run_of_a_job_is_no_copy_of_the_archive_of_the_last
     end(0, 2);
 }
 
-BOOST_AUTO_TEST_CASE(a_copy_or_an_archive_may_end_in_the_half_line_that_its_original_waits_with) {
+BOOST_AUTO_TEST_CASE(a_copy_or_an_archive_may_end_with_the_same_partial_line_as_its_original) {
     begin();
     const auto writer = hold("app.log");
     append(*writer, expected.emplace_back("cut by the truncation"));
@@ -222,7 +222,7 @@ BOOST_AUTO_TEST_CASE(a_copy_or_an_archive_may_end_in_the_half_line_that_its_orig
     end(1);
 }
 
-BOOST_AUTO_TEST_CASE(an_edited_file_is_sent_whole_with_a_warning) {
+BOOST_AUTO_TEST_CASE(an_edited_file_is_sent_in_full_with_a_warning) {
     begin();
     append(".new", "line 10\n");
     rename(".new", "app.log");
@@ -234,10 +234,10 @@ BOOST_AUTO_TEST_CASE(an_edited_file_is_sent_whole_with_a_warning) {
     append(".new", expect("line 11\n"));
     rename(".new", "app.log");
     end();
-    BOOST_TEST(times_said("replaces a file that was sent") == 2U);
+    BOOST_TEST(count_warnings("replaces a file that was sent") == 2U);
 }
 
-BOOST_AUTO_TEST_CASE(a_file_that_is_trimmed_in_place_gets_its_warning_however_many_were_closed_before) {
+BOOST_AUTO_TEST_CASE(a_file_that_is_trimmed_in_place_gets_a_warning_however_many_files_were_closed_before) {
     begin({"*.log"});
     for (int job = 0; job < 9; ++job) {
         append(fmt::format("job-{}.log", job), lines(1));
@@ -250,7 +250,7 @@ BOOST_AUTO_TEST_CASE(a_file_that_is_trimmed_in_place_gets_its_warning_however_ma
     end(1, 1);
 }
 
-BOOST_AUTO_TEST_CASE(after_copytruncate_nothing_is_doubled_if_the_copy_lacks_lines_that_were_sent) {
+BOOST_AUTO_TEST_CASE(after_copytruncate_nothing_is_duplicated_if_the_copy_lacks_lines_that_were_sent) {
     begin();
     for (const int more : {2, 60'000}) {
         append("app.log", lines(10'000));

@@ -1,13 +1,13 @@
 // The sender reports every possible loss of lines, and raises no false alarms.
-#include "tests/unit/follow/log.hpp"
+#include "tests/unit/follow/numbered_log.hpp"
 
 using namespace anel;
 using namespace anel::testing;
 using namespace std::chrono_literals;
 
-BOOST_FIXTURE_TEST_SUITE(losses, Log)
+BOOST_FIXTURE_TEST_SUITE(losses, NumberedLog)
 
-BOOST_AUTO_TEST_CASE(a_file_that_went_while_the_sender_was_away_is_reported_once) {
+BOOST_AUTO_TEST_CASE(a_file_that_was_deleted_while_the_sender_was_down_is_reported_once) {
     begin();
     stop();
     remove("app.log");
@@ -16,7 +16,7 @@ BOOST_AUTO_TEST_CASE(a_file_that_went_while_the_sender_was_away_is_reported_once
     end(1);
 }
 
-BOOST_AUTO_TEST_CASE(an_open_file_that_is_removed_is_read_to_its_end_and_is_no_loss) {
+BOOST_AUTO_TEST_CASE(a_file_that_is_deleted_while_open_is_read_to_its_end_without_a_warning) {
     begin();
     append("app.log", lines(2));
     remove("app.log");
@@ -25,7 +25,7 @@ BOOST_AUTO_TEST_CASE(an_open_file_that_is_removed_is_read_to_its_end_and_is_no_l
     end();
 }
 
-BOOST_AUTO_TEST_CASE(finished_files_may_be_removed_or_used_again) {
+BOOST_AUTO_TEST_CASE(fully_sent_files_may_be_deleted_or_reused) {
     begin({"day*.log"}, "day0.log");
     for (int day = 1; day < 20; ++day) {
         const auto name = fmt::format("day{}.log", day % 7);
@@ -41,7 +41,7 @@ BOOST_AUTO_TEST_CASE(finished_files_may_be_removed_or_used_again) {
     end();
 }
 
-BOOST_AUTO_TEST_CASE(files_that_came_and_went_are_reported) {
+BOOST_AUTO_TEST_CASE(files_that_were_created_and_deleted_unread_are_reported) {
     begin();
     for (int turn = 0; turn < 2; ++turn) {
         remove("app.log");
@@ -54,7 +54,7 @@ BOOST_AUTO_TEST_CASE(files_that_came_and_went_are_reported) {
     remove("app.log.1");
     append("app.log", lines(1));
     end(2);
-    BOOST_TEST(times_said("app.log.1 is missing") == 1U);
+    BOOST_TEST(count_warnings("app.log.1 is missing") == 1U);
 }
 
 BOOST_AUTO_TEST_CASE(a_slow_scan_in_the_middle_of_a_rotation_reports_no_loss) {
@@ -72,17 +72,17 @@ BOOST_AUTO_TEST_CASE(a_slow_scan_in_the_middle_of_a_rotation_reports_no_loss) {
     end();
 }
 
-BOOST_AUTO_TEST_CASE(a_name_that_cannot_be_listed_hides_no_loss_of_another_file) {
+BOOST_AUTO_TEST_CASE(a_name_that_cannot_be_listed_does_not_hide_the_loss_of_another_file) {
     create_symlink(path("loop.log"), path("loop.log"));
     begin({"*.log"});
     stop();
     remove("app.log");
     start();
     stop();
-    BOOST_TEST(times_said("possible loss") == 1U);
+    BOOST_TEST(count_warnings("possible loss") == 1U);
 }
 
-BOOST_AUTO_TEST_CASE(a_missing_number_is_reported_among_archives_too) {
+BOOST_AUTO_TEST_CASE(a_gap_in_the_rotation_numbers_is_reported_for_archives_too) {
     begin();
     stop();
     append("app.log.3.gz", gzip_of(read("app.log")));
@@ -92,7 +92,7 @@ BOOST_AUTO_TEST_CASE(a_missing_number_is_reported_among_archives_too) {
     end(1);
 }
 
-BOOST_AUTO_TEST_CASE(a_writer_that_counts_upwards_may_remove_its_lowest_number) {
+BOOST_AUTO_TEST_CASE(a_writer_with_increasing_file_numbers_may_delete_its_oldest_file) {
     begin();
     for (int number = 1; number < 6; ++number) {
         rename("app.log", fmt::format("app.log.{}", number));
@@ -103,7 +103,7 @@ BOOST_AUTO_TEST_CASE(a_writer_that_counts_upwards_may_remove_its_lowest_number) 
     end();
 }
 
-BOOST_AUTO_TEST_CASE(the_archive_of_the_newest_file_is_missed_if_retention_gets_ahead) {
+BOOST_AUTO_TEST_CASE(a_possible_loss_is_reported_if_the_newest_archive_is_deleted_while_the_sender_is_down) {
     begin();
     shift();
     append("app.log.1.gz", gzip_of(read("app.log.1")));
@@ -136,7 +136,7 @@ BOOST_AUTO_TEST_CASE(lines_that_were_read_and_not_acked_are_reported_if_their_fi
     end(1);
 }
 
-BOOST_AUTO_TEST_CASE(a_replaced_file_is_no_loss_even_if_a_shorter_copy_continues_it) {
+BOOST_AUTO_TEST_CASE(a_replaced_file_is_not_reported_as_lost_even_if_a_shorter_copy_continues_it) {
     begin();
     append("app.log", lines(1));
     append("app.log-20260130", read("app.log"));
@@ -173,7 +173,7 @@ BOOST_AUTO_TEST_CASE(a_later_rotation_does_not_hide_the_loss_of_a_file_that_was_
     end(1);
 }
 
-BOOST_AUTO_TEST_CASE(a_file_that_was_empty_is_no_loss_after_renamecopy) {
+BOOST_AUTO_TEST_CASE(an_empty_file_is_not_reported_as_lost_after_renamecopy) {
     append("app.log", "");
     start({"app.log"});
     stop();
@@ -185,7 +185,7 @@ BOOST_AUTO_TEST_CASE(a_file_that_was_empty_is_no_loss_after_renamecopy) {
     end();
 }
 
-BOOST_AUTO_TEST_CASE(a_file_that_was_seen_but_not_read_is_no_loss_after_renamecopy_has_run_twice) {
+BOOST_AUTO_TEST_CASE(an_unread_file_is_not_reported_as_lost_after_renamecopy_has_run_twice) {
     append("app.log", lines(5));
     start({"app.log"});
     kill();
@@ -207,7 +207,7 @@ BOOST_AUTO_TEST_CASE(a_shorter_archive_does_not_hide_the_loss_of_an_unread_file)
     end(1);
 }
 
-BOOST_AUTO_TEST_CASE(a_short_copy_under_a_pattern_does_not_hide_a_truncation) {
+BOOST_AUTO_TEST_CASE(a_short_copy_that_matches_a_pattern_does_not_hide_a_truncation) {
     append("app.log", lines(2));
     start({"app.log*"});
     run();
@@ -218,7 +218,7 @@ BOOST_AUTO_TEST_CASE(a_short_copy_under_a_pattern_does_not_hide_a_truncation) {
     end(1, 1);
 }
 
-BOOST_AUTO_TEST_CASE(a_file_that_is_moved_under_a_pattern_and_removed_between_two_scans_is_reported) {
+BOOST_AUTO_TEST_CASE(a_file_that_is_renamed_to_match_a_pattern_and_deleted_between_two_scans_is_reported) {
     begin({"*.log"});
     append(".new", "unseen\n");
     rename(".new", "job.log");

@@ -1,13 +1,13 @@
 // Patterns that match many logs. No log may delay another, or hide a loss in another.
-#include "tests/unit/follow/log.hpp"
+#include "tests/unit/follow/numbered_log.hpp"
 
 using namespace anel;
 using namespace anel::testing;
 using namespace std::chrono_literals;
 
-BOOST_FIXTURE_TEST_SUITE(many_logs, Log)
+BOOST_FIXTURE_TEST_SUITE(many_logs, NumberedLog)
 
-BOOST_AUTO_TEST_CASE(two_stars_match_any_depth_and_no_link) {
+BOOST_AUTO_TEST_CASE(a_double_star_matches_any_depth_but_does_not_follow_links) {
     for (const auto* name : {"top.log", "a/one.log", "a/b/c/three.log"}) append(name, lines(1));
     create_directory_symlink(path(""), path("a/loop"));
     begin({"**/*.log"});
@@ -15,7 +15,7 @@ BOOST_AUTO_TEST_CASE(two_stars_match_any_depth_and_no_link) {
     end();
 }
 
-BOOST_AUTO_TEST_CASE(a_quiet_log_is_read_to_its_end_or_missed_whatever_the_others_do) {
+BOOST_AUTO_TEST_CASE(a_quiet_log_is_either_read_to_its_end_or_reported_as_lost_regardless_of_other_logs) {
     for (int job = 0; job < 9; ++job) append(fmt::format("job-{}.log", job), lines(1));
     begin({"*.log"}, "job-9.log");
     append("job-0.log", lines(1));
@@ -26,14 +26,14 @@ BOOST_AUTO_TEST_CASE(a_quiet_log_is_read_to_its_end_or_missed_whatever_the_other
     end(1);
 }
 
-BOOST_AUTO_TEST_CASE(a_file_that_comes_and_goes_between_two_scans_is_reported) {
+BOOST_AUTO_TEST_CASE(a_file_that_is_created_and_deleted_between_two_scans_is_reported) {
     begin({"*.log"});
     append("job.log", "unseen\n");
     remove("job.log");
     end(1);
 }
 
-BOOST_AUTO_TEST_CASE(runs_of_a_job_that_say_the_same_are_all_sent_whatever_their_names) {
+BOOST_AUTO_TEST_CASE(job_runs_with_identical_output_are_all_sent_regardless_of_their_names) {
     const auto text = lines(20);
     const auto one_run = std::exchange(expected, {});
     start({"**/*.log"});
@@ -47,7 +47,7 @@ BOOST_AUTO_TEST_CASE(runs_of_a_job_that_say_the_same_are_all_sent_whatever_their
     end(0, 5);
 }
 
-BOOST_AUTO_TEST_CASE(half_a_line_waits_beside_a_new_log_and_in_a_rotated_file_that_has_a_writer) {
+BOOST_AUTO_TEST_CASE(a_partial_line_is_held_back_next_to_a_new_log_and_in_a_rotated_file_that_has_a_writer) {
     begin({"worker-*"}, "worker-1.log");
     append("worker-1.log", "half");
     append("worker-2.log", lines(1));
@@ -61,7 +61,7 @@ BOOST_AUTO_TEST_CASE(half_a_line_waits_beside_a_new_log_and_in_a_rotated_file_th
     end();
 }
 
-BOOST_AUTO_TEST_CASE(half_a_line_waits_for_the_idle_time_beside_what_may_be_the_next_file) {
+BOOST_AUTO_TEST_CASE(a_partial_line_is_held_back_for_the_idle_time_if_a_possible_successor_exists) {
     begin({"*.log"}, "worker.1.log");
     append("worker.1.log", "hal");
     append("worker.2.log", lines(1));
@@ -70,13 +70,13 @@ BOOST_AUTO_TEST_CASE(half_a_line_waits_for_the_idle_time_beside_what_may_be_the_
     append("worker.2.log", "later\n");
     expect("half\nlater\n");
     run();
-    BOOST_TEST(times_said("is cut") == 0U);
+    BOOST_TEST(count_warnings("is cut") == 0U);
     pass_time(5min);
     expect("never ended\n");
     end();
 }
 
-BOOST_AUTO_TEST_CASE(a_rotated_file_in_a_folder_beside_that_of_its_log_comes_first) {
+BOOST_AUTO_TEST_CASE(a_rotated_file_in_a_sibling_folder_is_sent_first) {
     begin({"live/*.log", "old/*"}, "live/app.log");
     stop();
     remove("live/app.log");
@@ -112,7 +112,7 @@ BOOST_AUTO_TEST_CASE(if_descriptors_run_out_the_idlest_files_are_closed_and_stil
     append("job-1.log", "unread\n");
     remove("job-1.log");
     end(1);
-    BOOST_TEST(times_said("the least active are closed") == 1U);
+    BOOST_TEST(count_warnings("the least active are closed") == 1U);
 }
 
 BOOST_AUTO_TEST_CASE(neither_a_sparse_file_nor_a_large_archive_stalls_another_log) {

@@ -5,7 +5,7 @@
 #include <set>
 
 #include "tests/unit/common/seed.hpp"
-#include "tests/unit/follow/record.hpp"
+#include "tests/unit/follow/warning_checker.hpp"
 
 using namespace anel;
 using namespace anel::testing;
@@ -25,7 +25,7 @@ struct Traits {
 /// Its deeds are made of steps, and the sender may run between any two.
 class Writer {
 public:
-    Writer(FollowWorld& world, Dice& dice, Record& record, Traits traits)
+    Writer(FollowFixture& world, Dice& dice, WarningChecker& record, Traits traits)
         : world_{world}, dice_{dice}, record_{record}, traits_{std::move(traits)} {
         begin_file();
         append(live_, lines(live_));
@@ -228,15 +228,16 @@ private:
         then("remove the plain file", [&] {
             remove(file.name);
             file.suffix = suffix_;
-            if (world_.runs() && !copies_ && record_.has_sent_from(file.number)) file.removed_in_run = world_.starts;
+            if (world_.is_running() && !copies_ && record_.has_sent_from(file.number))
+                file.removed_in_run = world_.starts;
             // It may be open when the sender ends.
             generation_of(file).may_lose |= file.held != nullptr;
         });
     }
 
-    FollowWorld& world_;
+    FollowFixture& world_;
     Dice& dice_;
-    Record& record_;
+    WarningChecker& record_;
     const Traits traits_;
     const std::string log_ = traits_.stem + ".log";
     const Rotation rotation_ = static_cast<Rotation>(dice_.roll(6));
@@ -257,7 +258,7 @@ private:
 /// Jobs with a file for each run, which is never rotated.
 class Jobs {
 public:
-    Jobs(FollowWorld& world, Dice& dice, Record& record) : world_{world}, dice_{dice}, record_{record} {
+    Jobs(FollowFixture& world, Dice& dice, WarningChecker& record) : world_{world}, dice_{dice}, record_{record} {
         for (auto count = dice.roll(9); count > 0; --count) begin_job();
     }
 
@@ -302,17 +303,17 @@ private:
         record_.generations.at(run).may_repeat = true;
     }
 
-    FollowWorld& world_;
+    FollowFixture& world_;
     Dice& dice_;
-    Record& record_;
+    WarningChecker& record_;
     const bool says_the_same_ = dice_.once_in(4);
     std::deque<std::pair<int, std::string>> running_;
 };
 
-void run_sender(FollowWorld& world, Dice& dice) {
+void run_sender(FollowFixture& world, Dice& dice) {
     const auto choice = dice.roll(16);
     const auto did = [&](const char* what) { world.history += fmt::format("[{}] ", what); };
-    if (!world.runs()) {
+    if (!world.is_running()) {
         if (choice < 3) world.start(), did("start");
     } else if (choice == 0) {
         world.kill(dice.roll(8)), did("kill");
@@ -330,14 +331,14 @@ void run_sender(FollowWorld& world, Dice& dice) {
 }
 
 /// Only a copy that is sent whole, or whose original is gone, can end inside a line.
-bool is_reported_fragment(const Record& record, const std::string& message) {
+bool is_reported_fragment(const WarningChecker& record, const std::string& message) {
     const auto has_it = [&](const std::string& line) { return line.starts_with(message) || line.ends_with(message); };
     return std::ranges::any_of(record.generations | std::views::values, [&](const Generation& generation) {
         return generation.repeat_warnings > 0 && std::ranges::any_of(generation.cut_lines, has_it);
     });
 }
 
-void judge(const FollowWorld& world, const Record& record) {
+void judge(const FollowFixture& world, const WarningChecker& record) {
     for (const auto& warning : record.false_alarms) BOOST_FAIL("false alarm: " << warning);
     std::map<std::string, std::size_t> arrivals;
     std::map<int, int> last_of_generation;
@@ -363,8 +364,8 @@ void judge(const FollowWorld& world, const Record& record) {
     }
 }
 
-void end_world(FollowWorld& world, const Record& record, std::uint64_t seed, std::size_t same_lines = 0) {
-    if (!world.runs()) world.start();
+void end_world(FollowFixture& world, const WarningChecker& record, std::uint64_t seed, std::size_t same_lines = 0) {
+    if (!world.is_running()) world.start();
     const auto left = world.stop();
     BOOST_TEST_CONTEXT("ANEL_SEED=" << seed << " ANEL_WORLDS=1: " << world.history) {
         BOOST_TEST(left == "");
@@ -375,8 +376,8 @@ void end_world(FollowWorld& world, const Record& record, std::uint64_t seed, std
 
 void run_one_log(std::uint64_t seed) {
     Dice dice{seed};
-    FollowWorld world;
-    Record record{world};
+    FollowFixture world;
+    WarningChecker record{world};
     Writer writer{world, dice, record, {}};
     world.start(writer.names());
     world.run({});
@@ -390,8 +391,8 @@ void run_one_log(std::uint64_t seed) {
 
 void run_many_logs(std::uint64_t seed) {
     Dice dice{seed};
-    FollowWorld world;
-    Record record{world};
+    FollowFixture world;
+    WarningChecker record{world};
     std::deque<Writer> writers;
     std::vector<std::string> names{"job-*.log", "cron-*.log"};
     for (const auto* stem : {"app", "web", "c1/app"}) {
@@ -427,15 +428,15 @@ BOOST_AUTO_TEST_CASE(each_line_arrives_once_and_in_order_or_its_loss_is_reported
     for (std::uint64_t world = 0; world < worlds(); ++world) run_one_log(seed() + world);
 }
 
-BOOST_AUTO_TEST_CASE(that_holds_for_many_logs_with_any_bytes_and_writers_that_keep_old_files_open) {
+BOOST_AUTO_TEST_CASE(no_line_is_lost_silently_with_many_logs_arbitrary_bytes_and_writers_that_keep_old_files_open) {
     for (std::uint64_t world = 0; world < worlds(); ++world) run_many_logs(seed() + world);
 }
 
-BOOST_AUTO_TEST_CASE(worlds_that_once_had_a_false_alarm) {
+BOOST_AUTO_TEST_CASE(seeds_that_once_caused_a_false_alarm) {
     for (const auto known : {20690U, 530479U, 1732887008U}) run_one_log(known);
 }
 
-BOOST_AUTO_TEST_CASE(worlds_that_once_had_a_missing_or_wrong_warning) {
+BOOST_AUTO_TEST_CASE(seeds_that_once_caused_a_missing_or_wrong_warning) {
     for (const auto known : {745U, 1253U}) run_one_log(known);
     for (const auto known : {27U, 2717U, 2957U, 3195U, 3392U}) run_many_logs(known);
 }

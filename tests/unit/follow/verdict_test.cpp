@@ -128,7 +128,7 @@ BOOST_AUTO_TEST_CASE(each_example_gets_its_verdict_from_the_rule_in_its_row) {
     BOOST_TEST(rule == static_cast<int>(anel::command::MatchRule::copy) + 1);
 }
 
-BOOST_AUTO_TEST_CASE(the_reference_has_the_same_rows) {
+BOOST_AUTO_TEST_CASE(the_reference_lists_the_same_rules) {
     constexpr std::array labels{"new", "continuation", "duplicate", "wait"};
     std::ifstream page{ANEL_DOCS "/reference/sending.md"};
     std::string line;

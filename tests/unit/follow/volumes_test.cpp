@@ -7,7 +7,7 @@
 #include <cerrno>
 #include <map>
 
-#include "tests/unit/follow/log.hpp"
+#include "tests/unit/follow/numbered_log.hpp"
 
 using namespace anel;
 using namespace anel::testing;
@@ -18,7 +18,7 @@ namespace {
 /// Modifies each successful statx() result, and returns an errno or 0.
 std::function<int(struct statx&)> statx_hook;
 
-struct Volumes : Log {
+struct Volumes : NumberedLog {
     std::map<std::uint64_t, std::uint32_t> devices;  ///< the simulated device of each clone, by real inode
     int calls_until_error = 0;
 
@@ -100,7 +100,7 @@ BOOST_AUTO_TEST_CASE(a_new_clone_is_sent_and_a_deleted_one_is_reported) {
     end();
     remove("b/app.log");
     end(1);
-    BOOST_TEST(times_said("b/app.log was deleted") == 1U);
+    BOOST_TEST(count_warnings("b/app.log was deleted") == 1U);
 }
 
 BOOST_AUTO_TEST_CASE(a_new_clone_does_not_take_the_position_of_an_inaccessible_or_deselected_one) {
@@ -137,12 +137,12 @@ BOOST_AUTO_TEST_CASE(an_inaccessible_folder_is_an_error_at_any_depth) {
             for (const mode_t mode : {0U, 0400U}) {
                 BOOST_TEST_INFO_SCOPE(pattern << ", " << folder << ", " << mode);
                 set_mode(folder, mode);
-                said.clear();
+                warning_text.clear();
                 start({pattern});
                 run();
                 stop_with_error("Permission denied");
-                BOOST_TEST(times_said("Permission denied; trying again") > 0U);
-                BOOST_TEST(times_said("does not exist") == 0U);
+                BOOST_TEST(count_warnings("Permission denied; trying again") > 0U);
+                BOOST_TEST(count_warnings("does not exist") == 0U);
                 set_mode(folder, 0700);
             }
         }
@@ -182,7 +182,7 @@ BOOST_AUTO_TEST_CASE(restart_at_refuses_an_incomplete_listing) {
     set_mode("b", 0);
     options.follow = {path("*/app.log")};
     command::SendState state{.skip_lines = 1};
-    BOOST_TEST(why(open_follower(options, state, {})).find("b: Permission denied") != std::string::npos);
+    BOOST_TEST(error_text(open_follower(options, state, {})).find("b: Permission denied") != std::string::npos);
     set_mode("b", 0700);
 }
 

@@ -1,13 +1,13 @@
 // Only complete lines are sent, even from files that have partial lines or holes, or are memory-mapped.
-#include "tests/unit/follow/log.hpp"
+#include "tests/unit/follow/numbered_log.hpp"
 
 using namespace anel;
 using namespace anel::testing;
 using namespace std::chrono_literals;
 
-BOOST_FIXTURE_TEST_SUITE(whole_lines, Log)
+BOOST_FIXTURE_TEST_SUITE(whole_lines, NumberedLog)
 
-BOOST_AUTO_TEST_CASE(half_a_line_waits_for_its_end) {
+BOOST_AUTO_TEST_CASE(a_partial_line_is_held_back_until_it_is_complete) {
     begin();
     append("app.log", "half");
     run();
@@ -17,7 +17,7 @@ BOOST_AUTO_TEST_CASE(half_a_line_waits_for_its_end) {
     end();
 }
 
-BOOST_AUTO_TEST_CASE(each_cut_is_reported_and_the_waits_for_them_do_not_add_up) {
+BOOST_AUTO_TEST_CASE(each_incomplete_line_is_reported_and_their_timeouts_do_not_add_up) {
     begin();
     stop();
     for (int file = 0; file < 6; ++file) {
@@ -28,11 +28,11 @@ BOOST_AUTO_TEST_CASE(each_cut_is_reported_and_the_waits_for_them_do_not_add_up) 
     start();
     run(1500ms);
     BOOST_TEST(ledger.size() == expected.size());
-    BOOST_TEST(times_said("is cut") == 6U);
+    BOOST_TEST(count_warnings("is cut") == 6U);
     end();
 }
 
-BOOST_AUTO_TEST_CASE(the_zeros_of_a_hole_are_not_sent_also_after_a_kill_inside_the_batch) {
+BOOST_AUTO_TEST_CASE(the_zeros_in_a_hole_are_not_sent_even_after_a_kill_in_the_middle_of_a_batch) {
     append("app.log", "");
     truncate("app.log", 3'000'000);
     append("app.log", lines(4));
@@ -43,7 +43,7 @@ BOOST_AUTO_TEST_CASE(the_zeros_of_a_hole_are_not_sent_also_after_a_kill_inside_t
     end();
 }
 
-BOOST_AUTO_TEST_CASE(a_hole_is_no_row_of_empty_messages_where_zeros_end_the_messages) {
+BOOST_AUTO_TEST_CASE(a_hole_is_not_sent_as_empty_messages_if_the_delimiter_is_nul) {
     options.split_at_nul = true;
     append("app.log", std::string(70'000, '\0') + std::string{"a\0\0b\0", 5} + std::string(100, '\0'));
     expected = {"a", "", "b"};
@@ -51,7 +51,7 @@ BOOST_AUTO_TEST_CASE(a_hole_is_no_row_of_empty_messages_where_zeros_end_the_mess
     end();
 }
 
-BOOST_AUTO_TEST_CASE(a_mapped_file_is_followed_through_a_kill_and_a_clean_end_of_its_writer) {
+BOOST_AUTO_TEST_CASE(a_mapped_file_is_followed_across_a_kill_and_a_clean_exit_of_its_writer) {
     append("app.log", "");
     truncate("app.log", 4'000'000);
     start({"app.log"});

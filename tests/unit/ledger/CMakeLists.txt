@@ -17,32 +17,32 @@ add_executable(unit_ledger
   key_files_test.cpp
   ledger_test.cpp
   register_files_test.cpp
-  order_test.cpp
+  sync_order_test.cpp
   power_cut_test.cpp
-  outside_test.cpp
+  external_changes_test.cpp
   processes_test.cpp
   reading_test.cpp
   reboot_test.cpp
   rotation_test.cpp
-  rotation_names_test.cpp
+  rotation_renames_test.cpp
   salvage_test.cpp
   spares_test.cpp
-  world/book.cpp
-  world/recording_disk.cpp
-  world/site.cpp
+  fixtures/expected_ledger.cpp
+  fixtures/recording_disk.cpp
+  fixtures/recovery_fixture.cpp
   repair_test.cpp
-  world/world.cpp
-  lost_cache_test.cpp)
+  fixtures/ledger_helpers.cpp
+  lost_page_cache_test.cpp)
 target_link_libraries(unit_ledger PRIVATE ring_backup ring_healing ring_retention ring_core fail_points simulated_disk)
 list(APPEND in_memory $<TARGET_FILE:unit_ledger>)
-set(cases --run_test=!a_crash:!after_a_power_cut:!disk_faults:!@backups:!@updates)
+set(cases --run_test=!crashes:!power_cuts:!disk_faults:!@backups:!@updates)
 anel_test(ledger SANITIZED ASAN TSAN COMMAND ${in_memory} ${cases})
 anel_test(ledger.on_disk TIER full COMMAND unit_ledger ${cases})
 # Each call of a whole life dies, fails or loses its power. A sanitizer would take hours, and sees the same code above.
-set(sweeps --run_test=a_crash,after_a_power_cut,disk_faults:!@adopted)
+set(sweeps --run_test=crashes,power_cuts,disk_faults:!@adopted)
 anel_test(ledger.sampled_faults COMMAND env ANEL_SAMPLE=10 ${in_memory} ${sweeps})
-anel_test(ledger.crashes TIER full COMMAND ${in_memory} --run_test=a_crash)
-anel_test(ledger.power_cuts TIER full COMMAND ${in_memory} --run_test=after_a_power_cut:!@adopted)
+anel_test(ledger.crashes TIER full COMMAND ${in_memory} --run_test=crashes)
+anel_test(ledger.power_cuts TIER full COMMAND ${in_memory} --run_test=power_cuts:!@adopted)
 anel_test(ledger.disk_faults TIER full COMMAND ${in_memory} --run_test=disk_faults)
 anel_test(ledger.power_cuts_after_adoption TIER release COMMAND ${in_memory} --run_test=@adopted)
 # The ring goes on at each step of a backup.

@@ -14,18 +14,18 @@
 #include "ring/services/retention/compress.hpp"
 #include "ring/services/retention/prune.hpp"
 #include "tests/unit/common/seed.hpp"
-#include "tests/unit/ledger/world/messages.hpp"
-#include "tests/unit/ledger/world/mortal.hpp"
-#include "tests/unit/ledger/world/quick_disk.hpp"
-#include "tests/unit/ledger/world/recording_disk.hpp"
-#include "tests/unit/ledger/world/world.hpp"
-#include "tests/unit/why.hpp"
+#include "tests/unit/error_text.hpp"
+#include "tests/unit/ledger/fixtures/crashing_files.hpp"
+#include "tests/unit/ledger/fixtures/ledger_helpers.hpp"
+#include "tests/unit/ledger/fixtures/quick_disk.hpp"
+#include "tests/unit/ledger/fixtures/read_messages.hpp"
+#include "tests/unit/ledger/fixtures/recording_disk.hpp"
 
 using namespace anel;
 using namespace anel::test;
 namespace fs = std::filesystem;
 
-BOOST_AUTO_TEST_SUITE(an_archive)
+BOOST_AUTO_TEST_SUITE(archives)
 
 namespace {
 
@@ -61,7 +61,7 @@ struct Ledger {
     CompressReport compress(FileSystem& files) const {
         Backoff backoff;
         const auto report = compress_rotated(files, folder.path(), backoff);
-        BOOST_REQUIRE_MESSAGE(report.has_value(), why(report));
+        BOOST_REQUIRE_MESSAGE(report.has_value(), error_text(report));
         return *report;
     }
     CompressReport compress() { return compress(disk); }
@@ -125,13 +125,13 @@ void flip(const fs::path& file, std::uintmax_t at) {
 
 RepairReport must_adopt(const fs::path& folder) {
     const auto report = repair({.folder = folder, .mode = RepairMode::adopt, .files = nullptr, .boot = {}});
-    BOOST_REQUIRE_MESSAGE(report.has_value(), why(report));
+    BOOST_REQUIRE_MESSAGE(report.has_value(), error_text(report));
     return *report;
 }
 
 }  // namespace
 
-BOOST_AUTO_TEST_CASE(an_archive_gives_any_part_of_its_text_with_or_without_its_seek_table) {
+BOOST_AUTO_TEST_CASE(any_range_of_an_archive_can_be_read_with_or_without_its_seek_table) {
     Ledger ledger{2, large};
     BOOST_TEST(ledger.compress().archived == (Numbers{2, 1}));
     BOOST_TEST(ledger.names() == (Names{archive_name(1), archive_name(2)}));
@@ -154,7 +154,7 @@ BOOST_AUTO_TEST_CASE(an_archive_gives_any_part_of_its_text_with_or_without_its_s
 }
 
 // Regression: a sequential check finds the right text, but a reader that seeks to a frame gets different text.
-BOOST_AUTO_TEST_CASE(a_seek_table_that_is_right_in_its_sum_and_wrong_at_a_frame_is_damage) {
+BOOST_AUTO_TEST_CASE(a_seek_table_with_the_right_total_but_a_wrong_frame_size_is_damage) {
     const std::string text(2000, 'x');
     for (const std::size_t first_frame_bytes : {999U, 1000U, 1001U}) {
         BOOST_TEST_INFO_SCOPE("the table gives the first frame " << first_frame_bytes << " bytes");
@@ -181,7 +181,7 @@ BOOST_AUTO_TEST_CASE(a_seek_table_that_is_right_in_its_sum_and_wrong_at_a_frame_
     }
 }
 
-BOOST_AUTO_TEST_CASE(a_file_waits_until_a_checkpoint_has_passed_it) {
+BOOST_AUTO_TEST_CASE(a_file_is_not_compressed_until_a_checkpoint_covers_it) {
     Ledger ledger{1};
     ledger.rotate_file(100);
     BOOST_TEST(ledger.compress().archived == Numbers{1});
@@ -190,16 +190,16 @@ BOOST_AUTO_TEST_CASE(a_file_waits_until_a_checkpoint_has_passed_it) {
     BOOST_TEST(ledger.compress().archived == Numbers{2});
 }
 
-BOOST_AUTO_TEST_CASE(a_process_that_dies_at_any_step_loses_nothing_and_the_next_one_leaves_only_the_archive) {
-    for (int calls = 0, code = died; code == died; ++calls) {
+BOOST_AUTO_TEST_CASE(a_crash_at_any_step_loses_nothing_and_the_next_process_leaves_only_the_archive) {
+    for (int calls = 0, code = crash_status; code == crash_status; ++calls) {
         BOOST_TEST_INFO_SCOPE("died at call " << calls);
         Ledger ledger{1};
         ledger.node.reset();
-        code = in_process([&] {
-            Mortal files{calls, Cut::within_write};
+        code = run_in_child([&] {
+            CrashingFiles files{calls, CrashPoint::within_write};
             return ledger.compress(files).archived == Numbers{1} ? 0 : 1;
         });
-        BOOST_TEST((code == died || (code == 0 && calls > 8)));
+        BOOST_TEST((code == crash_status || (code == 0 && calls > 8)));
         ledger.check_whole();
         ledger.compress();
         BOOST_TEST(ledger.names() == Names{archive_name(1)});
@@ -219,7 +219,7 @@ BOOST_AUTO_TEST_CASE(a_power_cut_leaves_the_plain_file_or_the_archive_and_never_
     BOOST_REQUIRE(compress_rotated(files, disk.folder(), backoff).value().archived == Numbers{1});
     const auto packed = content_of(disk.folder() / archive_name(1));
     testing::Dice dice{1};
-    for (const auto& [cut, vouched] : disk.take_moments()) {
+    for (const auto& [cut, last_durable] : disk.take_moments()) {
         for (const auto& outcome : cut.telling_outcomes([&](std::size_t limit) { return dice.roll(limit); }, 20)) {
             const auto image = cut.image(outcome);
             const auto plain = image->find(rotated_name(1));
@@ -229,7 +229,7 @@ BOOST_AUTO_TEST_CASE(a_power_cut_leaves_the_plain_file_or_the_archive_and_never_
     }
 }
 
-BOOST_AUTO_TEST_CASE(readers_backups_and_other_nodes_go_on_while_a_node_is_frozen_at_any_step) {
+BOOST_AUTO_TEST_CASE(readers_backups_and_other_nodes_continue_while_a_node_is_frozen_at_any_step) {
     const auto meanwhile = [](Ledger& ledger) {
         ledger.rotate_file(100);
         must_checkpoint(*ledger.node, ledger.rounds);
@@ -253,7 +253,7 @@ BOOST_AUTO_TEST_CASE(a_file_that_retention_removes_at_any_step_does_not_come_bac
     at_each_step(meanwhile, [](Ledger& ledger) { BOOST_TEST(ledger.names().empty()); });
 }
 
-BOOST_AUTO_TEST_CASE(a_file_that_retention_removes_at_any_step_of_its_healing_does_not_come_back) {
+BOOST_AUTO_TEST_CASE(a_file_that_retention_removes_at_any_step_of_its_repair_does_not_come_back) {
     for (const bool is_missing : {false, true}) {
         for (int calls = 0;; ++calls) {
             BOOST_TEST_INFO_SCOPE("missing: " << is_missing << ", frozen at call " << calls);
@@ -286,7 +286,7 @@ BOOST_AUTO_TEST_CASE(a_file_that_is_removed_by_hand_at_any_step_does_not_come_ba
     at_each_step(meanwhile, [](Ledger& ledger) { BOOST_TEST(ledger.names().empty()); });
 }
 
-BOOST_AUTO_TEST_CASE(a_reader_goes_on_in_a_file_that_becomes_an_archive_under_it) {
+BOOST_AUTO_TEST_CASE(a_reader_continues_when_its_file_is_replaced_by_an_archive) {
     Ledger ledger{2, large};
     FolderSource source{ledger.folder.path()};
     std::string text;
@@ -298,7 +298,7 @@ BOOST_AUTO_TEST_CASE(a_reader_goes_on_in_a_file_that_becomes_an_archive_under_it
     BOOST_TEST(!fs::exists(ledger.plain(1)));
 }
 
-BOOST_AUTO_TEST_CASE(changed_or_cut_text_is_not_compressed_and_is_not_tried_again_at_once) {
+BOOST_AUTO_TEST_CASE(edited_or_truncated_text_is_not_compressed_and_is_not_retried_immediately) {
     Ledger ledger{4, large};
     flip(ledger.plain(1), 30);
     flip(ledger.plain(2), 30);
@@ -318,10 +318,10 @@ BOOST_AUTO_TEST_CASE(changed_or_cut_text_is_not_compressed_and_is_not_tried_agai
     BOOST_TEST(again.failed.empty());
 }
 
-BOOST_AUTO_TEST_CASE(a_full_disk_or_a_node_that_ends_leaves_the_plain_file_as_it_is) {
+BOOST_AUTO_TEST_CASE(a_full_disk_or_a_shutdown_leaves_the_plain_file_unchanged) {
     Ledger ledger{1, large};
     {
-        const Armed full{"archive.write=error:ENOSPC@2"};
+        const ArmedFailPoints full{"archive.write=error:ENOSPC@2"};
         BOOST_TEST((ledger.compress().failed.at(1).code == ErrorCode::disk_full));
     }
     Backoff backoff;
@@ -331,7 +331,7 @@ BOOST_AUTO_TEST_CASE(a_full_disk_or_a_node_that_ends_leaves_the_plain_file_as_it
     ledger.check_whole();
 }
 
-BOOST_AUTO_TEST_CASE(a_damaged_frame_costs_only_its_messages_and_an_adoption_accepts_that) {
+BOOST_AUTO_TEST_CASE(a_damaged_frame_loses_only_its_own_messages_and_can_be_adopted) {
     Ledger ledger{2, large};
     ledger.compress();
     ledger.node.reset();
@@ -351,7 +351,7 @@ BOOST_AUTO_TEST_CASE(a_damaged_frame_costs_only_its_messages_and_an_adoption_acc
     BOOST_TEST((must_read(ledger.folder.path(), {.start = Sequence{3}}) == rest));
 }
 
-BOOST_AUTO_TEST_CASE(an_archive_that_is_cut_anywhere_or_has_more_is_found_by_verify) {
+BOOST_AUTO_TEST_CASE(verify_detects_an_archive_that_is_truncated_or_has_extra_bytes) {
     Ledger ledger{1};
     ledger.compress();
     const auto packed = content_of(ledger.archive(1));
@@ -363,7 +363,7 @@ BOOST_AUTO_TEST_CASE(an_archive_that_is_cut_anywhere_or_has_more_is_found_by_ver
     }
 }
 
-BOOST_AUTO_TEST_CASE(a_backup_has_the_archives_as_they_are_and_a_ring_goes_on_in_it) {
+BOOST_AUTO_TEST_CASE(a_backup_copies_archives_unchanged_and_a_ring_can_run_on_it) {
     Ledger ledger{2};
     ledger.compress();
     const Folder copy;
@@ -380,7 +380,7 @@ BOOST_AUTO_TEST_CASE(a_backup_has_the_archives_as_they_are_and_a_ring_goes_on_in
 }
 
 // A backup has such a file if it was compressed while the backup ran.
-BOOST_AUTO_TEST_CASE(text_that_the_journal_still_has_is_not_written_into_an_archive_but_restores_a_damaged_one) {
+BOOST_AUTO_TEST_CASE(text_from_the_journal_is_never_written_into_an_archive_but_can_restore_a_damaged_one) {
     Ledger ledger{0};
     ledger.rotate_file(100);
     ArchiveEncoder encoder;
@@ -397,19 +397,19 @@ BOOST_AUTO_TEST_CASE(text_that_the_journal_still_has_is_not_written_into_an_arch
 
     flip(ledger.archive(1), 20);
     const auto report = repair({.folder = ledger.folder.path(), .files = nullptr, .boot = boot('B')});
-    BOOST_REQUIRE_MESSAGE(report.has_value(), why(report));
+    BOOST_REQUIRE_MESSAGE(report.has_value(), error_text(report));
     BOOST_TEST(ledger.names() == (Names{rotated_name(1), archive_name(1) + ".damaged"}));
     ledger.check_whole();
 }
 
-BOOST_AUTO_TEST_CASE(an_archive_with_the_number_of_the_newest_file_is_in_the_way_of_the_next_one) {
+BOOST_AUTO_TEST_CASE(an_archive_with_the_newest_files_number_blocks_the_next_rotation) {
     Ledger ledger{1};
     std::ofstream{ledger.archive(2)} << "of another history";
-    BOOST_TEST(why(ledger.node->rotate(ledger.segment, {ledger.rounds}, 1)).find(".zst is in the way") !=
+    BOOST_TEST(error_text(ledger.node->rotate(ledger.segment, {ledger.rounds}, 1)).find(".zst is in the way") !=
                std::string::npos);
 }
 
-BOOST_AUTO_TEST_CASE(has_a_word_index_that_is_written_and_read_in_parts) {
+BOOST_AUTO_TEST_CASE(a_word_index_is_written_and_read_in_parts) {
     Ledger ledger{1, 300'000, "0"};  // each round is a block, and parses as a message of node 0
     ledger.compress();
     FolderReader reader{ledger.folder.path()};

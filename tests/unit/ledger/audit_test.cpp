@@ -8,18 +8,18 @@
 #include "ring/os/env.hpp"
 #include "ring/services/inspect/audit.hpp"
 #include "tests/support/fail_points/fail_points.hpp"
-#include "tests/unit/ledger/world/world.hpp"
-#include "tests/unit/why.hpp"
+#include "tests/unit/error_text.hpp"
+#include "tests/unit/ledger/fixtures/ledger_helpers.hpp"
 
 using namespace anel;
 using namespace anel::test;
 
-BOOST_AUTO_TEST_SUITE(an_audit)
+BOOST_AUTO_TEST_SUITE(audits)
 
 namespace {
 AuditReport must_audit(const Folder& folder) {
     auto report = audit(folder.path());
-    BOOST_REQUIRE_MESSAGE(report.has_value(), why(report));
+    BOOST_REQUIRE_MESSAGE(report.has_value(), error_text(report));
     return *report;
 }
 
@@ -41,7 +41,7 @@ void put(const std::filesystem::path& path, std::uint64_t offset, char value) {
 }
 }  // namespace
 
-BOOST_AUTO_TEST_CASE(a_running_ledger_is_clean) {
+BOOST_AUTO_TEST_CASE(a_running_ledger_passes_the_audit) {
     const Folder folder;
     auto ledger = must_open(options_for(folder));
     BOOST_TEST(!must_audit(folder).difference);
@@ -60,7 +60,7 @@ BOOST_AUTO_TEST_CASE(a_running_ledger_is_clean) {
     BOOST_TEST(describe(report).back() == "clean: output and ledger agree");
 }
 
-BOOST_AUTO_TEST_CASE(a_decided_round_that_is_not_written_yet_is_no_difference) {
+BOOST_AUTO_TEST_CASE(a_decided_round_whose_text_is_not_written_yet_is_not_an_error) {
     const Folder folder;
     auto ledger = must_open(options_for(folder));
     const auto grant = must_grant(*ledger, 0);
@@ -72,11 +72,11 @@ BOOST_AUTO_TEST_CASE(a_decided_round_that_is_not_written_yet_is_no_difference) {
     BOOST_TEST(report.last_round_pending);
 }
 
-BOOST_AUTO_TEST_CASE(a_round_that_a_new_epoch_has_kept_may_lack_its_text_until_the_grant_is_complete) {
+BOOST_AUTO_TEST_CASE(a_round_that_a_new_epoch_inherits_may_lack_its_text_until_the_grant_is_complete) {
     const Folder folder;
     const auto grant_until = [&](const char* fail_point) {
-        return in_process([&] {
-            const Armed armed{fail_point};
+        return run_in_child([&] {
+            const ArmedFailPoints armed{fail_point};
             (void)must_grant(*must_open(options_for(folder)), 1);
             return 0;
         });
@@ -85,7 +85,7 @@ BOOST_AUTO_TEST_CASE(a_round_that_a_new_epoch_has_kept_may_lack_its_text_until_t
     const int holder = start_process([&] {
         auto ledger = must_open(options_for(folder));
         must_append(*ledger, must_grant(*ledger, 0).segment, make_round(1));
-        const Armed armed{"record.write=stop"};
+        const ArmedFailPoints armed{"record.write=stop"};
         return append(*ledger, {1}, make_round(2)) ? 1 : 0;
     });
     BOOST_REQUIRE(::waitpid(holder, nullptr, WUNTRACED) == holder);
@@ -102,7 +102,7 @@ BOOST_AUTO_TEST_CASE(a_round_that_a_new_epoch_has_kept_may_lack_its_text_until_t
     BOOST_TEST(must_audit(folder).difference.has_value());
 }
 
-BOOST_AUTO_TEST_CASE(one_changed_byte_of_output_is_found) {
+BOOST_AUTO_TEST_CASE(a_single_changed_byte_in_the_output_is_detected) {
     const Folder folder;
     auto ledger = must_open(options_for(folder));
     const auto grant = must_grant(*ledger, 0);
@@ -116,7 +116,7 @@ BOOST_AUTO_TEST_CASE(one_changed_byte_of_output_is_found) {
         "nodes and run anel repair /"));
 }
 
-BOOST_AUTO_TEST_CASE(the_last_round_may_lack_bytes_but_may_not_have_other_ones) {
+BOOST_AUTO_TEST_CASE(the_last_round_may_be_incomplete_but_must_not_contain_wrong_bytes) {
     const Folder folder;
     const auto output = folder.path() / "output.txt";
     auto ledger = must_open(options_for(folder));
@@ -135,7 +135,7 @@ BOOST_AUTO_TEST_CASE(the_last_round_may_lack_bytes_but_may_not_have_other_ones) 
     }
 }
 
-BOOST_AUTO_TEST_CASE(a_power_cut_may_leave_any_bytes_in_the_last_round) {
+BOOST_AUTO_TEST_CASE(the_last_round_may_contain_any_bytes_after_a_power_cut) {
     const Folder folder;
     auto options = options_for(folder);
     options.boot = boot('A');
@@ -147,7 +147,7 @@ BOOST_AUTO_TEST_CASE(a_power_cut_may_leave_any_bytes_in_the_last_round) {
     BOOST_TEST(report.last_round_pending);
 }
 
-BOOST_AUTO_TEST_CASE(each_change_in_output_older_than_the_journal_is_named_by_its_sequences) {
+BOOST_AUTO_TEST_CASE(each_change_in_output_older_than_the_journal_is_reported_with_its_sequences) {
     const Folder folder;
     auto ledger = must_open(options_for(folder));
     (void)fill_below_the_journal(*ledger);
@@ -160,7 +160,7 @@ BOOST_AUTO_TEST_CASE(each_change_in_output_older_than_the_journal_is_named_by_it
     BOOST_TEST(describe(report).front().starts_with("sequence 4 cannot be read"));
 }
 
-BOOST_AUTO_TEST_CASE(each_byte_that_belongs_to_no_round_is_checked_after_its_journal_is_gone) {
+BOOST_AUTO_TEST_CASE(bytes_between_rounds_are_checked_even_after_the_journal_is_trimmed) {
     const Folder folder;
     const auto output = folder.path() / "output.txt";
     auto options = options_for(folder);
@@ -186,7 +186,7 @@ BOOST_AUTO_TEST_CASE(each_byte_that_belongs_to_no_round_is_checked_after_its_jou
 }
 
 // Regression: the appended message is mistaken for text that the ring wrote during the audit.
-BOOST_AUTO_TEST_CASE(a_message_that_somebody_appended_is_a_difference_whether_the_ring_runs_or_not) {
+BOOST_AUTO_TEST_CASE(an_externally_appended_message_is_detected_whether_or_not_the_ring_is_running) {
     const Folder folder;
     auto ledger = must_open(options_for(folder));
     must_append(*ledger, must_grant(*ledger, 0).segment, make_round(1));
@@ -197,7 +197,7 @@ BOOST_AUTO_TEST_CASE(a_message_that_somebody_appended_is_a_difference_whether_th
         "the output has 82 bytes after the last round, and they match no journal record"));
 }
 
-BOOST_AUTO_TEST_CASE(an_undecided_record_is_no_difference_even_if_the_next_segment_is_already_trimmed) {
+BOOST_AUTO_TEST_CASE(an_undecided_record_is_not_an_error_even_if_the_next_segment_is_already_trimmed) {
     const Folder folder;
     static_cast<void>(wait_process(start_process([&] {
         auto holder = must_open(options_for(folder));
@@ -206,10 +206,10 @@ BOOST_AUTO_TEST_CASE(an_undecided_record_is_no_difference_even_if_the_next_segme
         must_append(*holder, segment, make_round(1, "late", 20'000));
         return 0;
     })));
-    struct WhileItWaits : Env {
+    struct SleepHook : Env {
         std::function<void()> act;
-        WhileItWaits() { set_env(this); }
-        ~WhileItWaits() override { set_env(nullptr); }
+        SleepHook() { set_env(this); }
+        ~SleepHook() override { set_env(nullptr); }
         void sleep(std::chrono::nanoseconds) override {
             if (act) std::exchange(act, {})();
         }
@@ -228,7 +228,7 @@ BOOST_AUTO_TEST_CASE(an_undecided_record_is_no_difference_even_if_the_next_segme
     BOOST_TEST((!waiting.act && !std::filesystem::exists(folder.path() / ".anel/journal/2")));
 }
 
-BOOST_AUTO_TEST_CASE(an_audit_of_the_journal_alone_minds_what_the_journal_has_and_nothing_before) {
+BOOST_AUTO_TEST_CASE(a_journal_only_audit_ignores_output_older_than_the_journal) {
     const Folder folder;
     auto ledger = must_open(options_for(folder));
     const auto segment = fill_below_the_journal(*ledger);
@@ -246,7 +246,7 @@ BOOST_AUTO_TEST_CASE(an_audit_of_the_journal_alone_minds_what_the_journal_has_an
     BOOST_TEST(report->difference.has_value());
 }
 
-BOOST_AUTO_TEST_CASE(a_message_written_twice_is_found) {
+BOOST_AUTO_TEST_CASE(a_message_that_was_written_twice_is_detected) {
     const Folder folder;
     auto ledger = must_open(options_for(folder));
     const auto grant = must_grant(*ledger, 0);
@@ -259,7 +259,7 @@ BOOST_AUTO_TEST_CASE(a_message_written_twice_is_found) {
     BOOST_TEST(report.difference->starts_with("round 2: it has 1 message, but its clients advanced by 0"));
 }
 
-BOOST_AUTO_TEST_CASE(a_damaged_record_is_a_difference) {
+BOOST_AUTO_TEST_CASE(a_damaged_record_is_detected) {
     const Folder folder;
     auto ledger = must_open(options_for(folder));
     const auto grant = must_grant(*ledger, 0);
@@ -268,7 +268,7 @@ BOOST_AUTO_TEST_CASE(a_damaged_record_is_a_difference) {
     BOOST_TEST(must_audit(folder).difference.has_value());
 }
 
-BOOST_AUTO_TEST_CASE(a_checkpoint_with_damaged_sessions_is_a_difference) {
+BOOST_AUTO_TEST_CASE(a_checkpoint_with_damaged_sessions_is_detected) {
     const Folder folder;
     auto ledger = must_open(options_for(folder));
     (void)fill_below_the_journal(*ledger);

@@ -10,16 +10,16 @@
 #include "ring/services/retention/compress.hpp"
 #include "ring/services/retention/prune.hpp"
 #include "tests/unit/common/seed.hpp"
-#include "tests/unit/ledger/world/messages.hpp"
-#include "tests/unit/ledger/world/quick_disk.hpp"
-#include "tests/unit/ledger/world/recording_disk.hpp"
-#include "tests/unit/why.hpp"
+#include "tests/unit/error_text.hpp"
+#include "tests/unit/ledger/fixtures/quick_disk.hpp"
+#include "tests/unit/ledger/fixtures/read_messages.hpp"
+#include "tests/unit/ledger/fixtures/recording_disk.hpp"
 
 using namespace anel;
 using namespace anel::test;
 namespace fs = std::filesystem;
 
-BOOST_AUTO_TEST_SUITE(an_update_of_a_backup)
+BOOST_AUTO_TEST_SUITE(backup_updates)
 
 namespace {
 
@@ -60,7 +60,7 @@ struct Original {
 
 BackupReport must_update(const fs::path& folder, const fs::path& target) {
     const auto report = update_backup(folder, target);
-    BOOST_REQUIRE_MESSAGE(report.has_value(), why(report));
+    BOOST_REQUIRE_MESSAGE(report.has_value(), error_text(report));
     return *report;
 }
 
@@ -101,7 +101,7 @@ struct Case {
     /// @return the messages
     std::string restore(const fs::path& folder) const {
         const auto report = repair({.folder = folder, .mode = RepairMode::adopt, .files = nullptr, .boot = {}});
-        BOOST_REQUIRE_MESSAGE(report.has_value(), why(report));
+        BOOST_REQUIRE_MESSAGE(report.has_value(), error_text(report));
         check_clean(folder);
         auto text = must_read(folder);
         BOOST_REQUIRE((text.starts_with(old_text) && original.text.starts_with(text)));
@@ -127,7 +127,7 @@ struct Case {
         const auto before = files_in(backup.path());
         const auto report = update_backup(original.path(), backup.path());
         BOOST_REQUIRE(!report);
-        BOOST_TEST(why(report).find(reason) != std::string::npos, why(report));
+        BOOST_TEST(error_text(report).find(reason) != std::string::npos, error_text(report));
         BOOST_TEST((files_in(backup.path()) == before));
     }
 
@@ -164,7 +164,7 @@ void cut_the_power_at_each_step(const Case& one, bool has_links) {
         disk.put(one.backup.path());
         must_update(one.original.path(), disk.folder());
         const auto first = std::ranges::find(disk.calls(), FileCall::link) - disk.calls().begin();
-        disk.fail({static_cast<std::size_t>(first), EPERM, Fault::How::lasting});
+        disk.fail({static_cast<std::size_t>(first), EPERM, Fault::Mode::persistent});
     }
     disk.put(one.backup.path());
     disk.record();
@@ -195,21 +195,24 @@ void cut_the_power_at_each_step(const Case& one, bool has_links) {
 
 }  // namespace
 
-BOOST_AUTO_TEST_CASE(can_be_restored_and_continued_after_a_power_cut_at_any_step, *boost::unit_test::label("updates")) {
+BOOST_AUTO_TEST_CASE(a_backup_can_be_restored_and_updated_after_a_power_cut_at_any_step,
+                     *boost::unit_test::label("updates")) {
     for (const auto* story : stories) {
         BOOST_TEST_INFO_SCOPE(story);
         cut_the_power_at_each_step(Case{story}, true);
     }
 }
 
-BOOST_AUTO_TEST_CASE(so_it_can_without_hard_links, *boost::unit_test::label("updates")) {
+BOOST_AUTO_TEST_CASE(a_backup_survives_a_power_cut_at_any_step_without_hard_links,
+                     *boost::unit_test::label("updates")) {
     for (const auto* story : {"aca|acsa", "araca|araa", "araca|z"}) {
         BOOST_TEST_INFO_SCOPE(story);
         cut_the_power_at_each_step(Case{story}, false);
     }
 }
 
-BOOST_AUTO_TEST_CASE(and_after_the_disk_was_full_from_any_step_on, *boost::unit_test::label("updates")) {
+BOOST_AUTO_TEST_CASE(a_backup_can_be_restored_and_updated_after_the_disk_fills_up_at_any_step,
+                     *boost::unit_test::label("updates")) {
     for (const auto* story : {"aaraac", "aca|acsa", "aca|aracz", "araca|za"}) {
         const Case one{story};
         RecordingDisk disk;
@@ -219,7 +222,7 @@ BOOST_AUTO_TEST_CASE(and_after_the_disk_was_full_from_any_step_on, *boost::unit_
             BOOST_TEST_INFO_SCOPE(story << ", call " << call);
             for (const bool restores : {true, false}) {
                 disk.put(one.backup.path());
-                disk.fail({call, ENOSPC, Fault::How::lasting});
+                disk.fail({call, ENOSPC, Fault::Mode::persistent});
                 const bool is_complete = update_backup(one.original.path(), disk.folder()).has_value();
                 disk.heal();
                 restores ? one.check_restore(disk.folder(), is_complete) : one.check_update(disk.folder());
@@ -228,7 +231,7 @@ BOOST_AUTO_TEST_CASE(and_after_the_disk_was_full_from_any_step_on, *boost::unit_
     }
 }
 
-BOOST_AUTO_TEST_CASE(neither_reads_nor_writes_old_text) {
+BOOST_AUTO_TEST_CASE(an_update_neither_reads_nor_writes_old_text) {
     Case one{"araczaacsaca|aca"};
     overwrite(one.original.path() / output_name, 20, "damage");
     fs::resize_file(one.original.path() / archive_name(1), 10);
@@ -238,7 +241,7 @@ BOOST_AUTO_TEST_CASE(neither_reads_nor_writes_old_text) {
     one.check_update(one.backup.path());
 }
 
-BOOST_AUTO_TEST_CASE(replaces_a_plain_file_with_its_archive_only_if_that_has_the_same_text) {
+BOOST_AUTO_TEST_CASE(an_update_replaces_a_plain_file_with_its_archive_only_if_their_text_matches) {
     const Case one{"araraca|z"};
     const auto archive = one.original.path() / archive_name(2);
     fs::copy_file(one.original.path() / archive_name(1), archive, fs::copy_options::overwrite_existing);
@@ -248,7 +251,7 @@ BOOST_AUTO_TEST_CASE(replaces_a_plain_file_with_its_archive_only_if_that_has_the
     BOOST_TEST((files.contains(rotated_name(2)) && !files.contains(archive_name(2))));
 }
 
-BOOST_AUTO_TEST_CASE(keeps_its_files_and_their_checksums_when_the_manifest_of_the_original_is_trimmed) {
+BOOST_AUTO_TEST_CASE(an_update_keeps_old_files_and_their_checksums_when_the_originals_manifest_is_trimmed) {
     Original original;
     const Folder target;
     original.play("a");
@@ -266,7 +269,7 @@ BOOST_AUTO_TEST_CASE(keeps_its_files_and_their_checksums_when_the_manifest_of_th
     BOOST_TEST((must_read(target.path()) == original.text));
 }
 
-BOOST_AUTO_TEST_CASE(refuses_new_text_that_is_damaged_or_cut) {
+BOOST_AUTO_TEST_CASE(an_update_rejects_new_text_that_is_damaged_or_truncated) {
     for (const auto* story : {"aca|aaacsaca", "aca|aaarac", "aca|aaaracz"}) {
         for (const bool cuts : {true, false}) {
             BOOST_TEST_INFO_SCOPE(story << (cuts ? ", cut" : ", changed"));
@@ -281,18 +284,18 @@ BOOST_AUTO_TEST_CASE(refuses_new_text_that_is_damaged_or_cut) {
     }
 }
 
-BOOST_AUTO_TEST_CASE(makes_no_first_backup_of_damaged_text) {
+BOOST_AUTO_TEST_CASE(no_initial_backup_is_made_of_damaged_text) {
     const Case one{"aaa"};
     overwrite(one.original.path() / output_name, 20, "damage");
     one.check_refusal("would be damaged");
 }
 
-BOOST_AUTO_TEST_CASE(refuses_to_leave_a_gap) {
+BOOST_AUTO_TEST_CASE(an_update_refuses_to_leave_a_gap) {
     Case{"aca|aracp"}.check_refusal("has already deleted the following messages");
     Case{"aca|raracp"}.check_refusal("has already deleted the following messages");
 }
 
-BOOST_AUTO_TEST_CASE(refuses_another_ledger) {
+BOOST_AUTO_TEST_CASE(an_update_rejects_a_different_ledger) {
     const Case one{"aa|a"};
     const Case other{"aa|"};
     fs::remove_all(one.backup.path());
@@ -302,7 +305,7 @@ BOOST_AUTO_TEST_CASE(refuses_another_ledger) {
     one.check_refusal("neither empty nor a backup");
 }
 
-BOOST_AUTO_TEST_CASE(refuses_another_history_of_the_same_ledger) {
+BOOST_AUTO_TEST_CASE(an_update_rejects_a_different_history_of_the_same_ledger) {
     for (const auto* since : {"", "saa", "saaacsac", "saaracp"}) {
         BOOST_TEST_INFO_SCOPE(since);
         Case one{"aa"};

@@ -6,7 +6,7 @@
 #include <fstream>
 
 #include "ring/ledger/bid_files.hpp"
-#include "tests/unit/ledger/world/world.hpp"
+#include "tests/unit/ledger/fixtures/ledger_helpers.hpp"
 
 using namespace anel;
 namespace fs = std::filesystem;
@@ -55,7 +55,7 @@ struct Full : FileSystem {
 }  // namespace
 
 // Regression: a forged token declares a bid that is too large to fit in memory.
-BOOST_AUTO_TEST_CASE(others_read_what_a_node_put_last_however_many_chunks_it_had) {
+BOOST_AUTO_TEST_CASE(other_nodes_read_the_latest_bid_regardless_of_its_number_of_chunks) {
     Shared shared;
     auto bidder = shared.of(1);
     auto closer = shared.of(0);
@@ -69,7 +69,7 @@ BOOST_AUTO_TEST_CASE(others_read_what_a_node_put_last_however_many_chunks_it_had
     BOOST_TEST(closer.get(NodeId{2}, 1).empty());
 }
 
-BOOST_AUTO_TEST_CASE(a_bid_file_that_was_removed_is_made_again) {
+BOOST_AUTO_TEST_CASE(a_deleted_bid_file_is_recreated) {
     Shared shared;
     auto bidder = shared.of(1);
     auto closer = shared.of(0);
@@ -80,7 +80,7 @@ BOOST_AUTO_TEST_CASE(a_bid_file_that_was_removed_is_made_again) {
     BOOST_TEST(closer.get(NodeId{1}, 10).size() == 10U);
 }
 
-BOOST_AUTO_TEST_CASE(a_folder_that_was_removed_is_found_again_by_nodes_that_knew_the_old_one) {
+BOOST_AUTO_TEST_CASE(nodes_find_the_new_bid_folder_after_the_old_one_was_deleted) {
     Shared shared;
     auto bidder = shared.of(1);
     auto closer = shared.of(0);
@@ -93,7 +93,7 @@ BOOST_AUTO_TEST_CASE(a_folder_that_was_removed_is_found_again_by_nodes_that_knew
     BOOST_TEST(began_anew.get(NodeId{1}, 10).size() == 10U);
 }
 
-BOOST_AUTO_TEST_CASE(where_nothing_can_be_spilled_put_says_so) {
+BOOST_AUTO_TEST_CASE(put_reports_failure_if_a_bid_cannot_be_spilled) {
     Shared shared;
     AlmostFull almost_full;
     Full full;

@@ -5,8 +5,8 @@
 #include <fstream>
 
 #include "ring/services/inspect/audit.hpp"
-#include "tests/unit/ledger/world/world.hpp"
-#include "tests/unit/why.hpp"
+#include "tests/unit/error_text.hpp"
+#include "tests/unit/ledger/fixtures/ledger_helpers.hpp"
 
 using namespace anel;
 using namespace anel::test;
@@ -28,13 +28,13 @@ SegmentNumber fill(FileLedger& ledger, SegmentNumber segment, std::uint64_t from
 
 void require_clean(const Folder& folder) {
     auto report = audit(folder.path());
-    BOOST_REQUIRE_MESSAGE(report.has_value(), why(report));
+    BOOST_REQUIRE_MESSAGE(report.has_value(), error_text(report));
     BOOST_TEST(!report->difference, report->difference.value_or(""));
 }
 
 }  // namespace
 
-BOOST_AUTO_TEST_CASE(a_checkpoint_trims_what_is_wholly_below_it) {
+BOOST_AUTO_TEST_CASE(a_checkpoint_trims_the_segments_that_it_fully_covers) {
     const Folder folder;
     auto ledger = must_open(options_for(folder));
     auto segment = must_grant(*ledger, 0).segment;
@@ -54,7 +54,7 @@ BOOST_AUTO_TEST_CASE(a_checkpoint_trims_what_is_wholly_below_it) {
 }
 
 // Regression: a node remembers sessions only in memory, or only for a limited time.
-BOOST_AUTO_TEST_CASE(a_restart_from_a_checkpoint_has_the_same_table) {
+BOOST_AUTO_TEST_CASE(a_restart_from_a_checkpoint_restores_the_session_table) {
     const Folder folder;
     Tip tip;
     {
@@ -81,7 +81,7 @@ BOOST_AUTO_TEST_CASE(a_restart_from_a_checkpoint_has_the_same_table) {
     require_clean(folder);
 }
 
-BOOST_AUTO_TEST_CASE(a_node_that_slept_through_trimming_gets_the_checkpoint) {
+BOOST_AUTO_TEST_CASE(a_node_that_was_paused_during_trimming_catches_up_from_the_checkpoint) {
     const Folder folder;
     auto sleeper = must_open(options_for(folder));
     auto ledger = must_open(options_for(folder));
@@ -103,7 +103,7 @@ BOOST_AUTO_TEST_CASE(a_node_that_slept_through_trimming_gets_the_checkpoint) {
 }
 
 // Regression: a frozen node publishes an old checkpoint after a newer one has trimmed the journal.
-BOOST_AUTO_TEST_CASE(a_late_lower_checkpoint_changes_nothing) {
+BOOST_AUTO_TEST_CASE(a_delayed_older_checkpoint_changes_nothing) {
     const Folder folder;
     auto ledger = must_open(options_for(folder));
     auto segment = must_grant(*ledger, 0).segment;
@@ -118,7 +118,7 @@ BOOST_AUTO_TEST_CASE(a_late_lower_checkpoint_changes_nothing) {
     require_clean(folder);
 }
 
-BOOST_AUTO_TEST_CASE(a_damaged_checkpoint_is_passed_over_for_the_one_below) {
+BOOST_AUTO_TEST_CASE(a_damaged_checkpoint_falls_back_to_the_previous_one) {
     const Folder folder;
     {
         auto ledger = must_open(options_for(folder));
@@ -143,7 +143,7 @@ BOOST_AUTO_TEST_CASE(a_damaged_checkpoint_is_passed_over_for_the_one_below) {
 }
 
 // Regression: a frozen candidate reuses the number of a segment that has been trimmed.
-BOOST_AUTO_TEST_CASE(a_trimmed_number_that_a_sleeper_links_again_is_a_void_grant) {
+BOOST_AUTO_TEST_CASE(a_grant_is_void_if_a_paused_node_reuses_a_trimmed_segment_number) {
     const Folder folder;
     const auto first = must_grant(*must_open(options_for(folder)), 0);
     // The sleeper stops in front of its link, while the others go on and trim its number.
@@ -171,7 +171,7 @@ BOOST_AUTO_TEST_CASE(a_trimmed_number_that_a_sleeper_links_again_is_a_void_grant
     require_clean(folder);
 }
 
-BOOST_AUTO_TEST_CASE(a_failed_output_sync_links_no_checkpoint) {
+BOOST_AUTO_TEST_CASE(no_checkpoint_is_published_after_a_failed_sync_of_the_output) {
     const Folder folder;
     auto options = options_for(folder);
     std::atomic<int> errors{0};
@@ -180,7 +180,7 @@ BOOST_AUTO_TEST_CASE(a_failed_output_sync_links_no_checkpoint) {
     auto segment = must_grant(*ledger, 0).segment;
     segment = fill(*ledger, segment, 1, 2);
     {
-        const Armed armed{"output.sync=error:EIO"};
+        const ArmedFailPoints armed{"output.sync=error:EIO"};
         must_checkpoint(*ledger, 2);
     }
     BOOST_TEST(errors == 1);
@@ -189,7 +189,7 @@ BOOST_AUTO_TEST_CASE(a_failed_output_sync_links_no_checkpoint) {
     BOOST_TEST((ledger->write_record(segment, make_round(3)).error().code == ErrorCode::sync_failed));
 }
 
-BOOST_AUTO_TEST_CASE(a_first_checkpoint_that_finds_no_space_for_the_folder_of_the_index_ends_no_node) {
+BOOST_AUTO_TEST_CASE(a_node_survives_if_the_first_checkpoint_has_no_space_for_the_index_folder) {
     struct FullDisk : FileSystem {
         int make_folder(int parent, const char* name, mode_t mode) override {
             if (!is_full) return FileSystem::make_folder(parent, name, mode);
@@ -214,7 +214,7 @@ BOOST_AUTO_TEST_CASE(a_first_checkpoint_that_finds_no_space_for_the_folder_of_th
 }
 
 /// A checkpoint takes only the headers of most records, but it may have to write the text of the last one.
-BOOST_AUTO_TEST_CASE(a_last_record_that_was_edited_is_covered_by_no_checkpoint) {
+BOOST_AUTO_TEST_CASE(no_checkpoint_covers_a_last_record_that_was_edited) {
     const Folder folder;
     auto options = options_for(folder);
     std::optional<Error> error;
@@ -242,7 +242,7 @@ BOOST_AUTO_TEST_CASE(a_failed_checkpoint_is_reported_by_whichever_call_comes_nex
     auto segment = must_grant(*ledger, 0).segment;
     segment = fill(*ledger, segment, 1, 2);
     {
-        const Armed armed{"checkpoint.write=error:EIO"};
+        const ArmedFailPoints armed{"checkpoint.write=error:EIO"};
         must_checkpoint(*ledger, 2);
     }
     const auto told = [](const auto& refused) {

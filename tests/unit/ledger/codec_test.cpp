@@ -12,12 +12,12 @@
 #include "ring/os/fail_points.hpp"
 #include "ring/os/file_header.hpp"
 #include "tests/support/fail_points/fail_points.hpp"
-#include "tests/unit/ledger/world/world.hpp"
+#include "tests/unit/ledger/fixtures/ledger_helpers.hpp"
 
 using namespace anel;
 using namespace anel::test;
 
-BOOST_AUTO_TEST_SUITE(the_bytes)
+BOOST_AUTO_TEST_SUITE(ledger_codec)
 
 namespace {
 Bytes random_bytes(std::mt19937_64& random, std::size_t length) {
@@ -44,7 +44,7 @@ BOOST_AUTO_TEST_CASE(checksums_agree_with_rfc_3720) {
     BOOST_TEST(crc32c(as_bytes("123456789")) == 0xe3069283U);
 }
 
-BOOST_AUTO_TEST_CASE(a_checksum_is_the_same_by_instruction_by_table_and_in_parts) {
+BOOST_AUTO_TEST_CASE(hardware_table_driven_and_incremental_checksums_agree) {
     std::mt19937_64 random{1};
     for (int turn = 0; turn < 200; ++turn) {
         const auto bytes = random_bytes(random, random() % (turn % 4 == 0 ? 150'000 : 5000));
@@ -80,7 +80,7 @@ BOOST_AUTO_TEST_CASE(a_record_is_decoded_as_it_was_encoded) {
 
 // Regression: after a power cut, a complete record from a lost history follows a different round with the same number
 // and length.
-BOOST_AUTO_TEST_CASE(a_record_counts_only_behind_the_very_record_that_it_followed) {
+BOOST_AUTO_TEST_CASE(a_record_is_valid_only_after_the_exact_record_that_it_was_chained_to) {
     Position before{
         .slots = 2, .file_offset = 9000, .round = {6}, .sequence = {6}, .wall_us = 4, .output_end = 50, .hash = 99};
     Bytes bytes;
@@ -89,7 +89,7 @@ BOOST_AUTO_TEST_CASE(a_record_counts_only_behind_the_very_record_that_it_followe
     BOOST_TEST(fault_of(header, before).value_or("none") == "it does not continue the record before it (hash)");
 }
 
-BOOST_AUTO_TEST_CASE(no_changed_bit_of_a_record_goes_unnoticed) {
+BOOST_AUTO_TEST_CASE(every_flipped_bit_in_a_record_is_detected) {
     const Position before{
         .slots = 0, .file_offset = 8192, .round = {6}, .sequence = {6}, .wall_us = 4, .output_end = 50, .hash = 99};
     const auto round = make_round(7);
@@ -107,7 +107,7 @@ BOOST_AUTO_TEST_CASE(no_changed_bit_of_a_record_goes_unnoticed) {
     BOOST_TEST(!decode_record(header, BytesView{bytes}.first(bytes.size() - 1)).has_value());
 }
 
-BOOST_AUTO_TEST_CASE(a_header_is_read_whole_or_is_of_no_kind) {
+BOOST_AUTO_TEST_CASE(an_incomplete_or_damaged_header_is_not_recognized) {
     struct Header {
         std::array<char, 8> magic{'A', 'N', 'E', 'L', 'T', 'S', 'T', '\n'};
         std::uint32_t version = 1;

@@ -8,24 +8,24 @@
 
 #include "ring/services/inspect/audit.hpp"
 #include "tests/unit/common/seed.hpp"
-#include "tests/unit/ledger/world/mortal.hpp"
-#include "tests/unit/ledger/world/world.hpp"
-#include "tests/unit/why.hpp"
+#include "tests/unit/error_text.hpp"
+#include "tests/unit/ledger/fixtures/crashing_files.hpp"
+#include "tests/unit/ledger/fixtures/ledger_helpers.hpp"
 
 using namespace anel;
 using namespace anel::test;
 
-BOOST_AUTO_TEST_SUITE(a_crash)
+BOOST_AUTO_TEST_SUITE(crashes)
 
 namespace {
 
 /// What the process vouched for before it died, in a pipe's buffer.
-class Vouched {
+class DurableReports {
 public:
-    Vouched() { BOOST_REQUIRE(::pipe(ends_.data()) == 0); }
-    Vouched(const Vouched&) = delete;
-    Vouched& operator=(const Vouched&) = delete;
-    ~Vouched() {
+    DurableReports() { BOOST_REQUIRE(::pipe(ends_.data()) == 0); }
+    DurableReports(const DurableReports&) = delete;
+    DurableReports& operator=(const DurableReports&) = delete;
+    ~DurableReports() {
         ::close(ends_[0]);
         ::close(ends_[1]);
     }
@@ -43,7 +43,7 @@ private:
 };
 
 /// Everything a node ever does with a ledger. Returns 0 when it got to the end.
-int live(const LedgerOptions& options, const Vouched& vouched) {
+int live(const LedgerOptions& options, const DurableReports& reports) {
     auto opened = FileLedger::open(options);
     if (!opened) {
         return 1;
@@ -55,9 +55,9 @@ int live(const LedgerOptions& options, const Vouched& vouched) {
         ++round;
         return append(ledger, segment, make_round(round, "a", filler)).has_value();
     };
-    const auto vouch = [&] {
+    const auto report_durable = [&] {
         must_sync(ledger, segment, round);
-        vouched.say(static_cast<std::uint8_t>(round));
+        reports.say(static_cast<std::uint8_t>(round));
     };
     auto grant = ledger.grant({0});
     if (!grant) {
@@ -67,7 +67,7 @@ int live(const LedgerOptions& options, const Vouched& vouched) {
     if (!add(0) || !add(600'000)) {
         return 3;
     }
-    vouch();
+    report_durable();
     auto next = ledger.rotate(segment, {round}, 1);
     if (!next) {
         return 4;
@@ -76,7 +76,7 @@ int live(const LedgerOptions& options, const Vouched& vouched) {
     if (!add(600'000)) {
         return 5;
     }
-    vouch();
+    report_durable();
     must_checkpoint(ledger, round);
     grant = ledger.grant({1});
     if (!grant) {
@@ -86,17 +86,17 @@ int live(const LedgerOptions& options, const Vouched& vouched) {
     if (!add(0) || !add(0)) {
         return 7;
     }
-    vouch();
+    report_durable();
     must_checkpoint(ledger, round);
     return 0;
 }
 
 /// Another node recovers and goes on; all promises are checked.
-void recover(const Folder& folder, std::uint64_t vouched) {
+void recover(const Folder& folder, std::uint64_t reports) {
     auto ledger = must_open(options_for(folder));
     auto history = ledger->read({0});
-    BOOST_REQUIRE_MESSAGE(history.has_value(), why(history));
-    BOOST_TEST(history->tip.round.value >= vouched);
+    BOOST_REQUIRE_MESSAGE(history.has_value(), error_text(history));
+    BOOST_TEST(history->tip.round.value >= reports);
     const auto grant = must_grant(*ledger, history->tip.epoch.value);
     // The grant also counts a last record that was complete and not decided.
     const auto tip = ledger->read({0})->tip;
@@ -112,37 +112,37 @@ void recover(const Folder& folder, std::uint64_t vouched) {
     BOOST_TEST((folder.output() == expected));
     must_checkpoint(*ledger, next);
     auto report = audit(folder.path());
-    BOOST_REQUIRE_MESSAGE(report.has_value(), why(report));
+    BOOST_REQUIRE_MESSAGE(report.has_value(), error_text(report));
     BOOST_TEST(!report->difference, report->difference.value_or(""));
     BOOST_TEST(folder.numbers("checkpoint") == std::vector<std::uint64_t>{next});
 }
 
 }  // namespace
 
-BOOST_AUTO_TEST_CASE(a_crash_at_any_call_of_a_whole_life_loses_nothing_that_was_vouched_for) {
-    for (const Cut cut : {Cut::before, Cut::within_write}) {
-        int code = died;
+BOOST_AUTO_TEST_CASE(a_crash_at_any_call_loses_no_durable_round) {
+    for (const CrashPoint cut : {CrashPoint::before, CrashPoint::within_write}) {
+        int code = crash_status;
         for (int calls = 0; code != 0; calls += static_cast<int>(anel::testing::sample_stride())) {
-            BOOST_TEST_CONTEXT("call " << calls << (cut == Cut::before ? ", before" : ", within a write")) {
+            BOOST_TEST_CONTEXT("call " << calls << (cut == CrashPoint::before ? ", before" : ", within a write")) {
                 const Folder folder;
-                const Vouched vouched;
-                code = in_process([&] {
-                    Mortal files{calls, cut};
+                const DurableReports reports;
+                code = run_in_child([&] {
+                    CrashingFiles files{calls, cut};
                     auto options = options_for(folder);
                     options.files = &files;
-                    return live(options, vouched);
+                    return live(options, reports);
                 });
-                BOOST_REQUIRE((code == 0 || code == died));
+                BOOST_REQUIRE((code == 0 || code == crash_status));
                 BOOST_REQUIRE(calls < 1000);
-                recover(folder, vouched.last());
+                recover(folder, reports.last());
             }
         }
     }
 }
 
-BOOST_AUTO_TEST_CASE(a_crash_at_any_call_of_a_recovery_leaves_it_to_the_next_node) {
+BOOST_AUTO_TEST_CASE(after_a_crash_at_any_call_of_a_recovery_the_next_node_completes_it) {
     for (const char other_boot : {'A', 'B'}) {
-        int code = died;
+        int code = crash_status;
         for (int calls = 0; code != 0; ++calls) {
             BOOST_TEST_CONTEXT("boot " << other_boot << ", call " << calls) {
                 const Folder folder;
@@ -156,14 +156,14 @@ BOOST_AUTO_TEST_CASE(a_crash_at_any_call_of_a_recovery_leaves_it_to_the_next_nod
                     BOOST_REQUIRE(ledger->decide(grant.segment, {2}).has_value());
                 }
                 options.boot = boot(other_boot);
-                code = in_process([&] {
-                    Mortal files{calls, Cut::within_write};
+                code = run_in_child([&] {
+                    CrashingFiles files{calls, CrashPoint::within_write};
                     auto mortal = options;
                     mortal.files = &files;
                     auto ledger = FileLedger::open(mortal);
                     return ledger && (*ledger)->grant({1}) ? 0 : 1;
                 });
-                BOOST_REQUIRE((code == 0 || code == died));
+                BOOST_REQUIRE((code == 0 || code == crash_status));
                 auto ledger = must_open(options);
                 auto history = ledger->read({0});
                 BOOST_TEST(history->tip.round.value == 2U);
@@ -186,13 +186,13 @@ BOOST_AUTO_TEST_CASE(the_ledger_survives_a_crash_at_every_fail_point) {
           "checkpoint.before_link", "trim.unlink"}) {
         BOOST_TEST_CONTEXT(point) {
             const Folder folder;
-            const Vouched vouched;
-            const int code = in_process([&] {
+            const DurableReports reports;
+            const int code = run_in_child([&] {
                 static_cast<void>(fail_points::arm(std::string{point} + "=exit"));
-                return live(options_for(folder), vouched);
+                return live(options_for(folder), reports);
             });
-            BOOST_TEST(code == died);
-            recover(folder, vouched.last());
+            BOOST_TEST(code == crash_status);
+            recover(folder, reports.last());
         }
     }
 }

@@ -9,7 +9,7 @@
 #include "ring/ledger/journal/segment.hpp"
 #include "ring/ledger/register_files.hpp"
 #include "ring/services/keys/key_files.hpp"
-#include "tests/unit/ledger/world/world.hpp"
+#include "tests/unit/ledger/fixtures/ledger_helpers.hpp"
 
 using namespace anel;
 using namespace anel::test;
@@ -37,7 +37,7 @@ bool survives_a_shortage(const Call& call) {
 
 }  // namespace
 
-BOOST_AUTO_TEST_CASE(whatever_the_ledger_must_open_waits_for_a_free_descriptor) {
+BOOST_AUTO_TEST_CASE(the_ledger_waits_for_a_free_descriptor_whenever_it_opens_a_file) {
     const Folder folder;
     for (const auto* inner : {"journal", "checkpoint"})
         std::filesystem::create_directories(folder.path() / ".anel" / inner);

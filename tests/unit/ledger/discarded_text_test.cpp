@@ -4,7 +4,7 @@
 #include <boost/test/unit_test.hpp>
 
 #include "ring/services/backup/backup.hpp"
-#include "tests/unit/ledger/world/world.hpp"
+#include "tests/unit/ledger/fixtures/ledger_helpers.hpp"
 
 using namespace anel;
 using namespace anel::test;
@@ -40,7 +40,7 @@ struct WithTornText {
 BOOST_FIXTURE_TEST_CASE(text_that_cannot_be_saved_stays_in_place_until_there_is_space, WithTornText) {
     const auto ledger = must_open(options);
     {
-        const Armed armed{"discarded.write=error:ENOSPC"};
+        const ArmedFailPoints armed{"discarded.write=error:ENOSPC"};
         BOOST_TEST((ledger->grant({1}).error().code == ErrorCode::disk_full));
     }
     BOOST_TEST(folder.output() == text_of(1) + torn);

@@ -10,7 +10,7 @@
 #include <set>
 
 #include "tests/unit/common/seed.hpp"
-#include "tests/unit/ledger/world/site.hpp"
+#include "tests/unit/ledger/fixtures/recovery_fixture.hpp"
 #include "tests/unit/wait_until.hpp"
 
 using namespace anel;
@@ -23,7 +23,7 @@ namespace {
 /// A node as the daemon drives its ledger: `disk_full` is refused and tried again, anything else is its end.
 class Driver {
 public:
-    explicit Driver(Site& site) : site_{site} {}
+    explicit Driver(RecoveryFixture& fixture) : fixture_{fixture} {}
 
     /// Returns why the node ended; none: it came to the end of its work.
     std::optional<Error> run() {
@@ -49,15 +49,15 @@ private:
             return ended(error);
         }
         if (++refused_ % 3 == 0) {
-            site_.disk.heal();
+            fixture_.disk.heal();
         }
         return true;
     }
     bool open() {
-        auto options = options_of(site_);
+        auto options = options_of(fixture_);
         options.durable = [this](const tl::expected<Round, Error>& round) {
             if (round) {
-                site_.disk.vouch(round->value);
+                fixture_.disk.report_durable(round->value);
             } else {
                 sync_error_ = round.error();
                 sync_failed_ = true;
@@ -85,7 +85,7 @@ private:
     }
     bool rotated() {
         while (true) {
-            auto next = node_->rotate(segment_, {site_.book.rounds()}, 1);
+            auto next = node_->rotate(segment_, {fixture_.model.rounds()}, 1);
             if (next) {
                 segment_ = *next;
                 return true;
@@ -99,32 +99,32 @@ private:
         }
     }
     bool say(std::size_t filler) {
-        if (site_.book.rounds() == 0 && !add(site_.book.hello("one"))) {
+        if (fixture_.model.rounds() == 0 && !add(fixture_.model.hello("one"))) {
             return false;
         }
-        return add(site_.book.message("one", "a", filler));
+        return add(fixture_.model.message("one", "a", filler));
     }
     bool add(const RoundRecord& round) {
         while (true) {
-            auto done = add_round(*node_, segment_, round, site_);
+            auto done = add_round(*node_, segment_, round, fixture_);
             if (!done && done.error().code == ErrorCode::epoch_must_end) {
                 return granted();  // it is decided, and its text found no space: the next grant writes that
             }
             if (done || !again(done.error())) {
                 return done.has_value();
             }
-            BOOST_REQUIRE_LT(site_.book.rounds(), round.round.value);  // refused, so not decided
+            BOOST_REQUIRE_LT(fixture_.model.rounds(), round.round.value);  // refused, so not decided
         }
     }
     bool durable() {
-        node_->sync(segment_, {site_.book.rounds()}, false);
+        node_->sync(segment_, {fixture_.model.rounds()}, false);
         std::optional<bool> goes_on;
         testing::wait_until([&] {
             if (sync_failed_) {
                 goes_on = ended(sync_error_);
             } else if (auto words = node_->segment_state(segment_); !words) {
                 goes_on = ended(words.error());
-            } else if (words->durable.value == site_.book.rounds()) {
+            } else if (words->durable.value == fixture_.model.rounds()) {
                 goes_on = true;
             }
             return goes_on.has_value();
@@ -132,17 +132,17 @@ private:
         return goes_on.value();
     }
     bool checkpoint() {
-        node_->checkpoint(site_.book.snapshot());
+        node_->checkpoint(fixture_.model.snapshot());
         node_->wait_for_checkpoint();
         if (sync_failed_) {
             return ended(sync_error_);
         }
-        const auto path = site_.disk.folder() / ".anel/checkpoint" / std::to_string(site_.book.rounds());
+        const auto path = fixture_.disk.folder() / ".anel/checkpoint" / std::to_string(fixture_.model.rounds());
         backoff_ += std::filesystem::exists(path) ? 0 : 1;
         return true;
     }
 
-    Site& site_;
+    RecoveryFixture& fixture_;
     std::atomic<bool> sync_failed_{false};
     Error sync_error_;
     std::unique_ptr<FileLedger> node_;
@@ -154,24 +154,24 @@ private:
 };
 
 /// What each of these calls is known to fail with.
-std::vector<std::pair<int, Fault::How>> ways_of(FileCall::Kind call) {
-    using How = Fault::How;
+std::vector<std::pair<int, Fault::Mode>> ways_of(FileCall::Kind call) {
+    using Mode = Fault::Mode;
     switch (call) {
         case FileCall::write:
-            return {{ENOSPC, How::once},
-                    {ENOSPC, How::half},
-                    {EDQUOT, How::lasting},
-                    {EIO, How::half},
-                    {EROFS, How::lasting}};
+            return {{ENOSPC, Mode::once},
+                    {ENOSPC, Mode::short_write},
+                    {EDQUOT, Mode::persistent},
+                    {EIO, Mode::short_write},
+                    {EROFS, Mode::persistent}};
         case FileCall::reserve:
-            return {{ENOSPC, How::once}, {ENOSPC, How::lasting}, {EDQUOT, How::lasting}, {EIO, How::once}};
+            return {{ENOSPC, Mode::once}, {ENOSPC, Mode::persistent}, {EDQUOT, Mode::persistent}, {EIO, Mode::once}};
         case FileCall::open:
         case FileCall::make_folder:
         case FileCall::link:
-            return {{ENOSPC, How::lasting}, {EDQUOT, How::once}, {EIO, How::once}, {EROFS, How::lasting}};
-        case FileCall::sync: return {{EIO, How::once}, {ENOSPC, How::once}, {EDQUOT, How::lasting}};
+            return {{ENOSPC, Mode::persistent}, {EDQUOT, Mode::once}, {EIO, Mode::once}, {EROFS, Mode::persistent}};
+        case FileCall::sync: return {{EIO, Mode::once}, {ENOSPC, Mode::once}, {EDQUOT, Mode::persistent}};
         case FileCall::rename:
-        case FileCall::unlink: return {{EIO, How::once}, {EROFS, How::lasting}};
+        case FileCall::unlink: return {{EIO, Mode::once}, {EROFS, Mode::persistent}};
         default: return {};
     }
 }
@@ -190,7 +190,7 @@ std::string name_of(FileCall::Kind call) {
     }
 }
 
-struct Sum {
+struct FaultTotals {
     std::size_t faults = 0, went_on = 0, refused = 0, backoff = 0, ended = 0;
 };
 
@@ -209,12 +209,12 @@ void check_end(const Error& error, const Fault& fault, FileCall::Kind call) {
     BOOST_TEST(told, error.message());
 }
 
-void one_fault(const Fault& fault, FileCall::Kind call, anel::testing::Dice& dice, Sum& sum) {
+void one_fault(const Fault& fault, FileCall::Kind call, anel::testing::Dice& dice, FaultTotals& sum) {
     RecordingDisk disk;
-    Site site{disk, Book{""}, 'A'};
+    RecoveryFixture fixture{disk, ExpectedLedger{""}, 'A'};
     disk.fail(fault);
     {
-        Driver driver{site};
+        Driver driver{fixture};
         const auto error = driver.run();
         if (error) {
             check_end(*error, fault, call);
@@ -228,23 +228,23 @@ void one_fault(const Fault& fault, FileCall::Kind call, anel::testing::Dice& dic
     BOOST_TEST(!disk.synced_again());
     disk.heal();
     // The next node, on the same machine; then the power goes.
-    site.has_failed_write = call == FileCall::sync;
-    recover(site, disk.vouched(), 0);
-    const auto vouched = disk.vouched();
+    fixture.has_failed_write = call == FileCall::sync;
+    recover(fixture, disk.last_durable(), 0);
+    const auto last_durable = disk.last_durable();
     const auto cut = disk.cut_power();
     const auto roll = [&](std::size_t limit) { return dice.roll(limit); };
     for (const auto& outcome : {cut.oldest(), cut.at_random(roll), cut.at_random(roll)}) {
         disk.put(cut.image(outcome));
-        Site after{disk, site.book, 'B'};
-        recover(after, vouched, 0);
+        RecoveryFixture after{disk, fixture.model, 'B'};
+        recover(after, last_durable, 0);
         reboot_and_audit(after);
     }
 }
 
 std::vector<FileCall::Kind> calls_of_a_healthy_life() {
     RecordingDisk disk;
-    Site site{disk, Book{""}, 'A'};
-    Driver driver{site};
+    RecoveryFixture fixture{disk, ExpectedLedger{""}, 'A'};
+    Driver driver{fixture};
     const auto error = driver.run();
     BOOST_REQUIRE(!error);
     BOOST_REQUIRE_EQUAL(driver.refused() + driver.backoff(), 0U);
@@ -253,20 +253,20 @@ std::vector<FileCall::Kind> calls_of_a_healthy_life() {
 
 }  // namespace
 
-BOOST_AUTO_TEST_CASE(each_call_fails_in_each_way_and_nothing_vouched_for_is_lost) {
-    ANEL_TELL_SEED();
+BOOST_AUTO_TEST_CASE(no_durable_round_is_lost_whichever_call_fails_with_whichever_error) {
+    ANEL_LOG_SEED();
     anel::testing::Dice dice{anel::testing::seed()};
     const auto calls = calls_of_a_healthy_life();
     const auto stride = anel::testing::sample_stride();
-    Sum sum;
+    FaultTotals sum;
     for (std::size_t call = 0, cases = 0; call < calls.size(); ++call) {
-        for (const auto& [error, how] : ways_of(calls[call])) {
+        for (const auto& [error, mode] : ways_of(calls[call])) {
             if (++cases % stride != 0) continue;
             BOOST_TEST_CONTEXT("call " << call << ", " << name_of(calls[call]) << ": " << std::strerror(error)
-                                       << (how == Fault::How::once   ? " once"
-                                           : how == Fault::How::half ? " half"
-                                                                     : "")) {
-                one_fault({call, error, how}, calls[call], dice, sum);
+                                       << (mode == Fault::Mode::once          ? " once"
+                                           : mode == Fault::Mode::short_write ? " half"
+                                                                              : "")) {
+                one_fault({call, error, mode}, calls[call], dice, sum);
             }
         }
     }

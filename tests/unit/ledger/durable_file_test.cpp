@@ -8,12 +8,12 @@
 #include <set>
 
 #include "tests/unit/common/seed.hpp"
-#include "tests/unit/ledger/world/recording_disk.hpp"
+#include "tests/unit/ledger/fixtures/recording_disk.hpp"
 
 using namespace anel;
 using namespace anel::test;
 
-BOOST_AUTO_TEST_SUITE(a_new_file)
+BOOST_AUTO_TEST_SUITE(durable_files)
 
 namespace {
 
@@ -34,7 +34,7 @@ std::set<std::string> texts_after(const PowerCut& cut, const std::string& name) 
 
 }  // namespace
 
-BOOST_AUTO_TEST_CASE(has_the_old_text_or_the_new_one_after_a_power_cut_and_the_new_one_once_it_is_made) {
+BOOST_AUTO_TEST_CASE(a_power_cut_leaves_the_old_or_the_new_contents_and_only_the_new_after_completion) {
     RecordingDisk disk;
     FileSystem files;
     const auto path = disk.folder() / "state";
@@ -54,7 +54,7 @@ BOOST_AUTO_TEST_CASE(has_the_old_text_or_the_new_one_after_a_power_cut_and_the_n
     check(first, second);
 }
 
-BOOST_AUTO_TEST_CASE(does_not_take_a_name_that_is_taken_also_where_there_are_no_links) {
+BOOST_AUTO_TEST_CASE(an_existing_name_is_not_replaced_even_without_hard_links) {
     struct WithoutLinks : FileSystem {
         int link(int, int, const char*) override { return errno = EPERM, -1; }
     } without_links;
@@ -68,12 +68,12 @@ BOOST_AUTO_TEST_CASE(does_not_take_a_name_that_is_taken_also_where_there_are_no_
     }
 }
 
-BOOST_AUTO_TEST_CASE(removes_that_of_a_dead_process_and_not_that_of_a_living_one) {
+BOOST_AUTO_TEST_CASE(temporary_files_of_dead_processes_are_deleted_but_not_those_of_live_ones) {
     const Folder folder;
     FileSystem files;
     const auto fd = open_folder_of(files, folder.path() / "file").value();
     const auto begin = [&] { return NewFile::create(files, fd.get(), {.kind = "test", .what = "a file"}).value(); };
-    BOOST_TEST(in_process([&] {
+    BOOST_TEST(run_in_child([&] {
                    const auto left = begin();
                    return ::raise(SIGKILL);
                }) == -SIGKILL);

@@ -15,12 +15,12 @@
 #include <thread>
 
 #include "ring/services/backup/backup.hpp"
-#include "tests/unit/ledger/world/world.hpp"
+#include "tests/unit/ledger/fixtures/ledger_helpers.hpp"
 
 using namespace anel;
 using namespace anel::test;
 
-BOOST_AUTO_TEST_SUITE(a_data_folder)
+BOOST_AUTO_TEST_SUITE(data_folder)
 
 namespace {
 
@@ -39,7 +39,7 @@ bool has(const std::string& text, std::string_view part) {
 std::string text_from_process(const std::function<std::string()>& say) {
     std::array<int, 2> ends{};
     BOOST_REQUIRE(::pipe(ends.data()) == 0);
-    BOOST_TEST(in_process([&] {
+    BOOST_TEST(run_in_child([&] {
                    const auto text = say();
                    return ::write(ends[1], text.data(), text.size()) == static_cast<ssize_t>(text.size()) ? 0 : 1;
                }) == 0);
@@ -105,7 +105,7 @@ BOOST_AUTO_TEST_CASE(a_data_folder_that_is_missing_or_not_a_folder_is_refused) {
     has(refusal(options, ErrorCode::folder_unusable), "is not a folder");
 }
 
-BOOST_AUTO_TEST_CASE(the_refusal_of_a_folder_that_this_user_cannot_write_names_both_users_and_the_ways_out) {
+BOOST_AUTO_TEST_CASE(the_error_for_an_unwritable_folder_names_both_users_and_the_fixes) {
     if (::geteuid() != 0) {
         tell_skipped("only root can become another user");
         return;
@@ -136,7 +136,7 @@ BOOST_AUTO_TEST_CASE(the_refusal_of_a_folder_that_this_user_cannot_write_names_b
 
 // A container of a rootless runtime, or of one that remaps users: its uid 1000 is another user to the host, where the
 // folder has to be given away, and the host's users have no number in it.
-BOOST_AUTO_TEST_CASE(a_refusal_in_a_container_with_its_own_user_ids_names_those_of_the_host) {
+BOOST_AUTO_TEST_CASE(the_error_in_a_container_with_remapped_user_ids_names_the_hosts_ids) {
     if (::geteuid() != 0) {
         tell_skipped("only root can become another user");
         return;
@@ -162,8 +162,8 @@ BOOST_AUTO_TEST_CASE(a_refusal_in_a_container_with_its_own_user_ids_names_those_
                                    folder.path().string()));
 }
 
-BOOST_AUTO_TEST_CASE(a_refusal_names_selinux_if_owner_and_mode_would_allow_writing) {
-    struct Labelled : FileSystem {
+BOOST_AUTO_TEST_CASE(the_error_mentions_selinux_if_owner_and_mode_would_allow_writing) {
+    struct DeniedBySelinux : FileSystem {
         int open(int folder, const char* name, int flags, mode_t mode) override {
             if ((flags & O_CREAT) == 0) {
                 return FileSystem::open(folder, name, flags, mode);
@@ -173,13 +173,13 @@ BOOST_AUTO_TEST_CASE(a_refusal_names_selinux_if_owner_and_mode_would_allow_writi
         }
     };
     const Folder folder;
-    Labelled files;
+    DeniedBySelinux files;
     auto options = options_for(folder);
     options.files = &files;
     has(refusal(options, ErrorCode::folder_unusable), "with SELinux, give the volume the suffix :z");
 }
 
-BOOST_AUTO_TEST_CASE(the_refusal_of_inner_files_of_another_user_names_both_users) {
+BOOST_AUTO_TEST_CASE(the_error_for_ledger_files_that_belong_to_another_user_names_both_users) {
     if (::geteuid() != 0) {
         tell_skipped("only root can become another user");
         return;
@@ -187,7 +187,7 @@ BOOST_AUTO_TEST_CASE(the_refusal_of_inner_files_of_another_user_names_both_users
     const Folder folder;
     static_cast<void>(must_open(options_for(folder)));
     std::filesystem::permissions(folder.path(), std::filesystem::perms{0777});
-    BOOST_TEST(in_process([&] {
+    BOOST_TEST(run_in_child([&] {
                    if (::seteuid(12345) != 0) {
                        return 1;
                    }
@@ -206,7 +206,7 @@ BOOST_AUTO_TEST_CASE(a_read_only_data_folder_is_refused) {
 }
 
 // A compose file that names output.txt among its volumes, or a volume on a part of .anel.
-BOOST_AUTO_TEST_CASE(a_data_folder_is_refused_if_a_part_of_it_is_a_mount_of_its_own) {
+BOOST_AUTO_TEST_CASE(a_data_folder_is_refused_if_a_part_of_it_is_a_separate_mount) {
     for (const std::string part : {"output.txt", ".anel", ".anel/journal", ".anel/checkpoint", ".anel/bids"}) {
         const Folder folder;
         static_cast<void>(must_open(options_for(folder)));
@@ -255,7 +255,7 @@ BOOST_AUTO_TEST_CASE(a_data_folder_on_a_full_disk_is_refused) {
     }
 }
 
-BOOST_AUTO_TEST_CASE(a_disk_without_inodes_or_at_a_quota_is_not_called_full) {
+BOOST_AUTO_TEST_CASE(exhausted_inodes_and_quotas_are_not_reported_as_a_full_disk) {
     const Folder folder;
     const Mount mount{folder.path(), "size=4m,nr_inodes=40"};
     if (mount.mounted()) {
@@ -285,7 +285,7 @@ BOOST_AUTO_TEST_CASE(a_disk_without_inodes_or_at_a_quota_is_not_called_full) {
     has(ledger->grant({0}).error().message(), std::strerror(EDQUOT));
 }
 
-BOOST_AUTO_TEST_CASE(a_new_file_system_is_an_empty_place_for_a_backup) {
+BOOST_AUTO_TEST_CASE(a_newly_formatted_file_system_counts_as_an_empty_backup_target) {
     const Folder folder;
     static_cast<void>(must_open(options_for(folder)));
     const Folder target;
@@ -312,13 +312,13 @@ BOOST_AUTO_TEST_CASE(a_backup_fails_if_the_name_of_its_new_folder_is_not_durable
     static_cast<void>(must_open(options_for(folder)));
     const Folder parent;
     BOOST_TEST(backup(folder.path(), parent.path() / "first/").has_value());
-    const Armed armed{"sync the name of the copy=error:EIO"};
+    const ArmedFailPoints armed{"sync the name of the copy=error:EIO"};
     const auto copied = backup(folder.path(), parent.path() / "second");
     BOOST_REQUIRE(!copied);
     BOOST_TEST((copied.error().code == ErrorCode::sync_failed));
 }
 
-BOOST_AUTO_TEST_CASE(a_disk_that_fills_up_never_half_decides) {
+BOOST_AUTO_TEST_CASE(a_disk_that_fills_up_never_leaves_a_round_half_decided) {
     const Folder folder;
     const Mount mount{folder.path(), "size=4m"};
     if (!mount.mounted()) {
@@ -346,7 +346,7 @@ BOOST_AUTO_TEST_CASE(a_disk_that_fills_up_never_half_decides) {
     BOOST_TEST(again->read({0})->tip.round.value == round - 1);
 }
 
-BOOST_AUTO_TEST_CASE(network_file_systems_are_refused_and_named) {
+BOOST_AUTO_TEST_CASE(network_file_systems_are_refused_by_name) {
     const Folder folder;
     auto options = options_for(folder);
     for (const auto& [magic, name] : {std::pair{0x6969L, "nfs"},
@@ -363,22 +363,22 @@ BOOST_AUTO_TEST_CASE(network_file_systems_are_refused_and_named) {
     static_cast<void>(must_open(options));
 }
 
-BOOST_AUTO_TEST_CASE(what_the_file_system_lacks_is_named) {
-    struct Poor : FileSystem {
+BOOST_AUTO_TEST_CASE(a_missing_file_system_feature_is_reported) {
+    struct WithoutFallocate : FileSystem {
         int reserve(int, off_t, off_t) override {
             errno = EOPNOTSUPP;
             return -1;
         }
     };
     const Folder folder;
-    Poor files;
+    WithoutFallocate files;
     auto options = options_for(folder);
     options.files = &files;
     has(refusal(options, ErrorCode::folder_unusable), "FALLOC_FL_KEEP_SIZE");
 }
 
 // Regression: nodes write different formats to the same ledger.
-BOOST_AUTO_TEST_CASE(a_ledger_keeps_the_format_and_the_rotation_that_it_was_made_with) {
+BOOST_AUTO_TEST_CASE(a_ledger_keeps_the_format_and_the_rotation_that_it_was_created_with) {
     const Folder folder;
     auto options = options_for(folder);
     options.format = OutputFormat::jsonl;
@@ -389,7 +389,7 @@ BOOST_AUTO_TEST_CASE(a_ledger_keeps_the_format_and_the_rotation_that_it_was_made
     BOOST_TEST(ledger->rotation().seconds == seconds_of_day);
 }
 
-BOOST_AUTO_TEST_CASE(each_file_of_an_older_or_a_newer_version_is_refused_with_the_same_code) {
+BOOST_AUTO_TEST_CASE(every_file_from_an_older_or_newer_version_is_refused_with_the_same_error_code) {
     for (const auto& [name, header] : {std::pair{"ledger", 4096}, {"journal/1", 4096}, {"checkpoint/1", 0}}) {
         for (const auto& [version, program] : {std::pair{'\x01', "is older than"}, {'\xff', "is newer than"}}) {
             BOOST_TEST_INFO_SCOPE(name);
@@ -405,7 +405,7 @@ BOOST_AUTO_TEST_CASE(each_file_of_an_older_or_a_newer_version_is_refused_with_th
     }
 }
 
-BOOST_AUTO_TEST_CASE(an_output_that_is_not_empty_is_adopted_only_when_told) {
+BOOST_AUTO_TEST_CASE(a_nonempty_output_is_adopted_only_on_request) {
     for (const std::string_view there : {"old lines\n", "no line feed"}) {
         const Folder folder;
         write(folder.path() / "output.txt", there);
@@ -424,7 +424,7 @@ BOOST_AUTO_TEST_CASE(an_output_that_is_not_empty_is_adopted_only_when_told) {
 }
 
 // Here, the output is edited, truncated or replaced.
-BOOST_AUTO_TEST_CASE(outside_changes_to_the_output_are_noticed_at_the_start) {
+BOOST_AUTO_TEST_CASE(external_changes_to_the_output_are_detected_at_startup) {
     const auto prepare = [](const Folder& folder) {
         auto ledger = must_open(options_for(folder));
         const auto grant = must_grant(*ledger, 0);
@@ -455,7 +455,7 @@ BOOST_AUTO_TEST_CASE(outside_changes_to_the_output_are_noticed_at_the_start) {
         "changed");
 }
 
-BOOST_AUTO_TEST_CASE(a_lost_journal_is_not_taken_for_an_empty_one) {
+BOOST_AUTO_TEST_CASE(a_missing_journal_is_not_mistaken_for_an_empty_one) {
     const Folder folder;
     {
         auto ledger = must_open(options_for(folder));
@@ -467,7 +467,7 @@ BOOST_AUTO_TEST_CASE(a_lost_journal_is_not_taken_for_an_empty_one) {
     has(refusal(options_for(folder), ErrorCode::ledger_damaged), ".anel/journal/1 is missing");
 }
 
-BOOST_AUTO_TEST_CASE(two_creators_at_once_make_one_ledger) {
+BOOST_AUTO_TEST_CASE(two_processes_that_create_a_ledger_concurrently_get_the_same_one) {
     for (int turn = 0; turn < 20; ++turn) {
         const Folder folder;
         std::array<std::unique_ptr<FileLedger>, 3> ledgers;
@@ -489,7 +489,7 @@ BOOST_AUTO_TEST_CASE(two_creators_at_once_make_one_ledger) {
     }
 }
 
-BOOST_AUTO_TEST_CASE(a_creator_that_dies_anywhere_leaves_a_folder_that_works) {
+BOOST_AUTO_TEST_CASE(a_crash_at_any_point_while_creating_a_ledger_leaves_a_usable_folder) {
     // Without any name of ours, and with each that may already stand there.
     for (int made = 0; made < 4; ++made) {
         const Folder folder;

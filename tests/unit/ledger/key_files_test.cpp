@@ -8,8 +8,8 @@
 #include "ring/services/backup/backup.hpp"
 #include "ring/services/keys/key_files.hpp"
 #include "tests/unit/common/seed.hpp"
-#include "tests/unit/ledger/world/recording_disk.hpp"
-#include "tests/unit/why.hpp"
+#include "tests/unit/error_text.hpp"
+#include "tests/unit/ledger/fixtures/recording_disk.hpp"
 
 using namespace anel;
 using namespace anel::test;
@@ -24,9 +24,9 @@ Certificate pair_of(char letter) { return {std::string(40, letter), std::string(
 Folders open(const Folder& folder) {
     FileSystem files;
     auto folders = open_data_folder(folder.path(), std::nullopt);
-    BOOST_REQUIRE_MESSAGE(folders, why(folders));
+    BOOST_REQUIRE_MESSAGE(folders, error_text(folders));
     const auto made = make_inner_folders(files, *folders);
-    BOOST_REQUIRE_MESSAGE(made, why(made));
+    BOOST_REQUIRE_MESSAGE(made, error_text(made));
     return std::move(*folders);
 }
 
@@ -38,7 +38,7 @@ struct stat status_of(const std::filesystem::path& path) {
 
 }  // namespace
 
-BOOST_AUTO_TEST_CASE(no_power_cut_closes_a_ring_without_its_first_key) {
+BOOST_AUTO_TEST_CASE(a_power_cut_never_leaves_a_ring_that_requires_keys_but_has_none) {
     RecordingDisk disk;
     FileSystem files;
     auto folders = open_data_folder(disk.folder(), std::nullopt).value();
@@ -46,7 +46,7 @@ BOOST_AUTO_TEST_CASE(no_power_cut_closes_a_ring_without_its_first_key) {
     disk.record();
     BOOST_REQUIRE(add_key(files, folders, "alice", pair_of('a')).value());
     testing::Dice dice{1};
-    for (const auto& [cut, vouched] : disk.take_moments()) {
+    for (const auto& [cut, last_durable] : disk.take_moments()) {
         for (const auto& outcome : cut.telling_outcomes([&](std::size_t limit) { return dice.roll(limit); }, 20)) {
             const auto clients = cut.image(outcome)->find(".anel/clients");
             BOOST_TEST((!clients || clients->find("alice.key")));
@@ -56,7 +56,7 @@ BOOST_AUTO_TEST_CASE(no_power_cut_closes_a_ring_without_its_first_key) {
     BOOST_TEST(after.image(after.oldest())->find(".anel/clients/alice.key"));
 }
 
-BOOST_AUTO_TEST_CASE(nodes_that_make_their_key_pair_at_once_all_get_the_same) {
+BOOST_AUTO_TEST_CASE(nodes_that_create_the_key_pair_concurrently_all_get_the_same_one) {
     const Folder folder;
     const Folders folders = open(folder);
     std::array<std::string, 8> keys;
@@ -72,7 +72,7 @@ BOOST_AUTO_TEST_CASE(nodes_that_make_their_key_pair_at_once_all_get_the_same) {
     BOOST_TEST(keys.front().size() == 40);
     for (const auto& key : keys) BOOST_TEST(key == keys.front());
     const auto shown = read_certificate(folder.path() / ".anel/server.key");
-    BOOST_REQUIRE_MESSAGE(shown, why(shown));
+    BOOST_REQUIRE_MESSAGE(shown, error_text(shown));
     BOOST_TEST((*shown == Certificate{keys.front(), {}, {}}));
 }
 
@@ -86,7 +86,7 @@ BOOST_AUTO_TEST_CASE(only_the_owner_of_the_folder_can_read_the_secret_key) {
     BOOST_TEST((secret.st_mode & 0777U) == 0600U);
 }
 
-BOOST_AUTO_TEST_CASE(a_client_is_let_in_once_and_shut_out_once) {
+BOOST_AUTO_TEST_CASE(a_client_key_can_be_added_only_once_and_removed_only_once) {
     const Folder folder;
     const Folders folders = open(folder);
     FileSystem files;
@@ -102,7 +102,7 @@ BOOST_AUTO_TEST_CASE(a_client_is_let_in_once_and_shut_out_once) {
 }
 
 // Else the ring would serve everybody after a restore or a repair.
-BOOST_AUTO_TEST_CASE(a_backup_has_the_keys_and_a_new_ledger_keeps_them) {
+BOOST_AUTO_TEST_CASE(a_backup_includes_the_keys_and_a_new_ledger_keeps_them) {
     const Folder folder;
     const Folder copy;
     const auto ledger = must_open(options_for(folder));
@@ -112,10 +112,10 @@ BOOST_AUTO_TEST_CASE(a_backup_has_the_keys_and_a_new_ledger_keeps_them) {
     BOOST_REQUIRE(add_key(files, folders, "alice", {pair_of('a').public_key}).value());
 
     const auto copied = backup(folder.path(), copy.path());
-    BOOST_REQUIRE_MESSAGE(copied, why(copied));
+    BOOST_REQUIRE_MESSAGE(copied, error_text(copied));
     const auto adopted =
         repair({.folder = copy.path(), .mode = RepairMode::adopt, .dry_run = false, .files = nullptr, .boot = {}});
-    BOOST_REQUIRE_MESSAGE(adopted, why(adopted));
+    BOOST_REQUIRE_MESSAGE(adopted, error_text(adopted));
     BOOST_TEST(adopted->adopted);
     const Folders restored = open(copy);
     BOOST_TEST((clients_with_keys(restored).value() == std::vector<std::string>{"alice"}));

@@ -8,13 +8,13 @@
 #include <thread>
 
 #include "ring/os/env.hpp"
-#include "tests/unit/ledger/world/world.hpp"
+#include "tests/unit/ledger/fixtures/ledger_helpers.hpp"
 #include "tests/unit/wait_until.hpp"
 
 using namespace anel;
 using namespace anel::test;
 
-BOOST_AUTO_TEST_SUITE(a_ledger)
+BOOST_AUTO_TEST_SUITE(file_ledger)
 
 BOOST_AUTO_TEST_CASE(a_new_ledger_is_empty) {
     const Folder folder;
@@ -27,7 +27,7 @@ BOOST_AUTO_TEST_CASE(a_new_ledger_is_empty) {
     BOOST_TEST(folder.output().empty());
 }
 
-BOOST_AUTO_TEST_CASE(what_was_appended_is_read_back) {
+BOOST_AUTO_TEST_CASE(appended_rounds_can_be_read_back) {
     const Folder folder;
     auto ledger = must_open(options_for(folder));
     const auto grant = must_grant(*ledger, 0);
@@ -52,7 +52,7 @@ BOOST_AUTO_TEST_CASE(what_was_appended_is_read_back) {
     BOOST_TEST((history->tip == Tip{{1}, {1}, {3}, {3}, expected.wall_us}));
 }
 
-BOOST_AUTO_TEST_CASE(another_node_reads_and_goes_on) {
+BOOST_AUTO_TEST_CASE(another_node_can_read_the_ledger_and_continue_it) {
     const Folder folder;
     auto first = must_open(options_for(folder));
     auto second = must_open(options_for(folder));
@@ -65,7 +65,7 @@ BOOST_AUTO_TEST_CASE(another_node_reads_and_goes_on) {
     BOOST_TEST(folder.output() == text_of(1) + text_of(2, "b") + text_of(3));
 }
 
-BOOST_AUTO_TEST_CASE(a_round_of_session_changes_alone_leaves_the_output_as_it_is) {
+BOOST_AUTO_TEST_CASE(a_round_with_only_session_changes_leaves_the_output_unchanged) {
     const Folder folder;
     auto ledger = must_open(options_for(folder));
     const auto grant = must_grant(*ledger, 0);
@@ -101,7 +101,7 @@ BOOST_AUTO_TEST_CASE(a_sealed_segment_fences_its_holder) {
     BOOST_TEST(stale->read({1})->rounds.size() == 2U);
 }
 
-BOOST_AUTO_TEST_CASE(a_taken_slot_fences_the_node_that_comes_second) {
+BOOST_AUTO_TEST_CASE(the_second_node_to_decide_a_slot_is_fenced) {
     const Folder folder;
     auto first = must_open(options_for(folder));
     auto second = must_open(options_for(folder));
@@ -114,7 +114,7 @@ BOOST_AUTO_TEST_CASE(a_taken_slot_fences_the_node_that_comes_second) {
 }
 
 // Regression: a candidate that was paused seals a healthy epoch.
-BOOST_AUTO_TEST_CASE(a_newer_epoch_is_told_and_not_sealed) {
+BOOST_AUTO_TEST_CASE(a_stale_candidate_learns_of_the_newer_epoch_and_does_not_seal_it) {
     const Folder folder;
     auto ledger = must_open(options_for(folder));
     auto other = must_open(options_for(folder));
@@ -126,7 +126,7 @@ BOOST_AUTO_TEST_CASE(a_newer_epoch_is_told_and_not_sealed) {
 
 // Three traps: the offset of a round is computed from the length of the file; text that is written again is appended,
 // as O_APPEND does whatever the offset; a reader sees zeros where space is reserved but nothing is written.
-BOOST_AUTO_TEST_CASE(a_candidate_writes_the_round_its_holder_left_unwritten) {
+BOOST_AUTO_TEST_CASE(a_candidate_writes_the_text_that_the_previous_holder_left_unwritten) {
     const Folder folder;
     auto holder = must_open(options_for(folder));
     auto candidate = must_open(options_for(folder));
@@ -142,7 +142,7 @@ BOOST_AUTO_TEST_CASE(a_candidate_writes_the_round_its_holder_left_unwritten) {
 }
 
 // Regression: an epoch lasts for months, and its only segment can never be trimmed.
-BOOST_AUTO_TEST_CASE(rotation_goes_on_in_the_same_epoch) {
+BOOST_AUTO_TEST_CASE(starting_a_new_segment_does_not_change_the_epoch) {
     const Folder folder;
     auto ledger = must_open(options_for(folder));
     auto other = must_open(options_for(folder));
@@ -162,7 +162,7 @@ BOOST_AUTO_TEST_CASE(rotation_goes_on_in_the_same_epoch) {
     BOOST_TEST(words->durable.value == 1U);
 }
 
-BOOST_AUTO_TEST_CASE(a_rotation_after_a_round_that_is_not_the_last_is_fenced) {
+BOOST_AUTO_TEST_CASE(a_rotation_is_fenced_if_another_round_has_been_decided_since) {
     const Folder folder;
     auto slow = must_open(options_for(folder));
     auto other = must_open(options_for(folder));
@@ -175,17 +175,17 @@ BOOST_AUTO_TEST_CASE(a_rotation_after_a_round_that_is_not_the_last_is_fenced) {
     must_append(*other, grant.segment, make_round(3));
 }
 
-BOOST_AUTO_TEST_CASE(a_decided_round_without_space_in_the_output_is_no_refusal) {
+BOOST_AUTO_TEST_CASE(a_decided_round_is_not_reported_as_rejected_if_the_output_has_no_space) {
     const Folder folder;
     auto ledger = must_open(options_for(folder));
     const auto grant = must_grant(*ledger, 0);
     BOOST_REQUIRE(ledger->write_record(grant.segment, make_round(1)).has_value());
     BOOST_REQUIRE(ledger->decide(grant.segment, {1}).has_value());
-    const Armed armed{"output.write=error:ENOSPC"};
+    const ArmedFailPoints armed{"output.write=error:ENOSPC"};
     BOOST_TEST((ledger->write_output({1}).error().code == ErrorCode::epoch_must_end));
 }
 
-BOOST_AUTO_TEST_CASE(a_sync_tells_that_rounds_are_durable) {
+BOOST_AUTO_TEST_CASE(a_sync_reports_that_rounds_are_durable) {
     const Folder folder;
     auto options = options_for(folder);
     std::atomic<std::uint64_t> heard{0};
@@ -223,7 +223,7 @@ BOOST_AUTO_TEST_CASE(a_sync_covers_every_record_however_much_the_segment_has_gro
     BOOST_TEST(disk.right == 5);
 }
 
-BOOST_AUTO_TEST_CASE(a_caller_without_other_work_syncs_a_small_round_itself_if_the_disk_is_quick) {
+BOOST_AUTO_TEST_CASE(an_idle_caller_syncs_a_small_round_inline_if_the_disk_is_fast) {
     /// Time passes only in its syncs, so a busy machine cannot make one look slow.
     struct Disk : FileSystem, Env {
         std::chrono::milliseconds takes{0};
@@ -280,7 +280,7 @@ BOOST_AUTO_TEST_CASE(a_caller_without_other_work_syncs_a_small_round_itself_if_t
     BOOST_TEST(does_so_soon());
 }
 
-BOOST_AUTO_TEST_CASE(a_failed_sync_is_told_once_and_never_tried_again) {
+BOOST_AUTO_TEST_CASE(a_failed_sync_is_reported_once_and_never_retried) {
     const Folder folder;
     auto options = options_for(folder);
     std::atomic<int> errors{0};
@@ -290,7 +290,7 @@ BOOST_AUTO_TEST_CASE(a_failed_sync_is_told_once_and_never_tried_again) {
     const auto grant = must_grant(*ledger, 0);
     must_append(*ledger, grant.segment, make_round(1));
     {
-        const Armed armed{"segment.sync=error:EIO"};
+        const ArmedFailPoints armed{"segment.sync=error:EIO"};
         ledger->sync(grant.segment, {1}, false);
         testing::wait_until([&] { return errors > 0; });
     }
@@ -303,13 +303,13 @@ BOOST_AUTO_TEST_CASE(a_failed_sync_is_told_once_and_never_tried_again) {
     BOOST_TEST(rounds == 0);
 }
 
-BOOST_AUTO_TEST_CASE(a_full_disk_refuses_and_decides_nothing) {
+BOOST_AUTO_TEST_CASE(a_full_disk_rejects_the_round_and_decides_nothing) {
     const Folder folder;
     auto ledger = must_open(options_for(folder));
     const auto grant = must_grant(*ledger, 0);
     must_append(*ledger, grant.segment, make_round(1));
     for (const char* point : {"record.reserve=error:ENOSPC", "output.reserve=error:EDQUOT"}) {
-        const Armed armed{point};
+        const ArmedFailPoints armed{point};
         const auto large = make_round(2, "a", 9'000'000);
         BOOST_TEST((ledger->write_record(grant.segment, RoundRecord{large}).error().code == ErrorCode::disk_full));
     }
@@ -318,21 +318,21 @@ BOOST_AUTO_TEST_CASE(a_full_disk_refuses_and_decides_nothing) {
     BOOST_TEST(folder.output() == text_of(1) + text_of(2));
 }
 
-BOOST_AUTO_TEST_CASE(a_full_disk_seals_nothing) {
+BOOST_AUTO_TEST_CASE(a_grant_on_a_full_disk_does_not_seal_the_segment) {
     const Folder folder;
     auto ledger = must_open(options_for(folder));
     const auto grant = must_grant(*ledger, 0);
-    const Armed armed{"segment.reserve=error:ENOSPC"};
+    const ArmedFailPoints armed{"segment.reserve=error:ENOSPC"};
     BOOST_TEST((ledger->rotate(grant.segment, {0}, std::nullopt).error().code == ErrorCode::disk_full));
     BOOST_TEST((ledger->grant({1}).error().code == ErrorCode::disk_full));
     BOOST_TEST(!ledger->segment_state(grant.segment)->sealed);
 }
 
 // Regression: a short write leaves a record incomplete.
-BOOST_AUTO_TEST_CASE(short_writes_are_continued) {
+BOOST_AUTO_TEST_CASE(short_writes_are_completed) {
     const Folder folder;
     auto ledger = must_open(options_for(folder));
-    const Armed armed{"record.write=short,output.first_half=short,output.middle=short,segment.write=short"};
+    const ArmedFailPoints armed{"record.write=short,output.first_half=short,output.middle=short,segment.write=short"};
     const auto grant = must_grant(*ledger, 0);
     must_append(*ledger, grant.segment, make_round(1));
     must_append(*ledger, grant.segment, make_round(2, "a", 100'000));
@@ -364,7 +364,7 @@ BOOST_AUTO_TEST_CASE(a_damaged_record_stops_the_ring) {
     }
 }
 
-BOOST_AUTO_TEST_CASE(removed_or_shortened_files_are_noticed_before_the_next_decide) {
+BOOST_AUTO_TEST_CASE(deleted_or_truncated_files_are_detected_before_the_next_round_is_decided) {
     for (const char* name : {"output.txt", ".anel/journal/1"}) {
         const Folder folder;
         auto ledger = must_open(options_for(folder));
@@ -382,7 +382,7 @@ BOOST_AUTO_TEST_CASE(removed_or_shortened_files_are_noticed_before_the_next_deci
 }
 
 // Regression: numbering starts over after a restart.
-BOOST_AUTO_TEST_CASE(a_ledger_goes_on_after_all_nodes_restarted) {
+BOOST_AUTO_TEST_CASE(a_ledger_continues_after_all_nodes_have_restarted) {
     const Folder folder;
     std::uint64_t id = 0;
     for (std::uint64_t life = 0; life < 5; ++life) {

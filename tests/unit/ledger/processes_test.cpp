@@ -13,9 +13,9 @@
 #include "ring/ledger/journal/segment.hpp"
 #include "ring/services/inspect/audit.hpp"
 #include "tests/unit/common/seed.hpp"
-#include "tests/unit/ledger/world/world.hpp"
+#include "tests/unit/error_text.hpp"
+#include "tests/unit/ledger/fixtures/ledger_helpers.hpp"
 #include "tests/unit/wait_until.hpp"
-#include "tests/unit/why.hpp"
 
 using namespace anel;
 using namespace anel::test;
@@ -176,8 +176,8 @@ BOOST_AUTO_TEST_CASE(every_slot_of_a_shared_segment_is_decided_once) {
     BOOST_TEST(shared[1] == slots);
 }
 
-BOOST_AUTO_TEST_CASE(processes_that_are_killed_and_stopped_at_random_break_no_promise) {
-    ANEL_TELL_SEED();
+BOOST_AUTO_TEST_CASE(killing_and_pausing_processes_at_random_violates_no_guarantee) {
+    ANEL_LOG_SEED();
     std::mt19937_64 random{testing::seed()};
     const Folder folder;
     const Shared shared;
@@ -207,7 +207,7 @@ BOOST_AUTO_TEST_CASE(processes_that_are_killed_and_stopped_at_random_break_no_pr
             }
         }
     }
-    BOOST_TEST(testing::comes_true([&] { return shared[1] != 0; }));
+    BOOST_TEST(testing::eventually([&] { return shared[1] != 0; }));
     shared[0] = 1;
     for (const int node : nodes) {
         BOOST_TEST(wait_process(node) == 0);
@@ -216,7 +216,7 @@ BOOST_AUTO_TEST_CASE(processes_that_are_killed_and_stopped_at_random_break_no_pr
     const auto tip = ledger->read({0})->tip;
     static_cast<void>(must_grant(*ledger, tip.epoch.value));
     auto report = audit(folder.path());
-    BOOST_REQUIRE_MESSAGE(report.has_value(), why(report));
+    BOOST_REQUIRE_MESSAGE(report.has_value(), error_text(report));
     BOOST_TEST(!report->difference, report->difference.value_or(""));
     BOOST_TEST(report->last_round.value >= enough_rounds);
     // The text is in order, every round once.

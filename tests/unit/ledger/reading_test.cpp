@@ -12,15 +12,15 @@
 #include "ring/services/inspect/repair.hpp"
 #include "ring/services/reading/round_watch.hpp"
 #include "tests/unit/common/seed.hpp"
-#include "tests/unit/ledger/world/messages.hpp"
-#include "tests/unit/ledger/world/world.hpp"
-#include "tests/unit/why.hpp"
+#include "tests/unit/error_text.hpp"
+#include "tests/unit/ledger/fixtures/ledger_helpers.hpp"
+#include "tests/unit/ledger/fixtures/read_messages.hpp"
 
 using namespace anel;
 using namespace anel::test;
 namespace fs = std::filesystem;
 
-BOOST_AUTO_TEST_SUITE(a_reader)
+BOOST_AUTO_TEST_SUITE(reading)
 
 namespace {
 
@@ -60,7 +60,7 @@ public:
         const SessionEntry session{{7}, {1}, {last.value}, last, record.round, time, {}};
         record.changes = {{"c", session, {}}};
         if (const auto done = append(*ledger_, segment_, record); !done) {
-            BOOST_REQUIRE_MESSAGE(done.error().code == ErrorCode::output_full, why(done));
+            BOOST_REQUIRE_MESSAGE(done.error().code == ErrorCode::output_full, error_text(done));
             rotate(time);
             must_append(*ledger_, segment_, record);
         }
@@ -93,7 +93,9 @@ struct FiveFiles {
         BOOST_REQUIRE(fs::exists(file(4)) && !fs::exists(file(5)));
     }
     [[nodiscard]] fs::path file(std::uint64_t number) const { return folder.path() / rotated_name(number); }
-    [[nodiscard]] Given read(const Selection& selection = {}) const { return read_from(folder.path(), selection); }
+    [[nodiscard]] ReadOutcome read(const Selection& selection = {}) const {
+        return read_from(folder.path(), selection);
+    }
 
     Folder folder;
     Writer writer{folder.path(), 400};
@@ -103,7 +105,7 @@ void change_byte(const fs::path& file, std::streamoff at) {
     std::fstream{file, std::ios::in | std::ios::out | std::ios::binary}.seekp(at).put('?');
 }
 
-void check_error(const Given& given, ReadFault fault, std::string_view begin, std::uint64_t resume) {
+void check_error(const ReadOutcome& given, ReadFault fault, std::string_view begin, std::uint64_t resume) {
     BOOST_REQUIRE(given.error);
     BOOST_TEST(name_of(given.error->fault) == name_of(fault));
     BOOST_TEST(given.error->text.starts_with(begin), given.error->text);
@@ -117,7 +119,7 @@ struct SyncCounter : FileSystem {
 
 }  // namespace
 
-BOOST_AUTO_TEST_CASE(it_is_woken_by_a_sync_and_neither_by_a_write_nor_by_a_refresh) {
+BOOST_AUTO_TEST_CASE(a_reader_is_woken_by_a_sync_but_not_by_a_write_or_a_refresh) {
     const Folder folder;
     Writer writer{folder.path()};
     FolderReader reader{folder.path()};
@@ -137,7 +139,7 @@ BOOST_AUTO_TEST_CASE(it_is_woken_by_a_sync_and_neither_by_a_write_nor_by_a_refre
     }
 }
 
-BOOST_AUTO_TEST_CASE(in_a_replica_a_message_is_given_once_it_is_decided) {
+BOOST_AUTO_TEST_CASE(in_a_replica_a_message_is_readable_once_it_is_decided) {
     const Folder folder;
     Writer writer{folder.path()};
     writer.add(2);
@@ -148,7 +150,7 @@ BOOST_AUTO_TEST_CASE(in_a_replica_a_message_is_given_once_it_is_decided) {
     BOOST_TEST((rounds.refresh(Evidence::counters) && rounds.last_sequence().value == 2U));
 }
 
-BOOST_AUTO_TEST_CASE(a_reader_in_a_node_looks_past_the_counters_only_if_they_may_have_been_lost) {
+BOOST_AUTO_TEST_CASE(a_reader_in_a_node_scans_past_the_counters_only_if_they_may_have_been_lost) {
     const Folder folder;
     Writer writer{folder.path()};
     writer.add(1);
@@ -168,7 +170,7 @@ BOOST_AUTO_TEST_CASE(a_reader_in_a_node_looks_past_the_counters_only_if_they_may
     BOOST_TEST(end_if_node_knows({1}, of_another_reader) == 2U);
 }
 
-BOOST_AUTO_TEST_CASE(in_a_replica_one_sync_serves_all_commits_that_it_covers) {
+BOOST_AUTO_TEST_CASE(in_a_replica_several_cursor_commits_share_one_sync) {
     const Folder folder;
     Writer writer{folder.path()};
     std::ofstream{folder.path() / ".anel/replica"}.close();
@@ -185,7 +187,7 @@ BOOST_AUTO_TEST_CASE(in_a_replica_one_sync_serves_all_commits_that_it_covers) {
 }
 
 // Regression: a reader sees text that a power cut could still undo.
-BOOST_AUTO_TEST_CASE(a_message_is_given_once_it_is_durable) {
+BOOST_AUTO_TEST_CASE(a_message_is_readable_once_it_is_durable) {
     const Folder folder;
     auto ledger = must_open(options_for(folder));
     SyncCounter files;
@@ -215,7 +217,7 @@ BOOST_AUTO_TEST_CASE(a_durable_round_that_its_holder_has_not_written_yet_comes_f
     BOOST_TEST(must_read(folder.path()) == text_up_to(2));
 }
 
-BOOST_AUTO_TEST_CASE(a_reader_tails_the_journal_from_segment_to_segment_and_over_trimmed_ones) {
+BOOST_AUTO_TEST_CASE(a_reader_tails_the_journal_across_new_and_trimmed_segments) {
     const Folder folder;
     auto ledger = must_open(options_for(folder));
     FolderSource early{folder.path()};
@@ -236,7 +238,7 @@ BOOST_AUTO_TEST_CASE(a_reader_tails_the_journal_from_segment_to_segment_and_over
     BOOST_TEST(must_read(folder.path()) == text_up_to(5));
 }
 
-BOOST_AUTO_TEST_CASE(after_a_restart_of_the_machine_the_journal_gives_what_the_output_has_lost) {
+BOOST_AUTO_TEST_CASE(after_a_reboot_text_that_the_output_has_lost_is_read_from_the_journal) {
     const Folder folder;
     auto options = options_for(folder);
     options.boot = boot('x');
@@ -259,8 +261,8 @@ BOOST_AUTO_TEST_CASE(after_a_restart_of_the_machine_the_journal_gives_what_the_o
     BOOST_TEST(must_read(source) == text_up_to(4));
 }
 
-BOOST_AUTO_TEST_CASE(a_search_finds_what_a_scan_finds_even_if_clocks_went_back) {
-    ANEL_TELL_SEED();
+BOOST_AUTO_TEST_CASE(a_search_matches_a_full_scan_even_if_clocks_went_backwards) {
+    ANEL_LOG_SEED();
     testing::Dice dice{testing::seed()};
     const Folder folder;
     Writer writer{folder.path(), 2000};
@@ -294,7 +296,7 @@ BOOST_AUTO_TEST_CASE(a_search_finds_what_a_scan_finds_even_if_clocks_went_back) 
     }
 }
 
-BOOST_FIXTURE_TEST_CASE(a_removed_file_is_named_with_its_sequences_and_read_again_when_it_is_back, FiveFiles) {
+BOOST_FIXTURE_TEST_CASE(a_deleted_file_is_reported_with_its_sequences_and_is_read_once_it_is_restored, FiveFiles) {
     FolderSource source{folder.path()};
     BOOST_TEST(must_read(source) == folder.output());
     const auto text = content_of(file(2));
@@ -317,7 +319,7 @@ BOOST_FIXTURE_TEST_CASE(removed_old_files_are_an_error_only_for_a_reader_that_as
     check_error(read({.search = {.until = 2000}}), ReadFault::removed, "sequences 1 to 12 cannot be read", 13);
 }
 
-BOOST_FIXTURE_TEST_CASE(changed_or_cut_text_is_named_with_the_sequences_of_its_rounds, FiveFiles) {
+BOOST_FIXTURE_TEST_CASE(edited_or_truncated_text_is_reported_with_the_affected_sequences, FiveFiles) {
     change_byte(file(1), 160);
     BOOST_TEST(read().sequences == from_to(1, 2));
     check_error(read(), ReadFault::damaged, "sequences 3 to 4 cannot be read: output.000001.txt", 5);
@@ -327,7 +329,7 @@ BOOST_FIXTURE_TEST_CASE(changed_or_cut_text_is_named_with_the_sequences_of_its_r
     check_error(read({.start = Sequence{13}}), ReadFault::damaged, "sequences 27 to 30 cannot be read: output.txt", 31);
 }
 
-BOOST_FIXTURE_TEST_CASE(a_damaged_index_is_named_by_readers_and_by_the_audit, FiveFiles) {
+BOOST_FIXTURE_TEST_CASE(a_damaged_index_is_reported_by_readers_and_by_the_audit, FiveFiles) {
     change_byte(folder.path() / index_name(2), 56 + 9);
     BOOST_TEST(read().sequences == from_to(1, 8));
     check_error(read(), ReadFault::damaged, "sequences 9 to 10 cannot be read: .anel/index/2", 11);
@@ -337,14 +339,14 @@ BOOST_FIXTURE_TEST_CASE(a_damaged_index_is_named_by_readers_and_by_the_audit, Fi
     check_error(read(), ReadFault::damaged, "sequences 7 to 12 cannot be read: .anel/index/2", 13);
 }
 
-BOOST_FIXTURE_TEST_CASE(a_backup_can_be_searched_as_the_original_can, FiveFiles) {
+BOOST_FIXTURE_TEST_CASE(a_backup_can_be_searched_like_the_original, FiveFiles) {
     const Folder copy;
     BOOST_REQUIRE(backup(folder.path(), copy.path()));
     BOOST_TEST(read_from(copy.path(), {.search = {5000, 11'000}}).sequences == from_to(9, 22));
 }
 
 // Here, the ledger has the same id and sequence numbers as before, but different messages.
-BOOST_AUTO_TEST_CASE(a_cursor_from_a_history_that_was_taken_back_is_refused) {
+BOOST_AUTO_TEST_CASE(a_cursor_from_a_history_that_was_rolled_back_is_rejected) {
     const Folder folder;
     const Folder snapshot;
     const auto copy_over = [](const fs::path& from, const fs::path& to) {
@@ -374,7 +376,7 @@ BOOST_FIXTURE_TEST_CASE(a_cursor_of_another_ledger_is_refused, FiveFiles) {
     check_error(read({.start = other.read().cursor}), ReadFault::other_ledger, "the reader is at sequence 30", 0);
 }
 
-BOOST_AUTO_TEST_CASE(after_an_adoption_no_sequence_names_other_bytes_than_those_that_were_acked) {
+BOOST_AUTO_TEST_CASE(after_an_adoption_no_acked_sequence_refers_to_different_bytes) {
     const Folder copy;
     {
         const FiveFiles original;
@@ -382,7 +384,7 @@ BOOST_AUTO_TEST_CASE(after_an_adoption_no_sequence_names_other_bytes_than_those_
     }
     change_byte(copy.path() / rotated_name(2), 150);  // in a payload
     const auto repaired = repair({.folder = copy.path(), .mode = RepairMode::adopt, .accept_loss = true, .boot = {}});
-    BOOST_REQUIRE_MESSAGE(repaired.has_value(), why(repaired));
+    BOOST_REQUIRE_MESSAGE(repaired.has_value(), error_text(repaired));
     const auto given = read_from(copy.path());
     BOOST_TEST(given.text.starts_with(content_of(copy.path() / rotated_name(1))));
     check_error(given, ReadFault::removed,

@@ -4,12 +4,12 @@
 
 #include "ring/ledger/journal/segment.hpp"
 #include "ring/services/inspect/audit.hpp"
-#include "tests/unit/ledger/world/world.hpp"
+#include "tests/unit/ledger/fixtures/ledger_helpers.hpp"
 
 using namespace anel;
 using namespace anel::test;
 
-BOOST_AUTO_TEST_SUITE(after_a_reboot)
+BOOST_AUTO_TEST_SUITE(reboots)
 
 namespace {
 
@@ -40,7 +40,7 @@ void decide_three(const Folder& folder) {
 
 }  // namespace
 
-BOOST_AUTO_TEST_CASE(after_a_reboot_valid_records_count_and_the_decided_word_does_not) {
+BOOST_AUTO_TEST_CASE(after_a_reboot_valid_records_count_and_the_decided_counter_is_ignored) {
     const Folder folder;
     decide_three(folder);
     set_words(folder, 1, 1, 1);
@@ -54,7 +54,7 @@ BOOST_AUTO_TEST_CASE(after_a_reboot_valid_records_count_and_the_decided_word_doe
 }
 
 // Regression: a read error is mistaken for the end of the records.
-BOOST_AUTO_TEST_CASE(a_record_that_cannot_be_read_is_an_error_and_never_the_end_of_the_records) {
+BOOST_AUTO_TEST_CASE(a_read_error_is_never_mistaken_for_the_end_of_the_records) {
     int failures = 0;
     for (int read = 1; read < 100; ++read) {
         BOOST_TEST_CONTEXT("read " << read << " of a record fails") {
@@ -62,7 +62,7 @@ BOOST_AUTO_TEST_CASE(a_record_that_cannot_be_read_is_an_error_and_never_the_end_
             decide_three(folder);
             set_words(folder, 1, 1, 0);
             auto granted = [&]() -> Result<Grant> {
-                const Armed armed{"record.read=error:EIO@" + std::to_string(read)};
+                const ArmedFailPoints armed{"record.read=error:EIO@" + std::to_string(read)};
                 auto ledger = FileLedger::open(on(folder, 'B'));
                 return ledger ? (*ledger)->read({0}).and_then([&](const History& history) {
                     BOOST_TEST(history.tip.round.value == 3U);
@@ -81,7 +81,7 @@ BOOST_AUTO_TEST_CASE(a_record_that_cannot_be_read_is_an_error_and_never_the_end_
     BOOST_TEST(failures > 5);
 }
 
-BOOST_AUTO_TEST_CASE(nothing_is_decided_in_a_segment_of_another_boot) {
+BOOST_AUTO_TEST_CASE(nothing_is_decided_in_a_segment_from_an_earlier_boot) {
     const Folder folder;
     {
         auto ledger = must_open(on(folder, 'A'));
@@ -93,7 +93,7 @@ BOOST_AUTO_TEST_CASE(nothing_is_decided_in_a_segment_of_another_boot) {
     BOOST_TEST((ledger->rotate({1}, {1}, std::nullopt).error().code == ErrorCode::epoch_must_end));
 }
 
-BOOST_AUTO_TEST_CASE(rounds_below_the_durable_word_must_be_there) {
+BOOST_AUTO_TEST_CASE(rounds_below_the_durable_counter_must_exist) {
     const Folder folder;
     {
         auto ledger = must_open(on(folder, 'A'));
@@ -109,7 +109,7 @@ BOOST_AUTO_TEST_CASE(rounds_below_the_durable_word_must_be_there) {
 }
 
 // Regression: a candidate computes the end of the output, freezes, and uses that offset after others have written more.
-BOOST_AUTO_TEST_CASE(after_a_reboot_an_unacked_tail_becomes_blanks) {
+BOOST_AUTO_TEST_CASE(after_a_reboot_unacked_trailing_text_is_overwritten_with_spaces) {
     const Folder folder;
     {
         auto ledger = must_open(on(folder, 'A'));
@@ -137,7 +137,7 @@ BOOST_AUTO_TEST_CASE(after_a_reboot_an_unacked_tail_becomes_blanks) {
     BOOST_TEST(folder.output() == text_of(1) + blank + text_of(2, "new"));
 }
 
-BOOST_AUTO_TEST_CASE(all_output_since_the_checkpoint_is_written_again) {
+BOOST_AUTO_TEST_CASE(all_output_since_the_checkpoint_is_rewritten) {
     const Folder folder;
     {
         auto ledger = must_open(on(folder, 'A'));
@@ -152,7 +152,7 @@ BOOST_AUTO_TEST_CASE(all_output_since_the_checkpoint_is_written_again) {
     std::filesystem::resize_file(folder.path() / "output.txt", text_of(1).size() + 5);
     {
         // The first candidate dies before it has made its segment; the second does it all again.
-        BOOST_TEST(in_process([&] {
+        BOOST_TEST(run_in_child([&] {
                        auto ledger = FileLedger::open(on(folder, 'B'));
                        static_cast<void>(fail_points::arm("grant.before_link=exit"));
                        return (*ledger)->grant({1}) ? 1 : 2;
@@ -164,7 +164,7 @@ BOOST_AUTO_TEST_CASE(all_output_since_the_checkpoint_is_written_again) {
     BOOST_TEST(folder.output() == text_of(1) + text_of(2) + text_of(3) + text_of(4));
 }
 
-BOOST_AUTO_TEST_CASE(a_candidate_that_dies_before_its_blanks_leaves_them_to_the_next) {
+BOOST_AUTO_TEST_CASE(if_a_candidate_dies_before_writing_the_spaces_the_next_one_writes_them) {
     const Folder folder;
     {
         auto ledger = must_open(on(folder, 'A'));
@@ -172,7 +172,7 @@ BOOST_AUTO_TEST_CASE(a_candidate_that_dies_before_its_blanks_leaves_them_to_the_
         must_append(*ledger, grant.segment, make_round(1));
     }
     overwrite(folder.path() / "output.txt", text_of(1).size(), "leftover");
-    BOOST_TEST(in_process([&] {
+    BOOST_TEST(run_in_child([&] {
                    auto ledger = FileLedger::open(on(folder, 'B'));
                    static_cast<void>(fail_points::arm("grant.linked=exit"));
                    return (*ledger)->grant({1}) ? 1 : 2;
@@ -187,7 +187,7 @@ BOOST_AUTO_TEST_CASE(a_candidate_that_dies_before_its_blanks_leaves_them_to_the_
 }
 
 // Regression: a fenced holder's valid record is counted although it comes after the segment's final count.
-BOOST_AUTO_TEST_CASE(a_fenced_record_after_a_sealed_count_never_counts) {
+BOOST_AUTO_TEST_CASE(a_fenced_holders_record_after_the_final_count_is_ignored) {
     const Folder folder;
     {
         auto stale = must_open(on(folder, 'A'));
@@ -209,7 +209,7 @@ BOOST_AUTO_TEST_CASE(a_fenced_record_after_a_sealed_count_never_counts) {
 }
 
 // Regression: one descriptor consumes a sync error, and another one then reports the data as durable.
-BOOST_AUTO_TEST_CASE(what_a_descriptor_did_not_see_written_is_written_again_before_it_is_vouched_for) {
+BOOST_AUTO_TEST_CASE(records_older_than_the_sync_descriptor_are_rewritten_before_they_count_as_durable) {
     struct Recorder : FileSystem {
         std::vector<std::string> calls;
         ssize_t write(int fd, const iovec* pieces, int count, off_t offset) override {

@@ -4,8 +4,8 @@
 #include <fstream>
 
 #include "ring/ledger/register_files.hpp"
-#include "tests/unit/ledger/world/world.hpp"
-#include "tests/unit/why.hpp"
+#include "tests/unit/error_text.hpp"
+#include "tests/unit/ledger/fixtures/ledger_helpers.hpp"
 
 using namespace anel;
 using namespace anel::test;
@@ -18,10 +18,10 @@ struct Registered {
     explicit Registered(const Folder& folder, std::optional<NodeId> wanted = std::nullopt) {
         std::filesystem::create_directory(folder.path() / ".anel");
         auto opened = RegisterFiles::open(folder.path());
-        BOOST_REQUIRE_MESSAGE(opened, why(opened));
+        BOOST_REQUIRE_MESSAGE(opened, error_text(opened));
         nodes.emplace(std::move(*opened));
         const auto taken = nodes->take_id(wanted);
-        BOOST_REQUIRE_MESSAGE(taken, why(taken));
+        BOOST_REQUIRE_MESSAGE(taken, error_text(taken));
         id = *taken;
     }
     void register_node() {
@@ -40,7 +40,7 @@ struct Registered {
 
 }  // namespace
 
-BOOST_AUTO_TEST_CASE(a_node_takes_the_lowest_id_that_no_living_node_has) {
+BOOST_AUTO_TEST_CASE(a_node_takes_the_lowest_id_that_no_live_node_has) {
     const Folder folder;
     std::optional<Registered> zero{folder};
     const Registered one{folder};
@@ -53,7 +53,7 @@ BOOST_AUTO_TEST_CASE(a_node_takes_the_lowest_id_that_no_living_node_has) {
     BOOST_TEST(Registered(folder, NodeId{63}).id.value == 63);
 }
 
-BOOST_AUTO_TEST_CASE(a_line_that_a_later_release_adds_hides_no_node) {
+BOOST_AUTO_TEST_CASE(an_entry_with_an_extra_line_from_a_newer_release_is_still_read) {
     const Folder folder;
     Registered later{folder};
     Registered looking{folder};
@@ -66,7 +66,7 @@ BOOST_AUTO_TEST_CASE(a_line_that_a_later_release_adds_hides_no_node) {
     BOOST_TEST((looking.nodes->refresh().at(later.id) == later.own));
 }
 
-BOOST_AUTO_TEST_CASE(a_node_that_has_signed_off_does_not_come_back_under_any_id) {
+BOOST_AUTO_TEST_CASE(a_node_that_has_deregistered_does_not_come_back_under_any_id) {
     const Folder folder;
     Registered seven{folder, NodeId{7}};
     Registered eight{folder, NodeId{8}};
@@ -78,7 +78,7 @@ BOOST_AUTO_TEST_CASE(a_node_that_has_signed_off_does_not_come_back_under_any_id)
 }
 
 // Regression: two nodes take the same id.
-BOOST_AUTO_TEST_CASE(an_id_that_a_living_node_has_is_refused) {
+BOOST_AUTO_TEST_CASE(an_id_that_a_live_node_has_is_refused) {
     const Folder folder;
     const Registered one{folder, NodeId{1}};
     auto twin = RegisterFiles::open(folder.path());
@@ -90,7 +90,7 @@ BOOST_AUTO_TEST_CASE(an_id_that_a_living_node_has_is_refused) {
 }
 
 // Regression: nodes wait for a dead node, or overlook a new one.
-BOOST_AUTO_TEST_CASE(nodes_see_each_other_from_sign_on_to_the_end_of_their_lives) {
+BOOST_AUTO_TEST_CASE(nodes_see_each_other_from_registration_until_they_exit) {
     const Folder folder;
     Registered zero{folder};
     std::optional<Registered> one{folder};
@@ -110,7 +110,7 @@ BOOST_AUTO_TEST_CASE(nodes_see_each_other_from_sign_on_to_the_end_of_their_lives
     BOOST_TEST((zero.nodes->refresh() == Registrations{{zero.id, zero.own}}));
 }
 
-BOOST_AUTO_TEST_CASE(a_register_that_somebody_removed_is_made_again_by_the_nodes_that_live) {
+BOOST_AUTO_TEST_CASE(live_nodes_recreate_a_deleted_register) {
     const Folder folder;
     Registered zero{folder};
     Registered one{folder};
@@ -125,7 +125,7 @@ BOOST_AUTO_TEST_CASE(a_register_that_somebody_removed_is_made_again_by_the_nodes
     BOOST_TEST((one.nodes->refresh() == both));
 }
 
-BOOST_AUTO_TEST_CASE(an_entry_that_somebody_has_written_over_is_written_again) {
+BOOST_AUTO_TEST_CASE(an_overwritten_entry_is_restored) {
     const Folder folder;
     Registered zero{folder};
     Registered one{folder};
@@ -150,7 +150,7 @@ BOOST_AUTO_TEST_CASE(a_node_whose_file_was_removed_before_it_started_is_seen) {
     BOOST_TEST((zero.nodes->refresh() == Registrations{{zero.id, zero.own}, {one->id, one->own}}));
 }
 
-BOOST_AUTO_TEST_CASE(a_node_hears_of_another_one_that_signs_on_and_of_a_register_that_is_removed) {
+BOOST_AUTO_TEST_CASE(a_node_is_notified_when_another_registers_and_when_the_register_is_deleted) {
     const Folder folder;
     Registered zero{folder};
     zero.register_node();
@@ -169,7 +169,7 @@ BOOST_AUTO_TEST_CASE(a_node_hears_of_another_one_that_signs_on_and_of_a_register
     BOOST_TEST(zero.nodes->take_changes());
 }
 
-BOOST_AUTO_TEST_CASE(each_beat_of_one_node_is_seen_by_the_others) {
+BOOST_AUTO_TEST_CASE(each_heartbeat_is_seen_by_the_other_nodes) {
     const Folder folder;
     Registered zero{folder};
     const Registered one{folder};

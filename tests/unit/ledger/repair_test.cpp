@@ -11,15 +11,15 @@
 #include "ring/services/backup/backup.hpp"
 #include "ring/services/inspect/audit.hpp"
 #include "ring/services/inspect/repair.hpp"
-#include "tests/unit/ledger/world/mortal.hpp"
-#include "tests/unit/ledger/world/world.hpp"
-#include "tests/unit/why.hpp"
+#include "tests/unit/error_text.hpp"
+#include "tests/unit/ledger/fixtures/crashing_files.hpp"
+#include "tests/unit/ledger/fixtures/ledger_helpers.hpp"
 
 using namespace anel;
 using namespace anel::test;
 namespace fs = std::filesystem;
 
-BOOST_AUTO_TEST_SUITE(a_repair)
+BOOST_AUTO_TEST_SUITE(repairs)
 
 namespace {
 
@@ -57,12 +57,12 @@ RepairOptions options_of(const Folder& folder, RepairMode mode) {
 }
 RepairReport must_repair(const Folder& folder, RepairMode mode = RepairMode::rewrite) {
     auto report = repair(options_of(folder, mode));
-    BOOST_REQUIRE_MESSAGE(report.has_value(), why(report));
+    BOOST_REQUIRE_MESSAGE(report.has_value(), error_text(report));
     return *report;
 }
 AuditReport must_be_clean(const Folder& folder) {
     auto report = audit(folder.path());
-    BOOST_REQUIRE_MESSAGE(report.has_value(), why(report));
+    BOOST_REQUIRE_MESSAGE(report.has_value(), error_text(report));
     BOOST_TEST(!report->difference, report->difference.value_or(""));
     return *report;
 }
@@ -121,7 +121,7 @@ void restore_older_ledger(const Folder& folder, std::string_view end) {
 
 }  // namespace
 
-BOOST_AUTO_TEST_CASE(a_repair_of_a_folder_in_order_does_nothing) {
+BOOST_AUTO_TEST_CASE(repairing_an_intact_folder_does_nothing) {
     const Folder folder;
     make_long_ledger(folder);
     for (const auto mode : {RepairMode::rewrite, RepairMode::adopt}) {
@@ -135,7 +135,7 @@ BOOST_AUTO_TEST_CASE(a_repair_of_a_folder_in_order_does_nothing) {
     go_on(folder, 5, long_output());
 }
 
-BOOST_AUTO_TEST_CASE(a_repair_writes_what_the_journal_has_and_reports_the_bytes) {
+BOOST_AUTO_TEST_CASE(a_repair_restores_text_from_the_journal_and_reports_the_bytes) {
     const Folder folder;
     make_long_ledger(folder);
     put(folder, third + 100, "edited");
@@ -156,7 +156,7 @@ BOOST_AUTO_TEST_CASE(a_repair_writes_what_the_journal_has_and_reports_the_bytes)
     go_on(folder, 5, long_output());
 }
 
-BOOST_AUTO_TEST_CASE(a_repair_is_refused_while_a_node_lives_and_a_node_is_refused_during_a_repair) {
+BOOST_AUTO_TEST_CASE(a_repair_is_refused_while_a_node_runs_and_a_node_is_refused_during_a_repair) {
     const Folder folder;
     {
         auto ledger = must_open(options_for(folder));
@@ -177,7 +177,7 @@ BOOST_AUTO_TEST_CASE(a_repair_is_refused_while_a_node_lives_and_a_node_is_refuse
     BOOST_TEST(error.message().find("anel repair or migrate is running") != std::string::npos, error.message());
 }
 
-BOOST_AUTO_TEST_CASE(a_repair_adopts_a_copied_folder_and_sequences_go_on) {
+BOOST_AUTO_TEST_CASE(a_repair_adopts_a_copied_folder_and_its_sequences_continue) {
     const Folder original;
     make_long_ledger(original);
     const Folder copy;
@@ -224,7 +224,7 @@ BOOST_AUTO_TEST_CASE(a_repair_accepts_edits_of_output_older_than_the_journal_and
     must_be_clean(folder);
 }
 
-BOOST_AUTO_TEST_CASE(a_repair_makes_blanks_of_what_is_lost_for_good) {
+BOOST_AUTO_TEST_CASE(a_repair_replaces_permanently_lost_text_with_spaces) {
     const Folder folder;
     make_long_ledger(folder);
     fs::resize_file(folder.path() / "output.txt", 1'000'000);
@@ -243,7 +243,7 @@ BOOST_AUTO_TEST_CASE(a_repair_makes_blanks_of_what_is_lost_for_good) {
     go_on(folder, 5, text);
 }
 
-BOOST_AUTO_TEST_CASE(a_repair_makes_a_missing_output_again_if_the_journal_has_all_of_it) {
+BOOST_AUTO_TEST_CASE(a_repair_recreates_a_missing_output_if_the_journal_has_all_of_it) {
     const Folder folder;
     {
         auto ledger = must_open(options_for(folder));
@@ -263,7 +263,7 @@ BOOST_AUTO_TEST_CASE(a_repair_makes_a_missing_output_again_if_the_journal_has_al
     go_on(folder, 3, text_of(1) + text_of(2));
 }
 
-BOOST_AUTO_TEST_CASE(a_repair_keeps_what_a_newer_output_has_beyond_the_end_of_an_older_ledger) {
+BOOST_AUTO_TEST_CASE(a_repair_keeps_the_text_of_a_newer_output_beyond_the_end_of_an_older_ledger) {
     for (const std::string_view end : {"\n", ""}) {
         const Folder folder;
         restore_older_ledger(folder, end);
@@ -278,7 +278,7 @@ BOOST_AUTO_TEST_CASE(a_repair_keeps_what_a_newer_output_has_beyond_the_end_of_an
     }
 }
 
-BOOST_AUTO_TEST_CASE(a_repair_that_adopts_once_more_keeps_what_the_one_before_it_kept) {
+BOOST_AUTO_TEST_CASE(a_second_adoption_preserves_the_text_that_the_first_one_kept) {
     for (const auto& later : {std::optional<BootId>{}, std::optional{boot('B')}}) {
         const Folder folder;
         restore_older_ledger(folder, "");
@@ -289,7 +289,7 @@ BOOST_AUTO_TEST_CASE(a_repair_that_adopts_once_more_keeps_what_the_one_before_it
             auto options = options_of(folder, RepairMode::adopt);
             options.boot = later;
             const auto report = repair(options);
-            BOOST_REQUIRE_MESSAGE(report, why(report));
+            BOOST_REQUIRE_MESSAGE(report, error_text(report));
             BOOST_TEST(report->adopted);
             BOOST_TEST(folder.output() == before);
         }
@@ -297,7 +297,7 @@ BOOST_AUTO_TEST_CASE(a_repair_that_adopts_once_more_keeps_what_the_one_before_it
     }
 }
 
-BOOST_AUTO_TEST_CASE(a_repair_finds_what_was_cut_or_edited_of_the_kept_text_before_the_ring_went_on) {
+BOOST_AUTO_TEST_CASE(a_repair_detects_changes_to_adopted_text_before_the_ring_has_resumed) {
     const Folder folder;
     restore_older_ledger(folder, "\n");
     auto text = folder.output();
@@ -340,7 +340,7 @@ BOOST_AUTO_TEST_CASE(a_repair_keeps_every_session) {
     BOOST_TEST((kept == sessions_of(original)));
 }
 
-BOOST_AUTO_TEST_CASE(a_repair_keeps_what_somebody_appended_when_told_to) {
+BOOST_AUTO_TEST_CASE(a_repair_keeps_externally_appended_text_on_request) {
     const Folder folder;
     make_long_ledger(folder);
     std::ofstream{folder.path() / "output.txt", std::ios::app} << "a note\n";
@@ -353,7 +353,7 @@ BOOST_AUTO_TEST_CASE(a_repair_keeps_what_somebody_appended_when_told_to) {
     go_on(folder, 5, long_output() + "a note\n");
 }
 
-BOOST_AUTO_TEST_CASE(a_repair_that_was_interrupted_between_two_ledgers_is_completed) {
+BOOST_AUTO_TEST_CASE(a_repair_that_was_interrupted_while_swapping_ledgers_is_completed) {
     const Folder folder;
     make_long_ledger(folder);
     fs::rename(folder.path() / ".anel", folder.path() / ".anel.new");
@@ -363,7 +363,7 @@ BOOST_AUTO_TEST_CASE(a_repair_that_was_interrupted_between_two_ledgers_is_comple
     go_on(folder, 5, long_output());
 }
 
-BOOST_AUTO_TEST_CASE(a_repair_that_was_interrupted_before_the_exchange_counts_for_nothing_once_the_ring_went_on) {
+BOOST_AUTO_TEST_CASE(a_repair_that_was_interrupted_before_the_swap_is_ignored_once_the_ring_has_resumed) {
     const Folder folder;
     make_long_ledger(folder);
     fs::copy(folder.path() / ".anel", folder.path() / ".anel.new", fs::copy_options::recursive);
@@ -375,7 +375,7 @@ BOOST_AUTO_TEST_CASE(a_repair_that_was_interrupted_before_the_exchange_counts_fo
     BOOST_TEST(!fs::exists(folder.path() / ".anel"));
 }
 
-BOOST_AUTO_TEST_CASE(a_repair_writes_nothing_into_an_output_that_is_shifted_or_of_another_time) {
+BOOST_AUTO_TEST_CASE(a_repair_writes_nothing_to_an_output_that_is_shifted_or_from_a_different_time) {
     for (const auto mode : {RepairMode::rewrite, RepairMode::adopt}) {
         const Folder folder;
         make_long_ledger(folder);
@@ -390,7 +390,7 @@ BOOST_AUTO_TEST_CASE(a_repair_writes_nothing_into_an_output_that_is_shifted_or_o
     }
 }
 
-BOOST_AUTO_TEST_CASE(a_repair_says_that_a_checkpoint_is_damaged) {
+BOOST_AUTO_TEST_CASE(a_repair_reports_a_damaged_checkpoint) {
     const Folder folder;
     make_long_ledger(folder);
     fs::resize_file(folder.path() / ".anel/checkpoint/3", 120);
@@ -404,21 +404,21 @@ BOOST_AUTO_TEST_CASE(a_repair_says_that_a_checkpoint_is_damaged) {
     }
 }
 
-BOOST_AUTO_TEST_CASE(a_backup_has_the_tail_that_a_repair_kept_even_before_the_ring_went_on) {
+BOOST_AUTO_TEST_CASE(a_backup_includes_the_tail_that_a_repair_kept_even_before_the_ring_has_resumed) {
     const Folder folder;
     restore_older_ledger(folder, "\n");
     const auto before = folder.output();
     BOOST_TEST(must_repair(folder, RepairMode::adopt).adopted);
     const Folder target;
     const auto copied = backup(folder.path(), target.path());
-    BOOST_REQUIRE_MESSAGE(copied, why(copied));
+    BOOST_REQUIRE_MESSAGE(copied, error_text(copied));
     BOOST_TEST(target.output() == before);
     BOOST_TEST(copied->check.ranges(lost).empty());
     BOOST_TEST(must_repair(target, RepairMode::adopt).adopted);
     go_on(target, 5, before);
 }
 
-BOOST_AUTO_TEST_CASE(a_repair_settles_how_many_records_count_whatever_a_reboot_finds) {
+BOOST_AUTO_TEST_CASE(a_repair_fixes_the_number_of_records_so_that_a_reboot_cannot_change_it) {
     // When the machine starts anew: never, before the repair, or between it and the start of the ring.
     const std::optional<BootId> here;
     const std::optional<BootId> next = boot('B');
@@ -433,8 +433,8 @@ BOOST_AUTO_TEST_CASE(a_repair_settles_how_many_records_count_whatever_a_reboot_f
             must_sync(*ledger, grant.segment, 2);
         }
         // The record of round 3 is whole, and nobody decided it.
-        BOOST_REQUIRE(in_process([&] {
-                          const Armed armed{"decide.before=exit"};
+        BOOST_REQUIRE(run_in_child([&] {
+                          const ArmedFailPoints armed{"decide.before=exit"};
                           auto ledger = must_open(options_for(folder));
                           must_append(*ledger, {1}, make_round(3));
                           return 0;
@@ -446,14 +446,14 @@ BOOST_AUTO_TEST_CASE(a_repair_settles_how_many_records_count_whatever_a_reboot_f
         auto options = options_of(copy, RepairMode::adopt);
         options.boot = adopted_in;
         const auto report = repair(options);
-        BOOST_REQUIRE_MESSAGE(report, why(report));
+        BOOST_REQUIRE_MESSAGE(report, error_text(report));
         BOOST_TEST(report->adopted);
         BOOST_TEST((copy.output() == before));
         go_on(copy, 3, before, started_in);
     }
 }
 
-BOOST_AUTO_TEST_CASE(a_repair_goes_on_without_checksums_that_were_removed) {
+BOOST_AUTO_TEST_CASE(a_repair_continues_if_the_checksums_were_deleted) {
     const Folder folder;
     make_long_ledger(folder);
     fs::remove(folder.path() / index_name(1));
@@ -478,25 +478,25 @@ BOOST_AUTO_TEST_CASE(a_repair_reports_damage_that_nothing_can_restore) {
     BOOST_TEST((report.error().code == ErrorCode::ledger_damaged));
 }
 
-BOOST_AUTO_TEST_CASE(a_repair_that_dies_at_any_call_is_finished_by_the_next) {
+BOOST_AUTO_TEST_CASE(a_repair_that_crashes_at_any_call_is_finished_by_the_next_repair) {
     // Everything at once: copied, edited and cut.
     const Folder source;
     make_long_ledger(source);
-    for (const Cut cut : {Cut::before, Cut::within_write}) {
-        int code = died;
+    for (const CrashPoint cut : {CrashPoint::before, CrashPoint::within_write}) {
+        int code = crash_status;
         for (int calls = 0; code != 0; ++calls) {
-            BOOST_TEST_CONTEXT("call " << calls << (cut == Cut::before ? ", before" : ", within a write")) {
+            BOOST_TEST_CONTEXT("call " << calls << (cut == CrashPoint::before ? ", before" : ", within a write")) {
                 const Folder folder;
                 copy_folder(source, folder);
                 put(folder, 10, "edited");
                 fs::resize_file(folder.path() / "output.txt", 1'000'000);
-                code = in_process([&] {
-                    Mortal files{calls, cut};
+                code = run_in_child([&] {
+                    CrashingFiles files{calls, cut};
                     auto options = options_of(folder, RepairMode::adopt);
                     options.files = &files;
                     return repair(options) ? 0 : 1;
                 });
-                BOOST_REQUIRE((code == 0 || code == died));
+                BOOST_REQUIRE((code == 0 || code == crash_status));
                 BOOST_REQUIRE(calls < 200);
                 static_cast<void>(must_repair(folder, RepairMode::adopt));
                 auto text = long_output();

@@ -13,11 +13,11 @@
 #include "ring/services/retention/disk_space.hpp"
 #include "ring/services/retention/prune.hpp"
 #include "tests/unit/common/seed.hpp"
-#include "tests/unit/ledger/world/hooked_files.hpp"
-#include "tests/unit/ledger/world/messages.hpp"
-#include "tests/unit/ledger/world/recording_disk.hpp"
-#include "tests/unit/ledger/world/world.hpp"
-#include "tests/unit/why.hpp"
+#include "tests/unit/error_text.hpp"
+#include "tests/unit/ledger/fixtures/hooked_files.hpp"
+#include "tests/unit/ledger/fixtures/ledger_helpers.hpp"
+#include "tests/unit/ledger/fixtures/read_messages.hpp"
+#include "tests/unit/ledger/fixtures/recording_disk.hpp"
 
 using namespace anel;
 using namespace anel::test;
@@ -32,8 +32,8 @@ constexpr WallTime one_day = 86'400'000'000;
 constexpr RetentionLimits nearly_nothing{.bytes = 1, .days = 0};
 
 /// Four rotated files and output.txt. Each has two rounds of one message, so file 2 has the sequences 3 and 4.
-struct KeptFolder {
-    KeptFolder() { add_up_to(10); }
+struct RetentionFixture {
+    RetentionFixture() { add_up_to(10); }
     void add_up_to(std::uint64_t last, bool with_checkpoint = true) {
         while (rounds < last) {
             if (rounds > 0 && rounds % 2 == 0) segment = ledger->rotate(segment, {rounds}, one_day).value();
@@ -44,7 +44,7 @@ struct KeptFolder {
     }
     PruneReport pruned(const PruneOptions& options = {nearly_nothing}) {
         auto report = prune(files, folder.path(), options);
-        BOOST_REQUIRE_MESSAGE(report, why(report));
+        BOOST_REQUIRE_MESSAGE(report, error_text(report));
         return *report;
     }
     [[nodiscard]] Numbers finished() const {
@@ -103,12 +103,12 @@ struct BeforeOpen : Env {
 /// Makes a backup again and again, and demands that it is sound. The ring goes on during each: before its first open,
 /// before its second, and so on, until it begins to copy the output.
 /// @param prepare  gets a new folder, and returns what the ring does in it
-void check_backups(const std::function<std::function<void()>(KeptFolder&)>& prepare) {
+void check_backups(const std::function<std::function<void()>(RetentionFixture&)>& prepare) {
     BeforeOpen before_open;
     bool copies = false;
     for (int open = 1; !copies; ++open) {
         BOOST_TEST_INFO_SCOPE("before open " << open);
-        KeptFolder committed;
+        RetentionFixture committed;
         const Folder target;
         const auto go_on = prepare(committed);
         int left = open;
@@ -121,7 +121,7 @@ void check_backups(const std::function<std::function<void()>(KeptFolder&)>& prep
             go_on();
         });
         before_open.action = {};
-        BOOST_REQUIRE_MESSAGE(report, why(report));
+        BOOST_REQUIRE_MESSAGE(report, error_text(report));
         BOOST_TEST(report->sound());
         const auto checked = audit(target.path()).value();
         BOOST_TEST((!checked.difference && !checked.last_round_pending), checked.difference.value_or("pending"));
@@ -145,7 +145,7 @@ std::string fault_of(const ReadResult<CommittedCursor>& committed) {
 
 }  // namespace
 
-BOOST_FIXTURE_TEST_CASE(the_oldest_files_go_with_their_index_until_the_rest_is_within_the_limit, KeptFolder) {
+BOOST_FIXTURE_TEST_CASE(the_oldest_files_and_their_indexes_are_deleted_until_the_rest_fit_the_limit, RetentionFixture) {
     const auto all = pruned({{}}).retained_bytes;
     BOOST_TEST(pruned({{all, 0}}).removed.empty());
     const auto trial = pruned({.limits = {all - 1, 0}, .dry_run = true});
@@ -161,13 +161,13 @@ BOOST_FIXTURE_TEST_CASE(the_oldest_files_go_with_their_index_until_the_rest_is_w
     check_clean();
 }
 
-BOOST_FIXTURE_TEST_CASE(a_file_stays_until_a_checkpoint_has_passed_it, KeptFolder) {
+BOOST_FIXTURE_TEST_CASE(a_file_is_kept_until_a_checkpoint_covers_it, RetentionFixture) {
     add_up_to(12, false);
     BOOST_TEST((pruned().obstacle == Obstacle::checkpoint));
     BOOST_TEST(finished() == Numbers{5});
 }
 
-BOOST_AUTO_TEST_CASE(a_wrong_clock_takes_one_day_and_blocks_nothing) {
+BOOST_AUTO_TEST_CASE(a_wrong_clock_costs_one_day_of_retention_and_blocks_nothing) {
     BOOST_TEST(old_files({101, 102}, 102) == 0U);
     BOOST_TEST(old_files({101, 102, 103}, 103) == 1U);
     BOOST_TEST(old_files({101, 102, 103}, 9000) == 2U);                    // only the pruner's clock
@@ -178,7 +178,7 @@ BOOST_AUTO_TEST_CASE(a_wrong_clock_takes_one_day_and_blocks_nothing) {
     BOOST_TEST(old_files({101, 102, 103}, 1) == 0U);
 }
 
-BOOST_AUTO_TEST_CASE(whichever_of_two_clocks_begins_the_files_they_go_a_day_early_at_most_and_not_much_later) {
+BOOST_AUTO_TEST_CASE(with_two_different_clocks_files_are_deleted_at_most_a_day_early_and_not_much_late) {
     constexpr WallTime hour = one_day / 24;
     constexpr WallTime days = 8;
     for (std::uint64_t seed = 0; seed < 500; ++seed) {
@@ -202,7 +202,7 @@ BOOST_AUTO_TEST_CASE(whichever_of_two_clocks_begins_the_files_they_go_a_day_earl
     }
 }
 
-BOOST_FIXTURE_TEST_CASE(without_limits_of_its_own_it_goes_by_those_of_the_ledger, KeptFolder) {
+BOOST_FIXTURE_TEST_CASE(retention_defaults_to_the_limits_that_are_stored_in_the_ledger, RetentionFixture) {
     BOOST_TEST(pruned({}).removed.empty());
     BOOST_TEST(count_due(files, folder.path(), {.bytes = 5 * 8192}, 0)->messages == 0U);
     BOOST_TEST(count_due(files, folder.path(), {.bytes = 3 * 8192}, 0)->messages == 4U);
@@ -212,7 +212,7 @@ BOOST_FIXTURE_TEST_CASE(without_limits_of_its_own_it_goes_by_those_of_the_ledger
     BOOST_TEST(finished() == (Numbers{3, 4}));
 }
 
-BOOST_FIXTURE_TEST_CASE(a_limit_that_is_raised_meanwhile_saves_the_remaining_files, KeptFolder) {
+BOOST_FIXTURE_TEST_CASE(raising_the_limit_during_a_pass_saves_the_remaining_files, RetentionFixture) {
     BOOST_REQUIRE(replace_settings(files, ledger->folders(), {.retention = nearly_nothing}));
     Interrupted raising{1, [&] { BOOST_REQUIRE(replace_settings(files, ledger->folders(), {})); }};
     BOOST_REQUIRE(prune(raising, folder.path(), {}));
@@ -220,7 +220,7 @@ BOOST_FIXTURE_TEST_CASE(a_limit_that_is_raised_meanwhile_saves_the_remaining_fil
 }
 
 /// File 5 grew to four times the limit, and one message came after it.
-struct OversizedFolder : KeptFolder {
+struct OversizedFolder : RetentionFixture {
     static constexpr std::uint64_t limit = 64 * 1024;
     OversizedFolder() {
         for (int round = 0; round < 4; ++round) add_round(limit);
@@ -250,7 +250,7 @@ BOOST_FIXTURE_TEST_CASE(an_oversized_file_stays_until_newer_files_fill_the_limit
     BOOST_TEST(finished() == (Numbers{7}));
 }
 
-BOOST_FIXTURE_TEST_CASE(an_oversized_file_goes_if_the_operator_has_allowed_that_for_this_limit, OversizedFolder) {
+BOOST_FIXTURE_TEST_CASE(an_oversized_file_is_deleted_if_the_operator_has_allowed_that_for_this_limit, OversizedFolder) {
     BOOST_TEST(pruned({.limits = {limit}, .dry_run = true}).removed.size() == 5U);
     BOOST_TEST(count_due(files, folder.path(), {limit}, 0)->last_file == 5U);
     for (const auto& [file, bytes] : {std::pair{4U, limit}, {5U, 2 * limit}}) {
@@ -262,7 +262,7 @@ BOOST_FIXTURE_TEST_CASE(an_oversized_file_goes_if_the_operator_has_allowed_that_
     BOOST_TEST(finished().empty());
 }
 
-BOOST_FIXTURE_TEST_CASE(an_oversized_file_goes_by_its_age, OversizedFolder) {
+BOOST_FIXTURE_TEST_CASE(an_oversized_file_is_still_deleted_by_age, OversizedFolder) {
     BOOST_REQUIRE(replace_settings(files, ledger->folders(), {.retention = {.bytes = limit, .days = 1}}));
     pruned({.now_us = 2 * one_day});
     BOOST_TEST(finished().empty());
@@ -275,7 +275,7 @@ BOOST_FIXTURE_TEST_CASE(a_file_that_no_rotation_could_have_made_smaller_is_not_o
     BOOST_TEST(finished().empty());
 }
 
-BOOST_FIXTURE_TEST_CASE(damaged_settings_remove_nothing, KeptFolder) {
+BOOST_FIXTURE_TEST_CASE(nothing_is_deleted_if_the_settings_are_damaged, RetentionFixture) {
     BOOST_REQUIRE(replace_settings(files, ledger->folders(), {.retention = {.bytes = 1 << 24}}));
     std::fstream{folder.path() / ".anel/settings"}.seekp(40).write("\1\0\0\0", 4);
     const auto report = prune(files, folder.path(), {});
@@ -285,17 +285,18 @@ BOOST_FIXTURE_TEST_CASE(damaged_settings_remove_nothing, KeptFolder) {
 }
 
 /// It would not rotate for as long as it runs, and nothing would say so once the file can be read again.
-BOOST_FIXTURE_TEST_CASE(no_node_starts_while_the_settings_cannot_be_read, KeptFolder) {
+BOOST_FIXTURE_TEST_CASE(no_node_starts_while_the_settings_cannot_be_read, RetentionFixture) {
     std::filesystem::remove(folder.path() / ".anel/settings");
     std::filesystem::create_directory(folder.path() / ".anel/settings");
     LedgerOptions options;
     options.folder = folder.path();
     const auto opened = FileLedger::open(options);
     BOOST_REQUIRE(!opened);
-    BOOST_TEST(why(opened).find(".anel/settings") != std::string::npos, why(opened));
+    BOOST_TEST(error_text(opened).find(".anel/settings") != std::string::npos, error_text(opened));
 }
 
-BOOST_FIXTURE_TEST_CASE(files_that_wait_to_be_compressed_are_not_removed_for_their_size, KeptFolder) {
+BOOST_FIXTURE_TEST_CASE(files_that_are_waiting_to_be_compressed_are_not_deleted_because_of_their_size,
+                        RetentionFixture) {
     BOOST_REQUIRE(
         replace_settings(files, ledger->folders(), {.retention = {.bytes = 7 * 4096}, .compress = Compress::zstd}));
     if (!disk_space_at(ledger->folders().data.get()).has_room()) return;  // process.retention has a disk of its own
@@ -305,7 +306,7 @@ BOOST_FIXTURE_TEST_CASE(files_that_wait_to_be_compressed_are_not_removed_for_the
     BOOST_TEST(finished() == (Numbers{2, 3, 4}));
 }
 
-BOOST_FIXTURE_TEST_CASE(nor_for_the_size_of_an_output_that_waits_for_its_rotation, KeptFolder) {
+BOOST_FIXTURE_TEST_CASE(files_are_not_deleted_because_of_an_output_that_is_about_to_be_rotated, RetentionFixture) {
     std::filesystem::resize_file(folder.path() / output_name, 100 * 4096);
     BOOST_REQUIRE(
         replace_settings(files, ledger->folders(),
@@ -314,7 +315,7 @@ BOOST_FIXTURE_TEST_CASE(nor_for_the_size_of_an_output_that_waits_for_its_rotatio
     BOOST_TEST(pruned({}).removed.empty());
 }
 
-BOOST_FIXTURE_TEST_CASE(a_file_that_is_put_back_after_its_removal_is_named_and_left_alone, KeptFolder) {
+BOOST_FIXTURE_TEST_CASE(a_file_that_is_restored_after_its_deletion_is_reported_and_left_alone, RetentionFixture) {
     const Folder saved;
     std::filesystem::copy(folder.path(), saved.path());
     pruned({{.bytes = 3 * 8192}});
@@ -330,7 +331,7 @@ BOOST_FIXTURE_TEST_CASE(a_file_that_is_put_back_after_its_removal_is_named_and_l
     BOOST_TEST(finished() == (Numbers{1, 2}));
 }
 
-BOOST_AUTO_TEST_CASE(a_file_of_adopted_text_that_is_put_back_is_left_alone_too) {
+BOOST_AUTO_TEST_CASE(a_restored_file_of_adopted_text_is_also_left_alone) {
     FileSystem files;
     const Folder folder;
     std::ofstream{folder.path() / output_name} << "adopted\n";
@@ -347,7 +348,7 @@ BOOST_AUTO_TEST_CASE(a_file_of_adopted_text_that_is_put_back_is_left_alone_too) 
     BOOST_TEST(read_from(folder.path()).sequences == Numbers{1});
 }
 
-BOOST_FIXTURE_TEST_CASE(no_file_goes_of_which_a_named_reader_lacks_a_message, KeptFolder) {
+BOOST_FIXTURE_TEST_CASE(a_file_is_kept_until_every_named_reader_has_read_it, RetentionFixture) {
     BOOST_REQUIRE(commit_cursor("fast", 10) && commit_cursor("slow", 3));
     const auto report = pruned();
     BOOST_TEST((report.obstacle == Obstacle::reader));
@@ -366,7 +367,7 @@ BOOST_FIXTURE_TEST_CASE(no_file_goes_of_which_a_named_reader_lacks_a_message, Ke
 }
 
 // Regression: a power cut rewinds a committed cursor into a file that has been deleted.
-BOOST_FIXTURE_TEST_CASE(a_cursor_is_durable_before_the_file_that_it_has_passed_goes, KeptFolder) {
+BOOST_FIXTURE_TEST_CASE(a_cursor_is_durable_before_a_file_that_it_has_passed_is_deleted, RetentionFixture) {
     struct Watching : FileSystem {
         int fdatasync(int fd) override {
             synced.push_back(status_at(fd, "")->inode);
@@ -386,7 +387,7 @@ BOOST_FIXTURE_TEST_CASE(a_cursor_is_durable_before_the_file_that_it_has_passed_g
 }
 
 // Regression: after a failed sync, the kernel marks the page as clean, and the next sync succeeds without writing it.
-BOOST_FIXTURE_TEST_CASE(a_cursor_whose_sync_has_failed_is_written_again_before_a_file_goes, KeptFolder) {
+BOOST_FIXTURE_TEST_CASE(a_cursor_whose_sync_failed_is_rewritten_before_a_file_is_deleted, RetentionFixture) {
     struct FailingOnce : FileSystem {
         ssize_t write(int fd, const iovec* pieces, int count, off_t offset) override {
             is_dirty = is_dirty || (status_at(fd, "")->inode == place && offset < 512);
@@ -415,9 +416,9 @@ BOOST_FIXTURE_TEST_CASE(a_cursor_whose_sync_has_failed_is_written_again_before_a
 }
 
 // Regression: the second attempt finds the unsynced name from the first attempt, and a power cut then removes it.
-BOOST_FIXTURE_TEST_CASE(no_reader_is_told_its_cursor_before_its_name_is_durable, KeptFolder) {
+BOOST_FIXTURE_TEST_CASE(a_reader_does_not_get_its_cursor_before_its_name_is_durable, RetentionFixture) {
     {
-        const Armed failing{"sync .anel/readers/billing=error:EIO,sync .anel/readers=error:EIO"};
+        const ArmedFailPoints failing{"sync .anel/readers/billing=error:EIO,sync .anel/readers=error:EIO"};
         BOOST_TEST(!commit_cursor("billing", 1));
         BOOST_REQUIRE(std::filesystem::exists(folder.path() / ".anel/readers/billing"));
         BOOST_TEST(!commit_cursor("billing", 1));
@@ -428,7 +429,7 @@ BOOST_FIXTURE_TEST_CASE(no_reader_is_told_its_cursor_before_its_name_is_durable,
 
 // Regression: a replica serves a round before it is on the local disk, and a power cut leaves the cursor ahead of the
 // folder.
-BOOST_FIXTURE_TEST_CASE(in_a_replica_a_cursor_is_committed_only_when_its_round_is_on_this_disk, KeptFolder) {
+BOOST_FIXTURE_TEST_CASE(in_a_replica_a_cursor_is_committed_only_when_its_round_is_on_this_disk, RetentionFixture) {
     struct FailingSyncs : Env {
         FailingSyncs() { set_env(this); }
         ~FailingSyncs() override { set_env(nullptr); }
@@ -453,7 +454,7 @@ BOOST_FIXTURE_TEST_CASE(in_a_replica_a_cursor_is_committed_only_when_its_round_i
     BOOST_TEST(commit(11).value().cursor.value().sequence.value == 11U);
 }
 
-BOOST_FIXTURE_TEST_CASE(a_name_can_be_written_by_all_who_can_write_the_folder, KeptFolder) {
+BOOST_FIXTURE_TEST_CASE(a_named_readers_cursor_is_writable_by_everyone_who_can_write_to_the_folder, RetentionFixture) {
     using std::filesystem::perms;
     const auto umask_before = ::umask(022);
     for (const auto mode : {0755, 0775, 0777}) {
@@ -466,7 +467,8 @@ BOOST_FIXTURE_TEST_CASE(a_name_can_be_written_by_all_who_can_write_the_folder, K
     ::umask(umask_before);
 }
 
-BOOST_FIXTURE_TEST_CASE(a_cursor_before_the_oldest_message_is_checked_and_an_older_one_is_told, KeptFolder) {
+BOOST_FIXTURE_TEST_CASE(a_cursor_just_before_the_oldest_message_is_verified_and_an_older_one_gets_an_error,
+                        RetentionFixture) {
     const auto early = cursor_after(3);
     auto border = cursor_after(8);
     FolderReader slow{folder.path()};
@@ -488,10 +490,10 @@ BOOST_FIXTURE_TEST_CASE(a_cursor_before_the_oldest_message_is_checked_and_an_old
     BOOST_TEST(name_of(slow.read({.sequence = {8}}, 1).error().fault) == "removed");
 }
 
-BOOST_AUTO_TEST_CASE(after_a_death_at_any_step_the_folder_is_sound_and_the_next_run_finishes) {
+BOOST_AUTO_TEST_CASE(after_a_crash_at_any_step_the_folder_is_consistent_and_the_next_run_finishes) {
     struct Died {};
     for (int change = 1;; ++change) {
-        KeptFolder committed;
+        RetentionFixture committed;
         BOOST_REQUIRE(committed.commit_cursor("billing", 4));
         const auto border = committed.cursor_after(4);
         Interrupted dying{change, [] { throw Died{}; }};
@@ -507,7 +509,7 @@ BOOST_AUTO_TEST_CASE(after_a_death_at_any_step_the_folder_is_sound_and_the_next_
     }
 }
 
-BOOST_FIXTURE_TEST_CASE(the_manifest_is_trimmed_with_its_files_and_late_writers_do_no_harm, KeptFolder) {
+BOOST_FIXTURE_TEST_CASE(the_manifest_is_trimmed_with_its_files_and_late_writers_do_no_harm, RetentionFixture) {
     const auto manifest_files = [](const Folder& of) {
         auto names = list_names(open_folder_to_read(of.path() / ".anel")->data.get(), ".anel").value();
         std::erase_if(names, [](const auto& name) { return !name.starts_with("manifest"); });
@@ -545,7 +547,7 @@ BOOST_FIXTURE_TEST_CASE(the_manifest_is_trimmed_with_its_files_and_late_writers_
     BOOST_TEST((FileLedger::open(options_for(copy)).error().code == ErrorCode::ledger_damaged));
 }
 
-BOOST_FIXTURE_TEST_CASE(a_power_cut_never_takes_the_marker_of_the_manifest_and_leaves_a_chunk_removed, KeptFolder) {
+BOOST_FIXTURE_TEST_CASE(a_power_cut_never_loses_the_manifests_trim_marker_after_a_chunk_was_deleted, RetentionFixture) {
     add_up_to(68);
     pruned();
     add_up_to(70);
@@ -556,7 +558,7 @@ BOOST_FIXTURE_TEST_CASE(a_power_cut_never_takes_the_marker_of_the_manifest_and_l
     BOOST_REQUIRE(prune(files, disk.folder(), {nearly_nothing}));
     BOOST_REQUIRE(!std::filesystem::exists(disk.folder() / ".anel/manifest.2"));
     testing::Dice dice{1};
-    for (const auto& [cut, vouched] : disk.take_moments()) {
+    for (const auto& [cut, last_durable] : disk.take_moments()) {
         for (const auto& outcome : cut.telling_outcomes([&](std::size_t limit) { return dice.roll(limit); }, 20)) {
             const auto image = cut.image(outcome);
             const auto anel = image->find(".anel");
@@ -566,21 +568,21 @@ BOOST_FIXTURE_TEST_CASE(a_power_cut_never_takes_the_marker_of_the_manifest_and_l
     }
 }
 
-BOOST_FIXTURE_TEST_CASE(a_backup_is_sound_if_its_files_are_pruned_while_it_copies_them, KeptFolder) {
+BOOST_FIXTURE_TEST_CASE(a_backup_is_valid_if_its_files_are_pruned_while_it_copies_them, RetentionFixture) {
     const Folder target;
     int steps = 0;
     const auto report = backup(folder.path(), target.path(), [&](std::string_view, std::uint64_t, std::uint64_t) {
         if (++steps == 4) pruned();
     });
-    BOOST_REQUIRE_MESSAGE(report, why(report));
+    BOOST_REQUIRE_MESSAGE(report, error_text(report));
     BOOST_TEST(finished().empty());
     BOOST_TEST(report->sound());
     BOOST_TEST(read_from(target.path()).sequences == (Numbers{5, 6, 7, 8, 9, 10}));
 }
 
-BOOST_AUTO_TEST_CASE(a_backup_is_sound_whenever_even_its_newest_file_is_rotated_and_pruned,
+BOOST_AUTO_TEST_CASE(a_backup_is_valid_if_its_newest_file_is_rotated_and_pruned_at_any_step,
                      *boost::unit_test::label("backups")) {
-    check_backups([](KeptFolder& committed) {
+    check_backups([](RetentionFixture& committed) {
         return [&] {
             committed.add_up_to(14);
             committed.pruned();
@@ -589,9 +591,9 @@ BOOST_AUTO_TEST_CASE(a_backup_is_sound_whenever_even_its_newest_file_is_rotated_
     });
 }
 
-BOOST_AUTO_TEST_CASE(a_backup_is_sound_whenever_a_new_file_gets_its_name_and_the_old_one_is_pruned,
+BOOST_AUTO_TEST_CASE(a_backup_is_valid_if_a_new_file_is_renamed_and_the_old_one_is_pruned_at_any_step,
                      *boost::unit_test::label("backups")) {
-    check_backups([](KeptFolder& committed) {
+    check_backups([](RetentionFixture& committed) {
         // The folder as it is just before the new file gets its name.
         committed.segment = committed.ledger->rotate(committed.segment, {committed.rounds}, one_day).value();
         const auto manifest = read_manifest(committed.files, committed.ledger->folders().anel.get()).value();
@@ -609,19 +611,19 @@ BOOST_AUTO_TEST_CASE(a_backup_is_sound_whenever_a_new_file_gets_its_name_and_the
     });
 }
 
-BOOST_FIXTURE_TEST_CASE(a_backup_has_the_text_of_a_round_that_is_decided_and_not_written_yet, KeptFolder) {
+BOOST_FIXTURE_TEST_CASE(a_backup_has_the_text_of_a_round_that_is_decided_and_not_written_yet, RetentionFixture) {
     BOOST_REQUIRE(ledger->write_record(segment, make_round(11)) && ledger->decide(segment, {11}));
     const Folder target;
     BOOST_TEST(backup(folder.path(), target.path()).value().last_round.value == 11U);
     BOOST_TEST(!audit(target.path()).value().last_round_pending);
 }
 
-BOOST_AUTO_TEST_CASE(an_audit_is_clean_whenever_its_newest_file_is_rotated_and_pruned,
+BOOST_AUTO_TEST_CASE(an_audit_passes_if_its_newest_file_is_rotated_and_pruned_at_any_step,
                      *boost::unit_test::label("backups")) {
     BeforeOpen before_open;
     for (int open = 1, left = 0; left <= 0; ++open) {
         BOOST_TEST_INFO_SCOPE("before open " << open);
-        KeptFolder committed;
+        RetentionFixture committed;
         left = open;
         before_open.action = [&] {
             if (--left != 0) return;
@@ -633,7 +635,7 @@ BOOST_AUTO_TEST_CASE(an_audit_is_clean_whenever_its_newest_file_is_rotated_and_p
     }
 }
 
-BOOST_FIXTURE_TEST_CASE(an_adoption_leaves_an_empty_output_empty_if_the_file_before_it_is_gone, KeptFolder) {
+BOOST_FIXTURE_TEST_CASE(an_adoption_leaves_an_empty_output_empty_if_the_previous_file_was_deleted, RetentionFixture) {
     segment = ledger->rotate(segment, {rounds}, one_day).value();
     const Folder target;
     BOOST_REQUIRE(backup(folder.path(), target.path()));
@@ -643,12 +645,13 @@ BOOST_FIXTURE_TEST_CASE(an_adoption_leaves_an_empty_output_empty_if_the_file_bef
     options.folder = target.path();
     options.mode = RepairMode::adopt;
     const auto report = repair(options);
-    BOOST_REQUIRE_MESSAGE(report, why(report));
+    BOOST_REQUIRE_MESSAGE(report, error_text(report));
     BOOST_TEST(report->adopted);
     BOOST_TEST(std::filesystem::file_size(target.path() / "output.txt") == 0U);
 }
 
-BOOST_FIXTURE_TEST_CASE(a_name_is_for_its_key_alone_and_strangers_leave_capacity_for_others, KeptFolder) {
+BOOST_FIXTURE_TEST_CASE(a_reader_name_belongs_to_its_key_and_unknown_readers_leave_capacity_for_others,
+                        RetentionFixture) {
     const NameUser alice{true, "alice"};
     const NameUser stranger{true, ""};
     BOOST_REQUIRE(commit_cursor("own", 1, alice) && commit_cursor("local", 1));

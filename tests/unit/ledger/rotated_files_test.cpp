@@ -7,9 +7,9 @@
 
 #include "ring/services/inspect/audit.hpp"
 #include "ring/services/retention/free_in_steps.hpp"
-#include "tests/unit/ledger/world/world.hpp"
+#include "tests/unit/error_text.hpp"
+#include "tests/unit/ledger/fixtures/ledger_helpers.hpp"
 #include "tests/unit/wait_until.hpp"
-#include "tests/unit/why.hpp"
 
 using namespace anel;
 using namespace anel::test;
@@ -104,7 +104,7 @@ BOOST_AUTO_TEST_CASE(rotated_files_are_not_written_again_by_checkpoints_and_new_
     BOOST_TEST(!audit(folder.path())->difference);
 }
 
-BOOST_AUTO_TEST_CASE(rotated_files_are_closed_when_a_checkpoint_covers_them_whichever_node_made_it) {
+BOOST_AUTO_TEST_CASE(rotated_files_are_closed_once_any_nodes_checkpoint_covers_them) {
     const Folder folder;
     Ring ring{folder, nullptr};
     for (int turn = 0; turn < 4; ++turn) ring.turn(true);
@@ -122,7 +122,7 @@ BOOST_AUTO_TEST_CASE(rotated_files_free_their_space_when_removed_even_if_no_chec
     BOOST_TEST(!audit(folder.path())->difference);
 }
 
-BOOST_AUTO_TEST_CASE(an_idle_node_leaves_a_removed_file_and_writes_no_text_again_until_it_takes_part) {
+BOOST_AUTO_TEST_CASE(an_idle_node_closes_a_deleted_file_and_rewrites_no_text_until_it_is_active_again) {
     struct Counter : FileSystem {
         ssize_t write(int fd, const iovec* pieces, int count, off_t offset) override {
             writes += fs::read_symlink("/proc/self/fd/" + std::to_string(fd)).filename() == "output.txt" ? 1 : 0;
@@ -154,7 +154,7 @@ BOOST_AUTO_TEST_CASE(an_idle_node_leaves_a_removed_file_and_writes_no_text_again
     BOOST_TEST(files.writes == 1);  // round 3, which no checkpoint covers
 }
 
-BOOST_AUTO_TEST_CASE(a_removed_file_is_freed_in_steps_once_the_others_have_closed_it_and_never_before) {
+BOOST_AUTO_TEST_CASE(a_deleted_file_is_freed_in_steps_but_only_after_others_have_closed_it) {
     const Folder folder;
     const auto path = folder.path() / "removed";
     for (const int closed_after : {3, 1'000'000}) {
@@ -182,7 +182,7 @@ BOOST_AUTO_TEST_CASE(a_removed_file_is_freed_in_steps_once_the_others_have_close
     }
 }
 
-BOOST_AUTO_TEST_CASE(nobody_is_waited_for_where_the_kernel_does_not_tell_who_has_a_file_open) {
+BOOST_AUTO_TEST_CASE(deletion_does_not_wait_if_the_kernel_cannot_tell_whether_a_file_is_open) {
     FileSystem files;
     int pauses = 0;
     bool waits = true;
@@ -191,7 +191,7 @@ BOOST_AUTO_TEST_CASE(nobody_is_waited_for_where_the_kernel_does_not_tell_who_has
     BOOST_TEST(pauses == 0);
 }
 
-BOOST_AUTO_TEST_CASE(rotated_files_take_no_more_space_than_their_text_and_little_in_the_journal) {
+BOOST_AUTO_TEST_CASE(rotated_files_waste_no_disk_space_and_keep_the_journal_small) {
     const Folder folder;
     Ring ring{folder, nullptr};
     ring.turn(false);

@@ -6,8 +6,8 @@
 #include "ring/ledger/output/output_reader.hpp"
 #include "ring/services/backup/backup.hpp"
 #include "ring/services/inspect/audit.hpp"
-#include "tests/unit/ledger/world/world.hpp"
-#include "tests/unit/why.hpp"
+#include "tests/unit/error_text.hpp"
+#include "tests/unit/ledger/fixtures/ledger_helpers.hpp"
 
 using namespace anel;
 using namespace anel::test;
@@ -32,13 +32,13 @@ public:
             go_on_in_new_file();
             written = ledger->write_record(segment_, RoundRecord{record});
         }
-        BOOST_REQUIRE_MESSAGE(written.has_value(), why(written));
+        BOOST_REQUIRE_MESSAGE(written.has_value(), error_text(written));
         BOOST_REQUIRE(ledger->decide(segment_, record.round).has_value());
         BOOST_REQUIRE(ledger->write_output(record.round).has_value());
     }
     void go_on_in_new_file() {
         auto next = ledger->rotate(segment_, {round - 1}, 1000);
-        BOOST_REQUIRE_MESSAGE(next.has_value(), why(next));
+        BOOST_REQUIRE_MESSAGE(next.has_value(), error_text(next));
         segment_ = *next;
     }
     void checkpoint() {
@@ -53,7 +53,7 @@ private:
 };
 
 /// In front of the n-th time from now that a file of this name is opened, something else happens.
-class Meanwhile : public FileSystem {
+class OpenHook : public FileSystem {
 public:
     void before_open(std::string name, int times, std::function<void()> act) {
         name_ = std::move(name);
@@ -95,14 +95,14 @@ Result<RepairReport> repair_of(const Folder& folder, RepairMode mode) {
 
 AuditReport clean_audit(const Folder& folder) {
     const auto report = audit(folder.path());
-    BOOST_REQUIRE_MESSAGE(report.has_value(), why(report));
+    BOOST_REQUIRE_MESSAGE(report.has_value(), error_text(report));
     BOOST_TEST(!report->difference, report->difference.value_or(""));
     return *report;
 }
 
 }  // namespace
 
-BOOST_AUTO_TEST_CASE(rotation_begins_a_file_by_bytes_or_time_and_never_after_an_empty_one) {
+BOOST_AUTO_TEST_CASE(rotation_is_triggered_by_size_or_time_but_never_for_an_empty_file) {
     constexpr std::int64_t day = std::int64_t{86'400} * 1'000'000;
     const auto round = [](WallTime wall_us) {
         auto record = make_round(5);
@@ -127,7 +127,7 @@ BOOST_AUTO_TEST_CASE(rotation_begins_a_file_by_bytes_or_time_and_never_after_an_
     BOOST_TEST(!(OutputRotation{.seconds = 86'400}.begins_file(late, round(9 * day + 1))));
 }
 
-BOOST_AUTO_TEST_CASE(two_nodes_whose_clocks_are_in_different_periods_each_end_a_file_only_once_in_a_period) {
+BOOST_AUTO_TEST_CASE(two_nodes_whose_clocks_are_in_different_periods_each_rotate_only_once_per_period) {
     constexpr std::int64_t day = 86'400'000'000;
     const auto begins = [](WallTime last_us, WallTime own_us, WallTime now_us) {
         auto record = make_round(5);
@@ -141,7 +141,7 @@ BOOST_AUTO_TEST_CASE(two_nodes_whose_clocks_are_in_different_periods_each_end_a_
     BOOST_TEST(begins(400 * day, 9 * day, 10 * day));
 }
 
-BOOST_AUTO_TEST_CASE(only_the_round_that_begins_a_session_of_anel_rotate_rotates_the_file) {
+BOOST_AUTO_TEST_CASE(only_the_round_that_opens_the_session_of_anel_rotate_rotates_the_file) {
     const auto begins = [](std::uint64_t bytes, const char* client_id, std::optional<SessionEntry> session) {
         auto record = make_round(5);
         record.changes.push_back({client_id, session, {}});
@@ -182,7 +182,7 @@ BOOST_AUTO_TEST_CASE(a_full_file_keeps_growing_while_it_is_too_young_or_the_next
     BOOST_TEST(begins({.seconds = 1, .seconds_min = 10}, full, day + 2 * second));
 }
 
-BOOST_AUTO_TEST_CASE(rotation_leaves_rotated_files_under_numbers_and_output_txt_as_the_newest) {
+BOOST_AUTO_TEST_CASE(rotated_files_are_numbered_and_output_txt_is_the_newest) {
     const Folder folder;
     Holder holder{rotating(folder, two_rounds())};
     for (int count = 0; count < 5; ++count) {
@@ -204,7 +204,7 @@ BOOST_AUTO_TEST_CASE(rotation_leaves_rotated_files_under_numbers_and_output_txt_
     clean_audit(folder);
 }
 
-BOOST_AUTO_TEST_CASE(rotation_is_off_unless_asked_for_and_leaves_the_volume_as_it_was) {
+BOOST_AUTO_TEST_CASE(rotation_is_off_by_default_and_creates_no_extra_files) {
     const Folder folder;
     Holder holder{options_for(folder)};
     holder.add(700'000);
@@ -216,7 +216,7 @@ BOOST_AUTO_TEST_CASE(rotation_is_off_unless_asked_for_and_leaves_the_volume_as_i
     }
 }
 
-BOOST_AUTO_TEST_CASE(rotation_goes_on_when_the_oldest_files_were_removed_and_an_audit_says_so) {
+BOOST_AUTO_TEST_CASE(rotation_continues_after_the_oldest_files_are_deleted_and_an_audit_reports_them) {
     const Folder folder;
     {
         Holder holder{rotating(folder, {.bytes = 900'000})};
@@ -236,7 +236,7 @@ BOOST_AUTO_TEST_CASE(rotation_goes_on_when_the_oldest_files_were_removed_and_an_
     BOOST_TEST(report.files == 4U);
 }
 
-BOOST_AUTO_TEST_CASE(a_rotated_file_that_was_edited_or_is_missing_between_others_is_found) {
+BOOST_AUTO_TEST_CASE(a_rotated_file_that_was_edited_or_is_missing_between_others_is_detected) {
     const Folder folder;
     Holder holder{rotating(folder, {.bytes = 900'000})};
     for (int count = 0; count < 5; ++count) {
@@ -275,7 +275,7 @@ BOOST_AUTO_TEST_CASE(a_rotated_file_that_was_edited_or_is_missing_between_others
     finds("output.000003.txt has 700086 bytes, but the ring wrote 700082");
 }
 
-BOOST_AUTO_TEST_CASE(an_audit_knows_the_files_that_were_made_since_it_opened_the_output) {
+BOOST_AUTO_TEST_CASE(an_audit_sees_files_that_were_created_after_it_opened_the_output) {
     const Folder folder;
     Holder holder{rotating(folder, {.bytes = 900'000})};
     holder.add(700'000);
@@ -287,17 +287,17 @@ BOOST_AUTO_TEST_CASE(an_audit_knows_the_files_that_were_made_since_it_opened_the
     }
     holder.checkpoint();
     const auto report = audit(opened->view(files), opened->output);
-    BOOST_REQUIRE_MESSAGE(report.has_value(), why(report));
+    BOOST_REQUIRE_MESSAGE(report.has_value(), error_text(report));
     BOOST_TEST(!report->difference, report->difference.value_or(""));
     BOOST_TEST(report->files == 5U);
 }
 
-BOOST_AUTO_TEST_CASE(a_node_that_sleeps_in_its_start_while_the_output_goes_on_in_a_new_file_finds_nothing_wrong) {
+BOOST_AUTO_TEST_CASE(a_node_that_is_paused_during_startup_while_the_output_rotates_reports_no_error) {
     const Folder folder;
     Holder holder{rotating(folder, two_rounds())};
     holder.add();
     holder.checkpoint();
-    Meanwhile files;
+    OpenHook files;
     files.before_open("output.txt", 2, [&] {
         for (int round = 0; round < 4; ++round) holder.add(1000);
         holder.checkpoint();
@@ -306,17 +306,17 @@ BOOST_AUTO_TEST_CASE(a_node_that_sleeps_in_its_start_while_the_output_goes_on_in
     options.files = &files;
     const auto opened = FileLedger::open(options);
     BOOST_TEST(files.done());
-    BOOST_TEST(opened.has_value(), why(opened));
+    BOOST_TEST(opened.has_value(), error_text(opened));
 }
 
-BOOST_AUTO_TEST_CASE(a_node_that_has_every_round_misses_nothing_when_its_segment_is_trimmed_while_it_reads) {
+BOOST_AUTO_TEST_CASE(an_up_to_date_node_reports_no_error_if_its_segment_is_trimmed_while_it_reads) {
     const Folder folder;
     auto ledger = must_open(options_for(folder));
     const auto segment = must_grant(*ledger, 0).segment;
     must_append(*ledger, segment, make_round(1));
     must_checkpoint(*ledger, 1);
     must_append(*ledger, segment, make_round(2));
-    Meanwhile files;
+    OpenHook files;
     auto options = options_for(folder);
     options.files = &files;
     auto reader = must_open(options);
@@ -328,13 +328,13 @@ BOOST_AUTO_TEST_CASE(a_node_that_has_every_round_misses_nothing_when_its_segment
     });
     const auto history = reader->read({2});
     BOOST_TEST(files.done());
-    BOOST_REQUIRE_MESSAGE(history.has_value(), why(history));
+    BOOST_REQUIRE_MESSAGE(history.has_value(), error_text(history));
     BOOST_TEST(history->rounds.empty());
 }
 
-BOOST_AUTO_TEST_CASE(an_audit_finds_nothing_wrong_with_a_file_that_gets_its_name_while_it_runs) {
+BOOST_AUTO_TEST_CASE(an_audit_reports_no_error_for_a_file_that_is_renamed_while_it_runs) {
     const Folder folder;
-    const int code = in_process([&] {
+    const int code = run_in_child([&] {
         auto ledger = must_open(options_for(folder));
         const auto segment = must_grant(*ledger, 0).segment;
         must_append(*ledger, segment, make_round(1));
@@ -343,9 +343,9 @@ BOOST_AUTO_TEST_CASE(an_audit_finds_nothing_wrong_with_a_file_that_gets_its_name
         return 0;
     });
     BOOST_TEST(code == 77);
-    Meanwhile files;
+    OpenHook files;
     auto opened = open_to_read(files, folder.path());
-    BOOST_REQUIRE_MESSAGE(opened.has_value(), why(opened));
+    BOOST_REQUIRE_MESSAGE(opened.has_value(), error_text(opened));
     files.before_open("2", 2, [&] {
         auto other = must_open(options_for(folder));
         static_cast<void>(other->read({0}));
@@ -355,12 +355,12 @@ BOOST_AUTO_TEST_CASE(an_audit_finds_nothing_wrong_with_a_file_that_gets_its_name
     });
     const auto report = audit(opened->view(files), opened->output);
     BOOST_TEST(files.done());
-    BOOST_REQUIRE_MESSAGE(report.has_value(), why(report));
+    BOOST_REQUIRE_MESSAGE(report.has_value(), error_text(report));
     BOOST_TEST(!report->difference, report->difference.value_or(""));
     BOOST_TEST(report->last_round.value == 4U);
 }
 
-BOOST_AUTO_TEST_CASE(a_repair_puts_back_what_the_journal_has_of_a_rotated_file) {
+BOOST_AUTO_TEST_CASE(a_repair_restores_a_rotated_file_from_the_journal) {
     const Folder folder;
     {
         Holder holder{rotating(folder, two_rounds())};
@@ -371,12 +371,12 @@ BOOST_AUTO_TEST_CASE(a_repair_puts_back_what_the_journal_has_of_a_rotated_file) 
     fs::resize_file(folder.path() / "output.000001.txt", 10);
     BOOST_TEST(audit(folder.path())->difference.has_value());
     const auto report = repair_of(folder, RepairMode::rewrite);
-    BOOST_REQUIRE_MESSAGE(report.has_value(), why(report));
+    BOOST_REQUIRE_MESSAGE(report.has_value(), error_text(report));
     BOOST_TEST(folder.output() == rounds_of(1, 5));
     clean_audit(folder);
 }
 
-BOOST_AUTO_TEST_CASE(a_backup_has_all_files_and_goes_on_as_a_ledger) {
+BOOST_AUTO_TEST_CASE(a_backup_has_all_files_and_can_be_used_as_a_ledger) {
     const Folder folder;
     const Folder target;
     Holder holder{rotating(folder, {.bytes = 900'000})};
@@ -387,7 +387,7 @@ BOOST_AUTO_TEST_CASE(a_backup_has_all_files_and_goes_on_as_a_ledger) {
     holder.add(700'000);
     fs::remove(folder.path() / "output.000001.txt");
     const auto report = backup(folder.path(), target.path());
-    BOOST_REQUIRE_MESSAGE(report.has_value(), why(report));
+    BOOST_REQUIRE_MESSAGE(report.has_value(), error_text(report));
     BOOST_TEST(report->sound());
     BOOST_TEST(target.output() == rounds_of(2, 5, 700'000));
     BOOST_REQUIRE(repair_of(target, RepairMode::adopt).has_value());

@@ -6,9 +6,9 @@
 #include "ring/services/inspect/repair.hpp"
 #include "ring/services/reading/folder_reader.hpp"
 #include "ring/services/retention/prune.hpp"
-#include "tests/unit/ledger/world/mortal.hpp"
-#include "tests/unit/ledger/world/world.hpp"
-#include "tests/unit/why.hpp"
+#include "tests/unit/error_text.hpp"
+#include "tests/unit/ledger/fixtures/crashing_files.hpp"
+#include "tests/unit/ledger/fixtures/ledger_helpers.hpp"
 
 using namespace anel;
 using namespace anel::test;
@@ -55,7 +55,7 @@ struct Damaged {
     }
     RepairReport salvage() const {
         auto report = repair(options());
-        BOOST_REQUIRE_MESSAGE(report, why(report));
+        BOOST_REQUIRE_MESSAGE(report, error_text(report));
         const auto audited = audit(folder.path());
         BOOST_TEST(!audited.value().difference, audited->difference.value_or(""));
         return *report;
@@ -96,7 +96,7 @@ BOOST_AUTO_TEST_CASE(the_rounds_after_a_damaged_record_are_kept_but_the_sessions
     BOOST_TEST(ledger.folder.output() == output);
 }
 
-BOOST_AUTO_TEST_CASE(the_index_stands_in_for_a_damaged_record_and_the_sessions_are_kept) {
+BOOST_AUTO_TEST_CASE(the_index_substitutes_for_a_damaged_record_and_the_sessions_are_kept) {
     const Damaged ledger;
     overwrite(ledger.segment, ledger.record_at(2) + 20, "!");
     BOOST_TEST(!ledger.salvage().has(FindingKind::unchecked, FindingKind::sessions));
@@ -104,7 +104,7 @@ BOOST_AUTO_TEST_CASE(the_index_stands_in_for_a_damaged_record_and_the_sessions_a
     BOOST_TEST(ledger.history().snapshot->sessions.at(0).second.last.value == 5U);
 }
 
-BOOST_AUTO_TEST_CASE(the_sequences_of_text_without_records_are_not_used_again_and_clients_learn_of_the_loss) {
+BOOST_AUTO_TEST_CASE(sequences_whose_records_are_lost_are_not_reused_and_clients_learn_of_the_loss) {
     const Damaged ledger;
     FileSystem files;
     const auto old = open_to_read(files, ledger.folder.path())->file.identity().id;
@@ -138,7 +138,7 @@ BOOST_AUTO_TEST_CASE(text_that_a_record_replaces_is_saved) {
         content_of(fs::directory_iterator{ledger.folder.path() / ".anel.discarded"} -> path()).starts_with("a note"));
 }
 
-BOOST_AUTO_TEST_CASE(a_manifest_is_reconstructed_also_after_retention_has_trimmed_it) {
+BOOST_AUTO_TEST_CASE(a_manifest_is_reconstructed_even_after_retention_has_trimmed_it) {
     for (const char* lost : {"manifest.34", "manifest.66", "journal"}) {
         BOOST_TEST_INFO_SCOPE(lost);
         const Damaged ledger{70};
@@ -156,20 +156,20 @@ BOOST_AUTO_TEST_CASE(a_manifest_is_reconstructed_also_after_retention_has_trimme
     }
 }
 
-BOOST_AUTO_TEST_CASE(a_salvage_that_dies_at_any_call_is_finished_by_the_next) {
-    int code = died;
+BOOST_AUTO_TEST_CASE(a_salvage_that_crashes_at_any_call_is_finished_by_the_next_salvage) {
+    int code = crash_status;
     for (int calls = 0; code != 0; ++calls) {
         BOOST_TEST_INFO_SCOPE("call " << calls);
         const Damaged ledger{1};
         overwrite(ledger.segment, ledger.record_at(4) + 20, "!");
         fs::resize_file(ledger.folder.path() / "output.txt", 2 * text_of(1).size() + 20);
-        code = in_process([&] {
-            Mortal files{calls, Cut::within_write};
+        code = run_in_child([&] {
+            CrashingFiles files{calls, CrashPoint::within_write};
             auto options = ledger.options();
             options.files = &files;
             return repair(options) ? 0 : 1;
         });
-        BOOST_REQUIRE((code == 0 || code == died));
+        BOOST_REQUIRE((code == 0 || code == crash_status));
         ledger.salvage();
         BOOST_TEST((ledger.readable() == Sequences{1, 2, 3, 4, 6}));
         BOOST_TEST(ledger.folder.output().find('\0') == std::string::npos);

@@ -16,11 +16,11 @@
 #include "ring/os/env.hpp"
 #include "ring/services/inspect/audit.hpp"
 #include "ring/services/reading/opened_ledger.hpp"
-#include "tests/unit/ledger/world/hooked_files.hpp"
-#include "tests/unit/ledger/world/messages.hpp"
-#include "tests/unit/ledger/world/quick_disk.hpp"
-#include "tests/unit/ledger/world/world.hpp"
-#include "tests/unit/why.hpp"
+#include "tests/unit/error_text.hpp"
+#include "tests/unit/ledger/fixtures/hooked_files.hpp"
+#include "tests/unit/ledger/fixtures/ledger_helpers.hpp"
+#include "tests/unit/ledger/fixtures/quick_disk.hpp"
+#include "tests/unit/ledger/fixtures/read_messages.hpp"
 
 using namespace anel;
 using namespace anel::test;
@@ -40,7 +40,7 @@ std::size_t descriptors_of(int fd) {
 }
 
 /// A folder whose nodes take turns, and what they have written.
-struct Yard {
+struct SparesFixture {
     Folder folder;
     QuickDisk quick;
     char boot_name = 'A';
@@ -91,7 +91,7 @@ struct Yard {
     void check() {
         granted().reset();  // makes all rounds durable
         const auto report = audit(folder.path());
-        BOOST_REQUIRE_MESSAGE(report.has_value(), why(report));
+        BOOST_REQUIRE_MESSAGE(report.has_value(), error_text(report));
         BOOST_TEST(!report->difference, report->difference.value_or(""));
         BOOST_TEST(folder.output() == text);
         BOOST_TEST(must_read(folder.path()) == text);
@@ -119,7 +119,7 @@ struct Yard {
     }
 };
 
-struct Tight : QuickDisk {
+struct FillingDisk : QuickDisk {
     std::function<bool()> is_full = [] { return false; };
     int reserve(int, off_t, off_t) override { return is_full() ? (errno = ENOSPC, -1) : 0; }
     int extend(int fd, off_t offset, off_t bytes) override { return reserve(fd, offset, bytes); }
@@ -142,7 +142,7 @@ struct Paused : HookedFiles {
 
 }  // namespace
 
-BOOST_FIXTURE_TEST_CASE(nodes_that_take_turns_under_load_make_and_free_no_file, Yard) {
+BOOST_FIXTURE_TEST_CASE(nodes_that_take_turns_under_load_neither_create_nor_delete_files, SparesFixture) {
     const std::array nodes{granted(), open(), open()};
     std::set<std::pair<std::uint64_t, std::uint64_t>> files;
     for (int turn = 0; turn < 12; ++turn) {
@@ -160,7 +160,7 @@ BOOST_FIXTURE_TEST_CASE(nodes_that_take_turns_under_load_make_and_free_no_file, 
     check();
 }
 
-BOOST_FIXTURE_TEST_CASE(only_the_newest_spares_are_kept, Yard) {
+BOOST_FIXTURE_TEST_CASE(only_the_newest_spares_are_kept, SparesFixture) {
     const auto node = granted();
     for (int time = 0; time < 8; ++time) rotate(*node);
     work(*node, 1);
@@ -168,7 +168,7 @@ BOOST_FIXTURE_TEST_CASE(only_the_newest_spares_are_kept, Yard) {
 }
 
 // Regression: old text stays forever at the end of a file that is reused only for shorter segments.
-BOOST_FIXTURE_TEST_CASE(a_file_that_is_older_than_a_day_goes_and_takes_its_old_text_with_it, Yard) {
+BOOST_FIXTURE_TEST_CASE(a_spare_older_than_a_day_is_deleted_along_with_its_old_text, SparesFixture) {
     struct Aging : Env {
         std::uint64_t old_inode = 0;
         std::atomic<int> hours{0};
@@ -202,7 +202,7 @@ BOOST_FIXTURE_TEST_CASE(a_file_that_is_older_than_a_day_goes_and_takes_its_old_t
 // --- old bytes -----------------------------------------------------------------------------------
 
 // Here, both uses of the file start after the same round, so the old record has the expected round number and hash.
-BOOST_FIXTURE_TEST_CASE(a_record_of_an_earlier_life_does_not_count_after_a_power_cut, Yard) {
+BOOST_FIXTURE_TEST_CASE(a_record_from_an_earlier_use_of_the_file_does_not_count_after_a_power_cut, SparesFixture) {
     for (int time = 0; time < 3; ++time) {
         work(*granted(), 1);
         say(*granted());
@@ -212,7 +212,7 @@ BOOST_FIXTURE_TEST_CASE(a_record_of_an_earlier_life_does_not_count_after_a_power
     check();
 }
 
-BOOST_FIXTURE_TEST_CASE(a_record_that_was_forged_in_an_old_payload_does_not_count_after_a_power_cut, Yard) {
+BOOST_FIXTURE_TEST_CASE(a_record_forged_inside_an_old_payload_is_ignored_after_a_power_cut, SparesFixture) {
     say(*granted());
     // The forger knows all of round 2 in advance, and so where round 3 will begin and what it has to continue.
     auto before = open()->end().value().position;
@@ -234,7 +234,7 @@ BOOST_FIXTURE_TEST_CASE(a_record_that_was_forged_in_an_old_payload_does_not_coun
 
 // --- those who knew the file before --------------------------------------------------------------
 
-BOOST_FIXTURE_TEST_CASE(a_file_that_somebody_has_open_or_mapped_or_linked_keeps_its_bytes_until_that_ends, Yard) {
+BOOST_FIXTURE_TEST_CASE(a_file_is_not_reused_while_it_is_open_mapped_or_linked_elsewhere, SparesFixture) {
     leave_a_spare();
     const auto bytes = content_of(file("spare", 1));
     const auto is_left_alone = [&] {
@@ -254,7 +254,8 @@ BOOST_FIXTURE_TEST_CASE(a_file_that_somebody_has_open_or_mapped_or_linked_keeps_
     BOOST_TEST(!is_left_alone());
 }
 
-BOOST_FIXTURE_TEST_CASE(a_backup_keeps_its_bytes_if_it_is_the_last_name_of_a_spare_that_a_node_has_just_opened, Yard) {
+BOOST_FIXTURE_TEST_CASE(a_backup_is_not_overwritten_if_it_is_the_last_link_to_a_spare_that_a_node_has_just_opened,
+                        SparesFixture) {
     struct Removing : QuickDisk {
         int open(int in, const char* name, int flags, mode_t mode) override {
             const int fd = QuickDisk::open(in, name, flags, mode);
@@ -271,23 +272,23 @@ BOOST_FIXTURE_TEST_CASE(a_backup_keeps_its_bytes_if_it_is_the_last_name_of_a_spa
 }
 
 // An open that began before the trim and ends late sees the same, and so does a start after a power cut.
-BOOST_FIXTURE_TEST_CASE(an_old_name_that_leads_to_the_next_life_is_trimmed_and_not_damaged, Yard) {
+BOOST_FIXTURE_TEST_CASE(an_old_name_that_refers_to_a_reused_file_counts_as_trimmed_rather_than_damaged, SparesFixture) {
     leave_a_spare();
     say(*granted());
     BOOST_REQUIRE(life() != 0U);
     std::filesystem::create_hard_link(file("journal", segment.value), file("journal", 1));
     const auto opened = open_to_read(quick, folder.path()).value();
     const auto old = opened.view(quick).open_segment({1}, Access::read);
-    BOOST_REQUIRE_MESSAGE(old.has_value(), why(old));
+    BOOST_REQUIRE_MESSAGE(old.has_value(), error_text(old));
     BOOST_TEST((*old == nullptr));
     work(*granted(), 4);
     check();
 }
 
-BOOST_AUTO_TEST_CASE(a_node_that_is_paused_at_any_call_of_a_round_or_a_rotation_spoils_no_later_segment) {
+BOOST_AUTO_TEST_CASE(a_node_that_is_paused_at_any_call_of_a_round_or_a_rotation_corrupts_no_later_segment) {
     for (int calls = 0;; ++calls) {
         BOOST_TEST_INFO_SCOPE("paused after " << calls << " calls");
-        Yard yard;
+        SparesFixture yard;
         yard.work(*yard.granted(), 3);
         Paused files;
         const auto sleeper = yard.granted(&files);
@@ -314,7 +315,7 @@ BOOST_AUTO_TEST_CASE(a_node_that_is_paused_at_any_call_of_a_round_or_a_rotation_
             BOOST_TEST(calls > 8);
             return;
         }
-        BOOST_TEST((done || done.error().code == ErrorCode::epoch_must_end), why(done));
+        BOOST_TEST((done || done.error().code == ErrorCode::epoch_must_end), error_text(done));
         BOOST_TEST(yard.rounds_after_a_power_cut() == yard.round);
         yard.check();
     }
@@ -322,8 +323,8 @@ BOOST_AUTO_TEST_CASE(a_node_that_is_paused_at_any_call_of_a_round_or_a_rotation_
 
 // --- two nodes want one spare --------------------------------------------------------------------
 
-BOOST_FIXTURE_TEST_CASE(a_spare_that_another_node_has_made_a_segment_before_it_ended_is_not_taken, Yard) {
-    struct Asking : QuickDisk {
+BOOST_FIXTURE_TEST_CASE(a_spare_is_not_reused_if_another_node_turned_it_into_a_segment_before_exiting, SparesFixture) {
+    struct LeaseHook : QuickDisk {
         std::function<void()> before;
         bool has_alone(int fd) override {
             std::exchange(before, [] {})();
@@ -359,7 +360,7 @@ BOOST_FIXTURE_TEST_CASE(a_spare_that_another_node_has_made_a_segment_before_it_e
     check();
 }
 
-BOOST_FIXTURE_TEST_CASE(a_node_that_is_paused_with_a_lease_on_a_spare_holds_up_nobody, Yard) {
+BOOST_FIXTURE_TEST_CASE(a_node_that_is_paused_with_a_lease_on_a_spare_blocks_no_other_node, SparesFixture) {
     leave_a_spare();
     const auto paused = descriptor("spare", 1);
     BOOST_REQUIRE(::fcntl(paused.get(), F_SETSIG, SIGURG) == 0 && ::fcntl(paused.get(), F_SETLEASE, F_WRLCK) == 0);
@@ -367,7 +368,7 @@ BOOST_FIXTURE_TEST_CASE(a_node_that_is_paused_with_a_lease_on_a_spare_holds_up_n
     BOOST_TEST(::fcntl(paused.get(), F_SETLEASE, F_UNLCK) == 0, "the kernel has not had to take the lease away");
 }
 
-BOOST_FIXTURE_TEST_CASE(a_rotation_whose_spare_is_removed_meanwhile_makes_a_new_file, Yard) {
+BOOST_FIXTURE_TEST_CASE(a_rotation_creates_a_new_file_if_its_spare_is_deleted_concurrently, SparesFixture) {
     Paused files;
     const auto node = granted(&files);
     work(*node, 2);
@@ -382,8 +383,8 @@ BOOST_FIXTURE_TEST_CASE(a_rotation_whose_spare_is_removed_meanwhile_makes_a_new_
 
 // --- space and time ------------------------------------------------------------------------------
 
-BOOST_FIXTURE_TEST_CASE(a_full_disk_takes_spares_away_until_there_is_space, Yard) {
-    Tight files;
+BOOST_FIXTURE_TEST_CASE(on_a_full_disk_spares_are_deleted_until_there_is_space, SparesFixture) {
+    FillingDisk files;
     const auto node = granted(&files);
     for (int time = 0; time < 4; ++time) rotate(*node);
     work(*node, 1);
@@ -400,8 +401,8 @@ BOOST_FIXTURE_TEST_CASE(a_full_disk_takes_spares_away_until_there_is_space, Yard
     check();
 }
 
-BOOST_FIXTURE_TEST_CASE(spares_that_cannot_be_used_again_give_their_space_to_a_new_segment, Yard) {
-    struct WithoutLeases : Tight {
+BOOST_FIXTURE_TEST_CASE(spares_that_cannot_be_reused_are_deleted_to_make_space_for_a_new_segment, SparesFixture) {
+    struct WithoutLeases : FillingDisk {
         bool has_alone(int) override { return false; }
     } files;
     const auto node = granted(&files);
@@ -418,7 +419,7 @@ BOOST_FIXTURE_TEST_CASE(spares_that_cannot_be_used_again_give_their_space_to_a_n
     check();
 }
 
-BOOST_FIXTURE_TEST_CASE(the_main_loop_of_a_node_that_was_idle_leaves_old_segments_to_another_thread, Yard) {
+BOOST_FIXTURE_TEST_CASE(the_main_loop_of_a_node_that_was_idle_leaves_old_segments_to_another_thread, SparesFixture) {
     struct Held : QuickDisk {
         std::promise<void> has_begun;
         std::promise<void> may_end;
@@ -446,7 +447,7 @@ BOOST_FIXTURE_TEST_CASE(the_main_loop_of_a_node_that_was_idle_leaves_old_segment
 }
 
 // Here, the node's own segment still exists as a spare, so it appears to be part of the journal.
-BOOST_FIXTURE_TEST_CASE(a_node_whose_segment_is_a_spare_notices_that_the_journal_was_put_back, Yard) {
+BOOST_FIXTURE_TEST_CASE(a_node_whose_segment_is_a_spare_detects_that_the_journal_was_rolled_back, SparesFixture) {
     const auto sleeper = granted();
     say(*sleeper);
     const Folder copy;
@@ -462,7 +463,7 @@ BOOST_FIXTURE_TEST_CASE(a_node_whose_segment_is_a_spare_notices_that_the_journal
     std::filesystem::copy(copy.path() / "1", file("journal", 1));
     std::fstream{folder.path() / ".anel/ledger"}.put(1);  // its newest segment
     const auto contained = sleeper->check_contains(known);
-    BOOST_TEST((!contained && contained.error().code == ErrorCode::modified_externally), why(contained));
+    BOOST_TEST((!contained && contained.error().code == ErrorCode::modified_externally), error_text(contained));
 }
 
 BOOST_AUTO_TEST_SUITE_END()

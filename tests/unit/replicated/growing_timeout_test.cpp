@@ -8,14 +8,14 @@ using namespace std::chrono_literals;
 
 BOOST_AUTO_TEST_SUITE(growing_timeout)
 
-BOOST_AUTO_TEST_CASE(an_election_changes_nothing_and_neither_do_refusals) {
+BOOST_AUTO_TEST_CASE(elections_and_rejections_do_not_change_the_timeout) {
     GrowingTimeout timeout{500ms};
     for (int request = 0; request < 8; ++request) timeout.unanswered(timeout.get());
     for (int request = 0; request < 1000; ++request) timeout.unanswered(100ms);
     BOOST_TEST((timeout.get() == 500ms));
 }
 
-BOOST_AUTO_TEST_CASE(it_grows_until_slow_servers_answer_and_shrinks_when_they_are_quick_again) {
+BOOST_AUTO_TEST_CASE(the_timeout_grows_until_slow_servers_reply_and_shrinks_when_they_are_fast_again) {
     GrowingTimeout timeout{500ms};
     for (auto waited = 0ms; timeout.get() < 3s; timeout.unanswered(timeout.get())) {
         waited += timeout.get();
@@ -27,7 +27,7 @@ BOOST_AUTO_TEST_CASE(it_grows_until_slow_servers_answer_and_shrinks_when_they_ar
     BOOST_TEST((timeout.get() == 500ms));
 }
 
-BOOST_AUTO_TEST_CASE(a_long_outage_is_forgotten_with_the_first_answer) {
+BOOST_AUTO_TEST_CASE(the_first_reply_after_a_long_outage_resets_the_timeout) {
     GrowingTimeout timeout{500ms};
     for (int request = 0; request < 1000; ++request) timeout.unanswered(timeout.get());
     BOOST_TEST((timeout.get() == 10s));

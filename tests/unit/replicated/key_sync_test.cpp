@@ -7,9 +7,9 @@
 #include <fstream>
 #include <mutex>
 
-#include "tests/unit/ledger/world/world.hpp"
+#include "tests/unit/error_text.hpp"
+#include "tests/unit/ledger/fixtures/ledger_helpers.hpp"
 #include "tests/unit/wait_until.hpp"
-#include "tests/unit/why.hpp"
 
 namespace anel::testing {
 namespace {
@@ -56,7 +56,7 @@ public:
 
     void start() {
         auto started = KeySync::start(*this, {folder_.path(), NodeId{id_}, hold, warnings});
-        BOOST_REQUIRE_MESSAGE(started, why(started));
+        BOOST_REQUIRE_MESSAGE(started, error_text(started));
         node_ = std::move(*started);
     }
     void stop() { node_.reset(); }
@@ -109,9 +109,9 @@ struct RingWithKeys {
 
 }  // namespace
 
-BOOST_FIXTURE_TEST_SUITE(keys_of_a_ring, RingWithKeys)
+BOOST_FIXTURE_TEST_SUITE(key_sync, RingWithKeys)
 
-BOOST_AUTO_TEST_CASE(their_text_is_read_as_it_was_written_and_no_part_of_it_is) {
+BOOST_AUTO_TEST_CASE(the_keys_round_trip_as_text_and_truncated_text_is_rejected) {
     auto set = adding(alice, "alice");
     set.entries[bob] = entry_of("bob", ring.public_key, {.ids = {"a\tb", "bob/*"}, .read = false, .rate = 50'000});
     set.removed = {std::string(40, 'r')};
@@ -122,14 +122,14 @@ BOOST_AUTO_TEST_CASE(their_text_is_read_as_it_was_written_and_no_part_of_it_is) 
     BOOST_TEST(!parse_shared_keys(to_text(SharedKeys{.set = adding(alice, "../alice")})));
 }
 
-BOOST_AUTO_TEST_CASE(of_two_operators_at_once_the_first_gets_a_name_and_gives_the_ring_its_key) {
+BOOST_AUTO_TEST_CASE(if_two_operators_add_the_same_name_concurrently_the_first_wins_and_sets_the_rings_key) {
     auto set = adding(alice, "alice");
     set.merge(adding(bob, "alice"));
     set.merge({.entries = {{bob, {"bob", new_key_pair()->public_key}}}});
     BOOST_TEST((set == adding(alice, "alice")));
 }
 
-BOOST_AUTO_TEST_CASE(a_node_that_was_away_has_the_present_keys_when_it_has_started) {
+BOOST_AUTO_TEST_CASE(a_node_that_was_down_has_the_current_keys_once_it_has_started) {
     zero.start();
     zero.change(adding(alice, "alice"));
     one.start();
@@ -143,7 +143,7 @@ BOOST_AUTO_TEST_CASE(a_node_that_was_away_has_the_present_keys_when_it_has_start
     BOOST_TEST((clients_with_keys(one.folders).value() == std::vector<std::string>{"bob"}));
 }
 
-BOOST_AUTO_TEST_CASE(a_node_that_is_cut_off_serves_nobody_by_the_time_that_the_ring_stops_waiting_for_it) {
+BOOST_AUTO_TEST_CASE(an_isolated_node_stops_serving_before_the_ring_stops_waiting_for_it) {
     zero.start();
     zero.change(adding(alice, "alice"));
     one.start();
@@ -157,7 +157,7 @@ BOOST_AUTO_TEST_CASE(a_node_that_is_cut_off_serves_nobody_by_the_time_that_the_r
     BOOST_TEST((back.needed && back.clients.empty()));
 }
 
-BOOST_AUTO_TEST_CASE(a_newcomer_with_the_id_of_a_node_that_is_cut_off_neither_answers_nor_leaves_for_it) {
+BOOST_AUTO_TEST_CASE(a_new_node_with_the_id_of_an_isolated_node_leaves_that_nodes_entry_alone) {
     zero.start();
     zero.is_cut_off = true;
     const auto first = servers.keys().nodes.begin()->first;
@@ -169,7 +169,7 @@ BOOST_AUTO_TEST_CASE(a_newcomer_with_the_id_of_a_node_that_is_cut_off_neither_an
     BOOST_TEST((servers.lines_of(0) == 1 && servers.keys().nodes.contains(first)));
 }
 
-BOOST_AUTO_TEST_CASE(the_line_of_a_dead_node_goes_when_another_one_starts_or_one_on_its_folder) {
+BOOST_AUTO_TEST_CASE(a_dead_nodes_entry_is_removed_when_another_node_starts) {
     const auto live_and_die = [&] {
         one.start();
         const auto while_it_lived = servers.snapshot();
@@ -183,7 +183,7 @@ BOOST_AUTO_TEST_CASE(the_line_of_a_dead_node_goes_when_another_one_starts_or_one
     wait_until([&] { return zero.has_passed_on() && servers.lines_of(1) == 0; });
 }
 
-BOOST_AUTO_TEST_CASE(servers_that_go_back_neither_let_a_removed_key_in_nor_open_the_ring) {
+BOOST_AUTO_TEST_CASE(rolling_back_the_servers_neither_revives_a_removed_key_nor_disables_authentication) {
     zero.start();
     const auto while_open = servers.snapshot();
     zero.change(adding(alice, "alice"));
@@ -201,7 +201,7 @@ BOOST_AUTO_TEST_CASE(servers_that_go_back_neither_let_a_removed_key_in_nor_open_
     }
 }
 
-BOOST_AUTO_TEST_CASE(a_machine_without_the_rings_secret_key_serves_nobody_until_it_is_given_it) {
+BOOST_AUTO_TEST_CASE(a_machine_serves_no_clients_until_it_has_the_rings_secret_key) {
     zero.start();
     zero.change(adding(alice, "alice"));
     KeyMachine empty{servers, 2};
@@ -220,7 +220,7 @@ BOOST_AUTO_TEST_CASE(a_machine_without_the_rings_secret_key_serves_nobody_until_
     BOOST_TEST(servers.snapshot().text.find(ring.secret) == std::string::npos);
 }
 
-BOOST_AUTO_TEST_CASE(only_a_ring_that_has_never_had_keys_takes_those_of_a_folder) {
+BOOST_AUTO_TEST_CASE(only_a_ring_that_has_never_had_keys_imports_them_from_a_folder) {
     BOOST_REQUIRE(add_key(zero.files, zero.folders, "alice", {alice}));
     BOOST_REQUIRE(add_key(one.files, one.folders, "bob", {bob}));
     zero.start();
@@ -228,7 +228,7 @@ BOOST_AUTO_TEST_CASE(only_a_ring_that_has_never_had_keys_takes_those_of_a_folder
     BOOST_TEST((one.lets_in(alice) && !one.lets_in(bob)));
 }
 
-BOOST_AUTO_TEST_CASE(files_that_are_removed_by_hand_open_nothing_and_come_back) {
+BOOST_AUTO_TEST_CASE(key_files_that_are_deleted_by_hand_are_restored_and_authentication_stays_on) {
     zero.start();
     zero.change(adding(alice, "alice"));
     std::error_code ignored;  // the node may be putting them back already
@@ -239,7 +239,7 @@ BOOST_AUTO_TEST_CASE(files_that_are_removed_by_hand_open_nothing_and_come_back) 
     });
 }
 
-BOOST_AUTO_TEST_CASE(a_folder_that_takes_no_keys_is_a_warning_until_it_does) {
+BOOST_AUTO_TEST_CASE(a_folder_that_cannot_store_keys_causes_a_warning_until_it_can) {
     const auto in_the_way = zero.folders.path / ledger_folder / shared_keys_file;
     zero.start();
     wait_until([&] {
@@ -252,7 +252,7 @@ BOOST_AUTO_TEST_CASE(a_folder_that_takes_no_keys_is_a_warning_until_it_does) {
     wait_until([&] { return zero.has_passed_on() && zero.warnings->all().empty(); });
 }
 
-BOOST_AUTO_TEST_CASE(a_key_for_which_the_servers_have_no_space_is_refused_and_a_removal_never_is) {
+BOOST_AUTO_TEST_CASE(full_servers_reject_a_new_key_but_never_a_removal) {
     zero.start();
     zero.change(adding(alice, "alice"));
     zero.room = 0;

@@ -14,7 +14,7 @@ struct HangingDisk {
     HangingDisk() {
         hangs = true;
         fail_points::hook = [](std::string_view place) {
-            if (place == "record.write" && !comes_true([] { return !hangs; })) hangs = false;
+            if (place == "record.write" && !eventually([] { return !hangs; })) hangs = false;
             return fail_points::Effect{};
         };
     }
@@ -33,10 +33,10 @@ struct HangingDisk {
 BOOST_AUTO_TEST_SUITE(log_ledger)
 
 BOOST_FIXTURE_TEST_CASE(every_machine_has_the_same_output, TwoMachines) {
-    one.lead();
+    one.become_holder();
     for (int count = 0; count < 3; ++count) one.must_write();
     BOOST_TEST(two.tip().round.value == 3U);
-    two.lead();
+    two.become_holder();
     two.must_write();
     BOOST_TEST(one.tip().round.value == 4U);
     BOOST_TEST(one.output() == texts(4));
@@ -44,9 +44,9 @@ BOOST_FIXTURE_TEST_CASE(every_machine_has_the_same_output, TwoMachines) {
 }
 
 BOOST_FIXTURE_TEST_CASE(a_holder_of_an_older_epoch_is_refused, TwoMachines) {
-    one.lead();
+    one.become_holder();
     one.must_write();
-    two.lead();
+    two.become_holder();
     BOOST_TEST((one.write().error().code == ErrorCode::epoch_must_end));
     BOOST_TEST((one.ledger->grant({1}).error().code == ErrorCode::newer_epoch));
     two.must_write();
@@ -54,34 +54,34 @@ BOOST_FIXTURE_TEST_CASE(a_holder_of_an_older_epoch_is_refused, TwoMachines) {
     BOOST_TEST(one.output() == texts(2));
 }
 
-BOOST_FIXTURE_TEST_CASE(a_large_round_is_cut_into_parts, TwoMachines) {
-    one.lead();
+BOOST_FIXTURE_TEST_CASE(a_large_round_is_split_into_parts, TwoMachines) {
+    one.become_holder();
     one.must_write(1'300'000);
     BOOST_TEST(decode_log_entry(engine.entries.back().bytes())->parts == 2U);
     BOOST_TEST(two.tip().round.value == 1U);
     BOOST_TEST((two.output() == texts(1, 1'300'000)));
 }
 
-BOOST_FIXTURE_TEST_CASE(a_round_that_the_engine_no_longer_takes_ends_the_epoch_and_the_next_has_smaller_parts,
+BOOST_FIXTURE_TEST_CASE(a_round_that_is_too_large_for_the_engine_ends_the_epoch_and_the_next_epoch_uses_smaller_parts,
                         TwoMachines) {
-    one.lead();
+    one.become_holder();
     one.log->before_append = [this] { engine.entry_bytes_max = 2000; };
     const auto refused = one.write(3000);  // too small to be compressed
     BOOST_TEST((!refused && refused.error().code == ErrorCode::cancelled));
-    one.lead();
+    one.become_holder();
     one.must_write(3000);
     BOOST_TEST(decode_log_entry(engine.entries.back().bytes())->parts == 2U);
     BOOST_TEST(two.tip().round.value == 1U);
     BOOST_TEST((two.output() == texts(1, 3000)));
 }
 
-BOOST_AUTO_TEST_CASE(new_files_of_the_output_begin_at_the_same_byte) {
+BOOST_AUTO_TEST_CASE(every_machine_rotates_the_output_at_the_same_offset) {
     MemoryEngine engine{1};
     Machine one{engine, {.bytes = 200}};
     Machine two{engine};  // the holder's settings count
     one.must_start();
     two.must_start();
-    one.lead();
+    one.become_holder();
     for (int count = 0; count < 12; ++count) one.must_write();
     BOOST_TEST(one.tip().round.value == 12U);
     BOOST_TEST(two.tip().round.value == 12U);
@@ -104,7 +104,7 @@ BOOST_AUTO_TEST_CASE(a_round_without_text_rotates_the_file_on_every_machine) {
         Machine two{engine};
         one.must_start();
         two.must_start();
-        one.lead();
+        one.become_holder();
         one.must_write();
         RoundRecord silent{.round = {2}, .first = {2}, .count = 0, .wall_us = 5'000'000, .text = {}, .changes = {}};
         if (asked) silent.changes.push_back({"rotate/1", SessionEntry{{7}, {2}, {}, {}, {2}, silent.wall_us, {}}, {}});
@@ -120,23 +120,23 @@ BOOST_AUTO_TEST_CASE(a_round_without_text_rotates_the_file_on_every_machine) {
     }
 }
 
-BOOST_AUTO_TEST_CASE(a_log_that_gets_shorter_ends_a_running_node_whatever_it_does_next) {
+BOOST_AUTO_TEST_CASE(a_running_node_exits_on_its_next_operation_if_the_log_gets_shorter) {
     for (const bool writes : {false, true}) {
         TwoMachines ring;
-        ring.one.lead();
+        ring.one.become_holder();
         for (int count = 0; count < 5; ++count) ring.one.must_write();
         {
             const std::lock_guard lock{ring.engine.mutex};
             ring.engine.entries.resize(ring.engine.entries.size() - 2);
         }
-        const auto error = writes ? why(ring.one.write()) : why(ring.one.ledger->read({}));
+        const auto error = writes ? error_text(ring.one.write()) : error_text(ring.one.ledger->read({}));
         BOOST_TEST(error.find("has lost entries") != std::string::npos, error);
         BOOST_TEST(ring.one.has_failed);
     }
 }
 
 BOOST_FIXTURE_TEST_CASE(no_node_continues_on_a_replica_that_has_stored_a_refused_append, TwoMachines) {
-    one.lead();
+    one.become_holder();
     one.must_write();
     BOOST_TEST(two.tip().round.value == 1U);
     two.stop();
@@ -148,26 +148,26 @@ BOOST_FIXTURE_TEST_CASE(no_node_continues_on_a_replica_that_has_stored_a_refused
     engine.misplaced = shared;
     for (auto* machine : {&one, &two}) {
         const auto started = machine->start();
-        const auto error = started ? why(machine->ledger->read({})) : why(started);
+        const auto error = started ? error_text(machine->ledger->read({})) : error_text(started);
         BOOST_TEST(error.find("replicas differ") != std::string::npos, error);
     }
 }
 
-BOOST_FIXTURE_TEST_CASE(a_node_that_is_given_a_refused_append_ends_with_its_rounds_in_its_folder, TwoMachines) {
-    one.lead();
+BOOST_FIXTURE_TEST_CASE(a_node_that_receives_a_rejected_append_saves_its_rounds_and_exits, TwoMachines) {
+    one.become_holder();
     one.must_write();
     {
         const std::lock_guard lock{engine.mutex};
         engine.entries.push_back(engine.entries.back());
         engine.misplaced = engine.entries.size();
     }
-    BOOST_REQUIRE(comes_true([&] { return one.has_failed.load(); }));
+    BOOST_REQUIRE(eventually([&] { return one.has_failed.load(); }));
     BOOST_TEST(one.failed.find("replicas differ") != std::string::npos, one.failed);
     BOOST_TEST(test::output_of(one.folder.path()) == texts(1));
 }
 
-BOOST_FIXTURE_TEST_CASE(an_entry_that_is_missing_ends_the_node, TwoMachines) {
-    one.lead();
+BOOST_FIXTURE_TEST_CASE(a_missing_entry_stops_the_node, TwoMachines) {
+    one.become_holder();
     one.must_write();
     BOOST_TEST(two.tip().round.value == 1U);
     two.log->subscribe_from(engine.entries.size() + 2);
@@ -177,9 +177,9 @@ BOOST_FIXTURE_TEST_CASE(an_entry_that_is_missing_ends_the_node, TwoMachines) {
     BOOST_TEST(two.failed.find("of the replicated log is missing") != std::string::npos);
 }
 
-BOOST_FIXTURE_TEST_CASE(a_barrier_may_stand_between_the_parts_of_a_round, TwoMachines) {
+BOOST_FIXTURE_TEST_CASE(a_barrier_may_appear_between_the_parts_of_a_round, TwoMachines) {
     constexpr std::size_t two_parts = 1'500'000;
-    one.lead();
+    one.become_holder();
     const auto before = engine.entries.size();
     engine.barrier_at = before + 2;
     one.must_write(two_parts);
@@ -188,17 +188,17 @@ BOOST_FIXTURE_TEST_CASE(a_barrier_may_stand_between_the_parts_of_a_round, TwoMac
     BOOST_TEST((two.output() == texts(1, two_parts)));
 }
 
-BOOST_FIXTURE_TEST_CASE(a_round_that_is_missing_ends_the_node, TwoMachines) {
-    one.lead();
+BOOST_FIXTURE_TEST_CASE(a_missing_round_stops_the_node, TwoMachines) {
+    one.become_holder();
     const LogEntry second{.kind = LogEntry::Kind::part, .epoch = {1}, .round = {2}, .parts = 1, .after = engine.last()};
     BOOST_REQUIRE(engine.append(encode(second)).has_value());
-    BOOST_TEST(why(two.ledger->read({})).find("round 1 of the replicated log is missing") != std::string::npos);
+    BOOST_TEST(error_text(two.ledger->read({})).find("round 1 of the replicated log is missing") != std::string::npos);
 }
 
-BOOST_AUTO_TEST_CASE(a_round_with_a_flipped_bit_or_of_another_history_ends_the_node) {
+BOOST_AUTO_TEST_CASE(a_round_with_a_flipped_bit_or_from_another_history_stops_the_node) {
     for (const bool flipped : {false, true}) {
         TwoMachines ring;
-        ring.one.lead();
+        ring.one.become_holder();
         LoggedRound round{{}, make_round(1, "a"), false};
         Position before;
         before.hash = flipped ? 0 : 5;
@@ -207,7 +207,7 @@ BOOST_AUTO_TEST_CASE(a_round_with_a_flipped_bit_or_of_another_history_ends_the_n
         Bytes entry{whole.begin(), whole.end()};
         if (flipped) entry[entry.size() - 20] ^= std::byte{1};
         BOOST_REQUIRE(ring.engine.append(Blob::of(std::move(entry))).has_value());
-        const auto error = why(ring.two.ledger->read({}));
+        const auto error = error_text(ring.two.ledger->read({}));
         BOOST_TEST(error.find("round 1 of the replicated log cannot be used") != std::string::npos, error);
         BOOST_TEST(error.find(flipped ? "checksum" : "before") != std::string::npos, error);
         BOOST_TEST(ring.two.folder.output().empty());
@@ -215,10 +215,10 @@ BOOST_AUTO_TEST_CASE(a_round_with_a_flipped_bit_or_of_another_history_ends_the_n
 }
 
 /// The leader of NATS compares positions before an entry has a majority (seen with nats-server 2.15.1).
-BOOST_AUTO_TEST_CASE(a_refusal_because_of_an_entry_that_then_vanishes_decides_nothing) {
+BOOST_AUTO_TEST_CASE(a_rejection_caused_by_an_entry_that_is_later_lost_decides_nothing) {
     for (const bool vanishes : {false, true}) {
         TwoMachines ring;
-        ring.one.lead();
+        ring.one.become_holder();
         ring.engine.holds_next = {.refusals = 3, .vanishes = vanishes};
         ring.one.must_write();
         ring.one.must_write();
@@ -228,8 +228,8 @@ BOOST_AUTO_TEST_CASE(a_refusal_because_of_an_entry_that_then_vanishes_decides_no
     }
 }
 
-BOOST_FIXTURE_TEST_CASE(a_part_without_the_one_before_counts_for_nobody, TwoMachines) {
-    one.lead();
+BOOST_FIXTURE_TEST_CASE(all_nodes_ignore_a_part_whose_predecessor_is_missing, TwoMachines) {
+    one.become_holder();
     const LogEntry second{.kind = LogEntry::Kind::part, .epoch = one.tip().epoch, .round = {1}, .part = 1, .parts = 2};
     BOOST_REQUIRE(engine.append(encode(second)).has_value());
     one.must_write();
@@ -237,9 +237,9 @@ BOOST_FIXTURE_TEST_CASE(a_part_without_the_one_before_counts_for_nobody, TwoMach
     BOOST_TEST(two.output() == texts(1));
 }
 
-BOOST_FIXTURE_TEST_CASE(parts_that_got_in_after_a_refused_one_are_sent_again, TwoMachines) {
+BOOST_FIXTURE_TEST_CASE(parts_that_were_stored_after_a_rejected_one_are_resent, TwoMachines) {
     constexpr std::size_t four_parts = 3'500'000;
-    one.lead();
+    one.become_holder();
     const auto before = engine.entries.size();
     engine.barrier_at = before + 2;
     one.must_write(four_parts);
@@ -248,11 +248,11 @@ BOOST_FIXTURE_TEST_CASE(parts_that_got_in_after_a_refused_one_are_sent_again, Tw
     BOOST_TEST((two.output() == texts(1, four_parts)));
 }
 
-BOOST_FIXTURE_TEST_CASE(parts_of_a_fenced_holder_that_got_in_after_the_grant_count_for_nobody, TwoMachines) {
-    one.lead();
+BOOST_FIXTURE_TEST_CASE(all_nodes_ignore_a_fenced_holders_parts_that_were_stored_after_the_grant, TwoMachines) {
+    one.become_holder();
     static_cast<void>(two.tip());
     static_cast<void>(one.tip());
-    one.log->deaf = true;
+    one.log->delivery_paused = true;
     two.segment = two.ledger->grant({1}).value().segment;
     BOOST_TEST((one.write(1'500'000).error().code == ErrorCode::epoch_must_end));
     BOOST_REQUIRE_EQUAL(decode_log_entry(engine.entries.back().bytes())->part, 1U);
@@ -263,8 +263,8 @@ BOOST_FIXTURE_TEST_CASE(parts_of_a_fenced_holder_that_got_in_after_the_grant_cou
     }
 }
 
-BOOST_FIXTURE_TEST_CASE(a_part_that_cannot_be_decompressed_ends_the_node, TwoMachines) {
-    one.lead();
+BOOST_FIXTURE_TEST_CASE(a_part_that_cannot_be_decompressed_stops_the_node, TwoMachines) {
+    one.become_holder();
     const LogEntry part{.kind = LogEntry::Kind::part,
                         .epoch = {1},
                         .round = {1},
@@ -273,11 +273,12 @@ BOOST_FIXTURE_TEST_CASE(a_part_that_cannot_be_decompressed_ends_the_node, TwoMac
                         .bytes = as_bytes("plain text"),
                         .after = engine.last()};
     BOOST_REQUIRE(engine.append(encode(part)).has_value());
-    BOOST_TEST(why(two.ledger->read({})).find("round 1 of the replicated log cannot be used") != std::string::npos);
+    BOOST_TEST(error_text(two.ledger->read({})).find("round 1 of the replicated log cannot be used") !=
+               std::string::npos);
 }
 
-BOOST_FIXTURE_TEST_CASE(rounds_are_decided_while_the_copy_waits_for_its_disk, TwoMachines) {
-    one.lead();
+BOOST_FIXTURE_TEST_CASE(rounds_are_decided_while_the_replica_waits_for_its_disk, TwoMachines) {
+    one.become_holder();
     {
         const HangingDisk disk;
         for (int count = 0; count < 30; ++count) one.must_write();
@@ -287,8 +288,8 @@ BOOST_FIXTURE_TEST_CASE(rounds_are_decided_while_the_copy_waits_for_its_disk, Tw
     BOOST_TEST(one.folder.output() == texts(30));
 }
 
-BOOST_FIXTURE_TEST_CASE(a_view_change_does_not_wait_for_the_disk_and_gets_the_same_rounds_as_from_it, TwoMachines) {
-    one.lead();
+BOOST_FIXTURE_TEST_CASE(a_view_change_gets_the_same_rounds_from_memory_without_waiting_for_the_disk, TwoMachines) {
+    one.become_holder();
     one.must_write();
     const auto known = two.tip();
     BOOST_TEST((one.tip() == known));
@@ -311,7 +312,7 @@ BOOST_FIXTURE_TEST_CASE(a_view_change_does_not_wait_for_the_disk_and_gets_the_sa
 }
 
 BOOST_FIXTURE_TEST_CASE(rounds_from_before_a_restart_are_read_from_the_disk, TwoMachines) {
-    one.lead();
+    one.become_holder();
     one.must_write();
     const auto known = two.tip();
     one.must_write();
@@ -339,9 +340,9 @@ BOOST_AUTO_TEST_CASE(only_the_newest_results_stay_in_memory) {
     BOOST_TEST(!recent.contains(oldest));
 }
 
-BOOST_FIXTURE_TEST_CASE(not_more_than_a_limit_waits_for_the_disk, TwoMachines) {
+BOOST_FIXTURE_TEST_CASE(the_queue_of_rounds_that_wait_for_the_disk_is_bounded, TwoMachines) {
     two.stop();
-    one.lead();
+    one.become_holder();
     std::future<bool> written;
     {
         const HangingDisk disk;
@@ -349,11 +350,11 @@ BOOST_FIXTURE_TEST_CASE(not_more_than_a_limit_waits_for_the_disk, TwoMachines) {
         written = std::async(std::launch::async, [&] { return one.write().has_value(); });
         BOOST_TEST((written.wait_for(std::chrono::milliseconds{100}) == std::future_status::timeout));
     }
-    BOOST_TEST(awaited(written));
+    BOOST_TEST(await_value(written));
 }
 
-BOOST_FIXTURE_TEST_CASE(a_copy_that_cannot_be_written_ends_an_idle_node_too, TwoMachines) {
-    one.lead();
+BOOST_FIXTURE_TEST_CASE(an_unwritable_replica_stops_even_an_idle_node, TwoMachines) {
+    one.become_holder();
     std::filesystem::remove(two.folder.path() / "output.txt");
     one.must_write();
     wait_until([&] { return two.has_failed.load(); });
@@ -363,9 +364,9 @@ BOOST_FIXTURE_TEST_CASE(a_copy_that_cannot_be_written_ends_an_idle_node_too, Two
 
 // Regression: the node sees a history that is one round short, and mistakes the round in the log for its own next
 // round.
-BOOST_FIXTURE_TEST_CASE(a_node_whose_disk_has_lost_its_last_round_ends_instead_of_telling_a_shorter_history,
+BOOST_FIXTURE_TEST_CASE(a_node_whose_disk_has_lost_its_last_round_exits_instead_of_reporting_a_shorter_history,
                         TwoMachines) {
-    one.lead();
+    one.become_holder();
     one.must_write();
     BOOST_TEST(two.tip().round.value == 1U);
     const auto segment = two.folder.path() / ".anel/journal" / std::to_string(two.folder.numbers("journal").back());
@@ -373,57 +374,57 @@ BOOST_FIXTURE_TEST_CASE(a_node_whose_disk_has_lost_its_last_round_ends_instead_o
     wait_until([&] { return test::content_of(segment).at(sizeof(std::uint64_t)) == 1; });
     test::overwrite(segment, 0, std::string(2 * sizeof(std::uint64_t), '\0'));
     test::overwrite(segment, Segment::records_begin, std::string(record_header_bytes, '\0'));
-    BOOST_TEST(why(two.ledger->read({})).find("the disk lost round 1") != std::string::npos);
+    BOOST_TEST(error_text(two.ledger->read({})).find("the disk lost round 1") != std::string::npos);
     BOOST_TEST(two.has_failed);
 }
 
-BOOST_FIXTURE_TEST_CASE(a_round_whose_number_the_log_has_already_is_refused, TwoMachines) {
-    one.lead();
+BOOST_FIXTURE_TEST_CASE(a_round_whose_number_is_already_in_the_log_is_rejected, TwoMachines) {
+    one.become_holder();
     one.must_write();
     const auto again = one.ledger->commit(one.segment, make_round(1, "b"));
-    BOOST_TEST(why(again).find("already has a different round 1") != std::string::npos);
+    BOOST_TEST(error_text(again).find("already has a different round 1") != std::string::npos);
     BOOST_TEST(one.has_failed);
 }
 
 // Regression: a holder that was restored from a memory snapshot reads a round that it wrote before the restore, and
 // acks its new round instead.
-BOOST_FIXTURE_TEST_CASE(a_holder_does_not_take_another_round_of_its_epoch_for_its_own, TwoMachines) {
-    one.lead();
+BOOST_FIXTURE_TEST_CASE(a_holder_does_not_mistake_another_round_of_its_epoch_for_its_own, TwoMachines) {
+    one.become_holder();
     static_cast<void>(two.tip());
     two.segment = one.segment;  // it plays the earlier life
     one.log->before_append = [&] {
         if (two.round == 0) two.must_write();
     };
     const auto written = one.ledger->commit(one.segment, make_round(1, "b"));
-    BOOST_TEST(why(written).find("already has a different round 1") != std::string::npos);
+    BOOST_TEST(error_text(written).find("already has a different round 1") != std::string::npos);
     one.stop();
     one.must_start();
     BOOST_TEST(one.output() == texts(1));
 }
 
-BOOST_FIXTURE_TEST_CASE(a_node_that_ends_completes_its_copy, TwoMachines) {
-    one.lead();
-    two.log->deaf = true;
+BOOST_FIXTURE_TEST_CASE(a_node_brings_its_replica_up_to_date_at_shutdown, TwoMachines) {
+    one.become_holder();
+    two.log->delivery_paused = true;
     for (int count = 0; count < 30; ++count) one.must_write();
-    two.log->deaf = false;
+    two.log->delivery_paused = false;
     BOOST_REQUIRE(two.ledger->finish({30}).has_value());
     BOOST_TEST(two.folder.output() == texts(30));
 }
 
-BOOST_AUTO_TEST_CASE(a_node_that_ends_tells_of_a_failed_write_or_sync) {
+BOOST_AUTO_TEST_CASE(a_node_reports_a_failed_write_or_sync_at_shutdown) {
     for (const auto* fault : {"record.write=error:EIO", "segment.sync=error:EIO"}) {
         TwoMachines ring;
         ring.two.stop();
-        ring.one.lead();
-        const test::Armed armed{fault};
+        ring.one.become_holder();
+        const test::ArmedFailPoints armed{fault};
         static_cast<void>(ring.one.write());  // which may hear of it already
-        BOOST_TEST(why(ring.one.ledger->finish({1})).find("Input/output error") != std::string::npos);
+        BOOST_TEST(error_text(ring.one.ledger->finish({1})).find("Input/output error") != std::string::npos);
     }
 }
 
 /// Three machines, and an engine that does all to appends that memory_log.hpp knows. Whoever is
 /// next leads, writes a few rounds and is stopped or not. Whatever was acked is in each output, once.
-BOOST_AUTO_TEST_CASE(an_engine_that_answers_late_twice_or_never_loses_nothing) {
+BOOST_AUTO_TEST_CASE(nothing_is_lost_if_the_engine_replies_late_twice_or_never) {
     for (std::uint64_t seed = 1; seed <= 6; ++seed) {
         std::mt19937_64 random{seed};
         MemoryEngine engine{seed};
@@ -436,7 +437,7 @@ BOOST_AUTO_TEST_CASE(an_engine_that_answers_late_twice_or_never_loses_nothing) {
         std::uint64_t last = 0;
         for (int turn = 0; turn < 10; ++turn) {
             auto& leader = *machines[random() % machines.size()];
-            leader.lead();
+            leader.become_holder();
             BOOST_REQUIRE_EQUAL(leader.round, last);
             for (auto count = random() % 6; count > 0; --count) leader.must_write(random() % 4 == 0 ? 2'000'000 : 0);
             last = leader.round;

@@ -5,9 +5,9 @@
 #include <boost/test/unit_test.hpp>
 
 #include "ring/services/replicated/log_ledger.hpp"
-#include "tests/unit/ledger/world/world.hpp"
+#include "tests/unit/error_text.hpp"
+#include "tests/unit/ledger/fixtures/ledger_helpers.hpp"
 #include "tests/unit/replicated/memory_log.hpp"
-#include "tests/unit/why.hpp"
 
 namespace anel::testing {
 
@@ -44,20 +44,20 @@ struct Machine {
     }
     void must_start() {
         const auto started = start();
-        BOOST_REQUIRE_MESSAGE(started.has_value(), why(started));
+        BOOST_REQUIRE_MESSAGE(started.has_value(), error_text(started));
     }
     void stop() { ledger.reset(); }
     /// Catches up with the log, and obtains the next epoch.
-    void lead() {
+    void become_holder() {
         const auto tip = this->tip();
         const auto granted = ledger->grant(tip.epoch);
-        BOOST_REQUIRE_MESSAGE(granted.has_value(), why(granted));
+        BOOST_REQUIRE_MESSAGE(granted.has_value(), error_text(granted));
         segment = granted->segment;
         round = tip.round.value;
     }
     [[nodiscard]] Tip tip() const {
         const auto history = ledger->read(Round{});
-        BOOST_REQUIRE_MESSAGE(history.has_value(), why(history));
+        BOOST_REQUIRE_MESSAGE(history.has_value(), error_text(history));
         return history->tip;
     }
     /// Catches up with the log, and returns the whole output. The folder lags behind the log until then.
@@ -72,7 +72,7 @@ struct Machine {
     }
     void must_write(std::size_t filler = 0) {
         const auto written = write(filler);
-        BOOST_REQUIRE_MESSAGE(written.has_value(), why(written));
+        BOOST_REQUIRE_MESSAGE(written.has_value(), error_text(written));
     }
 
     MemoryEngine* engine;

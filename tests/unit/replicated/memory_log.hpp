@@ -41,7 +41,8 @@ public:
     [[nodiscard]] bool append(const Blob& entry, std::uint64_t position) {
         const std::lock_guard lock{mutex};
         if (entry.size() > entry_bytes_max) return false;
-        if (!holds_next && strikes() && strikes()) holds_next = Hold{.refusals = 2, .vanishes = random_() % 2 == 0};
+        if (!holds_next && fault_occurs() && fault_occurs())
+            holds_next = Hold{.refusals = 2, .vanishes = random_() % 2 == 0};
         if (holds_next && !holds_next->entry) {
             if (entries.size() == position) holds_next->entry = entry;
             return false;
@@ -50,18 +51,18 @@ public:
         end_hold();
         // A delayed append is rejected like any other if the log has grown in the meantime.
         if (const auto late = std::exchange(late_, std::nullopt)) take(late->entry, late->position);
-        if (strikes()) late_ = Late{entry, position};
-        if (strikes()) return false;
-        if (entries.size() + 1 == barrier_at || strikes()) entries.push_back(barrier());
-        const bool answered = !strikes();
+        if (fault_occurs()) late_ = Late{entry, position};
+        if (fault_occurs()) return false;
+        if (entries.size() + 1 == barrier_at || fault_occurs()) entries.push_back(barrier());
+        const bool answered = !fault_occurs();
         return take(entry, position) && answered;
     }
     [[nodiscard]] std::optional<std::uint64_t> append(const Blob& entry) {
         const std::lock_guard lock{mutex};
-        if (strikes()) return std::nullopt;
+        if (fault_occurs()) return std::nullopt;
         end_hold();
         entries.push_back(entry);
-        return strikes() ? std::nullopt : std::optional{entries.size()};
+        return fault_occurs() ? std::nullopt : std::optional{entries.size()};
     }
     /// Returns the link that the next entry needs in order to be chained to the last one.
     [[nodiscard]] LogLink last() {
@@ -76,7 +77,7 @@ private:
     };
     /// Returns an entry such as another node might append.
     [[nodiscard]] static Blob barrier() { return encode(LogEntry{}); }
-    [[nodiscard]] bool strikes() { return static_cast<double>(random_() % 1000) < faults * 1000; }
+    [[nodiscard]] bool fault_occurs() { return static_cast<double>(random_() % 1000) < faults * 1000; }
     void end_hold() {
         const auto hold = std::exchange(holds_next, std::nullopt);
         if (hold && hold->entry && !hold->vanishes) entries.push_back(*hold->entry);
@@ -102,7 +103,7 @@ public:
     }
     [[nodiscard]] std::size_t finish_appends() override {
         if (const auto act = std::exchange(before_answer, {})) act();
-        else deaf = false;
+        else delivery_paused = false;
         const auto answers = std::exchange(answers_, {});
         return static_cast<std::size_t>(std::find(answers.begin(), answers.end(), false) - answers.begin());
     }
@@ -129,7 +130,7 @@ public:
         const auto until = std::chrono::steady_clock::now() + at_most;
         do {
             std::unique_lock lock{engine_.mutex};
-            if (!deaf && next_ <= engine_.entries.size()) {
+            if (!delivery_paused && next_ <= engine_.entries.size()) {
                 const Entry entry{next_, engine_.entries[next_ - 1], next_ == engine_.misplaced};
                 ++next_;
                 const auto act =
@@ -149,8 +150,8 @@ public:
     struct {
         std::uint64_t position = 0;
         std::function<void()> act;
-    } before_delivery;               ///< called once, before next() returns it; guarded by the engine's mutex
-    std::atomic<bool> deaf = false;  ///< next() returns nothing until this node appends
+    } before_delivery;  ///< called once, before next() returns it; guarded by the engine's mutex
+    std::atomic<bool> delivery_paused = false;  ///< next() returns nothing until this node appends
 
 private:
     MemoryEngine& engine_;

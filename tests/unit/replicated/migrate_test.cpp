@@ -13,7 +13,7 @@ Result<std::unique_ptr<LocalReplica>> open_copy(const Folder& folder) {
 }
 bool may_begin_log(const Folder& folder) { return open_copy(folder).value()->start_of_new_log().value().has_value(); }
 bool is_refused_alone(const Folder& folder, std::string_view reason) {
-    return why(FileLedger::open(test::options_for(folder))).find(reason) != std::string::npos;
+    return error_text(FileLedger::open(test::options_for(folder))).find(reason) != std::string::npos;
 }
 
 /// A ring of one folder that has stopped after one round.
@@ -32,14 +32,14 @@ struct StoppedRing {
 
 BOOST_AUTO_TEST_SUITE(migration)
 
-BOOST_FIXTURE_TEST_CASE(the_source_is_closed_and_only_the_first_copy_may_begin_the_log_and_only_once, StoppedRing) {
+BOOST_FIXTURE_TEST_CASE(the_source_is_closed_and_only_the_first_copy_may_start_the_log_and_only_once, StoppedRing) {
     BOOST_TEST(!may_begin_log(old));
     BOOST_TEST(!move().value().is_adopted);
     BOOST_TEST((ledger_in(first) == ledger_in(old)));
     BOOST_TEST(is_refused_alone(old, "was moved by anel migrate"));
     BOOST_TEST(!open_copy(old).has_value());
     const Folder third;
-    BOOST_TEST(why(migrate(old.path(), {third.path()})).find("was moved") != std::string::npos);
+    BOOST_TEST(error_text(migrate(old.path(), {third.path()})).find("was moved") != std::string::npos);
     BOOST_TEST(!may_begin_log(second));
     BOOST_TEST(may_begin_log(first));
     BOOST_TEST(is_refused_alone(first, "set ANEL_LEDGER"));
@@ -48,28 +48,28 @@ BOOST_FIXTURE_TEST_CASE(the_source_is_closed_and_only_the_first_copy_may_begin_t
 }
 
 // A node that takes over its copy gives the old ledger another name, and then the new one its own.
-BOOST_FIXTURE_TEST_CASE(a_copy_whose_node_was_killed_while_it_took_it_over_does_not_count_as_empty, StoppedRing) {
+BOOST_FIXTURE_TEST_CASE(a_copy_does_not_count_as_empty_if_its_node_was_killed_while_importing_it, StoppedRing) {
     BOOST_REQUIRE(move().has_value());
     std::filesystem::rename(second.path() / ".anel", second.path() / ".anel.new");
-    BOOST_TEST(why(LocalReplica::id_of(second.path())).find("was interrupted") != std::string::npos);
+    BOOST_TEST(error_text(LocalReplica::id_of(second.path())).find("was interrupted") != std::string::npos);
 }
 
-BOOST_FIXTURE_TEST_CASE(a_move_that_is_taken_back_continues_under_another_name, StoppedRing) {
+BOOST_FIXTURE_TEST_CASE(a_reverted_migration_continues_under_a_new_ledger_id, StoppedRing) {
     BOOST_REQUIRE(move().has_value());
     BOOST_REQUIRE(repair({.folder = old.path(), .mode = RepairMode::adopt, .boot = {}}).has_value());
     BOOST_TEST(test::must_open(test::options_for(old))->read({}).value().tip.round.value == 1U);
     BOOST_TEST((ledger_in(old) != ledger_in(first)));
 }
 
-BOOST_FIXTURE_TEST_CASE(the_folder_of_a_replica_is_not_adopted_and_nothing_advises_that, StoppedRing) {
+BOOST_FIXTURE_TEST_CASE(adopting_a_replica_is_neither_allowed_nor_suggested, StoppedRing) {
     BOOST_REQUIRE(move().has_value());
     BOOST_REQUIRE(open_copy(second).has_value());
     const auto ledger = ledger_in(second);
     std::filesystem::remove(second.path() / "output.txt");
     RepairOptions options{.folder = second.path(), .boot = {}};
-    std::vector<std::string> lines{why(open_copy(second)), describe(repair(options).value(), options).back()};
+    std::vector<std::string> lines{error_text(open_copy(second)), describe(repair(options).value(), options).back()};
     options.mode = RepairMode::adopt;
-    lines.push_back(why(repair(options)));
+    lines.push_back(error_text(repair(options)));
     for (const auto& line : lines) {
         BOOST_TEST(line.find("a backup of another machine's folder") != std::string::npos, line);
         BOOST_TEST(line.find("--adopt") == std::string::npos, line);
@@ -77,13 +77,13 @@ BOOST_FIXTURE_TEST_CASE(the_folder_of_a_replica_is_not_adopted_and_nothing_advis
     BOOST_TEST((ledger_in(second) == ledger));
 }
 
-BOOST_FIXTURE_TEST_CASE(a_backup_begins_no_log_and_no_ring_with_the_same_name_whatever_was_tried_on_it, StoppedRing) {
+BOOST_FIXTURE_TEST_CASE(a_backup_can_never_start_a_log_or_a_ring_with_the_original_ledger_id, StoppedRing) {
     BOOST_REQUIRE(backup(old.path(), first.path()).has_value());
     BOOST_TEST(!may_begin_log(first));
     BOOST_TEST(is_refused_alone(first, "set ANEL_LEDGER"));
 }
 
-BOOST_AUTO_TEST_CASE(the_copies_of_a_backup_or_of_a_replica_share_a_new_name) {
+BOOST_AUTO_TEST_CASE(the_copies_of_a_backup_or_of_a_replica_share_a_new_ledger_id) {
     for (const bool follows : {false, true}) {
         const StoppedRing ring;
         const Folder copy;
@@ -103,7 +103,7 @@ BOOST_AUTO_TEST_CASE(a_migration_that_fails_at_any_marker_leaves_only_the_source
         BOOST_TEST_INFO_SCOPE("marker " << marker);
         const StoppedRing ring;
         {
-            const test::Armed armed{"marker.write=error:EIO@" + std::to_string(marker)};
+            const test::ArmedFailPoints armed{"marker.write=error:EIO@" + std::to_string(marker)};
             BOOST_REQUIRE(!ring.move().has_value());
         }
         BOOST_TEST(is_refused_alone(ring.first, "has not finished"));
@@ -113,16 +113,16 @@ BOOST_AUTO_TEST_CASE(a_migration_that_fails_at_any_marker_leaves_only_the_source
     }
 }
 
-BOOST_FIXTURE_TEST_CASE(a_migration_that_has_closed_its_source_is_finished_with_its_own_copies_only, StoppedRing) {
+BOOST_FIXTURE_TEST_CASE(once_its_source_is_closed_a_migration_can_be_completed_only_with_its_own_copies, StoppedRing) {
     const Folder earlier;
     {
-        const test::Armed armed{"marker.write=error:EIO@5"};  // the one that closes the source
+        const test::ArmedFailPoints armed{"marker.write=error:EIO@5"};  // the one that closes the source
         BOOST_REQUIRE(!migrate(old.path(), {earlier.path()}).has_value());
     }
     BOOST_REQUIRE(move().has_value());
     FileSystem files;
     BOOST_REQUIRE(put_marker(files, open_folder_to_read(second.path()).value(), Marker::unfinished).has_value());
-    BOOST_TEST(why(migrate(old.path(), {earlier.path()})).find("was moved") != std::string::npos);
+    BOOST_TEST(error_text(migrate(old.path(), {earlier.path()})).find("was moved") != std::string::npos);
     BOOST_TEST(is_refused_alone(earlier, "has not finished"));
     BOOST_TEST(move().value().was_copied_before);
     BOOST_TEST(open_copy(second).has_value());

@@ -9,7 +9,7 @@ using namespace anel;
 
 BOOST_AUTO_TEST_SUITE(nats_text)
 
-BOOST_AUTO_TEST_CASE(a_stream_of_a_later_layout_is_called_newer_and_nobody_is_told_to_leave_it) {
+BOOST_AUTO_TEST_CASE(a_stream_with_a_newer_layout_is_reported_as_newer_without_advice_to_abandon_it) {
     StreamFacts stream;
     stream.description = "anel ledger with other words layout 99";
     const auto error = description_of(stream, {}).error();
@@ -17,13 +17,13 @@ BOOST_AUTO_TEST_CASE(a_stream_of_a_later_layout_is_called_newer_and_nobody_is_to
     BOOST_TEST(error.hint.text == "do not modify it; upgrade Anel");
 }
 
-BOOST_AUTO_TEST_CASE(an_announcement_has_the_release_and_its_protocols_and_may_have_more_words) {
+BOOST_AUTO_TEST_CASE(an_announcement_has_the_release_and_its_protocols_and_may_have_extra_fields) {
     const Announcement told{"lives", {2}, 5, {{9}, "a:6000", "a:5000", "key", "1.0.0", {7, 8}}, {3}};
     BOOST_TEST((parse_announcement(to_text(told) + " later words").value().node == told.node));
     BOOST_TEST(parse_announcement(to_text(Announcement{"lives", {2}, 5, {}})).has_value());
 }
 
-BOOST_AUTO_TEST_CASE(only_a_new_entry_is_an_ack) {
+BOOST_AUTO_TEST_CASE(only_a_newly_stored_entry_counts_as_an_ack) {
     BOOST_TEST(position_of(parse_answer(R"({"stream": "ANEL_a", "seq": 7})")).value_or(0) == 7);
     BOOST_TEST(position_of(parse_answer(R"({"seq": 7, "duplicate": false})")).value_or(0) == 7);
     for (const auto* text :
@@ -33,7 +33,7 @@ BOOST_AUTO_TEST_CASE(only_a_new_entry_is_an_ack) {
     }
 }
 
-BOOST_AUTO_TEST_CASE(a_lost_race_is_no_refusal_and_a_full_store_is_one_in_the_servers_words) {
+BOOST_AUTO_TEST_CASE(a_lost_race_is_not_an_error_but_a_full_store_is_reported_with_the_servers_message) {
     BOOST_TEST(
         !parse_answer(R"({"error": {"err_code": 10071, "description": "wrong last sequence: 4"}})").is_refusal());
     BOOST_TEST(!parse_answer(R"({"seq": 7})").is_refusal());
@@ -43,7 +43,7 @@ BOOST_AUTO_TEST_CASE(a_lost_race_is_no_refusal_and_a_full_store_is_one_in_the_se
         "the servers report \"insufficient resources\": a ledger reserves 4 GiB"));
 }
 
-BOOST_AUTO_TEST_CASE(a_page_without_the_settings_says_neither_yes_nor_no) {
+BOOST_AUTO_TEST_CASE(a_monitoring_page_without_the_settings_is_inconclusive) {
     constexpr auto varz = R"({"version": "2.15.1", "server_name": "a", "jetstream": {}})";
     const auto good = parse_server_facts(varz, R"({"config": {"store_dir": "/data", "sync_always": true}})");
     BOOST_TEST((good && good->name == "a" && good->version == "2.15.1" && good->syncs_always));
@@ -57,7 +57,7 @@ BOOST_AUTO_TEST_CASE(a_page_without_the_settings_says_neither_yes_nor_no) {
     }
 }
 
-BOOST_AUTO_TEST_CASE(both_forms_of_a_delivery_are_read) {
+BOOST_AUTO_TEST_CASE(both_forms_of_a_delivery_are_parsed) {
     for (const auto* subject : {"$JS.ACK.ANEL_a.c.1.70.2.99.0", "$JS.ACK._.hash.ANEL_a.c.1.70.2.99.0"}) {
         const auto delivery = parse_delivery(subject);
         BOOST_TEST((delivery && delivery->position == 70 && delivery->number == 2), subject);
@@ -81,14 +81,14 @@ BOOST_AUTO_TEST_CASE(an_entry_is_misplaced_if_it_is_not_right_after_the_position
     BOOST_TEST(!misplaced(9, ""));
 }
 
-BOOST_AUTO_TEST_CASE(each_copy_counts_in_an_account_unless_it_has_a_limit_for_that_many) {
+BOOST_AUTO_TEST_CASE(each_replica_counts_toward_the_accounts_quota_unless_it_has_a_limit_for_that_replica_count) {
     const auto room = [](const char* text) { return free_space_of_account(parse_answer(text), 3).value_or(1); };
     BOOST_TEST(room(R"({"reserved_storage": 30, "limits": {"max_storage": 90}})") == 20U);
     BOOST_TEST(room(R"({"tiers": {"R3": {"reserved_storage": 30, "limits": {"max_storage": 90}}}})") == 60U);
     BOOST_TEST(!free_space_of_account(parse_answer(R"({"limits": {"max_storage": -1}})"), 3));
 }
 
-BOOST_AUTO_TEST_CASE(an_address_has_options_although_a_password_or_a_path_looks_like_another_part) {
+BOOST_AUTO_TEST_CASE(the_options_in_an_address_are_parsed_even_if_a_password_or_a_path_contains_separators) {
     constexpr auto text = "tls://me:a/b?c@a:1,b:2/orders?ca=/run/anel@0/ca.pem&creds=/x&unchecked";
     const auto address = parse_engine_address(text).value();
     BOOST_TEST((address.servers == std::vector<std::string>{"tls://me:a/b?c@a:1", "tls://b:2"}));

@@ -5,16 +5,16 @@
 
 namespace anel::testing {
 
-BOOST_AUTO_TEST_SUITE(a_damaged_replica)
+BOOST_AUTO_TEST_SUITE(damaged_replica)
 
 namespace {
 
 /// A stopped machine with five durable rounds, each of which takes several entries of the log.
-struct Stopped {
-    Stopped() {
+struct StoppedMachine {
+    StoppedMachine() {
         engine.entry_bytes_max = 64 * 1024;
         machine.must_start();
-        machine.lead();
+        machine.become_holder();
         for (int count = 0; count < 5; ++count) machine.must_write(filler);
         BOOST_REQUIRE(machine.ledger->finish({5}).has_value());
         machine.stop();
@@ -40,7 +40,7 @@ struct Stopped {
 
 }  // namespace
 
-BOOST_FIXTURE_TEST_CASE(fetches_only_the_rounds_that_are_damaged, Stopped) {
+BOOST_FIXTURE_TEST_CASE(only_the_damaged_rounds_are_fetched, StoppedMachine) {
     BOOST_TEST(refetch(engine).empty());
     BOOST_TEST(connections == 0);
     test::overwrite(segment, Segment::records_begin + 20, "!");
@@ -51,14 +51,14 @@ BOOST_FIXTURE_TEST_CASE(fetches_only_the_rounds_that_are_damaged, Stopped) {
     BOOST_TEST((test::content_of(segment) == intact));
 }
 
-BOOST_FIXTURE_TEST_CASE(fetches_the_end_of_a_truncated_segment, Stopped) {
+BOOST_FIXTURE_TEST_CASE(the_end_of_a_truncated_segment_is_fetched, StoppedMachine) {
     std::filesystem::resize_file(segment, 3 * filler);
     BOOST_TEST((refetch(engine) == std::vector<Round>{{3}, {4}, {5}}));
     machine.must_start();
     BOOST_TEST((machine.output() == texts(5, filler)));
 }
 
-BOOST_FIXTURE_TEST_CASE(is_left_alone_if_the_log_lacks_the_round_or_has_another_one, Stopped) {
+BOOST_FIXTURE_TEST_CASE(the_replica_is_left_alone_if_the_log_lacks_the_round_or_has_a_different_one, StoppedMachine) {
     test::overwrite(segment, Segment::records_begin + 20, "!");
     const auto damaged = test::content_of(segment);
     engine.first = engine.entries.size();
@@ -66,7 +66,7 @@ BOOST_FIXTURE_TEST_CASE(is_left_alone_if_the_log_lacks_the_round_or_has_another_
     MemoryEngine fork{1};
     Machine other{fork};
     other.must_start();
-    other.lead();
+    other.become_holder();
     other.must_write();
     BOOST_TEST(refetch(fork).empty());
     BOOST_TEST((test::content_of(segment) == damaged));

@@ -10,7 +10,7 @@
 
 #include "tests/unit/temporary_folder.hpp"
 
-BOOST_AUTO_TEST_SUITE(the_signer)
+BOOST_AUTO_TEST_SUITE(signer)
 
 using namespace anel;
 using namespace anel::signing;
@@ -20,7 +20,7 @@ namespace {
 constexpr WallTime minute_us = 60'000'000;
 
 /// Real files, of a process that is dead after so many calls. It leaves syncs out, and only records them.
-struct MortalFiles : FileSystem {
+struct CrashingFiles : FileSystem {
     int calls_left = 1'000'000;
     std::string calls;
 
@@ -47,10 +47,10 @@ struct MortalFiles : FileSystem {
     }
 };
 
-struct Desk {
+struct SignerFixture {
     anel::testing::TemporaryFolder folder{"heads"};
     SigningKey key = SigningKey::make("test").value();
-    MortalFiles files;
+    CrashingFiles files;
 
     Signer open() {
         auto signer = Signer::open(files, folder.path(), key).value();
@@ -97,40 +97,40 @@ bool sign_five(Signer& signer, std::string_view history, std::vector<std::string
 
 }  // namespace
 
-BOOST_AUTO_TEST_CASE(after_a_kill_at_any_call_all_heads_are_of_one_tree_though_the_ledger_has_other_messages) {
+BOOST_AUTO_TEST_CASE(after_a_kill_at_any_call_all_heads_belong_to_one_tree_even_if_the_ledger_has_changed) {
     bool survived = false;
     for (int calls = 0; !survived; ++calls) {
         BOOST_TEST_INFO_SCOPE("killed after " << calls << " calls");
-        Desk desk;
+        SignerFixture fixture;
         std::vector<std::string> leaves;
         std::vector<Head> shown;
         {
-            auto signer = desk.open();
-            desk.files.calls_left = calls;
+            auto signer = fixture.open();
+            fixture.files.calls_left = calls;
             survived = sign_five(signer, "first", leaves);
-            shown = desk.heads();
+            shown = fixture.heads();
         }
-        desk.files.calls_left = 1'000'000;
-        auto signer = desk.open();
+        fixture.files.calls_left = 1'000'000;
+        auto signer = fixture.open();
         BOOST_REQUIRE(sign_five(signer, "restored", leaves));
-        for (const auto& head : desk.heads()) shown.push_back(head);
+        for (const auto& head : fixture.heads()) shown.push_back(head);
         for (const auto& head : shown) {
             Tree tree;
             while (tree.size() < head.size) tree.add(leaf_hash(leaves.at(tree.size())));
             BOOST_REQUIRE(tree.root() == head.root && head.origin == shown.back().origin);
         }
         BOOST_REQUIRE(shown.back().size == 5U);
-        BOOST_REQUIRE((desk.kept() == std::set<std::uint64_t>{2, 4}));
+        BOOST_REQUIRE((fixture.kept() == std::set<std::uint64_t>{2, 4}));
     }
 }
 
-BOOST_FIXTURE_TEST_CASE(the_state_is_durable_before_its_head_is_shown, Desk) {
+BOOST_FIXTURE_TEST_CASE(the_state_is_durable_before_its_head_is_published, SignerFixture) {
     auto signer = open();
     BOOST_REQUIRE(give(signer, leaf_of("one")) && signer.sign() && signer.sign());
     BOOST_TEST(files.calls == "sync, signer.state, sync folder, sync, checkpoint, sync folder, ");
 }
 
-BOOST_FIXTURE_TEST_CASE(of_a_head_every_ten_minutes_one_is_kept_for_each_hour_also_across_restarts, Desk) {
+BOOST_FIXTURE_TEST_CASE(one_head_per_hour_is_kept_even_across_restarts, SignerFixture) {
     for (WallTime minute = 25; minute < 225; minute += 10) {
         auto signer = open();
         BOOST_REQUIRE(give(signer, leaf_of("tick"), false, minute * minute_us) && signer.sign());
@@ -140,7 +140,7 @@ BOOST_FIXTURE_TEST_CASE(of_a_head_every_ten_minutes_one_is_kept_for_each_hour_al
     BOOST_TEST(std::filesystem::exists(folder.path() / "1970-01/00000000000000000006.head"));
 }
 
-BOOST_FIXTURE_TEST_CASE(a_round_from_a_clock_that_is_far_ahead_does_not_stop_the_hourly_heads, Desk) {
+BOOST_FIXTURE_TEST_CASE(a_round_from_a_clock_that_is_far_ahead_does_not_stop_the_hourly_heads, SignerFixture) {
     const WallTime now_us = 1'000'000 * std::time(nullptr);
     auto signer = open();
     for (const WallTime minutes : {500'000, 1})
@@ -150,7 +150,7 @@ BOOST_FIXTURE_TEST_CASE(a_round_from_a_clock_that_is_far_ahead_does_not_stop_the
     BOOST_TEST((kept() == std::set<std::uint64_t>{2}));
 }
 
-BOOST_FIXTURE_TEST_CASE(a_head_is_kept_after_16_mib_also_across_restarts, Desk) {
+BOOST_FIXTURE_TEST_CASE(a_head_is_kept_every_16_mib_even_across_restarts, SignerFixture) {
     const auto text = leaf_of(std::string(range_bytes_max / 2, 'x'));
     for (const auto& leaf : {text, text, leaf_of("a"), leaf_of("b")}) {
         auto signer = open();
@@ -159,14 +159,14 @@ BOOST_FIXTURE_TEST_CASE(a_head_is_kept_after_16_mib_also_across_restarts, Desk) 
     BOOST_TEST((kept() == std::set<std::uint64_t>{2}));
 }
 
-BOOST_FIXTURE_TEST_CASE(nothing_is_signed_of_a_round_that_has_other_text_after_its_messages, Desk) {
+BOOST_FIXTURE_TEST_CASE(no_part_of_a_round_with_trailing_text_is_signed, SignerFixture) {
     auto signer = open();
     BOOST_TEST((give(signer, leaf_of("one") + "more\n").error().fault == ReadFault::damaged));
     BOOST_REQUIRE(give(signer, leaf_of("two")) && signer.sign());
     BOOST_TEST((signer.newest().value().root == leaf_hash(leaf_of("two"))));
 }
 
-BOOST_FIXTURE_TEST_CASE(a_state_that_is_in_use_old_damaged_missing_or_of_another_key_is_refused, Desk) {
+BOOST_FIXTURE_TEST_CASE(a_state_that_is_locked_outdated_damaged_missing_or_for_another_key_is_refused, SignerFixture) {
     const auto path = folder.path() / signer_state_name;
     std::string old;
     {

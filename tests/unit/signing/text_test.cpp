@@ -34,7 +34,7 @@ std::vector<std::string> changes_of(const std::string& text) {
 
 }  // namespace
 
-BOOST_AUTO_TEST_CASE(a_key_reads_back_but_not_with_a_mistake_or_as_its_other_half) {
+BOOST_AUTO_TEST_CASE(a_key_round_trips_but_a_typo_or_the_wrong_half_of_the_pair_is_rejected) {
     const auto key = new_key();
     const auto public_text = key.public_key().text();
     BOOST_TEST(SigningKey::parse(key.secret_text() + "\n").value().public_key().text() == public_text);
@@ -47,7 +47,7 @@ BOOST_AUTO_TEST_CASE(a_key_reads_back_but_not_with_a_mistake_or_as_its_other_hal
     for (const auto* name : {"", "a b", "a+b", "a\n"}) BOOST_TEST(!SigningKey::make(name), name);
 }
 
-BOOST_AUTO_TEST_CASE(a_proof_reads_back_but_not_after_a_change_of_any_byte) {
+BOOST_AUTO_TEST_CASE(a_proof_round_trips_but_is_rejected_if_any_byte_changes) {
     const auto key = new_key();
     const auto text = some_proof(key).text();
     const auto proof = open_proof(text, key.public_key()).value();
@@ -58,7 +58,7 @@ BOOST_AUTO_TEST_CASE(a_proof_reads_back_but_not_after_a_change_of_any_byte) {
     BOOST_TEST(open_proof(text, new_key().public_key()).error().message() == "it is not signed with this key");
 }
 
-BOOST_AUTO_TEST_CASE(the_signature_of_a_witness_does_no_harm_and_is_not_enough) {
+BOOST_AUTO_TEST_CASE(a_witness_signature_is_allowed_but_not_sufficient) {
     const auto key = new_key();
     const auto note = some_proof(key).head.note;
     const auto text = note_text(note).value();
@@ -67,7 +67,7 @@ BOOST_AUTO_TEST_CASE(the_signature_of_a_witness_does_no_harm_and_is_not_enough) 
     BOOST_TEST(!open_head(witnessed, key.public_key()));
 }
 
-BOOST_AUTO_TEST_CASE(a_note_of_the_right_key_that_is_no_head_of_a_ring_is_refused) {
+BOOST_AUTO_TEST_CASE(a_correctly_signed_note_that_is_not_a_head_is_rejected) {
     const auto key = new_key();
     const auto root = hash_lines({Hash{}});
     const auto opens = [&](const std::string& text) { return open_head(key.sign(text), key.public_key()).has_value(); };

@@ -8,7 +8,7 @@
 #include <boost/test/unit_test.hpp>
 #include <span>
 
-BOOST_AUTO_TEST_SUITE(the_tree)
+BOOST_AUTO_TEST_SUITE(merkle_tree)
 
 using namespace anel::signing;
 using namespace std::string_view_literals;
@@ -40,7 +40,7 @@ std::vector<Hash> some_leaves(std::size_t count) {
 
 }  // namespace
 
-BOOST_AUTO_TEST_CASE(the_eight_leaves_that_certificate_transparency_tests_with_give_their_known_roots) {
+BOOST_AUTO_TEST_CASE(the_certificate_transparency_test_vectors_give_their_known_roots) {
     const std::vector<std::pair<std::string_view, std::string>> known{
         {""sv, "6e340b9cffb37a989ca544e6bb780a2c78901d3fb33738768511a30617afa01d"},
         {"\x00"sv, "fac54203e7cc696cf0dfcb42c92a1d9dbaf70ad9e621f4bd8d98662f00e3c125"},
@@ -58,7 +58,7 @@ BOOST_AUTO_TEST_CASE(the_eight_leaves_that_certificate_transparency_tests_with_g
     }
 }
 
-BOOST_AUTO_TEST_CASE(each_path_is_that_of_the_definition_at_whichever_frontier_the_search_begins) {
+BOOST_AUTO_TEST_CASE(each_path_matches_the_definition_whichever_frontier_the_search_starts_from) {
     for (std::size_t size = 1; size <= 18; ++size) {
         const auto leaves = some_leaves(size);
         for (std::size_t index = 0; index < size; ++index) {
@@ -73,7 +73,7 @@ BOOST_AUTO_TEST_CASE(each_path_is_that_of_the_definition_at_whichever_frontier_t
     }
 }
 
-BOOST_AUTO_TEST_CASE(a_path_holds_at_no_other_index_and_with_no_hash_more_or_less) {
+BOOST_AUTO_TEST_CASE(a_path_is_invalid_at_any_other_index_or_with_a_hash_added_or_removed) {
     for (std::size_t size = 2; size <= 13; ++size) {
         const auto leaves = some_leaves(size);
         const auto root = defined_root(leaves);
@@ -90,7 +90,7 @@ BOOST_AUTO_TEST_CASE(a_path_holds_at_no_other_index_and_with_no_hash_more_or_les
     }
 }
 
-BOOST_AUTO_TEST_CASE(a_frontier_has_one_hash_for_each_bit_of_the_size) {
+BOOST_AUTO_TEST_CASE(a_frontier_has_one_hash_for_each_set_bit_of_the_tree_size) {
     BOOST_TEST(Tree::with_frontier(13, some_leaves(3)).has_value());
     BOOST_TEST(!Tree::with_frontier(13, some_leaves(1)).has_value());
 }

@@ -7,7 +7,7 @@ using namespace anel;
 
 namespace {
 
-struct Timed {
+struct AckTimerFixture {
     AckTimer timer;
     Histogram latencies;
     Histogram batches;
@@ -28,7 +28,7 @@ struct Timed {
 
 }  // namespace
 
-BOOST_FIXTURE_TEST_SUITE(ack_timer, Timed)
+BOOST_FIXTURE_TEST_SUITE(ack_timer, AckTimerFixture)
 
 BOOST_AUTO_TEST_CASE(a_push_is_timed_until_an_ack_covers_all_of_it) {
     push("a", 1, 3, 1000);
@@ -42,7 +42,7 @@ BOOST_AUTO_TEST_CASE(a_push_is_timed_until_an_ack_covers_all_of_it) {
     BOOST_TEST(batches.sum() == 3U);
 }
 
-BOOST_AUTO_TEST_CASE(one_push_of_a_client_is_timed_at_a_time) {
+BOOST_AUTO_TEST_CASE(only_one_push_per_client_is_timed_at_once) {
     push("a", 1, 1, 1000);
     push("a", 2, 1, 2000);
     ack("a", 2, 3000);
@@ -51,7 +51,7 @@ BOOST_AUTO_TEST_CASE(one_push_of_a_client_is_timed_at_a_time) {
     BOOST_TEST(batches.count() == 2U);
 }
 
-BOOST_AUTO_TEST_CASE(a_client_that_is_refused_or_begins_anew_is_not_timed_from_its_first_try) {
+BOOST_AUTO_TEST_CASE(a_client_that_is_rejected_or_starts_over_is_not_timed_from_its_first_attempt) {
     push("a", 1, 1, 1000);
     reply(Busy{"a", ClientSequence{1}, 5}, 1100);
     push("a", 1, 1, 5000);
@@ -73,7 +73,7 @@ BOOST_AUTO_TEST_CASE(plain_text_is_timed_by_its_connection) {
     BOOST_TEST(batches.sum() == 1U);
 }
 
-BOOST_AUTO_TEST_CASE(what_is_no_push_is_passed_over) {
+BOOST_AUTO_TEST_CASE(requests_other_than_pushes_are_ignored) {
     for (const std::string_view frame : {std::string_view{"\x96", 1}, std::string_view{"\x92\x01\xa6status", 9}}) {
         timer.arrived({{"c", {}}, Blob::copy(frame)}, at(0), batches);
     }

@@ -5,7 +5,7 @@
 
 using namespace anel;
 
-BOOST_AUTO_TEST_SUITE(health_of_the_cluster)
+BOOST_AUTO_TEST_SUITE(cluster_health)
 
 namespace {
 
@@ -25,7 +25,7 @@ bool says(const ClusterHealth& health, const char* words) {
 
 }  // namespace
 
-BOOST_AUTO_TEST_CASE(a_copy_is_missing_only_if_that_lasts) {
+BOOST_AUTO_TEST_CASE(a_replica_counts_as_missing_only_after_a_while) {
     ClusterHealth health;
     for (unsigned refresh = 1; refresh < ClusterHealth::polls_before_warning; ++refresh)
         health.saw(with_second({"b", true, 0}));
@@ -38,7 +38,7 @@ BOOST_AUTO_TEST_CASE(a_copy_is_missing_only_if_that_lasts) {
     BOOST_TEST(health.copies() == 3U);
 }
 
-BOOST_AUTO_TEST_CASE(a_copy_may_lack_a_few_entries_only_while_the_log_grows) {
+BOOST_AUTO_TEST_CASE(a_replica_may_lag_by_a_few_entries_only_while_the_log_grows) {
     ClusterHealth health;
     for (std::uint64_t last = 1; last < 10; ++last) health.saw(with_second({"b", false, 2}, last));
     BOOST_TEST(health.warnings().empty());
@@ -46,13 +46,13 @@ BOOST_AUTO_TEST_CASE(a_copy_may_lack_a_few_entries_only_while_the_log_grows) {
     BOOST_TEST(says(health, "The server b is behind"));
 }
 
-BOOST_AUTO_TEST_CASE(a_removed_server_is_a_missing_copy) {
+BOOST_AUTO_TEST_CASE(a_removed_server_counts_as_a_missing_replica) {
     ClusterHealth health;
     health.saw(LogReplicas{.wanted = 3, .last = 1, .replicas = {{"a", false, 0}}});
     BOOST_TEST(says(health, "was removed"));
 }
 
-BOOST_AUTO_TEST_CASE(a_leader_that_hears_no_follower_is_no_better_than_no_answer) {
+BOOST_AUTO_TEST_CASE(a_leader_without_followers_is_treated_like_no_response) {
     const LogReplicas alone{.wanted = 3, .last = 1, .replicas = {{"a", true, 0}, {"b", true, 0}}};
     for (const auto& answer : {std::optional{alone}, std::optional<LogReplicas>{}}) {
         ClusterHealth health;
@@ -83,7 +83,7 @@ BOOST_AUTO_TEST_CASE(a_server_is_unreachable_only_if_it_does_not_answer) {
     BOOST_TEST(says(health, "The server b is not replicating"));  // the old error is forgotten
 }
 
-BOOST_AUTO_TEST_CASE(a_log_that_grows_has_a_majority_however_slow_its_replicas_are) {
+BOOST_AUTO_TEST_CASE(a_growing_log_counts_as_having_a_quorum_however_slow_its_replicas_are) {
     ClusterHealth health;
     for (std::uint64_t poll = 0; poll < 12; ++poll) {
         health.saw(LogReplicas{.wanted = 3, .last = poll / 2, .replicas = {{"a", true, 0}, {"b", true, 0}}});
@@ -119,7 +119,7 @@ BOOST_AUTO_TEST_CASE(links_are_blamed_only_if_all_nodes_reach_each_other) {
     BOOST_TEST(health.warnings().empty());
 }
 
-BOOST_AUTO_TEST_CASE(a_node_that_only_others_hear_points_to_the_routes_and_not_to_the_links) {
+BOOST_AUTO_TEST_CASE(if_only_other_nodes_reach_a_node_the_routes_are_blamed_rather_than_the_links) {
     const std::map<NodeId, ClusterHealth::NodeOutsideView> outsiders{{NodeId{2}, {"10.0.0.3:6", true, true}}};
     const std::set unheard{NodeId{0}};
     ClusterHealth health;

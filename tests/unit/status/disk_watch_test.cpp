@@ -45,7 +45,7 @@ BOOST_FIXTURE_TEST_CASE(a_long_hang_raises_the_limit_no_more_than_a_short_one, W
 }
 
 /// A frozen file system blocks writes, but completes syncs.
-BOOST_FIXTURE_TEST_CASE(other_syncs_excuse_a_long_sync_but_not_a_blocked_write, WatchedDisk) {
+BOOST_FIXTURE_TEST_CASE(a_long_sync_is_tolerated_while_other_syncs_complete_but_a_blocked_write_is_not, WatchedDisk) {
     const auto quick_sync = [&] { hangs(FileCall::sync, 0); };
     BOOST_TEST(hangs(FileCall::write, 16, quick_sync));
     BOOST_TEST(!hangs(FileCall::sync, 100, quick_sync));

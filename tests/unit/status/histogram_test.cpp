@@ -7,7 +7,7 @@ using anel::Histogram;
 
 BOOST_AUTO_TEST_SUITE(histogram)
 
-BOOST_AUTO_TEST_CASE(buckets_follow_each_other_without_gap_and_know_their_least_value) {
+BOOST_AUTO_TEST_CASE(buckets_are_contiguous_and_know_their_lower_bound) {
     for (std::size_t bucket = 1; bucket < Histogram::bucket_count; ++bucket) {
         const auto least = Histogram::least_of(bucket);
         BOOST_TEST(Histogram::bucket_of(least) == bucket);
@@ -17,14 +17,14 @@ BOOST_AUTO_TEST_CASE(buckets_follow_each_other_without_gap_and_know_their_least_
     BOOST_TEST(Histogram::bucket_of(UINT64_MAX) == Histogram::bucket_count - 1);
 }
 
-BOOST_AUTO_TEST_CASE(a_bucket_is_at_most_a_quarter_wider_than_its_least_value) {
+BOOST_AUTO_TEST_CASE(the_width_of_a_bucket_is_at_most_a_quarter_of_its_lower_bound) {
     for (std::size_t bucket = 8; bucket + 1 < Histogram::bucket_count; ++bucket) {
         const auto least = Histogram::least_of(bucket);
         BOOST_TEST(Histogram::least_of(bucket + 1) - least <= least / 4);
     }
 }
 
-BOOST_AUTO_TEST_CASE(what_is_below_a_power_of_two_is_counted_exactly) {
+BOOST_AUTO_TEST_CASE(counts_below_a_power_of_two_are_exact) {
     Histogram seen;
     std::uint64_t sum = 0;
     for (std::uint64_t value = 0; value < 5000; ++value) {

@@ -22,7 +22,7 @@ int status_of(const std::string& address, const Headers& headers) {
 
 }  // namespace
 
-BOOST_AUTO_TEST_CASE(another_machine_needs_the_token_even_if_it_asks_for_localhost) {
+BOOST_AUTO_TEST_CASE(a_remote_client_needs_the_access_token_even_if_it_asks_for_localhost) {
     for (const auto* address : {"192.0.2.1", "2001:db8::1", "-"}) {
         BOOST_TEST(status_of(address, {}) == 401, address);
         BOOST_TEST(status_of(address, {{"Host", "localhost"}}) == 401, address);

@@ -10,7 +10,7 @@
 using namespace anel;
 using namespace std::chrono_literals;
 
-BOOST_AUTO_TEST_SUITE(an_observer)
+BOOST_AUTO_TEST_SUITE(observer)
 
 static SendControl report(Epoch epoch, SuspectReason reason, std::uint64_t about) {
     SendControl send;
@@ -18,7 +18,7 @@ static SendControl report(Epoch epoch, SuspectReason reason, std::uint64_t about
     return send;
 }
 
-BOOST_AUTO_TEST_CASE(a_log_line_is_repeated_only_after_some_seconds_with_the_count_of_those_held_back) {
+BOOST_AUTO_TEST_CASE(a_log_line_is_repeated_only_after_a_few_seconds_with_the_number_of_suppressed_lines) {
     LogLimit limit;
     const Instant start{1000s};
     BOOST_TEST((limit.may_log(start) == 0U));
@@ -28,7 +28,7 @@ BOOST_AUTO_TEST_CASE(a_log_line_is_repeated_only_after_some_seconds_with_the_cou
     BOOST_TEST((limit.may_log(start + 60s) == 1U));
 }
 
-BOOST_AUTO_TEST_CASE(an_observer_counts_requests_that_could_never_be_taken_and_no_others) {
+BOOST_AUTO_TEST_CASE(only_requests_that_could_never_be_accepted_are_counted) {
     Observer observer{NodeId{0}};
     const auto answer = [&](ClientReply reply) {
         observer.saw(Action{ReplyClient{{"c", {}}, std::move(reply)}}, Moment{Instant{1000s}, 0});
@@ -43,7 +43,7 @@ BOOST_AUTO_TEST_CASE(an_observer_counts_requests_that_could_never_be_taken_and_n
     BOOST_TEST(observer.counters().rejects == 3U);
 }
 
-BOOST_AUTO_TEST_CASE(an_observer_says_once_why_each_epoch_ends) {
+BOOST_AUTO_TEST_CASE(the_reason_for_the_end_of_each_epoch_is_logged_once) {
     const int usual = ::dup(STDERR_FILENO);
     const int captured = ::memfd_create("log", 0);
     BOOST_REQUIRE(::dup2(captured, STDERR_FILENO) >= 0);

@@ -20,12 +20,12 @@ struct File {
 
 BOOST_FIXTURE_TEST_SUITE(output_tail, File)
 
-BOOST_AUTO_TEST_CASE(a_file_that_is_not_there_or_empty_has_no_lines) {
+BOOST_AUTO_TEST_CASE(a_missing_or_empty_file_has_no_lines) {
     BOOST_TEST(read_output_tail("/nowhere/output.txt", 5).bytes == 0U);
     BOOST_TEST(read_output_tail(path, 5).lines.empty());
 }
 
-BOOST_AUTO_TEST_CASE(the_tail_has_the_last_whole_lines_and_no_half_one) {
+BOOST_AUTO_TEST_CASE(the_tail_has_the_last_complete_lines_and_no_partial_line) {
     write("one\ntwo\nthree\nbeing writ");
     const auto tail = read_output_tail(path, 2);
     BOOST_TEST(tail.lines == (std::vector<std::string>{"two", "three"}), boost::test_tools::per_element());

@@ -45,7 +45,7 @@ std::string status_line_of(const Descriptor& client) {
 
 }  // namespace
 
-BOOST_AUTO_TEST_CASE(a_handler_that_throws_fails_its_request_and_no_more) {
+BOOST_AUTO_TEST_CASE(a_handler_that_throws_fails_only_its_own_request) {
     const OnLoopback page{[](std::string_view) -> HttpResponse { throw std::runtime_error{"no page"}; }};
     const Descriptor client{socket(AF_INET, SOCK_STREAM, 0)};
     page.ask(client);

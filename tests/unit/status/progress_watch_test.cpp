@@ -27,8 +27,7 @@ struct WatchedReplica {
 
 }  // namespace
 
-BOOST_FIXTURE_TEST_CASE(the_warning_about_a_slow_disk_lasts_between_its_syncs_and_ends_when_it_is_quick,
-                        WatchedReplica) {
+BOOST_FIXTURE_TEST_CASE(the_slow_disk_warning_persists_between_syncs_and_clears_when_the_disk_is_fast, WatchedReplica) {
     for (int second = 1; second <= 100; ++second) {
         if (second % 12 == 0) replica.stored = replica.received;
         poll();

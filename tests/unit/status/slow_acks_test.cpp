@@ -41,19 +41,19 @@ BOOST_FIXTURE_TEST_CASE(the_warning_begins_within_half_a_minute_and_ends_when_ac
     BOOST_TEST(!acks.cause());
 }
 
-BOOST_FIXTURE_TEST_CASE(an_ack_that_never_comes_is_slow, Timeline) {
+BOOST_FIXTURE_TEST_CASE(an_ack_that_never_arrives_counts_as_slow, Timeline) {
     wait(Cause::ring, 28s);
     BOOST_TEST((acks.cause() == Cause::ring));
 }
 
-BOOST_FIXTURE_TEST_CASE(sparse_traffic_is_enough_and_the_warning_ends_without_any, Timeline) {
+BOOST_FIXTURE_TEST_CASE(sparse_traffic_can_trigger_the_warning_and_it_clears_without_traffic, Timeline) {
     ack(3, Cause::storage, 1s, 15s);
     BOOST_TEST((acks.cause() == Cause::storage));
     wait(std::nullopt, 30s);
     BOOST_TEST(!acks.cause());
 }
 
-BOOST_FIXTURE_TEST_CASE(occasional_stalls_and_the_linger_are_not_slow, Timeline) {
+BOOST_FIXTURE_TEST_CASE(occasional_stalls_and_the_linger_do_not_trigger_the_warning, Timeline) {
     for (int stall = 0; stall < 10; ++stall) {
         ack(100, Cause::storage, 50ms);
         ack(1, Cause::storage, 7s);
@@ -64,7 +64,7 @@ BOOST_FIXTURE_TEST_CASE(occasional_stalls_and_the_linger_are_not_slow, Timeline)
     BOOST_TEST(!acks.cause());
 }
 
-BOOST_FIXTURE_TEST_CASE(a_throttled_process_is_named_but_a_single_freeze_is_not, Timeline) {
+BOOST_FIXTURE_TEST_CASE(a_throttled_process_is_reported_as_the_cause_but_a_single_freeze_is_not, Timeline) {
     wait(Cause::ring, 1min, 1min);
     BOOST_TEST(!acks.cause());
     wait(Cause::ring, 28s, 700ms);

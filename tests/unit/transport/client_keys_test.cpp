@@ -21,7 +21,7 @@ Reject reject_of(const std::optional<ClientReply>& reply) {
 
 }  // namespace
 
-BOOST_AUTO_TEST_CASE(the_key_for_the_status_can_neither_push_nor_read_nor_find_the_other_nodes) {
+BOOST_AUTO_TEST_CASE(the_status_key_cannot_push_read_or_list_the_other_nodes) {
     BOOST_TEST(ClientKeys{}.at_client_port("") == nullptr);
     ClientKeys keys;
     keys.status_keys = {"its key"};
@@ -36,7 +36,7 @@ BOOST_AUTO_TEST_CASE(the_key_for_the_status_can_neither_push_nor_read_nor_find_t
     BOOST_TEST(std::holds_alternative<TextError>(refusal_of_name(*asker, text).value()));
 }
 
-BOOST_AUTO_TEST_CASE(a_key_is_for_its_own_client_ids_whatever_is_asked) {
+BOOST_AUTO_TEST_CASE(a_key_is_limited_to_its_own_client_ids_in_every_kind_of_request) {
     for (const auto* good : {"alice", "alice/1"}) {
         BOOST_TEST(!refusal_of_name(alice, push_of(good)).has_value());
         BOOST_TEST(!refusal_of_name(alice, encode(HelloRequest{good, Instance{7}, {}})).has_value());

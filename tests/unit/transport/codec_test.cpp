@@ -1,15 +1,15 @@
 // Messages between nodes survive encoding and decoding, and the payloads of bids are not copied.
 #include <boost/test/unit_test.hpp>
 
+#include "tests/unit/error_text.hpp"
 #include "tests/unit/transport/random_messages.hpp"
-#include "tests/unit/why.hpp"
 
 using namespace anel;
 using namespace anel::test;
 
 BOOST_AUTO_TEST_SUITE(codec)
 
-BOOST_AUTO_TEST_CASE(every_control_message_comes_back_as_it_was) {
+BOOST_AUTO_TEST_CASE(every_control_message_round_trips) {
     const auto seed = seed_or(1);
     BOOST_TEST_INFO_SCOPE("replay with ANEL_SEED=" << seed);
     RandomMessages random{seed};
@@ -18,19 +18,19 @@ BOOST_AUTO_TEST_CASE(every_control_message_comes_back_as_it_was) {
         const auto bytes = encode_control(frame);
         BOOST_REQUIRE_LE(bytes.size(), limits::control_bytes_max);
         const auto decoded = decode_control(bytes);
-        BOOST_REQUIRE_MESSAGE(decoded, "round " << round << ": " << why(decoded));
+        BOOST_REQUIRE_MESSAGE(decoded, "round " << round << ": " << error_text(decoded));
         BOOST_REQUIRE_MESSAGE(*decoded == frame, "round " << round);
     }
 }
 
-BOOST_AUTO_TEST_CASE(every_link_message_comes_back_as_it_was) {
+BOOST_AUTO_TEST_CASE(every_link_message_round_trips) {
     const auto seed = seed_or(2);
     BOOST_TEST_INFO_SCOPE("replay with ANEL_SEED=" << seed);
     RandomMessages random{seed};
     for (int round = 0; round < 2'000; ++round) {
         const auto message = random.link();
         const auto decoded = decode_link(Blob::of(encode_link(message)));
-        BOOST_REQUIRE_MESSAGE(decoded, "round " << round << ": " << why(decoded));
+        BOOST_REQUIRE_MESSAGE(decoded, "round " << round << ": " << error_text(decoded));
         BOOST_REQUIRE_MESSAGE(merged(*decoded) == merged(message), "round " << round);
         // Once merged, nothing changes any more.
         BOOST_REQUIRE(decode_link(Blob::of(encode_link(*decoded))).value() == *decoded);

@@ -15,8 +15,8 @@ namespace {
 using Message = std::vector<std::string>;
 
 /// A port, and a DEALER that says just what it is told.
-struct Desk {
-    Desk() {
+struct EnvelopeFixture {
+    EnvelopeFixture() {
         port.raw().bind("tcp://127.0.0.1:*");
         peer.set(zmq::sockopt::linger, 0);
         peer.set(zmq::sockopt::rcvtimeo, testing::timeout_ms);
@@ -78,10 +78,10 @@ const std::vector<Row> no_requests{
 
 }  // namespace
 
-BOOST_FIXTURE_TEST_SUITE(envelopes_of_requests, Desk)
+BOOST_FIXTURE_TEST_SUITE(request_envelopes, EnvelopeFixture)
 
 // Regression: a REQ socket drops the reply if it numbers its requests or is behind a proxy.
-BOOST_DATA_TEST_CASE(the_envelope_of_a_request_comes_back_before_the_answer, data::make(envelopes)) {
+BOOST_DATA_TEST_CASE(a_reply_carries_the_envelope_of_its_request, data::make(envelopes)) {
     auto question = sample.before;
     question.emplace_back("question");
     const auto request = request_of(take(question));
@@ -93,7 +93,7 @@ BOOST_DATA_TEST_CASE(the_envelope_of_a_request_comes_back_before_the_answer, dat
     BOOST_TEST(answer() == expected, boost::test_tools::per_element());
 }
 
-BOOST_DATA_TEST_CASE(what_is_no_request_is_told_apart, data::make(no_requests)) {
+BOOST_DATA_TEST_CASE(messages_that_are_not_requests_are_recognized, data::make(no_requests)) {
     auto received = take(sample.before);
     BOOST_TEST(!is_probe(received));
     BOOST_TEST(!request_of(std::move(received)));

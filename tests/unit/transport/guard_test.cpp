@@ -9,7 +9,7 @@
 #include "ring/transport/client_port.hpp"
 #include "ring/transport/frames.hpp"
 #include "ring/transport/key_pair.hpp"
-#include "tests/unit/transport/connects.hpp"
+#include "tests/unit/transport/tcp_connect.hpp"
 #include "tests/unit/wait_until.hpp"
 
 using namespace anel;
@@ -83,7 +83,7 @@ struct EncryptedPort {
     }
     bool serves_client() {
         client.send(zmq::buffer(std::string(50'000, 'x')), zmq::send_flags::dontwait);
-        return testing::comes_true([&] { return receive_from_peer(socket, 100'000).has_value(); });
+        return testing::eventually([&] { return receive_from_peer(socket, 100'000).has_value(); });
     }
 
     zmq::context_t context;
@@ -97,7 +97,7 @@ struct EncryptedPort {
 
 }  // namespace
 
-BOOST_AUTO_TEST_CASE(only_a_connection_that_has_not_authenticated_is_held_to_the_size_of_a_handshake) {
+BOOST_AUTO_TEST_CASE(only_unauthenticated_connections_are_limited_to_the_size_of_a_handshake) {
     EncryptedPort world{{.handshake_bytes = 5}};
     BOOST_REQUIRE(write(world.stranger.tcp.get(), "\xff\0\0\0\0\0\0\0\0\x7f", 10) == 10);  // how every greeting begins
     testing::wait_until([&] { return world.connections == 1; });
@@ -105,7 +105,7 @@ BOOST_AUTO_TEST_CASE(only_a_connection_that_has_not_authenticated_is_held_to_the
     BOOST_TEST(world.serves_client());
 }
 
-BOOST_AUTO_TEST_CASE(above_the_memory_limit_unauthenticated_connections_are_cut_first) {
+BOOST_AUTO_TEST_CASE(above_the_memory_limit_unauthenticated_connections_are_closed_first) {
     constexpr std::size_t headroom = 100'000'000;
     EncryptedPort world{{.memory_bytes = resident_bytes() + headroom, .time_to_free = 1h}};
     void* ballast = mmap(nullptr, 3 * headroom, PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS | MAP_POPULATE, -1, 0);
@@ -115,7 +115,7 @@ BOOST_AUTO_TEST_CASE(above_the_memory_limit_unauthenticated_connections_are_cut_
     munmap(ballast, 3 * headroom);
 }
 
-BOOST_AUTO_TEST_CASE(above_the_memory_limit_the_clients_of_every_port_are_cut_and_no_node_is) {
+BOOST_AUTO_TEST_CASE(above_the_memory_limit_clients_on_every_port_are_disconnected_but_nodes_are_not) {
     zmq::context_t context;
     Guard guard{{.memory_bytes = 1}};
     std::atomic<std::uint64_t> connections{0};
@@ -125,7 +125,7 @@ BOOST_AUTO_TEST_CASE(above_the_memory_limit_the_clients_of_every_port_are_cut_an
     auto node = peer_of(context, for_nodes.port());
     const auto is_heard = [&] {
         node.send(zmq::str_buffer("x"), zmq::send_flags::dontwait);
-        return testing::comes_true([&] { return receive_from_peer(link, 1000).has_value(); });
+        return testing::eventually([&] { return receive_from_peer(link, 1000).has_value(); });
     };
     BOOST_REQUIRE(is_heard());
     const ClientPort::Options options{SocketKind::client_port, 1000, guard, 10, connections};
@@ -136,7 +136,7 @@ BOOST_AUTO_TEST_CASE(above_the_memory_limit_the_clients_of_every_port_are_cut_an
     BOOST_TEST(is_heard());
 }
 
-BOOST_AUTO_TEST_CASE(at_the_limit_a_silent_connection_makes_room_and_one_that_has_spoken_does_not) {
+BOOST_AUTO_TEST_CASE(at_the_connection_limit_a_silent_connection_is_evicted_but_an_active_one_is_not) {
     zmq::context_t context;
     Guard guard{{}};
     std::atomic<std::uint64_t> connections{0};
@@ -162,7 +162,7 @@ BOOST_AUTO_TEST_CASE(at_the_limit_a_silent_connection_makes_room_and_one_that_ha
     speak(second);
 }
 
-BOOST_AUTO_TEST_CASE(a_message_of_very_many_frames_is_dropped_over_several_turns_and_counted_once) {
+BOOST_AUTO_TEST_CASE(a_message_with_very_many_frames_is_dropped_over_several_iterations_and_counted_once) {
     zmq::context_t context;
     Guard guard{{}};
     std::atomic<std::uint64_t> connections{0};
@@ -187,7 +187,7 @@ BOOST_AUTO_TEST_CASE(a_message_of_very_many_frames_is_dropped_over_several_turns
     BOOST_TEST(counters.malformed == 1U);
 }
 
-BOOST_AUTO_TEST_CASE(a_connection_that_the_guard_has_not_heard_of_yet_is_not_taken_for_ended) {
+BOOST_AUTO_TEST_CASE(a_connection_that_the_guard_has_not_seen_yet_is_not_considered_closed) {
     zmq::context_t context;
     Guard guard{{}};
     struct Connected {
@@ -217,7 +217,7 @@ BOOST_AUTO_TEST_CASE(a_connection_that_the_guard_has_not_heard_of_yet_is_not_tak
     // comes before its next poll of the ports.
     other.port.when_ended(other.connect(), [&] {
         held = true;
-        static_cast<void>(testing::comes_true([&] { return followed.load(); }));
+        static_cast<void>(testing::eventually([&] { return followed.load(); }));
         std::this_thread::sleep_for(50ms);
     });
     other.peer.close();
@@ -249,7 +249,7 @@ BOOST_AUTO_TEST_CASE(a_refusal_is_not_logged_under_the_address_of_the_next_conne
     BOOST_TEST(guard.refusals().take_lines().at(0).substr(0, 10) == "refused -:");
 }
 
-BOOST_AUTO_TEST_CASE(a_message_names_its_address_when_its_connection_has_ended) {
+BOOST_AUTO_TEST_CASE(a_message_keeps_its_address_after_its_connection_has_closed) {
     zmq::context_t context;
     Guard guard{{}};
     std::atomic<std::uint64_t> connections{0};

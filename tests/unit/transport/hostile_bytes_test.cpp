@@ -23,7 +23,7 @@ Blob bid_of(const std::vector<std::uint32_t>& entries, const std::vector<std::si
 
 }  // namespace
 
-BOOST_AUTO_TEST_CASE(a_control_message_cut_anywhere_is_refused) {
+BOOST_AUTO_TEST_CASE(a_control_message_truncated_anywhere_is_rejected) {
     RandomMessages random{seed_or(3)};
     for (int round = 0; round < 500; ++round) {
         const auto bytes = encode_control(random.control());
@@ -36,7 +36,7 @@ BOOST_AUTO_TEST_CASE(a_control_message_cut_anywhere_is_refused) {
     }
 }
 
-BOOST_AUTO_TEST_CASE(a_token_cut_anywhere_is_refused) {
+BOOST_AUTO_TEST_CASE(a_token_truncated_anywhere_is_rejected) {
     RandomMessages random{seed_or(4)};
     for (int round = 0; round < 100; ++round) {
         auto frame = encode_link(random.token());
@@ -49,7 +49,7 @@ BOOST_AUTO_TEST_CASE(a_token_cut_anywhere_is_refused) {
     }
 }
 
-BOOST_AUTO_TEST_CASE(flipped_and_random_bytes_never_harm) {
+BOOST_AUTO_TEST_CASE(flipped_bits_and_random_bytes_do_no_harm) {
     const auto seed = seed_or(5);
     BOOST_TEST_INFO_SCOPE("replay with ANEL_SEED=" << seed);
     RandomMessages random{seed};
@@ -73,7 +73,7 @@ BOOST_AUTO_TEST_CASE(flipped_and_random_bytes_never_harm) {
     }
 }
 
-BOOST_AUTO_TEST_CASE(entries_must_fill_what_the_bid_brings) {
+BOOST_AUTO_TEST_CASE(a_bids_entries_must_add_up_to_its_size) {
     const auto decodes = [](const std::vector<std::uint32_t>& entries, const std::vector<std::size_t>& chunks) {
         return decode_link(bid_of(entries, chunks)).has_value();
     };
@@ -88,7 +88,7 @@ BOOST_AUTO_TEST_CASE(entries_must_fill_what_the_bid_brings) {
     BOOST_TEST(!decodes({}, {3}));
 }
 
-BOOST_AUTO_TEST_CASE(entries_must_fill_what_was_spilled) {
+BOOST_AUTO_TEST_CASE(a_spilled_bids_entries_must_add_up_to_its_size) {
     const auto decodes = [](const std::vector<std::uint32_t>& entries, std::uint64_t spilled,
                             std::vector<Blob> chunks = {}) {
         Bid bid{NodeId{1}, {}, std::move(chunks), SpilledBytes{spilled, 7}};
@@ -133,7 +133,7 @@ BOOST_AUTO_TEST_CASE(a_message_with_a_forbidden_value_in_a_field_is_refused) {
     BOOST_TEST(!decode_link(Blob::of(encode_link(LinkHello{Epoch{1}, NodeId{1}, Incarnation{0}}))));
 }
 
-BOOST_AUTO_TEST_CASE(the_entries_of_a_wake_fill_its_frames_exactly) {
+BOOST_AUTO_TEST_CASE(a_wakes_entries_must_add_up_to_the_size_of_its_frames) {
     for (const std::uint32_t bytes : {0U, 2U, 3U, 4U}) {
         const Wake wake{Epoch{1}, {{Round{1}, bytes}}, Blob::copy("abc")};
         BOOST_TEST(decode_control(encode_control(ControlEnvelope{{1}, {2}, {3}, wake})).has_value() == (bytes == 3));
@@ -141,14 +141,14 @@ BOOST_AUTO_TEST_CASE(the_entries_of_a_wake_fill_its_frames_exactly) {
 }
 
 // Regression: a tiny message makes the decoder allocate gigabytes.
-BOOST_AUTO_TEST_CASE(declared_counts_cost_no_memory) {
+BOOST_AUTO_TEST_CASE(declared_counts_do_not_allocate_memory) {
     // [version, "token", 1, 1, [], [2^32-1 elements and nothing of them
     const unsigned char bytes[] = {
         0x96, ring_protocol_version, 0xa5, 't', 'o', 'k', 'e', 'n', 1, 1, 0x90, 0xdd, 0xff, 0xff, 0xff, 0xff};
     BOOST_TEST(!decode_link(Blob::copy(std::as_bytes(std::span{bytes}))));
 }
 
-BOOST_AUTO_TEST_CASE(another_version_is_told_apart_from_rubbish) {
+BOOST_AUTO_TEST_CASE(a_different_version_is_distinguished_from_garbage) {
     auto bytes = encode_control(AskMetrics{1});
     bytes[1] = static_cast<std::byte>(ring_protocol_version + 1);
     BOOST_TEST((decode_control(bytes).error().code == ErrorCode::unsupported));

@@ -15,8 +15,8 @@
 #include "ring/transport/links.hpp"
 #include "ring/transport/wire/codec.hpp"
 #include "ring/transport/zap_handler.hpp"
-#include "tests/unit/transport/connects.hpp"
 #include "tests/unit/transport/random_messages.hpp"
+#include "tests/unit/transport/tcp_connect.hpp"
 #include "tests/unit/wait_until.hpp"
 
 using namespace anel;
@@ -37,7 +37,7 @@ LinkOptions options(const KeyPair& key, PortRange ports = {}) {
 }
 
 /// Two nodes' links, and what came in at each.
-struct LinkWorld {
+struct LinksFixture {
     zmq::context_t context;
     Guard guard{{}};
     ZapHandler admission{context, guard.refusals()};
@@ -64,7 +64,7 @@ struct LinkWorld {
     }
     /// Takes turns until something has happened. @return false: it never did.
     [[nodiscard]] bool until(const std::function<bool()>& happened) {
-        return testing::comes_true([&] {
+        return testing::eventually([&] {
             if (happened()) return true;
             turn();
             return false;
@@ -110,9 +110,9 @@ const LinkHello hello{Epoch{3}, NodeId{1}, Incarnation{5}};
 
 }  // namespace
 
-BOOST_FIXTURE_TEST_SUITE(links, LinkWorld)
+BOOST_FIXTURE_TEST_SUITE(links, LinksFixture)
 
-BOOST_AUTO_TEST_CASE(a_hello_sent_at_once_arrives_and_is_answered) {
+BOOST_AUTO_TEST_CASE(a_hello_sent_right_after_connecting_arrives_and_is_answered) {
     const auto address = there.bind(LinkId{1}, "127.0.0.1");
     here.connect(LinkId{7}, address);
     here.send(LinkId{7}, hello);
@@ -126,7 +126,7 @@ BOOST_AUTO_TEST_CASE(a_hello_sent_at_once_arrives_and_is_answered) {
     BOOST_TEST(of<LinkArrived>(at_here)[0].link.value == 7);
 }
 
-BOOST_AUTO_TEST_CASE(tokens_with_large_chunks_arrive_whole) {
+BOOST_AUTO_TEST_CASE(tokens_with_large_chunks_arrive_intact) {
     const auto seed = test::seed_or(6);
     BOOST_TEST_INFO_SCOPE("replay with ANEL_SEED=" << seed);
     test::RandomMessages random{seed};
@@ -141,7 +141,7 @@ BOOST_AUTO_TEST_CASE(tokens_with_large_chunks_arrive_whole) {
 
 /// libzmq ends the process where what is cut off is a message of several frames, and its other end goes at about the same
 /// time. When exactly is a matter of microseconds, so it is tried at many moments.
-BOOST_AUTO_TEST_CASE(a_link_may_be_closed_while_a_token_is_half_on_its_way) {
+BOOST_AUTO_TEST_CASE(a_link_may_be_closed_while_a_token_is_partly_sent) {
     constexpr std::uint64_t tries = 100;
     Bid bid{NodeId{0}, {}, {}};
     for (int chunk = 0; chunk < 40; ++chunk) {
@@ -183,7 +183,7 @@ BOOST_AUTO_TEST_CASE(closing_one_end_drops_the_other_at_once) {
     BOOST_TEST(of<LinkDropped>(at_here)[0].link.value == 3);
 }
 
-BOOST_AUTO_TEST_CASE(what_was_sent_before_the_end_is_told_before_the_drop) {
+BOOST_AUTO_TEST_CASE(messages_sent_before_a_close_are_delivered_before_the_drop_is_reported) {
     auto connected = connected_to(there.bind(LinkId{2}, "127.0.0.1"));
     auto& socket = connected.raw();
     // A link that is closed drops what libzmq has not sent yet. This socket sends all of it first.
@@ -199,7 +199,7 @@ BOOST_AUTO_TEST_CASE(what_was_sent_before_the_end_is_told_before_the_drop) {
     BOOST_TEST(std::holds_alternative<LinkDropped>(at_there.back()));
 }
 
-BOOST_AUTO_TEST_CASE(connecting_to_nobody_or_to_no_number_is_a_drop) {
+BOOST_AUTO_TEST_CASE(connecting_to_a_closed_port_or_an_invalid_address_is_reported_as_a_drop) {
     const auto address = there.bind(LinkId{1}, "127.0.0.1");
     there.close(LinkId{1});
     BOOST_REQUIRE(
@@ -217,7 +217,7 @@ BOOST_AUTO_TEST_CASE(connecting_to_nobody_or_to_no_number_is_a_drop) {
     }
 }
 
-BOOST_AUTO_TEST_CASE(strangers_that_come_and_go_do_not_end_a_link) {
+BOOST_AUTO_TEST_CASE(intruders_that_connect_and_disconnect_do_not_break_a_link) {
     const auto address = there.bind(LinkId{1}, "127.0.0.1");
     for (int count = 0; count < 5; ++count) {
         const Stranger stranger{port_of(address)};
@@ -239,7 +239,7 @@ BOOST_AUTO_TEST_CASE(strangers_that_come_and_go_do_not_end_a_link) {
     BOOST_REQUIRE(until([&] { return !of<LinkDropped>(at_there).empty(); }));
 }
 
-BOOST_AUTO_TEST_CASE(a_crowd_of_strangers_is_cut_while_the_node_is_busy_and_the_peer_stays) {
+BOOST_AUTO_TEST_CASE(a_flood_of_intruders_is_disconnected_while_the_node_is_busy_and_the_peer_stays) {
     const auto address = there.bind(LinkId{1}, "127.0.0.1");
     here.connect(LinkId{2}, address);
     here.send(LinkId{2}, hello);
@@ -252,7 +252,7 @@ BOOST_AUTO_TEST_CASE(a_crowd_of_strangers_is_cut_while_the_node_is_busy_and_the_
     BOOST_TEST(of<LinkDropped>(at_there).empty());
 }
 
-BOOST_AUTO_TEST_CASE(the_peer_stays_when_a_crowd_has_its_address_and_lower_descriptors) {
+BOOST_AUTO_TEST_CASE(the_peer_stays_connected_when_intruders_have_its_address_and_lower_descriptors) {
     const auto address = there.bind(LinkId{1}, "127.0.0.1");
     std::vector<Descriptor> low(100);
     for (auto& one : low) one = Descriptor{socket(AF_INET, SOCK_STREAM, 0)};
@@ -273,7 +273,7 @@ BOOST_AUTO_TEST_CASE(the_peer_stays_when_a_crowd_has_its_address_and_lower_descr
 
 // Regression: an intruder impersonates a node, with no key, an unregistered key, or the key of an earlier incarnation.
 // Here, the intruder has replaced the predecessor at the TCP level, and even knows this node's public key.
-BOOST_AUTO_TEST_CASE(a_stranger_that_comes_first_does_not_become_the_peer) {
+BOOST_AUTO_TEST_CASE(an_intruder_that_connects_first_does_not_become_the_peer) {
     const auto address = there.bind(LinkId{1}, "127.0.0.1");
     Links stranger{context, guard, options(*new_key_pair())};
     zmq::socket_t plain{context, zmq::socket_type::pair};
@@ -303,7 +303,7 @@ BOOST_AUTO_TEST_CASE(an_unreadable_message_is_counted_and_the_next_one_is_receiv
     BOOST_TEST(there.counters().received == 1);
 }
 
-BOOST_AUTO_TEST_CASE(a_frame_over_the_limit_ends_the_link) {
+BOOST_AUTO_TEST_CASE(a_frame_over_the_limit_closes_the_link) {
     auto connected = connected_to(there.bind(LinkId{1}, "127.0.0.1"));
     auto& socket = connected.raw();
     auto good = to_message(encode_link(hello));
@@ -337,7 +337,7 @@ BOOST_AUTO_TEST_CASE(links_stay_in_their_range_of_ports_and_binding_fails_when_i
 }
 
 /// A link needs three sockets: its own, and both ends of its monitor.
-BOOST_AUTO_TEST_CASE(a_link_for_which_there_are_too_few_sockets_is_not_bound) {
+BOOST_AUTO_TEST_CASE(binding_a_link_fails_if_there_are_too_few_sockets) {
     for (const int sockets_max : {1, 2, 3}) {
         zmq::context_t small{1, sockets_max};
         const zmq::socket_t taken{small, zmq::socket_type::pair};

@@ -10,5 +10,6 @@ extern "C" int zmq_setsockopt(void* handle, int option, const void* value, std::
     static const auto of_libzmq = reinterpret_cast<Set*>(::dlsym(RTLD_NEXT, "zmq_setsockopt"));
     const bool is_limit = option == ZMQ_HANDSHAKE_IVL || option == ZMQ_CONNECT_TIMEOUT;
     const int unlimited = 0;
-    return of_libzmq(handle, option, is_limit && anel::testing::NoHandshakeLimit::lives ? &unlimited : value, bytes);
+    return of_libzmq(handle, option, is_limit && anel::testing::NoHandshakeLimit::is_active ? &unlimited : value,
+                     bytes);
 }

@@ -9,11 +9,11 @@ namespace anel::testing {
 /// are opened while this object exists have no such timeouts; see zmq_setsockopt() in no_handshake_limit.cpp.
 /// A node detects that its key was rejected only through the timeout, so do not use this class in such tests.
 struct NoHandshakeLimit {
-    NoHandshakeLimit() { lives = true; }
+    NoHandshakeLimit() { is_active = true; }
     NoHandshakeLimit(const NoHandshakeLimit&) = delete;
     NoHandshakeLimit& operator=(const NoHandshakeLimit&) = delete;
-    ~NoHandshakeLimit() { lives = false; }
-    static inline std::atomic<bool> lives{false};
+    ~NoHandshakeLimit() { is_active = false; }
+    static inline std::atomic<bool> is_active{false};
 };
 
 }  // namespace anel::testing

@@ -10,7 +10,7 @@ using namespace std::chrono_literals;
 
 BOOST_AUTO_TEST_SUITE(own_host)
 
-BOOST_AUTO_TEST_CASE(another_address_of_the_same_kind_is_taken) {
+BOOST_AUTO_TEST_CASE(a_new_address_of_the_same_kind_is_adopted) {
     OwnHost host{"node", "10.0.0.1"};
     host.found("10.0.0.2");
     BOOST_TEST(host.numeric() == "10.0.0.2");
@@ -19,7 +19,7 @@ BOOST_AUTO_TEST_CASE(another_address_of_the_same_kind_is_taken) {
     BOOST_TEST(ipv6.numeric() == "fd00::2");
 }
 
-BOOST_AUTO_TEST_CASE(what_nobody_could_reach_us_by_is_not_taken) {
+BOOST_AUTO_TEST_CASE(an_unreachable_address_is_not_adopted) {
     OwnHost host{"node", "10.0.0.1"};
     for (const auto* other : {"", "127.0.0.1", "::1", "fd00::1"}) {
         host.found(other);
@@ -30,7 +30,7 @@ BOOST_AUTO_TEST_CASE(what_nobody_could_reach_us_by_is_not_taken) {
     BOOST_TEST(loopback.numeric() == "127.0.0.1");
 }
 
-BOOST_AUTO_TEST_CASE(a_look_up_wakes_the_wait_and_is_heard) {
+BOOST_AUTO_TEST_CASE(a_completed_lookup_interrupts_the_wait_and_delivers_its_result) {
     OwnHost host{"localhost", "127.0.0.9"};
     host.look_up(steady_now());
     BOOST_TEST(host.numeric() == "127.0.0.9");  // nothing waited for the answer

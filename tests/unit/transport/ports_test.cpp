@@ -14,9 +14,9 @@
 #include "common/descriptor.hpp"
 #include "ring/os/clock.hpp"
 #include "ring/transport/transport.hpp"
+#include "tests/unit/error_text.hpp"
 #include "tests/unit/transport/no_handshake_limit.hpp"
 #include "tests/unit/wait_until.hpp"
-#include "tests/unit/why.hpp"
 
 using namespace anel;
 using namespace std::chrono_literals;
@@ -45,7 +45,7 @@ std::unique_ptr<Transport> open_transport(zmq::context_t& context, TransportOpti
         options.client_port = free_port();
         auto opened = Transport::open(context, options);
         if (!opened && opened.error().code == ErrorCode::address_in_use) return false;
-        BOOST_REQUIRE_MESSAGE(opened, why(opened));
+        BOOST_REQUIRE_MESSAGE(opened, error_text(opened));
         transport = std::move(*opened);
         return true;
     });
@@ -54,8 +54,8 @@ std::unique_ptr<Transport> open_transport(zmq::context_t& context, TransportOpti
 
 constexpr std::size_t client_frame_bytes = 100'000;
 
-struct Shell {
-    Shell(NodeId self, Incarnation incarnation, std::uint16_t control_port = 0) : id{self} {
+struct TestNode {
+    TestNode(NodeId self, Incarnation incarnation, std::uint16_t control_port = 0) : id{self} {
         const TransportOptions options{.self = self,
                                        .incarnation = incarnation,
                                        .bind_host = "127.0.0.1",
@@ -90,8 +90,8 @@ struct Shell {
 };
 
 /// Lets the shells take turns until something has happened. @return false: it never did.
-[[nodiscard]] bool until(const std::vector<Shell*>& shells, const std::function<bool()>& happened) {
-    return testing::comes_true([&] {
+[[nodiscard]] bool until(const std::vector<TestNode*>& shells, const std::function<bool()>& happened) {
+    return testing::eventually([&] {
         if (happened()) return true;
         for (auto* shell : shells) shell->turn();
         return false;
@@ -99,7 +99,7 @@ struct Shell {
 }
 
 /// Time for what should not happen.
-void take_turns_for(const std::vector<Shell*>& shells, std::chrono::milliseconds span) {
+void take_turns_for(const std::vector<TestNode*>& shells, std::chrono::milliseconds span) {
     for (const auto end = steady_now() + span; steady_now() < end;) {
         for (auto* shell : shells) shell->turn();
     }
@@ -113,15 +113,15 @@ zmq::socket_t client(zmq::context_t& context, zmq::socket_type type, std::uint16
     return socket;
 }
 
-struct PortWorld {
+struct PortsFixture {
     zmq::context_t context;
-    Shell make(std::uint64_t id, std::uint64_t incarnation, std::uint16_t control_port = 0) {
+    TestNode make(std::uint64_t id, std::uint64_t incarnation, std::uint16_t control_port = 0) {
         return {NodeId{id}, Incarnation{incarnation}, control_port};
     }
 };
 
 /// Each of them can read in the register that the other one lives. The first one has done so.
-void introduce(Shell& first, Shell& second) {
+void introduce(TestNode& first, TestNode& second) {
     first.living = {{second.id, second.transport->registration()}};
     second.living = {{first.id, first.transport->registration()}};
     first.transport->nodes_are(first.living);
@@ -129,9 +129,9 @@ void introduce(Shell& first, Shell& second) {
 
 }  // namespace
 
-BOOST_FIXTURE_TEST_SUITE(ports, PortWorld)
+BOOST_FIXTURE_TEST_SUITE(ports, PortsFixture)
 
-BOOST_AUTO_TEST_CASE(control_messages_sent_before_the_connection_stands_arrive) {
+BOOST_AUTO_TEST_CASE(control_messages_sent_before_the_connection_is_established_arrive) {
     auto zero = make(0, 10);
     auto one = make(1, 11);
     introduce(zero, one);
@@ -143,9 +143,9 @@ BOOST_AUTO_TEST_CASE(control_messages_sent_before_the_connection_stands_arrive) 
     BOOST_TEST((arrived.message == Control{Join{Epoch{4}}}));
 }
 
-BOOST_AUTO_TEST_CASE(a_node_started_again_is_reached_again) {
+BOOST_AUTO_TEST_CASE(a_restarted_node_is_reachable_again) {
     auto zero = make(0, 10);
-    std::optional<Shell> one{make(1, 11)};
+    std::optional<TestNode> one{make(1, 11)};
     introduce(zero, *one);
     zero.transport->perform(SendControl{NodeId{1}, Join{Epoch{1}}});
     BOOST_REQUIRE(until({&zero, &*one}, [&] { return !one->inputs.empty(); }));
@@ -186,9 +186,9 @@ BOOST_AUTO_TEST_CASE(a_slow_node_gets_more_time_after_a_handshake_has_timed_out)
 }
 
 // Here, a node with a different data folder has taken over the address of a known node.
-BOOST_AUTO_TEST_CASE(a_node_at_the_address_of_another_one_is_not_taken_for_it) {
+BOOST_AUTO_TEST_CASE(a_node_at_another_nodes_address_is_not_mistaken_for_it) {
     auto zero = make(0, 10);
-    std::optional<Shell> one{make(1, 11, free_port())};
+    std::optional<TestNode> one{make(1, 11, free_port())};
     introduce(zero, *one);
     const auto port = parse_endpoint(one->transport->registration().nodes)->port;
     one.reset();
@@ -202,7 +202,7 @@ BOOST_AUTO_TEST_CASE(a_node_at_the_address_of_another_one_is_not_taken_for_it) {
     BOOST_TEST(two.transport->counters().control.received == 1);
 }
 
-BOOST_AUTO_TEST_CASE(a_node_that_the_register_does_not_have_is_not_heard_until_it_is_there) {
+BOOST_AUTO_TEST_CASE(a_node_is_ignored_until_it_appears_in_the_register) {
     auto zero = make(0, 10);
     auto one = make(1, 11);
     introduce(zero, one);
@@ -220,7 +220,7 @@ BOOST_AUTO_TEST_CASE(a_node_that_the_register_does_not_have_is_not_heard_until_i
     BOOST_REQUIRE(until({&zero, &one}, [&] { return !one.inputs.empty(); }));
 }
 
-BOOST_AUTO_TEST_CASE(a_link_is_told_with_what_our_own_name_means_now) {
+BOOST_AUTO_TEST_CASE(a_link_is_advertised_with_the_current_address_of_our_host_name) {
     const auto transport = open_transport(context, {.self = NodeId{1},
                                                     .incarnation = Incarnation{11},
                                                     .bind_host = "127.0.0.1",
@@ -235,14 +235,14 @@ BOOST_AUTO_TEST_CASE(a_link_is_told_with_what_our_own_name_means_now) {
         return transport->perform(BindLink{link = LinkId{link.value + 1}}, steady_now()).address;
     };
     BOOST_TEST(told().starts_with("tcp://127.0.0.9:"));
-    BOOST_TEST(testing::comes_true([&] {
+    BOOST_TEST(testing::eventually([&] {
         transport->wait(20ms, {});
         transport->receive_from_ring(inputs);
         return told().starts_with("tcp://127.0.0.1:");
     }));
 }
 
-BOOST_AUTO_TEST_CASE(a_port_in_use_is_told) {
+BOOST_AUTO_TEST_CASE(a_port_that_is_in_use_is_reported) {
     auto one = make(1, 11);
     const auto port = parse_endpoint(one.transport->registration().nodes)->port;
     const auto second = Transport::open(context, {.self = NodeId{0},
@@ -259,7 +259,7 @@ BOOST_AUTO_TEST_CASE(a_port_in_use_is_told) {
     BOOST_TEST(second.error().message().find(std::to_string(port)) != std::string::npos);
 }
 
-BOOST_AUTO_TEST_CASE(without_a_port_for_clients_a_node_takes_the_next_free_one) {
+BOOST_AUTO_TEST_CASE(without_a_configured_client_port_a_node_takes_the_next_free_one) {
     zmq::context_t other_context;
     const auto open = [&](zmq::context_t& of, std::uint64_t id) {
         auto opened = Transport::open(of, {.self = NodeId{id},
@@ -269,7 +269,7 @@ BOOST_AUTO_TEST_CASE(without_a_port_for_clients_a_node_takes_the_next_free_one) 
                                            .own_host = "127.0.0.1",
                                            .link_ports = {},
                                            .key = *new_key_pair()});
-        BOOST_REQUIRE_MESSAGE(opened, why(opened));
+        BOOST_REQUIRE_MESSAGE(opened, error_text(opened));
         return std::move(*opened);
     };
     const auto first = open(context, 0);
@@ -280,7 +280,7 @@ BOOST_AUTO_TEST_CASE(without_a_port_for_clients_a_node_takes_the_next_free_one) 
     BOOST_TEST(port_of(*second) < 5000 + limits::nodes_max);
 }
 
-BOOST_AUTO_TEST_CASE(dealers_and_reqs_are_heard_and_answered) {
+BOOST_AUTO_TEST_CASE(dealer_and_req_sockets_both_get_replies) {
     auto zero = make(0, 10);
     auto dealer = client(context, zmq::socket_type::dealer, zero.client_port);
     auto req = client(context, zmq::socket_type::req, zero.client_port);
@@ -299,7 +299,7 @@ BOOST_AUTO_TEST_CASE(dealers_and_reqs_are_heard_and_answered) {
 
 // Regression: a client cannot reconnect with the same routing id while its dead connection appears to be alive. That
 // can last for minutes after a network failure or a crash.
-BOOST_AUTO_TEST_CASE(a_client_that_comes_back_under_its_name_is_served_though_its_first_connection_stands) {
+BOOST_AUTO_TEST_CASE(a_client_that_reconnects_with_the_same_routing_id_is_served_while_its_old_connection_is_open) {
     auto zero = make(0, 10);
     const auto under_one_name = [&] {
         zmq::socket_t socket{context, zmq::socket_type::dealer};
@@ -336,7 +336,7 @@ BOOST_AUTO_TEST_CASE(messages_of_too_many_frames_are_dropped_and_counted) {
     BOOST_TEST(zero.transport->counters().clients.malformed == 4);
 }
 
-BOOST_AUTO_TEST_CASE(a_frame_over_the_limit_cuts_the_sender_off_and_nobody_else) {
+BOOST_AUTO_TEST_CASE(a_frame_over_the_limit_disconnects_only_its_sender) {
     auto zero = make(0, 10);
     auto bad = client(context, zmq::socket_type::dealer, zero.client_port);
     auto good = client(context, zmq::socket_type::dealer, zero.client_port);
@@ -349,7 +349,7 @@ BOOST_AUTO_TEST_CASE(a_frame_over_the_limit_cuts_the_sender_off_and_nobody_else)
 }
 
 // Regression: a client that has disconnected, or does not read, blocks the node.
-BOOST_AUTO_TEST_CASE(a_client_that_does_not_read_or_is_gone_costs_dropped_answers_only) {
+BOOST_AUTO_TEST_CASE(a_client_that_does_not_read_or_has_disconnected_only_loses_its_replies) {
     auto zero = make(0, 10);
     {
         auto dealer = client(context, zmq::socket_type::dealer, zero.client_port);
@@ -365,7 +365,7 @@ BOOST_AUTO_TEST_CASE(a_client_that_does_not_read_or_is_gone_costs_dropped_answer
     }
     // The guard hears of the end of a connection before the socket does.
     BOOST_REQUIRE(until({&zero}, [&] { return zero.transport->counters().connections == 0; }));
-    BOOST_REQUIRE(testing::comes_true([&] {
+    BOOST_REQUIRE(testing::eventually([&] {
         zero.turn();
         return !zero.transport->perform(ReplyClient{zero.clients[0].connection, TextOk{Sequence{1}}});
     }));
@@ -394,7 +394,7 @@ BOOST_AUTO_TEST_CASE(a_port_that_needs_keys_and_has_no_key_pair_is_closed_until_
     BOOST_TEST(until({&zero}, [&] { return !zero.clients.empty(); }));
 }
 
-BOOST_AUTO_TEST_CASE(with_keys_a_client_that_sets_a_routing_id_is_not_heard) {
+BOOST_AUTO_TEST_CASE(with_keys_a_client_that_sets_a_routing_id_is_ignored) {
     auto zero = make(0, 10);
     const auto key = *new_key_pair();
     const ClientKeys keys{.needed = true, .clients = {{key.public_key, {"alice", {}}}}, .own = *new_key_pair()};
@@ -408,7 +408,7 @@ BOOST_AUTO_TEST_CASE(with_keys_a_client_that_sets_a_routing_id_is_not_heard) {
     BOOST_TEST(zero.clients.empty());
 }
 
-BOOST_AUTO_TEST_CASE(the_routing_ids_that_a_port_gives_differ_from_start_to_start) {
+BOOST_AUTO_TEST_CASE(generated_routing_ids_differ_after_each_restart) {
     const auto first_id = [&] {
         std::srand(1);  // as each process begins
         auto zero = make(0, 10);
@@ -420,7 +420,7 @@ BOOST_AUTO_TEST_CASE(the_routing_ids_that_a_port_gives_differ_from_start_to_star
     BOOST_TEST((first_id() != first_id()));
 }
 
-BOOST_AUTO_TEST_CASE(a_port_whose_keys_are_stale_takes_nothing_but_questions_for_the_status) {
+BOOST_AUTO_TEST_CASE(a_port_whose_keys_are_stale_accepts_only_status_requests) {
     auto zero = make(0, 10);
     BOOST_REQUIRE(zero.transport->clients_are({.clients = {}, .own = {}, .until = std::chrono::steady_clock::now()}));
     auto dealer = client(context, zmq::socket_type::dealer, zero.client_port);

@@ -26,9 +26,9 @@ struct LoggedRefusals {
 
 }  // namespace
 
-BOOST_FIXTURE_TEST_SUITE(a_refusal_log, LoggedRefusals)
+BOOST_FIXTURE_TEST_SUITE(refusal_log, LoggedRefusals)
 
-BOOST_AUTO_TEST_CASE(the_refusal_log_names_an_address_once_a_minute_whatever_the_reason_and_counts_all) {
+BOOST_AUTO_TEST_CASE(an_address_is_logged_once_a_minute_for_any_reason_but_every_refusal_is_counted) {
     BOOST_TEST(is_logged("192.0.2.1", 0s));
     BOOST_TEST(!is_logged("192.0.2.1", 1s, &RefusalCounters::no_node));
     BOOST_TEST(!is_logged("::ffff:192.0.2.1", 59s));  // as a socket for both IPv4 and IPv6 sees it
@@ -42,7 +42,7 @@ BOOST_AUTO_TEST_CASE(the_refusal_log_names_an_address_once_a_minute_whatever_the
     BOOST_TEST(log.counters().no_node == 1U);
 }
 
-BOOST_AUTO_TEST_CASE(the_refusal_log_names_at_most_ten_addresses_in_any_minute) {
+BOOST_AUTO_TEST_CASE(at_most_ten_addresses_are_logged_in_any_minute) {
     BOOST_TEST(is_logged("192.0.2.1", 0s));
     for (int host = 2; host <= 10; ++host) BOOST_TEST(is_logged(fmt::format("192.0.2.{}", host), 59s));
     BOOST_TEST(!is_logged("192.0.2.11", 59s));

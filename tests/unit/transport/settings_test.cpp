@@ -4,7 +4,7 @@
 #include "ring/node/settings/command_line.hpp"
 #include "ring/node/settings/ledger_settings.hpp"
 #include "ring/node/settings/quantity.hpp"
-#include "tests/unit/why.hpp"
+#include "tests/unit/error_text.hpp"
 
 using namespace anel;
 
@@ -19,7 +19,7 @@ std::string error_of(const std::vector<Source>& sources) {
 
 }  // namespace
 
-BOOST_AUTO_TEST_CASE(without_anything_a_node_chooses_its_id_and_its_ports) {
+BOOST_AUTO_TEST_CASE(by_default_a_node_chooses_its_id_and_its_ports) {
     const auto settings = resolve_settings({});
     BOOST_REQUIRE(settings);
     BOOST_TEST(!settings->id);
@@ -27,7 +27,7 @@ BOOST_AUTO_TEST_CASE(without_anything_a_node_chooses_its_id_and_its_ports) {
     BOOST_TEST(settings->cluster_port == 0);
 }
 
-BOOST_AUTO_TEST_CASE(flags_win_over_environment_and_that_over_the_file) {
+BOOST_AUTO_TEST_CASE(flags_override_the_environment_which_overrides_the_file) {
     const auto settings =
         resolve_settings({{"flag", {{"port", "1"}}},
                           {"environment", {{"port", "2"}, {"linger_ms", "2"}}},
@@ -38,7 +38,7 @@ BOOST_AUTO_TEST_CASE(flags_win_over_environment_and_that_over_the_file) {
     BOOST_TEST(settings->node.segment_bytes == 307'200);
 }
 
-BOOST_AUTO_TEST_CASE(sizes_and_times_are_read_as_people_write_them) {
+BOOST_AUTO_TEST_CASE(sizes_and_durations_accept_human_readable_units) {
     constexpr std::uint64_t gib = 1 << 30;
     for (const auto* text : {"20G", "20g", "20Gi", "20GiB", "20 GiB", "20480M", "21474836480"}) {
         BOOST_TEST(parse_bytes(text).value_or(0) == 20 * gib, text);
@@ -59,7 +59,7 @@ BOOST_AUTO_TEST_CASE(sizes_and_times_are_read_as_people_write_them) {
     BOOST_TEST(seconds_text(86'400) + seconds_text(5400) + seconds_text(61) == "1d90m61s");
 }
 
-BOOST_AUTO_TEST_CASE(a_node_warns_only_of_values_that_it_was_given_and_that_are_not_in_force) {
+BOOST_AUTO_TEST_CASE(a_node_warns_only_about_explicit_values_that_are_not_in_effect) {
     const auto stored = with_values({}, {"flag", {{"retention_bytes", "8G"}, {"retention_days", "30"}}}).value();
     const auto warnings = [&](Values values) {
         auto node = resolve_settings({{"flag", std::move(values)}}).value();
@@ -75,7 +75,7 @@ BOOST_AUTO_TEST_CASE(a_node_warns_only_of_values_that_it_was_given_and_that_are_
     BOOST_TEST(!with_values(stored, {"flag", {{"output_seconds", "1w"}}}));
 }
 
-BOOST_AUTO_TEST_CASE(a_wrong_value_of_any_setting_names_setting_value_source_and_what_is_allowed) {
+BOOST_AUTO_TEST_CASE(the_error_for_an_invalid_value_names_the_setting_value_source_and_allowed_range) {
     for (const auto& setting : setting_table()) {
         const std::string bad = setting.name == "data" ? std::string(1, '\0') : "~no~";
         const auto text = error_of({{"flag", {{setting.name, bad}}}});
@@ -93,7 +93,7 @@ BOOST_AUTO_TEST_CASE(a_node_advertises_one_name_or_address_without_a_port) {
     for (const auto* host : {"", "a:1", "a b", "a,b", "[::1]", "*", "0.0.0.0", "::"}) BOOST_TEST(!good(host), host);
 }
 
-BOOST_AUTO_TEST_CASE(values_that_do_not_go_together_are_refused) {
+BOOST_AUTO_TEST_CASE(incompatible_values_are_rejected) {
     const auto refused = [](Values values, const char* word) {
         const auto text = error_of({{"flag", std::move(values)}});
         return text.find(word) != std::string::npos && text.find("allowed") != std::string::npos;
@@ -116,7 +116,7 @@ BOOST_AUTO_TEST_CASE(values_that_do_not_go_together_are_refused) {
     BOOST_TEST(refused({{"message_bytes", "32MiB"}}, "memory_bytes"));
 }
 
-BOOST_AUTO_TEST_CASE(what_nobody_set_has_the_usual_values) {
+BOOST_AUTO_TEST_CASE(unset_settings_have_their_default_values) {
     const auto settings = resolve_settings({});
     BOOST_REQUIRE(settings);
     const NodeConfig usual;
@@ -138,10 +138,10 @@ const std::vector<Values> extreme_sizes{{{"message_bytes", "1KiB"}, {"memory_byt
                                         {{"segment_bytes", "64KiB"}},
                                         {{"segment_bytes", "16GiB"}}};
 
-BOOST_AUTO_TEST_CASE(sizes_fit_each_other_whatever_is_set) {
+BOOST_AUTO_TEST_CASE(size_limits_stay_consistent_with_each_other_for_any_settings) {
     for (const auto& values : extreme_sizes) {
         const auto settings = resolve_settings({{"flag", values}});
-        BOOST_REQUIRE_MESSAGE(settings, why(settings));
+        BOOST_REQUIRE_MESSAGE(settings, error_text(settings));
         const auto& node = settings->node;
         const auto& client = node.client_limits;
         BOOST_TEST(client.message_bytes < client.batch_bytes);
@@ -158,7 +158,7 @@ BOOST_AUTO_TEST_CASE(sizes_fit_each_other_whatever_is_set) {
     }
 }
 
-BOOST_AUTO_TEST_CASE(all_times_follow_from_the_token_timeout) {
+BOOST_AUTO_TEST_CASE(all_timeouts_are_derived_from_the_token_timeout) {
     using std::chrono::milliseconds;
     const auto timing_of = [](Values values) { return resolve_settings({{"flag", std::move(values)}})->node.timing; };
     const auto timing = timing_of({{"token_timeout_ms", "600"}});
@@ -174,7 +174,7 @@ BOOST_AUTO_TEST_CASE(all_times_follow_from_the_token_timeout) {
     BOOST_TEST((timing_of({{"token_timeout_ms", "60000"}}).leave_timeout == milliseconds{60'000}));
 }
 
-BOOST_AUTO_TEST_CASE(times_that_make_no_sense_are_refused) {
+BOOST_AUTO_TEST_CASE(nonsensical_timeouts_are_rejected) {
     const auto text = [](Values values) { return error_of({{"flag", std::move(values)}}); };
     BOOST_TEST(text({{"token_timeout_ms", "59"}}).find("from 60 to 60000") != std::string::npos);
     BOOST_TEST(text({{"token_timeout_ms", "60001"}}).find("from 60 to 60000") != std::string::npos);
@@ -185,7 +185,7 @@ BOOST_AUTO_TEST_CASE(times_that_make_no_sense_are_refused) {
     BOOST_TEST(text({{"linger_ms", "60000"}, {"token_timeout_ms", "60"}}).empty());
 }
 
-BOOST_AUTO_TEST_CASE(a_file_may_hold_plain_keys_of_the_table_and_nothing_else) {
+BOOST_AUTO_TEST_CASE(a_file_may_contain_only_known_top_level_keys) {
     const auto values = values_of_toml("id = 3\nformat = \"jsonl\"\n", "x");
     BOOST_REQUIRE(values);
     BOOST_TEST((*values == Values{{"id", "3"}, {"format", "jsonl"}}));
@@ -206,14 +206,14 @@ BOOST_AUTO_TEST_CASE(a_file_may_hold_plain_keys_of_the_table_and_nothing_else) {
     BOOST_TEST(values_of_toml("# [a note] = [1]\ndata = \"[a]\"  # [b]\n", "x").has_value());
 }
 
-BOOST_AUTO_TEST_CASE(values_in_a_file_are_written_as_in_toml) {
+BOOST_AUTO_TEST_CASE(values_in_a_file_use_toml_syntax) {
     const auto values = values_of_toml(
         "\xEF\xBB\xBFid = 3 # número\r\ndata = \"/\\\"é # ' \"\r\nmemory_bytes=2_000_000#\nbind='a\\b'", "x");
-    BOOST_REQUIRE_MESSAGE(values, why(values));
+    BOOST_REQUIRE_MESSAGE(values, error_text(values));
     BOOST_TEST((*values == Values{{"id", "3"}, {"data", "/\"é # ' "}, {"memory_bytes", "2000000"}, {"bind", "a\\b"}}));
 }
 
-BOOST_AUTO_TEST_CASE(the_printed_configuration_reads_back) {
+BOOST_AUTO_TEST_CASE(the_printed_configuration_can_be_loaded_again) {
     const auto settings = resolve_settings({{"flag",
                                              {{"advertise", "a"},
                                               {"id", "1"},
@@ -225,13 +225,13 @@ BOOST_AUTO_TEST_CASE(the_printed_configuration_reads_back) {
     BOOST_REQUIRE(settings);
     const auto text = as_toml(*settings);
     const auto values = values_of_toml(text, "x");
-    BOOST_REQUIRE_MESSAGE(values, why(values));
+    BOOST_REQUIRE_MESSAGE(values, error_text(values));
     const auto again = resolve_settings({{"file", *values}});
     BOOST_REQUIRE(again);
     BOOST_TEST(as_toml(*again) == text);
 }
 
-BOOST_AUTO_TEST_CASE(unknown_flags_and_words_are_refused) {
+BOOST_AUTO_TEST_CASE(unknown_flags_and_arguments_are_rejected) {
     for (const char* word : {"--tokn-timeout-ms=5", "what", "--port"}) {
         const auto asked = read_command_line({word});
         BOOST_REQUIRE(!asked);

@@ -26,14 +26,14 @@ bool waits_for_message(Socket& socket) {
 
 /// Two answers have room here. A peer that reads each before it asks again never meets a queue that is full, also when
 /// it is so quick that the next question is there before the one who answers looks up.
-BOOST_AUTO_TEST_CASE(a_peer_that_reads_its_answers_at_once_loses_none) {
+BOOST_AUTO_TEST_CASE(a_peer_that_reads_its_replies_promptly_loses_none) {
     zmq::context_t context;
-    auto desk = open_socket(context, SocketKind::client_port, 1000);
-    desk.raw().set(zmq::sockopt::sndhwm, 2);
-    desk.raw().bind("tcp://127.0.0.1:*");
+    auto server = open_socket(context, SocketKind::client_port, 1000);
+    server.raw().set(zmq::sockopt::sndhwm, 2);
+    server.raw().bind("tcp://127.0.0.1:*");
     Socket reader{zmq::socket_t{context, zmq::socket_type::dealer}};
     reader.raw().set(zmq::sockopt::linger, 0);
-    reader.raw().connect(desk.raw().get(zmq::sockopt::last_endpoint));
+    reader.raw().connect(server.raw().get(zmq::sockopt::last_endpoint));
     zmq::pollitem_t standing{reader.raw().handle(), 0, ZMQ_POLLOUT, 0};
     BOOST_REQUIRE_EQUAL(zmq::poll(&standing, 1, testing::timeout), 1);
 
@@ -44,28 +44,28 @@ BOOST_AUTO_TEST_CASE(a_peer_that_reads_its_answers_at_once_loses_none) {
     for (int answer = 0; answer < 50; ++answer) {
         zmq::message_t from;
         zmq::message_t question;
-        while (!desk.receive(from)) BOOST_REQUIRE(waits_for_message(desk));
-        BOOST_REQUIRE(desk.receive(question));
+        while (!server.receive(from)) BOOST_REQUIRE(waits_for_message(server));
+        BOOST_REQUIRE(server.receive(question));
         zmq::message_t text{std::string{"!"}};
-        BOOST_REQUIRE_MESSAGE(desk.send(from, zmq::send_flags::sndmore), "no room for answer " << answer);
-        BOOST_REQUIRE(desk.send(text));
+        BOOST_REQUIRE_MESSAGE(server.send(from, zmq::send_flags::sndmore), "no room for answer " << answer);
+        BOOST_REQUIRE(server.send(text));
         zmq::message_t got;
         while (!reader.receive(got)) BOOST_REQUIRE(waits_for_message(reader));
     }
 }
 
 /// A client with a key whose message told neither its connection nor its key would be taken for a stranger.
-BOOST_AUTO_TEST_CASE(a_message_tells_its_connection_even_if_the_socket_was_asked_before) {
+BOOST_AUTO_TEST_CASE(a_message_identifies_its_connection_even_if_the_socket_was_polled_before) {
     zmq::context_t context;
-    auto desk = open_socket(context, SocketKind::client_port, 1000);
-    desk.raw().bind("tcp://127.0.0.1:*");
+    auto server = open_socket(context, SocketKind::client_port, 1000);
+    server.raw().bind("tcp://127.0.0.1:*");
     zmq::socket_t client{context, zmq::socket_type::dealer};
     client.set(zmq::sockopt::linger, 0);
-    client.connect(desk.raw().get(zmq::sockopt::last_endpoint));
+    client.connect(server.raw().get(zmq::sockopt::last_endpoint));
     client.send(zmq::str_buffer("?"), zmq::send_flags::none);
     // The new connection ends a wait, too. At the last question libzmq looks at the message.
-    while ((desk.raw().get(zmq::sockopt::events) & ZMQ_POLLIN) == 0) BOOST_REQUIRE(waits_for_message(desk));
-    const auto received = receive_frames(desk, 2, 1000);
+    while ((server.raw().get(zmq::sockopt::events) & ZMQ_POLLIN) == 0) BOOST_REQUIRE(waits_for_message(server));
+    const auto received = receive_frames(server, 2, 1000);
     BOOST_REQUIRE(received);
     BOOST_TEST(received->descriptor >= 0);
 }
@@ -91,7 +91,7 @@ BOOST_AUTO_TEST_CASE(only_sockets_that_connect_send_heartbeats) {
     }
 }
 
-BOOST_AUTO_TEST_CASE(no_heartbeat_has_a_time_to_live_that_overflows_at_its_receiver) {
+BOOST_AUTO_TEST_CASE(a_heartbeats_time_to_live_never_overflows_at_the_receiver) {
     zmq::context_t context;
     const NodeKeys keys{*new_key_pair(), new_key_pair()->public_key};
     for (const auto& [timeout, ttl] : {std::pair{65'500ms, 65'500}, {66'000ms, 0}}) {
@@ -100,7 +100,7 @@ BOOST_AUTO_TEST_CASE(no_heartbeat_has_a_time_to_live_that_overflows_at_its_recei
     }
 }
 
-BOOST_AUTO_TEST_CASE(sockets_between_nodes_speak_curve_and_none_opens_without_keys) {
+BOOST_AUTO_TEST_CASE(sockets_between_nodes_use_curve_and_cannot_be_opened_without_keys) {
     zmq::context_t context;
     const NodeKeys keys{*new_key_pair(), new_key_pair()->public_key};
     for (const auto kind :
@@ -112,7 +112,7 @@ BOOST_AUTO_TEST_CASE(sockets_between_nodes_speak_curve_and_none_opens_without_ke
 }
 
 /// libzmq lets everybody in then, unless it is told not to.
-BOOST_AUTO_TEST_CASE(a_node_without_a_zap_handler_lets_nobody_in) {
+BOOST_AUTO_TEST_CASE(a_node_without_a_zap_handler_rejects_every_peer) {
     zmq::context_t context;
     const auto key = *new_key_pair();
     for (const auto& [bound_kind, kind] : {std::pair{SocketKind::link_in, SocketKind::link_out},
@@ -134,7 +134,7 @@ BOOST_AUTO_TEST_CASE(a_node_without_a_zap_handler_lets_nobody_in) {
     }
 }
 
-BOOST_AUTO_TEST_CASE(neither_a_port_nor_a_link_ends_a_handshake_that_is_only_slow) {
+BOOST_AUTO_TEST_CASE(neither_a_port_nor_a_link_aborts_a_handshake_that_is_merely_slow) {
     zmq::context_t context;
     const auto key = *new_key_pair();
     for (const auto kind : {SocketKind::client_port, SocketKind::feed_port, SocketKind::control_port,
@@ -145,7 +145,7 @@ BOOST_AUTO_TEST_CASE(neither_a_port_nor_a_link_ends_a_handshake_that_is_only_slo
     }
 }
 
-BOOST_AUTO_TEST_CASE(links_have_a_thread_of_libzmq_to_themselves) {
+BOOST_AUTO_TEST_CASE(links_have_a_dedicated_libzmq_io_thread) {
     zmq::context_t context{socket_threads};
     const auto key = *new_key_pair();
     const auto threads_of = [&](SocketKind kind) {

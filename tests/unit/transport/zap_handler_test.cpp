@@ -17,14 +17,14 @@ Registrations registered(const std::string& key) {
     return {{NodeId{1}, {.incarnation = {}, .nodes = {}, .clients = {}, .key = key}}};
 }
 
-struct ZapWorld {
+struct ZapFixture {
     zmq::context_t context;
     RefusalLog refusals;
     ZapHandler handler{context, refusals};
     Socket libzmq{zmq::socket_t{context, zmq::socket_type::req}};
     std::string key = new_key_pair()->public_key;
 
-    ZapWorld() { libzmq.raw().connect("inproc://zeromq.zap.01"); }
+    ZapFixture() { libzmq.raw().connect("inproc://zeromq.zap.01"); }
 
     void ask(const std::string& mechanism, const std::string& credentials, const std::string& domain = zap_nodes) {
         const std::vector<std::string> frames{"1.0", "7", domain, "127.0.0.1", "", mechanism, credentials};
@@ -63,9 +63,9 @@ struct ZapWorld {
 
 }  // namespace
 
-BOOST_FIXTURE_TEST_SUITE(zap_handler, ZapWorld)
+BOOST_FIXTURE_TEST_SUITE(zap_handler, ZapFixture)
 
-BOOST_AUTO_TEST_CASE(a_node_that_lives_is_let_in_at_once) {
+BOOST_AUTO_TEST_CASE(a_live_node_is_authorized_immediately) {
     handler.nodes_are(registered(key));
     ask_for(key);
     take_turn();
@@ -81,7 +81,7 @@ BOOST_AUTO_TEST_CASE(a_node_that_has_just_started_waits_until_the_register_was_r
     BOOST_TEST(status() == "200");
 }
 
-BOOST_AUTO_TEST_CASE(the_key_of_a_life_that_ended_is_refused) {
+BOOST_AUTO_TEST_CASE(the_key_of_an_incarnation_that_has_exited_is_rejected) {
     handler.nodes_are(registered(key));
     ask_for(key);
     take_turn();
@@ -93,7 +93,7 @@ BOOST_AUTO_TEST_CASE(the_key_of_a_life_that_ended_is_refused) {
     BOOST_TEST(status() == "300");
 }
 
-BOOST_AUTO_TEST_CASE(strangers_do_not_make_this_node_read_the_register_all_the_time) {
+BOOST_AUTO_TEST_CASE(unknown_peers_cannot_make_the_node_reread_the_register_constantly) {
     const auto start = std::chrono::steady_clock::now();
     int looks = 0;
     constexpr int strangers = 500;
@@ -119,7 +119,7 @@ BOOST_AUTO_TEST_CASE(while_the_keys_cannot_be_read_a_client_is_told_to_try_again
     }
 }
 
-BOOST_AUTO_TEST_CASE(clients_are_let_in_where_their_rights_allow_it) {
+BOOST_AUTO_TEST_CASE(clients_are_authorized_according_to_their_permissions) {
     const auto may = [&](const char* domain) {
         ask_for(key, domain);
         take_turn();
@@ -148,7 +148,7 @@ BOOST_AUTO_TEST_CASE(clients_are_let_in_where_their_rights_allow_it) {
     BOOST_TEST(status() == "300");
 }
 
-BOOST_AUTO_TEST_CASE(a_question_that_cannot_be_read_lets_nobody_in) {
+BOOST_AUTO_TEST_CASE(a_malformed_zap_request_is_denied) {
     // A register that was damaged may hold a node without a key.
     handler.nodes_are(registered(""));
     for (const auto& [mechanism, credentials] :

@@ -19,8 +19,8 @@ PYTHON_SESSION = "python_session"
 UNITS = {
     "unit_core": ("unit_core", [], 240),
     "unit_client": ("unit_client", [], 120),
-    "ledger": ("unit_ledger", ["--run_test=!a_crash:!processes:!after_a_power_cut:!disk_faults"], 240),
-    "ledger crash": ("unit_ledger", ["--run_test=a_crash,processes,after_a_power_cut,disk_faults"], 900),
+    "ledger": ("unit_ledger", ["--run_test=!crashes:!processes:!power_cuts:!disk_faults"], 240),
+    "ledger crash": ("unit_ledger", ["--run_test=crashes,processes,power_cuts,disk_faults"], 900),
     "replicated": ("unit_replicated", [], 240),
     "signing": ("unit_signing", [], 120),
     "transport": ("unit_transport", [], 240),

@@ -1,0 +1,60 @@
+// Performs the actions that a simulated node's core returns.
+#include <fmt/format.h>
+
+#include "tests/simulation/host.hpp"
+#include "tests/traces/print.hpp"
+
+namespace anel::simulation {
+
+void Host::perform(Action& action) {
+    world_.tell([&] { return fmt::format("node {} -> {}", self_.value, print(action)); });
+    std::visit(Overloaded{
+                   [&](SendControl& send) { perform_send(send); },
+                   [&](BindLink& bind) {
+                       const bool none = world_.fault(world_.plan.no_port, Fault::link_without_port);
+                       outcomes_.push_back(LinkBound{bind.link, none ? "" : network_.bind(self_, bind.link)});
+                   },
+                   [&](ConnectLink& connect) { network_.connect(self_, connect.link, connect.address); },
+                   [&](CloseLink& close) { network_.close(self_, close.link); },
+                   [&](SendLink& send) { perform_link(send); },
+                   [&](ReplyClient& reply) {
+                       if (is_judged()) judge_.replied(node_id_, reply.reply);
+                       client_network_.reply(reply.connection, reply.reply);
+                   },
+                   [&](ReadRegister&) { outcomes_.push_back(living_nodes()); },
+                   [&](SendHeartbeat&) { ++cluster_.beats; },
+                   [&](Deregister&) { cluster_.living.erase(self_); },
+                   [&](MakeDurable& make) { unsynced_ = make; },
+                   [&](Stop&) {
+                       world_.strike(Fault::left);
+                       kernel_.exit("it has left");
+                   },
+                   [&](auto&) { ask_ledger(action); },
+               },
+               action);
+}
+
+LivingNodes Host::living_nodes() const {
+    LivingNodes found{{}, cluster_.beats};
+    for (const auto process : cluster_.living) found.nodes.insert(node_of(process));
+    return found;
+}
+
+void Host::perform_send(const SendControl& send) {
+    const auto* notice = std::get_if<DurableNotice>(&send.message);
+    if (notice != nullptr && is_judged()) judge_.reported_durable(node_id_, notice->round);
+    if (std::holds_alternative<NewView>(send.message)) world_.count("views told");
+    network_.send_control(node_id_, incarnation_, send.to, send.message);
+}
+
+void Host::perform_link(SendLink& send) {
+    sync(false);
+    if (auto* token = std::get_if<Token>(&send.message)) {
+        if (send.spill_bid) spill_bid(*token, node_id_, *this);
+        if (is_judged()) judge_.token_sent(self_, *token);
+        world_.count("tokens");
+    }
+    network_.send_link(self_, send.link, send.message);
+}
+
+}  // namespace anel::simulation

@@ -1,0 +1,96 @@
+// Lines that exceed the message size limit are sent in marked pieces.
+#include "ring/tools/send/pieces.hpp"
+
+#include <map>
+
+#include "tests/unit/follow/numbered_log.hpp"
+
+using namespace anel;
+using namespace anel::testing;
+
+namespace {
+
+/// Joins pieces as a reader would. Every piece must find the one before it.
+std::vector<std::string> joined_lines(const std::vector<std::string>& messages) {
+    std::vector<std::string> lines;
+    std::map<std::string_view, std::string> begun;
+    for (std::string_view text : messages) {
+        if (!command::imitates_piece(text)) {
+            lines.emplace_back(text);
+            continue;
+        }
+        text.remove_prefix(command::piece_mark_prefix.size());
+        const auto before = take_until('>', text);
+        const auto after = take_until(']', text);
+        auto line = (before == "start" ? "" : begun.at(before)) + std::string{text.substr(1)};
+        if (after == "end") lines.push_back(std::move(line));
+        else begun[after] = std::move(line);
+    }
+    return lines;
+}
+
+}  // namespace
+
+BOOST_FIXTURE_TEST_SUITE(long_lines, NumberedLog)
+
+BOOST_AUTO_TEST_CASE(the_pieces_of_long_lines_from_two_logs_can_be_joined_even_if_the_sender_is_killed_after_each) {
+    options.with_filename = true;
+    piece_bytes = 1024;
+    for (const char letter : {'a', 'b'}) {
+        const auto name = std::string{letter} + ".log";
+        append(name, std::string(4000, letter) + "\n");
+        expected.push_back(path(name).string() + ":" + std::string(4000, letter));
+    }
+    for (int runs = 0; runs < 5; ++runs) {
+        start({"*.log"});
+        for (const auto before = ledger.size(); ledger.size() == before && step();) ack();
+        kill();
+    }
+    start();
+    stop();
+    for (const auto& message : ledger) BOOST_TEST((command::imitates_piece(message) && message.size() <= piece_bytes));
+    auto lines = joined_lines(ledger);
+    std::ranges::sort(lines);
+    BOOST_TEST((lines == expected));
+}
+
+BOOST_AUTO_TEST_CASE(a_nul_at_the_edge_of_a_piece_does_not_remove_the_next_pieces_marker) {
+    piece_bytes = 1024;
+    for (std::size_t at = 970; at < 985; ++at) {
+        append("app.log", expected.emplace_back(std::string(1500, 'x')).replace(at, 1, 1, '\0') + "\n");
+    }
+    start({"app.log"});
+    stop();
+    BOOST_TEST((joined_lines(ledger) == expected));
+}
+
+BOOST_AUTO_TEST_CASE(the_path_counts_toward_the_size_limit) {
+    options.with_filename = true;
+    const auto prefix = path("app.log").string() + ":";
+    piece_bytes = 3'000'000 + prefix.size();
+    for (const std::size_t bytes : {3'000'000U, 3'000'001U}) {
+        append("app.log", std::string(bytes, 'x') + "\n");
+        expected.push_back(prefix + std::string(bytes, 'x'));
+    }
+    start({"*.log"});
+    stop();
+    BOOST_TEST(ledger.size() == 3U);
+    BOOST_TEST((joined_lines(ledger) == expected));
+}
+
+BOOST_AUTO_TEST_CASE(the_rest_of_a_line_that_version_1_2_started_to_send_is_marked) {
+    append("input", std::string(1024, 'x') + "rest\n");
+    const auto open = [&] {
+        return command::LineReader{std::make_shared<Descriptor>(::open(path("input").c_str(), O_RDONLY)), {"input"}};
+    };
+    auto whole = open();
+    BOOST_REQUIRE(whole.pass_lines(1).value());
+    auto reader = open();
+    const command::FileEntry saved{.begun = {.end = whole.position(), .messages = 2, .piece_bytes = 1024},
+                                   .begun_messages = 1};
+    BOOST_REQUIRE(reader.pass_counted(saved).value());
+    const auto message = reader.take(1024).value().messages.at(0);
+    BOOST_TEST((command::imitates_piece(message) && message.ends_with(">end] rest")), message);
+}
+
+BOOST_AUTO_TEST_SUITE_END()

@@ -1,0 +1,215 @@
+// The order of system calls matters in a power cut. Data must be synced before it is reported as durable or relied on.
+#include <unistd.h>
+
+#include <algorithm>
+#include <atomic>
+#include <boost/test/unit_test.hpp>
+#include <fstream>
+#include <mutex>
+
+#include "tests/unit/ledger/fixtures/ledger_helpers.hpp"
+#include "tests/unit/wait_until.hpp"
+
+using namespace anel;
+using namespace anel::test;
+
+BOOST_AUTO_TEST_SUITE(sync_order)
+
+namespace {
+
+using Calls = std::vector<std::string>;
+
+/// Writes down each call that makes something durable, gives or takes a name, or writes to output.txt.
+class Recorder : public FileSystem {
+public:
+    ssize_t write(int fd, const iovec* pieces, int count, off_t offset) override {
+        if (name_of(fd) == "output.txt") note("write output.txt");
+        return FileSystem::write(fd, pieces, count, offset);
+    }
+    int fdatasync(int fd) override {
+        note("sync " + name_of(fd));
+        return FileSystem::fdatasync(fd);
+    }
+    int sync_tail(int fd, const MappedTail& tail) override {
+        note("sync " + name_of(fd));
+        return FileSystem::sync_tail(fd, tail);
+    }
+    int fsync(int fd) override {
+        note("sync " + name_of(fd));
+        return FileSystem::fsync(fd);
+    }
+    int link(int fd, int folder, const char* name) override {
+        note("link " + name_of(folder) + "/" + name);
+        return FileSystem::link(fd, folder, name);
+    }
+    int unlink(int folder, const char* name) override {
+        note(std::string_view{name}.ends_with(".new") ? "unlink hidden" : "unlink " + name_of(folder) + "/" + name);
+        return FileSystem::unlink(folder, name);
+    }
+    [[nodiscard]] Calls take() {
+        const std::scoped_lock guard{mutex_};
+        return std::exchange(calls_, {});
+    }
+
+private:
+    void note(std::string call) {
+        const std::scoped_lock guard{mutex_};
+        calls_.push_back(std::move(call));
+    }
+    /// The last part of the path; a file that does not have its real name yet is `hidden`, a segment is told from a checkpoint.
+    static std::string name_of(int fd) {
+        std::error_code ignored;
+        const auto path = std::filesystem::read_symlink("/proc/self/fd/" + std::to_string(fd), ignored);
+        const std::string name = path.filename().string();
+        if (name.ends_with(".new")) return "hidden";
+        const std::string folder = path.parent_path().filename().string();
+        return folder == "journal" || folder == "checkpoint" || folder == "index" ? folder + "/" + name : name;
+    }
+    std::mutex mutex_;
+    Calls calls_;
+};
+
+/// Does something at the first sync of a segment, in front of it.
+struct Interrupted : FileSystem {
+    std::function<void()> in_front;
+    int sync_tail(int fd, const MappedTail& tail) override {
+        if (auto act = std::exchange(in_front, nullptr)) act();
+        return FileSystem::sync_tail(fd, tail);
+    }
+};
+
+LedgerOptions with(const Folder& folder, FileSystem& files) {
+    auto options = options_for(folder);
+    options.files = &files;
+    return options;
+}
+
+/// Two nodes share segment 1, and round 1 is decided. `slow` syncs it, and while it does, `meanwhile` is done with the
+/// other's ledger. @return what is durable then.
+std::uint64_t durable_after(const std::function<void(FileLedger&, SegmentNumber)>& meanwhile) {
+    const Folder folder;
+    auto other = must_open(options_for(folder));
+    const auto segment = must_grant(*other, 0).segment;
+    must_append(*other, segment, make_round(1));
+    std::atomic<bool> told{false};
+    Interrupted files;
+    files.in_front = [&] { meanwhile(*other, segment); };
+    auto options = with(folder, files);
+    options.durable = [&](const tl::expected<Round, Error>&) { told = true; };
+    auto slow = must_open(options);
+    slow->sync(segment, {1}, false);
+    testing::wait_until([&] { return told.load(); });
+    return other->segment_state(segment)->durable.value;
+}
+
+}  // namespace
+
+// Regression: acked rounds are in a segment whose name was never synced.
+BOOST_AUTO_TEST_CASE(a_grant_syncs_everything_that_it_depends_on_before_linking_its_segment) {
+    const Folder folder;
+    auto holder = must_open(options_for(folder));
+    must_append(*holder, must_grant(*holder, 0).segment, make_round(1));
+    Recorder files;
+    auto candidate = must_open(with(folder, files));
+    static_cast<void>(files.take());
+    static_cast<void>(must_grant(*candidate, 1));
+    const Calls expected{"sync journal/1", "sync hidden",  "sync journal",
+                         "link journal/2", "sync journal", "unlink hidden"};
+    BOOST_TEST(files.take() == expected, boost::test_tools::per_element());
+}
+
+BOOST_AUTO_TEST_CASE(a_checkpoint_is_durable_before_the_files_that_it_replaces_are_deleted) {
+    const Folder folder;
+    auto writer = must_open(options_for(folder));
+    auto segment = must_grant(*writer, 0).segment;
+    must_append(*writer, segment, make_round(1));
+    must_checkpoint(*writer, 1);
+    segment = *writer->rotate(segment, {1}, std::nullopt);
+    must_append(*writer, segment, make_round(2));
+    must_append(*writer, segment, make_round(3));
+    // Another node, whose descriptor of output.txt is younger than all that: it writes those rounds again.
+    Recorder files;
+    auto other = must_open(with(folder, files));
+    static_cast<void>(files.take());
+    must_checkpoint(*other, 3);
+    const Calls expected{"sync journal/2",  "write output.txt", "write output.txt",
+                         "sync output.txt", "sync index/1",     "sync hidden",
+                         "sync tail",       "sync hidden",      "link checkpoint/3",
+                         "unlink hidden",   "sync checkpoint",  "unlink checkpoint/1",
+                         "link spare/1",    "unlink journal/1", "unlink tail/" + std::to_string(text_of(1).size())};
+    BOOST_TEST(files.take() == expected, boost::test_tools::per_element());
+}
+
+BOOST_AUTO_TEST_CASE(a_checkpoint_syncs_a_folder_only_if_it_may_have_an_unsynced_entry) {
+    const Folder folder;
+    Recorder files;
+    auto ledger = must_open(with(folder, files));
+    const auto segment = must_grant(*ledger, 0).segment;
+    const auto folders_synced_for = [&](std::uint64_t round) {
+        must_append(*ledger, segment, make_round(round));
+        static_cast<void>(files.take());
+        must_checkpoint(*ledger, round);
+        auto calls = files.take();
+        std::erase_if(calls, [](const auto& call) {
+            return call != "sync .anel" && call != "sync index" && call != "sync journal";
+        });
+        return calls;
+    };
+    BOOST_TEST(folders_synced_for(1) == (Calls{"sync .anel", "sync index", "sync .anel"}));  // for tail/
+    BOOST_TEST(folders_synced_for(2) == Calls{});
+    std::filesystem::remove(folder.path() / ".anel/index/1");
+    BOOST_TEST(folders_synced_for(3) == (Calls{"sync .anel", "sync index"}));
+    // Here, another node has recreated the file, and died before syncing the folder.
+    std::filesystem::resize_file(folder.path() / ".anel/index/1", 0);
+    BOOST_TEST(folders_synced_for(4) == (Calls{"sync .anel", "sync index"}));
+    // The word is as if the node that made the segment were paused before its sync of the folder.
+    std::fstream{folder.path() / ".anel/ledger"}.put(0);
+    BOOST_TEST(folders_synced_for(5) == Calls{"sync journal"});
+}
+
+BOOST_AUTO_TEST_CASE(the_output_is_written_back_block_by_block_before_a_checkpoint_syncs_it) {
+    struct WriteBackRecorder : FileSystem {
+        std::vector<std::pair<off_t, off_t>> blocks;
+        void start_write_back(int fd, off_t offset, off_t bytes) override {
+            FileSystem::start_write_back(fd, offset, bytes);
+            blocks.emplace_back(offset, bytes);
+        }
+    };
+    constexpr off_t block = OutputWriter::write_back_bytes;
+    const Folder folder;
+    WriteBackRecorder files;
+    auto writer = must_open(with(folder, files));
+    const auto segment = must_grant(*writer, 0).segment;
+    const auto quarter = OutputWriter::write_back_bytes / 4;
+    std::uint64_t round = 0;
+    while (folder.output().size() < OutputWriter::write_back_bytes) {
+        BOOST_TEST(files.blocks.empty());
+        must_append(*writer, segment, make_round(++round, "a", quarter));
+    }
+    must_append(*writer, segment, make_round(++round, "a", 9 * quarter));
+    const std::vector<std::pair<off_t, off_t>> expected{{0, block}, {block, 2 * block}};
+    BOOST_TEST((files.blocks == expected));
+}
+
+BOOST_AUTO_TEST_CASE(a_sync_reports_only_rounds_that_were_decided_before_it_started) {
+    std::atomic<bool> decided{false};
+    const auto durable = durable_after(
+        [&](FileLedger& other, SegmentNumber segment) { decided = append(other, segment, make_round(2)).has_value(); });
+    BOOST_TEST(decided.load());
+    BOOST_TEST(durable == 1U);
+}
+
+BOOST_AUTO_TEST_CASE(a_slow_sync_does_not_lower_the_durable_round_that_a_faster_one_reported) {
+    std::atomic<bool> decided{false};
+    std::atomic<bool> overtaken{false};
+    const auto durable = durable_after([&](FileLedger& other, SegmentNumber segment) {
+        decided = append(other, segment, make_round(2)).has_value();
+        other.sync(segment, {2}, false);
+        overtaken = testing::eventually([&] { return other.segment_state(segment)->durable.value >= 2; });
+    });
+    BOOST_TEST(decided.load());
+    BOOST_TEST(overtaken.load());
+    BOOST_TEST(durable == 2U);
+}
+
+BOOST_AUTO_TEST_SUITE_END()
