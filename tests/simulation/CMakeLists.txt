@@ -1,12 +1,12 @@
-# The deterministic simulator: whole rings of production nodes with their ledgers in one process, from a seed.
+# The deterministic simulator, which runs whole rings of production nodes and ledgers in one process, driven by a seed.
 pkg_check_modules(zstd_of_judge REQUIRED IMPORTED_TARGET libzstd)
 # The unit tests of the ledger cut the power of the same disk.
 add_library(simulated_disk STATIC system/disk.cpp system/disk_images.cpp system/page_cache.cpp system/power_cut.cpp)
 target_link_libraries(simulated_disk PUBLIC anel_common ring_ledger)
 add_library(simulation STATIC
   clients/client.cpp clients/reader.cpp clients/story_client.cpp
-  faults/fault_kinds.cpp faults/faults.cpp faults/operator.cpp faults/operator_restores.cpp faults/plan.cpp faults/vandal.cpp
-  host.cpp host_ledger.cpp mail.cpp months.cpp network.cpp perform.cpp simulation.cpp slow_disk.cpp
+  faults/fault_kinds.cpp faults/faults.cpp faults/operator.cpp faults/operator_restores.cpp faults/plan.cpp faults/hostile_client.cpp
+  host.cpp host_ledger.cpp client_network.cpp long_epoch.cpp network.cpp host_actions.cpp simulation.cpp slow_disk.cpp
   judge/classic_reader.cpp judge/disk_format.cpp judge/folder_watch.cpp judge/judge.cpp judge/judge_history.cpp
   judge/judge_retention.cpp judge/judge_rounds.cpp judge/log_watch.cpp
   system/fiber.cpp system/kernel.cpp system/kernel_calls.cpp system/servers.cpp
@@ -42,7 +42,7 @@ foreach(half 1 2)
     --from $((\${ANEL_SEED:-1} + ${half} * 25000)) --seeds 25000 --nodes 1..7 --faults all --every-kind")
 endforeach()
 
-# The trap: tests pass because nothing happened.
+# A run must fail if it injected too few faults. Otherwise, the tests could pass without testing anything.
 anel_test(missing_kind_of_fault COMMAND simulate --seeds 1 --nodes 3 --faults none --every-kind)
 # The kernel kills this worker after a second of processor time.
 anel_test(seed_of_a_crash COMMAND prlimit --cpu=1 --core=0 $<TARGET_FILE:simulate> --from 7000000 --jobs 1)

@@ -1,4 +1,4 @@
-// By which address a session redirects to the holder. tests/traces/sessions/redirect.trace says when it does.
+// Which address a session uses to redirect to the holder. tests/traces/sessions/redirect.trace covers when it does so.
 #include "client/src/session/holder_redirect.hpp"
 
 #include <boost/test/unit_test.hpp>
@@ -23,7 +23,7 @@ std::string target_for(const std::vector<std::string>& named, const std::vector<
 
 BOOST_AUTO_TEST_SUITE(redirect_to_the_holder)
 
-BOOST_AUTO_TEST_CASE(the_holder_is_found_under_the_address_that_the_user_knows) {
+BOOST_AUTO_TEST_CASE(a_redirect_uses_the_address_that_the_user_configured) {
     const std::vector<std::string> own_ports{"172.18.0.2:5000", "172.18.0.3:5001"};
     const std::vector<std::string> one_port{"172.18.0.2:5000", "172.18.0.3:5000"};
     BOOST_TEST(target_for({"localhost:5000", "localhost:5001"}, own_ports, own_ports[1]) == "localhost:5001");

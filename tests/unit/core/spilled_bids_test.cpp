@@ -1,10 +1,11 @@
-// Bids that lie on the volume: who takes their frames off the token, who brings them back, and which are not believed.
-// The trap: such a bid is overwritten, cut or torn while its round is open or a fenced holder reads it.
+// Large bids are spilled to files instead of traveling on the token, and are verified when they are read back.
+// Regression: a bid's file is overwritten, truncated or torn while its round is open, or while a fenced holder reads
+// it.
 #include "ring/core/token/shortcuts/spilled_bids.hpp"
 
 #include <map>
 
-#include "tests/unit/core/world/desk.hpp"
+#include "tests/unit/core/fixtures/clients_fixture.hpp"
 
 using namespace anel;
 using namespace anel::testing;
@@ -44,7 +45,7 @@ Token with_bids() {
 
 }  // namespace
 
-BOOST_AUTO_TEST_CASE(a_bidders_own_frames_leave_the_token_and_come_back_where_its_round_is_closed) {
+BOOST_AUTO_TEST_CASE(a_spilled_bid_leaves_the_token_and_is_fetched_by_the_node_that_closes_the_round) {
     MemoryBids store;
     auto token = with_bids();
     spill_bid(token, NodeId{1}, store);

@@ -1,12 +1,13 @@
-// Machines of a ring for tests: each has a real folder, and a ledger over the log in memory.
+// A fixture for rings on multiple machines. Each machine has a real data folder, and they share an in-memory replicated
+// log.
 #pragma once
 
 #include <boost/test/unit_test.hpp>
 
 #include "ring/services/replicated/log_ledger.hpp"
-#include "tests/unit/ledger/world/world.hpp"
+#include "tests/unit/error_text.hpp"
+#include "tests/unit/ledger/fixtures/ledger_helpers.hpp"
 #include "tests/unit/replicated/memory_log.hpp"
-#include "tests/unit/why.hpp"
 
 namespace anel::testing {
 
@@ -16,11 +17,11 @@ using test::text_of;
 
 inline constexpr LedgerId id{77};
 
-/// One machine: its folder, and the ledger that a node has open there.
+/// One machine, with its data folder and its node's ledger.
 struct Machine {
     explicit Machine(MemoryEngine& the_engine, OutputRotation the_rotation = {})
         : engine{&the_engine}, rotation{the_rotation} {}
-    ~Machine() { stop(); }  // its ledger's thread writes to the other members
+    ~Machine() { stop(); }  // stop first, because the ledger's thread writes to other fields
 
     [[nodiscard]] Result<void> start(std::optional<BootId> boot = {}) {
         auto copy = LocalReplica::open(
@@ -43,23 +44,23 @@ struct Machine {
     }
     void must_start() {
         const auto started = start();
-        BOOST_REQUIRE_MESSAGE(started.has_value(), why(started));
+        BOOST_REQUIRE_MESSAGE(started.has_value(), error_text(started));
     }
     void stop() { ledger.reset(); }
-    /// Is granted the next epoch, and knows all rounds.
-    void lead() {
+    /// Catches up with the log, and obtains the next epoch.
+    void become_holder() {
         const auto tip = this->tip();
         const auto granted = ledger->grant(tip.epoch);
-        BOOST_REQUIRE_MESSAGE(granted.has_value(), why(granted));
+        BOOST_REQUIRE_MESSAGE(granted.has_value(), error_text(granted));
         segment = granted->segment;
         round = tip.round.value;
     }
     [[nodiscard]] Tip tip() const {
         const auto history = ledger->read(Round{});
-        BOOST_REQUIRE_MESSAGE(history.has_value(), why(history));
+        BOOST_REQUIRE_MESSAGE(history.has_value(), error_text(history));
         return history->tip;
     }
-    /// All of its output, once it has read the log to the end. A round is in the folder some time after it was decided.
+    /// Catches up with the log, and returns the whole output. The folder lags behind the log until then.
     [[nodiscard]] std::string output() const {
         static_cast<void>(tip());
         return test::output_of(folder.path());
@@ -71,7 +72,7 @@ struct Machine {
     }
     void must_write(std::size_t filler = 0) {
         const auto written = write(filler);
-        BOOST_REQUIRE_MESSAGE(written.has_value(), why(written));
+        BOOST_REQUIRE_MESSAGE(written.has_value(), error_text(written));
     }
 
     MemoryEngine* engine;
@@ -93,7 +94,7 @@ inline std::string texts(std::uint64_t last, std::size_t filler = 0) {
     return text;
 }
 
-/// Two machines of one ring that have started.
+/// Two running machines that belong to the same ring.
 struct TwoMachines {
     TwoMachines() {
         one.must_start();

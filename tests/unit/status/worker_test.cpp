@@ -13,7 +13,7 @@
 BOOST_AUTO_TEST_SUITE(worker)
 
 using anel::Worker;
-using anel::testing::awaited;
+using anel::testing::await_value;
 using anel::testing::wait_until;
 
 BOOST_AUTO_TEST_CASE(jobs_run_in_order_on_a_thread_with_the_given_name) {
@@ -27,7 +27,7 @@ BOOST_AUTO_TEST_CASE(jobs_run_in_order_on_a_thread_with_the_given_name) {
         pthread_getname_np(pthread_self(), name.data(), name.size());
         done.set_value();
     });
-    awaited(finished);
+    await_value(finished);
     BOOST_TEST(log == "abc");
     BOOST_TEST(std::string{name.data()} == "anel-example");
 }
