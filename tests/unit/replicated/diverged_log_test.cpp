@@ -6,9 +6,9 @@
 namespace anel::testing {
 namespace {
 
-std::vector<Blob> entries_of(MemoryEngine& engine) {
-    const std::lock_guard lock{engine.mutex};
-    return engine.entries;
+std::vector<Blob> entries_of(MemoryServer& server) {
+    const std::lock_guard lock{server.mutex};
+    return server.entries;
 }
 
 /// Two histories that share two rounds. `sleeper` has the one that is lost, and `good` the one that survives.
@@ -37,8 +37,8 @@ struct Fork {
         restored.entries = entries;
     }
 
-    MemoryEngine old{1};
-    MemoryEngine restored{2};
+    MemoryServer old{1};
+    MemoryServer restored{2};
     Machine sleeper{old};
     Machine good{restored};
 };
@@ -50,13 +50,13 @@ struct LostLastEntry {
         for (int count = 0; count < 2; ++count) static_cast<void>(sleeper.tip());  // the second barrier is exact
     }
     void lose_it() {
-        const std::lock_guard lock{engine.mutex};
-        engine.entries.back() = encode(LogEntry{});
-        ++engine.starts;
+        const std::lock_guard lock{server.mutex};
+        server.entries.back() = encode(LogEntry{});
+        ++server.starts;
     }
 
-    MemoryEngine engine{1};
-    Machine sleeper{engine};
+    MemoryServer server{1};
+    Machine sleeper{server};
 };
 
 bool says(const std::string& text, std::string_view part) { return text.find(part) != std::string::npos; }
@@ -136,23 +136,23 @@ BOOST_FIXTURE_TEST_CASE(a_node_never_builds_on_an_entry_that_is_lost_during_deli
     LogEntry grant;
     grant.kind = LogEntry::Kind::grant;
     grant.epoch = {1};
-    grant.after = engine.last();
+    grant.after = server.last();
     {
-        const std::lock_guard lock{engine.mutex};
-        sleeper.log->before_delivery = {engine.entries.size() + 1, [&] { lose_it(); }};
-        engine.entries.push_back(encode(grant));
+        const std::lock_guard lock{server.mutex};
+        sleeper.log->before_delivery = {server.entries.size() + 1, [&] { lose_it(); }};
+        server.entries.push_back(encode(grant));
     }
-    wait_until([&] { return engine.starts == 2; });
+    wait_until([&] { return server.starts == 2; });
     BOOST_TEST(!sleeper.ledger->grant({1}).has_value());
     BOOST_TEST(sleeper.has_failed);
 }
 
 BOOST_FIXTURE_TEST_CASE(a_lone_node_does_not_wait_forever_for_a_barrier_that_was_lost, LostLastEntry) {
     sleeper.log->delivery_paused = true;
-    BOOST_REQUIRE(engine.append(encode(LogEntry{})));  // so its first barrier, which is exact, is refused
+    BOOST_REQUIRE(server.append(encode(LogEntry{})));  // so its first barrier, which is exact, is refused
     const auto lose_the_second = [&] {
-        const std::lock_guard lock{engine.mutex};
-        engine.entries.pop_back();
+        const std::lock_guard lock{server.mutex};
+        server.entries.pop_back();
         sleeper.log->delivery_paused = false;
     };
     sleeper.log->before_answer = [&] { sleeper.log->before_answer = lose_the_second; };
@@ -188,8 +188,8 @@ BOOST_FIXTURE_TEST_CASE(a_round_on_the_token_that_the_node_has_not_read_yet_is_n
 BOOST_AUTO_TEST_CASE(nodes_in_the_same_state_never_append_identical_entries) {
     LostLastEntry one;
     LostLastEntry two;
-    const auto first = entries_of(one.engine);
-    const auto second = entries_of(two.engine);
+    const auto first = entries_of(one.server);
+    const auto second = entries_of(two.server);
     const auto is_exact = [](const Blob& entry) { return decode_log_entry(entry.bytes())->exact; };
     BOOST_REQUIRE(std::ranges::any_of(first, is_exact));
     for (const auto& entry : first) BOOST_TEST((!is_exact(entry) || std::ranges::count(second, entry) == 0));
@@ -209,8 +209,8 @@ BOOST_FIXTURE_TEST_CASE(an_idle_node_exits_if_the_log_has_become_shorter, TwoMac
     one.become_holder();
     for (int count = 0; count < 5; ++count) one.must_write();
     {
-        const std::lock_guard lock{engine.mutex};
-        engine.entries.resize(engine.entries.size() - 2);
+        const std::lock_guard lock{server.mutex};
+        server.entries.resize(server.entries.size() - 2);
     }
     wait_until([&] { return one.has_failed.load(); });
     BOOST_TEST(says(one.failed, " --sequence 4.. "), one.failed);
@@ -234,7 +234,7 @@ BOOST_AUTO_TEST_CASE(a_starting_node_reports_the_first_sequence_that_exists_only
         for (int count = 0; count < own; ++count) fork.sleeper.must_write();
         for (int count = 0; count < others; ++count) fork.good.must_write(5);
         fork.sleeper.stop();
-        fork.sleeper.engine = &fork.restored;
+        fork.sleeper.server = &fork.restored;
         const auto error = error_text(fork.sleeper.start());
         BOOST_TEST(says(error, "keep this node's folder"), error);
         BOOST_TEST(says(error, " --sequence 3.. "), error);
@@ -247,7 +247,7 @@ BOOST_FIXTURE_TEST_CASE(replacing_a_folder_is_suggested_only_if_all_its_messages
     for (int count = 0; count < 4; ++count) good.must_write();
     sleeper.stop();
     good.stop();
-    sleeper.engine = &restored;
+    sleeper.server = &restored;
     BOOST_TEST(says(error_text(sleeper.start()), "the folder has no messages of its own, so move it aside"));
     restored.first = restored.entries.size();
     const auto error = error_text(sleeper.start());

@@ -1,4 +1,4 @@
-// Key distribution across multiple machines, with real folders and an in-memory engine that can be rolled back.
+// Key distribution across multiple machines, with real folders and an in-memory server that can be rolled back.
 #include "ring/services/replicated/key_sync.hpp"
 
 #include <algorithm>

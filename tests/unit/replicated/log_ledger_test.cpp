@@ -57,28 +57,28 @@ BOOST_FIXTURE_TEST_CASE(a_holder_of_an_older_epoch_is_refused, TwoMachines) {
 BOOST_FIXTURE_TEST_CASE(a_large_round_is_split_into_parts, TwoMachines) {
     one.become_holder();
     one.must_write(1'300'000);
-    BOOST_TEST(decode_log_entry(engine.entries.back().bytes())->parts == 2U);
+    BOOST_TEST(decode_log_entry(server.entries.back().bytes())->parts == 2U);
     BOOST_TEST(two.tip().round.value == 1U);
     BOOST_TEST((two.output() == texts(1, 1'300'000)));
 }
 
-BOOST_FIXTURE_TEST_CASE(a_round_that_is_too_large_for_the_engine_ends_the_epoch_and_the_next_epoch_uses_smaller_parts,
+BOOST_FIXTURE_TEST_CASE(a_round_that_is_too_large_for_the_server_ends_the_epoch_and_the_next_epoch_uses_smaller_parts,
                         TwoMachines) {
     one.become_holder();
-    one.log->before_append = [this] { engine.entry_bytes_max = 2000; };
+    one.log->before_append = [this] { server.entry_bytes_max = 2000; };
     const auto refused = one.write(3000);  // too small to be compressed
     BOOST_TEST((!refused && refused.error().code == ErrorCode::cancelled));
     one.become_holder();
     one.must_write(3000);
-    BOOST_TEST(decode_log_entry(engine.entries.back().bytes())->parts == 2U);
+    BOOST_TEST(decode_log_entry(server.entries.back().bytes())->parts == 2U);
     BOOST_TEST(two.tip().round.value == 1U);
     BOOST_TEST((two.output() == texts(1, 3000)));
 }
 
 BOOST_AUTO_TEST_CASE(every_machine_rotates_the_output_at_the_same_offset) {
-    MemoryEngine engine{1};
-    Machine one{engine, {.bytes = 200}};
-    Machine two{engine};  // the holder's settings count
+    MemoryServer server{1};
+    Machine one{server, {.bytes = 200}};
+    Machine two{server};  // the holder's settings count
     one.must_start();
     two.must_start();
     one.become_holder();
@@ -99,9 +99,9 @@ BOOST_AUTO_TEST_CASE(every_machine_rotates_the_output_at_the_same_offset) {
 
 BOOST_AUTO_TEST_CASE(a_round_without_text_rotates_the_file_on_every_machine) {
     for (const bool asked : {false, true}) {
-        MemoryEngine engine{1};
-        Machine one{engine, {.seconds = asked ? 0U : 1U}};
-        Machine two{engine};
+        MemoryServer server{1};
+        Machine one{server, {.seconds = asked ? 0U : 1U}};
+        Machine two{server};
         one.must_start();
         two.must_start();
         one.become_holder();
@@ -126,8 +126,8 @@ BOOST_AUTO_TEST_CASE(a_running_node_exits_on_its_next_operation_if_the_log_gets_
         ring.one.become_holder();
         for (int count = 0; count < 5; ++count) ring.one.must_write();
         {
-            const std::lock_guard lock{ring.engine.mutex};
-            ring.engine.entries.resize(ring.engine.entries.size() - 2);
+            const std::lock_guard lock{ring.server.mutex};
+            ring.server.entries.resize(ring.server.entries.size() - 2);
         }
         const auto error = writes ? error_text(ring.one.write()) : error_text(ring.one.ledger->read({}));
         BOOST_TEST(error.find("has lost entries") != std::string::npos, error);
@@ -140,12 +140,12 @@ BOOST_FIXTURE_TEST_CASE(no_node_continues_on_a_replica_that_has_stored_a_refused
     one.must_write();
     BOOST_TEST(two.tip().round.value == 1U);
     two.stop();
-    const auto shared = engine.entries.size();
+    const auto shared = server.entries.size();
     one.must_write();
     one.stop();
     // On this replica round 2 is one position late, and does not count. The second folder has all that does.
-    engine.entries.insert(engine.entries.begin() + static_cast<std::ptrdiff_t>(shared) - 1, engine.entries[shared - 2]);
-    engine.misplaced = shared;
+    server.entries.insert(server.entries.begin() + static_cast<std::ptrdiff_t>(shared) - 1, server.entries[shared - 2]);
+    server.misplaced = shared;
     for (auto* machine : {&one, &two}) {
         const auto started = machine->start();
         const auto error = started ? error_text(machine->ledger->read({})) : error_text(started);
@@ -157,9 +157,9 @@ BOOST_FIXTURE_TEST_CASE(a_node_that_receives_a_rejected_append_saves_its_rounds_
     one.become_holder();
     one.must_write();
     {
-        const std::lock_guard lock{engine.mutex};
-        engine.entries.push_back(engine.entries.back());
-        engine.misplaced = engine.entries.size();
+        const std::lock_guard lock{server.mutex};
+        server.entries.push_back(server.entries.back());
+        server.misplaced = server.entries.size();
     }
     BOOST_REQUIRE(eventually([&] { return one.has_failed.load(); }));
     BOOST_TEST(one.failed.find("replicas differ") != std::string::npos, one.failed);
@@ -170,7 +170,7 @@ BOOST_FIXTURE_TEST_CASE(a_missing_entry_stops_the_node, TwoMachines) {
     one.become_holder();
     one.must_write();
     BOOST_TEST(two.tip().round.value == 1U);
-    two.log->subscribe_from(engine.entries.size() + 2);
+    two.log->subscribe_from(server.entries.size() + 2);
     one.must_write();
     one.must_write();
     BOOST_TEST((two.ledger->read({}).error().code == ErrorCode::ledger_damaged));
@@ -180,18 +180,18 @@ BOOST_FIXTURE_TEST_CASE(a_missing_entry_stops_the_node, TwoMachines) {
 BOOST_FIXTURE_TEST_CASE(a_barrier_may_appear_between_the_parts_of_a_round, TwoMachines) {
     constexpr std::size_t two_parts = 1'500'000;
     one.become_holder();
-    const auto before = engine.entries.size();
-    engine.barrier_at = before + 2;
+    const auto before = server.entries.size();
+    server.barrier_at = before + 2;
     one.must_write(two_parts);
-    BOOST_TEST(engine.entries.size() == before + 3);  // no part is there twice
+    BOOST_TEST(server.entries.size() == before + 3);  // no part is there twice
     BOOST_TEST(two.tip().round.value == 1U);
     BOOST_TEST((two.output() == texts(1, two_parts)));
 }
 
 BOOST_FIXTURE_TEST_CASE(a_missing_round_stops_the_node, TwoMachines) {
     one.become_holder();
-    const LogEntry second{.kind = LogEntry::Kind::part, .epoch = {1}, .round = {2}, .parts = 1, .after = engine.last()};
-    BOOST_REQUIRE(engine.append(encode(second)).has_value());
+    const LogEntry second{.kind = LogEntry::Kind::part, .epoch = {1}, .round = {2}, .parts = 1, .after = server.last()};
+    BOOST_REQUIRE(server.append(encode(second)).has_value());
     BOOST_TEST(error_text(two.ledger->read({})).find("round 1 of the replicated log is missing") != std::string::npos);
 }
 
@@ -203,10 +203,10 @@ BOOST_AUTO_TEST_CASE(a_round_with_a_flipped_bit_or_from_another_history_stops_th
         Position before;
         before.hash = flipped ? 0 : 5;
         RoundParts parts{round, before, {.kind = LogEntry::Kind::part, .epoch = {1}, .round = {1}}, 1 << 20};
-        const auto whole = parts.entry(0, ring.engine.last()).bytes();
+        const auto whole = parts.entry(0, ring.server.last()).bytes();
         Bytes entry{whole.begin(), whole.end()};
         if (flipped) entry[entry.size() - 20] ^= std::byte{1};
-        BOOST_REQUIRE(ring.engine.append(Blob::of(std::move(entry))).has_value());
+        BOOST_REQUIRE(ring.server.append(Blob::of(std::move(entry))).has_value());
         const auto error = error_text(ring.two.ledger->read({}));
         BOOST_TEST(error.find("round 1 of the replicated log cannot be used") != std::string::npos, error);
         BOOST_TEST(error.find(flipped ? "checksum" : "before") != std::string::npos, error);
@@ -219,10 +219,10 @@ BOOST_AUTO_TEST_CASE(a_rejection_caused_by_an_entry_that_is_later_lost_decides_n
     for (const bool vanishes : {false, true}) {
         TwoMachines ring;
         ring.one.become_holder();
-        ring.engine.holds_next = {.refusals = 3, .vanishes = vanishes};
+        ring.server.holds_next = {.refusals = 3, .vanishes = vanishes};
         ring.one.must_write();
         ring.one.must_write();
-        BOOST_TEST(!ring.engine.holds_next.has_value());
+        BOOST_TEST(!ring.server.holds_next.has_value());
         BOOST_TEST(ring.one.output() == texts(2));
         BOOST_TEST(ring.two.output() == texts(2));
     }
@@ -231,7 +231,7 @@ BOOST_AUTO_TEST_CASE(a_rejection_caused_by_an_entry_that_is_later_lost_decides_n
 BOOST_FIXTURE_TEST_CASE(all_nodes_ignore_a_part_whose_predecessor_is_missing, TwoMachines) {
     one.become_holder();
     const LogEntry second{.kind = LogEntry::Kind::part, .epoch = one.tip().epoch, .round = {1}, .part = 1, .parts = 2};
-    BOOST_REQUIRE(engine.append(encode(second)).has_value());
+    BOOST_REQUIRE(server.append(encode(second)).has_value());
     one.must_write();
     BOOST_TEST(two.tip().round.value == 1U);
     BOOST_TEST(two.output() == texts(1));
@@ -240,10 +240,10 @@ BOOST_FIXTURE_TEST_CASE(all_nodes_ignore_a_part_whose_predecessor_is_missing, Tw
 BOOST_FIXTURE_TEST_CASE(parts_that_were_stored_after_a_rejected_one_are_resent, TwoMachines) {
     constexpr std::size_t four_parts = 3'500'000;
     one.become_holder();
-    const auto before = engine.entries.size();
-    engine.barrier_at = before + 2;
+    const auto before = server.entries.size();
+    server.barrier_at = before + 2;
     one.must_write(four_parts);
-    BOOST_TEST(engine.entries.size() == before + 7);  // 0, the barrier, 2, 3, and then 1, 2, 3
+    BOOST_TEST(server.entries.size() == before + 7);  // 0, the barrier, 2, 3, and then 1, 2, 3
     BOOST_TEST(two.tip().round.value == 1U);
     BOOST_TEST((two.output() == texts(1, four_parts)));
 }
@@ -255,7 +255,7 @@ BOOST_FIXTURE_TEST_CASE(all_nodes_ignore_a_fenced_holders_parts_that_were_stored
     one.log->delivery_paused = true;
     two.segment = two.ledger->grant({1}).value().segment;
     BOOST_TEST((one.write(1'500'000).error().code == ErrorCode::epoch_must_end));
-    BOOST_REQUIRE_EQUAL(decode_log_entry(engine.entries.back().bytes())->part, 1U);
+    BOOST_REQUIRE_EQUAL(decode_log_entry(server.entries.back().bytes())->part, 1U);
     two.must_write(1'600'000);
     for (const auto* machine : {&one, &two}) {
         BOOST_TEST(machine->tip().round.value == 1U);
@@ -271,8 +271,8 @@ BOOST_FIXTURE_TEST_CASE(a_part_that_cannot_be_decompressed_stops_the_node, TwoMa
                         .compressed = true,
                         .parts = 1,
                         .bytes = as_bytes("plain text"),
-                        .after = engine.last()};
-    BOOST_REQUIRE(engine.append(encode(part)).has_value());
+                        .after = server.last()};
+    BOOST_REQUIRE(server.append(encode(part)).has_value());
     BOOST_TEST(error_text(two.ledger->read({})).find("round 1 of the replicated log cannot be used") !=
                std::string::npos);
 }
@@ -422,18 +422,18 @@ BOOST_AUTO_TEST_CASE(a_node_reports_a_failed_write_or_sync_at_shutdown) {
     }
 }
 
-/// Three machines, and an engine that does all to appends that memory_log.hpp knows. Whoever is
+/// Three machines, and a server that does all to appends that memory_log.hpp knows. Whoever is
 /// next leads, writes a few rounds and is stopped or not. Whatever was acked is in each output, once.
-BOOST_AUTO_TEST_CASE(nothing_is_lost_if_the_engine_replies_late_twice_or_never) {
+BOOST_AUTO_TEST_CASE(nothing_is_lost_if_the_server_replies_late_twice_or_never) {
     for (std::uint64_t seed = 1; seed <= 6; ++seed) {
         std::mt19937_64 random{seed};
-        MemoryEngine engine{seed};
+        MemoryServer server{seed};
         std::vector<std::unique_ptr<Machine>> machines;
         for (int count = 0; count < 3; ++count) {
-            machines.push_back(std::make_unique<Machine>(engine));
+            machines.push_back(std::make_unique<Machine>(server));
             machines.back()->must_start();
         }
-        engine.faults = 0.2;
+        server.faults = 0.2;
         std::uint64_t last = 0;
         for (int turn = 0; turn < 10; ++turn) {
             auto& leader = *machines[random() % machines.size()];
@@ -446,7 +446,7 @@ BOOST_AUTO_TEST_CASE(nothing_is_lost_if_the_engine_replies_late_twice_or_never) 
                 leader.must_start();
             }
         }
-        engine.faults = 0;
+        server.faults = 0;
         const auto expected = machines.front()->tip();
         BOOST_TEST(expected.round.value == last);
         const auto text = machines.front()->output();

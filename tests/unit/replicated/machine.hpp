@@ -19,15 +19,15 @@ inline constexpr LedgerId id{77};
 
 /// One machine, with its data folder and its node's ledger.
 struct Machine {
-    explicit Machine(MemoryEngine& the_engine, OutputRotation the_rotation = {})
-        : engine{&the_engine}, rotation{the_rotation} {}
+    explicit Machine(MemoryServer& the_server, OutputRotation the_rotation = {})
+        : server{&the_server}, rotation{the_rotation} {}
     ~Machine() { stop(); }  // stop first, because the ledger's thread writes to other fields
 
     [[nodiscard]] Result<void> start(std::optional<BootId> boot = {}) {
         auto copy = LocalReplica::open(
             {.folder = folder.path(), .id = id, .checkpoint_rounds = 20, .sync_took = {}, .boot = boot});
         if (!copy) return tl::unexpected{copy.error()};
-        auto own = std::make_unique<MemoryLog>(*engine);
+        auto own = std::make_unique<MemoryLog>(*server);
         log = own.get();
         auto opened = LogLedger::open(std::move(own), std::move(*copy), start_of_log,
                                       {.rotation = rotation,
@@ -75,7 +75,7 @@ struct Machine {
         BOOST_REQUIRE_MESSAGE(written.has_value(), error_text(written));
     }
 
-    MemoryEngine* engine;
+    MemoryServer* server;
     OutputRotation rotation;
     Folder folder;
     MemoryLog* log = nullptr;
@@ -100,9 +100,9 @@ struct TwoMachines {
         one.must_start();
         two.must_start();
     }
-    MemoryEngine engine{1};
-    Machine one{engine};
-    Machine two{engine};
+    MemoryServer server{1};
+    Machine one{server};
+    Machine two{server};
 };
 
 }  // namespace anel::testing

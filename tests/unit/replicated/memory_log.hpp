@@ -1,5 +1,5 @@
 // An in-memory replicated log that several nodes share. An append can be lost, lose its ack, or be delivered again
-// later. It can also stall while waiting for a quorum, which makes the engine reject other appends, and may still be
+// later. It can also stall while waiting for a quorum, which makes the server reject other appends, and may still be
 // lost after that.
 #pragma once
 
@@ -16,9 +16,9 @@
 
 namespace anel::testing {
 
-class MemoryEngine {
+class MemoryServer {
 public:
-    explicit MemoryEngine(std::uint64_t seed) : random_{seed} {}
+    explicit MemoryServer(std::uint64_t seed) : random_{seed} {}
 
     std::vector<Blob> entries;
     std::uint64_t first = 1;       ///< earlier entries have been trimmed
@@ -91,15 +91,15 @@ private:
     std::optional<Late> late_;
 };
 
-/// One node's connection to the engine.
+/// One node's connection to the server.
 class MemoryLog final : public ReplicatedLog {
 public:
-    explicit MemoryLog(MemoryEngine& engine) : engine_{engine} {}
-    [[nodiscard]] std::size_t entry_bytes_max() const override { return engine_.entry_bytes_max; }
-    [[nodiscard]] std::uint64_t connections() const override { return engine_.starts; }
+    explicit MemoryLog(MemoryServer& server) : server_{server} {}
+    [[nodiscard]] std::size_t entry_bytes_max() const override { return server_.entry_bytes_max; }
+    [[nodiscard]] std::uint64_t connections() const override { return server_.starts; }
     void begin_append(const Blob& entry, std::uint64_t position) override {
         if (before_append) before_append();
-        answers_.push_back(engine_.append(entry, position));
+        answers_.push_back(server_.append(entry, position));
     }
     [[nodiscard]] std::size_t finish_appends() override {
         if (const auto act = std::exchange(before_answer, {})) act();
@@ -108,30 +108,30 @@ public:
         return static_cast<std::size_t>(std::find(answers.begin(), answers.end(), false) - answers.begin());
     }
     [[nodiscard]] std::optional<std::uint64_t> append(const Blob& entry) override {
-        const auto position = engine_.append(entry);
+        const auto position = server_.append(entry);
         if (const auto act = std::exchange(before_answer, {})) act();
         return position;
     }
     [[nodiscard]] std::optional<Range> range() override {
-        const std::lock_guard lock{engine_.mutex};
-        return Range{engine_.first, engine_.entries.size()};
+        const std::lock_guard lock{server_.mutex};
+        return Range{server_.first, server_.entries.size()};
     }
     [[nodiscard]] std::optional<Entry> read(std::uint64_t position) override {
-        const std::lock_guard lock{engine_.mutex};
-        if (position < engine_.first || position > engine_.entries.size() || position == engine_.unreadable)
+        const std::lock_guard lock{server_.mutex};
+        if (position < server_.first || position > server_.entries.size() || position == server_.unreadable)
             return std::nullopt;
-        return Entry{position, engine_.entries.at(position - 1), position == engine_.misplaced};
+        return Entry{position, server_.entries.at(position - 1), position == server_.misplaced};
     }
     void subscribe_from(std::uint64_t position) override {
-        const std::lock_guard lock{engine_.mutex};
+        const std::lock_guard lock{server_.mutex};
         next_ = position;
     }
     [[nodiscard]] std::optional<Entry> next(std::chrono::milliseconds at_most) override {
         const auto until = std::chrono::steady_clock::now() + at_most;
         do {
-            std::unique_lock lock{engine_.mutex};
-            if (!delivery_paused && next_ <= engine_.entries.size()) {
-                const Entry entry{next_, engine_.entries[next_ - 1], next_ == engine_.misplaced};
+            std::unique_lock lock{server_.mutex};
+            if (!delivery_paused && next_ <= server_.entries.size()) {
+                const Entry entry{next_, server_.entries[next_ - 1], next_ == server_.misplaced};
                 ++next_;
                 const auto act =
                     entry.position == before_delivery.position ? std::exchange(before_delivery, {}).act : nullptr;
@@ -146,15 +146,15 @@ public:
     }
 
     std::function<void()> before_append;
-    std::function<void()> before_answer;  ///< called once, after the engine replies but before the node sees it
+    std::function<void()> before_answer;  ///< called once, after the server replies but before the node sees it
     struct {
         std::uint64_t position = 0;
         std::function<void()> act;
-    } before_delivery;  ///< called once, before next() returns it; guarded by the engine's mutex
+    } before_delivery;  ///< called once, before next() returns it; guarded by the server's mutex
     std::atomic<bool> delivery_paused = false;  ///< next() returns nothing until this node appends
 
 private:
-    MemoryEngine& engine_;
+    MemoryServer& server_;
     std::vector<bool> answers_;
     std::uint64_t next_ = 1;
 };

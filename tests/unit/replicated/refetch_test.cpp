@@ -12,7 +12,7 @@ namespace {
 /// A stopped machine with five durable rounds, each of which takes several entries of the log.
 struct StoppedMachine {
     StoppedMachine() {
-        engine.entry_bytes_max = 64 * 1024;
+        server.entry_bytes_max = 64 * 1024;
         machine.must_start();
         machine.become_holder();
         for (int count = 0; count < 5; ++count) machine.must_write(filler);
@@ -20,7 +20,7 @@ struct StoppedMachine {
         machine.stop();
         intact = test::content_of(segment);
     }
-    std::vector<Round> refetch(MemoryEngine& from) {
+    std::vector<Round> refetch(MemoryServer& from) {
         MemoryLog log{from};
         return refetch_damaged_rounds(machine.folder.path(),
                                       [&]() -> Result<ReplicatedLog*> {
@@ -31,8 +31,8 @@ struct StoppedMachine {
     }
 
     static constexpr std::size_t filler = 100'000;
-    MemoryEngine engine{1};
-    Machine machine{engine};
+    MemoryServer server{1};
+    Machine machine{server};
     std::filesystem::path segment = machine.folder.path() / ".anel/journal/1";
     std::string intact;
     int connections = 0;
@@ -41,19 +41,19 @@ struct StoppedMachine {
 }  // namespace
 
 BOOST_FIXTURE_TEST_CASE(only_the_damaged_rounds_are_fetched, StoppedMachine) {
-    BOOST_TEST(refetch(engine).empty());
+    BOOST_TEST(refetch(server).empty());
     BOOST_TEST(connections == 0);
     test::overwrite(segment, Segment::records_begin + 20, "!");
     test::overwrite(segment, intact.rfind("ANLR") + 500, "!");
     BOOST_TEST(!machine.start().has_value());
-    BOOST_TEST((refetch(engine) == std::vector<Round>{{1}, {5}}));
+    BOOST_TEST((refetch(server) == std::vector<Round>{{1}, {5}}));
     BOOST_TEST(connections == 1);
     BOOST_TEST((test::content_of(segment) == intact));
 }
 
 BOOST_FIXTURE_TEST_CASE(the_end_of_a_truncated_segment_is_fetched, StoppedMachine) {
     std::filesystem::resize_file(segment, 3 * filler);
-    BOOST_TEST((refetch(engine) == std::vector<Round>{{3}, {4}, {5}}));
+    BOOST_TEST((refetch(server) == std::vector<Round>{{3}, {4}, {5}}));
     machine.must_start();
     BOOST_TEST((machine.output() == texts(5, filler)));
 }
@@ -61,9 +61,9 @@ BOOST_FIXTURE_TEST_CASE(the_end_of_a_truncated_segment_is_fetched, StoppedMachin
 BOOST_FIXTURE_TEST_CASE(the_replica_is_left_alone_if_the_log_lacks_the_round_or_has_a_different_one, StoppedMachine) {
     test::overwrite(segment, Segment::records_begin + 20, "!");
     const auto damaged = test::content_of(segment);
-    engine.first = engine.entries.size();
-    BOOST_TEST(refetch(engine).empty());
-    MemoryEngine fork{1};
+    server.first = server.entries.size();
+    BOOST_TEST(refetch(server).empty());
+    MemoryServer fork{1};
     Machine other{fork};
     other.must_start();
     other.become_holder();

@@ -31,20 +31,20 @@ BOOST_FIXTURE_TEST_CASE(a_backup_whose_last_text_is_only_in_the_journal_can_beco
     for (int count = 0; count < 3; ++count) one.must_write();
     one.stop();
     std::filesystem::resize_file(one.folder.path() / "output.txt", texts(2).size());
-    Machine three{engine};
+    Machine three{server};
     BOOST_REQUIRE(backup(one.folder.path(), three.folder.path()).value().sound());
     three.must_start();
     BOOST_TEST(three.output() == texts(3));
 }
 
 BOOST_AUTO_TEST_CASE(a_replica_that_is_older_than_the_start_of_the_log_is_refused) {
-    MemoryEngine engine{1};
-    Machine one{engine};
-    Machine two{engine};
+    MemoryServer server{1};
+    Machine one{server};
+    Machine two{server};
     one.must_start();
     one.become_holder();
     for (int count = 0; count < 5; ++count) one.must_write();
-    engine.first = engine.entries.size();
+    server.first = server.entries.size();
     const auto late = two.start();
     BOOST_REQUIRE(!late.has_value());
     BOOST_TEST((late.error().code == ErrorCode::folder_unusable));
@@ -54,8 +54,8 @@ BOOST_AUTO_TEST_CASE(a_replica_that_is_older_than_the_start_of_the_log_is_refuse
 
 /// For example, a ring moves to three machines, and a node with an empty folder is quicker than the one with the ledger.
 BOOST_AUTO_TEST_CASE(an_empty_log_accepts_only_the_folder_that_it_was_created_for) {
-    MemoryEngine engine{1};
-    Machine empty{engine};
+    MemoryServer server{1};
+    Machine empty{server};
     empty.start_of_log.round = {5};
     const auto refused = empty.start();
     BOOST_REQUIRE(!refused.has_value());
@@ -63,9 +63,9 @@ BOOST_AUTO_TEST_CASE(an_empty_log_accepts_only_the_folder_that_it_was_created_fo
 }
 
 BOOST_AUTO_TEST_CASE(a_rotation_that_started_before_a_crash_is_not_repeated) {
-    MemoryEngine engine{1};
-    Machine one{engine, {.bytes = 100}};
-    Machine two{engine};
+    MemoryServer server{1};
+    Machine one{server, {.bytes = 100}};
+    Machine two{server};
     one.must_start();
     one.become_holder();
     for (int count = 0; count < 6; ++count) one.must_write();
@@ -126,13 +126,13 @@ BOOST_FIXTURE_TEST_CASE(another_node_is_blamed_only_if_it_is_using_the_folder, T
 }
 
 BOOST_AUTO_TEST_CASE(a_replica_with_more_rounds_than_the_log_is_refused) {
-    MemoryEngine engine{1};
-    Machine one{engine};
+    MemoryServer server{1};
+    Machine one{server};
     one.must_start();
     one.become_holder();
     for (int count = 0; count < 5; ++count) one.must_write();
     one.stop();
-    engine.entries.resize(engine.entries.size() - 2);  // the engine has lost what it had acked
+    server.entries.resize(server.entries.size() - 2);  // the server has lost what it had acked
     const auto again = one.start();
     BOOST_REQUIRE(!again.has_value());
     BOOST_TEST(again.error().message().find("has 5 rounds, and the replicated log ends with round 3: keep this") !=
@@ -152,7 +152,7 @@ BOOST_AUTO_TEST_CASE(a_replica_with_different_rounds_is_refused_however_the_log_
         other.one.become_holder();
         other.one.must_write(5);
         other.one.stop();
-        other.one.engine = &ring.engine;
+        other.one.server = &ring.server;
         BOOST_TEST(error_text(other.one.start()).find("the replicated log has different rounds") != std::string::npos,
                    last);
     }
@@ -163,7 +163,7 @@ BOOST_FIXTURE_TEST_CASE(a_replica_is_refused_if_the_log_has_only_half_of_its_las
     one.become_holder();
     one.must_write(1'500'000);
     one.stop();
-    engine.entries.pop_back();
+    server.entries.pop_back();
     BOOST_TEST(error_text(one.start()).find("the replicated log has different rounds") != std::string::npos);
 }
 
@@ -187,22 +187,22 @@ BOOST_AUTO_TEST_CASE(a_starting_node_keeps_waiting_for_an_entry_during_a_leader_
     ring.one.become_holder();
     ring.one.must_write();
     const auto position_of_round = [&] {
-        const std::lock_guard lock{ring.engine.mutex};
-        return ring.engine.entries.size();
+        const std::lock_guard lock{ring.server.mutex};
+        return ring.server.entries.size();
     }();
     static_cast<void>(ring.two.tip());
     ring.two.stop();
     ring.one.stop();
-    ring.engine.unreadable = position_of_round;
+    ring.server.unreadable = position_of_round;
     time.slept = {};
     time.after_each = [&] {
-        const std::lock_guard lock{ring.engine.mutex};
-        if (time.slept > std::chrono::seconds{20}) ring.engine.unreadable = 0;
+        const std::lock_guard lock{ring.server.mutex};
+        if (time.slept > std::chrono::seconds{20}) ring.server.unreadable = 0;
     };
     const auto started = ring.two.start();
     time.after_each = [] {};
     BOOST_TEST(started.has_value(), error_text(started));
-    BOOST_TEST(ring.engine.unreadable == 0U);
+    BOOST_TEST(ring.server.unreadable == 0U);
 }
 
 BOOST_FIXTURE_TEST_CASE(an_empty_replica_does_not_mistake_a_log_with_unreadable_rounds_for_a_new_one, TwoMachines) {
@@ -211,17 +211,17 @@ BOOST_FIXTURE_TEST_CASE(an_empty_replica_does_not_mistake_a_log_with_unreadable_
     one.must_write();
     static_cast<void>(one.tip());
     one.stop();
-    engine.unreadable = engine.first = engine.entries.size();
+    server.unreadable = server.first = server.entries.size();
     const SkippedSleep time;
     BOOST_TEST(error_text(two.start()).find("of the replicated log cannot be read") != std::string::npos);
     two.stop();
-    ++engine.first;
+    ++server.first;
     BOOST_TEST(error_text(two.start()).find("the log does not reach back that far") != std::string::npos);
 }
 
 BOOST_AUTO_TEST_CASE(text_torn_by_a_power_cut_is_rewritten_at_the_same_offset) {
-    MemoryEngine engine{1};
-    Machine one{engine};
+    MemoryServer server{1};
+    Machine one{server};
     one.must_start();
     one.become_holder();
     for (int count = 0; count < 3; ++count) one.must_write();
@@ -285,9 +285,9 @@ BOOST_AUTO_TEST_CASE(a_replica_that_resumes_in_an_empty_segment_first_makes_its_
         }
         std::atomic<int> of_journal = 0;
     };
-    MemoryEngine engine{1};
+    MemoryServer server{1};
     Syncs syncs;
-    Machine one{engine};
+    Machine one{server};
     one.must_start();
     one.stop();
     syncs.of_journal = 0;
