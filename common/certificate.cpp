@@ -55,13 +55,13 @@ std::string read_entry(std::string_view section, std::string_view line, Certific
     const auto name = trimmed(line.substr(0, equals));
     const auto value =
         equals == std::string_view::npos ? std::nullopt : without_quotes(trimmed(line.substr(equals + 1)));
-    if (name.empty() || !value) return "only NAME = \"VALUE\" is allowed here";
+    if (name.empty() || !value) return "expected NAME = \"VALUE\"";
     if (section == "metadata") {
         const bool added = certificate.metadata.emplace(name, *value).second;
         return added ? "" : fmt::format("{} appears twice", name);
     }
     if (section != "curve" || (name != "public-key" && name != "secret-key")) {
-        return "only metadata, and public-key and secret-key under curve, are allowed";
+        return "a field must be under metadata, or be public-key or secret-key under curve";
     }
     auto& key = name == "public-key" ? certificate.public_key : certificate.secret_key;
     if (!key.empty()) return fmt::format("{} appears twice", name);
@@ -87,8 +87,9 @@ Result<Certificate> parse_certificate(std::string_view text) {
             // Reject unknown section names. Otherwise, if the user forgot to indent `rights = "read"`, we would mistake
             // that line for a section name and ignore it.
             if (content != "metadata" && content != "curve")
-                return malformed(
-                    fmt::format("line {}: only metadata and curve may begin a line; indent NAME = \"VALUE\"", number));
+                return malformed(fmt::format(
+                    "line {}: expected the section name metadata or curve; NAME = \"VALUE\" lines must be indented",
+                    number));
             section = content;
         } else if (const auto wrong = read_entry(section, content, certificate); !wrong.empty()) {
             return malformed(fmt::format("line {}: {}", number, wrong));
@@ -168,10 +169,10 @@ Result<ClientRights> rights_of(const Certificate& certificate, std::string_view 
         const auto slash = id.find('/');
         if (family.empty() && slash != std::string::npos) family = id.substr(0, slash + 1);
         if (!family.empty() && id.starts_with(family)) continue;
-        return malformed(fmt::format(
-            "ids '{}': these could use up all sessions of the ring. A * is allowed only after a /, as in '{}/*', and "
-            "all ids with a * must be the same up to their first /",
-            id, name));
+        return malformed(
+            fmt::format("ids '{}': these could use up all sessions of the ring. A * is allowed only after a /, as in "
+                        "'{}/*', and all ids with a * must share the prefix before the first /",
+                        id, name));
     }
     if (const auto rate = metadata.find("rate"); rate != metadata.end()) {
         const auto& text = rate->second;

@@ -67,7 +67,7 @@ public:
         if (kind == "find" || kind == "fetch" || kind == "read" || kind == "commit")
             return bad(is_a_client_port, ErrorCode::unsupported);
         if (kind != "status" && kind != "nodes") {
-            return bad("unknown kind; it must be hello, push, bye, status or nodes", ErrorCode::unsupported);
+            return bad("unknown request kind; it must be hello, push, bye, status or nodes", ErrorCode::unsupported);
         }
         if (fields != 0 || !reader_.done()) return bad(fmt::format("{} has no fields", kind));
         return kind == "status" ? ClientRequest{StatusRequest{}} : ClientRequest{NodesRequest{}};
@@ -94,7 +94,7 @@ private:
     Result<ClientRequest> read_hello(std::uint32_t fields) {
         if (fields < 3 || fields > hello_fields_max) {
             return bad(fmt::format(
-                "hello has 3 to 6 fields: client id, instance, sent, session epoch, cursor, options; this one has {}",
+                "hello must have 3 to 6 fields (client id, instance, sent, session epoch, cursor, options), but has {}",
                 fields));
         }
         ANEL_TRY(read_sender());
@@ -114,14 +114,14 @@ private:
         if (text == "") return Cursor{};
         const auto cursor = text ? parse_cursor(*text) : std::nullopt;
         if (cursor && cursor->ledger != LedgerId{}) return *cursor;
-        return bad("the cursor must be a string ledger:sequence:hash, or an empty one");
+        return bad("the cursor must be empty, or a string of the form ledger:sequence:hash");
     }
 
     /// Ignores unknown options and values, which a newer client may send.
     Result<void> read_options(HelloRequest& hello) const {
         MsgpackReader options{reader_.rest()};
         if (options.rest().size() > hello_options_bytes_max || !are_whole_values(options.rest(), 1) || !options.map()) {
-            return bad(fmt::format("the options must be a map of at most {} bytes, and end the request",
+            return bad(fmt::format("the options must be a map of at most {} bytes, and must be the last field",
                                    hello_options_bytes_max));
         }
         for (auto rest = options.rest(); !rest.empty(); rest = skip_values(rest, 2).value_or(BytesView{})) {
@@ -132,7 +132,7 @@ private:
     }
 
     Result<ClientRequest> read_bye(std::uint32_t fields) {
-        if (fields != 2) return bad(fmt::format("bye has 2 fields: client id, instance; this one has {}", fields));
+        if (fields != 2) return bad(fmt::format("bye must have 2 fields (client id, instance), but has {}", fields));
         ANEL_TRY(read_sender());
         if (!reader_.done()) return trailing();
         return ByeRequest{std::string{client_id_}, instance_};
@@ -141,14 +141,14 @@ private:
     Result<ClientRequest> read_push(std::uint32_t fields) {
         if (fields != 4) {
             return bad(fmt::format(
-                "push has 4 fields: client id, instance, first client sequence, messages; this one has {}", fields));
+                "push must have 4 fields (client id, instance, first client sequence, messages), but has {}", fields));
         }
         ANEL_TRY(read_sender());
         const auto first = reader_.number(1);
         if (!first) return reader_.wrong("the first client sequence", "a whole number, 1 or more");
         sequence_ = ClientSequence{*first};
         const auto count = reader_.array(1);
-        if (!count) return reader_.wrong("the list of messages", "an array of [timestamp, payload], 1 or more");
+        if (!count) return reader_.wrong("the list of messages", "a non-empty array of [timestamp, payload]");
         if (*count > limits::batch_messages_max) {
             return bad(fmt::format("the batch has {} messages; the limit is {}", *count, limits::batch_messages_max),
                        ErrorCode::too_large);
@@ -228,10 +228,10 @@ public:
             take(run.count);
         }
         if (numbers % 2 != 0 || !runs_fit(reply.runs, reply.last)) {
-            return failure(ErrorCode::malformed, "the node sent an 'ack' whose runs cannot be read");
+            return failure(ErrorCode::malformed, "the node sent an 'ack' with malformed sequence ranges");
         }
         const auto hash = parse_hash(reader_.text().value_or("none"));
-        if (!hash) return failure(ErrorCode::malformed, "the node sent an 'ack' whose hash cannot be read");
+        if (!hash) return failure(ErrorCode::malformed, "the node sent an 'ack' with a malformed hash");
         reply.hash = *hash;
         if (has_holder) take(reply.holder);
         return finish(std::move(reply));
@@ -267,7 +267,7 @@ private:
     template <class Reply>
     Result<std::optional<ClientReply>> finish(Reply reply) {
         if (!reader_.ok() || !are_whole_values(reader_.rest(), later_))
-            return failure(ErrorCode::malformed, "a reply from the node cannot be read");
+            return failure(ErrorCode::malformed, "the node sent a malformed reply");
         return std::optional<ClientReply>{std::move(reply)};
     }
     MsgpackReader reader_;
@@ -414,9 +414,9 @@ Result<std::optional<ClientReply>> decode_reply(BytesView frame) {
     const auto elements = reader.array();
     const auto version = reader.unsigned_integer();
     const auto kind = reader.text();
-    if (!elements || !version || !kind) return failure(ErrorCode::malformed, "a reply from the node cannot be read");
+    if (!elements || !version || !kind) return failure(ErrorCode::malformed, "the node sent a malformed reply");
     if (*version != client_protocol_version) {
-        return failure(ErrorCode::unsupported, fmt::format("the node speaks version {}, not 1", *version));
+        return failure(ErrorCode::unsupported, fmt::format("the node uses protocol version {}, not 1", *version));
     }
     const auto is = [&](std::string_view name, std::uint32_t count) { return *kind == name && *elements >= count + 2; };
     const auto first = [&](std::uint32_t count) { return ReplyReader{reader, *elements - 2 - count}; };
@@ -433,7 +433,7 @@ Result<std::optional<ClientReply>> decode_reply(BytesView frame) {
     if (is("status", 1)) return first(1).read(&StatusReply::json);
     constexpr std::array known{"ack", "welcome", "busy", "reject", "bye", "nodes", "status"};
     if (std::find(known.begin(), known.end(), *kind) == known.end()) return std::nullopt;
-    return failure(ErrorCode::malformed, fmt::format("the node sent a '{}' with too few fields", *kind));
+    return failure(ErrorCode::malformed, fmt::format("the node sent a '{}' reply with too few fields", *kind));
 }
 
 }  // namespace anel

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <string>
+#include <string_view>
 
 #include "common/result.hpp"
 
@@ -38,8 +39,27 @@ struct ExitStatus {
     return 12;
 }
 
+/// The next step for a fatal error that has no hint of its own. Errors about the settings, the choice of data folder
+/// and a missing log always explain what to do, so they get none.
+[[nodiscard]] constexpr std::string_view default_hint(ErrorCode code) {
+    if (code == ErrorCode::folder_unusable) return "";
+    if (code == ErrorCode::disk_full) return "Free some space, and restart the node";
+    switch (exit_code_of(code)) {
+        case 10: return "Check dmesg, and fix the disk before you restart the node";
+        case 11: return "Keep a copy of the data folder, and run anel verify on it to find the damage";
+        case 12: return "Check the data folder with anel doctor, and restart the node";
+        case 13: return "Stop the program that uses the port (ss -ltnp shows which), or choose another port";
+        case 14: return "Give each node its own id, or leave the id unset";
+        case 15: return "Check the servers with anel doctor, and restart the node";
+        default: return "";
+    }
+}
+
 [[nodiscard]] inline ExitStatus exit_status_of(const Error& error) {
-    return {exit_code_of(error.code), error.message()};
+    auto text = error.message();
+    if (const auto hint = default_hint(error.code); error.hint.text.empty() && !hint.empty())
+        text.append(". ").append(hint);
+    return {exit_code_of(error.code), std::move(text)};
 }
 
 }  // namespace anel

@@ -61,8 +61,7 @@ Result<FeedRequest> read_commit(FieldReader& reader) {
     const auto text = reader.text();
     if (!text) return reader.wrong("the cursor", cursor_form);
     const auto cursor = parse_cursor(*text);
-    if (!cursor && !text->empty())
-        return bad_frame(fmt::format("the cursor cannot be read; allowed: {}, or an empty one", cursor_form));
+    if (!cursor && !text->empty()) return bad_frame(fmt::format("invalid cursor: must be empty, or {}", cursor_form));
     const auto make = reader.number();
     if (!make) return reader.wrong("make", "0 or 1");
     return CommitCursor{std::string{*name}, cursor, *make != 0};
@@ -73,7 +72,7 @@ Result<FeedRequest> read_read(FieldReader& reader, std::string_view kind, std::u
     const auto text = reader.text();
     if (!text) return reader.wrong("the cursor", cursor_form);
     const auto cursor = parse_cursor(*text);
-    if (!cursor) return bad_frame(fmt::format("the cursor cannot be read; allowed: {}", cursor_form));
+    if (!cursor) return bad_frame(fmt::format("invalid cursor: must be {}", cursor_form));
     if (kind == "search") return ANEL_TRY(read_search(reader, *cursor));
     const auto bytes = reader.number();
     if (!bytes) return reader.wrong("bytes", whole_number);
@@ -283,24 +282,24 @@ Result<FeedRequest> decode_feed_request(BytesView frame) {
     if (kind == "hello" || kind == "push" || kind == "bye" || kind == "nodes" || kind == "status")
         return bad_frame(is_a_feed_port);
     if (kind != "find" && kind != "fetch" && kind != "read" && kind != "search" && kind != "commit")
-        return bad_frame("unknown kind; the feed accepts find, fetch, read, search and commit");
+        return bad_frame("unknown request kind; the feed accepts find, fetch, read, search and commit");
     if (kind == "search" && fields != 9) {
         return bad_frame(
-            fmt::format("search has 9 fields: cursor, last, grep, exclude, client, exclude_client, "
-                        "ignore_case, whole_words, unicode_words; this one has {}",
+            fmt::format("search must have 9 fields (cursor, last, grep, exclude, client, exclude_client, ignore_case, "
+                        "whole_words, unicode_words), but has {}",
                         fields));
     }
     if (kind == "fetch" && fields != 2) {
-        return bad_frame(fmt::format("fetch has 2 fields: cursor, bytes; this one has {}", fields));
+        return bad_frame(fmt::format("fetch must have 2 fields (cursor, bytes), but has {}", fields));
     }
     if (kind == "commit" && fields != 3) {
-        return bad_frame(fmt::format("commit has 3 fields: name, cursor, make; this one has {}", fields));
+        return bad_frame(fmt::format("commit must have 3 fields (name, cursor, make), but has {}", fields));
     }
     if (kind == "find" && fields != 3) {
-        return bad_frame(fmt::format("find has 3 fields: since, until, offset; this one has {}", fields));
+        return bad_frame(fmt::format("find must have 3 fields (since, until, offset), but has {}", fields));
     }
     if (kind == "read" && fields != 2 && fields != 3) {
-        return bad_frame(fmt::format("read has 2 or 3 fields: cursor, bytes, files; this one has {}", fields));
+        return bad_frame(fmt::format("read must have 2 or 3 fields (cursor, bytes, files), but has {}", fields));
     }
     auto request = kind == "find"     ? read_find(reader)
                    : kind == "commit" ? read_commit(reader)

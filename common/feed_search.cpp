@@ -46,7 +46,7 @@ Result<void> check_filter_limits(const FilterOptions& filter) {
         const bool has_ids = list == &filter.clients || list == &filter.excluded_clients;
         patterns += list->size();
         for (const auto& pattern : *list) {
-            if (pattern.empty()) return refuse("an empty pattern; allowed: at least 1 byte");
+            if (pattern.empty()) return refuse("an empty pattern");
             if (has_ids && pattern.find('\0') != pattern.npos)
                 return refuse("a client pattern with a NUL byte; use ? to match that byte");
             bytes += pattern.size();

@@ -68,7 +68,7 @@ def read_heads(folder, public_key):
         if len(trees) > 1 or known_root != root:
             fail("BAD HEAD", f"{path} contradicts another head")
     if not heads:
-        fail("BAD HEAD", f"{folder} has no head")
+        fail("BAD HEAD", f"{folder} contains no signed heads")
     return first, heads
 
 
@@ -120,7 +120,7 @@ def verify(folder, heads_folder, public_key):
                 fail("COULD NOT BE CHECKED", "lines in the classic format have no sequence numbers")
             message = re.match(rb'\{"sequence":(\d+),', line)
             if not message or (last is not None and int(message[1]) != last + 1):
-                fail("NOT AS SIGNED", f"{name} has a line that is not the next message, after sequence {last or 0}")
+                fail("NOT AS SIGNED", f"{name} has an invalid or out-of-order line after sequence {last or 0}")
             last = int(message[1])
             if first is None:
                 first = last

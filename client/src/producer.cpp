@@ -170,8 +170,8 @@ private:
     [[nodiscard]] tl::unexpected<ClientError> stale_error() const {
         return producer_error(
             Code::state_stale,
-            fmt::format("the ring has acked {} of client id '{}', more than the program's data contains, so that data "
-                        "is an old copy. To continue, store Producer::state_at(count)",
+            fmt::format("the ring has acked {} of client id '{}', more than the application has produced, so the "
+                        "application's data is an old copy. To continue, store Producer::state_at(count)",
                         plural(state_.count, "message"), options_.client_id));
     }
 

@@ -9,10 +9,9 @@ namespace anel {
 
 Result<void> check_reader_name(std::string_view name) {
     if (is_client_name(name)) return {};
-    return failure(
-        ErrorCode::bad_configuration,
-        "this is not a valid reader name; allowed: 1 to 40 letters, digits, '.', '_' and '-', beginning with a "
-        "letter or a digit");
+    return failure(ErrorCode::bad_configuration,
+                   "this is not a valid reader name; use 1 to 40 letters, digits, '.', '_' and '-', beginning with a "
+                   "letter or a digit");
 }
 
 ReadResult<bool> NamedReader::fetch(std::chrono::milliseconds wait) {
@@ -35,7 +34,7 @@ ReadResult<void> NamedReader::commit_if_due(const Cursor& done, Instant now) {
         confirmed = commit_cursor(done, {});
     if (confirmed) return {};
     if (is_final(confirmed.error().fault)) return tl::unexpected{std::move(confirmed.error())};
-    last_error_ = fmt::format("the cursor of the reader {} is not committed: {}", name_, confirmed.error().text);
+    last_error_ = fmt::format("cannot commit the cursor of the reader {}: {}", name_, confirmed.error().text);
     return {};
 }
 

@@ -42,7 +42,7 @@ section != "" && section != "footer" && section !~ / commands:$/ {
     }
     more = $0
     sub(/^ +/, "", more)
-    right = right == "" ? more : right " " more
+    right = right == "" ? more : right (more ~ /^Values: / ? "\n.br\n" : " ") more
     next
 }
 section == "footer" {

@@ -11,7 +11,7 @@ namespace {
 
 constexpr auto leaving_text = "this node is leaving the ring; try another one";
 constexpr auto no_ring_text = "this node cannot reach the ring now; try another one";
-constexpr auto no_space_text = "no space is left for the ledger, so no ring can form";
+constexpr auto no_space_text = "the ledger's disk is full, so the nodes cannot form a ring";
 constexpr auto ledger_away_text =
     "the replicated ledger is not accepting writes, possibly during a leader election; try another node, or try again "
     "in a few seconds";

@@ -72,8 +72,8 @@ Result<void> FileLedger::check_path() const {
 
 tl::unexpected<Error> FileLedger::was_put_back(std::string_view known) const {
     return modified_externally(
-        fmt::format("{} was rolled back to an earlier state while this node was running and had already seen {}, so "
-                    "acked messages may be lost",
+        fmt::format("{} was rolled back to an earlier state while this node was running; the node had already seen {}, "
+                    "so acked messages may be lost",
                     folders_.path.string(), known),
         fmt::format("run anel verify {}, and restart this node to continue from the folder's current state",
                     folders_.path.string()));

@@ -20,9 +20,9 @@ Result<void> check_output(const Folders& folders, const LedgerIdentity& identity
     const std::uint64_t certain = mark ? mark->output_end : identity.adopted_bytes;
     auto size = ANEL_TRY(output.size());
     if (size < certain) {
-        return modified_externally(fmt::format("{} has {}, but the ring wrote at least {}: it was shortened", where,
-                                               plural(size, "byte"), certain),
-                                   hints::repair(folders.path));
+        return modified_externally(
+            fmt::format("{} was shortened to {}, but the ring wrote at least {}", where, plural(size, "byte"), certain),
+            hints::repair(folders.path));
     }
     if (!mark || mark->tail_hash == 0) return {};
     if (const auto tail = ANEL_TRY(output.tail_hash(certain)); tail != 0 && tail != mark->tail_hash) {
@@ -56,7 +56,7 @@ Result<void> check_files(const Folders& folders, const LedgerFile& file, const O
                             hints::start_on_backup));
         }
         return modified_externally(
-            fmt::format("{}/.anel was copied or restored (.anel/ledger is not the file that was made here)", where),
+            fmt::format("{}/.anel was copied or restored (.anel/ledger is not the original file)", where),
             hints::adopt(folders.path, "to continue with it, "));
     }
     const bool rotated = ANEL_TRY(is_named(folders.data.get(), rotated_name(output.newest().number))) ||
@@ -102,10 +102,9 @@ Result<void> check_inner_folders(Folders& folders) {
     for (const auto& [folder, name] : {std::pair{&folders.journal, "journal"}, {&folders.checkpoint, "checkpoint"}}) {
         if (!folder->valid()) {
             const auto path = folders.path / ledger_folder / name;
-            return ledger_damaged(
-                fmt::format("{} is missing", path.string()),
-                fmt::format("if it was empty and got dropped during a copy, run mkdir {}; otherwise {}", path.string(),
-                            hint_for(folders, hints::put_back(folders.path)).text));
+            return ledger_damaged(fmt::format("{} is missing", path.string()),
+                                  fmt::format("if it was empty and was left out of a copy, run mkdir {}; otherwise {}",
+                                              path.string(), hint_for(folders, hints::put_back(folders.path)).text));
         }
     }
     return {};

@@ -128,9 +128,9 @@ Result<void> CheckpointThread::write(Job& job) {
             walk_to(round, previous).and_then([&](const Walk& walk) { return finish(walk, previous, job.snapshot); });
         if (done || done.error().code != ErrorCode::try_again) return done;
         if (ANEL_TRY(view_.newest_mark()) == previous) {
-            return ledger_damaged(
-                fmt::format("the journal in {} after the newest checkpoint is missing", view_.folders.path.string()),
-                hints::put_back(view_.folders.path));
+            return ledger_damaged(fmt::format("part of the journal in {} is missing, after the newest checkpoint",
+                                              view_.folders.path.string()),
+                                  hints::put_back(view_.folders.path));
         }
     }
 }
@@ -247,7 +247,7 @@ Result<CheckpointThread::Walk> CheckpointThread::begin_walk(const std::optional<
     walk.position = ANEL_TRY(walk.segment->position_at(previous ? previous->round.value - base : 0));
     if (previous) {
         if (walk.position.hash != previous->hash) {
-            return ledger_damaged(fmt::format("the journal does not continue checkpoint {}", previous->round.value),
+            return ledger_damaged(fmt::format("the journal does not match checkpoint {}", previous->round.value),
                                   hints::salvage(view_.folders.path));
         }
         walk.gaps = previous->gaps;
@@ -300,9 +300,9 @@ Result<CheckpointThread::Walk> CheckpointThread::walk_to(Round round, const std:
         walk.segment = ANEL_TRY(walk.journal.next());
         auto begin = ANEL_TRY(walk.segment->position_at(0));
         if (begin.hash != hash || begin.round != walk.position.round) {
-            return ledger_damaged(
-                fmt::format(".anel/journal/{} does not continue the one before it", walk.segment->number().value),
-                hints::salvage(view_.folders.path));
+            return ledger_damaged(fmt::format(".anel/journal/{} does not match the previous journal segment",
+                                              walk.segment->number().value),
+                                  hints::salvage(view_.folders.path));
         }
         walk.position = begin;
         ANEL_TRY(take_gap(walk));

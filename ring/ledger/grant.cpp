@@ -162,8 +162,8 @@ Result<void> FileLedger::save_torn_text(const Segment& last, const ByteRange& to
         files_, folders_, [&] { return save_discarded_text(files_, folders_, output_, torn, confirm); }));
     if (copy && warn_) {
         warn_(
-            fmt::format("recovery removes {} without a journal record from the end of output.txt; they are saved in "
-                        "{}. This is normal after a power or disk failure",
+            fmt::format("recovery is removing {} without a journal record from the end of output.txt; a copy is saved "
+                        "in {}. This is normal after a power or disk failure",
                         plural(torn.end - torn.begin, "byte"), copy->string()));
     }
     return {};

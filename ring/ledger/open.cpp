@@ -20,7 +20,7 @@ Result<void> inspect_output(FileSystem& files, const Folders& folders, bool adop
     auto size = ANEL_TRY(output->size());
     if (size == 0) return {};
     if (!adopt) {
-        return unusable(fmt::format("{} is not empty ({}), and there is no ledger beside it",
+        return unusable(fmt::format("{} is not empty ({}), and the folder has no ledger",
                                     (folders.path / output_name).string(), plural(size, "byte")),
                         fmt::format("if its .anel was moved, move it back. Otherwise, move the file away, or keep its "
                                     "text with anel repair --adopt {}; either way, the new ring will have no keys",

@@ -145,7 +145,8 @@ Result<NodeId> RegisterFiles::take_id(std::optional<NodeId> wanted) {
         }
     }
     return failure(ErrorCode::id_taken,
-                   fmt::format("{} nodes are already running, which is the maximum", limits::nodes_max));
+                   fmt::format("{} nodes are already running, which is the maximum", limits::nodes_max),
+                   "stop one of them first");
 }
 
 void RegisterFiles::watch_folder() {

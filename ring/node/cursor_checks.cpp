@@ -53,8 +53,8 @@ std::optional<Reject> refusal_of_cursor(const HelloRequest& hello, FolderReader&
     // that point may be lost too, if a snapshot was restored before the repair.
     if (const auto left = reader.identity().left(cursor.ledger); left && *left < cursor.sequence) {
         return Reject{hello.client_id, ClientSequence{left->value + 1}, RejectCode::other_history,
-                      fmt::format("anel repair --adopt has continued the ledger after sequence {}: the data acked to "
-                                  "this client with {} is no longer in the ledger, and more may be lost",
+                      fmt::format("anel repair --adopt started a new ledger after sequence {}, so messages acked to "
+                                  "this client ({}) are no longer in the ledger, and more may be lost",
                                   left->value, sequences_text(left->next(), cursor.sequence))};
     }
     if (cursor.sequence <= reader.end()) {
@@ -138,7 +138,7 @@ void CursorChecks::judge(FolderReader& reader, std::vector<Shown> hellos) {
         } else if (reader.identity().id != ledger_) {
             // The data folder has been replaced by one with a different ledger. This node will exit at its next folder
             // check.
-            refusal = Reject{one.hello.client_id, {}, RejectCode::no_ring, "the folder of this node was replaced"};
+            refusal = Reject{one.hello.client_id, {}, RejectCode::no_ring, "this node's data folder was replaced"};
         } else if (is_behind && is_beyond(one)) {
             refusal = Reject{one.hello.client_id,
                              {},

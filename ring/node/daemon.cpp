@@ -127,7 +127,7 @@ void Daemon::reload_keys() {
     parts_.set_feed_keys(keys);
     serves_keys_ = for_clients && (!keys.needed || !keys.clients.empty());
     const auto error = for_clients ? "" : for_clients.error().message();
-    if (!error.empty() && error != keys_error_) log_error("clients cannot be served here: {}", error);
+    if (!error.empty() && error != keys_error_) log_error("this node cannot serve clients: {}", error);
     keys_error_ = error;
     const bool is_open = parts_.transport.is_open();
     if (is_open && !was_open_) {
@@ -252,7 +252,7 @@ Report Daemon::report() const {
     } else {
         std::ranges::copy(parts_.progress.warnings(), std::back_inserter(warnings));
     }
-    if (!keys_error_.empty()) warnings.push_back("clients cannot be served here: " + keys_error_);
+    if (!keys_error_.empty()) warnings.push_back("this node cannot serve clients: " + keys_error_);
     return {std::move(node),
             parts_.backend.ledger().id(),
             observer_.counters(),
@@ -304,7 +304,7 @@ void Daemon::end(const Error& error) {
 }
 
 void Daemon::stop_asked(const std::string& signal) {
-    log_info("stopping on {}{}", signal, pause_ ? "" : ": finishing the accepted messages");
+    log_info("stopping on {}{}", signal, pause_ ? "" : ": finishing the messages already accepted");
     if (pause_) exit_ = ExitStatus{};
     else if (!std::exchange(is_stopping_, true)) step(LeaveAsked{});
 }

@@ -20,8 +20,7 @@ void DiskWatchdog::run(const std::stop_token& stop) {
     while (!never.wait_for(lock, stop, std::chrono::seconds{1}, [&] { return stop.stop_requested(); })) {
         is_hung_ = watch_.poll_is_hung();
         if (!is_hung_ || !exit_) continue;
-        log_warning(
-            "exiting although the disk has hung: this folder lacks the newest rounds until the node runs again");
+        log_warning("exiting without waiting for the hung disk; this folder will catch up when the node runs again");
         std::_Exit(report_exit(*exit_));
     }
 }

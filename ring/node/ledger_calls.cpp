@@ -24,7 +24,7 @@ LedgerCalls::Outcome LedgerCalls::perform(LedgerAction action) {
                           },
                           [&](RotateSegment& rotate) -> Outcome {
                               const auto rotated = ledger_.rotate(rotate.current, rotate.last, rotate.new_output);
-                              if (!rotated) return refuse_round("cannot create a new segment", rotated.error());
+                              if (!rotated) return refuse_round("cannot create a new journal segment", rotated.error());
                               return Rotated{*rotated};
                           },
                           [&](ReadSegmentState& poll) -> Outcome {
@@ -66,13 +66,13 @@ LedgerCalls::Outcome LedgerCalls::grant(const AskGrant& action) {
     const auto granted = ledger_.grant(action.highest_named);
     const bool disk_full = !granted && granted.error().code == ErrorCode::disk_full;
     if (disk_full) {
-        log_refusal("no epoch can be granted", granted.error());
+        log_refusal("cannot start a new epoch", granted.error());
     } else if (!granted && granted.error().code != ErrorCode::newer_epoch && !ends_epoch(granted.error())) {
         return tl::unexpected{granted.error()};
     }
     // Log the error only if it has a hint, which indicates that the operator needs to act.
     if (!granted && !disk_full && !granted.error().hint.text.empty()) {
-        log_refusal("no epoch can be granted", granted.error());
+        log_refusal("cannot start a new epoch", granted.error());
     }
     if (!granted) return GrantRefused{ANEL_TRY(ledger_.read_until(action.applied, {})).tip.epoch, disk_full};
     auto history = ANEL_TRY(read(action.applied, granted->epoch));
@@ -90,7 +90,7 @@ LedgerCalls::Outcome LedgerCalls::decide(DecideRound& action) {
     if (done) return RoundWritten{ledger_.committed_hash()};
     // NOLINTNEXTLINE(bugprone-use-after-move): nothing was written, so the record is unchanged
     if (done.error().code == ErrorCode::output_full) return OutputFull{std::move(action.record)};
-    return refuse_round("a round was refused", done.error());
+    return refuse_round("cannot write a round", done.error());
 }
 
 LedgerCalls::Outcome LedgerCalls::refuse_round(std::string_view what, const Error& error) {

@@ -133,10 +133,11 @@ Result<OwnAddress> find_own_address(const Settings& settings, Signals& signals) 
     const auto landmark = finds_address ? landmark_of(settings) : std::string{};
     const auto host = find_own_host(settings, landmark, signals);
     if (!host) {
-        return failure(ErrorCode::bad_configuration,
-                       fmt::format("advertise (ANEL_ADVERTISE): {}; allowed: a name or address at which the others can "
-                                   "reach this node",
-                                   host.error().message()));
+        return failure(
+            ErrorCode::bad_configuration,
+            fmt::format(
+                "advertise (ANEL_ADVERTISE): {}; set it to a name or address at which other nodes can reach this node",
+                host.error().message()));
     }
     ANEL_TRY(check_advertise(settings, *host));
     return OwnAddress{*host, landmark};
@@ -216,7 +217,7 @@ private:
 
     std::string_view why_stale() const {
         if (const char* why = why_paused_) return why;
-        return health_.now().reaches_quorum() ? "" : "it finds no working leader among the servers";
+        return health_.now().reaches_quorum() ? "" : "it cannot find a working leader among the NATS servers";
     }
 
     /// Returns null unless the data folder is a replica of a remote ledger.

@@ -28,9 +28,11 @@ std::string text_of(NodeId reporter, const Suspect& suspect) {
         case SuspectReason::token_overdue: return fmt::format("the token is overdue at node {}", about);
         case SuspectReason::join: return fmt::format("node {} asked to join", about);
         case SuspectReason::leave: return fmt::format("node {} is leaving", about);
-        case SuspectReason::epoch_must_end: return fmt::format("node {} cannot continue in its epoch", about);
+        case SuspectReason::epoch_must_end:
+            return fmt::format("node {} can no longer write in the current epoch", about);
         case SuspectReason::link_failed: return fmt::format("the link to node {} did not come up", about);
-        case SuspectReason::bid_lost: return fmt::format("node {}'s bid cannot be read from the volume", about);
+        case SuspectReason::bid_lost:
+            return fmt::format("node {}'s pending messages cannot be read from the shared volume", about);
         case SuspectReason::start_overdue: return fmt::format("the first token is overdue at node {}", about);
     }
     return "?";
@@ -285,7 +287,7 @@ void Observer::after(const NodeStatus& status, Moment now) {
     if (without_ring && !without_ring_ && awaits_ledger) {
         log_warning("the replicated ledger is slow or unavailable, so clients are told to wait");
     } else if (without_ring && !without_ring_) {
-        log_warning("this node is in no ring, so clients are told to try another node; anel doctor shows why");
+        log_warning("this node is not part of a ring, so clients are told to try another node; anel doctor shows why");
     }
     without_ring_ = without_ring;
     epoch_ = epoch;

@@ -67,19 +67,18 @@ Result<GivenValues> split_arguments(std::span<const Option> options, std::span<c
     return given;
 }
 
-/// Returns an error message, or an empty string if the value was stored.
-std::string store_value(const Option& option, const std::string& text) {
+Result<void> store_value(const Option& option, const std::string& text) {
     if (!option.one_of.empty() && std::ranges::count(option.one_of, text) == 0)
-        return text + " not in " + choices_of(option);
-    std::string error;
+        return invalid_value(option.name, text, fmt::format("one of {}", fmt::join(option.one_of, ", ")));
+    std::string_view expected;  // set if the text is invalid
     const auto integer = [&]<class Number>(Number, auto& destination) {
         if (const auto number = parse_number<Number>(text)) destination = *number;
-        else error = fmt::format("'{}' is not a decimal number{}", text, std::is_signed_v<Number> ? "" : ", 0 or more");
+        else expected = std::is_signed_v<Number> ? "a whole number" : "a whole number, 0 or more";
     };
     const auto fraction = [&](double* value) {
         const auto [end, code] = std::from_chars(text.data(), text.data() + text.size(), *value);
         if (code != std::errc{} || end != text.data() + text.size() || !std::isfinite(*value))
-            error = fmt::format("'{}' is not a number such as 2 or 0.5", text);
+            expected = "a number such as 2 or 0.5";
     };
     std::visit(Overloaded{[](bool* flag) { *flag = true; }, fraction,
                           [&]<std::integral Number>(Number* value) { integer(Number{}, *value); },
@@ -88,7 +87,8 @@ std::string store_value(const Option& option, const std::string& text) {
                           [&](std::vector<std::string>* values) { values->push_back(text); },
                           [&](const std::function<void(const std::string&)>& take) { take(text); }},
                option.destination);
-    return error;
+    if (!expected.empty()) return invalid_value(option.name, text, expected);
+    return {};
 }
 
 Result<void> check_combination(const Option& option, const GivenValues& given) {
@@ -97,7 +97,7 @@ Result<void> check_combination(const Option& option, const GivenValues& given) {
     if (!option.needs.empty() && !given.contains(option.needs))
         return usage_error(option.name + " requires " + option.needs);
     for (const auto& other : option.excludes) {
-        if (given.contains(other)) return usage_error(other + " excludes " + option.name);
+        if (given.contains(other)) return usage_error(other + " cannot be used with " + option.name);
     }
     return {};
 }
@@ -122,7 +122,7 @@ std::string default_of(const Option& option) {
 /// The left column of an option's row.
 std::string synopsis_of(const Option& option) {
     auto text = option.name;
-    // Omit the value placeholder for aneld's settings, because their help text already describes the allowed values.
+    // Omit the value placeholder for aneld's settings, because the next line describes their values.
     if (!option.one_of.empty()) text += " " + choices_of(option);
     else if (!is_flag(option) && option.heading == "Options") text += " " + value_name_of(option);
     return is_list(option) ? text + " ..." : text;
@@ -154,10 +154,7 @@ Result<Request> parse_arguments(std::span<const Option> options, std::span<const
         const auto values = given.find(option.name);
         if (values == given.end()) continue;
         if (values->second.size() > 1 && !is_list(option)) return usage_error(option.name + " may be given only once");
-        for (const auto& value : values->second) {
-            if (const auto error = store_value(option, value); !error.empty())
-                return usage_error(option.name + ": " + error);
-        }
+        for (const auto& value : values->second) ANEL_TRY(store_value(option, value));
     }
     for (const auto& option : options) ANEL_TRY(check_combination(option, given));
     return Request::run;
@@ -175,7 +172,8 @@ std::string options_help(const std::string& program, std::span<const Option> opt
     std::map<std::string, std::string> rows{{"Options", help_row("-h,--help", "Print this help message and exit")}};
     for (const auto& option : options) {
         (is_positional(option) ? positionals : rows[option.heading]) +=
-            help_row(synopsis_of(option), description_of(option, options));
+            help_row(synopsis_of(option), description_of(option, options)) +
+            (option.values.empty() ? "" : help_row("", "Values: " + option.values));
         const auto shown = is_list(option) ? option.name + "..." : option.name;
         if (is_positional(option)) usage += option.required ? " " + shown : " [" + shown + "]";
     }

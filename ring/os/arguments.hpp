@@ -6,11 +6,14 @@
 // abbreviations, so adding an option could break existing scripts.
 #pragma once
 
+#include <fmt/format.h>
+
 #include <cstdint>
 #include <functional>
 #include <optional>
 #include <span>
 #include <string>
+#include <type_traits>
 #include <variant>
 #include <vector>
 
@@ -37,6 +40,7 @@ struct Option {
     std::vector<std::string> excludes{};  ///< names of options that cannot be given with this one
     std::string needs{};                  ///< the name of an option that must be given with this one
     std::string heading = "Options";      ///< the section of --help that lists the option
+    std::string values{};                 ///< describes the valid values; --help prints it on a line of its own
 };
 
 enum class Request { run, help };
@@ -45,6 +49,16 @@ enum class Request { run, help };
 /// @return `help` if -h or --help is present, in which case nothing is stored. An error identifies the invalid
 ///     argument.
 [[nodiscard]] Result<Request> parse_arguments(std::span<const Option> options, std::span<const std::string> arguments);
+
+/// The error for an invalid argument, for example "invalid --batch-messages 0: must be at least 1". Text is quoted.
+/// @param expected  completes the phrase "must be"
+template <class Value>
+[[nodiscard]] tl::unexpected<Error> invalid_value(std::string_view name, const Value& value,
+                                                  std::string_view expected) {
+    const char* quote = std::is_arithmetic_v<Value> ? "" : "'";
+    return failure(ErrorCode::bad_configuration,
+                   fmt::format("invalid {0} {1}{2}{1}: must be {3}", name, quote, value, expected));
+}
 
 /// The usage line and the options, for --help. docs/manual/manual.awk generates the man pages from this layout.
 /// @param program  for example "anel send"

@@ -71,12 +71,12 @@ Result<NewFile> NewFile::create(FileSystem& files, int folder, Options options) 
         // Until the file is locked, another process may delete it as abandoned.
         if (lock_new_file(file.fd(), LockKind::exclusive) && ANEL_TRY(is_named(folder, file.hidden_))) return file;
     }
-    return io_failure("make " + options.what, ENOENT);
+    return io_failure("create " + options.what, ENOENT);
 }
 
 Result<NewFile> NewFile::create_like(int original, FileSystem& files, int folder, Options options) {
     struct stat status{};
-    if (::fstat(original, &status) != 0) return io_failure("make " + options.what, errno);
+    if (::fstat(original, &status) != 0) return io_failure("create " + options.what, errno);
     // Create the file as owner-only. Otherwise, another user could open it before the fchmod() below and keep that
     // access.
     options.mode = S_IRUSR | S_IWUSR;
@@ -118,7 +118,8 @@ Result<void> NewFile::sync() {
 }
 
 Result<void> NewFile::rename_to(const std::string& name) {
-    if (files_->rename(folder_, hidden_.c_str(), name.c_str()) != 0) return io_failure("name " + options_.what, errno);
+    if (files_->rename(folder_, hidden_.c_str(), name.c_str()) != 0)
+        return io_failure("create " + options_.what, errno);
     hidden_.clear();
     if (forgets_renamed_files(fd()) && files_->fsync(fd()) != 0) return sync_failure(options_.what, errno);
     return {};
@@ -133,7 +134,7 @@ Result<bool> NewFile::publish(const std::string& name) {
         is_ours = !ANEL_TRY(is_named(folder_, name));
         if (is_ours) ANEL_TRY(rename_to(name));
     } else if (!is_ours && errno != EEXIST) {
-        return io_failure("name " + name, errno);
+        return io_failure("create " + name, errno);
     }
     remove_hidden_name();
     ANEL_TRY(fsync_folder(*files_, folder_, options_.what));

@@ -43,7 +43,7 @@ Result<MappedTail> MappedTail::map(int fd, off_t begin, off_t end, std::string_v
     begin -= begin % ::sysconf(_SC_PAGESIZE);
     const auto bytes = static_cast<std::size_t>(end - begin);
     void* at = ::mmap(nullptr, bytes, PROT_READ, MAP_SHARED, fd, begin);
-    if (at == MAP_FAILED) return io_failure(fmt::format("map {} to make it durable", what), errno);
+    if (at == MAP_FAILED) return io_failure(fmt::format("map {} into memory to sync it", what), errno);
     return MappedTail{at, begin, bytes};
 }
 
@@ -137,7 +137,7 @@ tl::unexpected<Error> io_failure(std::string_view what, int error) {
     return tl::unexpected{Error{code, fmt::format("cannot {}: {}", what, why), {}, error}};
 }
 tl::unexpected<Error> creation_failure(int folder, std::string_view what, int error) {
-    auto failed = io_failure(fmt::format("make {}", what), error);
+    auto failed = io_failure(fmt::format("create {}", what), error);
     // The system says "No space left on device", which is confusing, because df shows free space.
     if (error == ENOSPC && no_inodes_left(folder)) {
         failed.value().cause = fmt::format("cannot create {}: no inodes are left (df -i)", what);
@@ -147,7 +147,7 @@ tl::unexpected<Error> creation_failure(int folder, std::string_view what, int er
 }
 tl::unexpected<Error> sync_failure(std::string_view what, int error) {
     return failure(ErrorCode::sync_failed,
-                   fmt::format("cannot make {} durable: {}; what was written may be lost", what, std::strerror(error)));
+                   fmt::format("cannot sync {} to disk: {}; recent writes may be lost", what, std::strerror(error)));
 }
 
 Result<void> write_all(FileSystem& files, int fd, std::initializer_list<BytesView> pieces, std::uint64_t offset,
@@ -324,7 +324,7 @@ ReadAt reader_of(int fd, const std::string& name) {
 Result<bool> link_file(FileSystem& files, int fd, int folder, const std::string& name) {
     if (files.link(fd, folder, name.c_str()) == 0) return true;
     if (errno == EEXIST) return false;
-    return io_failure(fmt::format("name {}", name), errno);
+    return io_failure(fmt::format("create {}", name), errno);
 }
 
 Result<bool> is_named(int folder, const std::string& name) {

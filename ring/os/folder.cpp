@@ -146,14 +146,17 @@ Result<Folders> open_data_folder(const std::filesystem::path& path, std::optiona
             case ENOTDIR:
                 return unusable(fmt::format("data folder {} is not a folder", name), "specify a folder instead");
             case EACCES: return tl::unexpected<Error>{explain(folders, {}, EACCES)};
-            default: return unusable(fmt::format("cannot open data folder {}: {}", name, std::strerror(errno)));
+            default:
+                return unusable(fmt::format("cannot open data folder {}: {}", name, std::strerror(errno)),
+                                "check its path and its disk");
         }
     }
     folders.data = Descriptor{fd};
     struct statfs system{};
     struct statvfs mount{};
     if (::fstatfs(fd, &system) != 0 || ::fstatvfs(fd, &mount) != 0) {
-        return unusable(fmt::format("cannot stat the file system of {}: {}", name, std::strerror(errno)));
+        return unusable(fmt::format("cannot stat the file system of {}: {}", name, std::strerror(errno)),
+                        "check that it is mounted");
     }
     if (const char* kind = unfit_name(magic.value_or(static_cast<long>(system.f_type)))) {
         return unusable(

@@ -86,7 +86,7 @@ Error not_allowed(const std::filesystem::path& folder) {
     const auto closed = closed_part(folder);
     if (!closed) {
         return unusable_folder(
-            fmt::format("data folder {} cannot be written by uid {}, although owner and mode allow it", name,
+            fmt::format("data folder {} cannot be written by uid {}, although its owner and mode allow it", name,
                         ::geteuid()),
             fmt::format("with SELinux, give the volume the suffix :z (-v FOLDER:{}:z)", name));
     }

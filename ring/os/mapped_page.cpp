@@ -23,8 +23,8 @@ extern "C" void on_sigbus(int) {
         ::siglongjmp(*refused, 1);
     }
     constexpr std::string_view text =
-        "anel: a file in .anel was shortened, or its disk failed, while it was mapped (SIGBUS): stop all nodes and "
-        "run anel verify\n";
+        "anel: a memory-mapped file in .anel was truncated, or its disk failed (SIGBUS): stop all nodes and run anel "
+        "verify\n";
     [[maybe_unused]] const auto written = ::write(STDERR_FILENO, text.data(), text.size());
     ::_exit(exit_code_of(ErrorCode::modified_externally));
 }
@@ -64,7 +64,7 @@ Result<MappedPage> MappedPage::map(int fd, bool writable, std::string_view what)
         return reinterpret_cast<std::intptr_t>(at);
     };
     if (file_call({.kind = FileCall::map, .fd = fd}, make) == -1)
-        return io_failure(fmt::format("map {} for all processes", what), errno);
+        return io_failure(fmt::format("map {} into shared memory", what), errno);
     MappedPage page;
     page.counters_.reset(static_cast<std::uint64_t*>(at));
     return page;
@@ -95,7 +95,7 @@ Result<bool> MappedPage::exchange(std::size_t counter, std::uint64_t& expected, 
     const int outcome = file_call({.kind = FileCall::exchange, .counter = &counters_[counter]}, make);
     if (outcome < 0) {
         static_cast<void>(load(counter));  // exits with an error if the page is also unreadable
-        return io_failure("write mapped counters", ENOSPC);
+        return io_failure("update the journal's memory-mapped counters", ENOSPC);
     }
     return outcome == 1;
 }

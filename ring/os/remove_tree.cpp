@@ -31,7 +31,8 @@ Result<void> remove_entry(int parent, const std::filesystem::path& path, Removal
         std::ranges::partition(names, [](const auto& one) { return one != "ledger"; });
         for (const auto& one : names) ANEL_TRY(remove_entry(folder.get(), path / one, removal));
     } else if (removal == Removal::empty_folders) {
-        return tl::unexpected{Error{ErrorCode::io_failed, path.string() + " is in a folder that holds no ledger",
+        return tl::unexpected{Error{ErrorCode::io_failed,
+                                    path.string() + " is unexpected, because its folder holds no ledger",
                                     "inspect it, then move or remove it yourself", ENOTEMPTY}};
     }
     if (::unlinkat(parent, name.c_str(), folder.valid() ? AT_REMOVEDIR : 0) == 0 || errno == ENOENT) return {};

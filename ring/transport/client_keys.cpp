@@ -47,7 +47,7 @@ const KnownClient* ClientKeys::at_feed(const std::string& key) const {
 
 std::optional<ClientReply> refusal_of_name(const KnownClient& client, BytesView request) {
     if (!client.rights.push)
-        return refusal_unless_status(request, RejectCode::wrong_name, "this key may only ask for the status");
+        return refusal_unless_status(request, RejectCode::wrong_name, "this key is only allowed to query the status");
     if (is_plain_text(request)) return std::nullopt;
     auto reject = addressed_to_sender(decode_taken(request));
     if (reject.client_id.empty() || client.rights.may_use(reject.client_id)) return std::nullopt;

@@ -28,8 +28,8 @@ void ControlPort::receive(std::vector<Input>& inputs) {
         if (!received) return;
         guard_.heard(received->descriptor);
         const bool one_frame = !received->overlong && received->frames.size() == 2;
-        auto frame =
-            one_frame ? decode_control(received->frames[1].bytes()) : failure(ErrorCode::malformed, "not one frame");
+        auto frame = one_frame ? decode_control(received->frames[1].bytes())
+                               : failure(ErrorCode::malformed, "a control message must be a single frame");
         if (!frame) {
             ++counters_.malformed;
             continue;

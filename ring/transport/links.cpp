@@ -119,7 +119,7 @@ void Links::receive_from(Link& link, LinkId id, std::vector<Input>& inputs) {
     for (int count = 0; count < link_messages_per_cycle; ++count) {
         auto received = receive_frames(link.socket, 1, options_.frame_bytes_max);
         if (!received) return;
-        auto message = received->overlong ? failure(ErrorCode::too_large, "more than one frame")
+        auto message = received->overlong ? failure(ErrorCode::too_large, "a link message must be a single frame")
                                           : decode_link(received->frames.front());
         if (!message) {
             ++counters_.malformed;

@@ -180,7 +180,8 @@ std::uint16_t listen_at(Socket& socket, const Endpoint& at) {
 
 tl::unexpected<Error> cannot_listen(std::string_view where, const zmq::error_t& error) {
     return failure(error.num() == EADDRINUSE ? ErrorCode::address_in_use : ErrorCode::bad_configuration,
-                   fmt::format("{}: {}", where, error.what()));
+                   fmt::format("cannot listen on {}: {}", where, error.what()),
+                   error.num() == EADDRINUSE ? "" : "check ANEL_BIND and the port");
 }
 
 void cut_connection(int descriptor, std::uint16_t port) {

@@ -123,7 +123,7 @@ docker compose run --rm -T setup >"$log" 2>&1 || { cat "$log"; fail "setup"; }
 may_exit=12
 rm -r shared_data/.anel
 ! docker compose up >"$log" 2>&1 </dev/null || fail "up succeeds without the ledger"
-tail -n 20 "$log" | grep -q "there is no ledger beside it" || { cat "$log"; fail "the reason is not among the last lines"; }
+tail -n 20 "$log" | grep -q "and the folder has no ledger" || { cat "$log"; fail "the reason is not among the last lines"; }
 docker compose stop >/dev/null 2>&1
 docker compose run --rm --no-deps -T cluster_sync_1 anel reset --yes >"$log" 2>&1 || { cat "$log"; fail "anel reset"; }
 [ ! -e shared_data/output.txt ] || fail "anel reset has left the output"

@@ -85,7 +85,7 @@ class Routes(GrayTest):
         def is_explained_or_complete():
             """Either node may be left out. If one of them has moved to another server, they do hear each other."""
             said = ring.anel("status").stdout
-            return re.search("does not hear node [01] through the NATS servers.* a route", said) or ring.is_healthy()
+            return re.search("receives no heartbeats from node [01] through the NATS servers.* a route", said) or ring.is_healthy()
         with cut_routes(ring, 0, peers=[1]):
             ring.nodes[1].kill()
             ring.nodes[1].start()

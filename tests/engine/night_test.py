@@ -83,7 +83,7 @@ class Night(unittest.TestCase):
             self.assertEqual(ring.anel("status", *LONG_TIMEOUT).returncode, 1)
             wait_until(lambda: ring.anel("status", "--healthy", *LONG_TIMEOUT).returncode == 0, "all nodes stay in service")
             second.kill()
-            wait_until(lambda: "it finds no working leader among the servers" in ring.anel("read", feeds[leader]).stderr,
+            wait_until(lambda: "it cannot find a working leader among the NATS servers" in ring.anel("read", feeds[leader]).stderr,
                        "the feed cannot know")
             first.start()
             second.start()

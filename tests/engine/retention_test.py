@@ -185,7 +185,7 @@ class Retention(ReadingTest):
                 ring.nodes[node].start()
                 ring.wait_healthy()
             self.must("send", "--nodes", ring.addresses(), "after the restart")
-            wait_until(lambda: "output.000001.txt grew large before" in str(ring.status(0)["warnings"]), "the file is named")
+            wait_until(lambda: "output.000001.txt exceeds the retention limit" in str(ring.status(0)["warnings"]), "the file is named")
         with ring:
             ring.wait_healthy()
             self.must("settings", ring.data_of(0), "--retention-bytes", "100k")

@@ -114,7 +114,7 @@ class ServersTest(unittest.TestCase):
             ring.serve("authorization { user: anel, password: secret }")
             push_text(ring, 0, "after")
             wait_until(lambda: ring.anel("status").returncode == 0, "the warning is gone", 0.5)
-            self.assertRegex(ring.said(), " I node .: resolved: no connection to ")
+            self.assertRegex(ring.said(), " I node .: resolved: cannot connect to ")
             self.assertNotIn("secret", ring.said() + status.stdout)
 
     def test_tls_with_a_private_authority_and_a_client_certificate_works_and_what_is_missing_is_named(self):
@@ -154,7 +154,7 @@ class ServersTest(unittest.TestCase):
             known, stranger = Nkey("user"), Nkey("user")
             ring.serve(f"authorization {{ users: [{{nkey: {known.public}}}] }}")
             ring.use("creds=" + ring.write("seed", "no seed"))
-            self.assertRegex(ring.doctor(), "^fail: .*has no seed")
+            self.assertRegex(ring.doctor(), "^fail: .*contains no nkey seed")
             ring.write("seed", stranger.seed)
             self.assert_named(ring, "Authorization Violation")
             ring.write("seed", known.seed + "\n")

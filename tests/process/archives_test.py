@@ -96,7 +96,7 @@ class Archives(ReadingTest):
 
         restart_compressing(ring)
         wait_for_archives(ring, 5)
-        wait_until(lambda: "output.000004.txt.zst is in the way" in log_of(ring), "the half archive is named")
+        wait_until(lambda: "output.000004.txt.zst already exists" in log_of(ring), "the half archive is named")
         archive(ring, 4).unlink()
         wait_for_archives(ring, 4)
         self.assertEqual((archive(ring, 1).read_bytes(), ring.file(3).read_bytes()), (by_hand, texts[3]))

@@ -129,7 +129,7 @@ class Update(WithRing):
         self.assertIn("neither empty nor a backup", self.update(code=2))
         self.assertEqual(os.listdir(self.backup), ["output.txt"])
         self.anel("backup", self.data, self.copy)
-        self.assertIn("its own backup", self.anel("backup", "--update", self.copy, self.copy, code=2))
+        self.assertIn("into itself", self.anel("backup", "--update", self.copy, self.copy, code=2))
 
     def test_a_plain_backup_stays_out_of_a_folder_in_which_a_node_is_starting(self):
         self.backup.mkdir()

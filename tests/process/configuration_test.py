@@ -43,13 +43,13 @@ class Configuration(unittest.TestCase):
         for key, variable in self.keys():
             if key == "data":
                 continue  # any text may be a folder's name
-            self.assert_refused(self.run_aneld(**{variable: "~wrong~"}), 2, key, "~wrong~", "environment", "allowed")
+            self.assert_refused(self.run_aneld(**{variable: "~wrong~"}), 2, key, "~wrong~", "environment", "must be")
             flag = "--" + key.replace("_", "-")
-            self.assert_refused(self.run_aneld(flag, "~wrong~"), 2, key, "~wrong~", "flag", "allowed")
+            self.assert_refused(self.run_aneld(flag, "~wrong~"), 2, key, "~wrong~", "flag", "must be")
             path = os.path.join(self.folder.name, "aneld.toml")
             with open(path, "w", encoding="ascii") as file:
                 file.write(f'{key} = "~wrong~"\n')
-            self.assert_refused(self.run_aneld("--config", path), 2, key, "~wrong~", path, "allowed")
+            self.assert_refused(self.run_aneld("--config", path), 2, key, "~wrong~", path, "must be")
 
     def test_a_node_that_is_told_to_stop_while_it_waits_for_its_name_ends_well(self):
         def told_to_stop():
@@ -63,7 +63,7 @@ class Configuration(unittest.TestCase):
     def test_an_advertised_address_at_which_the_node_does_not_listen_is_refused(self):
         for advertise, bind in (("192.0.2.1", "localhost"), ("127.0.0.2", "127.0.0.1"), ("::1", "0.0.0.0")):
             self.assert_refused(self.run_aneld("--data", self.folder.name, "--advertise", advertise, "--bind", bind), 2,
-                                advertise, bind, "ANEL_BIND", "allowed")
+                                advertise, bind, "ANEL_BIND", "use the same address")
 
     def test_a_flag_overrides_the_environment_and_the_environment_overrides_the_file(self):
         path = os.path.join(self.folder.name, "aneld.toml")
@@ -84,7 +84,7 @@ class Configuration(unittest.TestCase):
             result = self.run_aneld("--config", path, "--print-config", **dict.fromkeys(variables, address))
             self.assertEqual(result.stdout, expected, result.stderr)
         # No Service makes this variable, so somebody has meant it.
-        self.assert_refused(self.run_aneld(PORT="tcp://10.96.0.8:8080"), 2, "port", "allowed")
+        self.assert_refused(self.run_aneld(PORT="tcp://10.96.0.8:8080"), 2, "port", "must be")
 
     def test_unknown_keys_unknown_flags_and_missing_files_are_refused(self):
         path = os.path.join(self.folder.name, "aneld.toml")
@@ -92,8 +92,8 @@ class Configuration(unittest.TestCase):
             file.write("tokn_timeout_ms = 3\n")
         self.assert_refused(self.run_aneld("--config", path), 2, path + ":1", "tokn_timeout_ms", "token_timeout_ms")
         self.assert_refused(self.run_aneld("--tokn-timeout-ms", "3"), 2, "--tokn-timeout-ms")
-        self.assert_refused(self.run_aneld("--config", "/nowhere"), 2, "/nowhere", "allowed")
-        self.assert_refused(self.run_aneld("--config", "/"), 2, "allowed")
+        self.assert_refused(self.run_aneld("--config", "/nowhere"), 2, "/nowhere", "cannot open")
+        self.assert_refused(self.run_aneld("--config", "/"), 2, "cannot read the configuration file /")
 
     def test_passwords_of_the_ledger_are_not_shown(self):
         for servers, shown in (("a:1,b:2", "a:1,b:2"), ("me:secret@a:1,secret@b:2,c:3", "***@a:1,***@b:2,c:3"),

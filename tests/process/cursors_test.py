@@ -87,7 +87,7 @@ class Cursors(unittest.TestCase):
         self.must("send", "other", "other", "other")
         self.backup("wednesday")
         self.restore("wednesday")
-        self.is_told_of_a_loss("6", "after sequence 2: .* with sequences 3 to 4 ")
+        self.is_told_of_a_loss("6", "after sequence 2, .*[(]sequences 3 to 4[)] ")
         self.restore("monday")
         self.is_told_of_a_loss("last", "sequence 6 is no longer")
         self.assertEqual(self.ring.output().messages, [b"1", b"last"])

@@ -58,7 +58,7 @@ class Disk(unittest.TestCase):
         self.failing("output.write=error:EIO", 12, "aneld: cannot write output.txt: Input/output error")
 
     def test_a_node_that_cannot_sync_the_journal_exits_and_the_others_go_on(self):
-        self.failing("segment.sync=error:EIO", 10, "aneld: cannot make .anel/journal/")
+        self.failing("segment.sync=error:EIO", 10, "aneld: cannot sync .anel/journal/")
 
     def written_without_its_client(self, points, code):
         """Node 0 decides a round and fails; nobody sends its message again."""

@@ -196,7 +196,7 @@ class Editor(SigningTest):
         ring = self.signed_ring()
         true, index = ring.file(1).read_bytes(), ring.index(1).read_bytes()
         inserted = FORGED.rstrip().ljust(len(SEPARATOR) - 1) + b"\n"
-        for sequence, why in (2, "1 to 6: before sequence 3"), (6, "7 to 12: before sequence 7"):
+        for sequence, where in (2, "1 to 6"), (6, "7 to 12"):
             def pass_over_it(entry, sequence=sequence):
                 if entry[COUNT] and entry[0] == sequence - 1:
                     entry[TEXT_BYTES] -= len(inserted)
@@ -205,7 +205,7 @@ class Editor(SigningTest):
             ring.index(1).write_bytes(index)
             fix_checksums(ring, pass_over_it)
             self.assertNotIn(b"pay 900", self.must("read", ring.data))
-            self.assert_only_heads_find(ring, why + " the output has text that is not a signed message")
+            self.assert_only_heads_find(ring, f"{where}: the output has unsigned text before sequence {sequence + 1}")
         ring.index(1).write_bytes(index)
         fix_checksums(ring)
         self.assert_only_heads_find(ring, "1 to 6: .*text of round .* is corrupt")
@@ -215,7 +215,7 @@ class Editor(SigningTest):
         ring.nodes[0].kill()
         self.sign(ring.data, "--unnamed")
         change(pathlib.Path(ring.data, "output.txt"), b"message 2", b"pay 90000")
-        self.assertEqual(self.assert_caught(ring.data, "sequences 1 to 2: the journal has them"), {"differing": [(1, 2)]})
+        self.assertEqual(self.assert_caught(ring.data, "sequences 1 to 2: these messages are in the journal"), {"differing": [(1, 2)]})
 
     def test_an_audit_of_a_forged_backup_finds_no_excuse_and_advises_no_change_on_any_machine(self):
         ring = self.filled(0)
@@ -277,11 +277,11 @@ class Editor(SigningTest):
         self.assert_caught(ring.data, "12.head: its signature is invalid")
         shutil.rmtree(self.heads)
         self.heads.mkdir()
-        self.assert_caught(ring.data, "heads has no head")
+        self.assert_caught(ring.data, "heads contains no signed heads")
 
         self.sign(ring.data, "--unnamed")  # the editor has made the true signer begin anew
         shutil.copy(held, self.heads)
-        self.assert_caught(ring.data, "heads of two trees")
+        self.assert_caught(ring.data, "belong to different trees")
 
         shutil.rmtree(self.heads)
         self.secret = self.desk / "editor.key"

@@ -62,7 +62,7 @@ class Excerpts(WithExcerpt):
     def test_export_says_what_it_cannot_copy_and_its_hints_work(self):
         self.assert_fails(run(*self.exporting(self.excerpt)), 2, "is not empty")
         self.assert_fails(run(*self.exporting(self.desk / "none", "--until", "2001-01-01")), 1, "no messages in this period")
-        self.assert_fails(run(*self.exporting(self.desk / "none", "--since", "soon")), 2, "--since 'soon': allowed")
+        self.assert_fails(run(*self.exporting(self.desk / "none", "--since", "soon")), 2, "invalid --since 'soon': must be")
         code, out, said = run(*self.exporting(self.desk / "open", "--until", self.times[32]))
         self.assertEqual((code, b"sequences 1 to 30," in out), (1, True))
         self.assertIn("rotated (anel rotate): sequences 31 to 32", said)

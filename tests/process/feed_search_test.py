@@ -79,14 +79,14 @@ class Requests(ReadingTest):
         ring = self.filled(0)
         with asking_feed(ring.feed(0)) as ask:
             for request, why in (
-                    (search(grep=[""]), "the filter has an empty pattern; allowed: at least 1 byte"),
+                    (search(grep=[""]), "the filter has an empty pattern"),
                     (search(grep=["x" * 4000], exclude=["y" * 97]), "the filter has 4097 bytes of patterns; the limit is 4096"),
                     (search(grep=["x"] * 20, exclude=["y"] * 13), "the filter has 33 patterns; the limit is 32"),
                     (search(grep="x"), "grep .* an array of up to 32 strings"),
                     (search(exclude=[7]), "an element of exclude .* a string"),
                     (search(client=["a\0b"]), r"a client pattern with a NUL byte; use \? to match"),
                     (search(client=["a"]), "filtering by client requires jsonl"),
-                    (search()[:-1], "search has 9 fields: cursor, last, .* this one has 8")):
+                    (search()[:-1], "search must have 9 fields .cursor, last, .* but has 8")):
                 kind, code, text, _ = ask(*request)
                 self.assertEqual((kind, code), ("reject", "malformed"))
                 self.assertRegex(text, why)

@@ -186,7 +186,7 @@ class Exec(ReadingTest):
         self.assertEqual(watch.wait(TIMEOUT), 1)
         self.assertIn("sequence 6 not delivered", line)
         self.assertEqual((watch.stdout.read(), self.committed(ring)), (lines(numbered(1, 5)), 5))
-        self.assert_fails(run("read", *forward, "--skip", "6"), 2, "allowed: keys")
+        self.assert_fails(run("read", *forward, "--skip", "6"), 2, "must be a key")
         self.assert_fails(run("read", *forward, "--skip", "6:0123456789abcdef"), 1, "not delivered")
         self.assertEqual(run("read", *forward, "--skip", line.split()[-1]),
                          (0, lines(numbered(7, 8)), "anel read: skipping sequence 6 because of --skip\n"))

@@ -444,8 +444,8 @@ class Access(GatewayTest):
         socket.create_connection(("127.0.0.2", self.start("--bind", "127.0.0.2").port)).close()
         certificate, _ = make_certificate(self.ring.folder, "one")
         for options, text, code, pattern in [
-                (["--bind", "*"], "", 2, "add --tokens FILE, or --allow-anonymous"), (["--bind", "example.org"], "", 2, "allowed"),
-                (["--port", "70000"], "", 2, "1 to 65535"), (["--body-bytes", "lots"], "", 2, "1KiB to 1GiB"),
+                (["--bind", "*"], "", 2, "add --tokens FILE, or --allow-anonymous"), (["--bind", "example.org"], "", 2, "must be"),
+                (["--port", "70000"], "", 2, "1 and 65535"), (["--body-bytes", "lots"], "", 2, "1KiB and 1GiB"),
                 (["--tls-cert", certificate], "", 2, "must be used together"),
                 (["--tls-cert", certificate, "--tls-key", make_certificate(self.ring.folder, "two")[1]], "", 2, "is not the"),
                 (["--tokens", "missing"], "", 2, "cannot read missing"), (["--port", gateway.port], "", 1, "in use"),

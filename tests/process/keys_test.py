@@ -118,7 +118,7 @@ class Keys(unittest.TestCase):
                 client.connect(ring.address(0))
                 client.send(b"never")
                 self.assertTrue(client.poll(TIMEOUT_MS))
-                self.assertIn(b"may only ask for the status", client.recv())
+                self.assertIn(b"is only allowed to query the status", client.recv())
 
     def test_a_node_whose_key_pair_is_replaced_serves_the_clients_of_the_new_one(self):
         with RingWithKeys(nodes=1) as ring:

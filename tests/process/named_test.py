@@ -53,7 +53,7 @@ class Named(ReadingTest):
         self.assertEqual(watch.wait(TIMEOUT), 1)
         self.assertIn(b"the reader billing was removed", watch.stderr.read())
         self.assert_fails(run("reader", "remove", "billing", ring.data), 2, "has no reader 'billing'")
-        self.assert_fails(run("read", ring.data, "--reader", "../x"), 2, "allowed: 1 to 40 letters")
+        self.assert_fails(run("read", ring.data, "--reader", "../x"), 2, "use 1 to 40 letters")
 
     def test_each_library_repeats_what_it_was_not_done_with_and_leaves_nothing_out(self):
         ring = self.filled(0)
@@ -111,7 +111,7 @@ class Named(ReadingTest):
             ring.rotate()
         self.must("export", ring.data, ring.rows)
         self.assert_fails(run("prune", ring.data), 2, "no limit is set")
-        self.assert_fails(run("prune", ring.data, "--retention-bytes", 20), 2, "allowed: a size from 64KiB")
+        self.assert_fails(run("prune", ring.data, "--retention-bytes", 20), 2, "must be a size from 64KiB")
         prune = ["prune", ring.data, "--retention-bytes", "64KiB"]
         trial = self.must(*prune, "--dry-run", "--json")
         self.assertEqual([(one["file"], one["last_sequence"]) for one in json.loads(trial)["removed"]],
@@ -159,7 +159,7 @@ class Named(ReadingTest):
         self.assertEqual(self.places(ring.data), {"rows": 4})
         self.must("prune", ring.data, "--retention-bytes", "64KiB")
         self.must(*export)
-        self.assert_fails(run(*export[:-1], "a/b"), 2, "allowed: 1 to 40 letters")
+        self.assert_fails(run(*export[:-1], "a/b"), 2, "use 1 to 40 letters")
 
     def test_a_name_that_is_ahead_of_its_ledger_is_told_so(self):
         ring = self.filled(0)
@@ -233,7 +233,7 @@ class WithKeys(ReadingTest):
         self.manage("key new writer --rights push --ids alice")
         self.assertEqual(self.read_as("alice")[:2], (0, b"message 1\n"))
         said = self.manage("key remove alice")
-        self.assertIn("the reader billing has no key left, and still blocks retention after sequence 1", said)
+        self.assertIn("the reader billing no longer has a key, but still blocks retention after sequence 1", said)
         self.follow_hint(r"key new [^)]+", said)
         self.assertEqual(self.read_as("NAME")[:2], (0, b"message 2\n"))
         self.follow_hint(r"reader remove \w+", self.manage("key remove NAME"))
@@ -242,7 +242,7 @@ class WithKeys(ReadingTest):
     def test_opening_the_ring_keeps_its_readers_without_a_warning(self):
         self.manage("key new alice")
         self.assertEqual(self.read_as("alice")[:2], (0, b"message 1\n"))
-        self.assertNotIn("no key left", self.manage("key remove alice --open"))
+        self.assertNotIn("no longer has a key", self.manage("key remove alice --open"))
         self.assertEqual(self.must("read", self.ring.data, "--reader", "billing", "--raw", "--count", 1), b"message 2\n")
 
 

@@ -28,7 +28,7 @@ class Namespaces(unittest.TestCase):
             with open(ring.nodes[1].log, encoding="utf-8") as log:
                 log.seek(0, os.SEEK_END)
                 ring.nodes[1].start()
-                wait_until(lambda: "in no ring" in log.read(), "the new node says that it has no ring")
+                wait_until(lambda: "not part of a ring" in log.read(), "the new node says that it has no ring")
             push_text(ring, 0, "still served")
             self.assertEqual(ring.status(0)["epoch"], epoch)
 

@@ -217,7 +217,7 @@ class Outside(unittest.TestCase):
             for node in ring.nodes:
                 line = ring.log_tail(node.id).splitlines()[-1]
                 if node.exit_code == 12:
-                    mapped = "anel: a file in .anel was shortened, or its disk failed, while it was mapped (SIGBUS)" in line
+                    mapped = "anel: a memory-mapped file in .anel was truncated, or its disk failed (SIGBUS)" in line
                     self.assertTrue(mapped or "was shortened to 0 bytes" in line, line)
                     self.assertIn("run anel verify" if mapped else "--accept-loss", line)
                 else:  # killed, or not yet come upon it
@@ -313,7 +313,7 @@ class Outside(unittest.TestCase):
             ("output.txt", cut(3), 12, "output.txt has 3 bytes", "anel repair /"),
             ("output.txt", edit_start, 12, "output.txt was changed somewhere in the", "anel repair /"),
             ("output.txt", replace, 12, "output.txt was replaced by another file", "--adopt"),
-            (".anel", shutil.rmtree, 12, "there is no ledger beside it", "the new ring will have no keys"),
+            (".anel", shutil.rmtree, 12, "and the folder has no ledger", "the new ring will have no keys"),
             (".anel/ledger", os.remove, 11, ".anel/ledger is missing", "move it back"),
             (".anel/journal", shutil.rmtree, 11, ".anel/journal is missing", "move it back"),
             (newest_segment, os.remove, 11, "is missing", "move it back"),

@@ -79,7 +79,7 @@ class Results(ReadingTest):
     def test_a_bad_query_gets_one_line_and_an_empty_log_no_messages(self):
         ring = self.enterContext(SearchedRing("classic"))
         self.assertEqual(lines_of(steps(ring)), b"")
-        for query, why in (("text=%zz", "invalid parameter; allowed: text"), ("limit=0", "a positive number"), ("text=", "an empty pattern"),
+        for query, why in (("text=%zz", "invalid parameter; use text"), ("limit=0", "a positive number"), ("text=", "an empty pattern"),
                            ("since=2&until=1", "ends before it starts"), ("text=" + "x" * 4097, "the limit is 4096"), ("sender=a", "requires jsonl")):
             status, _, body = ring.get("/search/results?" + query)
             self.assertEqual((status, why in body, body.count("\n")), (400, True, 1), body)

@@ -73,10 +73,10 @@ class Python(ReadingTest):
         self.assertEqual(found, [b"message 1", b"message 10"])
 
     def test_a_bad_filter_is_refused_with_what_is_allowed(self):
-        for options, error, why in (({"grep": ""}, ValueError, "grep has an empty pattern"),
-                                    ({"exclude": [3]}, TypeError, "exclude is .3.; allowed: a str or bytes"),
-                                    ({"grep": "x" * 4097}, ValueError, "allowed: 32 patterns with 4096 bytes"),
-                                    ({"client": ["x"] * 33}, ValueError, "allowed: 32 patterns"),
+        for options, error, why in (({"grep": ""}, ValueError, "grep must not contain an empty pattern"),
+                                    ({"exclude": [3]}, TypeError, "exclude is .3.; it must be a str or bytes"),
+                                    ({"grep": "x" * 4097}, ValueError, "the limit is 32 patterns and 4096 bytes"),
+                                    ({"client": ["x"] * 33}, ValueError, "the limit is 32 patterns"),
                                     ({"client": "[[:digit:]]"}, ValueError, r"sets such as \[0-9\]"),
                                     ({"client": "x", "ignore_case": True}, ValueError, "ignore_case requires grep or exclude")):
             self.assertRaisesRegex(error, why, anel.Reader, "127.0.0.1:1", **options)
@@ -91,7 +91,7 @@ class Variable(ReadingTest):
         for words, environment in (["read"], good), (["watch", "-n", 2, "--count", 2], good), (["read", ring.data], bad):
             self.assertEqual(run(*words, "--raw", env=environment), (0, lines(numbered(1, 2)), ""))
         self.assertEqual(run("read", "--grep", "2", "-B", 1, "--raw", env=good)[1], lines(numbered(1, 2)))
-        self.assert_fails(run("read", env=bad), 2, "ANEL_FEEDS '.*': allowed: the host:port of each feed")
+        self.assert_fails(run("read", env=bad), 2, "invalid ANEL_FEEDS '.*': must be .* host:port")
 
 
 if __name__ == "__main__":

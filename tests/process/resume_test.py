@@ -169,7 +169,7 @@ class Resume(Sending):
         sender = self.start_welcomed(mode=STREAM)
         self.kill_with_a_batch_open(sender, lambda: sender.stdin.write(b"a\nb\nc\n") and [b"a", b"b", b"c"], 0)
         self.send("stranger", mode=())
-        self.assertIn("may write up to 3 twice", self.send(mode=STREAM, given=b"a\nb\nc\n", code=2))
+        self.assertIn("may store up to 3 of them twice", self.send(mode=STREAM, given=b"a\nb\nc\n", code=2))
 
     def test_a_second_sender_with_the_same_id_does_not_disturb_the_first(self):
         first = self.start_welcomed(mode=STREAM)

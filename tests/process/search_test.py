@@ -197,7 +197,7 @@ class Matches(Searching):
                 self.assertEqual(self.must("read", where, "--raw", "--grep", "S", "-w", env=environment), of_grep)
                 others = self.must("read", where, "--raw", "--exclude", "S", "-w", env=environment)
                 self.assertCountEqual((of_grep + others).splitlines(), messages)
-        self.assert_fails(run("read", ring.data, "--grep", ""), 2, "--grep '': allowed")
+        self.assert_fails(run("read", ring.data, "--grep", ""), 2, "invalid --grep '': must be")
         self.assert_fails(run("read", ring.data, "-w"), 2, "-w requires --grep")
 
     def test_a_client_id_does_not_end_at_a_nul(self):

@@ -72,7 +72,7 @@ class Settings(ReadingTest):
         ring.start()
         ring.wait_healthy()
         push_text(ring, 0, "last")
-        wait_until(lambda: "output.000001.txt grew large before" in warnings(ring), "the status names the file")
+        wait_until(lambda: "output.000001.txt exceeds the retention limit" in warnings(ring), "the status names the file")
         code, _, said = run("prune", ring.data)
         self.assertEqual((code, "run anel prune --retention-bytes 102400" in said), (1, True), said)
         self.assertTrue(ring.file(1).exists())

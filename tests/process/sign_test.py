@@ -33,7 +33,7 @@ class Heads(SigningTest):
                 self.assertEqual(self.proved(sequence, where), leaves[sequence - 1])
             prove = [ring.data, "--heads", self.heads, "--timeout", 0]
             self.assert_fails(run("prove", 6, *prove), 1, "to 6 cannot be read")
-            self.assert_fails(run("prove", 18, *prove), 1, "no head .* covers sequence 18")
+            self.assert_fails(run("prove", 18, *prove), 1, "no signed head .* covers sequence 18")
 
     def test_retention_waits_for_the_signer_and_heads_hold_for_the_archives_that_it_leaves(self):
         ring = self.filled(0, ANEL_COMPRESS="zstd")
@@ -104,7 +104,7 @@ class Heads(SigningTest):
         self.assertRegex(self.must("verify", ring.data, "--heads", self.heads, "--public-key", self.public),
                          rb"as signed: sequence 5\n.*\n.*classic.*\nnot checked, because its messages were deleted: .*/held 900\nclean")
         shutil.copy(self.desk / "other" / "checkpoint", self.heads / "held 100")
-        self.assert_caught(ring.data, "different roots for the same 3 messages")
+        self.assert_caught(ring.data, "different root hashes for the same 3 messages")
 
     def test_a_second_history_has_no_proof_from_a_held_head_and_fails_the_audit_after_its_messages_are_gone(self):
         ring = self.filled(0)
@@ -124,14 +124,14 @@ class Heads(SigningTest):
             return run("verify", "--proof", "-", "--from", old, "--public-key", self.public, input=proof)
         prove = ["prove", ring.data, "--heads", self.heads, "--from"]
         self.assertIn(b"sequence 7 continues the one that ends with 2", verify(second, self.must(*prove, second))[1])
-        self.assert_fails(run(*prove, held), 1, "two histories")
-        self.assert_fails(verify(held, self.must(*prove, 4)), 1, "does not show that its head continues")
+        self.assert_fails(run(*prove, held), 1, "different histories")
+        self.assert_fails(verify(held, self.must(*prove, 4)), 1, "does not prove that its head extends")
         self.assert_fails(run(*prove, 8), 1, "that has 8")
         ring.file(1).unlink()
         self.assertEqual(verify(self.kept(6), self.must(*prove, self.kept(6)))[0], 0)
         self.assert_fails(run(*prove, second), 1, "cannot be read")
         shutil.copy(held, self.heads / "held")
-        self.assert_caught(ring.data, "different roots for the same 4 messages")
+        self.assert_caught(ring.data, "different root hashes for the same 4 messages")
 
     def test_two_histories_fail_the_audit_by_a_subtree_that_their_frontiers_share(self):
         ring = self.filled(0)
@@ -146,7 +146,7 @@ class Heads(SigningTest):
             self.sign(ring.data, "--unnamed", heads=heads)
         ring.file(1).unlink()
         shutil.copytree(next(true.glob("2*")), self.heads / "held")
-        self.assert_caught(ring.data, "heads of two histories")
+        self.assert_caught(ring.data, "contradict each other")
 
     def test_a_tree_that_was_begun_late_says_so(self):
         ring = self.filled(2)
@@ -235,7 +235,7 @@ class Heads(SigningTest):
         self.assertEqual(os.stat(self.secret).st_mode & 0o777, 0o600)
         self.assertEqual((self.desk / "signing.key.pub").read_text(), self.public + "\n")
         for words, why in ((["sign", "--new-key", "a", "--signing-key", self.secret], "already exists"),
-                           (["sign", "--new-key", "a b", "--signing-key", self.heads], "allowed: .*other than spaces"),
+                           (["sign", "--new-key", "a b", "--signing-key", self.heads], "must be .*other than spaces"),
                            (["sign", self.desk, "--signing-key", self.secret], "--heads is required"),
                            (["sign", self.desk, "--signing-key", f"{self.secret}.pub", "--heads", self.heads], "not a signing key"),
                            ([*self.signing(self.desk), "--until-end"], "no ledger"),

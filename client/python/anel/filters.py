@@ -30,7 +30,7 @@ class Filter:
                  _checked("client", client), _checked("exclude_client", exclude_client)]
         patterns = [pattern for one in lists for pattern in one]
         if len(patterns) > PATTERNS_MAX or sum(map(len, patterns)) > BYTES_MAX:
-            raise ValueError(f"the filter is too large; allowed: {PATTERNS_MAX} patterns with {BYTES_MAX} bytes in total")
+            raise ValueError(f"the filter is too large; the limit is {PATTERNS_MAX} patterns and {BYTES_MAX} bytes in total")
         if (ignore_case or whole_words) and not lists[0] + lists[1]:
             raise ValueError(f"{'ignore_case' if ignore_case else 'whole_words'} requires grep or exclude")
         self.is_empty = not patterns
@@ -64,16 +64,16 @@ def _checked(name: str, patterns: Patterns) -> list[bytes]:
     given: Any = patterns
     several: list[Any] = list(given) if isinstance(given, Iterable) and not isinstance(given, (str, bytes)) else [given]
     if not all(isinstance(one, (str, bytes)) for one in several):
-        raise TypeError(f"{name} is {patterns!r}; allowed: a str or bytes, or a list of them")
+        raise TypeError(f"{name} is {patterns!r}; it must be a str or bytes, or a list of them")
     if not all(several):
-        raise ValueError(f"{name} has an empty pattern; allowed: a non-empty string")
+        raise ValueError(f"{name} must not contain an empty pattern")
     return [one.encode(errors="surrogateescape") if isinstance(one, str) else one for one in several]
 
 
 def _portable(glob: bytes) -> bytes:
     """Translates a POSIX shell pattern for the fnmatch module, which has neither backslash escapes nor `[^...]`."""
     if b"[:" in glob or b"\0" in glob:
-        raise ValueError(f"the client pattern {glob!r} has a character class or NUL; allowed: *, ? and sets such as [0-9]")
+        raise ValueError(f"the client pattern {glob!r} has a character class or NUL; use only *, ? and sets such as [0-9]")
     return re.sub(rb"\\([*?[])|\\(.)|\[\^", lambda found: b"[%b]" % found[1] if found[1] else found[2] or b"[!", glob)
 
 

@@ -90,4 +90,4 @@ def _meaning(escape: re.Match[bytes]) -> bytes:
         return chr(int(character, 16)).encode(errors="surrogatepass")
     if letter:
         return _LETTERS[letter]
-    raise ValueError("an unknown escape")
+    raise ValueError("an unknown escape sequence")

@@ -18,7 +18,7 @@ class Name(Asker):
     def __init__(self, feeds: list[Address], name: str) -> None:
         """Raises ValueError if the name is invalid."""
         if not _NAME.fullmatch(name):
-            raise ValueError(f"'{name}' is not a valid reader name; allowed: 1 to 40 letters, digits, '.', "
+            raise ValueError(f"'{name}' is not a valid reader name; use 1 to 40 letters, digits, '.', "
                              "'_' and '-', beginning with a letter or a digit")
         super().__init__(feeds, self)
         self._dialer.links_max = 4  # these links are in addition to those for reading

@@ -130,7 +130,7 @@ class Producer:
         """
         client = self._resumed_client()
         if number != self._next:
-            interrupted = "a post was interrupted; create a new producer"
+            interrupted = "a call to post() was interrupted; create a new producer"
             due = interrupted if self._next is None else f"expected message {self._next}"
             raise Refused("out_of_order", f"{due}, not {number}")
         self._next = None  # if a signal handler raises, we cannot tell whether the message was queued
@@ -177,7 +177,7 @@ class Producer:
 
     def _resumed_client(self) -> _Claimant:
         if self._client is None or not self._is_resumed:
-            raise Closed("closed", "resume has not succeeded yet")
+            raise Closed("closed", "resume() has not succeeded yet")
         return self._client
 
     def _step(self) -> None:
@@ -251,8 +251,8 @@ class Producer:
 
 
 def _stale_error(state: ProducerState, note: str = "") -> ResumeError:
-    why = (f"the ring has acked {plural(state.durable, 'message')}, more than the program's data contains, "
-           "so that data is an old copy")
+    why = (f"the ring has acked {plural(state.durable, 'message')}, more than the application has produced, "
+           "so the application's data is an old copy")
     return ResumeError("state_stale", f"{why}. To continue, store Producer.state_at(count){note}")
 
 

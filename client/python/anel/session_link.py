@@ -114,7 +114,7 @@ class SessionLink:
     def _tick(self, now: float) -> None:
         if self.state is State.PAUSED:
             if now >= self._progress_deadline:
-                self._fail_over("busy for too long", now)
+                self._fail_over("the node was busy for too long", now)
             elif now >= self._pause_until:
                 self.state = State.PUSHING
                 self._expect_answer(now)

@@ -86,7 +86,7 @@ class Position:
         elif isinstance(start, str):
             self._cursor = None if start in ("oldest", "end") else Cursor.parse(start)
         elif not isinstance(start, int):
-            raise TypeError(f"start is {start!r}; allowed: 'oldest', 'end', a sequence, a datetime or a cursor")
+            raise TypeError(f"start is {start!r}; it must be 'oldest', 'end', a sequence, a datetime or a cursor")
         elif not 1 <= start < 10**18:
             raise ValueError(f"start is {start}, but sequence numbers start at 1")
 

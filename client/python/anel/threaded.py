@@ -65,7 +65,7 @@ class Threaded(Shell):
         session, size = self._session, len(message)
         if not self._has_capacity(size):
             if self._is_own_thread() or not self._wait_for(lambda: self._has_capacity(size) or self._ended, timeout):
-                raise Refused("would_block", "the window is full")
+                raise Refused("would_block", "too many messages are waiting for an ack (the window is full)")
         session.check(size - wire.MESSAGE_OVERHEAD)
         # Accept the message in one atomic step, so that an exception from a signal handler cannot corrupt the state.
         self._fresh.append((message, token))

@@ -164,12 +164,12 @@ def decode(frame: bytes) -> Reply:
     try:
         fields = unpack(frame, "surrogateescape")
     except (ValueError, TypeError, msgpack.UnpackException) as error:
-        raise Unreadable("a reply from the node cannot be read") from error
+        raise Unreadable("the node sent a malformed reply") from error
     if not isinstance(fields, list) or len(fields) < 2 or not _is_integer(fields[0]) or not isinstance(fields[1], str):
-        raise Unreadable("a reply from the node cannot be read")
+        raise Unreadable("the node sent a malformed reply")
     version, kind, *rest = fields
     if version != VERSION:
-        raise Unreadable(f"the node speaks version {version}, not {VERSION}")
+        raise Unreadable(f"the node uses protocol version {version}, not {VERSION}")
     return _reply(kind, rest)
 
 
@@ -193,27 +193,27 @@ def _reply(kind: str, fields: list[Any]) -> Reply:
         case "nodes", [ledger, list(nodes), *_] if _is_integer(ledger) and all(isinstance(node, str) for node in nodes):
             return Nodes(ledger, nodes)
         case ("ack" | "welcome" | "busy" | "reject" | "bye" | "nodes"), _:
-            raise Unreadable(f"the node sent a '{kind}' that cannot be read")
+            raise Unreadable(f"the node sent a malformed '{kind}' reply")
     return Other(kind)
 
 
 def _runs(told: list[Any], last: int) -> list[int]:
     if len(told) % 2 or not _are_integers(*told) or 0 in told or sum(told[1::2]) > last:
-        raise Unreadable("the node sent an 'ack' whose runs cannot be read")
+        raise Unreadable("the node sent an 'ack' with malformed sequence ranges")
     return told
 
 
 def _limits(told: dict[Any, Any]) -> Limits:
     known = {name: told[name] for name in Limits._fields if name in told}
     if not _are_integers(*known.values()):
-        raise Unreadable("the node sent limits that cannot be read")
+        raise Unreadable("the node sent malformed limits")
     return Limits(**known)
 
 
 def _session_epoch(told: dict[Any, Any]) -> int:
     session_epoch: Any = told.get("session_epoch")
     if not _is_integer(session_epoch):
-        raise Unreadable("the node sent a session epoch that cannot be read")
+        raise Unreadable("the node sent a malformed session epoch")
     return int(session_epoch)
 
 

@@ -67,7 +67,8 @@ std::optional<Refused> Session::refusal(std::string_view payload) const {
     }
     if (state_ == LinkState::ended && last_error_) return Refused{*last_error_};
     if (leave_requested_) return Refused{Code::closed, "the client was closed"};
-    if (!has_capacity()) return Refused{Code::would_block, "the window is full"};
+    if (!has_capacity())
+        return Refused{Code::would_block, "too many messages are waiting for an ack (the window is full)"};
     return std::nullopt;
 }
 

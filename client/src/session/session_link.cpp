@@ -89,7 +89,8 @@ std::optional<Instant> Session::next_wakeup() const {
 
 void Session::tick(Instant now, Actions& actions) {
     if (state_ == LinkState::paused) {
-        if (now >= progress_deadline_) return fail_over({Code::unreachable, "busy for too long"}, now, actions);
+        if (now >= progress_deadline_)
+            return fail_over({Code::unreachable, "the node was busy for too long"}, now, actions);
         if (now < pause_until_) return;
         state_ = LinkState::pushing;
         expect_answer(now);

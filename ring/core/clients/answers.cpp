@@ -8,7 +8,8 @@
 namespace anel {
 
 std::string refusal_text::another_instance(const SessionEntry& session) {
-    return fmt::format("another instance has this client id; its next client sequence is {}", session.last.value + 1);
+    return fmt::format("another instance is using this client id; its next client sequence is {}",
+                       session.last.value + 1);
 }
 
 Ack ack_of(const std::string& client_id, const SessionEntry& session, SequenceRuns runs) {

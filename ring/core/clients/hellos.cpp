@@ -10,8 +10,8 @@
 namespace anel {
 namespace {
 
-constexpr auto session_changed = "the session of this client id changed while the hello was queued; say hello again";
-constexpr auto said_elsewhere = "this client has also said hello on another connection; say hello again";
+constexpr auto session_changed = "the session of this client id changed while the hello was queued; send hello again";
+constexpr auto said_elsewhere = "this client has also sent hello on another connection; send hello again";
 
 }  // namespace
 

@@ -29,7 +29,7 @@ std::vector<Blob> OwnClient::text_arrived(const ClientArrived& arrived) {
         return refuse(RejectCode::too_large,
                       fmt::format("the message has {} bytes; the limit is {}", text.size(), limits.message_bytes));
     }
-    if (!is_utf8(text.text())) return refuse(RejectCode::malformed, "plain text must be UTF-8");
+    if (!is_utf8(text.text())) return refuse(RejectCode::malformed, "a plain text message must be valid UTF-8");
     // To keep one sender from filling the queue, require at least as much free space as that sender already uses.
     const auto found = bytes_of_.find(sender);
     const auto has = found == bytes_of_.end() ? 0 : found->second;
@@ -76,8 +76,9 @@ std::vector<Blob> OwnClient::replied(const ClientReply& reply) {
                                context_.act(ReplyClient{done.connection, TextOk{done.written}});
                            } else {
                                context_.act(ReplyClient{
-                                   done.connection, TextError{RejectCode::unknown,
-                                                              "written, but its ledger sequence is not known here"}});
+                                   done.connection,
+                                   TextError{RejectCode::unknown,
+                                             "the message was written, but this node does not know its sequence"}});
                            }
                            release(done);
                            waiting_.pop_front();
@@ -122,7 +123,7 @@ void OwnClient::give_up(std::optional<ClientSequence> first_unbid, RejectCode co
     const TextError refused{code, why};
     const TextError unknown{
         RejectCode::unknown,
-        fmt::format("the text may have been written, or may be written later ({}: {})", name_of(code), why)};
+        fmt::format("the message may have been written, or may be written later ({}: {})", name_of(code), why)};
     for (const auto& waiting : std::exchange(waiting_, {})) {
         const bool is_unbid = waiting.sequence.value == 0 || (first_unbid && waiting.sequence >= *first_unbid);
         context_.act(ReplyClient{waiting.connection, is_unbid ? refused : unknown});

@@ -66,7 +66,7 @@ NodeClient* Pushes::find_welcomed(const Connection& connection, std::string_view
     if (is_welcomed && client->rival && client->rival->same_socket(connection)) client->connection = connection;
     if (!is_welcomed || !client->connection.same_socket(connection)) {
         answers_.reply(connection, Reject{std::string{client_id}, first, RejectCode::hello_first,
-                                          "say hello on this connection and wait for the welcome"});
+                                          "send hello on this connection, and wait for the welcome before pushing"});
         return nullptr;
     }
     client->rival.reset();
@@ -92,7 +92,7 @@ bool Pushes::refuse_by_session(NodeClient& client, ClientSequence first) {
     }
     if (first.value != 0 && first <= session->inherited) {
         answers_.reject(client, first, RejectCode::conflict,
-                        "that number was used by another instance; " + expected_text(client.accepted.next()));
+                        "that client sequence was used by another instance; " + expected_text(client.accepted.next()));
         return true;
     }
     if (!client.ended) return false;

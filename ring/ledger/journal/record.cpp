@@ -154,7 +154,7 @@ std::optional<std::string> fault_of(const RecordHeader& header, const Position& 
     if (header.round != before.round.value + 1) {
         return fmt::format("it has round number {}, expected {}", header.round, before.round.value + 1);
     }
-    if (header.previous_hash != before.hash) return "it does not continue the record before it (hash)";
+    if (header.previous_hash != before.hash) return "its hash does not link it to the previous record";
     if (header.first != before.sequence.value + 1) {
         return fmt::format("it begins with sequence {}, expected {}", header.first, before.sequence.value + 1);
     }
@@ -164,7 +164,7 @@ std::optional<std::string> fault_of(const RecordHeader& header, const Position& 
     if (header.length > record_bytes_max || header.text_bytes > header.length || header.length % 8 != 0 ||
         record_header_bytes + header.changes_bytes + header.text_bytes > header.length ||
         record_header_bytes + header.changes_bytes + header.text_bytes + 8 <= header.length) {
-        return "its lengths contradict each other";
+        return "its length fields are inconsistent";
     }
     return std::nullopt;
 }
@@ -182,7 +182,7 @@ tl::expected<Record, std::string> decode_record(const RecordHeader& header, Byte
         return tl::unexpected<std::string>{"the hash of its content is wrong"};
     }
     auto decoded = decode_changes(changes);
-    if (!decoded) return tl::unexpected<std::string>{"its session changes cannot be read"};
+    if (!decoded) return tl::unexpected<std::string>{"its client session data is corrupt"};
     set_hash(*decoded, hash_of(header));
     return Record{.header = header, .changes = std::move(*decoded), .text = as_text(text)};
 }

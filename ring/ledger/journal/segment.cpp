@@ -125,16 +125,17 @@ Result<std::uint64_t> Segment::complete(FileSystem& files) {
     // Dirty the counter page, so that the sync below fails if the page is lost from now on. The seal may already have
     // been lost, so check it afterwards.
     ANEL_TRY(touch_counters());
-    if (!sealed()) return epoch_must_end("{} has lost its seal", name);
+    if (!sealed()) return epoch_must_end("{} was corrupted by a disk failure", name);
     // Find the slot, if any, whose text a token holder may still write (see pin()). Later pins do not matter, because
     // that holder will find the segment sealed and write nothing.
     const auto pinned_slot = static_cast<std::uint64_t>(find_write_lock(fd(), all_slots).value_or(0));
     std::uint64_t slots = ANEL_TRY(count_records());
     if (slots < pinned_slot) {
-        return failure(ErrorCode::epoch_must_end,
-                       fmt::format("the disk has lost round {}, whose text a paused node may still write",
-                                   header_.base_round + pinned_slot),
-                       "resume or kill that node");
+        return failure(
+            ErrorCode::epoch_must_end,
+            fmt::format("round {} was lost in a disk failure, but a paused node may still write it to output.txt",
+                        header_.base_round + pinned_slot),
+            "resume or kill the paused node");
     }
     // If records were lost, lower the decided counter to match, because readers and other candidates rely on it.
     // Recount after lowering it, because another candidate may have rewritten a lost record.
@@ -220,7 +221,7 @@ Result<Position> Segment::position_at(std::uint64_t slots) {
             ahead = into.first(ANEL_TRY(read_record(fd(), into, end_.file_offset)));
         }
         if (ahead.size() < record_header_bytes) {
-            return damaged(end_.slots + 1, end_.file_offset, "the file ends before it");
+            return damaged(end_.slots + 1, end_.file_offset, "the file is truncated");
         }
         const RecordHeader header = header_in(ahead);
         if (const auto fault = fault_of(header, end_)) return damaged(end_.slots + 1, end_.file_offset, *fault);
@@ -250,7 +251,7 @@ Result<RecordHeader> Segment::load(std::uint64_t slot, Bytes& buffer) {
     auto after = ANEL_TRY(position_at(slot));
     buffer.resize(ANEL_TRY(bytes_to_read(fd(), before.file_offset, after.file_offset - before.file_offset)));
     auto got = ANEL_TRY(read_record(fd(), buffer, before.file_offset));
-    if (got < record_header_bytes) return damaged(slot, before.file_offset, "the file ends before it");
+    if (got < record_header_bytes) return damaged(slot, before.file_offset, "the file is truncated");
     buffer.resize(std::min(got, buffer.size()));
     const RecordHeader header = header_in(buffer);
     if (const auto fault = fault_of(header, before)) return damaged(slot, before.file_offset, *fault);
@@ -269,7 +270,7 @@ Result<Record> Segment::read_after(const Position& before, ReadAhead& ahead) con
     const std::uint64_t offset = before.file_offset;
     const ReadAt read = [this](std::span<std::byte> into, std::uint64_t at) { return read_record(fd(), into, at); };
     auto bytes = ANEL_TRY(ahead.get(read, offset, record_header_bytes));
-    if (bytes.size() < record_header_bytes) return damaged(slot, offset, "the file ends before it");
+    if (bytes.size() < record_header_bytes) return damaged(slot, offset, "the file is truncated");
     const RecordHeader header = header_in(bytes);
     if (const auto fault = fault_of(header, before)) return damaged(slot, offset, *fault);
     const auto length = ANEL_TRY(bytes_to_read(fd(), offset, header.length));

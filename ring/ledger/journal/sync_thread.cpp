@@ -83,7 +83,8 @@ Result<void> SyncThread::wait_durable(SegmentNumber segment, Round round) {
     }
     changed_.wait(lock, [&] { return error_ || stop_ || durable->has_value(); });
     if (error_) return tl::unexpected<Error>{*error_};
-    if (!*durable) return failure(ErrorCode::sync_failed, "the ledger was closed before the round was durable");
+    if (!*durable)
+        return failure(ErrorCode::sync_failed, "the ledger was closed before the last round was synced to disk");
     if (**durable < round) return epoch_must_end("round {} is not known to be durable", round.value);
     return {};
 }

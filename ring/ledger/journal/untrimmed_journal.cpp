@@ -39,9 +39,9 @@ Result<void> LedgerView::unless_superseded(const Segment& segment, Result<void> 
 }
 
 tl::unexpected<Error> missing_segment(const Folders& folders, SegmentNumber number) {
-    return ledger_damaged(
-        fmt::format("{}/.anel/journal/{} is missing, and no checkpoint covers it", folders.path.string(), number.value),
-        hints::put_back(folders.path));
+    return ledger_damaged(fmt::format("{}/.anel/journal/{} is missing, and is still needed for recovery",
+                                      folders.path.string(), number.value),
+                          hints::put_back(folders.path));
 }
 
 Result<UntrimmedJournal> find_untrimmed_journal(const LedgerView& view) {
@@ -70,8 +70,8 @@ Result<UntrimmedJournal> find_untrimmed_journal(const LedgerView& view) {
         if (lowest <= needed) return untrimmed;
         auto now = ANEL_TRY(view.newest_mark());
         if (now == mark && !mark && numbers.front() == lowest) {
-            return ledger_damaged(fmt::format("the journal in {} begins with segment {}, and .anel/checkpoint has no "
-                                              "valid checkpoint that covers the earlier ones",
+            return ledger_damaged(fmt::format("the journal in {} is missing the segments before {}, and "
+                                              ".anel/checkpoint has no valid checkpoint to replace them",
                                               folders.path.string(), lowest),
                                   hints::salvage(folders.path));
         }

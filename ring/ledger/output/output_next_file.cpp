@@ -24,13 +24,14 @@ Result<void> OutputWriter::check_next() const {
     struct statx status{};
     const bool exists = env().status(data_, rotated.c_str(), AT_SYMLINK_NOFOLLOW, STATX_INO, status) == 0;
     if (exists && status.stx_ino != identity().inode) {
-        return modified_externally(fmt::format("{} is in the way: the next rotation renames output.txt to that name",
-                                               (path_ / rotated).string()),
-                                   "move it away");
+        return modified_externally(
+            fmt::format("{} already exists, but the next rotation needs that name for output.txt",
+                        (path_ / rotated).string()),
+            "move it away");
     }
     if (const auto archive = archive_name(newest().number); status_at(data_, archive.c_str())) {
         return modified_externally(
-            fmt::format("{} is in the way: the next rotation needs that file number", (path_ / archive).string()),
+            fmt::format("{} already exists, but the next rotation needs that file number", (path_ / archive).string()),
             "move it away");
     }
     return {};

@@ -118,7 +118,8 @@ Result<std::uint64_t> OutputReader::tail_hash(std::uint64_t end) const {
     auto got = ANEL_TRY(read(tail, end - tail.size()));
     if (got < tail.size()) {
         return modified_externally(
-            fmt::format("output.txt is shorter than the {} bytes known to have been written", end));
+            fmt::format("output.txt is shorter than the {} bytes known to have been written", end),
+            "stop all nodes and run anel repair on the data folder");
     }
     return XXH3_64bits(tail.data(), tail.size());
 }
@@ -166,7 +167,7 @@ Result<bool> OutputReader::open_newest() {
                           OpenFile{.fd = std::move(fd), .identity = identity, .reservation = {}, .vouches = writable_});
         return true;
     }
-    return failure(ErrorCode::io_failed, "new output files are started faster than they can be opened");
+    return failure(ErrorCode::io_failed, "output files are being rotated faster than they can be opened");
 }
 
 Result<OutputReader> OutputReader::open_without_newest(FileSystem& files, const Folders& folders) {

@@ -17,7 +17,7 @@ namespace anel {
 Result<Descriptor> OutputReader::open_rotated(const std::string& file, int access) const {
     const bool is_special = !status_at(data_, file.c_str()).value_or(FileStatus{.is_regular = true}).is_regular;
     if (!writable_)
-        return is_special ? modified_externally(fmt::format("{} is not a regular file", file))
+        return is_special ? modified_externally(fmt::format("{} is not a regular file", file), "move it away")
                           : open_existing(*files_, data_, file, O_RDONLY);
     // A restored file may belong to another user. An unreadable file must not stop a node, so treat it as deleted.
     if (is_special || (::faccessat(data_, file.c_str(), R_OK, AT_EACCESS) != 0 && errno == EACCES)) return Descriptor{};

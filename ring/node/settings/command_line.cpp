@@ -50,8 +50,9 @@ Result<CommandLine> read_command_line(const std::vector<std::string>& arguments,
         const auto store = [&flags, &setting](const std::string& value) { flags[setting.name] = value; };
         options.push_back({.name = flag_of(setting.name),
                            .destination = store,
-                           .help = fmt::format("{}: {} ({})", setting.help, setting.allowed, setting.environment),
-                           .heading = setting.scope == Setting::Scope::node ? "Settings" : "Settings of a new ledger"});
+                           .help = fmt::format("{} ({})", setting.help, setting.environment),
+                           .heading = setting.scope == Setting::Scope::node ? "Settings" : "Settings of a new ledger",
+                           .values = setting.allowed});
     }
     const auto request = parse_arguments(options, arguments);
     if (!request) {

@@ -45,7 +45,7 @@ Result<void> share_memory(Settings& settings) {
         return failure(
             ErrorCode::bad_configuration,
             fmt::format(
-                "memory_bytes = {}{}: too small for message_bytes = {} and sessions = {}; allowed: at least {}MiB",
+                "memory_bytes = {}{} is too small for message_bytes = {} and sessions = {}; it must be at least {}MiB",
                 settings.memory_bytes, is_from_cgroup ? " (the memory limit of this container or service)" : "",
                 client.message_bytes, node.sessions, (least / 7 * 8 >> 20U) + 1));
     }

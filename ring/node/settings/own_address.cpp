@@ -38,10 +38,11 @@ std::string landmark_of(const Settings& settings) {
 
 Result<void> check_advertise(const Settings& settings, const std::string& own_host) {
     if (settings.advertise.empty() || settings.bind.empty() || listens_at(settings.bind, own_host)) return {};
-    return failure(ErrorCode::bad_configuration,
-                   fmt::format("advertise (ANEL_ADVERTISE) = {}: others would connect to {}, but this node listens on "
-                               "{} only; allowed: the address of ANEL_BIND, or unset one of the two settings",
-                               settings.advertise, own_host, settings.bind));
+    return failure(
+        ErrorCode::bad_configuration,
+        fmt::format("advertise (ANEL_ADVERTISE) = {}: other nodes would connect to {}, but this node listens on {} "
+                    "only; use the same address as ANEL_BIND, or unset one of the two settings",
+                    settings.advertise, own_host, settings.bind));
 }
 
 std::string host_nearby(const std::string& bind_host) {

@@ -77,11 +77,11 @@ Setting number(Names names, Range range, Field field, std::string help) {
 template <class Field>
 Setting milliseconds(Names names, Range range, Field field, std::string help) {
     auto setting = counted(
-        names, range, "milliseconds", std::move(help),
+        names, range, "a number of milliseconds", std::move(help),
         [field](Settings& settings, std::uint64_t value) { field(settings) = std::chrono::milliseconds{value}; },
         [field](const Settings& settings) { return std::to_string(field(settings).count() / 1000); },
         [](string_view text) { return parse_duration(text, std::chrono::milliseconds{1}); });
-    setting.allowed += ", or with a unit, such as 2s";
+    setting.allowed += ", or a duration such as 2s";
     return setting;
 }
 
@@ -89,11 +89,11 @@ Setting milliseconds(Names names, Range range, Field field, std::string help) {
 template <class Field>
 Setting duration(Names names, Range range, std::chrono::seconds unit, Field field, std::string help) {
     auto setting = counted(
-        names, range, unit.count() == 1 ? "seconds" : "days", std::move(help),
+        names, range, unit.count() == 1 ? "a number of seconds" : "a number of days", std::move(help),
         [field](Settings& settings, std::uint64_t value) { field(settings) = value; },
         [field](const Settings& settings) { return std::to_string(field(settings)); },
         [unit](string_view text) { return parse_duration(text, unit); });
-    setting.allowed += unit.count() == 1 ? ", or with a unit, such as 1h" : ", or with a unit, such as 30d or 2w";
+    setting.allowed += unit.count() == 1 ? ", or a duration such as 1h" : ", or a duration such as 30d or 2w";
     return setting;
 }
 
@@ -106,8 +106,9 @@ Setting bytes(Names names, Range range, Field field, std::string help, string_vi
         field(settings) = *value;
         return true;
     };
-    auto allowed = fmt::format("a size from {} to {}, such as 1048576, 1M or 2MB{}{}", bytes_text(range.least),
-                               bytes_text(range.most), zero.empty() ? "" : ", or 0: ", zero);
+    auto allowed =
+        fmt::format("a size from {} to {}, in bytes or with a unit such as M or MB{}{}", bytes_text(range.least),
+                    bytes_text(range.most), zero.empty() ? "" : ", or 0 for ", zero);
     const auto show = [field](const Settings& settings) { return bytes_text(field(settings)); };
     return {names.name, names.environment, std::move(allowed), std::move(help), set, show};
 }
@@ -140,7 +141,7 @@ Setting address(Names names, std::string Settings::* field, std::string help) {
         return text == "*" || text == "localhost" || is_numeric_host(settings.*field);
     };
     const auto show = [field](const Settings& settings) { return settings.*field; };
-    constexpr auto allowed = "a numeric address of this machine, localhost, or * for all";
+    constexpr auto allowed = "an IP address of this machine, localhost, or * for all interfaces";
     return {names.name, names.environment, allowed, std::move(help), set, show};
 }
 
@@ -196,82 +197,82 @@ const std::vector<Setting>& setting_table() {
     static const std::vector<Setting> table{
         counted(
             {"id", "ID"}, {0, limits::nodes_max - 1}, "an integer",
-            "this node's id; defaults to the lowest one not in use",
+            "This node's id; defaults to the lowest one not in use",
             [](Settings& settings, std::uint64_t id) { settings.id = NodeId{id}; },
             [](const Settings& settings) { return settings.id ? std::to_string(settings.id->value) : std::string{}; }),
         number({"port", "PORT"}, {1, port_max}, at(&S::port),
-               "client port; defaults to the first free one from 5000 up"),
+               "Port for clients; defaults to the first free port from 5000 up"),
         number({"cluster_port", "CLUSTER_PORT"}, {1, port_max}, at(&S::cluster_port),
-               "port for other nodes; defaults to any free one"),
-        {"advertise", "ANEL_ADVERTISE", "a host name or a numeric address, without a port",
-         "address announced to other nodes and clients; defaults to the listen address", set_advertise,
+               "Port for other nodes; defaults to any free port"),
+        {"advertise", "ANEL_ADVERTISE", "a host name or an IP address, without a port",
+         "Address announced to other nodes and clients; defaults to the listen address", set_advertise,
          [](const Settings& settings) { return settings.advertise; }},
-        number({"nodes_expected", "ANEL_NODES_EXPECTED"}, {0, limits::nodes_max}, at(&S::nodes_expected),
-               "expected number of nodes; with fewer, the ring works but is reported as degraded; 0: any number"),
-        {"data", "ANEL_DATA", "a folder", "data folder, which contains output.txt and the journal", set_data,
+        number(
+            {"nodes_expected", "ANEL_NODES_EXPECTED"}, {0, limits::nodes_max}, at(&S::nodes_expected),
+            "Expected number of nodes. With fewer, the ring works but is reported as degraded; 0 disables the check"),
+        {"data", "ANEL_DATA", "a folder", "Data folder, which contains output.txt and the journal", set_data,
          show_data},
         {"ledger", "ANEL_LEDGER", ledger_form, ledger_help, set_ledger,
          [](const Settings& settings) { return hide_passwords(settings.ledger); }},
         address({"bind", "ANEL_BIND"}, &S::bind,
-                "listen address; defaults to localhost, or all interfaces if advertise is not local"),
+                "Listen address; defaults to localhost, or to all interfaces if --advertise is not local"),
         number({"http_port", "ANEL_HTTP_PORT"}, {0, port_max}, at(&S::http_port),
-               "HTTP port for the status page, metrics and health checks; 0: off"),
+               "HTTP port for the status page, metrics and health checks; 0 disables it"),
         address({"http_bind", "ANEL_HTTP_BIND"}, &S::http_bind,
                 "HTTP listen address; change it to allow remote access"),
         one_of<bool>({"http_search", "ANEL_HTTP_SEARCH"}, {{"on", true}, {"off", false}}, at(&S::http_search),
-                     "whether the status page has a search view"),
+                     "Whether the status page has a search view"),
         number({"feed_port", "ANEL_FEED_PORT"}, {0, port_max}, at(&S::feed_port),
-               "port from which readers fetch messages; 0: off"),
+               "Port from which readers fetch messages; 0 disables it"),
         one_of<ReadAccess>({"read_access", "ANEL_READ_ACCESS"},
                            {{"open", ReadAccess::open}, {"restricted", ReadAccess::restricted}}, at(&S::read_access),
-                           "if restricted, the feed always needs a key, and the status page always needs its token"),
-        {"link_ports", "ANEL_LINK_PORTS", "first-last, ports from 1 to 65535, or 0: any free one",
-         "port range for links between neighbouring nodes", set_link_ports, show_link_ports},
+                           "If restricted, the feed always needs a key, and the status page always needs its token"),
+        {"link_ports", "ANEL_LINK_PORTS", "a range such as 6100-6199, or 0 for any free port",
+         "Port range for links between neighbouring nodes", set_link_ports, show_link_ports},
         one_of<std::string>({"log", "ANEL_LOG"},
                             {{"error", "error"}, {"warn", "warn"}, {"info", "info"}, {"debug", "debug"}},
-                            at(&S::log_level), "log level, for standard error"),
+                            at(&S::log_level), "Minimum level of the messages logged to standard error"),
         one_of<Mode>({"mode", "ANEL_MODE"}, {{"fast", Mode::fast}, {"strict", Mode::strict}},
                      at(node, &NodeConfig::mode),
-                     "if strict, every message travels on the token, and every node votes in every round"),
+                     "If strict, every message travels on the token, and every node votes in every round"),
         milliseconds({"linger_ms", "ANEL_LINGER_MS"}, {0, 60'000}, at(node, &NodeConfig::linger),
-                     "how long an idle ring waits for more messages after the first"),
+                     "How long an idle ring waits for more messages before it starts a round"),
         milliseconds({"token_timeout_ms", "ANEL_TOKEN_TIMEOUT_MS"}, {60, 60'000},
                      at(node, &NodeConfig::timing, &Timing::token_timeout),
-                     "time after which the token is considered lost; other timeouts are derived from it"),
+                     "Time after which the token is considered lost; other timeouts are derived from it"),
         milliseconds({"silence_ms", "ANEL_SILENCE_MS"}, {0, 600'000}, at(node, &NodeConfig::timing, &Timing::silence),
-                     "how long to wait for an unresponsive node; never less than the token timeout"),
+                     "How long to wait for an unresponsive node; never less than the token timeout"),
         bytes({"message_bytes", "ANEL_MESSAGE_BYTES"}, {kib, 32 * mib},
-              at(node, &NodeConfig::client_limits, &limits::ClientLimits::message_bytes), "maximum message size"),
+              at(node, &NodeConfig::client_limits, &limits::ClientLimits::message_bytes), "Maximum message size"),
         bytes({"memory_bytes", "ANEL_MEMORY_BYTES"}, {128 * mib, 64 * gib}, at(&S::memory_bytes),
-              "memory limit, which also limits the number of clients; the default is capped by the container's or "
+              "Memory limit, which also limits the number of clients; the default is capped by the container's or "
               "service's limit"),
         number({"sessions", "ANEL_SESSIONS"}, {1, 10'000'000}, at(node, &NodeConfig::sessions),
-               "maximum number of sessions; when it is reached, idle sessions expire, ephemeral ones first"),
+               "Maximum number of client sessions; when it is reached, idle sessions expire, ephemeral ones first"),
         bytes({"segment_bytes", "ANEL_SEGMENT_BYTES"}, {64 * kib, 16 * gib}, at(node, &NodeConfig::segment_bytes),
-              "size of a journal segment"),
+              "Size of a journal segment"),
         stored(one_of<OutputFormat>({"format", "ANEL_FORMAT"},
                                     {{"classic", OutputFormat::classic}, {"jsonl", OutputFormat::jsonl}},
-                                    at(&S::format), "format of output.txt; it cannot be changed later"),
+                                    at(&S::format), "Format of output.txt; it cannot be changed later"),
                Setting::Scope::fixed),
         stored(bytes({"output_bytes", "ANEL_OUTPUT_BYTES"}, {0, 1024 * gib},
-                     at(output, rotation, &OutputRotation::bytes), "rotate output.txt at this size; 0: no limit")),
+                     at(output, rotation, &OutputRotation::bytes), "Rotate output.txt at this size; 0 means no limit")),
         stored(duration({"output_seconds", "ANEL_OUTPUT_SECONDS"}, {0, 31'536'000}, second,
                         at(output, rotation, &OutputRotation::seconds),
-                        "rotate output.txt at this interval (1d: each UTC day); 0: off")),
+                        "Rotate output.txt at this interval, or never if 0; 1d rotates at midnight UTC")),
         stored(duration({"output_seconds_min", "ANEL_OUTPUT_SECONDS_MIN"}, {0, 3600}, second,
                         at(output, rotation, &OutputRotation::seconds_min),
-                        "minimum age of a full output.txt before it is rotated, so that readers see each file; ignored "
+                        "Minimum age of a full output.txt before it is rotated, so that readers see each file; ignored "
                         "if retention_bytes is set")),
         stored(bytes({"retention_bytes", "ANEL_RETENTION_BYTES"}, {64 * kib, gib * gib},
                      at(output, retention, &RetentionLimits::bytes),
-                     "maximum size of the output and its index; above it, the oldest rotated files are deleted",
-                     "no limit")),
+                     "Delete the oldest rotated files when the output and its index exceed this size", "no limit")),
         stored(duration({"retention_days", "ANEL_RETENTION_DAYS"}, {0, 36'500}, std::chrono::days{1},
                         at(output, retention, &RetentionLimits::days),
-                        "keep files for this many days, counting only days with messages; 0: no limit")),
+                        "Keep files for this many days, counting only days with messages; 0 means no limit")),
         stored(one_of<Compress>({"compress", "ANEL_COMPRESS"}, {{"off", Compress::off}, {"zstd", Compress::zstd}},
                                 at(output, &OutputSettings::compress),
-                                "compress rotated files, for example to output.000001.txt.zst")),
+                                "Compress rotated files, for example to output.000001.txt.zst")),
     };
     return table;
 }

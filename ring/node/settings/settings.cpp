@@ -48,8 +48,9 @@ void compute(Settings& settings) {
 
 Result<void> check_period(const OutputSettings& output) {
     if (output.retention.days == 0 || output.rotation.seconds <= seconds_of_day) return {};
-    return wrong(fmt::format("output_seconds = {}: retention_days needs a new file each day; allowed: at most {}",
-                             output.rotation.seconds, seconds_of_day));
+    return wrong(
+        fmt::format("invalid output_seconds {}: must be at most {}, because retention_days needs a new file each day",
+                    output.rotation.seconds, seconds_of_day));
 }
 
 Result<void> check_ports(const Settings& settings) {
@@ -58,8 +59,7 @@ Result<void> check_ports(const Settings& settings) {
          {std::pair{"port", settings.port}, std::pair{"cluster_port", settings.cluster_port},
           std::pair{"http_port", settings.http_port}, std::pair{"feed_port", settings.feed_port}}) {
         if (port == 0 || taken.emplace(port, name).second) continue;
-        return wrong(
-            fmt::format("{0} = {1}: the node needs {1} for {2}; allowed: any other port", name, port, taken[port]));
+        return wrong(fmt::format("invalid {0} {1}: must be different from {2}", name, port, taken[port]));
     }
     return {};
 }
@@ -77,7 +77,7 @@ std::string to_show(const Setting& setting, std::string_view value) {
     return setting.name == "ledger" ? hide_passwords(value) : std::string{value};
 }
 
-constexpr auto lines_allowed = "allowed: lines of the form key = 123 or key = \"text\"";
+constexpr auto lines_allowed = "each line must have the form key = 123 or key = \"text\"";
 
 /// Rejects tables and arrays before parsing. No setting uses them, and toml++ 3.3 aborts on some malformed ones.
 Result<toml::table> parse_flat_toml(std::string_view text, const std::string& name) try {
@@ -102,7 +102,7 @@ Result<Settings> resolve_settings(const std::vector<Source>& sources, Settings s
             const auto value = source.values.find(setting.name);
             if (value == source.values.end()) continue;
             if (!setting.set(settings, value->second)) {
-                return wrong(fmt::format("{} = \"{}\" (from {}): invalid; allowed: {}", setting.name,
+                return wrong(fmt::format("invalid {} '{}' (from {}): must be {}", setting.name,
                                          to_show(setting, value->second), source.name, setting.allowed));
             }
             settings.given.insert(setting.name);
@@ -141,13 +141,13 @@ Result<Values> values_of_toml(std::string_view text, const std::string& name) {
         if (setting == known.end()) {
             std::string names;
             for (const auto& one : known) names += (names.empty() ? "" : ", ") + one.name;
-            return wrong(fmt::format("{}: {} is not a setting; allowed: {}", where, written.str(), names));
+            return wrong(fmt::format("{}: {} is not a setting; the settings are {}", where, written.str(), names));
         }
         if (const auto* number = value.as_integer()) values[setting->name] = std::to_string(number->get());
         else if (const auto* string = value.as_string()) values[setting->name] = string->get();
         else
-            return wrong(fmt::format("{}: {} is neither a whole number nor text; allowed: {}", where, setting->name,
-                                     setting->allowed));
+            return wrong(fmt::format("{}: {} is neither a whole number nor a string; it must be {}", where,
+                                     setting->name, setting->allowed));
     }
     return values;
 }
@@ -155,15 +155,15 @@ Result<Values> values_of_toml(std::string_view text, const std::string& name) {
 Result<Values> values_of_file(const std::string& path) {
     std::ifstream file{path, std::ios::binary};
     if (!file) {
-        return wrong(fmt::format("config = \"{}\": {}; allowed: a readable file", path, std::strerror(errno)));
+        return wrong(fmt::format("cannot open the configuration file {}: {}", path, std::strerror(errno)));
     }
     constexpr std::size_t bytes_max = 64 * 1024;
     std::string text(bytes_max + 1, '\0');
     file.read(text.data(), static_cast<std::streamsize>(text.size()));
-    if (file.bad()) return wrong(fmt::format("config = \"{}\": it cannot be read; allowed: a readable file", path));
+    if (file.bad()) return wrong(fmt::format("cannot read the configuration file {}", path));
     text.resize(static_cast<std::size_t>(file.gcount()));
     if (text.size() > bytes_max)
-        return wrong(fmt::format("config = \"{}\": it is too large; allowed: at most {} bytes", path, bytes_max));
+        return wrong(fmt::format("the configuration file {} is too large; the limit is {} bytes", path, bytes_max));
     return values_of_toml(text, path);
 }
 

@@ -29,7 +29,7 @@ choose_processor() {
     case "$1" in
     amd64) triplet=x86_64-linux-gnu ;;
     arm64) triplet=aarch64-linux-gnu ;;
-    *) echo "dist: no processor is called '$1'; allowed: amd64 arm64" >&2 && exit 2 ;;
+    *) echo "dist: invalid architecture '$1': must be amd64 or arm64" >&2 && exit 2 ;;
     esac
     processor=$1 archive=anel-$version-linux-$1
     build=$work/$1

@@ -59,7 +59,7 @@ Result<void> check_sound(const BackupReport& report, const fs::path& folder, con
     return modified_externally(
         fmt::format("nothing was backed up, because the copy would be damaged: {}",
                     fault != report.check.findings.end() ? fault->text : "its journal ends too early"),
-        fmt::format("anel verify {} shows the details; if that is clean, {} is damaged", folder.string(),
+        fmt::format("anel verify {} shows the details; if it finds no damage, {} is damaged", folder.string(),
                     target.string()));
 }
 
@@ -200,9 +200,9 @@ Result<void> check_same_history(FileSystem& files, Original& original, DurableRo
     const auto theirs = ANEL_TRY(entry_of_original(files, original, last));
     if (!theirs) {
         return modified_externally(
-            fmt::format("{} has no record of round {} any more, so it cannot confirm that {} has the same history",
+            fmt::format("{} no longer has a record of round {}, so the history of {} cannot be checked against it",
                         source.path.string(), last.value, old.ledger().folders.path.string()),
-            fmt::format("run anel verify {}; if that is clean, back up into a new folder", source.path.string()));
+            fmt::format("run anel verify {}; if it finds no damage, back up into a new folder", source.path.string()));
     }
     const auto ours = ANEL_TRY(old.first_intact(theirs->round, theirs->round));
     return ours && ours->hash == theirs->hash ? Result<void>{} : other_history(source, old);
@@ -215,7 +215,7 @@ Result<void> check_continues(FileSystem& files, Original& original, DurableRound
     if (same_file(source.file.present(), backup.file.present()) &&
         ANEL_TRY(status_of(source.file.fd(), "ledger")).device ==
             ANEL_TRY(status_of(backup.file.fd(), "ledger")).device)
-        return failure(ErrorCode::bad_configuration, fmt::format("{} cannot be its own backup", where));
+        return failure(ErrorCode::bad_configuration, fmt::format("cannot back up {} into itself", where));
     if (const auto id = backup.file.identity().id; id != source.file.identity().id) {
         return failure(ErrorCode::bad_configuration,
                        fmt::format("{} holds a different ledger from {}, which {}", where, source.folders.path.string(),
@@ -261,7 +261,8 @@ Result<BackupReport> update(FileSystem& files, const fs::path& folder, const Fol
     narrow_permissions(source.folders, target);  // must happen before new text is copied
     // The update appends to output.txt, and must not destroy text that another program added there.
     const auto wrong_end = modified_externally(
-        fmt::format("{} does not end where its last round does", (target.path / output_name).string()), new_target);
+        fmt::format("{} has extra or missing text after its last round", (target.path / output_name).string()),
+        new_target);
     if (ANEL_TRY(old->output().size()) > end) return wrong_end;
     const auto healed = ANEL_TRY(heal_backup(source.view(files), source.output, *old, end, verifies, progress));
     if (!healed.replaced.empty()) old = ANEL_TRY(open_rounds(files, target.path));

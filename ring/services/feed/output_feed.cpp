@@ -128,7 +128,7 @@ private:
         for (auto& keys : news_.take()) options_.keys = std::move(keys);
         const auto open = port_.clients_are(options_.keys);
         if (!open && open.error().message() != last_error_)
-            log_error("readers cannot be served here: {}", open.error().message());
+            log_error("this node cannot serve readers: {}", open.error().message());
         last_error_ = open ? "" : open.error().message();
     }
 

@@ -28,7 +28,7 @@ Result<void> for_each_part(const Healing& healing, const OutputFile& file,
 void report_lack(const Healing& healing, const std::string& name, const OutputFile& file, const TextPart& part) {
     const auto what = part.entry && part.entry->count > 0
                           ? sequences_text(part.entry->first, part.entry->last())
-                          : fmt::format("its bytes {} to {}", part.bytes.begin - file.base, part.bytes.end - file.base);
+                          : fmt::format("bytes {} to {}", part.bytes.begin - file.base, part.bytes.end - file.base);
     healing.report.left.push_back(
         part.crc ? fmt::format("{}: {} has no intact copy of {}", name, healing.source.path().string(), what)
                  : fmt::format("{}: the index has no checksum for {}", name, what));
@@ -120,7 +120,7 @@ private:
             const BytesView stored = is_archive() ? ANEL_TRY(encoder.frame(text)) : BytesView{text};
             // Like compression, leave space for the ring, and avoid one large sync that would stall the journal's.
             if (written + 2 * stored.size() > disk_space_at(data_).available)
-                return failure(ErrorCode::disk_full, "its copy would take more than half of the free space");
+                return failure(ErrorCode::disk_full, "a copy of it would take more than half of the free space");
             ANEL_TRY(copy.append({stored}));
             files_.start_write_back(copy.fd(), static_cast<off_t>(written), static_cast<off_t>(stored.size()));
             written += stored.size();

@@ -185,7 +185,7 @@ private:
         const auto& header = segment.header();
         if (!continues(header)) {
             return modified_externally(
-                fmt::format(".anel/journal/{} does not continue the segment before it", header.number),
+                fmt::format(".anel/journal/{} does not match the previous journal segment", header.number),
                 hints::salvage(view_.folders.path));
         }
         auto slots = ANEL_TRY(segment.slots());

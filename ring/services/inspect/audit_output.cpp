@@ -83,7 +83,7 @@ void explain_finding(AuditFinding& finding, const OutputReader& output, const st
         const auto* what = finding.kind == changed ? "was changed in"
                            : finding.kind == lost  ? "lacks"
                                                    : "has no usable checksum for";
-        finding.text = fmt::format("{}{}{} {} its bytes {} to {}", sequences,
+        finding.text = fmt::format("{}{}{} {} bytes {} to {}", sequences,
                                    sequences.empty() ? "" : " cannot be read: ", output.name_of(file), what,
                                    begin - file.base, end - file.base);
     }
@@ -105,7 +105,7 @@ Result<void> audit_manifest(const Folders& folders, const OutputReader& output, 
             continue;
         report.add({.kind = FindingKind::file_expired,
                     .is_fault = false,
-                    .text = name + " was restored after retention had removed it, and is neither checked nor read",
+                    .text = name + " was restored after retention had removed it, so Anel ignores it",
                     .hint = "read it with zstdcat or cat, or run anel read on the backup that it came from"});
     }
     std::optional<std::uint64_t> gone;

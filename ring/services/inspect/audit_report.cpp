@@ -89,7 +89,7 @@ std::vector<std::string> describe(const AuditReport& report) {
         say(fmt::format("adopted: {} from before this folder's journal began", plural(report.adopted_bytes, "byte")));
     }
     if (report.filler_lines > 0) {
-        say(fmt::format("blanks: {}, {}, left by power cuts", plural(report.filler_lines, "line"),
+        say(fmt::format("blank filler: {} ({}) left by power cuts", plural(report.filler_lines, "line"),
                         plural(report.filler_bytes, "byte")));
     }
     say(fmt::format("sessions: {} in the journal, each in order; messages counted in {}", report.sessions,

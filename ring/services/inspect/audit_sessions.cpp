@@ -11,22 +11,25 @@ std::optional<std::string> fault_of(const SessionChange& change, const SessionEn
                                     Round round, Sequence last) {
     const auto& client = change.client_id;
     if (now.session_epoch > round || now.sequence > last || now.round > round) {
-        return fmt::format("client {} is recorded as being ahead of the round", client);
+        return fmt::format("the session of client {} refers to a later round or sequence", client);
     }
     if (!change.runs.empty() && change.runs.back().end() != now.sequence.next()) {
-        return fmt::format("the sequences of client {} do not end with the sequence of its last message", client);
+        return fmt::format("the sequence ranges recorded for client {} do not end at its last message", client);
     }
     if (!before) return std::nullopt;
     if (now.session_epoch < before->session_epoch ||
         (now.session_epoch == before->session_epoch && now.instance != before->instance)) {
-        return fmt::format("client {} has an older session epoch, or a different instance in the same session epoch",
-                           client);
+        return fmt::format(
+            "the session of client {} is inconsistent: its epoch went backwards, or its instance changed within an "
+            "epoch",
+            client);
     }
     if (now.last < before->last || now.sequence < before->sequence) {
-        return fmt::format("client {} goes back from message {} to {}", client, before->last.value, now.last.value);
+        return fmt::format("the message count of client {} goes backwards, from {} to {}", client, before->last.value,
+                           now.last.value);
     }
     if ((now.last > before->last) != (now.sequence > before->sequence)) {
-        return fmt::format("client {} has new messages without a new sequence", client);
+        return fmt::format("the message count and the last sequence of client {} do not advance together", client);
     }
     return std::nullopt;
 }
@@ -47,7 +50,7 @@ std::optional<std::string> SessionAudit::take(Round round, Sequence first, std::
             all_known = all_known && (before || known != table_.end() || complete_);
             written += change.session->last.value - from;
             if (before && !change.runs.empty() && messages_in(change.runs) != change.session->last.value - from) {
-                return fmt::format("client {} has {} and {}", change.client_id,
+                return fmt::format("client {} wrote {}, but was assigned {}", change.client_id,
                                    plural(change.session->last.value - from, "message"),
                                    plural(messages_in(change.runs), "sequence"));
             }
@@ -59,7 +62,7 @@ std::optional<std::string> SessionAudit::take(Round round, Sequence first, std::
     if (all_known) {
         ++counted_rounds_;
         if (written != count)
-            return fmt::format("it has {}, but its clients advanced by {}", plural(count, "message"), written);
+            return fmt::format("it has {}, but the client sessions account for {}", plural(count, "message"), written);
     }
     return std::nullopt;
 }
@@ -78,7 +81,7 @@ std::optional<std::string> SessionAudit::compare(const Snapshot& snapshot) {
     for (const auto& [client, session] : snapshot.sessions) {
         if (!table_.contains(client)) {
             if (complete_) {
-                return fmt::format("checkpoint {} has client {}, but the journal does not", snapshot.round.value,
+                return fmt::format("checkpoint {} lists client {}, but the journal does not", snapshot.round.value,
                                    client);
             }
             table_.emplace(client, session);

@@ -116,7 +116,7 @@ Result<void> move_in(FileSystem& files, const Folders& staged, const std::string
     } else if (has_no_links(error)) {
         ANEL_TRY(rename_durably(files, staged, fmt::format("{}/{}", staging_folder, name), name));
     } else {
-        return io_failure("name " + name, error);
+        return io_failure("create " + name, error);
     }
     return fsync_folder(files, staged.anel.get(), staging_folder);
 }

@@ -247,8 +247,8 @@ Result<RepairReport> repair(const RepairOptions& options) {
     const bool is_bound = ANEL_TRY(is_bound_to_log(folders));
     if (is_bound && options.mode == RepairMode::adopt && !options.keep_id) {
         return unusable(
-            fmt::format("{} belongs to a ring on several machines, and would reuse sequences for different messages: "
-                        "{}. For a standalone ring, make a copy of it with anel backup, and adopt the copy",
+            fmt::format("{} belongs to a ring on several machines, so adopting it would reuse sequences for different "
+                        "messages: {}. For a standalone ring, make a copy of it with anel backup, and adopt the copy",
                         options.folder.string(), hints::start_on_backup));
     }
     if (!inner && options.accept_loss) {

@@ -14,7 +14,7 @@ namespace {
 std::string line_of(const AuditFinding& finding, const RepairReport& report, const RepairOptions& options) {
     const bool adopts = options.mode == RepairMode::adopt;
     const bool wrote = !options.dry_run && (adopts || report.may_rewrite());
-    const auto* from_journal = wrote ? "rewritten from the journal" : "the journal has";
+    const auto* from_journal = wrote ? "rewritten from the journal" : "recoverable from the journal";
     const auto of_bytes = [&](std::string_view what) {
         const auto [begin, end] = finding.bytes;
         return fmt::format("{}: the output from byte {} to {} ({}{})", what, begin, end, plural(end - begin, "byte"),
@@ -26,21 +26,24 @@ std::string line_of(const AuditFinding& finding, const RepairReport& report, con
         case output_replaced: return "restored: output.txt is not the ledger's own file";
         case output_missing: return "missing: output.txt";
         case differs: return of_bytes(from_journal);
-        case changed: return of_bytes(adopts ? "changed, accepted as it is" : "changed, older than the journal");
+        case changed:
+            return of_bytes(adopts ? "changed, accepted as it is" : "changed, and too old to repair from the journal");
         case unchecked:
-            return of_bytes(adopts ? "accepted unchecked, and kept but not served" : "can no longer be checked");
+            return of_bytes(adopts ? "accepted without a check; kept, but not served to readers"
+                                   : "can no longer be checked");
         case lost:
-            if (!adopts) return of_bytes("lost, older than the journal");
+            if (!adopts) return of_bytes("lost, and too old to repair from the journal");
             return of_bytes(options.dry_run ? "lost, would be replaced with blanks" : "lost, replaced with blanks");
         case appended: return of_bytes("after the last round, not written by the ring");
         case trailing:
             return of_bytes(report.is_restored()
-                                ? "after the last round, kept: clients may send the acked parts of it again"
+                                ? "kept, although it follows the last round, so clients may resend some of it"
                                 : "after the last round, will be saved and replaced with blanks");
         case index_differs: return fmt::format("{}: {}", from_journal, finding.text);
         case word_index: return (wrote ? "deleted, and a node will rebuild it: " : "can be deleted: ") + finding.text;
         case index_lost:
-            return (adopts ? "accepted, so readers cannot get these rounds: " : "older than the journal: ") +
+            return (adopts ? "accepted, so readers cannot get these rounds: "
+                           : "too old to repair from the journal: ") +
                    finding.text;
         case discarded:
         case file_missing:
@@ -58,8 +61,8 @@ std::string ending(const RepairReport& report, const RepairOptions& options) {
         const auto heal = options.is_healed ? "" : fmt::format("run {}, or ", heal_command(options.folder));
         if (report.is_bound_to_log) {
             return fmt::format(
-                "CANNOT be restored here, and the folder belongs to a ring on several machines: {}if its node refuses "
-                "it, {}",
+                "CANNOT be repaired in place, because the folder belongs to a ring on several machines: {}if its node "
+                "refuses to start on it, {}",
                 heal, hints::start_on_backup);
         }
         const std::string accept = fmt::format("anel repair --adopt {}", options.folder.string());

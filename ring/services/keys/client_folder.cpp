@@ -107,13 +107,14 @@ ClientKeys ClientFolder::scan(std::vector<std::string>& problems) {
     const bool is_mounted = server_secret_path(*folders) == secret_ring_key;
     if (auto own = own_pair(files, *folders)) {
         const auto is_published = is_mounted ? Result<void>{} : check_public_key(*folders, *own);
-        if (!is_published) missed("anel status needs a client key here", is_published.error(), server_public);
+        if (!is_published)
+            missed("anel status will need a client key for this node", is_published.error(), server_public);
         keys.own = std::move(*own);
     } else {
-        missed("clients with keys cannot be served", own.error(), is_mounted ? "" : server_secret);
+        missed("this node cannot serve clients with keys", own.error(), is_mounted ? "" : server_secret);
     }
     if (auto key = status_key(files, *folders)) keys.status_keys = {*key};
-    else missed("anel status needs a client key here", key.error(), status_key_file);
+    else missed("anel status will need a client key for this node", key.error(), status_key_file);
     // Create the clients folder, so that nodes without the mounted secrets also require keys.
     const bool has_secrets = std::ranges::any_of(*key_files, &ClientFile::is_secret);
     if (has_secrets && !is_named(folders->anel.get(), clients_folder).value_or(true)) {

@@ -46,10 +46,9 @@ Result<void> check_metadata(const Certificate& certificate) {
                                "email", "organization", "created-by", "date-created"};
     for (const auto& [name, value] : certificate.metadata) {
         if (std::ranges::find(known, name) != known.end()) continue;
-        return failure(
-            ErrorCode::malformed,
-            fmt::format("'{}' is not a known metadata field; allowed: ids, rights, rate, or a line that begins with #",
-                        name));
+        return failure(ErrorCode::malformed, fmt::format("'{}' is not a known metadata field; use ids, rights or rate, "
+                                                         "or begin the line with # to make it a comment",
+                                                         name));
     }
     return {};
 }
@@ -229,7 +228,7 @@ Result<bool> keys_are_needed(const Folders& folders) {
 Result<void> disable_auth(FileSystem& files, const Folders& folders) {
     remove_abandoned(files, ANEL_TRY(open_clients(folders)).get(), "key");
     if (::unlinkat(folders.anel.get(), clients_folder, AT_REMOVEDIR) != 0)
-        return io_failure("open the ring to everybody by removing .anel/clients", errno);
+        return io_failure("remove .anel/clients to open the ring to everybody", errno);
     return fsync_folder(files, folders.anel.get(), ".anel");
 }
 

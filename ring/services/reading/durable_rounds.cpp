@@ -144,9 +144,9 @@ Result<std::uint64_t> DurableRounds::readable_slots(Evidence evidence) {
 Result<void> DurableRounds::take_slots(Segment& segment, std::uint64_t slots) {
     const std::uint64_t base = segment.base_round().value;
     if (last_.round.value < base) {
-        return ledger_damaged(
-            fmt::format(".anel/journal/{} does not continue round {}", segment.number().value, last_.round.value),
-            hints::salvage(opened_.folders.path));
+        return ledger_damaged(fmt::format(".anel/journal/{} does not start right after round {}",
+                                          segment.number().value, last_.round.value),
+                              hints::salvage(opened_.folders.path));
     }
     ANEL_TRY(segment.position_at(slots));
     for (std::uint64_t slot = last_.round.value - base + 1; slot <= slots; ++slot) {

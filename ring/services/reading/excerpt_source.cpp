@@ -24,7 +24,7 @@ ReadResult<void> ExcerptSource::advance() {
     if (!message || (before && message->first <= before->first)) {
         return read_failure(
             ReadFault::damaged,
-            fmt::format("{} has a line that is not the next message, {}", excerpt_.names[file_],
+            fmt::format("{} has an invalid or out-of-order line {}", excerpt_.names[file_],
                         before ? fmt::format("after sequence {}", before->first.value) : "at its start"));
     }
     message_ = message;

@@ -140,12 +140,13 @@ ReadResult<Cursor> FolderReader::check(const Cursor& cursor) {
         std::string why = "it belongs to another ring";
         if (are_related(cursor.ledger, ledger)) why = "one of them was created by anel repair --adopt";
         if (const auto left = identity().left(cursor.ledger)) {
-            why = fmt::format("it was created by anel repair --adopt, and the two have the same messages up to {}",
-                              left->value);
+            why = fmt::format(
+                "this ledger was created by anel repair --adopt, and the two have the same messages up to sequence {}",
+                left->value);
         }
         return read_failure(ReadFault::other_ledger,
                             fmt::format("the reader is at sequence {} of ledger {:016x}, but this is ledger {:016x}, "
-                                        "which ends with {}: {}",
+                                        "which ends at sequence {}: {}",
                                         at, cursor.ledger.value, ledger.value, end().value, why));
     }
     const auto entry = at > 0 && cursor.sequence <= end() ? ANEL_TRY(round_of(cursor.sequence)) : std::nullopt;
@@ -154,7 +155,7 @@ ReadResult<Cursor> FolderReader::check(const Cursor& cursor) {
     if (entry) {
         return read_failure(ReadFault::other_history,
                             fmt::format("{}: the message at the reader's position (sequence {}) has changed, and "
-                                        "earlier ones may have too; the ledger ends with {}",
+                                        "earlier ones may have too; the ledger ends at sequence {}",
                                         was_restored, at, end().value));
     }
     // The cursor cannot be verified because its file was deleted, so accept it. If the next message is gone too, the

@@ -56,7 +56,7 @@ Result<ReaderName> read_reader(int fd, const std::string& name) {
 /// rewrites a zero byte near the cursor.
 Result<void> sync_cursor(FileSystem& files, int fd, const std::string& name) {
     ANEL_TRY(write_all(files, fd, {Bytes(1)}, key_offset + key_bytes, "reader.write", reader_path(name)));
-    if (files.fdatasync(fd) != 0) return io_failure(fmt::format("make {} durable", reader_path(name)), errno);
+    if (files.fdatasync(fd) != 0) return io_failure(fmt::format("sync {}", reader_path(name)), errno);
     return {};
 }
 

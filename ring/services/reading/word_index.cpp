@@ -344,7 +344,7 @@ ReadResult<std::uint32_t> make_word_index(FolderReader& reader, std::uint64_t fi
                                           const std::function<bool()>& should_continue, const TakeIndexPart& take,
                                           std::size_t part_bytes) {
     const auto header = header_for(reader, file);
-    if (!header) return read_failure(ReadFault::removed, archive_name(file) + " is not there");
+    if (!header) return read_failure(ReadFault::removed, archive_name(file) + " is missing");
     const Sequence last = reader.manifest().after(file).base_sequence;
     ANEL_TRY(take(bytes_of(*header)));
     std::uint32_t crc = crc32c(bytes_of(*header).subspan(sizeof header->crc));
@@ -352,9 +352,10 @@ ReadResult<std::uint32_t> make_word_index(FolderReader& reader, std::uint64_t fi
     FilterBuilder filter;
     std::size_t text_bytes = 0;
     for (Cursor cursor{{header->ledger}, {header->base_sequence}, 0}; cursor.sequence < last;) {
-        if (!should_continue()) return read_failure(ReadFault::shutting_down, "the caller is stopping");
+        if (!should_continue()) return read_failure(ReadFault::shutting_down, "cancelled by shutdown");
         const auto batch = ANEL_TRY(reader.read(cursor, word_block_bytes));
-        if (batch.rounds.empty()) return read_failure(ReadFault::unreadable, "the ledger ends within an archive");
+        if (batch.rounds.empty())
+            return read_failure(ReadFault::unreadable, "the ledger ends in the middle of an archive");
         for (const auto& round : batch.rounds) {
             ANEL_TRY(add_round(filter, round));
             text_bytes += round.text.size();

@@ -77,7 +77,8 @@ Result<std::string> difference(LogSearch& search, ReplicatedLog::Range range, co
     }
     const auto reaches_back = [&](const LogEntry& entry) { return round_before(entry) <= last; };
     const bool reaches = ANEL_TRY(search.last_anchor(range, reaches_back)).has_value();
-    return std::string{reaches ? "the replicated log has different rounds" : "the log does not reach back that far"};
+    return std::string{reaches ? "the replicated log has different rounds"
+                               : "the replicated log no longer has the rounds that follow them"};
 }
 
 Result<StartInLog> find_start_in(LogSearch& search, ReplicatedLog::Range range, const LogStart& start,
@@ -130,8 +131,8 @@ Error explain_other_log(ReplicatedLog& log, const LogStart& start, const Replica
     const auto found = search.range().and_then(
         [&](ReplicatedLog::Range range) { return find_start_in(search, range, start, replica); });
     if (found)
-        return {ErrorCode::unreachable,
-                lost + "the log still has all rounds of this node's folder, so restart this node"};
+        return {ErrorCode::unreachable, lost + "the log still has all rounds of this node's folder",
+                "restart this node"};
     const bool is_explained = found.error().code == ErrorCode::folder_unusable;
     return {ErrorCode::folder_unusable,
             lost + (is_explained ? found.error().message() : hint_for_replica(replica, {}))};

@@ -268,7 +268,7 @@ void KeySync::store(const SharedKeys& keys, const std::map<std::string, KeySet>&
         const auto changed = ANEL_TRY(show_keys(files_, folders_, keys.set));
         if (!changed.empty() && keys.set == stored_.set) {
             log_warning(
-                "changes to the files of {} in .anel/clients were reverted: use anel key to manage keys on "
+                "manual changes to the key files of {} in .anel/clients were reverted: use anel key to manage keys on "
                 "several machines",
                 fmt::join(changed, ", "));
         } else if (!changed.empty()) {

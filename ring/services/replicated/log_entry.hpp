@@ -9,6 +9,9 @@
 
 namespace anel {
 
+/// The hint for an entry that the servers returned corrupted.
+inline constexpr auto check_servers = "restart this node; if the error recurs, check the disks of the NATS servers";
+
 /// The layout version. All entries in a log have the same version.
 inline constexpr std::uint8_t entry_format = 5;
 

@@ -130,14 +130,14 @@ Result<void> LogLedger::take_delivered(Lock& lock, const ReplicatedLog::Entry& e
 Result<void> LogLedger::take(const ReplicatedLog::Entry& entry) {
     if (entry.position != position_ + 1) {
         return failure(ErrorCode::ledger_damaged,
-                       fmt::format("position {} of the replicated log is missing, received {} instead", position_ + 1,
-                                   entry.position),
+                       fmt::format("entry {} of the replicated log is missing; the servers sent entry {} instead",
+                                   position_ + 1, entry.position),
                        start_again);
     }
     const auto decoded = decode_log_entry(entry.bytes.bytes());
     if (!decoded) {
         return failure(ErrorCode::ledger_damaged,
-                       fmt::format("position {} of the replicated log cannot be read", entry.position));
+                       fmt::format("entry {} of the replicated log cannot be read", entry.position), check_servers);
     }
     position_ = entry.position;
     // Skip invalid entries, such as a part whose predecessor was rejected, or an entry from an out-of-date node.
@@ -166,10 +166,10 @@ Result<void> LogLedger::take_grant(const LogEntry& grant) {
 Result<void> LogLedger::take_part(const LogEntry& part) {
     const Round next = replica_.end().round.next();
     if (part.epoch != epoch_ || part.round != next || part.part != next_part_) {
-        return failure(
-            ErrorCode::ledger_damaged,
-            fmt::format("round {} of the replicated log is missing, received {} instead", next.value, part.round.value),
-            start_again);
+        return failure(ErrorCode::ledger_damaged,
+                       fmt::format("round {} of the replicated log is missing; the servers sent round {} instead",
+                                   next.value, part.round.value),
+                       start_again);
     }
     if (own_ && part.writer != position_after(own_->header, {}).hash) return tl::unexpected{decided_twice(next)};
     if (part.part == 0) pieces_.clear();

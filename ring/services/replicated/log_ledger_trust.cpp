@@ -74,8 +74,9 @@ Result<void> LogLedger::check_contains(const Tip& known) {
     if (same || same.error().code != ErrorCode::modified_externally) return same;
     fail({ErrorCode::unreachable,
           fmt::format("the replicated log has lost entries up to sequence {}, and this node's folder does not have "
-                      "them either: restart this node",
-                      known.sequence.value)});
+                      "them either",
+                      known.sequence.value),
+          "restart this node"});
     return check();
 }
 

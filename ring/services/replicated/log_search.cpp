@@ -23,10 +23,10 @@ Result<void> check_placed(const ReplicatedLog::Entry& entry) {
     if (!entry.misplaced) return {};
     return failure(
         ErrorCode::folder_unusable,
-        fmt::format("the servers' replicas differ: one server stored an append at position {} that it should have "
-                    "refused, as happens in an upgrade from nats-server 2.10. Keep all folders, stop all nodes, "
-                    "finish the upgrade, run anel migrate on the folder with the most rounds, and set a new name in "
-                    "ANEL_LEDGER (reference/machines.md, \"Upgrading the servers\")",
+        fmt::format("the servers' replicas differ: one server stored an entry at position {} that it should have "
+                    "rejected, which can happen during an upgrade from nats-server 2.10. Keep all folders, stop all "
+                    "nodes, finish the upgrade, run anel migrate on the folder with the most rounds, and set a new "
+                    "name in ANEL_LEDGER (reference/machines.md, \"Upgrading the servers\")",
                     entry.position));
 }
 
@@ -40,7 +40,7 @@ Result<ReplicatedLog::Range> LogSearch::range() {
 
 MaybeFound LogSearch::decode_at(std::uint64_t position, std::optional<ReplicatedLog::Entry> read) {
     const auto unreadable = [&](ErrorCode code) {
-        return failure(code, fmt::format("position {} of the replicated log cannot be read", position));
+        return failure(code, fmt::format("entry {} of the replicated log cannot be read", position), check_servers);
     };
     for (int tries = 0; !read || read->position != position; ++tries) {
         const auto there = ANEL_TRY(range());

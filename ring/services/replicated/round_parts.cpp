@@ -45,7 +45,7 @@ std::size_t piece_bytes_for(std::size_t entry_bytes_max) {
 
 tl::unexpected<Error> damaged_round(Round round, std::string_view why) {
     return failure(ErrorCode::ledger_damaged,
-                   fmt::format("round {} of the replicated log cannot be used: {}", round.value, why));
+                   fmt::format("round {} of the replicated log is corrupt: {}", round.value, why), check_servers);
 }
 
 }  // namespace

@@ -89,7 +89,7 @@ private:
         // deletes its output path when interrupted, which would delete our archive.
         auto reader = ANEL_TRY(ArchiveReader::open(other.get(), archive_name_, bytes_));
         if (ANEL_TRY(reader.is_complete(other.get()))) return {};
-        return modified_externally(fmt::format("{} is in the way, and is not complete", path_of(archive_name_)),
+        return modified_externally(fmt::format("{} already exists, but is incomplete", path_of(archive_name_)),
                                    "remove it");
     }
 
@@ -134,7 +134,9 @@ private:
             ANEL_TRY(check_wanted());
             return reader.read(archive_->fd(), into, at - file_.base);
         };
-        const auto no_sum = [this](Round) -> Result<void> { return is_damaged(".anel lacks checksums of its text"); };
+        const auto no_sum = [this](Round) -> Result<void> {
+            return is_damaged(".anel has no checksums for this file");
+        };
         ReadAhead ahead;
         const auto compare = [&](const TextPart& part) -> Result<void> {
             if (!part.crc) return no_sum({});
@@ -156,7 +158,7 @@ private:
         auto named = check_other_archive().and_then([this] { return check_named(plain_.get(), plain_name_); });
         fail_points::pass("archive.before_rename");
         if (named && files_.rename(data_, hidden.c_str(), archive_name_.c_str()) != 0) {
-            named = errno == ENOENT ? cancelled("the file was removed") : io_failure("name " + archive_name_, errno);
+            named = errno == ENOENT ? cancelled("the file was removed") : io_failure("create " + archive_name_, errno);
         }
         if (!named) files_.unlink(data_, hidden.c_str());
         return named;
@@ -183,7 +185,7 @@ private:
 
     /// Checks that the compression should continue.
     Result<void> check_wanted() {
-        if (!go_on_()) return cancelled("the caller is stopping");
+        if (!go_on_()) return cancelled("cancelled by shutdown");
         // Stop if the file was deleted, because keeping it open wastes disk space.
         return check_named(plain_.get(), plain_name_);
     }

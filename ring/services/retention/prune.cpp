@@ -271,8 +271,8 @@ std::string PruneReport::held_text() const {
 
 std::string PruneReport::oversized_text(std::uint64_t limit) const {
     return fmt::format(
-        "{} grew large before the limit took effect and has recent messages, so it is kept until newer files reach "
-        "the limit. To remove it now, run anel prune --retention-bytes {}",
+        "{} exceeds the retention limit, but predates it and contains recent messages, so it is kept until newer files "
+        "reach the limit. To remove it now, run anel prune --retention-bytes {}",
         rotated_name(oldest), limit);
 }
 

@@ -19,8 +19,9 @@ void compare_heads(const std::vector<HeadFile>& found, HeadsReport& report) {
     std::optional<Tree> tree;  // the tree of `later`
     for (auto one = found.rbegin(); one != found.rend(); ++one) {
         const auto report_roots = [&](const HeadFile& other) {
-            report.refused.push_back(fmt::format("{} and {} have different roots for the same {}", one->path.string(),
-                                                 other.path.string(), plural(one->head.size, "message")));
+            report.refused.push_back(fmt::format("{} and {} have different root hashes for the same {}",
+                                                 one->path.string(), other.path.string(),
+                                                 plural(one->head.size, "message")));
         };
         auto own = read_tree(one->path, one->head);
         const auto front = tree ? tree->front(one->head.size) : std::nullopt;
@@ -29,8 +30,9 @@ void compare_heads(const std::vector<HeadFile>& found, HeadsReport& report) {
         } else if (front && front->root() != one->head.root) {
             report_roots(*later);
         } else if (own && tree && own->contradicts(*tree)) {
-            report.refused.push_back(fmt::format("{} and {} are heads of two histories: their frontiers do not match",
-                                                 one->path.string(), later->path.string()));
+            report.refused.push_back(
+                fmt::format("the signed heads {} and {} contradict each other, so they come from different histories",
+                            one->path.string(), later->path.string()));
         }
         if (own) {
             tree = std::move(own);
@@ -53,15 +55,16 @@ Result<std::vector<HeadFile>> read_heads(const std::filesystem::path& heads, con
         if (!head) {
             report.refused.push_back(head.error().message());
         } else if (!found.empty() && head->origin != found.front().head.origin) {
-            report.refused.push_back(fmt::format("{} and {} are heads of two trees: the signer has started over",
-                                                 found.front().path.string(), path.string()));
+            report.refused.push_back(
+                fmt::format("the signed heads {} and {} belong to different trees, because the signer started over",
+                            found.front().path.string(), path.string()));
         } else {
             found.push_back({path, std::move(*head)});
         }
     }
     std::ranges::stable_sort(found, {}, [](const HeadFile& file) { return file.head.size; });
     compare_heads(found, report);
-    if (paths.empty()) report.refused.push_back(fmt::format("{} has no head", heads.string()));
+    if (paths.empty()) report.refused.push_back(fmt::format("{} contains no signed heads", heads.string()));
     if (!found.empty()) report.newest = found.back().head;
     report.heads = found.size();
     return found;

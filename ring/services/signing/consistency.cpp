@@ -68,11 +68,12 @@ Result<ConsistencyProof> open_consistency(std::string_view text, const Head& old
     if (proof.text() != text) return failure(ErrorCode::malformed, "it is not a proof from anel prove --from");
     proof.head = ANEL_TRY(open_head(rest, key));
     if (proof.old_size != old.size) {
-        return failure(ErrorCode::malformed, fmt::format("it begins with a head of {}, but the older head has {}",
-                                                         plural(proof.old_size, "message"), old.size));
+        return failure(ErrorCode::malformed,
+                       fmt::format("the proof starts from a head that covers {}, but the older head covers {}",
+                                   plural(proof.old_size, "message"), old.size));
     }
     if (!proof.holds_for(old))
-        return failure(ErrorCode::malformed, "it does not show that its head continues the older one");
+        return failure(ErrorCode::malformed, "it does not prove that its head extends the older one");
     return proof;
 }
 

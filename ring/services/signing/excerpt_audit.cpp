@@ -35,7 +35,7 @@ public:
         if (judged_ < last) {
             report_.differing.push_back(
                 {judged_.next(), last,
-                 fmt::format("cannot be checked without a head that ends at sequence {}", last.value), true});
+                 fmt::format("cannot be checked without a signed head that ends at sequence {}", last.value), true});
         }
         for (const auto& file : heads_) leave_unchecked(file);
         if (last.value != 0 && last < report_.newest->last())
@@ -54,8 +54,8 @@ private:
             if (const auto message = parse_excerpt_line(line); message && message->first > excerpt_.last) {
                 take(*message);
             } else if (!std::exchange(has_stray, true)) {
-                report_.strays.push_back(fmt::format(
-                    "{} has a line that is not the next signed message, after sequence {}", name, excerpt_.last.value));
+                report_.strays.push_back(
+                    fmt::format("{} has an invalid or out-of-order line after sequence {}", name, excerpt_.last.value));
             }
         }
     }

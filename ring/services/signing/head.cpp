@@ -54,7 +54,7 @@ Result<Head> parse_unchecked_head(std::string_view note) {
     const auto fits = [](std::uint64_t number) { return number > 0 && number <= head_number_max; };
     // Serialize the head and compare, to catch anything that the parser skipped or could not read.
     if (head_text(head) != text || !fits(head.origin.first.value) || !fits(head.size)) {
-        return failure(ErrorCode::malformed, "it is not a head from anel sign");
+        return failure(ErrorCode::malformed, "it is not a signed head written by anel sign");
     }
     return head;
 }

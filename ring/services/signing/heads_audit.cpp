@@ -145,8 +145,9 @@ private:
             agrees = agrees && leaf.substr(leaf.find(',') + 1).starts_with(stamp);
         }));
         if (agrees) return {};
-        return differs(fmt::format("the ledger places sequence {} in round {} at {}, but its line says otherwise",
-                                   round.first.value, round.round.value, time));
+        return differs(fmt::format(
+            "the ledger places sequence {} in round {} at {}, but its line in the output has a different round or time",
+            round.first.value, round.round.value, time));
     }
 
     /// Checks that the output files contain `text_` at this offset, and that any gap after the previous message is
@@ -157,12 +158,10 @@ private:
         const std::uint64_t at = accounted_.value_or(offset);
         if (at > offset || !ANEL_TRY(is_filler(at, offset))) {
             return differs(
-                fmt::format("before sequence {} the output has text that is not a signed message, at or after "
-                            "its byte {}",
-                            first.value, at));
+                fmt::format("the output has unsigned text before sequence {}, at or after byte {}", first.value, at));
         }
         if (ANEL_TRY(bytes_at(offset, text_.size())) != text_) {
-            return differs("the journal has them, but their text in the output is different or missing");
+            return differs("these messages are in the journal, but their text in the output is different or missing");
         }
         accounted_ = offset + text_.size();
         return {};
@@ -279,8 +278,8 @@ Result<HeadsReport> audit_heads(const std::filesystem::path& folder, const std::
     const auto strays = find_stray_text(folder, reader);
     report->strays = strays ? *strays : std::vector<std::string>{strays.error().text};
     if (const auto round = strays ? ANEL_TRY(reader.first_round_out_of_order()) : std::nullopt) {
-        report->strays.push_back(
-            fmt::format(".anel has round {} out of order, so a search by time may skip signed messages", round->value));
+        report->strays.push_back(fmt::format(
+            "round {} is out of order in .anel, so a search by time may skip signed messages", round->value));
     }
     return std::move(*report);
 }
@@ -309,7 +308,8 @@ std::vector<std::string> describe(const HeadsReport& report) {
                                     report.newest->last().value));
     }
     if (report.has_unsigned_times) {
-        lines.emplace_back("not verified: the times used by --since and exports, which classic lines do not contain");
+        lines.emplace_back(
+            "not verified: the times used by --since and exports, because the classic format does not store them");
     }
     list(report.is_of_excerpt ? "not checked, because it ends outside this excerpt"
                               : "not checked, because its messages were deleted",

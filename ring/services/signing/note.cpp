@@ -143,8 +143,8 @@ SigningKey::SigningKey(std::string_view name, std::string seed)
 Result<SigningKey> SigningKey::make(std::string_view name) {
     if (!is_key_name(name)) {
         return failure(ErrorCode::bad_configuration,
-                       fmt::format("a key cannot be called '{}'; allowed: 1 to {} ASCII characters other than spaces "
-                                   "and +, such as example.com/orders",
+                       fmt::format("invalid key name '{}': must be 1 to {} ASCII characters other than spaces and +, "
+                                   "such as example.com/orders",
                                    name, key_name_bytes_max));
     }
     std::string seed(key_bytes, '\0');

@@ -43,8 +43,7 @@ Result<Proof> open_proof(std::string_view text, const PublicKey& key) {
     // Serialize the proof and compare, to catch anything that the parser skipped or could not read.
     if (proof.text() != text) return failure(ErrorCode::malformed, "it is not a proof from anel prove");
     proof.head = ANEL_TRY(open_head(rest, key));
-    if (!proof.holds())
-        return failure(ErrorCode::malformed, "its message is not the one that was signed at this index");
+    if (!proof.holds()) return failure(ErrorCode::malformed, "its message does not match the one that was signed");
     return proof;
 }
 

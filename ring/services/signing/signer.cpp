@@ -153,7 +153,7 @@ Result<void> Signer::end_range() {
     ANEL_TRY(sign());
     const auto month = utc_text(state_.wall_us).substr(0, std::strlen("2026-12"));
     const bool exists = files_->make_folder(locked_.get(), month.c_str(), 0777) == 0 || errno == EEXIST;
-    if (!exists || files_->fsync(locked_.get()) != 0) return io_failure("make " + (folder_ / month).string(), errno);
+    if (!exists || files_->fsync(locked_.get()) != 0) return io_failure("create " + (folder_ / month).string(), errno);
     auto path = folder_ / month / fmt::format("{:020}", newest_->last().value);
     ANEL_TRY(replace_file(*files_, path.replace_extension(frontier_extension), hash_lines(state_.tree.frontier())));
     ANEL_TRY(replace_file(*files_, path.replace_extension(head_extension), newest_->note));

@@ -113,11 +113,12 @@ std::vector<std::string> ClusterHealth::silent_servers() const {
 std::string ClusterHealth::quorum_warning() const {
     const auto silent = silent_servers();
     const auto leader = last_.leader.empty() ? "" : fmt::format(" (the last one was {})", last_.leader);
-    return fmt::format("this node finds no working leader among the servers of ANEL_LEDGER{}{}", leader,
-                       silent.empty()
-                           ? ": if this outlasts an election, check the servers' disks and the network between them"
-                           : fmt::format(", and cannot reach {}: start any server that is down, and check the network",
-                                         fmt::join(silent, ", ")));
+    return fmt::format(
+        "this node cannot find a working leader among the servers of ANEL_LEDGER{}{}", leader,
+        silent.empty()
+            ? ": if this lasts longer than a leader election, check the servers' disks and the network between them"
+            : fmt::format(", and cannot reach {}: start any server that is down, and check the network",
+                          fmt::join(silent, ", ")));
 }
 
 std::string_view ClusterHealth::state_of(const LogReplicas::Replica& replica) const {
@@ -161,9 +162,8 @@ void ClusterHealth::add_node_warnings(std::vector<std::string>& lines) const {
     for (const auto& [node, polls] : polls_unheard_) {
         if (polls < polls_before_warning) continue;
         lines.push_back(
-            fmt::format("this node does not hear node {} through the NATS servers. If that node is running, check its "
-                        "connection to "
-                        "them, and that each server has a route to every other one",
+            fmt::format("this node receives no heartbeats from node {} through the NATS servers. If that node is "
+                        "running, check its connection to them, and that each server has a route to every other one",
                         node.value));
     }
     if (polls_without_links_ >= polls_to_blame_links) {

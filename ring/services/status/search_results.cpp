@@ -167,8 +167,8 @@ Result<PageQuery> parse_page_query(std::string_view query) {
         const auto value = percent_decoded(parameter);
         if (!value || !set_parameter(parsed, name, *value)) {
             return failure(ErrorCode::malformed,
-                           "the query has an invalid parameter; allowed: text, sender, ignore_case, and a positive "
-                           "number for since, until, before and limit");
+                           "the query has an invalid parameter; use text, sender and ignore_case, or a positive number "
+                           "for since, until, before and limit");
         }
     }
     if (parsed.period.is_late(parsed.period.since))

@@ -75,7 +75,7 @@ void add_timeout_option(Command& command, double& seconds, const std::string& he
 
 Result<int> timeout_ms_of(double seconds) {
     if (seconds >= 0.001 && seconds <= 86400) return static_cast<int>(seconds * 1000);
-    return failure(ErrorCode::bad_configuration, fmt::format("--timeout {}: allowed: 0.001 to 86400 seconds", seconds));
+    return invalid_value("--timeout", seconds, "between 0.001 and 86400 seconds");
 }
 
 std::string printable(std::string_view text) {

@@ -159,10 +159,10 @@ Command doctor_command() {
     add_folder_argument(command, options->folder);
     pass_on("--config", "The node's settings file (ANEL_CONFIG)", "FILE");
     pass_on("--id", "The node's id (ID)", "N");
-    pass_on("--port", "Its client port (PORT)", "PORT");
-    pass_on("--cluster-port", "Its cluster port (CLUSTER_PORT)", "PORT");
-    pass_on("--http-port", "Its status page port (ANEL_HTTP_PORT)", "PORT");
-    pass_on("--advertise", "Its advertised address (ANEL_ADVERTISE)", "HOST");
+    pass_on("--port", "The node's client port (PORT)", "PORT");
+    pass_on("--cluster-port", "The node's cluster port (CLUSTER_PORT)", "PORT");
+    pass_on("--http-port", "The node's status page port (ANEL_HTTP_PORT)", "PORT");
+    pass_on("--advertise", "The node's advertised address (ANEL_ADVERTISE)", "HOST");
     pass_on("--nodes-expected", "Expected number of nodes (ANEL_NODES_EXPECTED)", "N");
     command
         .add("--nodes", &options->nodes, "Comma-separated host:port list of client ports to check (default: none)",

@@ -67,7 +67,7 @@ public:
 
     void say_what_is_left() const {
         if (is_new_target_ && bounds_.oldest.value > 1) {
-            fmt::print(stderr, "anel export: left out, because their files were removed: {}\n",
+            fmt::print(stderr, "anel export: skipped messages whose files were removed: {}\n",
                        sequences_text({1}, {bounds_.oldest.value - 1}));
         }
         const Sequence first = manifest_.back().base_sequence.next();
@@ -232,7 +232,7 @@ private:
 Result<WallTime> period_end(const char* option, const std::optional<std::string>& text) {
     if (!text) return 0;
     if (const auto time = parse_time(*text, moment_now().wall_us)) return *time;
-    return failure(ErrorCode::bad_configuration, fmt::format("{} '{}': allowed: {}", option, *text, time_forms));
+    return invalid_value(option, *text, fmt::format("a time such as {}", time_forms));
 }
 
 int run_with_heads(const ExportFlags& flags) {
@@ -298,7 +298,7 @@ Command export_command() {
     };
     command
         .add("--heads", text_into(flags->heads),
-             "Copy the files unchanged, with the signed heads from DIR that their audit needs", "DIR")
+             "Copy the files unchanged, along with the signed heads in DIR that are needed to audit them", "DIR")
         .excludes = {"--format", "--parse-json", "--follow", "--reader", "--json"};
     command.add("--since", text_into(flags->since), "Copy only files with messages at or after this time", "TIME")
         .needs = "--heads";

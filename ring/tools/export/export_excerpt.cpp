@@ -82,7 +82,7 @@ Result<std::vector<signing::HeadFile>> choose_heads(const std::filesystem::path&
         chosen.push_back({folder / signing::newest_head_name, *newest});
     } else {
         return failure(ErrorCode::try_again,
-                       fmt::format("no head in {} ends with {}, at sequence {}", folder.string(),
+                       fmt::format("no signed head in {} ends with {}, at sequence {}", folder.string(),
                                    rotated_name(covering.files.back().number), covering.last.value),
                        "let anel sign catch up, and try again");
     }
@@ -97,14 +97,14 @@ Result<Folders> make_excerpt_folder(const std::filesystem::path& target) {
     auto folders = ANEL_TRY(open_folder_to_read(target));
     if (std::ranges::all_of(ANEL_TRY(list_names(folders.data.get(), target.native())), is_placeholder)) return folders;
     return failure(ErrorCode::bad_configuration,
-                   fmt::format("{} is not empty; allowed: a new or empty folder", target.string()));
+                   fmt::format("{} is not empty; specify a new or empty folder", target.string()));
 }
 
 Result<void> copy_output_file(FileSystem& files, const OutputReader& output, const OutputFile& file,
                               const Folders& to) {
     constexpr mode_t permissions = 0666;  // the umask is restricted to the output's permissions
     const auto name = rotated_name(file.number);
-    if (!ANEL_TRY(output.size_of(file))) return failure(ErrorCode::io_failed, name + " is not there");
+    if (!ANEL_TRY(output.size_of(file))) return failure(ErrorCode::io_failed, name + " is missing");
     const auto archive = output.archive_of(file);
     const auto read = [&](std::span<std::byte> into, std::uint64_t at) {
         return as_owner([&] { return output.read(into, file.base + at); });

@@ -69,16 +69,15 @@ Result<void> take_address_of(const std::vector<int>& sockets, GatewayArguments& 
 
 Result<GatewayOptions> gateway_options(const GatewayArguments& given) {
     if (given.bind != "localhost" && given.bind != "*" && !is_numeric_host(given.bind))
-        return gateway_usage(fmt::format("--bind {}: allowed: localhost, a numeric address, or *", given.bind));
-    if (given.port < 1 || given.port > 65'535)
-        return gateway_usage(fmt::format("--port {}: allowed: 1 to 65535", given.port));
+        return invalid_value("--bind", given.bind, "localhost, an IP address, or *");
+    if (given.port < 1 || given.port > 65'535) return invalid_value("--port", given.port, "between 1 and 65535");
     const auto body_bytes = parse_bytes(given.body_bytes).value_or(0);
     if (body_bytes < 1024 || body_bytes > std::uint64_t{1} << 30U)
-        return gateway_usage(fmt::format("--body-bytes {}: allowed: 1KiB to 1GiB", given.body_bytes));
+        return invalid_value("--body-bytes", given.body_bytes, "between 1KiB and 1GiB");
     if (given.tls_cert.empty() != given.tls_key.empty())
         return gateway_usage("--tls-cert and --tls-key must be used together");
     if (listens_on_network(given.bind) && given.tokens.empty() && !given.allow_anonymous)
-        return gateway_usage("on the address " + given.bind + ", anybody on the network could write",
+        return gateway_usage("--bind " + given.bind + " would let anybody on the network write",
                              "add --tokens FILE, or --allow-anonymous");
 
     GatewayOptions options{.bind = given.bind,

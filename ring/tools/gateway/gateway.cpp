@@ -166,7 +166,7 @@ HttpResponse Gateway::metrics() {
     family("failed_handshakes_total", MetricType::Counter, "TLS handshakes that failed");
     sample(failed_handshakes_);
     family("joined_requests_total", MetricType::Counter,
-           "Retries that joined a held request, or got its undelivered receipt");
+           "Retries that were matched to an earlier request instead of being stored again");
     sample(outbox_->joined_requests());
     family("held_requests", MetricType::Gauge, "Requests that are waiting for the ring");
     sample(outbox_->held_requests());

@@ -156,7 +156,7 @@ std::optional<HttpResponse> Outbox::push_batch(client::Client& client, Held& hel
     if (held.pushed == 0) held.first = taken->first;
     held.pushed += taken->count();
     if (taken->count() < batch->messages.size())
-        held.error = "the client has just moved to a node with a lower message size limit";
+        held.error = "the gateway has just switched to a node with a lower message size limit";
     return std::nullopt;
 }
 

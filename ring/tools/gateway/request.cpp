@@ -91,7 +91,7 @@ tl::expected<BodyFormat, HttpResponse> body_format_of(const HttpRequest& request
     const auto type = ascii_lower(request.header("Content-Type").value_or(""));
     if (format->split != BodyFormat::Split::message &&
         (type.find("protobuf") != type.npos || type.starts_with("application/grpc")))
-        return refusal(415, std::string{"Protobuf cannot be split into events; "} + opentelemetry_hint);
+        return refusal(415, std::string{"Protobuf bodies cannot be split into messages; "} + opentelemetry_hint);
     const auto encoding = ascii_lower(request.header("Content-Encoding").value_or(""));
     if (encoding == "gzip" || encoding == "x-gzip") format->compression = Compression::gzip;
     else if (encoding == "zstd") format->compression = Compression::zstd;

@@ -70,7 +70,7 @@ Result<void> write_for_client(FileSystem& files, const std::string& path, const 
     if (const std::filesystem::path file{path}; file.has_parent_path()) ANEL_TRY(add_target_folder(file.parent_path()));
     const auto made = create_file(files, path, text_of(certificate), 0600);
     if (made.value_or(false)) return {};
-    const auto why = made ? io_failure("make " + path, EEXIST).value().message() : made.error().message();
+    const auto why = made ? io_failure("create " + path, EEXIST).value().message() : made.error().message();
     return refusal(why + "; specify another file with --out, or print the key with --out -");
 }
 
@@ -244,8 +244,8 @@ void warn_of_orphaned_readers(FileSystem& files, const Folders& folders, const s
         }
         if (users != std::set{removed}) continue;
         fmt::print(stderr,
-                   "warning: the reader {0} has no key left, and still blocks retention after sequence {1}: delete it "
-                   "(anel reader remove {0}), or give it a new key (anel key new NAME --ids {2})\n",
+                   "warning: the reader {0} no longer has a key, but still blocks retention after sequence {1}: delete "
+                   "it (anel reader remove {0}), or give it a new key (anel key new NAME --ids {2})\n",
                    reader.name, reader.committed_to.value, reader.key);
     }
 }
@@ -331,16 +331,19 @@ Command key_command() {
     auto& action = command.add("action", &options->action, "The action to perform");
     action.required = true;
     action.one_of = {"new", "list", "remove"};
-    command.add("name", &options->name, "new, remove: the client's name (letters, digits, '.', '_' and '-')", "NAME");
+    command.add("name", &options->name, "For new and remove: the client's name (letters, digits, '.', '_' and '-')",
+                "NAME");
     add_folder_argument(command, options->data);
     command.add("--ids", &options->ids,
-                "new: comma-separated client ids to allow; an id may end in /* (default: NAME, NAME/*)", "LIST");
-    command.add("--rights", &options->rights, "new: push (messages), read (the output), or both (the default)", "LIST");
-    command.add("--rate", &options->rate, "new: rate limit in bytes per second per node (default: no limit)", "BYTES");
-    command.add("--out", &options->out, "new: key file to write, or - for standard output (default: NAME.key_secret)",
-                "FILE");
-    command.add("--open", &options->open, "remove: allow removing the last key, which opens the ring to everyone");
-    command.add("--json", &options->json, "list: print JSON");
+                "For new: comma-separated client ids to allow; an id may end in /* (default: NAME, NAME/*)", "LIST");
+    command.add("--rights", &options->rights,
+                "For new: push to send messages, read to read them, or push,read (the default)", "LIST");
+    command.add("--rate", &options->rate, "For new: rate limit in bytes per second per node (default: no limit)",
+                "BYTES");
+    command.add("--out", &options->out,
+                "For new: key file to write, or - for standard output (default: NAME.key_secret)", "FILE");
+    command.add("--open", &options->open, "For remove: allow removing the last key, which opens the ring to everyone");
+    command.add("--json", &options->json, "For list: print JSON");
     command.footer =
         "Once a key exists, the nodes accept only clients with a key. No restart is needed.\n"
         "`new` writes NAME.key_secret to the current folder; that file is all the client needs.\n"

@@ -89,7 +89,8 @@ void print_report(const BackupReport& report, const BackupFlags& flags, bool is_
                plural(report.last_sequence.value, "message"), plural(report.output_bytes, "byte"),
                plural(report.segments, "segment"));
     if (!report.sound()) return;
-    const auto* state = report.check.has(FindingKind::file_missing) ? "has all the files that remain" : "is complete";
+    const auto* state =
+        report.check.has(FindingKind::file_missing) ? "has all the files that still exist" : "is complete";
     fmt::print("verified: the copy {}{}{}\n", state, advice.empty() ? "" : ". ", advice);
 }
 
@@ -154,7 +155,7 @@ int run(const MigrateFlags& flags) {
                    plural(copied->copy.last_sequence.value, "message"), plural(copied->copy.output_bytes, "byte"));
     }
     if (copied->is_adopted) {
-        fmt::print("{} is a replica, so the copies continue it as a new ledger.\n", flags.folder);
+        fmt::print("{} is a replica, so the copies start a new ledger that continues from it.\n", flags.folder);
     }
     fmt::print(
         "{} is now closed: nodes will refuse to start on it.\n"

@@ -82,7 +82,8 @@ std::string obstacle_text(const PruneReport& report, RetentionLimits limits) {
         case PruneReport::Obstacle::oversized: return report.oversized_text(limits.bytes);
         case PruneReport::Obstacle::checkpoint:
             return fmt::format(
-                "{} is kept until a checkpoint covers it; run this command again after the next rotation",
+                "{} is still needed for crash recovery, so it is kept for now; run this command again after the next "
+                "rotation",
                 rotated_name(report.oldest));
         case PruneReport::Obstacle::compression:
             return "some files are waiting to be compressed, which may free enough space. Run this command again "

@@ -71,9 +71,9 @@ Command reader_command() {
     auto& action = command.add("action", &flags->action, "The action to perform");
     action.required = true;
     action.one_of = {"list", "remove"};
-    command.add("name", &flags->name, "remove: the reader's name", "NAME");
+    command.add("name", &flags->name, "For remove: the reader's name", "NAME");
     add_folder_argument(command, flags->data);
-    command.add("--json", &flags->json, "list: print JSON");
+    command.add("--json", &flags->json, "For list: print JSON");
     command.footer =
         "Use --reader with anel read or anel watch to create a reader. SEQUENCE is the last message it has processed;\n"
         "retention keeps all later ones until the reader is removed. Removing a running reader makes it fail.\n"

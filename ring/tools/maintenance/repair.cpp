@@ -127,7 +127,8 @@ Command repair_command() {
     Command command{"repair", "Repair a modified data folder, or adopt a copied one", [flags] { return run(*flags); }};
     add_folder_argument(command, flags->folder);
     command.add("--from", &flags->from,
-                "Heal older text and indexes from this backup or replica; safe while nodes are running", "BACKUP");
+                "Restore damaged older output and indexes from this backup or replica; safe while nodes are running",
+                "BACKUP");
     command.add("--adopt", &flags->adopt,
                 "Accept a copied folder, text without a ledger, or damage that the journal cannot repair");
     command

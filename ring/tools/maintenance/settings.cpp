@@ -137,8 +137,7 @@ Command settings_command() {
         const std::function<void(const std::string&)> take = [flags, &setting](const std::string& value) {
             flags->values[setting.name] = value;
         };
-        command.add(flag_of(setting.name), take, fmt::format("{}; allowed: {}", setting.help, setting.allowed),
-                    "VALUE");
+        command.add(flag_of(setting.name), take, setting.help, "VALUE").values = setting.allowed;
     }
     command.add("--yes", &flags->yes, "Apply the limits even if that deletes messages now");
     command.add("--json", &flags->json, "Print the current settings as JSON");

@@ -28,7 +28,9 @@ int run_mirror(const MirrorFlags& flags) {
         const bool is_last = signalled();  // a final update after the signal copies the last acked messages
         const auto done = (*mirror)->update();
         if (is_last && done.value_or(false)) return exit_success;
-        if (is_last) return fail("mirror", done ? "stopped before the end" : done.error().text, exit_incomplete);
+        if (is_last)
+            return fail("mirror", done ? "stopped before the mirror was up to date" : done.error().text,
+                        exit_incomplete);
         if (!done) {
             if (const auto usable = (*mirror)->check_target(); !usable) return fail("mirror", usable.error());
         }
@@ -43,7 +45,7 @@ int run_mirror(const MirrorFlags& flags) {
 
 Command mirror_command() {
     auto flags = std::make_shared<MirrorFlags>();
-    Command command{"mirror", "Mirror the output files to a folder that cannot hold a ledger",
+    Command command{"mirror", "Keep a live copy of the output files in another folder, such as a network share",
                     [flags] { return run_mirror(*flags); }};
     command.add("folder", &flags->folder, "The data folder (never modified)", "FOLDER").required = true;
     command.add("target", &flags->target, "Destination folder, created if missing", "TARGET").required = true;

@@ -98,7 +98,8 @@ ReadResult<bool> Mirror::update() {
     ANEL_TRY(check_target());
     const auto bounds = ANEL_TRY(reader_.find({}));
     const auto text_end = ANEL_TRY(reader_.text_end());
-    if (!text_end) return read_failure(ReadFault::no_ledger, "no node has recovered the output yet");
+    if (!text_end)
+        return read_failure(ReadFault::no_ledger, "the output is not ready, because no node has recovered it yet");
     // Sync the source first, so that a power loss cannot leave the mirror with text that the source lacks.
     ANEL_TRY(reader_.make_durable_here());
     if (!ANEL_TRY(has_same_history())) ANEL_TRY(set_aside("is not a copy of this ledger"));
@@ -114,7 +115,7 @@ ReadResult<bool> Mirror::update() {
     ANEL_TRY(remove_before(oldest));
     budget_ = update_bytes_max;
     const auto copied = ANEL_TRY(copy_files(*text_end));
-    if (copied == Copied::differs) ANEL_TRY(set_aside("differs from the ledger's"));
+    if (copied == Copied::differs) ANEL_TRY(set_aside("differs from the ledger's output"));
     else if (state_->bytes >= saved_bytes_ + unsaved_bytes_max) ANEL_TRY(save());
     return copied == Copied::all;
 }
@@ -145,7 +146,7 @@ Result<void> Mirror::set_aside(std::string_view why) {
         aside = fmt::format("earlier.{}", number);
     }
     if (const auto error = make_durable_folder(reachable(path_ / aside)))
-        return io_failure("make " + aside, error.value());
+        return io_failure("create " + aside, error.value());
     const Descriptor into{open_at(target_.get(), aside.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC)};
     if (!into.valid()) return io_failure("open " + (path_ / aside).string(), errno);
     for (const auto& name : names) {
@@ -238,7 +239,7 @@ Result<void> Mirror::rotate() {
     ANEL_TRY(sync(output_name));
     const auto name = rotated_name(state_->file);
     if (files_.rename(target_.get(), output_name, name.c_str()) != 0) {
-        return io_failure("make " + (path_ / name).string(), errno);
+        return io_failure("create " + (path_ / name).string(), errno);
     }
     return sync(".");
 }

@@ -32,7 +32,7 @@ Result<ChosenSource> open_source(const std::vector<std::string>& arguments, cons
     const auto feeds = client::parse_nodes(where);
     if (!feeds) {
         return failure(ErrorCode::bad_configuration,
-                       fmt::format("{}: no such folder; allowed: a data folder, or the host:port of each feed", where));
+                       fmt::format("{}: no such folder; specify a data folder, or the host:port of each feed", where));
     }
     const auto key = key_file.empty() ? std::nullopt : std::optional<std::filesystem::path>{key_file};
     auto source = ANEL_TRY(client::FeedSource::open(*feeds, key));

@@ -26,7 +26,7 @@ tl::unexpected<Error> refuse_cursor_file(const std::filesystem::path& path, std:
 Result<CursorFile> CursorFile::open(std::filesystem::path path) {
     constexpr auto no_cursor = "the file contains no cursor; specify a cursor file from an earlier run, or a new file";
     const auto refuse = [&](std::string_view why) { return refuse_cursor_file(path, why); };
-    if (!path.has_filename()) return refuse("allowed: the name of a file");
+    if (!path.has_filename()) return refuse("expected a file name");
     CursorFile file;
     file.path_ = ANEL_TRY(add_target_file(path));
     const AsCaller caller;

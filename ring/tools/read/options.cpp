@@ -51,7 +51,7 @@ Result<void> choose_sequences(std::string_view text, Selection& selection) {
     const auto first = parse_number<std::int64_t>(text.substr(0, dots)).value_or(0);
     const auto last = rest.empty() ? first : parse_number<std::int64_t>(rest).value_or(0);
     if (first < 1 || last < first) {
-        return misuse("--sequence '{}': allowed: N, N..M or N.., where N is 1 or more, and M is N or more", text);
+        return invalid_value("--sequence", text, "N, N..M or N.., where 1 <= N <= M");
     }
     selection.start = Sequence{static_cast<std::uint64_t>(first)};
     if (!rest.empty()) selection.last = Sequence{static_cast<std::uint64_t>(last)};
@@ -61,8 +61,9 @@ Result<void> choose_sequences(std::string_view text, Selection& selection) {
 Result<WallTime> choose_time(const char* option, const std::optional<std::string>& text) {
     if (!text) return 0;
     if (const auto time = parse_time(*text, moment_now().wall_us)) return *time;
-    return misuse("{} '{}': allowed: {}{}", option, *text, time_forms,
-                  parse_number(*text) ? "; to count rounds, use --rounds" : "");
+    return invalid_value(
+        option, *text,
+        fmt::format("a time such as {}{}", time_forms, parse_number(*text) ? "; to count rounds, use --rounds" : ""));
 }
 
 Result<void> choose_messages(const ReadFlags& flags, ReadOptions& options) {
@@ -78,7 +79,7 @@ Result<void> choose_messages(const ReadFlags& flags, ReadOptions& options) {
     if (flags.sequence) ANEL_TRY(choose_sequences(*flags.sequence, selection));
     auto cursor = flags.cursor ? parse_cursor(*flags.cursor) : std::nullopt;
     if (flags.cursor && !cursor)
-        return misuse("--cursor '{}': allowed: a cursor printed by --show-cursor or --position", *flags.cursor);
+        return invalid_value("--cursor", *flags.cursor, "a cursor printed by --show-cursor or --position");
     if (flags.cursor_file) cursor = options.cursor_file.emplace(ANEL_TRY(CursorFile::open(*flags.cursor_file))).found();
     if (const auto good = check_reader_name(flags.reader.value_or("none")); !good)
         return misuse("--reader '{}': {}", *flags.reader, good.error().message());
@@ -95,7 +96,7 @@ Result<void> check_filter(const FilterOptions& filter) {
                                                 {"--exclude-client", &filter.excluded_clients, client},
                                                 {"--grep", &filter.texts, text},
                                                 {"--exclude", &filter.excluded_texts, text}}) {
-        if (std::ranges::any_of(*values, &std::string::empty)) return misuse("{} '': allowed: {}", name, allowed);
+        if (std::ranges::any_of(*values, &std::string::empty)) return invalid_value(name, "", allowed);
     }
     if ((filter.whole_words || filter.ignores_case) && filter.texts.empty() && filter.excluded_texts.empty())
         return misuse("{} requires --grep or --exclude", filter.whole_words ? "-w" : "-i");
@@ -111,20 +112,20 @@ Result<void> choose_output(const ReadFlags& flags, ReadOptions& options) {
         return misuse("--show-cursor requires --json or --parse-json");
     // Reject a blank command. The shell would exit with 0, and we would commit messages that were never delivered.
     if (flags.exec && flags.exec->find_first_not_of(" \t\r\n") == std::string::npos)
-        return misuse("--exec '': allowed: a shell command");
+        return invalid_value("--exec", "", "a shell command");
     auto& forward = options.forward;
     forward.command = flags.exec.value_or("");
     for (const auto& key : flags.skip) {
         const auto after = parse_cursor(fmt::format(":{}", key));
         if (!after || after->hash == 0)
-            return misuse("--skip '{}': allowed: keys such as 42:9be0c4d17a3f5e68, as printed by --json --show-cursor",
-                          key);
+            return invalid_value("--skip", key,
+                                 "a key such as 42:9be0c4d17a3f5e68, as printed by --json --show-cursor");
         forward.skipped.push_back(*after);
     }
-    if (forward.messages_max == 0) return misuse("--batch-messages 0: allowed: 1 or more");
+    if (forward.messages_max == 0) return invalid_value("--batch-messages", 0, "at least 1");
     if (forward.bytes_max == 0 || forward.bytes_max > 1U << 30U)
-        return misuse("--batch-bytes {}: allowed: 1 to {}", forward.bytes_max, 1U << 30U);
-    if (forward.delay_ms > 86'400'000) return misuse("--batch-ms {}: allowed: 0 to 86400000", forward.delay_ms);
+        return invalid_value("--batch-bytes", forward.bytes_max, fmt::format("between 1 and {}", 1U << 30U));
+    if (forward.delay_ms > 86'400'000) return invalid_value("--batch-ms", forward.delay_ms, "at most 86400000");
     return {};
 }
 
@@ -132,7 +133,7 @@ Result<void> choose_source(const ReadFlags& flags, ReadOptions& options) {
     auto where = flags.where;
     if (const auto feeds = variable("ANEL_FEEDS"); where.empty() && !feeds.empty()) {
         if (!client::parse_nodes(feeds))
-            return misuse("ANEL_FEEDS '{}': allowed: the host:port of each feed, separated by commas", feeds);
+            return invalid_value("ANEL_FEEDS", feeds, "a comma-separated list of host:port addresses");
         where = {feeds};
     }
     auto chosen = ANEL_TRY(open_source(where, flags.key_file));
@@ -165,16 +166,15 @@ std::function<void(const std::string&)> into(std::optional<std::string>& value) 
 void add_filter_options(Command& command, ReadFlags& flags) {
     auto& filter = flags.options.filter;
     command.add("--client", &filter.clients,
-                "Only messages from these client ids, such as 'orders/*'; repeat it to allow more (jsonl format only)",
-                "PATTERN");
+                "Select messages from these client ids, such as 'orders/*'; repeatable (jsonl format only)", "PATTERN");
     command.add("--exclude-client", &filter.excluded_clients, "Omit messages from these client ids; repeatable",
                 "PATTERN");
     command.add("--grep", &filter.texts,
-                "Only messages whose payload contains this literal string; if repeated, all must match", "TEXT");
+                "Select messages whose payload contains this literal string; if repeated, all must match", "TEXT");
     command.add("--exclude", &filter.excluded_texts, "Omit messages whose payload contains this string; repeatable",
                 "TEXT");
     command.add("-i", &filter.ignores_case, "Ignore case in --grep and --exclude");
-    command.add("-w", &filter.whole_words, "Match whole words, like grep -w; uses archive indexes");
+    command.add("-w", &filter.whole_words, "Match whole words, like grep -w; faster on indexed archives");
     const std::vector<std::string> no_context{"--exec", "-c"};
     command.add("-A", &flags.after, "Also print N messages after each match", "N").excludes = no_context;
     command.add("-B", &flags.before, "Also print N messages before each match", "N").excludes = no_context;
@@ -210,7 +210,7 @@ void add_output_options(Command& command, ReadFlags& flags) {
         .excludes = {"--raw", "-z"};
     command
         .add("--parse-json", &flags.parse_json,
-             "Like --json, but embed JSON payloads as objects, for jq .message.verb; other payloads go in message_text")
+             "Like --json, but embed JSON payloads as objects instead of strings; other payloads go in message_text")
         .excludes = {"--raw", "-z"};
     command.add("--show-cursor", &flags.options.show_cursor,
                 "Include each message's key and cursor; requires --json or --parse-json");
@@ -240,9 +240,9 @@ Command reading_command(const char* name, const char* summary, bool follow) {
     options.retries_command = follow;
     Command command{name, summary, [flags] { return run(*flags); }};
     add_where_option(command, flags->where);
-    command.add("--sequence", into(flags->sequence), "Only messages with these sequence numbers", "N|N..M|N..");
-    command.add("--since", into(flags->since), fmt::format("Start at this time, by the ring's clock: {}", time_forms),
-                "TIME");
+    command.add("--sequence", into(flags->sequence), "Select messages by sequence number", "N|N..M|N..");
+    command.add("--since", into(flags->since),
+                fmt::format("Start at this time, by the ring's clock. Examples: {}", time_forms), "TIME");
     command.add("--until", into(flags->until), "Stop after this time, by the ring's clock", "TIME");
     command.add("-n", &options.last_messages, "Start with the last N matching messages", "N");
     add_filter_options(command, *flags);

@@ -66,7 +66,7 @@ public:
         const bool had_no_end = selection_.follow && !selection_.last && !options_.messages_max && !options_.rounds_max;
         return had_no_end && !options_.position && !is_cut_
                    ? exit_code_
-                   : fail(options_.command, "stopped before the end", exit_incomplete);
+                   : fail(options_.command, "stopped before the end of the output", exit_incomplete);
     }
 
 private:
@@ -344,7 +344,7 @@ private:
                 return false;
             }
             if (forwarder_->narrow()) {
-                warn(undelivered_ + "; retrying in two halves");
+                warn(undelivered_ + "; retrying the batch in two halves");
                 sleep_for(command_backoff_min);
                 continue;
             }

@@ -20,15 +20,16 @@ int run_send(const SendOptions& options) {
     }
     if (!options.follow.empty() && !options.messages.empty())
         return usage(
-            "--follow takes one name or pattern and no messages; put a pattern in quotes, and repeat --follow for each "
-            "additional log");
+            "--follow takes one file name or pattern, and cannot be combined with message arguments; put a pattern in "
+            "quotes, and repeat --follow for each additional log");
     if (!(options.grace_period_s >= 0.1 && options.grace_period_s <= 86400))
         return usage("--grace-period must be between 0.1 and 86400 seconds");
     if (options.dry_run) return print_dry_run(options);
     if (options.id.empty()) return usage("--resume and --follow need an --id that stays the same across runs");
     const bool is_stream = options.resume && options.file.empty() && options.messages == std::vector<std::string>{"-"};
     if (options.messages.empty() || is_stream) return send_resuming(options);
-    return usage("--resume takes one source and no messages: standard input, or --file FILE");
+    return usage(
+        "--resume needs either standard input (-) or --file FILE, and cannot be combined with message arguments");
 }
 
 void add_resume_options(Command& command, SendOptions& options) {
@@ -47,7 +48,9 @@ void add_resume_options(Command& command, SendOptions& options) {
     command.add("--state", &options.state,
                 "State file for --resume or --follow (default: anel/ID.state in XDG_STATE_HOME or ~/.local/state)",
                 "FILE");
-    command.add("--finished", &options.finished, "The input is complete: also send a last line that has no newline")
+    command
+        .add("--finished", &options.finished,
+             "Treat the input as complete, and send its last line even without a newline")
         .needs = "--resume";
     command.add("--restart-at", &options.restart_at,
                 "Recover from a resume error: set the next run to start at this line (or after the last acked line), "
@@ -97,8 +100,8 @@ Command send_command() {
     command.add("--timestamp", &options->timestamp, "Timestamp of each message (default: now, in microseconds)", "T");
     add_nodes_option(command, options->nodes);
     add_key_option(command, options->key_file);
-    command.add("--first-node", &options->first_node, "Index of the node to try first, from 0");
-    command.add("--stay", &options->stay, "Stay on that node instead of moving to the token holder");
+    command.add("--first-node", &options->first_node, "Index of the node to try first, counting from 0");
+    command.add("--stay", &options->stay, "Stay connected to that node instead of switching to the token holder");
     command.add("--timeout", timeout.get(),
                 "Give up after waiting this long for an ack (default: 30, but never while the input is an open pipe)",
                 "SECONDS");
@@ -106,8 +109,8 @@ Command send_command() {
     command.add("--quiet", &options->quiet, "Print only failures");
     command
         .add("--sequences", &options->sequences,
-             "Print one line per message, in input order, instead of the summary: its sequence, refused, or unknown. "
-             "With exit code 0, unknown means stored, but the sequence was lost in a retry")
+             "Instead of the summary, print each message's sequence, 'refused' or 'unknown', in input order. With exit "
+             "code 0, 'unknown' means that the message was stored, but a retry lost its sequence")
         .excludes = {"--json", "--quiet"};
     add_resume_options(command, *options);
     command.footer =

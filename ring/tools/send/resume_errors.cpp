@@ -18,7 +18,7 @@ constexpr auto at_any_line =
 
 std::string restart_choices(const SendState& state) {
     const auto open = state.saved_count() - state.durable;
-    const auto doubled = open == 0 ? "" : fmt::format(", and may write up to {} twice", open);
+    const auto doubled = open == 0 ? "" : fmt::format(", and may store up to {} of them twice", open);
     return fmt::format(
         "--restart-at acked resumes after the last acknowledged line in the state file, without resending lines that "
         "the ring has lost{}; {}",

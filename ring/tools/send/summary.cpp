@@ -62,8 +62,8 @@ void print_list(const char* what, const std::vector<Failed>& list) {
         fmt::print(stderr, "{}: {}: '{}': {}\n", what, number, shown(one.text), to_text(one.error));
     }
     if (list.size() > listed_max) {
-        fmt::print(stderr, "{}: and {} more up to message {}; --json lists all\n", what, list.size() - listed_max,
-                   list.back().message);
+        fmt::print(stderr, "{}: and {} more up to message {}; use --json to list them all\n", what,
+                   list.size() - listed_max, list.back().message);
     }
 }
 
@@ -99,7 +99,7 @@ void print_advice(const Client& client, const Tally::Result& result) {
     advise(any_has(Code::busy),
            "the ring is overloaded, or your key has a rate limit; try again with a longer --timeout");
     advise(!result.unknown.empty(),
-           "check which messages of unknown outcome are in output.txt, and send the others again");
+           "check output.txt for the messages whose outcome is unknown, and resend those that are missing");
 }
 
 }  // namespace

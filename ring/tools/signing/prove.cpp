@@ -39,8 +39,9 @@ Result<signing::Prover> await_head(const ProveFlags& flags, std::uint64_t sequen
     }
     return failure(
         ErrorCode::malformed,
-        fmt::format("no head in {} covers sequence {}: there is no such message, or anel sign has not reached it yet",
-                    flags.heads, sequence));
+        fmt::format(
+            "no signed head in {} covers sequence {}: there is no such message, or anel sign has not reached it yet",
+            flags.heads, sequence));
 }
 
 ReadResult<signing::Proof> make_proof(MessageSource& source, signing::Prover& prover) {
@@ -56,9 +57,10 @@ ReadResult<signing::Proof> make_proof(MessageSource& source, signing::Prover& pr
 int prove_message(const ProveFlags& flags) {
     const auto sequence = parse_number(flags.sequence).value_or(0);
     if (sequence == 0) {
-        return fail("prove",
-                    fmt::format("sequence '{}': allowed: 1 or more, or --from for a consistency proof", flags.sequence),
-                    exit_usage);
+        return fail(
+            "prove",
+            invalid_value("sequence", flags.sequence, "at least 1; for a consistency proof, use --from").value(),
+            exit_usage);
     }
     const auto chosen = open_source(flags.where, flags.key_file);
     if (!chosen) return fail("prove", chosen.error());
@@ -103,7 +105,7 @@ int prove_consistency(ProveFlags flags) {
     }
     if (old && !proof.holds_for(*old))
         return refuse(
-            "the heads come from two histories, which can happen after restoring both the ring and the heads");
+            "the heads come from different histories, which can happen after restoring both the ring and the heads");
     if (flags.json) print_json_line({{"old_size", proof.old_size}, {"size", head->size}, {"proof", proof.text()}});
     else fmt::print("{}", proof.text());
     return exit_success;

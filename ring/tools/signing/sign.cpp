@@ -58,15 +58,15 @@ Result<signing::Signer> open_signer(FileSystem& files, const SignFlags& flags) {
     constexpr std::uint64_t interval_ms_max = 24 * 3'600'000;
     if (flags.heads.empty()) return refuse("--heads is required; see anel sign --help");
     if (flags.interval_ms > interval_ms_max)
-        return refuse(fmt::format("--interval-ms: allowed: 0 to {}", interval_ms_max));
-    if (flags.first.value_or(1) < 1) return refuse("--first: allowed: a sequence, 1 or more");
+        return invalid_value("--interval-ms", flags.interval_ms, fmt::format("at most {}", interval_ms_max));
+    if (flags.first.value_or(1) < 1) return invalid_value("--first", *flags.first, "at least 1");
     ANEL_TRY(check_reader_name(flags.reader));
     const AsCaller caller;
     const auto key_text = signing::read_whole(ANEL_TRY(add_target_file(flags.signing_key)));
     const auto key = signing::SigningKey::parse(key_text.value_or(""));
     if (!key) {
         return refuse(
-            fmt::format("--signing-key {}; allowed: the secret file created by anel sign --new-key",
+            fmt::format("--signing-key {}; specify the secret key file created by anel sign --new-key",
                         key_text ? flags.signing_key + ": it is not a signing key" : key_text.error().message()));
     }
     ANEL_TRY(add_target_folder(flags.heads));
@@ -97,7 +97,8 @@ public:
         if (end_) commit_cursor();
         print_newest();
         if (is_moved_) return fail("sign", moved_text(*chosen_.folder), exit_incomplete);
-        return flags_.until_end && !is_done() ? fail("sign", "stopped before the end", exit_incomplete) : exit_success;
+        return flags_.until_end && !is_done() ? fail("sign", "stopped before the end of the output", exit_incomplete)
+                                              : exit_success;
     }
 
 private:
@@ -209,7 +210,7 @@ private:
         } else if (flags_.json) {
             print_json_line({{"origin", nullptr}, {"first_sequence", nullptr}, {"last_sequence", nullptr}});
         } else {
-            fmt::print("signed: {}\n", head ? sequences_text(head->origin.first, head->last()) : "no message yet");
+            fmt::print("signed: {}\n", head ? sequences_text(head->origin.first, head->last()) : "no messages yet");
         }
     }
 

@@ -34,7 +34,7 @@ Result<signing::PublicKey> public_key_from(const std::string& given) {
     // Do not echo the argument, which may be the secret key.
     return failure(
         ErrorCode::bad_configuration,
-        fmt::format("--public-key: {}; allowed: NAME+ID+KEY, as printed by anel sign --new-key, or the .pub file",
+        fmt::format("--public-key: {}; specify NAME+ID+KEY, as printed by anel sign --new-key, or the .pub file",
                     text ? "the file has no public key" : "it is neither a key nor a readable file"));
 }
 

@@ -223,7 +223,8 @@ int run(const StatusOptions& options) {
     if (const auto nodes = nodes_of(options.nodes, options.data); !nodes) return fail("status", nodes.error());
     const auto timeout_ms = timeout_ms_of(options.timeout_s);
     if (!timeout_ms) return fail("status", timeout_ms.error());
-    if (options.interval_ms <= 0) return fail("status", "--interval-ms: the smallest allowed value is 1", exit_usage);
+    if (options.interval_ms <= 0)
+        return fail("status", invalid_value("--interval-ms", options.interval_ms, "at least 1").value());
     const auto access = status_access(options.data, options.key_file);
     if (!access) return fail("status", access.error().message(), exit_usage);
     if (options.watch) return watch(options, *access);

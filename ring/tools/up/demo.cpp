@@ -139,15 +139,15 @@ Command demo_command() {
     command.add("--client", &options->client, "Client number to show in its messages", "K");
     add_nodes_option(command, options->nodes);
     add_key_option(command, options->key_file);
-    command.add("--first-node", &options->first_node, "Index of the node to try first, from 0");
+    command.add("--first-node", &options->first_node, "Index of the node to try first, counting from 0");
     command.add("--id", &options->id, "Client id (default: client-K, or one that the key allows)", "ID");
     command.add("--count", &options->count, "Stop after this many messages (default: never)", "N");
     command
         .add("--interval-ms", &options->interval_ms,
-             "Time between messages; 0: send as soon as the previous one is durable", "MS")
+             "Time between messages; with 0, each is sent as soon as the previous one is durable", "MS")
         .show_default = true;
     command.add("--together", &options->together,
-                "Run in lockstep with N clients in total; the nodes need a linger of 0.8 intervals", "N");
+                "Run in lockstep with N clients in total; set the nodes' --linger-ms to 80% of the interval", "N");
     command.footer =
         "Exit codes: 0 all messages were stored, or the client was stopped, 1 a message was rejected, 2 usage\n"
         "error, 3 the outcome of a message is unknown.\n\n"

@@ -40,7 +40,7 @@ std::filesystem::path program_folder() {
 
 std::string LocalRing::problem_of(const Options& options) {
     if (options.nodes == 0 || options.nodes > limits::nodes_max) {
-        return fmt::format("--nodes {}: allowed: 1 to {}", options.nodes, limits::nodes_max);
+        return fmt::format("invalid --nodes {}: must be between 1 and {}", options.nodes, limits::nodes_max);
     }
     std::vector<std::pair<const char*, std::uint64_t>> ranges{{"--base-port", options.base_port}};
     if (options.http_base_port != 0) ranges.emplace_back("--http-base-port", options.http_base_port);

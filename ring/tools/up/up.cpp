@@ -237,19 +237,22 @@ Command up_command() {
     command.add("--nodes", &options->ring.nodes, "Number of nodes", "N").show_default = true;
     command.add("--clients", &options->clients, "Number of demo clients", "N").show_default = true;
     command.add("folder", &options->data, "The data folder, created if missing", "FOLDER").show_default = true;
-    command.add("--base-port", &options->ring.base_port, "Client port of node 0; node N adds N").show_default = true;
-    command.add("--http-base-port", &options->ring.http_base_port, "Status page port of node 0; node N adds N; 0: off")
+    command.add("--base-port", &options->ring.base_port, "Client port of node 0; node N uses this port plus N")
+        .show_default = true;
+    command.add("--http-base-port", &options->ring.http_base_port, "First status page port, or 0 to disable the page")
         .show_default = true;
     command
         .add("--feed-base-port", &options->feed_base_port,
-             "Feed port of node 0; node N adds N; 0: off (default: 7000 if it is free and --base-port is 5000)")
+             "First feed port, or 0 to disable feeds (default: 7000 if it is free and --base-port is 5000)")
         .variable = "ANEL_FEED_PORT";
     command
         .add("--format", &options->ring.format,
-             "Permanent format of a new output.txt: classic (default), or jsonl with sequence, time and sender")
+             "Format of a new output.txt, which cannot be changed later; jsonl adds sequence, time and sender "
+             "(default: classic)")
         .one_of = {"classic", "jsonl"};
-    auto& mode = command.add("--mode", &options->ring.mode,
-                             "strict (default): every node votes in every round; fast: take shortcuts");
+    auto& mode = command.add(
+        "--mode", &options->ring.mode,
+        "In strict mode, every node votes in every round; fast mode skips steps for speed (default: strict)");
     mode.one_of = {"strict", "fast"};
     mode.variable = "ANEL_MODE";
     command.add("--seconds", &options->seconds, "Stop after this many seconds", "S");

@@ -76,7 +76,7 @@ Result<ControlFrame> decode_control(BytesView frame) {
     reader(envelope.from);
     reader(envelope.incarnation);
     reader(envelope.to);
-    if (!reader.ok()) return malformed("the sender or the receiver is wrong");
+    if (!reader.ok()) return malformed("the sender or the receiver is invalid");
     if (!get_any(reader, head.kind, head.field_count - 3, envelope.message)) {
         return failure(ErrorCode::unsupported, "unknown kind of control message");
     }

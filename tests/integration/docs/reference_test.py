@@ -38,6 +38,7 @@ def helps():
 
 def option(row):
     """One item of a list."""
+    row = re.sub(r"\n +Values: ", ". Values: ", row)
     left, text = (row[:30], row[30:]) if "\n" not in row else row.split("\n")
     tag = r" \[(required|default|env|requires|conflicts with)(?:: (.*?))?\]"
     notes = [escaped(re.sub(tag, "", text).strip())]
@@ -52,7 +53,7 @@ def commands():
     parts = []
     for name, text in helps().items():
         purpose, usage, rows, footer = re.fullmatch(r"(.*)\nUsage: (.*)\n\n((?:\w+:\n(?:  .*\n)+\n)+)((?s:.*))", text).groups()
-        items = [option(row) for row in re.findall(r"^  \S.*(?:\n {30}.*)?", rows, re.MULTILINE) if "-h,--help" not in row]
+        items = [option(row) for row in re.findall(r"^  \S.*(?:\n {30}.*)*", rows, re.MULTILINE) if "-h,--help" not in row]
         parts.append(f"## {name}\n\n{purpose}.\n\n`{usage}`\n\n{''.join(items)}\n```text\n{footer.strip()}\n```\n")
     return "\n".join(parts)
 

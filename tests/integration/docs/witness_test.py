@@ -61,7 +61,7 @@ class Witness(unittest.TestCase):
         ring.wait_healthy()
         shutil.rmtree(self.folder / "heads")
         self.shell("mv heads.old heads; anel send 'pay 900' fourth fifth sixth\n" + sign)
-        self.assertIn("two histories", self.shell(ask, check=False).stderr)
+        self.assertIn("different histories", self.shell(ask, check=False).stderr)
         # The owner of the key need not use our check.
         for size, refusal in (5, "422"), (2, "409"):
             forged = re.sub(r"--from \S+", f"--from {size}", ask)

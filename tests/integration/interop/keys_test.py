@@ -258,7 +258,7 @@ class Keys(unittest.TestCase):
         text = file.read_text()
         for name in "right", "Rights":
             file.write_text(text.replace("rights =", f"{name} ="))
-            self.assertIn(f"alice is not authorized: '{name}' is not a known metadata field; allowed: ids, rights, rate",
+            self.assertIn(f"alice is not authorized: '{name}' is not a known metadata field; use ids, rights or rate",
                           self.anel("key", "list", code=1))
         # What zmakecert of CZMQ writes is no mistake.
         names = "name", "email", "organization", "created-by", "date-created"

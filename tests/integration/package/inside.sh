@@ -236,7 +236,7 @@ services() {
     wait_until "a wrong setting does not end the service" systemctl --quiet is-failed aneld@2
     [ "$(systemctl show -P ExecMainStatus aneld@2)" = 2 ] || fail "it left with $(systemctl show -P ExecMainStatus aneld@2)"
     [ "$(systemctl show -P NRestarts aneld@2)" = 0 ] || fail "a node with a wrong setting was started again"
-    grep -q 'port = "nonsense" (from environment): invalid; allowed:' <(journalctl --quiet -p err -u aneld@2) ||
+    grep -q "invalid port 'nonsense' (from environment): must be" <(journalctl --quiet -p err -u aneld@2) ||
         fail "the journal does not say what is wrong"
     cp /tmp/aneld-2.env /etc/anel/aneld-2.env
     systemctl start aneld@2

@@ -104,7 +104,7 @@ class SearchView(ReadingTest):
         self.assertEqual(set(map(int, local_hours)), {(int(time[11:13]) - 3) % 24})
         self.open(self.ring.url(until="2020-01-01T00:00Z"), "Found 0 messages")
         self.browser.open(self.ring.url(since="soon"))
-        self.browser.until("document.getElementById('problems')?.textContent.includes('allowed: a time such as')", "the link is refused")
+        self.browser.until("document.getElementById('problems')?.textContent.includes('use a time such as')", "the link is refused")
 
     def test_the_download_has_all_matches_as_the_command_prints_them(self):
         folder = pathlib.Path(self.ring.folder, "downloads")

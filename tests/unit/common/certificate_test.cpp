@@ -66,14 +66,14 @@ BOOST_AUTO_TEST_CASE(what_is_wrong_is_named_with_its_line) {
     BOOST_TEST(error_of("") == "it has no public-key");
     BOOST_TEST(error_of("curve\n  public-key = \"short\"\n") ==
                "line 2: public-key must be a Z85 key of 40 characters");
-    BOOST_TEST(error_of("curve\n  public-key = \"" + public_key + "\n") ==
-               "line 2: only NAME = \"VALUE\" is allowed here");
-    BOOST_TEST(error_of(with("    server")) == "line 2: only NAME = \"VALUE\" is allowed here");
+    BOOST_TEST(error_of("curve\n  public-key = \"" + public_key + "\n") == "line 2: expected NAME = \"VALUE\"");
+    BOOST_TEST(error_of(with("    server")) == "line 2: expected NAME = \"VALUE\"");
     for (const auto* line : {"rights = read", "rights: read", "-----BEGIN PRIVATE KEY-----"})
-        BOOST_TEST(error_of(with(line)) == "line 2: only metadata and curve may begin a line; indent NAME = \"VALUE\"");
+        BOOST_TEST(error_of(with(line)) ==
+                   "line 2: expected the section name metadata or curve; NAME = \"VALUE\" lines must be indented");
     BOOST_TEST(error_of(with("    a = 1\n    a = 2")) == "line 3: a appears twice");
     BOOST_TEST(error_of("curve\n  private-key = \"" + secret_key + "\"\n") ==
-               "line 2: only metadata, and public-key and secret-key under curve, are allowed");
+               "line 2: a field must be under metadata, or be public-key or secret-key under curve");
 }
 
 BOOST_AUTO_TEST_CASE(a_client_has_its_name_as_client_id_unless_its_file_says_more) {

@@ -133,9 +133,9 @@ BOOST_AUTO_TEST_CASE(the_refusal_of_a_feed_request_says_what_is_wrong) {
     const auto request = encode(FeedRequest{FeedRead{}});
     BOOST_TEST(text_of(with_byte(request, 1, 2)) == "version 2 is not supported, only version 1");
     BOOST_TEST(text_of(with_byte(request, 3, 'l')) ==
-               "unknown kind; the feed accepts find, fetch, read, search and commit");
+               "unknown request kind; the feed accepts find, fetch, read, search and commit");
     BOOST_TEST(text_of(with_byte(request, 8, 'x')) ==
-               "the cursor cannot be read; allowed: a string of the form ledger:sequence:hash");
+               "invalid cursor: must be a string of the form ledger:sequence:hash");
     BOOST_TEST(text_of(Bytes(257)) == "the request has 257 bytes; the limit is 256");
     BOOST_TEST(text_of(Bytes{}) == "a feed message is missing; it must be an array [1, kind, ...]");
 }

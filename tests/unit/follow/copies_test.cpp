@@ -234,7 +234,7 @@ BOOST_AUTO_TEST_CASE(an_edited_file_is_sent_whole_with_a_warning) {
     append(".new", expect("line 11\n"));
     rename(".new", "app.log");
     end();
-    BOOST_TEST(times_said("replaces a file that was sent") == 2U);
+    BOOST_TEST(times_said("replaces a file that was already sent") == 2U);
 }
 
 BOOST_AUTO_TEST_CASE(a_file_that_is_trimmed_in_place_gets_its_warning_however_many_were_closed_before) {

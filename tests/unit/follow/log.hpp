@@ -45,7 +45,7 @@ struct Log : FollowWorld {
         BOOST_TEST_CONTEXT(said) {
             BOOST_TEST(ledger == expected, boost::test_tools::per_element());
             BOOST_TEST(times_said("possible loss") == losses);
-            BOOST_TEST(times_said("begins like") == repeats);
+            BOOST_TEST(times_said("starts with the same data as") == repeats);
         }
     }
 };

@@ -405,7 +405,7 @@ BOOST_AUTO_TEST_CASE(text_that_the_journal_still_has_is_not_written_into_an_arch
 BOOST_AUTO_TEST_CASE(an_archive_with_the_number_of_the_newest_file_is_in_the_way_of_the_next_one) {
     Ledger ledger{1};
     std::ofstream{ledger.archive(2)} << "of another history";
-    BOOST_TEST(why(ledger.node->rotate(ledger.segment, {ledger.rounds}, 1)).find(".zst is in the way") !=
+    BOOST_TEST(why(ledger.node->rotate(ledger.segment, {ledger.rounds}, 1)).find(".zst already exists") !=
                std::string::npos);
 }
 

@@ -156,7 +156,7 @@ BOOST_AUTO_TEST_CASE(each_change_in_output_older_than_the_journal_is_named_by_it
     const auto report = must_audit(folder);
     BOOST_REQUIRE(report.findings.size() == 2U);
     BOOST_TEST(report.difference.value().starts_with(
-        "sequences 1 to 2 cannot be read: output.txt was changed in its bytes 0 to 1200164: run anel repair /"));
+        "sequences 1 to 2 cannot be read: output.txt was changed in bytes 0 to 1200164: run anel repair /"));
     BOOST_TEST(describe(report).front().starts_with("sequence 4 cannot be read"));
 }
 
@@ -256,7 +256,7 @@ BOOST_AUTO_TEST_CASE(a_message_written_twice_is_found) {
     must_append(*ledger, grant.segment, twice);
     const auto report = must_audit(folder);
     BOOST_REQUIRE(report.difference.has_value());
-    BOOST_TEST(report.difference->starts_with("round 2: it has 1 message, but its clients advanced by 0"));
+    BOOST_TEST(report.difference->starts_with("round 2: it has 1 message, but the client sessions account for 0"));
 }
 
 BOOST_AUTO_TEST_CASE(a_damaged_record_is_a_difference) {

@@ -85,7 +85,7 @@ BOOST_AUTO_TEST_CASE(a_record_counts_only_behind_the_very_record_that_it_followe
     Bytes bytes;
     const auto header = encode_record(make_round(7), before, bytes);
     ++before.hash;
-    BOOST_TEST(fault_of(header, before).value_or("none") == "it does not continue the record before it (hash)");
+    BOOST_TEST(fault_of(header, before).value_or("none") == "its hash does not link it to the previous record");
 }
 
 BOOST_AUTO_TEST_CASE(no_changed_bit_of_a_record_goes_unnoticed) {

@@ -100,7 +100,7 @@ BOOST_FIXTURE_TEST_CASE(no_epoch_begins_while_a_paused_holder_may_write_the_text
     lose_last_record();
     const auto refused = must_open(options_for(folder))->grant({1});
     BOOST_REQUIRE(!refused);
-    BOOST_TEST(refused.error().message().ends_with("resume or kill that node"));
+    BOOST_TEST(refused.error().message().ends_with("resume or kill the paused node"));
     holder.reset();
     continue_with(4);
 }

@@ -77,7 +77,7 @@ BOOST_AUTO_TEST_CASE(outside_changes_between_runs_are_noticed_and_named_and_the_
              fs::rename(at / "other", at / "output.txt");
          },
          ErrorCode::modified_externally, "was replaced by another file", "anel repair --adopt /"},
-        {".anel removed", remove(".anel"), ErrorCode::folder_unusable, "there is no ledger beside it",
+        {".anel removed", remove(".anel"), ErrorCode::folder_unusable, "and the folder has no ledger",
          "the new ring will have no keys"},
         {"ledger removed", remove(".anel/ledger"), damaged, ".anel/ledger is missing", "move it back"},
         {"journal removed", remove(".anel/journal"), damaged, ".anel/journal is missing", "move it back"},

@@ -218,7 +218,7 @@ BOOST_AUTO_TEST_CASE(a_repair_accepts_edits_of_output_older_than_the_journal_and
     text.replace(700'000, 6, "edited");
     go_on(folder, 5, text);
     put(folder, 700'000, "again!");
-    BOOST_TEST(audit(folder.path())->difference->starts_with("output.txt was changed in its bytes 600082 to 1200164"));
+    BOOST_TEST(audit(folder.path())->difference->starts_with("output.txt was changed in bytes 600082 to 1200164"));
     BOOST_TEST((must_repair(folder).ranges(changed) == std::vector<ByteRange>{{third / 3, 2 * third / 3}}));
     BOOST_TEST(must_repair(folder, RepairMode::adopt).old_ledger.value() == ".anel.old-2");
     must_be_clean(folder);
@@ -309,7 +309,7 @@ BOOST_AUTO_TEST_CASE(a_repair_finds_what_was_cut_or_edited_of_the_kept_text_befo
     BOOST_TEST(must_repair(folder, RepairMode::adopt).adopted);
     must_be_clean(folder);
     fs::resize_file(folder.path() / "output.txt", text.size() - 7);
-    BOOST_TEST(refusal(folder).message().find("it was shortened") != std::string::npos);
+    BOOST_TEST(refusal(folder).message().find("was shortened to") != std::string::npos);
     BOOST_TEST((must_repair(folder).ranges(lost) == std::vector{ByteRange{text.size() - 7, text.size()}}));
     static_cast<void>(must_repair(folder, RepairMode::adopt));
     text.replace(text.size() - 8, 8, "e      \n");

@@ -423,7 +423,7 @@ BOOST_AUTO_TEST_CASE(a_file_in_the_way_is_named_before_anything_is_sealed) {
     std::ofstream{folder.path() / "output.000001.txt"} << "mine";
     const auto refused = ledger->rotate(grant.segment, {1}, 1);
     BOOST_TEST((refused.error().code == ErrorCode::modified_externally));
-    BOOST_TEST(refused.error().message().find("output.000001.txt is in the way") != std::string::npos,
+    BOOST_TEST(refused.error().message().find("output.000001.txt already exists") != std::string::npos,
                refused.error().message());
     BOOST_TEST(refused.error().message().find('\n') == std::string::npos);
     fs::remove(folder.path() / "output.000001.txt");

@@ -208,7 +208,7 @@ BOOST_AUTO_TEST_CASE(a_round_with_a_flipped_bit_or_of_another_history_ends_the_n
         if (flipped) entry[entry.size() - 20] ^= std::byte{1};
         BOOST_REQUIRE(ring.engine.append(Blob::of(std::move(entry))).has_value());
         const auto error = why(ring.two.ledger->read({}));
-        BOOST_TEST(error.find("round 1 of the replicated log cannot be used") != std::string::npos, error);
+        BOOST_TEST(error.find("round 1 of the replicated log is corrupt") != std::string::npos, error);
         BOOST_TEST(error.find(flipped ? "checksum" : "before") != std::string::npos, error);
         BOOST_TEST(ring.two.folder.output().empty());
     }
@@ -273,7 +273,7 @@ BOOST_FIXTURE_TEST_CASE(a_part_that_cannot_be_decompressed_ends_the_node, TwoMac
                         .bytes = as_bytes("plain text"),
                         .after = engine.last()};
     BOOST_REQUIRE(engine.append(encode(part)).has_value());
-    BOOST_TEST(why(two.ledger->read({})).find("round 1 of the replicated log cannot be used") != std::string::npos);
+    BOOST_TEST(why(two.ledger->read({})).find("round 1 of the replicated log is corrupt") != std::string::npos);
 }
 
 BOOST_FIXTURE_TEST_CASE(rounds_are_decided_while_the_copy_waits_for_its_disk, TwoMachines) {

@@ -48,7 +48,7 @@ BOOST_AUTO_TEST_CASE(a_copy_that_is_older_than_the_log_is_refused) {
     const auto late = two.start();
     BOOST_REQUIRE(!late.has_value());
     BOOST_TEST((late.error().code == ErrorCode::folder_unusable));
-    BOOST_TEST(late.error().message().find("has 0 rounds, and the log does not reach back that far") !=
+    BOOST_TEST(late.error().message().find("has 0 rounds, and the replicated log no longer has the rounds") !=
                std::string::npos);
 }
 
@@ -215,7 +215,7 @@ BOOST_FIXTURE_TEST_CASE(an_empty_copy_does_not_take_a_log_for_new_whose_rounds_i
     BOOST_TEST(why(two.start()).find("of the replicated log cannot be read") != std::string::npos);
     two.stop();
     ++engine.first;
-    BOOST_TEST(why(two.start()).find("the log does not reach back that far") != std::string::npos);
+    BOOST_TEST(why(two.start()).find("the replicated log no longer has the rounds") != std::string::npos);
 }
 
 BOOST_AUTO_TEST_CASE(text_that_a_power_cut_tore_is_written_again_at_the_same_offset) {

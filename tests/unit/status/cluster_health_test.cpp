@@ -60,7 +60,7 @@ BOOST_AUTO_TEST_CASE(a_leader_that_hears_no_follower_is_no_better_than_no_answer
         BOOST_TEST(health.reaches_quorum());
         see_often(health, answer);
         BOOST_TEST(!health.reaches_quorum());
-        BOOST_TEST(says(health, "no working leader"));
+        BOOST_TEST(says(health, "cannot find a working leader"));
     }
 }
 
@@ -101,7 +101,7 @@ BOOST_AUTO_TEST_CASE(a_leader_that_stores_rounds_is_working_even_if_it_is_too_sl
     }
     see_often(health, no_response);
     health.saw(Round{5});
-    BOOST_TEST(says(health, "no working leader"));
+    BOOST_TEST(says(health, "cannot find a working leader"));
 }
 
 BOOST_AUTO_TEST_CASE(links_are_blamed_only_if_all_nodes_reach_each_other) {
@@ -126,7 +126,7 @@ BOOST_AUTO_TEST_CASE(a_node_that_only_others_hear_points_to_the_routes_and_not_t
     health.saw(outsiders, unheard, "", true);
     BOOST_TEST(health.warnings().empty());
     for (int turn = 0; turn < 2; ++turn) see_often(health, outsiders, unheard, "", true);
-    BOOST_TEST(says(health, "does not hear node 0 through the NATS servers"));
+    BOOST_TEST(says(health, "receives no heartbeats from node 0 through the NATS servers"));
     health.saw(outsiders, {}, "", false);
     BOOST_TEST(health.warnings().empty());
 }

@@ -96,7 +96,7 @@ BOOST_AUTO_TEST_CASE(a_node_advertises_one_name_or_address_without_a_port) {
 BOOST_AUTO_TEST_CASE(values_that_do_not_go_together_are_refused) {
     const auto refused = [](Values values, const char* word) {
         const auto text = error_of({{"flag", std::move(values)}});
-        return text.find(word) != std::string::npos && text.find("allowed") != std::string::npos;
+        return text.find(word) != std::string::npos && text.find("must be") != std::string::npos;
     };
     const Values ports{{"port", "5000"}, {"cluster_port", "5100"}, {"http_port", "8080"}};
     const auto with = [&](const char* key, const char* port) {
@@ -194,14 +194,15 @@ BOOST_AUTO_TEST_CASE(a_file_may_hold_plain_keys_of_the_table_and_nothing_else) {
         return !read && read.error().message().find(word) != std::string::npos;
     };
     BOOST_TEST(refused("id = 3\ntoken_timeout = 5\n", "x:2: token_timeout is not a setting"));
-    BOOST_TEST(refused("id = [1]\n", "x:1: tables and lists are not supported; allowed: lines of the form"));
+    BOOST_TEST(refused("id = [1]\n", "x:1: tables and lists are not supported; each line must have the form"));
     BOOST_TEST(refused("id = 3\n\n [ring]\nport = 1\n", "x:3: tables and lists are not supported"));
-    BOOST_TEST(refused("id = 1.5\n", "x:1: id is neither a whole number nor text; allowed: an integer from 0 to 63"));
+    BOOST_TEST(
+        refused("id = 1.5\n", "x:1: id is neither a whole number nor a string; it must be an integer from 0 to 63"));
     for (const std::string line :
          {"port = ", "port = 3 !", "data = \"/data", "data = \"/\\data\"", "data = /data", "id = 4"}) {
         const auto text = "id = 3\n" + line + "\n";
         BOOST_TEST(refused(text.c_str(), "x:2: "), line);
-        BOOST_TEST(refused(text.c_str(), "; allowed: lines of the form"), line);
+        BOOST_TEST(refused(text.c_str(), "; each line must have the form"), line);
     }
     BOOST_TEST(values_of_toml("# [a note] = [1]\ndata = \"[a]\"  # [b]\n", "x").has_value());
 }

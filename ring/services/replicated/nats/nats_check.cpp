@@ -164,7 +164,7 @@ Result<void> check_connection(NatsConnection& connection, const EngineAddress& a
          "$JS.API.STREAM.MSG.GET." + keys_stream_of(address)},
         {register_subject_of(address), new_inbox(), new_inbox() + ".*"}));
     if (connection.payload_bytes_max() >= payload_bytes_least) return {};
-    return wrong_ledger(fmt::format("the servers' max_payload is {} bytes; allowed: {} or more",
+    return wrong_ledger(fmt::format("the servers' max_payload is {} bytes; it must be at least {}",
                                     connection.payload_bytes_max(), payload_bytes_least));
 }
 

@@ -148,7 +148,7 @@ NatsConnection::Socket NatsConnection::try_alternative(NatsSocket& current) {
     warnings_->report({ErrorCode::unreachable,
                        fmt::format("the server {} cannot reach the stream's leader, so this node has switched to {}",
                                    without_login(current.server()), without_login(server)),
-                       "check the network between the servers, and the disk of the former"});
+                       "check the network between the servers, and the first server's disk"});
     return other;
 }
 

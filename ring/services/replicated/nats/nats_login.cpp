@@ -67,8 +67,8 @@ tl::unexpected<Error> unusable_file(const std::string& text) { return failure(Er
 
 Result<void> check_loaded(natsStatus status) {
     if (status == NATS_OK) return {};
-    return unusable_file(
-        fmt::format("{}; allowed: files in PEM format, and a key without a password", last_nats_error(status)));
+    return unusable_file(fmt::format("{}; the files must be in PEM format, and the key must not have a password",
+                                     last_nats_error(status)));
 }
 
 /// Checks that the file contains credentials before passing it to libnats, which would otherwise send arbitrary file
@@ -82,7 +82,8 @@ Result<void> set_credentials(natsOptions* options, const std::string& path) {
         nkey = public_nkey_of(word);
     }
     if (!nkey)
-        return unusable_file(fmt::format("{} has no seed; allowed: a .creds file, or a user's nkey (SU...)", path));
+        return unusable_file(
+            fmt::format("{} contains no nkey seed; specify a .creds file, or a file with a user's seed (SU...)", path));
     return check_loaded(has_jwt ? natsOptions_SetUserCredentialsFromFiles(options, path.c_str(), nullptr)
                                 : natsOptions_SetNKeyFromSeed(options, nkey->c_str(), path.c_str()));
 }
@@ -130,7 +131,7 @@ Result<NatsHandle> log_in(natsOptions* options, const std::string& server, std::
     if (is_late && reason.ends_with("got ''")) return NatsHandle{};
     const auto refused = [&](std::string_view hint) {
         return failure(ErrorCode::unreachable,
-                       fmt::format("no connection to {}: \"{}\"; {}", without_login(server), reason, hint));
+                       fmt::format("cannot connect to {}: \"{}\"", without_login(server), reason), std::string{hint});
     };
     if (status == NATS_CONNECTION_AUTH_FAILED) return refused("check the password, token or creds= in ANEL_LEDGER");
     if (status == NATS_SECURE_CONNECTION_WANTED)

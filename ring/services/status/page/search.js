@@ -43,7 +43,7 @@ function readLink() {
   if (fields.ignore_case.checked) query.ignore_case = 1;
   for (const name of ["since", "until"].filter((one) => link.get(one))) {
     const date = new Date(link.get(name));
-    if (!(date >= 0)) throw new Error(`the link has an invalid time in "${name}"; allowed: a time such as 2026-12-26T14:00Z`);
+    if (!(date >= 0)) throw new Error(`the link has an invalid time in "${name}"; use a time such as 2026-12-26T14:00Z`);
     fields[name].value = localTime(date).slice(0, 16);
     // The node counts microseconds, and takes 0 for no limit. The period includes all of its last minute.
     query[name] = name === "since" ? Math.max(1000 * date, 1) : 1000n * BigInt(+date + MINUTE_MS) - 1n;

@@ -46,8 +46,9 @@ Result<Descriptor> open_source_file(const std::filesystem::path& path, int flags
         const auto way = link.empty() ? "" : fmt::format(" (through {})", link.string());
         return failure(
             ErrorCode::io_failed,
-            fmt::format("{} is not sent: uid {} owns a link in its path{} but has no permission to read the file",
-                        path.string(), walk.link_owners().front().uid, way),
+            fmt::format(
+                "{} is not sent: uid {} owns a symbolic link in its path{} but has no permission to read the file",
+                path.string(), walk.link_owners().front().uid, way),
             "remove the link, or make root its owner with chown -h");
     }
     Descriptor file{::open(path_of_descriptor(walk.file()).c_str(), flags | O_CLOEXEC)};

@@ -377,13 +377,14 @@ Result<void> Origins::warn_if_alike(const FollowedFile& file) {
             if (ANEL_TRY(reader.skip_to(other.counted.bytes)) && reader.position().hash != other.counted.hash) continue;
         }
         context_.warn(
-            fmt::format("{} begins like {}, but may be a new file. Sending it from the start, so lines may be repeated",
+            fmt::format("{} starts with the same data as {}, but may be a new file. Sending it from the start, so "
+                        "lines may be repeated",
                         file.name(), other.name));
         return {};
     }
     if (replaces_sent_file(file))
         context_.warn(file.name() +
-                      " replaces a file that was sent. Sending it from the start, so lines may be repeated");
+                      " replaces a file that was already sent. Sending it from the start, so lines may be repeated");
     return {};
 }
 
