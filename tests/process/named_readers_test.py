@@ -54,7 +54,7 @@ class NamedReaders(ReadingTest):
         self.assertEqual(watch.wait(TIMEOUT), 1)
         self.assertIn(b"the reader billing was removed", watch.stderr.read())
         self.assert_fails(run("reader", "remove", "billing", ring.data), 2, "has no reader 'billing'")
-        self.assert_fails(run("read", ring.data, "--reader", "../x"), 2, "allowed: 1 to 40 letters")
+        self.assert_fails(run("read", ring.data, "--reader", "../x"), 2, "use 1 to 40 letters")
 
     def test_each_library_redelivers_uncommitted_messages_and_skips_none(self):
         ring = self.filled(0)
@@ -112,7 +112,7 @@ class NamedReaders(ReadingTest):
             ring.rotate()
         self.run_ok("export", ring.data, ring.rows)
         self.assert_fails(run("prune", ring.data), 2, "no limit is set")
-        self.assert_fails(run("prune", ring.data, "--retention-bytes", 20), 2, "allowed: a size from 64KiB")
+        self.assert_fails(run("prune", ring.data, "--retention-bytes", 20), 2, "must be a size from 64KiB")
         prune = ["prune", ring.data, "--retention-bytes", "64KiB"]
         trial = self.run_ok(*prune, "--dry-run", "--json")
         self.assertEqual([(one["file"], one["last_sequence"]) for one in json.loads(trial)["removed"]],
@@ -160,7 +160,7 @@ class NamedReaders(ReadingTest):
         self.assertEqual(self.places(ring.data), {"rows": 4})
         self.run_ok("prune", ring.data, "--retention-bytes", "64KiB")
         self.run_ok(*export)
-        self.assert_fails(run(*export[:-1], "a/b"), 2, "allowed: 1 to 40 letters")
+        self.assert_fails(run(*export[:-1], "a/b"), 2, "use 1 to 40 letters")
 
     def test_a_named_reader_that_is_ahead_of_its_ledger_gets_an_error(self):
         ring = self.filled(0)
@@ -234,7 +234,7 @@ class WithKeys(ReadingTest):
         self.manage("key new writer --rights push --ids alice")
         self.assertEqual(self.read_as("alice")[:2], (0, b"message 1\n"))
         said = self.manage("key remove alice")
-        self.assertIn("the reader billing has no key left, and still blocks retention after sequence 1", said)
+        self.assertIn("the reader billing no longer has a key, but still blocks retention after sequence 1", said)
         self.follow_hint(r"key new [^)]+", said)
         self.assertEqual(self.read_as("NAME")[:2], (0, b"message 2\n"))
         self.follow_hint(r"reader remove \w+", self.manage("key remove NAME"))
@@ -243,7 +243,7 @@ class WithKeys(ReadingTest):
     def test_disabling_keys_keeps_the_named_readers_without_a_warning(self):
         self.manage("key new alice")
         self.assertEqual(self.read_as("alice")[:2], (0, b"message 1\n"))
-        self.assertNotIn("no key left", self.manage("key remove alice --open"))
+        self.assertNotIn("no longer has a key", self.manage("key remove alice --open"))
         self.assertEqual(self.run_ok("read", self.ring.data, "--reader", "billing", "--raw", "--count", 1), b"message 2\n")
 
 

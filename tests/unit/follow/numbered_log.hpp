@@ -45,7 +45,7 @@ struct NumberedLog : FollowFixture {
         BOOST_TEST_CONTEXT(warning_text) {
             BOOST_TEST(ledger == expected, boost::test_tools::per_element());
             BOOST_TEST(count_warnings("possible loss") == losses);
-            BOOST_TEST(count_warnings("begins like") == repeats);
+            BOOST_TEST(count_warnings("starts with the same data as") == repeats);
         }
     }
 };

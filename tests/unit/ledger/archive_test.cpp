@@ -405,7 +405,7 @@ BOOST_AUTO_TEST_CASE(text_from_the_journal_is_never_written_into_an_archive_but_
 BOOST_AUTO_TEST_CASE(an_archive_with_the_newest_files_number_blocks_the_next_rotation) {
     Ledger ledger{1};
     std::ofstream{ledger.archive(2)} << "of another history";
-    BOOST_TEST(error_text(ledger.node->rotate(ledger.segment, {ledger.rounds}, 1)).find(".zst is in the way") !=
+    BOOST_TEST(error_text(ledger.node->rotate(ledger.segment, {ledger.rounds}, 1)).find(".zst already exists") !=
                std::string::npos);
 }
 

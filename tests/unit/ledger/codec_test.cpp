@@ -86,7 +86,7 @@ BOOST_AUTO_TEST_CASE(a_record_is_valid_only_after_the_exact_record_that_it_was_c
     Bytes bytes;
     const auto header = encode_record(make_round(7), before, bytes);
     ++before.hash;
-    BOOST_TEST(fault_of(header, before).value_or("none") == "it does not continue the record before it (hash)");
+    BOOST_TEST(fault_of(header, before).value_or("none") == "its hash does not link it to the previous record");
 }
 
 BOOST_AUTO_TEST_CASE(every_flipped_bit_in_a_record_is_detected) {

@@ -48,7 +48,7 @@ BOOST_AUTO_TEST_CASE(a_replica_that_is_older_than_the_start_of_the_log_is_refuse
     const auto late = two.start();
     BOOST_REQUIRE(!late.has_value());
     BOOST_TEST((late.error().code == ErrorCode::folder_unusable));
-    BOOST_TEST(late.error().message().find("has 0 rounds, and the log does not reach back that far") !=
+    BOOST_TEST(late.error().message().find("has 0 rounds, and the replicated log no longer has the rounds") !=
                std::string::npos);
 }
 
@@ -216,7 +216,7 @@ BOOST_FIXTURE_TEST_CASE(an_empty_replica_does_not_mistake_a_log_with_unreadable_
     BOOST_TEST(error_text(two.start()).find("of the replicated log cannot be read") != std::string::npos);
     two.stop();
     ++server.first;
-    BOOST_TEST(error_text(two.start()).find("the log does not reach back that far") != std::string::npos);
+    BOOST_TEST(error_text(two.start()).find("the replicated log no longer has the rounds") != std::string::npos);
 }
 
 BOOST_AUTO_TEST_CASE(text_torn_by_a_power_cut_is_rewritten_at_the_same_offset) {
