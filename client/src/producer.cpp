@@ -171,7 +171,7 @@ private:
         return producer_error(
             Code::state_stale,
             fmt::format("the ring has acked {} of client id '{}', more than the application has produced, so the "
-                        "application's data is an old copy. To continue, store Producer::state_at(count)",
+                        "application's data is an old copy. To continue, save Producer::state_at(count) as its state",
                         plural(state_.count, "message"), options_.client_id));
     }
 

@@ -102,9 +102,10 @@ Result<void> check_inner_folders(Folders& folders) {
     for (const auto& [folder, name] : {std::pair{&folders.journal, "journal"}, {&folders.checkpoint, "checkpoint"}}) {
         if (!folder->valid()) {
             const auto path = folders.path / ledger_folder / name;
-            return ledger_damaged(fmt::format("{} is missing", path.string()),
-                                  fmt::format("if it was empty and was left out of a copy, run mkdir {}; otherwise {}",
-                                              path.string(), hint_for(folders, hints::put_back(folders.path)).text));
+            return ledger_damaged(
+                fmt::format("{} is missing", path.string()),
+                fmt::format("run mkdir {} if the folder was empty and a copy tool skipped it. If it was not empty: {}",
+                            path.string(), hint_for(folders, hints::put_back(folders.path)).text));
         }
     }
     return {};

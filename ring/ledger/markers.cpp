@@ -93,7 +93,7 @@ Result<void> check_not_closed(const Folders& folders) {
     }
     if (ANEL_TRY(has_marker(folders, Marker::moved))) {
         return unusable(
-            fmt::format("the ledger in {} was moved by anel migrate, and continues in its copies",
+            fmt::format("the ledger in {} was moved by anel migrate, which made a copy for each node",
                         folders.path.string()),
             fmt::format("start the nodes on the copies. To undo the migration and discard everything acked since, "
                         "stop those nodes and run anel repair --adopt {}",

@@ -173,8 +173,8 @@ private:
         name_in_log(opened.self);
         if (backend_->nodes().descriptor() < 0) {
             log_warning(
-                "no inotify watch is available, so this node is slow to notice new nodes; raise "
-                "fs.inotify.max_user_instances");
+                "inotify is unavailable, so this node is slow to notice new nodes; raise fs.inotify.max_user_instances "
+                "and fs.inotify.max_user_watches");
         }
         power_cut_risk_ = power_cut_risk(settings_.data);
         if (!power_cut_risk_.empty()) log_warning("{}", power_cut_risk_);

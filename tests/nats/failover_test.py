@@ -206,7 +206,7 @@ class NatsTest(unittest.TestCase):
             os.mkdir(ring.data_of(1))
             ring.nats.remove_stream("ANEL_orders")
             new.start()
-            wait_until(lambda: "its nodes are still running" in ring.log_tail(1), "the new node waits")
+            wait_until(lambda: "nodes that used it are still running" in ring.log_tail(1), "the new node waits")
             self.assertEqual(os.listdir(ring.data_of(1)), [])
             old.pause()
             ring.wait_healthy([1])

@@ -81,7 +81,7 @@ class Excerpts(WithExcerpt):
         backup = ["export", self.workdir / "backup", "--heads", self.heads, "--since", "2001-01-01"]
         self.assertIn(b"sequences 1 to 33,", self.run_ok(*backup, self.workdir / "early"))
         change(next((self.workdir / "backup").glob("output.000003*")), b"", b"x")  # its first byte
-        self.assertRegex(run(*backup, self.workdir / "damaged")[2], "does not match its heads")
+        self.assertRegex(run(*backup, self.workdir / "damaged")[2], "do not match their signed heads")
 
 
 class Classic(SigningTest):

@@ -158,7 +158,7 @@ void Session::on_reply(const Welcome& welcome, Instant now, Actions& actions) {
         actions.emplace_back(Welcomed{});
     }
     if (claim_ == Claim::Purpose::probe) {
-        end({Code::closed, "the probe has its answer"}, actions);
+        end({Code::closed, "the session was closed after its state had been queried"}, actions);
         return;
     }
     // A welcome is not an ack, so the messages that it reports as written may not be durable yet. Resend the last

@@ -117,10 +117,11 @@ Result<BackupReport> make_first(FileSystem& files, const fs::path& folder, const
                                 const Progress& progress) {
     ANEL_TRY(remove_first_run(files, target.path));
     if (!make_empty_folder(files, target.path, folder)) {
-        return failure(ErrorCode::bad_configuration,
-                       fmt::format("{} is neither empty nor a backup; an adopted backup counts as a data folder",
-                                   target.path.string()),
-                       "specify a new folder");
+        return failure(
+            ErrorCode::bad_configuration,
+            fmt::format("{} is neither empty nor a backup (anel repair --adopt turns a backup into a data folder)",
+                        target.path.string()),
+            "specify a new folder");
     }
     auto original = ANEL_TRY(hold_original(files, folder));
     auto report = fill_target(files, original, target, progress);

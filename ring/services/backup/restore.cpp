@@ -73,8 +73,8 @@ private:
         for (const auto* ledger : {ledger_folder, unfinished_ledger}) {
             if (status_at(backup_.data.get(), fmt::format("{}/{}", ledger, name_of(Marker::backup)).c_str())) return {};
         }
-        return unusable(options_.backup.string() + " is not a finished backup: it has no .anel/backup",
-                        "a plain copy of a data folder needs anel repair --adopt instead");
+        return unusable(options_.backup.string() + " is not a finished backup (.anel/backup is missing)",
+                        "if it is a plain copy of a data folder, use anel repair --adopt instead");
     }
 
     /// Decides which of the oldest files to leave out.

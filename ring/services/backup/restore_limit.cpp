@@ -73,8 +73,8 @@ Result<void> check_all_read(FileSystem& files, const Folders& backup, const Text
     const auto needed = manifest.with_sequence(slowest->committed_to.next()).number;
     if (needed > left_out) return {};
     return failure(ErrorCode::bad_configuration,
-                   fmt::format("the reader {} has not read {} yet, which this limit would leave out", slowest->name,
-                               rotated_name(std::max(needed, sizes.rotated.begin()->first))),
+                   fmt::format("the reader {} has not read {} yet, and this size limit would skip that file",
+                               slowest->name, rotated_name(std::max(needed, sizes.rotated.begin()->first))),
                    fmt::format("specify {}, or add --accept-loss", limit_option(sizes.after(needed - 1))));
 }
 

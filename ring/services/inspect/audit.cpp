@@ -107,7 +107,7 @@ private:
         if (untrimmed_.mark && at_.round < untrimmed_.mark->round) {
             return ledger_damaged(
                 fmt::format("the journal ends with round {}, but a checkpoint has round {}: the files in {}/.anel are "
-                            "from different times",
+                            "copies from different points in time",
                             at_.round.value, untrimmed_.mark->round.value, view_.folders.path.string()),
                 hints::salvage(view_.folders.path));
         }
@@ -117,7 +117,7 @@ private:
             return modified_externally(
                 fmt::format(
                     "{}/output.txt does not match the journal at the expected offsets: something was inserted or "
-                    "removed before byte {}, or the file and .anel are from different times",
+                    "removed before byte {}, or the file and .anel are copies from different points in time",
                     view_.folders.path.string(), journal_begin_.offset),
                 hints::salvage(view_.folders.path, "if you have the correct file, put it back; otherwise "));
         }

@@ -246,10 +246,10 @@ Result<RepairReport> repair(const RepairOptions& options) {
     const bool inner = ANEL_TRY(open_inner_folders(folders));
     const bool is_bound = ANEL_TRY(is_bound_to_log(folders));
     if (is_bound && options.mode == RepairMode::adopt && !options.keep_id) {
-        return unusable(
-            fmt::format("{} belongs to a ring on several machines, so adopting it would reuse sequences for different "
-                        "messages: {}. For a standalone ring, make a copy of it with anel backup, and adopt the copy",
-                        options.folder.string(), hints::start_on_backup));
+        return unusable(fmt::format(
+            "{} belongs to a ring on several machines, so adopting it would give new messages sequence numbers that "
+            "are already in use: {}. For a standalone ring, make a copy of it with anel backup, and adopt the copy",
+            options.folder.string(), hints::start_on_backup));
     }
     if (!inner && options.accept_loss) {
         return unusable(

@@ -103,11 +103,11 @@ std::string ending(const RepairReport& report, const RepairOptions& options) {
 std::vector<std::string> describe(const RepairReport& report, const RepairOptions& options) {
     std::vector<std::string> lines;
     for (const auto round : report.repaired_records)
-        lines.push_back(fmt::format("rebuilt from the output: the damaged journal record of round {}", round.value));
+        lines.push_back(fmt::format("the damaged journal record of round {} was rebuilt from the output", round.value));
     for (const auto& finding : report.findings) lines.push_back(line_of(finding, report, options));
     for (const auto& name : report.archives_put_aside) {
         lines.push_back(
-            fmt::format("unpacked: a damaged archive; the original is kept as {}, which you can delete", name));
+            fmt::format("unpacked a damaged archive; the original is kept as {}, which you can delete", name));
     }
     lines.push_back(ending(report, options));
     return lines;

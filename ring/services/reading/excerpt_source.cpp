@@ -94,7 +94,7 @@ ReadResult<std::optional<ReadBatch>> ExcerptSource::read(const Cursor& cursor, s
                                                          std::chrono::milliseconds wait) {
     if (cursor.ledger != LedgerId{} || cursor.hash != 0)
         return read_failure(ReadFault::malformed,
-                            "an excerpt cannot check a ledger's cursor; select by sequence or time");
+                            "cursors cannot be used with exported files; select messages by sequence or time");
     ANEL_TRY(survey());
     ReadBatch batch{.rounds = {}, .next = cursor, .end = *end_};
     if (bytes == 0) return batch;

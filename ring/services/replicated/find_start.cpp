@@ -130,9 +130,7 @@ Error explain_other_log(ReplicatedLog& log, const LogStart& start, const Replica
     LogSearch search{log, LogSearch::Node::runs};
     const auto found = search.range().and_then(
         [&](ReplicatedLog::Range range) { return find_start_in(search, range, start, replica); });
-    if (found)
-        return {ErrorCode::unreachable, lost + "the log still has all rounds of this node's folder",
-                "restart this node"};
+    if (found) return {ErrorCode::unreachable, lost + "this node's data folder is not affected", "restart this node"};
     const bool is_explained = found.error().code == ErrorCode::folder_unusable;
     return {ErrorCode::folder_unusable,
             lost + (is_explained ? found.error().message() : hint_for_replica(replica, {}))};

@@ -6,7 +6,6 @@
 #include <utility>
 #include <vector>
 
-#include "common/plural.hpp"
 #include "common/thread_name.hpp"
 #include "common/try.hpp"
 #include "ring/ledger/markers.hpp"
@@ -36,8 +35,8 @@ constexpr auto start_again = "restart this node so that it compares its folder w
 /// contains its pending plain text messages.
 Error decided_twice(Round round) {
     return {ErrorCode::unreachable,
-            fmt::format("the replicated log already has a different round {}, so this process was probably restored "
-                        "from a snapshot of its memory",
+            fmt::format("the replicated log already has a different round {}, so this process was probably resumed "
+                        "from a VM or container snapshot",
                         round.value),
             start_again};
 }
@@ -160,8 +159,8 @@ Result<void> LogLedger::take_grant(const LogEntry& grant) {
     granted_ = position_;
     writer_ = grant.writer;
     if (grant.round == replica_.end().round && grant.hash == replica_.end().hash) return {};
-    return unusable(fmt::format("this node's folder has {}, and the replicated log continues after {}",
-                                plural(replica_.end().round.value, "round"), plural(grant.round.value, "other")),
+    return unusable(fmt::format("this node's folder ends at round {}, but the replicated log continues after round {}",
+                                replica_.end().round.value, grant.round.value),
                     start_again);
 }
 

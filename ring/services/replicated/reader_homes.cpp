@@ -62,9 +62,10 @@ ReadResult<std::unique_lock<std::mutex>> ReaderHomes::admit(const CommitCursor& 
     if (!other) return lock;
     return read_failure(
         ReadFault::unreachable,
-        fmt::format("node {} stores the cursor of the reader {}: list that node's feed first, or use a new reader "
-                    "name if the node's folder is lost",
-                    other->value, name));
+        fmt::format(
+            "node {} stores the cursor of the reader {}: put that node first in the list of feeds, or use a new reader "
+            "name if the node's folder is lost",
+            other->value, name));
 }
 
 Result<std::optional<NodeId>> ReaderHomes::update(const std::string& name, bool claims_it) {

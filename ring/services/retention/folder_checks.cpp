@@ -46,11 +46,11 @@ std::vector<std::string> FolderChecks::warnings(const std::vector<ReaderName>& r
     std::vector<std::string> lines;
     for (const auto& reader : readers) {
         if (!has_cursor(stopped_, reader)) continue;
-        lines.push_back(fmt::format(
-            "the reader {} has stopped or is slow, so messages after {} are not signed yet: restart anel sign. To "
-            "sign only occasionally (a long --interval-ms), use a reader name that does not begin with signer, and "
-            "remove this reader",
-            reader.name, reader.committed_to.value));
+        lines.push_back(
+            fmt::format("the reader {} has stopped or is slow, so messages after {} are not signed yet: restart anel "
+                        "sign. If you sign rarely on purpose, remove this reader and choose a name that does not begin "
+                        "with 'signer', which turns off this warning",
+                        reader.name, reader.committed_to.value));
     }
     if (!damage_.empty()) lines.push_back("a reader found damaged data: " + damage_.begin()->second);
     return lines;

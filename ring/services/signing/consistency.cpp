@@ -69,7 +69,7 @@ Result<ConsistencyProof> open_consistency(std::string_view text, const Head& old
     proof.head = ANEL_TRY(open_head(rest, key));
     if (proof.old_size != old.size) {
         return failure(ErrorCode::malformed,
-                       fmt::format("the proof starts from a head that covers {}, but the older head covers {}",
+                       fmt::format("the proof starts after {}, but the signed head in --from covers {}",
                                    plural(proof.old_size, "message"), old.size));
     }
     if (!proof.holds_for(old))

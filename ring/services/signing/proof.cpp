@@ -65,8 +65,9 @@ Result<std::optional<Prover>> Prover::open(const std::filesystem::path& heads, S
     const auto head = ANEL_TRY(read_head(*covering, nullptr));
     if (wanted > head.last()) return std::nullopt;
     if (wanted < head.origin.first) {
-        return failure(ErrorCode::malformed, fmt::format("sequence {} was never signed: the tree in {} begins with {}",
-                                                         wanted.value, heads.string(), head.origin.first.value));
+        return failure(ErrorCode::malformed,
+                       fmt::format("sequence {} was never signed: the signatures in {} start at sequence {}",
+                                   wanted.value, heads.string(), head.origin.first.value));
     }
     return ANEL_TRY(open(heads, wanted, head));
 }
@@ -121,7 +122,7 @@ ReadResult<Proof> Prover::finish() {
     if (finder_.size() < proof_.head.size) {
         return read_failure(
             ReadFault::damaged,
-            fmt::format("the proof needs {}, which were signed, but the ledger ends before that", needed));
+            fmt::format("the proof needs {}, but some of these signed messages are missing from the ledger", needed));
     }
     proof_.path = finder_.path();
     if (proof_.holds()) return proof_;

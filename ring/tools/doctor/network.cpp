@@ -188,7 +188,7 @@ Findings check_ports(const Settings& settings, const std::optional<std::string>&
         findings.push_back(
             {Level::warn, "link ports", fmt::format("{}-{}", links.first, links.last),
              fmt::format(
-                 "fewer than {}, which leaves little room for links that are still closing; widen ANEL_LINK_PORTS",
+                 "fewer than {}, which leaves few spare ports while old connections are closing; widen ANEL_LINK_PORTS",
                  link_ports_min)});
     }
     return findings;

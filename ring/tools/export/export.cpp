@@ -78,7 +78,7 @@ public:
         if (bounds_.unnumbered_bytes > 0) {
             fmt::print(
                 stderr,
-                "anel export: left out: {} that anel repair --adopt accepted (adopted text has no sequence numbers)\n",
+                "anel export: left out: {} of text without sequence numbers, which anel repair --adopt had kept\n",
                 plural(bounds_.unnumbered_bytes, "byte"));
         }
     }

@@ -82,7 +82,7 @@ Result<std::vector<signing::HeadFile>> choose_heads(const std::filesystem::path&
         chosen.push_back({folder / signing::newest_head_name, *newest});
     } else {
         return failure(ErrorCode::try_again,
-                       fmt::format("no signed head in {} ends with {}, at sequence {}", folder.string(),
+                       fmt::format("{} has no signed head for the end of {} (sequence {})", folder.string(),
                                    rotated_name(covering.files.back().number), covering.last.value),
                        "let anel sign catch up, and try again");
     }
@@ -169,7 +169,8 @@ int export_excerpt(const ExcerptRequest& request) {
     auto difference = report->heads.difference();
     if (report->first != covering->files.front().base_sequence.next() || report->last != covering->last)
         difference = difference.value_or("messages are missing at its start or end");
-    if (difference) return fail("export", "the excerpt does not match its heads: " + *difference, exit_incomplete);
+    if (difference)
+        return fail("export", "the exported messages do not match their signed heads: " + *difference, exit_incomplete);
     fmt::print("To audit: anel verify {} --heads {} --public-key KEY\n", request.target.string(),
                (request.target / excerpt_heads_folder).string());
     for (const auto& line : covering->lacking) fail("export", line, exit_incomplete);

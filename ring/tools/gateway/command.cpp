@@ -40,7 +40,7 @@ Result<std::string> client_id_prefix(const std::string& key_file) {
     auto ids = ANEL_TRY(client::read_key(key_file)).id_template;
     if (!ids.ends_with('*') || Outbox::name_bytes_max(ids) < std::string_view{anonymous_sender}.size())
         return gateway_usage(key_file + " does not allow client ids of the form NAME/*",
-                             "use a key from anel key new gateway");
+                             "create a suitable key with 'anel key new gateway'");
     ids.pop_back();
     return ids;
 }

@@ -121,11 +121,13 @@ int run(const BackupFlags& flags) {
     if (!report->damage.empty()) {
         const auto limit =
             report->prune_bytes != 0 ? fmt::format("--retention-bytes {}", report->prune_bytes) : "and a limit";
-        return fail("backup",
-                    fmt::format("the new messages are backed up, but in {}, {}. The data folder has no good copy "
-                                "either. Restore an intact copy, or delete the old files with anel prune {} {}",
-                                flags.target, fmt::join(report->damage, "; "), flags.target, limit),
-                    exit_incomplete);
+        return fail(
+            "backup",
+            fmt::format(
+                "the new messages are backed up, but the backup in {} is damaged: {}. The data folder has no intact "
+                "copy of that file either. Restore an intact copy, or delete the old files with anel prune {} {}",
+                flags.target, fmt::join(report->damage, "; "), flags.target, limit),
+            exit_incomplete);
     }
     if (!lag.empty()) {
         fmt::print(

@@ -141,7 +141,7 @@ int run_prune(const PruneFlags& flags) {
     if (obstacle.empty() && limits->days != 0 && age > 2 * limits->days) {
         fmt::print(stderr,
                    "anel prune: the oldest remaining message is {} days old, not {}. Only whole files are removed, and "
-                   "the gap between two files counts as at most one day. To start a new file each day, run anel "
+                   "idle time between two files counts as at most one day. To start a new file each day, run anel "
                    "settings --output-seconds 1d\n",
                    age, limits->days);
     }

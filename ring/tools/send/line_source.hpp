@@ -49,7 +49,7 @@ public:
     return failure(
         ErrorCode::bad_configuration, why,
         Hint::on_own_line(best + (best.empty() ? "Run" : ". Or run") +
-                          " this command once with one of these options, and then again without it: " + ways));
+                          " this command once with one of these options, and omit it in later runs: " + ways));
 }
 
 /// Records that the file has been sent up to `position`.

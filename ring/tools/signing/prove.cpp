@@ -105,7 +105,8 @@ int prove_consistency(ProveFlags flags) {
     }
     if (old && !proof.holds_for(*old))
         return refuse(
-            "the heads come from different histories, which can happen after restoring both the ring and the heads");
+            "the two signed heads describe different histories. This can happen if both the data folder and the "
+            "--heads folder were restored from a backup");
     if (flags.json) print_json_line({{"old_size", proof.old_size}, {"size", head->size}, {"proof", proof.text()}});
     else fmt::print("{}", proof.text());
     return exit_success;

@@ -63,12 +63,11 @@ struct SecondConnection {
 /// stream, so the servers must have lost it.
 Result<void> check_no_node_lives(NatsRegister& nodes, const EngineAddress& address) {
     if (!nodes.hears_any_node()) return {};
-    return failure(
-        ErrorCode::unreachable,
-        fmt::format(
-            "the servers have no ledger {}, but its nodes are still running, so this node will not create a new one",
-            address.name),
-        "see reference/machines.md, \"If the servers lose the log\"");
+    return failure(ErrorCode::unreachable,
+                   fmt::format("the servers have no ledger {}, but nodes that used it are still running, so this node "
+                               "will not create a new one",
+                               address.name),
+                   "see reference/machines.md, \"If the servers lose the log\"");
 }
 
 /// Polls until the stream exists and passes the safety checks.
