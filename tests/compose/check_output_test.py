@@ -29,11 +29,11 @@ class CheckOutput(unittest.TestCase):
     def test_a_good_file_has_no_findings(self):
         self.assertEqual(self.findings(full_round(0) + full_round(1), min_full_rounds=2), [])
 
-    def test_a_second_run_may_restart_or_continue_the_numbering(self):
+    def test_a_second_run_of_the_demo_may_restart_or_continue_the_numbering(self):
         self.assertEqual(self.findings(full_round(0) + full_round(0), runs=2), [])
         self.assert_found("2 times in 1 runs", full_round(0) + full_round(0))
 
-    def test_one_clients_messages_stay_in_order_across_a_second_boundary(self):
+    def test_timestamps_that_wrap_at_a_full_second_are_not_an_ordering_error(self):
         late = entry(0, 999000, 1) + entry(0, 5, 2)
         self.assertEqual(self.findings(full_round(0) + late + SEPARATOR), [])
 
@@ -52,7 +52,7 @@ class CheckOutput(unittest.TestCase):
         self.assert_found("within a round", full_round(0) + entry(0, 1, 1))
         self.assert_found("empty round", full_round(0) + SEPARATOR)
 
-    def test_order_numbers_and_names_are_checked(self):
+    def test_a_wrong_order_message_number_or_sender_is_reported(self):
         self.assert_found("stands behind", entry(1, 7, 0) + entry(0, 6, 0) + SEPARATOR)
         self.assert_found("stands behind", entry(1, 7, 0) + entry(0, 7, 0) + SEPARATOR)
         self.assert_found("client 0 says 2 where 1", full_round(0) + full_round(2))
@@ -60,7 +60,7 @@ class CheckOutput(unittest.TestCase):
         self.assert_found("no container 5", full_round(0) + entry(0, 1, 1, container=5) + SEPARATOR)
         self.assert_found("no client 5", full_round(0) + entry(5, 1, 0, container=0) + SEPARATOR)
 
-    def test_a_round_is_full_with_one_message_of_each_client(self):
+    def test_a_round_is_full_only_with_one_message_from_each_client(self):
         self.assert_found("1 of 1 rounds hold one message of each of 5 clients, at least 4", full_round(0),
                           min_full_rounds=4)
         torn = "".join(entry(k, 1, 0) + SEPARATOR for k in range(5))

@@ -21,7 +21,7 @@ class Compose(unittest.TestCase):
                      if "anel" in service.get("image", "")}
         self.assertGreater(len(self.ours), 20, "the files are read")
 
-    def test_our_image_is_never_pulled(self):
+    def test_the_anel_image_is_never_pulled(self):
         self.assertEqual([name for name, service in self.ours.items() if service.get("pull_policy") != "never"], [])
 
     def test_one_service_builds_the_image_and_the_others_depend_on_it(self):
@@ -41,7 +41,7 @@ class Compose(unittest.TestCase):
             self.assertEqual([name for name, service in services.items()
                               if "anel" in service.get("image", "") and not comes_after_it(name)], [], path.name)
 
-    def test_each_folder_of_compose_files_names_its_project(self):
+    def test_each_folder_of_compose_files_sets_a_project_name(self):
         for folder in FOLDER.parent, FOLDER, FOLDER / "share":
             self.assertRegex((folder / ".env").read_text(encoding="utf-8"), r"(?m)^COMPOSE_PROJECT_NAME=anel")
 
@@ -57,11 +57,11 @@ class Compose(unittest.TestCase):
         self.assertIn("5001", published)
         self.assertEqual(published & {"5000", "7000"}, set())
 
-    def test_a_running_ring_is_scaled_without_a_build(self):
+    def test_commands_that_scale_a_running_ring_do_not_rebuild_the_image(self):
         for name in ("elastic.yml", "../docs/guides/CONTAINERS.md"):
             self.assertTrue("up -d --no-build --scale" in (FOLDER / name).read_text(encoding="utf-8"), name)
 
-    def test_each_service_of_our_image_is_confined(self):
+    def test_each_anel_service_runs_with_restricted_privileges(self):
         for name, service in self.ours.items():
             with self.subTest(name):
                 self.assertEqual([service.get(key) for key in ("read_only", "cap_drop", "security_opt")],
@@ -82,16 +82,16 @@ class Compose(unittest.TestCase):
             command = services[f"client_{number}"]["command"]
             self.assertTrue(command[command.index("--nodes") + 1].startswith(f"cluster_sync_{number}:"), command)
 
-    def test_the_settings_of_retention_reach_the_nodes(self):
+    def test_the_retention_settings_are_passed_to_the_nodes(self):
         for name, node in (("docker-compose.yml", "cluster_sync_5"), ("podman.yml", "cluster_sync_5"),
                            ("elastic.yml", "node"), ("three-machines.yml", "node_3")):
             passed = documents(name)[0]["services"][node]["environment"]
             self.assertLessEqual({"ANEL_RETENTION_BYTES", "ANEL_RETENTION_DAYS", "ANEL_COMPRESS"}, set(passed), name)
 
-    def test_the_demo_has_no_default_value_that_podman_compose_fails_to_expand(self):
+    def test_the_demo_avoids_default_values_that_podman_compose_cannot_expand(self):
         self.assertEqual(re.findall(r"(\w+): \$\{\1:-", (FOLDER / "docker-compose.yml").read_text(encoding="utf-8")), [])
 
-    def test_the_demo_for_podman_has_nothing_that_podman_compose_gets_wrong(self):
+    def test_the_podman_demo_avoids_features_that_podman_compose_mishandles(self):
         services = documents("podman.yml")[0]["services"]
         self.assertEqual(len(services), 10)
         for name, service in services.items():

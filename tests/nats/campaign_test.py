@@ -34,7 +34,7 @@ def full_servers(ring, _):
 
 
 class Campaign(unittest.TestCase):
-    def test_no_message_is_lost_when_machines_links_and_disks_fail_at_random(self):
+    def test_no_message_is_lost_under_random_machine_network_and_disk_faults(self):
         ring = IsolatedMachinesRing(BINARIES, ping_ms=0.2, feeds=True)
         clock = SteppedClock(ring)
         with ring:

@@ -9,7 +9,7 @@ from tests.support.reading import ReadingTest, run
 
 
 class Cursors(ReadingTest):
-    def test_a_producer_and_a_reader_get_an_error_while_the_ledger_still_ends_before_their_cursor(self):
+    def test_a_cursor_beyond_the_end_of_a_rolled_back_ledger_is_refused(self):
         ring = NatsRing(BINARIES, feeds=True)
         feed = ring.feed_port(0)
         source, cursor = os.path.join(ring.folder, "source"), os.path.join(ring.folder, "cursor")

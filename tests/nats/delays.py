@@ -1,4 +1,4 @@
-"""`./dev bench --delays`: a ring on three machines, and NATS alone, against how far the machines are apart.
+"""Measures how network delay between three machines affects a ring, compared with NATS alone.
 
     ./dev bench --delays [TURNS]
 

@@ -26,7 +26,7 @@ def wait_green(ring):
 
 
 class ErrorHints(unittest.TestCase):
-    def test_a_machine_with_a_full_disk_pauses_reports_it_and_catches_up_when_space_is_freed(self):
+    def test_a_machine_pauses_on_a_full_disk_and_later_catches_up(self):
         """The others bear any silence, so they go on only because the node has left them."""
         ring = NatsRing(BINARIES, settings=Ring.DEFAULTS, feeds=True)
         feeds = ring.feeds()
@@ -70,7 +70,7 @@ class ErrorHints(unittest.TestCase):
                 ring.wait_healthy()
                 ring.wait_same(sent)
 
-    def test_a_missing_stream_replica_is_reported_and_feeds_return_an_error_without_a_majority(self):
+    def test_the_status_reports_a_missing_stream_replica(self):
         ring = NatsRing(BINARIES, feeds=True)
         feeds = ring.feeds()
         with ring:
@@ -106,7 +106,7 @@ class ErrorHints(unittest.TestCase):
             ring.wait_healthy()
             wait_green(ring)
 
-    def test_if_two_nodes_share_an_id_the_one_that_chose_it_automatically_picks_another(self):
+    def test_a_node_gives_up_an_automatic_id_that_another_node_uses(self):
         ring = NatsRing(BINARIES)
         given, _, free = ring.nodes
         with ring:

@@ -44,7 +44,7 @@ class NatsTest(unittest.TestCase):
         return refusal
 
     # Regression: the node writes a checkpoint of the round before, with sessions that already have the lost round.
-    def test_a_node_whose_disk_loses_the_round_being_written_exits_and_recovers(self):
+    def test_a_node_recovers_after_its_disk_loses_the_current_round(self):
         ring = NatsRing(BINARIES)
         victim = ring.nodes[2]
         victim.environment["ANEL_FAIL_POINTS"] = "output.written=stop"
@@ -153,7 +153,7 @@ class NatsTest(unittest.TestCase):
             load.wait_acks()
             finish(self, ring, load)
 
-    def test_a_folder_of_another_ledger_is_refused(self):
+    def test_a_data_folder_from_another_ledger_is_refused(self):
         with NatsRing(BINARIES) as ring:
             ring.wait_healthy()
             push_text(ring, 0, "one")
@@ -196,7 +196,7 @@ class NatsTest(unittest.TestCase):
             ring.wait_same(push_text(ring, 1, "after"))
             self.assertEqual(ring.output().messages[0], b"before")
 
-    def test_an_empty_folder_does_not_start_a_new_ledger_or_join_a_node_that_has_lost_its_stream(self):
+    def test_a_new_node_waits_while_running_nodes_have_lost_their_stream(self):
         with NatsRing(BINARIES, nodes=2) as ring:
             old, new = ring.nodes
             ring.wait_healthy()
@@ -216,7 +216,7 @@ class NatsTest(unittest.TestCase):
             self.assertRegex(ring.log_tail(0), "another ledger.*If the servers lose the log")
             self.assertEqual(ring.status(1)["epoch"], epoch)
 
-    def test_a_node_whose_folder_is_rolled_back_while_it_is_paused_reports_it_and_catches_up_after_a_restart(self):
+    def test_a_node_catches_up_after_its_folder_is_rolled_back(self):
         with NatsRing(BINARIES, nodes=1) as ring:
             node, = ring.nodes
             snapshot = os.path.join(ring.folder, "snapshot")
@@ -263,7 +263,7 @@ class NatsTest(unittest.TestCase):
             self.assertGreater(len(rows[0]), 1)
             self.assertEqual(rows, [rows[0]] * 3)
 
-    def test_tail_follows_the_replica_on_a_machine_that_has_no_clients(self):
+    def test_tail_sees_new_messages_on_a_machine_without_clients(self):
         with NatsRing(BINARIES) as ring, open(os.path.join(ring.folder, "seen"), "wb") as seen:
             ring.wait_healthy()
             tail = subprocess.Popen(["tail", "-n", "+1", "-F", os.path.join(ring.data_of(2), "output.txt")], stdout=seen)
@@ -273,7 +273,7 @@ class NatsTest(unittest.TestCase):
                 ring.wait_same(push_text(ring, 0, f"message {number}"))
                 wait_until(lambda: file_bytes(seen.name) == output_bytes(ring.data), "tail has shown all")
 
-    def test_nodes_without_an_id_agree_on_which_node_has_which_id(self):
+    def test_nodes_agree_on_automatically_assigned_ids(self):
         ring = NatsRing(BINARIES)
         for node in ring.nodes:
             del node.environment["ID"]
@@ -285,7 +285,7 @@ class NatsTest(unittest.TestCase):
             doctor = ask_doctor(ring.nodes[0].environment, ring.data_of(0))
             self.assertRegex(doctor, r"(?m)^ok +ledger .*sync before acknowledging$")
 
-    def test_the_doctor_predicts_how_a_node_would_treat_a_folder(self):
+    def test_anel_doctor_predicts_whether_a_node_would_accept_a_folder(self):
         with Ring(BINARIES, nodes=1) as other, NatsRing(BINARIES, nodes=1) as ring:
             for one in other, ring:
                 one.wait_healthy()
@@ -314,7 +314,7 @@ class NatsTest(unittest.TestCase):
             self.assertRegex(doctor(first, "new"), r"(?m)^ok +ledger +nats")
             self.assertRegex(doctor(second, "new"), r"(?m)^warn +ledger .*a node here will wait")
 
-    def test_the_status_page_of_one_machine_shows_all_nodes_and_reports_a_killed_one(self):
+    def test_the_status_page_shows_the_nodes_of_all_machines(self):
         ring = NatsRing(BINARIES, settings={"ANEL_NODES_EXPECTED": "3"})
         port, = free_ports(1)
         ring.nodes[0].environment["ANEL_HTTP_PORT"] = str(port)
@@ -327,11 +327,11 @@ class NatsTest(unittest.TestCase):
             ring.nodes[1].kill()
             wait_picture(port, shows(True, False, True), "node 1 is missed")
 
-    def test_a_server_that_does_not_sync_is_refused(self):
+    def test_a_nats_server_that_does_not_sync_writes_is_refused(self):
         with tempfile.TemporaryDirectory(prefix="anel-nats-") as folder:
             self.assertIn("set sync_interval: always", self.refusal_of(NatsCluster(folder, count=1, sync='"2m"'), folder))
 
-    def test_an_old_server_is_refused(self):
+    def test_an_outdated_nats_server_is_refused(self):
         """That of this release of Debian, which `./dev test full` unpacks."""
         program = os.path.join(BINARIES, "..", "..", "tools", "usr", "sbin", "nats-server")
         version = os.path.exists(program) and subprocess.check_output([program, "-v"], text=True).split(" v")[1].strip()

@@ -1,5 +1,5 @@
-"""Gray failures, where a server or disk is degraded but still up. The ring keeps working if it can, the status reports
-the cause, and following its hint fixes the problem."""
+"""Tests gray failures, in which a server or disk is degraded but still up. The ring keeps working if it can, the status
+reports the cause, and following its hint fixes the problem."""
 
 import json
 import os
@@ -64,20 +64,20 @@ class Routes(GrayTest):
             ring.nodes[1].start()  # it tries the same server first
             finish(self, ring, load)
 
-    def test_nodes_leave_a_follower_that_is_cut_off(self):
+    def test_nodes_disconnect_from_an_isolated_nats_follower(self):
         self.check_cut(leader=1)
 
-    def test_nodes_leave_a_leader_that_is_cut_off(self):
+    def test_nodes_disconnect_from_an_isolated_nats_leader(self):
         self.check_cut(leader=0)
 
-    def test_nodes_keep_their_keys_if_their_server_loses_only_the_leader_of_the_key_stream(self):
+    def test_nodes_keep_their_keys_while_the_key_stream_leader_is_unreachable(self):
         ring, load = self.start_at_first_server(**{LOG: 1, KEYS: 2})
         with cut_routes(ring, 0, peers=[2]):
             ring.nodes[1].kill()
             ring.nodes[1].start()  # it cannot start without the keys
             finish(self, ring, load)
 
-    def test_the_ring_continues_and_the_status_reports_the_routes_if_two_followers_are_partitioned(self):
+    def test_the_ring_continues_when_two_nats_followers_cannot_reach_each_other(self):
         ring = MachineRing(BINARIES, ping_ms=0.2)
         load = self.start(ring)
         for stream in LOG, KEYS:
@@ -97,7 +97,7 @@ class Routes(GrayTest):
 
 
 class Clock(GrayTest):
-    def test_a_frozen_server_and_a_killed_node_are_noticed_after_the_clock_has_stepped_back(self):
+    def test_failures_are_still_detected_after_the_clock_steps_back(self):
         ring = NatsRing(BINARIES)
         clock = SteppedClock(ring)
         load = self.start(ring)
@@ -112,7 +112,7 @@ class Clock(GrayTest):
 
 
 class FailedServers(GrayTest):
-    def test_a_servers_io_error_is_reported_and_a_restart_fixes_it(self):
+    def test_an_io_error_on_a_nats_server_is_reported_until_a_restart(self):
         ring = NatsRing(BINARIES)
         load = self.start(ring)
         server = ring.nats.servers[ring.nats.wait_leader(LOG).id - 1]
@@ -124,7 +124,7 @@ class FailedServers(GrayTest):
         wait_green(ring)
         finish(self, ring, load)
 
-    def test_servers_that_disabled_jetstream_are_reported_and_a_restart_fixes_them(self):
+    def test_disabled_jetstream_is_reported_until_the_servers_restart(self):
         ring = NatsRing(BINARIES)
         load = self.start(ring)
         with altered_syncs(ring.nats.servers, "error=ENOSPC"):
@@ -138,7 +138,7 @@ class FailedServers(GrayTest):
 
 
 class SlowServers(GrayTest):
-    def test_a_slow_leader_is_reported_while_all_nodes_stay_ready_and_a_step_down_fixes_it(self):
+    def test_a_slow_nats_leader_is_reported_until_it_steps_down(self):
         ring = NatsRing(BINARIES, settings=Ring.DEFAULTS)
         load = self.start(ring)
         leader = ring.nats.wait_leader(LOG)
@@ -154,7 +154,7 @@ class SlowServers(GrayTest):
             wait_until(lambda: "acks have been" not in ring.anel("status").stdout, "the warning ends", step=0.5)
         finish(self, ring, load)
 
-    def test_a_starting_node_appends_few_entries_and_the_others_keep_their_connections(self):
+    def test_a_joining_node_does_not_disturb_the_running_nodes(self):
         ring = NatsRing(BINARIES, settings=Ring.DEFAULTS)
         load = self.start(ring)
         nats = ring.nats
@@ -178,7 +178,7 @@ class SlowServers(GrayTest):
         finish(self, ring, load)
         self.assertLess(entries_without_a_round() - before, 10)
 
-    def test_the_survivors_stay_ready_while_their_view_change_waits_for_the_servers(self):
+    def test_surviving_nodes_stay_ready_while_a_view_change_waits_for_nats(self):
         ring = NatsRing(BINARIES, settings=Ring.DEFAULTS)
         load, unready = self.start(ring), []
 
@@ -205,7 +205,7 @@ class OwnDisk(GrayTest):
         count = wait_until(lambda: ring.anel("read", ring.feed(2), ring.feed(0), "-c").stdout, "another feed answers")
         self.assertGreaterEqual(int(count), acked)
 
-    def test_a_frozen_folder_is_never_read_as_complete_and_its_node_leaves_until_it_thaws(self):
+    def test_a_node_leaves_the_ring_while_its_file_system_is_frozen(self):
         ring = NatsRing(BINARIES, settings=Ring.DEFAULTS, feeds=True)
         feeds = ring.feeds()
         disk = Disk(ring.folder, 2, [ring.data_of(2)])
@@ -224,7 +224,7 @@ class OwnDisk(GrayTest):
         wait_green(ring)
         finish(self, ring, load)
 
-    def test_a_node_stays_while_its_syncs_are_slow_and_leaves_when_they_hang(self):
+    def test_a_node_leaves_the_ring_for_hung_syncs_but_not_slow_ones(self):
         ring = NatsRing(BINARIES, settings=Ring.DEFAULTS, feeds=True)
         slow, hung = SlowDisk(ring.nodes[1]), SlowDisk(ring.nodes[2])
         load = self.start(ring)
@@ -238,7 +238,7 @@ class OwnDisk(GrayTest):
         self.assertNotIn("has hung", ring.log_tail(1, 1000))
         finish(self, ring, load)
 
-    def test_a_view_change_neither_waits_for_a_slow_folder_nor_drops_its_node(self):
+    def test_a_slow_disk_does_not_delay_a_view_change(self):
         ring = NatsRing(BINARIES, settings=Ring.DEFAULTS)
         load = self.start(ring, nodes=[0])
         with altered_calls([ring.nodes[2]], "pwritev", "delay_exit=2s"):
@@ -261,7 +261,7 @@ class OwnDisk(GrayTest):
         wait_green(ring)
         finish(self, ring, load)
 
-    def test_sigterm_stops_a_node_with_a_hung_disk_before_and_during_its_pause(self):
+    def test_sigterm_stops_a_node_whose_disk_hangs(self):
         ring = NatsRing(BINARIES, settings=Ring.DEFAULTS)
         early, late = ring.nodes[1:]
         disk = SlowDisk(early, late)

@@ -11,7 +11,7 @@ ROUND_TRIP = 1.2
 
 
 class HighLatency(unittest.TestCase):
-    def test_a_node_starts_and_writes(self):
+    def test_a_node_starts_and_writes_despite_a_distant_nats_server(self):
         ring = NatsRing(BINARIES, nodes=1)
         self.addCleanup(ring.__exit__, None, None, None)
         ring.nats = NatsCluster(ring.folder, count=1)

@@ -43,7 +43,7 @@ class KeyedRing(NatsRing):
 
 
 class Keys(unittest.TestCase):
-    def test_a_key_command_on_any_machine_applies_to_all_and_a_missing_secret_key_is_reported(self):
+    def test_a_key_command_on_one_machine_applies_to_all_machines(self):
         with KeyedRing(BINARIES) as ring:
             ring.wait_healthy()
             told = ring.key(0, "new", "alice")
@@ -85,7 +85,7 @@ class Keys(unittest.TestCase):
             ring.wait_serves(2, None)
             wait_until(lambda: ring.anel("status", "--timeout", str(TIMEOUT)).returncode == 0, "all is well")
 
-    def test_the_keys_of_one_folder_move_to_three_machines_and_back(self):
+    def test_keys_survive_a_migration_to_three_machines_and_back(self):
         with Ring(BINARIES, nodes=1) as old:
             old.wait_healthy()
             ring = KeyedRing(BINARIES)
@@ -108,7 +108,7 @@ class Keys(unittest.TestCase):
 class Slow(unittest.TestCase):
     """These wait for as long as a node's keys hold."""
 
-    def test_a_node_that_is_paused_during_a_revocation_does_not_serve_that_key_when_it_resumes(self):
+    def test_a_resumed_node_refuses_a_key_revoked_during_its_pause(self):
         with KeyedRing(BINARIES) as ring:
             ring.close_with("alice", "bob")
             ring.nodes[2].pause()
@@ -119,7 +119,7 @@ class Slow(unittest.TestCase):
             self.assertFalse(ring.send(2, "alice", 3))
             ring.wait_serves(2, "bob")
 
-    def test_a_revocation_is_not_confirmed_while_the_servers_are_down_and_completes_when_they_return(self):
+    def test_a_revocation_is_confirmed_only_after_the_nats_servers_return(self):
         with KeyedRing(BINARIES) as ring:
             ring.close_with("alice", "bob")
             ring.nats.stop()

@@ -9,7 +9,7 @@ from tests.support.process import main
 
 
 class Partition(unittest.TestCase):
-    def test_the_ring_continues_while_a_machine_is_cut_off_and_the_machine_comes_back(self):
+    def test_the_ring_continues_while_a_machine_is_disconnected(self):
         """Not the one whose server leads the log: the others would need seconds to elect another."""
         with MachineRing(BINARIES, ping_ms=2) as ring, Load(ring) as load:
             ring.wait_healthy()

@@ -8,7 +8,7 @@ from tests.support.process import BINARIES, main, wait_until
 
 
 class Probes(unittest.TestCase):
-    def test_a_node_that_waits_for_its_servers_is_alive_and_not_ready(self):
+    def test_a_node_waiting_for_nats_is_alive_but_not_ready(self):
         with NatsRing(BINARIES, nodes=1, http=True) as ring, Load(ring) as load:
             ring.wait_healthy()
             load.start_everywhere([0])
@@ -18,7 +18,7 @@ class Probes(unittest.TestCase):
             self.assertEqual(ring.get("/readyz")[0], 503)
             wait_until(lambda: ring.get("/healthz")[0] == 200, "its loop answers")
 
-    def test_every_thread_has_a_name_including_those_of_the_nats_library(self):
+    def test_even_the_threads_of_the_nats_library_have_names(self):
         with NatsRing(BINARIES, nodes=1, http=True) as ring:
             ring.wait_healthy()
             ring.nodes[0].wait_threads_named("anel-replica", "anel-consumer", "anel-nats", "anel-path-check")

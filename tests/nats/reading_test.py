@@ -9,7 +9,7 @@ from tests.support.round_trip import SHORT_FILES, RoundTrip, payloads
 
 
 class Reading(RoundTrip):
-    def test_real_files_and_random_bytes_round_trip_on_each_machine_across_rotations_and_kills(self):
+    def test_arbitrary_data_round_trips_on_each_machine_despite_kills(self):
         messages = payloads()
         for output_format in FORMATS:
             ring = NatsRing(BINARIES, settings=SHORT_FILES | {"ANEL_FORMAT": output_format}, feeds=True)
@@ -29,7 +29,7 @@ class Reading(RoundTrip):
                     self.check_all_read_paths(folder, feed, messages)
                 self.assertEqual(len({self.run_ok("read", folder, "--json", "--show-cursor") for folder in folders}), 1)
 
-    def test_a_cursor_is_valid_on_every_machine_and_a_lagging_machine_reports_it(self):
+    def test_a_cursor_is_valid_on_every_machine(self):
         ring = NatsRing(BINARIES, feeds=True)
         feeds = ring.feeds()
         with ring:

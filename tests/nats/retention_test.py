@@ -20,7 +20,7 @@ class Retention(ReadingTest):
             return why in result[2]
         wait_until(is_told_why, f"the reader is told: {why}", step=0.2)
 
-    def test_a_named_reader_holds_back_retention_in_one_folder_and_lagging_or_replaced_folders_catch_up(self):
+    def test_a_named_reader_holds_back_retention_on_one_machine_only(self):
         ring = NatsRing(BINARIES, settings={"ANEL_RETENTION_BYTES": "100KiB"}, feeds=True)
         feeds = ring.feeds()
         sent = 0
@@ -76,7 +76,7 @@ class Retention(ReadingTest):
                 self.run_ok("watch", feeds[0], "--reader", name, "--cursor", f":{sent - 1}:", "--count", 1)
             wait_pruned(0)
 
-    def test_a_deleted_message_does_not_reach_a_new_machine_and_a_migration_removes_the_servers_copy(self):
+    def test_a_message_deleted_by_retention_does_not_reach_a_new_machine(self):
         """The steps of guides/SCALE.md and of reference/machines.md, "The servers' copy"."""
         ring = NatsRing(BINARIES, settings={"ANEL_OUTPUT_BYTES": "16KiB", "ANEL_OUTPUT_SECONDS_MIN": "0"}, feeds=True)
         feeds = ring.feeds()
@@ -114,7 +114,7 @@ class Retention(ReadingTest):
             self.assertFalse(has_secret("data_?.new"))
             self.assertEqual(self.run_ok("send", "--nodes", ring.addresses(), "--sequences", "next"), b"10\n")
 
-    def test_a_named_reader_continues_at_its_own_node_or_is_refused(self):
+    def test_only_the_node_that_stores_a_named_reader_serves_it(self):
         ring = NatsRing(BINARIES, feeds=True)
         feeds = ring.feeds()
         with ring:
@@ -135,7 +135,7 @@ class Retention(ReadingTest):
             ring.wait_healthy()
             self.assert_reader_is_refused([feeds[2]], "use a new reader name if the node's folder is lost")
 
-    def test_a_replica_without_messages_can_be_reset_and_one_with_messages_cannot(self):
+    def test_a_replica_can_be_reset_only_if_it_has_no_messages(self):
         ring = NatsRing(BINARIES, feeds=True)
         with ring:
             ring.wait_healthy()
@@ -149,7 +149,7 @@ class Retention(ReadingTest):
             ring.nodes[2].start()
             ring.wait_healthy([0, 2])
 
-    def test_format_and_rotation_are_ring_wide_and_retention_is_per_folder(self):
+    def test_only_the_retention_settings_are_local_to_each_machine(self):
         settings = {"ANEL_FORMAT": "jsonl", "ANEL_OUTPUT_BYTES": "1M", "ANEL_RETENTION_DAYS": "30"}
         ring = NatsRing(BINARIES, settings=settings, feeds=True)
 
@@ -180,7 +180,7 @@ class Retention(ReadingTest):
             self.assertEqual([in_force(node) for node in range(3)], [["jsonl", 2**21, 86400, days] for days in (30, 60, 0)])
             self.assertEqual([ring.status(node)["warnings"] for node in range(3)], 3 * [[]])
 
-    def test_a_file_that_grew_under_an_old_or_another_machines_rotation_setting_is_kept(self):
+    def test_retention_keeps_an_oversized_file_from_an_earlier_rotation_setting(self):
         ring = NatsRing(BINARIES, feeds=True)
 
         def restart_and_wait_for_warning(*nodes):

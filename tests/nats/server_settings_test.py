@@ -117,7 +117,7 @@ class ServersTest(unittest.TestCase):
             self.assertRegex(ring.said(), " I node .: resolved: cannot connect to ")
             self.assertNotIn("secret", ring.said() + status.stdout)
 
-    def test_tls_works_with_a_private_ca_and_a_client_certificate_and_missing_parts_are_reported(self):
+    def test_a_node_connects_over_tls_with_a_private_ca_and_client_certificate(self):
         with OneNode() as ring:
             authority = certificate(ring.folder, "authority")
             server = certificate(ring.folder, "server", authority, ring.nats.hosts)
@@ -149,7 +149,7 @@ class ServersTest(unittest.TestCase):
             ring.use()
             self.assertRegex(ring.doctor(), "a monitoring page is needed .*unable to get local issuer certificate")
 
-    def test_an_nkey_authenticates(self):
+    def test_a_node_authenticates_with_an_nkey(self):
         with OneNode() as ring:
             known, stranger = Nkey("user"), Nkey("user")
             ring.serve(f"authorization {{ users: [{{nkey: {known.public}}}] }}")
@@ -161,7 +161,7 @@ class ServersTest(unittest.TestCase):
             push_text(ring, 0, "hello")
             self.assertNotIn(stranger.seed, ring.said())
 
-    def test_a_creds_file_authenticates_and_its_account_limit_is_respected(self):
+    def test_a_node_authenticates_with_a_creds_file(self):
         with OneNode() as ring:
             lines, creds = operator_and_creds(payload_bytes=100_000)
             ring.serve(lines)
@@ -169,7 +169,7 @@ class ServersTest(unittest.TestCase):
             ring.node.start()
             self.assertEqual(ring.send_large().returncode, 0)
 
-    def test_the_documented_permissions_are_sufficient_and_a_missing_one_is_reported(self):
+    def test_the_documented_nats_permissions_are_sufficient(self):
         with OneNode() as ring:
             ring.use(login="anel:secret@")
             ring.serve(user_of_the_page(without="anel.nodes.orders"))
@@ -182,7 +182,7 @@ class ServersTest(unittest.TestCase):
             push_text(ring, 0, "after")
             wait_until(lambda: ring.doctor().startswith("warn: the stream"), "the doctor misses no permission")
 
-    def test_idle_nodes_that_considered_each_other_dead_merge_into_one_ring_when_they_reconnect(self):
+    def test_idle_nodes_form_one_ring_again_after_they_reconnect(self):
         """As after a short partition. No client pushes, so no refused round tells a node that its epoch is over."""
         with MutedRing(BINARIES) as ring:
             ring.wait_healthy()
@@ -194,7 +194,7 @@ class ServersTest(unittest.TestCase):
             ring.mute(False)
             ring.wait_healthy([0, 1])
 
-    def test_servers_without_free_space_report_it(self):
+    def test_a_lack_of_space_on_the_nats_servers_is_reported(self):
         for settings in ({"store": "max_file_store: 1GB"},
                          {"more": "accounts { A { jetstream: {max_file: 1G}, users: [{user: anel, password: secret}] } }"}):
             with self.subTest(settings), OneNode() as ring:
@@ -203,7 +203,7 @@ class ServersTest(unittest.TestCase):
                 self.assert_named(ring, "a ledger reserves 4 GiB")
                 self.assertIn('the servers report "insufficient storage', ring.said())
 
-    def test_large_rounds_pass_when_max_payload_is_lowered_while_the_node_runs(self):
+    def test_large_rounds_are_still_written_after_max_payload_is_lowered(self):
         with OneNode() as ring:
             ring.serve()
             ring.use()
@@ -214,7 +214,7 @@ class ServersTest(unittest.TestCase):
             self.assertEqual(ring.send_large().returncode, 0)
             wait_until(lambda: len(ring.output().messages) == 41, "each message is there once")
 
-    def test_a_blocked_start_reports_what_it_is_waiting_for(self):
+    def test_a_node_reports_what_is_blocking_its_start(self):
         with OneNode() as ring:
             ring.use()
             ring.node.start()
@@ -223,7 +223,7 @@ class ServersTest(unittest.TestCase):
             ring.serve()
             push_text(ring, 0, "hello")
 
-    def test_an_unlisted_server_with_a_replica_is_checked_and_rechecked_when_it_returns(self):
+    def test_a_node_also_checks_nats_servers_missing_from_its_url(self):
         with OneNode(servers=3) as ring:
             ring.serve()
             ring.use()
@@ -247,7 +247,7 @@ class ServersTest(unittest.TestCase):
 
 
 class Stream(unittest.TestCase):
-    def test_each_limit_that_drops_old_rounds_is_reported_until_it_is_removed(self):
+    def test_stream_limits_that_drop_old_rounds_are_reported(self):
         with OneNode() as ring:
             ring.serve()
             ring.use()

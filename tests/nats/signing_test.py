@@ -8,7 +8,7 @@ from tests.support.signing import SigningTest
 
 
 class Signing(SigningTest):
-    def test_a_signer_starts_while_the_machine_with_its_cursor_is_down_and_its_heads_verify_each_folder(self):
+    def test_the_signer_works_while_one_machine_is_down(self):
         ring = NatsRing(BINARIES, feeds=True)
         feeds = ring.feeds()
         with ring:

@@ -1,4 +1,4 @@
-"""A ring on three machines beside its NATS servers, in turn on the same servers: what the ring costs.
+"""Measures the overhead of a ring on three machines, by comparing it with direct writes to the same NATS servers.
 
     ./dev bench --nats [TURNS]
 

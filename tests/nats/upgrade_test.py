@@ -92,7 +92,7 @@ class UpgradeTest(unittest.TestCase):
             ring.upgrade(ring.nats.servers)
             self.continue_on_a_new_log(ring, load)
 
-    def test_after_a_rolling_upgrade_the_nodes_report_the_cause_and_a_lossless_recovery(self):
+    def test_nodes_explain_how_to_recover_from_a_rolling_nats_upgrade(self):
         with RingOnOldServers(BINARIES) as ring, Load(ring) as load:
             ring.wait_healthy()
             load.start_everywhere([0, 1, 2])

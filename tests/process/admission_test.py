@@ -68,7 +68,7 @@ class Admission(unittest.TestCase):
         self.assertTrue(monitor.poll(TIMEOUT_MS), "the connection ends")
         check_timing("seconds until the connection of a key ends", time.monotonic() - begun, 1)
 
-    def test_the_first_certificate_locks_out_clients_that_have_none(self):
+    def test_adding_the_first_certificate_locks_out_clients_without_one(self):
         plain = self.connect(0)
         self.assertEqual(self.ask(plain, "hello", "old", 7, 0)[0], "welcome")
         reader = self.connect(0, port="ANEL_FEED_PORT")

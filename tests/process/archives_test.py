@@ -33,7 +33,7 @@ def log_of(ring):
 
 
 class Archives(ReadingTest):
-    def test_every_reader_returns_the_same_data_after_compression_and_zstdcat_returns_the_exact_bytes(self):
+    def test_compression_changes_nothing_that_readers_return(self):
         ring = self.filled(3, "jsonl")
         texts = b"".join(ring.file(number).read_bytes() for number in (1, 2, 3))
         row = json_rows(self.run_ok("read", ring.data, "--sequence", 9, "--json", "--show-cursor"))[0]
@@ -58,7 +58,7 @@ class Archives(ReadingTest):
         self.assertEqual(self.run_ok("read", copy, "--raw"), lines(numbered(1, 20)))
         self.assertTrue(os.path.exists(os.path.join(copy, archive(ring, 1).name)))
 
-    def test_a_file_that_is_rotated_while_the_ring_runs_becomes_an_archive(self):
+    def test_a_running_ring_compresses_each_rotated_file(self):
         ring = self.enterContext(SingleNodeRing(ANEL_COMPRESS="zstd"))
         ring.write(numbered(1, 3))
         ring.rotate()
@@ -82,7 +82,7 @@ class Archives(ReadingTest):
         self.run_ok("repair", "--adopt", ring.data)
         self.assertEqual(rights(ring.file(1)), before[0])
 
-    def test_files_compressed_or_unpacked_by_hand_are_readable_at_every_stage_and_never_destroyed(self):
+    def test_manually_compressed_or_unpacked_files_stay_readable(self):
         ring = self.filled(5)
         texts = {number: ring.file(number).read_bytes() for number in range(1, 6)}
         zstd("--rm", ring.file(1), ring.file(2), ring.file(3))
@@ -103,7 +103,7 @@ class Archives(ReadingTest):
         self.assert_reads(ring, [], numbered(1, 32))
         self.assertIn(b"archives: 4 of these files, 2 without", self.run_ok("verify", ring.data))
 
-    def test_a_single_large_zstd_frame_is_readable_from_any_position_and_up_to_a_truncation(self):
+    def test_an_archive_with_one_large_zstd_frame_is_readable_from_any_position(self):
         ring = self.enterContext(SingleNodeRing())
         messages = [os.urandom(20_000).hex().encode() for _ in range(40)]
         for first in range(0, 40, 4):
@@ -116,7 +116,7 @@ class Archives(ReadingTest):
         os.truncate(archive(ring, 1), archive(ring, 1).stat().st_size * 59 // 100)
         self.assert_fails(self.run_on_sources(ring, "--raw"), 1, "sequences 21 to 40 cannot be read", messages[:20])
 
-    def test_a_damaged_file_stays_uncompressed_and_is_reported_until_it_is_restored(self):
+    def test_a_damaged_file_is_reported_instead_of_compressed(self):
         def status():
             return run("status", "--nodes", f"127.0.0.1:{ring.nodes[0].port}")[1]
         ring = self.filled(2)
@@ -130,7 +130,7 @@ class Archives(ReadingTest):
         wait_for_archives(ring, 2)
         wait_until(lambda: b"is not compressed" not in status(), "the warning ends")
 
-    def test_the_hint_for_an_archive_with_trailing_data_works(self):
+    def test_following_the_hint_repairs_an_archive_with_trailing_data(self):
         ring = self.filled(1)
         archive(ring, 1).write_bytes(zstd("-c", ring.file(1)) + b"more")
         ring.file(1).unlink()

@@ -22,16 +22,16 @@ class Shares(backup_test.WithRing):
         self.anel("restore", self.backup, self.copy)
         self.assertEqual(self.messages(self.copy), words)
 
-    def test_bindfs(self):
+    def test_backup_updates_work_on_bindfs(self):
         self.check("bindfs disk share")
 
-    def test_mergerfs(self):
+    def test_backup_updates_work_on_mergerfs(self):
         self.check("mergerfs -o minfreespace=1M $PWD/disk:$PWD/other share")
 
-    def test_ntfs(self):
+    def test_backup_updates_work_on_ntfs(self):
         self.check("truncate -s 64M image; mkntfs -FQq image 2>/dev/null; ntfs-3g image share")
 
-    def test_sshfs(self):
+    def test_backup_updates_work_on_sshfs(self):
         self.check("printf '#!/bin/sh\\nexec /usr/lib/openssh/sftp-server' >ssh; chmod +x ssh; "
                    "sshfs -o ssh_command=$PWD/ssh here:$PWD/disk share")
 

@@ -49,7 +49,7 @@ class WithRing(unittest.TestCase):
 
 
 class Update(WithRing):
-    def test_updates_keep_up_with_a_ring_that_writes_rotates_and_compresses(self):
+    def test_backup_updates_keep_up_with_a_busy_ring(self):
         with subprocess.Popen([ANEL, "send", "--quiet", "--nodes", self.ring.addresses(), "-"], stdin=subprocess.PIPE) as send:
             ends = [None]
             for turn in range(12):
@@ -84,7 +84,7 @@ class Update(WithRing):
         record.write_text(f"{int(record.read_text()) + 100 * 3600}\n")
         wait_until(lambda: self.ring.metrics()["anel_backup_age_seconds"] > 90 * 3600, "a time in the future is not fresh")
 
-    def test_an_update_without_new_messages_touches_no_file_but_picks_up_key_and_cursor_changes(self):
+    def test_an_update_without_new_messages_copies_only_key_and_cursor_changes(self):
         self.anel("send", "one", "two")
         self.anel("rotate")
         wait_until(lambda: not (self.data / "output.000001.txt").exists(), "the file is compressed")
@@ -110,7 +110,7 @@ class Update(WithRing):
         self.assertEqual((self.backup / ".anel/last-upload").read_text(), "1234\n")
         self.anel("verify", self.backup)
 
-    def test_a_file_that_is_compressed_after_it_was_backed_up_becomes_an_archive_there_too(self):
+    def test_an_update_replaces_a_backed_up_file_with_its_archive(self):
         self.back_up_an_uncompressed_file()
         self.assertTrue((self.backup / "output.000001.txt").exists())
         self.anel("settings", self.data, "--compress", "zstd")
@@ -134,7 +134,7 @@ class Update(WithRing):
         self.anel("backup", self.data, self.copy)
         self.assertIn("into itself", self.anel("backup", "--update", self.copy, self.copy, code=2))
 
-    def test_a_plain_backup_refuses_a_target_folder_in_which_a_node_is_starting(self):
+    def test_anel_backup_refuses_a_target_folder_where_a_node_is_starting(self):
         self.backup.mkdir()
         node = os.open(self.backup, os.O_RDONLY)
         self.addCleanup(os.close, node)
@@ -142,7 +142,7 @@ class Update(WithRing):
         self.assertIn("in use by a node", self.anel("backup", self.data, self.backup, code=2))
         self.assertEqual(list(self.backup.iterdir()), [])
 
-    def test_keys_are_backed_up_and_the_ring_still_requires_keys_if_empty_folders_are_lost(self):
+    def test_a_backup_tracks_key_changes_and_has_no_empty_folders(self):
         self.anel("send", "one")
         self.anel("key", "new", "alice", self.data, "--out", self.copy)
         self.update()
@@ -152,7 +152,7 @@ class Update(WithRing):
         self.assertTrue((self.backup / ".anel/clients").is_dir())
         self.assertEqual([path for path in self.backup.rglob("*") if path.is_dir() and not os.listdir(path)], [])
 
-    def test_a_backup_of_1_0_is_restored_without_its_empty_folders(self):
+    def test_a_release_1_0_backup_can_be_restored_without_its_empty_folders(self):
         self.anel("send", "one")
         self.anel("backup", self.data, self.backup)
         shutil.rmtree(self.backup / ".anel/checkpoint")
@@ -160,14 +160,14 @@ class Update(WithRing):
         self.anel("repair", "--adopt", self.backup)
         self.assertEqual(self.messages(self.backup), ["one"])
 
-    def test_a_backup_of_1_0_is_updated_without_its_empty_folders(self):
+    def test_a_release_1_0_backup_can_be_updated_without_its_empty_folders(self):
         self.anel("backup", self.data, self.backup)
         shutil.rmtree(self.backup / ".anel/checkpoint")
         self.anel("send", "one")
         self.update()
         self.assertEqual(self.messages(self.backup), ["one"])
 
-    def test_a_damaged_key_or_setting_does_not_replace_the_good_one(self):
+    def test_a_damaged_key_or_setting_does_not_overwrite_its_backup(self):
         self.anel("key", "new", "alice", self.data, "--out", self.copy)
         self.anel("settings", self.data, "--retention-days", "30", "--yes")
         self.ring.stop()
@@ -182,7 +182,7 @@ class Update(WithRing):
             file.write_bytes(good)
         self.update()
 
-    def test_the_first_update_of_a_plain_backup_checks_all_of_it(self):
+    def test_the_first_update_verifies_the_whole_existing_backup(self):
         self.ring.stop()
         for node in self.ring.nodes:
             node.environment["ANEL_SEGMENT_BYTES"] = "65536"
@@ -197,7 +197,7 @@ class Update(WithRing):
         self.assertIn("replaced: output.txt", self.update())
         self.anel("verify", self.backup)
 
-    def test_adopted_text_is_never_copied_from_the_original_again(self):
+    def test_an_update_never_copies_adopted_text_a_second_time(self):
         self.ring.stop()
         self.anel("reset", self.data, "--yes")
         (self.data / "output.txt").write_text("old text\n")
@@ -214,7 +214,7 @@ class Update(WithRing):
         self.update()
         self.assertTrue((self.backup / "output.000001.txt").read_text().startswith("old text"))
 
-    def test_permissions_are_never_wider_than_in_the_original(self):
+    def test_backup_permissions_are_never_wider_than_the_original_permissions(self):
         self.anel("send", "one")
         self.anel("rotate")
         self.update()
@@ -226,7 +226,7 @@ class Update(WithRing):
         paths = [self.backup, *self.backup.rglob("*"), self.copy, *self.copy.rglob("*")]
         self.assertEqual([path for path in paths if path.stat().st_mode & 0o077], [])
 
-    def test_the_hint_matches_the_ledger_even_for_a_copy_of_a_copy(self):
+    def test_the_restore_hint_mentions_nats_only_for_a_backup_of_a_replica(self):
         self.ring.stop()
         for is_replica in False, True:
             if is_replica:
@@ -236,7 +236,7 @@ class Update(WithRing):
                 self.assertEqual("ANEL_LEDGER" in said, is_replica, said)
             shutil.rmtree(self.copy)
 
-    def test_a_replica_without_its_node_is_not_fresh_and_a_lagging_one_is_not_a_fork(self):
+    def test_an_update_reports_a_stopped_or_lagging_replica(self):
         self.anel("send", "one")
         self.ring.stop()
         shutil.copytree(self.data, self.copy)
@@ -278,7 +278,7 @@ class Incomplete(WithRing):
         self.assertEqual(files_of(self.backup), before)
         return said
 
-    def test_a_restore_fails_or_is_complete_whichever_file_is_missing_truncated_or_stale(self):
+    def test_anel_restore_never_silently_accepts_a_damaged_backup(self):
         # A restore writes a new `ledger`, and the journal has the entries of the newest index.
         dispensable = {".anel/verified", ".anel/last-backup", ".anel/ledger", ".anel/index/4"}
         for name, good in files_of(self.backup).items():
@@ -301,7 +301,7 @@ class Incomplete(WithRing):
         self.assertEqual(self.messages(self.copy), self.WORDS)
         self.assertIn("never overwrites files", self.restore(code=2))
 
-    def test_a_missing_oldest_file_is_reported_and_dropped_only_on_request(self):
+    def test_an_update_drops_a_missing_oldest_file_only_on_request(self):
         self.oldest.unlink()
         for said in (self.restore(code=1), self.anel("verify", self.backup, code=1),
                      self.anel("repair", "--adopt", self.backup, code=1),
@@ -314,7 +314,7 @@ class Incomplete(WithRing):
         self.assertIn("accepted: output.000001.txt", self.restore("--accept-loss"))
         self.assertEqual(self.messages(self.copy), self.WORDS[1:])
 
-    def test_a_limit_leaves_out_the_oldest_files_but_none_that_a_reader_needs(self):
+    def test_a_size_limited_restore_keeps_the_files_that_readers_need(self):
         self.oldest.unlink()  # what is left out need not be intact
         limit = re.search(r"specify (--retention-bytes) (\w+),", self.restore("--retention-bytes", "64K", code=2))
         self.assertIn("with the messages before sequence 3", self.restore(*limit.groups()))
@@ -326,7 +326,7 @@ class Incomplete(WithRing):
         self.assertEqual(self.messages(self.copy), self.WORDS[3:])
         self.assertIn("sequence 3", self.anel("read", self.copy, "--reader", "billing", code=1))
 
-    def test_an_update_replaces_backup_files_that_the_data_folder_still_has(self):
+    def test_an_update_repairs_damaged_backup_files_from_the_data_folder(self):
         for file in self.oldest, self.backup / "output.txt", self.backup / ".anel/index/2":
             good = file.read_bytes()
             for bad, options in (None, ()), (good[:-3], ()), (good[:30] + bytes([good[30] ^ 1]) + good[31:], ("--verify",)):
@@ -335,7 +335,7 @@ class Incomplete(WithRing):
                     self.assertIn(f"replaced: {file.relative_to(self.backup)}", self.update(*options))
                     self.assertEqual(file.read_bytes(), good)
 
-    def test_a_loss_is_reported_by_every_update_until_the_file_is_pruned(self):
+    def test_every_update_reports_a_lost_file_until_it_is_pruned(self):
         self.anel("reader", "remove", "billing", self.data)
         self.anel("prune", self.data, "--retention-bytes", "100K")
         self.oldest.unlink()
@@ -373,30 +373,30 @@ class SideFiles(WithRing):
         readers = json.loads(self.anel("reader", "list", self.copy, "--json"))["readers"]
         return {reader["name"]: reader["sequence"] for reader in readers}, report["key_names"]
 
-    def test_a_corrupted_cursor_is_detected_even_by_a_backup_of_the_backup(self):
+    def test_anel_backup_detects_a_corrupted_cursor_in_its_source(self):
         second = self.copy.with_name("second")
         self.anel("backup", "--update", self.backup, second)
         self.flip("readers/billing", 0)
         self.assertIn("readers/billing is damaged", self.anel("backup", "--update", self.backup, second, code=1))
         self.assertEqual(self.accept_loss("readers/billing is damaged"), ({"billing": 2}, ["alice", "bob"]))
 
-    def test_a_missing_reader_is_restored_and_an_unlisted_one_is_rewound(self):
+    def test_anel_restore_recovers_a_named_reader_whose_file_was_renamed(self):
         (self.inner / "readers/billing").rename(self.inner / "readers/filling")
         self.assertEqual(self.accept_loss("readers/billing is missing")[0], {"billing": 2, "filling": 0})
 
-    def test_a_damaged_file_list_loses_no_key_and_rewinds_every_reader(self):
+    def test_anel_restore_keeps_the_keys_when_the_backup_file_list_is_damaged(self):
         self.flip("backup", 20)
         self.assertEqual(self.accept_loss(".anel/backup"), ({"billing": 0}, ["alice", "bob"]))
         self.assertTrue((self.copy / ".anel/settings").exists())
 
-    def test_altered_or_revoked_keys_and_altered_settings_are_not_restored(self):
+    def test_anel_restore_skips_altered_keys_revoked_keys_and_altered_settings(self):
         shutil.copy(self.inner / "clients/bob.key", self.inner / "clients/mallory.key")
         self.flip("clients/alice.key", -5)
         self.flip("settings", -3)
         self.assertEqual(self.accept_loss("mallory.key is not part"), ({"billing": 2}, ["bob"]))
         self.assertFalse((self.copy / ".anel/settings").exists())
 
-    def test_a_ring_that_has_lost_all_its_keys_still_requires_keys(self):
+    def test_a_restored_ring_requires_keys_even_if_all_keys_were_lost(self):
         shutil.rmtree(self.inner / "clients")
         for name in "server.key", "server.key_secret":
             (self.inner / name).unlink()
@@ -424,7 +424,7 @@ class SideFiles(WithRing):
         self.assertIn("has not finished", self.anel("backup", self.copy, self.copy.with_name("other"), code=2))
         self.assertEqual(files_of(self.backup), before)
 
-    def test_a_restore_deletes_none_of_the_users_files(self):
+    def test_anel_restore_deletes_no_unrelated_files(self):
         mine = {pathlib.Path(name): b"mine" for name in (".notes.new/text", ".anel.bak", ".output.notes", ".gitkeep")}
         for name, text in mine.items():
             (self.copy / name).parent.mkdir(parents=True, exist_ok=True)
@@ -484,7 +484,7 @@ class Killed(WithRing):
         wait_until(lambda: not list(self.data.glob("output.0*.txt")), "the files are compressed")
         self.check_each_kill()
 
-    def test_an_update_killed_while_replacing_a_file_with_its_archive_leaves_a_valid_backup(self):
+    def test_an_update_killed_while_copying_an_archive_leaves_a_valid_backup(self):
         self.back_up_an_uncompressed_file()
         self.anel("settings", self.data, "--compress", "zstd")
         self.anel("send", "two")

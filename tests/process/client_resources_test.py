@@ -24,7 +24,7 @@ def run_without_bye(ring, client_id=None, **options):
 
 
 class Sessions(unittest.TestCase):
-    def test_a_full_session_table_admits_new_clients_and_keeps_idle_and_busy_ones_through_a_failover(self):
+    def test_a_full_session_table_evicts_abandoned_sessions_to_admit_new_clients(self):
         def keep_busy():
             count = 0
             while not done.is_set():
@@ -54,7 +54,7 @@ class Sessions(unittest.TestCase):
                 self.assertEqual((quiet.instance in instances, idle.instance in instances), (True, False))
                 self.assertEqual(sent.result(), ring.anel("read", "--raw", ring.data).stdout.count("busy"))
 
-    def test_the_warning_precedes_the_first_refusal_and_following_its_hint_clears_it(self):
+    def test_the_status_warns_before_the_session_table_is_full(self):
         with Ring(BINARIES, nodes=1, settings={"ANEL_SESSIONS": "10"}) as ring:
             ring.wait_healthy()
             for run in range(8):

@@ -43,7 +43,7 @@ class Clients(unittest.TestCase):
                 return reply[0] == "ack"
         wait_until(attempt, f"node {node} acks {last}")
 
-    def test_each_message_is_written_once_when_a_node_stops_in_the_middle_of_a_batch(self):
+    def test_each_message_is_written_once_when_a_node_stops_mid_batch(self):
         size = 2000
         with Ring(BINARIES, nodes=3, settings=FAST_FAILOVER) as ring:
             ring.wait_healthy()
@@ -76,7 +76,7 @@ class Clients(unittest.TestCase):
         """The first byte of output.txt that the journal still has."""
         return json.loads(ring.anel("verify", "--json", ring.data).stdout)["exact_from"]
 
-    def test_a_session_survives_checkpoints_journal_trimming_and_a_restart_of_all_nodes(self):
+    def test_a_session_survives_journal_trimming_and_a_full_restart(self):
         with Ring(BINARIES, nodes=3, settings={"ANEL_SEGMENT_BYTES": "65536"}) as ring:
             ring.wait_healthy()
             with Dealer(ring, 0, "patient", 9) as client:
@@ -110,7 +110,7 @@ class Clients(unittest.TestCase):
             self.assertEqual(ring.anel("verify", ring.data).returncode, 1)
             self.assertEqual(ring.anel("verify", "--journal", ring.data).returncode, 0)
 
-    def test_of_two_processes_with_one_client_id_one_is_refused_and_told_what_to_do(self):
+    def test_one_of_two_processes_that_share_a_client_id_is_refused(self):
         with Ring(BINARIES, nodes=3) as ring:
             ring.wait_healthy()
             command = [os.path.join(BINARIES, "anel"), "send", "--nodes", ring.addresses(), "--id", "twin", "-"]
@@ -185,7 +185,7 @@ class Clients(unittest.TestCase):
             self.assertEqual(ring.output().messages, [b"one", b"two"])
             verify(self, ring)
 
-    def test_with_too_many_sessions_a_client_is_refused_until_another_one_says_bye(self):
+    def test_a_client_is_refused_while_all_sessions_are_in_use(self):
         with Ring(BINARIES, nodes=3, settings={"ANEL_SESSIONS": "3"}) as ring:
             ring.wait_healthy()
             for number, client_id in enumerate(("a", "b", "c")):

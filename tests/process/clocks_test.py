@@ -29,7 +29,7 @@ class Clocks(ReadingTest):
             (self.clocks / "new").write_text(f"{ahead:+}d\n")
             (self.clocks / "new").rename(self.clocks / str(node))
 
-    def test_a_clock_that_is_a_year_off_is_reported_costs_at_most_a_day_of_retention_and_creates_few_files(self):
+    def test_a_clock_error_of_a_year_is_reported_and_barely_affects_retention(self):
         for off, word in (-365, "behind"), (365, "ahead of"):
             ring = self.ring_with_clocks([0, off], ANEL_RETENTION_DAYS="6")
             code, shown, _ = run("status", "--nodes", ring.addresses())
@@ -46,7 +46,7 @@ class Clocks(ReadingTest):
             newest = max(glob.glob(os.path.join(ring.data, "output.0*")))
             self.assertLessEqual(int(newest.split(".")[-2]), 2 * 11)  # midnight may pass, too
 
-    def test_prune_warns_that_weekly_files_retain_far_more_days_than_requested(self):
+    def test_anel_prune_warns_when_weekly_files_exceed_the_retention_period(self):
         ring = self.ring_with_clocks([-70], ANEL_OUTPUT_SECONDS="1w")
         for day in range(-70, 1, 7):
             self.set_clocks([day])

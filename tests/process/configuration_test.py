@@ -40,7 +40,7 @@ class Configuration(unittest.TestCase):
         self.assertGreater(len(keys), 20)
         return keys
 
-    def test_a_wrong_value_of_any_key_is_refused_from_a_flag_the_environment_or_a_file(self):
+    def test_an_invalid_value_is_refused_for_every_setting(self):
         for key, variable in self.keys():
             if key == "data":
                 continue  # any text may be a folder's name
@@ -61,12 +61,12 @@ class Configuration(unittest.TestCase):
         self.assertEqual(result.returncode, 0, result.stderr)
         self.assertIn("stopping on SIGTERM", result.stderr)
 
-    def test_an_advertised_address_at_which_the_node_does_not_listen_is_refused(self):
+    def test_a_node_refuses_to_advertise_an_address_it_does_not_listen_on(self):
         for advertise, bind in (("192.0.2.1", "localhost"), ("127.0.0.2", "127.0.0.1"), ("::1", "0.0.0.0")):
             self.assert_refused(self.run_aneld("--data", self.folder.name, "--advertise", advertise, "--bind", bind), 2,
                                 advertise, bind, "ANEL_BIND", "use the same address")
 
-    def test_a_flag_overrides_the_environment_and_the_environment_overrides_the_file(self):
+    def test_flags_override_environment_variables_which_override_the_file(self):
         path = os.path.join(self.folder.name, "aneld.toml")
         with open(path, "w", encoding="ascii") as file:
             file.write("port = 5003\nlinger_ms = 3\nsessions = 3\n")
@@ -87,7 +87,7 @@ class Configuration(unittest.TestCase):
         # No Service makes this variable, so somebody has meant it.
         self.assert_refused(self.run_aneld(PORT="tcp://10.96.0.8:8080"), 2, "port", "must be")
 
-    def test_unknown_keys_unknown_flags_and_missing_files_are_refused(self):
+    def test_unknown_settings_and_missing_configuration_files_are_refused(self):
         path = os.path.join(self.folder.name, "aneld.toml")
         with open(path, "w", encoding="ascii") as file:
             file.write("tokn_timeout_ms = 3\n")
@@ -96,13 +96,13 @@ class Configuration(unittest.TestCase):
         self.assert_refused(self.run_aneld("--config", "/nowhere"), 2, "/nowhere", "cannot open")
         self.assert_refused(self.run_aneld("--config", "/"), 2, "cannot read the configuration file /")
 
-    def test_passwords_of_the_ledger_are_not_shown(self):
+    def test_a_password_in_the_ledger_url_is_never_shown(self):
         for servers, shown in (("a:1,b:2", "a:1,b:2"), ("me:secret@a:1,secret@b:2,c:3", "***@a:1,***@b:2,c:3"),
                                ("me:secret@secret/secret@a:1", "***@a:1"), ("me:secret,secret@a:1", "***,***@a:1")):
             result = self.run_aneld("--print-config", ANEL_LEDGER=f"nats://{servers}/orders")
             self.assertIn(f'ledger = "nats://{shown}/orders"', result.stdout)
 
-    def test_passwords_of_a_mistyped_ledger_are_not_shown(self):
+    def test_a_password_in_a_mistyped_ledger_url_is_never_shown(self):
         path = os.path.join(self.folder.name, "aneld.toml")
         with open(path, "w", encoding="ascii") as file:
             file.write("ledger = nats://me:secret@a:1/orders\n")
@@ -135,7 +135,7 @@ class Configuration(unittest.TestCase):
         self.assertEqual(done.returncode, expected, done)
         return done.stdout + done.stderr
 
-    def test_a_data_folder_that_is_missing_or_is_a_file_is_refused(self):
+    def test_a_node_refuses_a_data_folder_that_is_not_an_existing_folder(self):
         self.assert_refused(self.start_in("/nowhere/at/all"), 12, "/nowhere/at/all")
         path = os.path.join(self.folder.name, "file")
         with open(path, "w", encoding="ascii"):
@@ -158,7 +158,7 @@ class Configuration(unittest.TestCase):
         with open(path, "rb") as file:
             self.assertTrue(file.read().startswith(b"somebody else's\nContainer 0 \n"))
 
-    def test_adopted_text_keeps_its_format_unless_another_one_is_set(self):
+    def test_adopted_text_keeps_its_format_by_default(self):
         with open(os.path.join(self.folder.name, "output.txt"), "w", encoding="ascii") as file:
             file.write('{"sequence":1}\n')
         self.assertIn("format classic", self.repair("--adopt", "--dry-run", ANEL_FORMAT="classic"))
@@ -176,7 +176,7 @@ class Configuration(unittest.TestCase):
                 ports[taken] = str(other.getsockname()[1])
                 self.assert_refused(self.run_aneld(ANEL_DATA=self.folder.name, **ports), 13, ports[taken])
 
-    def test_a_second_node_with_the_id_of_a_running_one_is_refused(self):
+    def test_a_node_refuses_to_start_with_a_duplicate_id(self):
         with Ring(BINARIES, nodes=3) as ring:
             ring.wait_healthy()
             self.assert_refused(self.start_in(ring.data, ID="1"), 14, "id = 1", "choose an unused id")

@@ -29,7 +29,7 @@ class Crashes(ReadingTest):
             ring.wait_healthy()
             yield ring
 
-    def test_a_node_that_aborts_is_noticed_even_after_a_failover_and_a_restart(self):
+    def test_an_aborted_node_is_noticed_even_after_a_restart(self):
         with self.failing_ring("^node 1 was killed by signal 6 [^;]*$", nodes=3) as ring:
             ring.nodes[1].signal(signal.SIGABRT)
             ring.nodes[1].process.wait(TIMEOUT)
@@ -37,13 +37,13 @@ class Crashes(ReadingTest):
             push_text(ring, 0, "the ring goes on")
             ring.nodes[1].start()
 
-    def test_a_node_that_somebody_else_kills_or_stops_is_noticed(self):
+    def test_a_node_killed_from_outside_the_test_is_noticed(self):
         for number, ending in (signal.SIGKILL, "was killed by signal 9"), (signal.SIGTERM, "exited with 0"):
             with self.failing_ring(f"^node 0 {ending}") as ring:
                 end(ring.nodes[0].process, number)
                 ring.stop()
 
-    def test_an_exit_code_must_be_allowed_again_after_each_start(self):
+    def test_an_allowed_exit_code_applies_only_until_the_next_start(self):
         with self.failing_ring("^node 0 exited with 2,[^;]*$") as ring:
             node, = ring.nodes
             node.kill()

@@ -67,7 +67,7 @@ class Cursors(unittest.TestCase):
             self.ring.start()
         return put_back
 
-    def test_a_producer_detects_a_restored_snapshot_even_if_the_ledger_has_grown_past_its_cursor(self):
+    def test_a_producer_detects_a_restored_snapshot_that_has_outgrown_its_cursor(self):
         self.assertEqual(self.send("kept"), 0)
         put_back = self.snapshot()
         self.assertEqual(self.send("gone"), 0)
@@ -77,7 +77,7 @@ class Cursors(unittest.TestCase):
         self.assertEqual(self.send("new 2"), 0)
         self.assertEqual(self.ring.output().messages, [b"kept", b"other", b"other", b"new 1", b"new 2"])
 
-    def test_a_producer_accepts_repeated_adoptions_and_a_second_restore_of_the_same_backup(self):
+    def test_a_producer_accepts_repeated_restores_of_one_backup(self):
         self.assertEqual(self.send("1"), 0)
         self.backup("monday")
         self.restore("monday")
@@ -93,7 +93,7 @@ class Cursors(unittest.TestCase):
         self.is_told_of_a_loss("last", "sequence 6 is no longer")
         self.assertEqual(self.ring.output().messages, [b"1", b"last"])
 
-    def test_a_producer_refuses_a_folder_from_before_a_restore_until_it_is_overridden(self):
+    def test_a_producer_refuses_a_data_folder_that_a_restore_has_replaced(self):
         def stays_away_from(old):
             self.ring.stop()
             shutil.rmtree(self.ring.data)
@@ -123,7 +123,7 @@ class Cursors(unittest.TestCase):
         self.assertEqual(self.send("next"), 0)
         self.assertEqual(self.ring.output().messages, [b"other", b"kept", b"kept", b"next"])
 
-    def test_a_running_sender_is_notified_once_of_messages_lost_in_a_restore_and_continues(self):
+    def test_a_running_sender_is_notified_once_of_messages_lost_in_a_restore(self):
         command = [os.path.join(BINARIES, "anel"), "send", "--nodes", self.ring.addresses(), "--json", "-"]
         sender = self.enterContext(subprocess.Popen(command, bufsize=0, stdin=subprocess.PIPE, stdout=subprocess.PIPE,
                                                     stderr=subprocess.PIPE))
@@ -151,7 +151,7 @@ class Cursors(unittest.TestCase):
                 client.flush()
         self.assertEqual([(lost.first, lost.last) for lost in client.losses], [(3, 3), (None, 2)])
 
-    def test_a_producer_skips_another_ring_until_it_is_overridden(self):
+    def test_a_producer_refuses_to_write_to_a_different_ring(self):
         self.assertEqual(self.send("ours 1"), 0)
         with Ring(BINARIES, nodes=1) as theirs:
             theirs.wait_healthy()
@@ -181,7 +181,7 @@ class Cursors(unittest.TestCase):
                 client.flush()
         self.assertEqual((raised.exception.first, raised.exception.last, len(logs.output)), (None, 2, 1))
 
-    def test_the_hash_of_an_ack_survives_a_checkpoint_and_a_node_refuses_any_other_cursor(self):
+    def test_a_node_accepts_only_a_cursor_that_matches_its_history(self):
         with Dealer(self.ring, 0, "tea", 7) as client:
             session_epoch = client.hello()[4]["session_epoch"]
             client.push(1, [[1, "one"]])

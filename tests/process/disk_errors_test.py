@@ -30,7 +30,7 @@ class DiskErrors(unittest.TestCase):
             ring.wait_healthy()
             check(self, ring, load)
 
-    def test_clients_are_told_disk_full_until_there_is_space_for_a_record(self):
+    def test_clients_get_disk_full_errors_until_space_is_available(self):
         self.no_space_for("record.reserve")
 
     def failing(self, points, code, message):
@@ -54,10 +54,10 @@ class DiskErrors(unittest.TestCase):
             load.finish()
             check(self, ring, load)
 
-    def test_a_node_that_cannot_write_the_output_exits_and_the_others_continue(self):
+    def test_a_node_exits_if_it_cannot_write_the_output(self):
         self.failing("output.write=error:EIO", 12, "aneld: cannot write output.txt: Input/output error")
 
-    def test_a_node_that_cannot_sync_the_journal_exits_and_the_others_continue(self):
+    def test_a_node_exits_if_it_cannot_sync_the_journal(self):
         self.failing("segment.sync=error:EIO", 10, "aneld: cannot sync .anel/journal/")
 
     def written_without_its_client(self, points, code):
@@ -86,7 +86,7 @@ class DiskErrors(unittest.TestCase):
                 self.assertEqual(client.hello(1)[:3], ["welcome", "silent", 1])
             verify(self, ring)
 
-    def test_a_decided_round_whose_sync_failed_is_made_durable_by_the_next_epoch(self):
+    def test_the_next_epoch_syncs_a_round_whose_first_sync_failed(self):
         # The first sync is of the hello.
         self.written_without_its_client("segment.sync=error:EIO@2", 10)
 

@@ -63,7 +63,7 @@ class DnsChanges(unittest.TestCase):
                 sender.wait()
             self.assertEqual(ring.output().messages, [b"line %d" % turn for turn in range(4)])
 
-    def test_an_unresolvable_name_is_reported_and_does_not_affect_the_other_nodes(self):
+    def test_an_unresolvable_host_name_does_not_block_the_other_nodes(self):
         with HostNameRing(1) as ring:
             ring.wait_healthy()
             sent = ring.anel("send", "--nodes", "nobody.test:5000", "--timeout", "1", "x")

@@ -39,7 +39,7 @@ class Doctor(unittest.TestCase):
         for word in words:
             self.assertIn(word, finding["text"] + finding["where"])
 
-    def test_passwords_of_the_ledger_are_not_shown(self):
+    def test_doctor_never_shows_a_password_in_the_ledger_url(self):
         for server in ("127.0.0.1:1", "no host:no port"):
             told = json.dumps(self.ask(ANEL_LEDGER=f"nats://me:secret@{server}/orders")[2])
             self.assertNotIn("secret", told)
@@ -85,12 +85,12 @@ class Doctor(unittest.TestCase):
         self.assert_finding(found["client port"], "fail", "Address already in use", "ss -ltnp")
         self.assertEqual(code, 3)
 
-    def test_doctor_warns_if_fewer_nodes_run_on_this_folder_than_expected(self):
+    def test_doctor_warns_if_fewer_nodes_are_running_than_expected(self):
         code, found, _ = self.ask(ANEL_NODES_EXPECTED="2")
         self.assert_finding(found["nodes"], "warn", "0 of 2 running", "a different data folder")
         self.assertEqual(code, 1)
 
-    def test_doctor_learns_from_the_nodes_how_many_are_expected(self):
+    def test_doctor_gets_the_expected_node_count_from_the_nodes(self):
         with Ring(BINARIES, nodes=1, settings={"ANEL_NODES_EXPECTED": "3"}) as ring:
             def found():
                 return self.ask("--timeout", str(TIMEOUT), ANEL_DATA=ring.data)[1]
@@ -101,7 +101,7 @@ class Doctor(unittest.TestCase):
         _, found, _ = self.ask(ANEL_ADVERTISE="no-such.invalid")
         self.assert_finding(found["own name"], "fail", "no-such.invalid", "ANEL_ADVERTISE")
 
-    def test_doctor_fails_on_a_folder_that_is_missing_or_does_not_belong_to_the_ring(self):
+    def test_doctor_fails_on_a_missing_or_foreign_data_folder(self):
         code, found, _ = self.ask(os.path.join(self.folder.name, "gone"))
         self.assert_finding(found["volume"], "fail", "is missing", "gone")
         self.assertEqual(code, 3)
@@ -114,7 +114,7 @@ class Doctor(unittest.TestCase):
         _, found, _ = self.ask()
         self.assert_finding(found["ledger"], "ok")
 
-    def test_doctor_fails_on_a_ledger_whose_output_was_appended_to_or_moved_away(self):
+    def test_doctor_fails_if_the_output_was_modified_or_moved(self):
         with Ring(BINARIES, nodes=1, folder=self.folder.name) as ring:
             ring.wait_healthy()
             self.assertEqual(ring.anel("send", "x").returncode, 0)
@@ -144,7 +144,7 @@ class Doctor(unittest.TestCase):
         _, found, _ = self.ask()
         self.assert_finding(found["clock"], "warn", "behind the last change", "timedatectl")
 
-    def test_doctor_prints_one_line_for_each_finding_and_refuses_wrong_options(self):
+    def test_doctor_prints_one_line_for_each_finding(self):
         done = subprocess.run([ANEL, "doctor", "--port", str(self.ports[0]), "--cluster-port", str(self.ports[1]),
                                self.folder.name], capture_output=True, text=True, timeout=120, check=False)
         self.assertEqual(done.returncode, done.stdout.count("warn  power cut"), done.stdout + done.stderr)

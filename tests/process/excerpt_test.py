@@ -33,7 +33,7 @@ class WithExcerpt(SigningTest):
 
 
 class Excerpts(WithExcerpt):
-    def test_an_excerpt_has_whole_files_and_their_heads_and_can_be_verified_read_and_proven_without_the_ledger(self):
+    def test_an_exported_excerpt_can_be_verified_without_the_ledger(self):
         self.assertIn(f"copied: 3 files, sequences 7 to 24, from {self.times[7]} to {self.times[24]}\n", self.said)
         self.assertEqual({path.name for path in self.excerpt.rglob("*") if path.is_file()},
                          {"output.000002.txt.zst", "output.000003.txt", "output.000004.txt.zst", "checkpoint",
@@ -59,7 +59,7 @@ class Excerpts(WithExcerpt):
         self.assertEqual(self.assert_caught(self.excerpt, "lack sequences 13 to 18", self.excerpt / "heads"),
                          {"vouched": [(7, 12), (19, 24)], "unvouched": [(1, 6)], "differing": [(13, 18)]})
 
-    def test_export_reports_what_it_cannot_copy_and_its_hints_work(self):
+    def test_export_reports_files_that_it_cannot_copy(self):
         self.assert_fails(run(*self.exporting(self.excerpt)), 2, "is not empty")
         self.assert_fails(run(*self.exporting(self.workdir / "none", "--until", "2001-01-01")), 1, "no messages in this period")
         self.assert_fails(run(*self.exporting(self.workdir / "none", "--since", "soon")), 2, "invalid --since 'soon': must be")
@@ -85,7 +85,7 @@ class Excerpts(WithExcerpt):
 
 
 class Classic(SigningTest):
-    def test_an_excerpt_in_the_classic_format_is_refused_with_the_reason(self):
+    def test_export_refuses_an_excerpt_in_the_classic_format(self):
         ring = self.filled(1)
         self.sign(ring.data, "--unnamed")
         self.assert_fails(run("export", ring.data, self.workdir / "out", "--heads", self.heads), 2, "classic.*requires jsonl")
@@ -155,7 +155,7 @@ class Forgeries(WithExcerpt):
         return [(status, set(re.findall(rf"(?m)^(?:{CHANGED}|{UNKNOWN}|{BAD})|(?<=proves sequences )\d+ to \d+", text)))
                 for status, text in ((code, out.decode()), (script.returncode, script.stdout + script.stderr))]
 
-    def test_anel_verify_and_the_script_agree(self):
+    def test_anel_verify_and_the_standalone_audit_script_agree(self):
         for name, (forge, verdict) in FORGERIES.items():
             with self.subTest(name):
                 folder = shutil.copytree(self.excerpt, self.workdir / name)

@@ -8,7 +8,7 @@ from tests.support.reading import FORMATS, ReadingTest, SingleNodeRing, blocked_
 
 
 class Export(ReadingTest):
-    def test_csv_and_json_rows_match_anel_read_and_existing_files_are_kept(self):
+    def test_exported_csv_and_json_rows_match_anel_read(self):
         for output_format in FORMATS:
             ring = self.enterContext(SingleNodeRing(output_format))
             messages = ["plain", 'a "quoted", one', "ação", "two\nlines"]
@@ -29,12 +29,12 @@ class Export(ReadingTest):
                              {"file": "output.000001.csv", "rows": 4}, "it comes again")
         self.assert_fails(run(*export, "--format", "xml"), 2, "--format")
 
-    def test_export_reports_the_messages_that_remain_in_output_txt(self):
+    def test_export_reports_messages_that_are_not_yet_rotated(self):
         ring = self.filled(1)
         self.assert_fails(run("export", ring.data, ring.rows), 0, r"not exported until output.txt.*anel rotate.*sequences 7 to 8",
                           [b"output.000001.jsonl: 6 rows"])
 
-    def test_a_file_that_was_restored_after_retention_had_removed_it_is_left_out(self):
+    def test_export_skips_a_pruned_file_that_was_copied_back(self):
         ring = self.filled(3)
         ring.write([b"x" * 100_000])
         text = ring.file(1).read_bytes()
@@ -43,7 +43,7 @@ class Export(ReadingTest):
         ring.file(1).write_bytes(text)
         self.assertNotIn(b"000001", self.run_ok("export", ring.data, ring.rows))
 
-    def test_export_tails_new_files_refuses_a_second_export_and_ends_on_sigterm(self):
+    def test_export_follows_new_files_until_sigterm(self):
         ring = self.filled(1)
         export = self.start("export", ring.data, ring.rows, "--follow")
         self.assertEqual(export.stdout.readline(), b"output.000001.jsonl: 6 rows\n")
@@ -53,7 +53,7 @@ class Export(ReadingTest):
         export.terminate()
         self.assertEqual(export.wait(TIMEOUT), 0)
 
-    def test_an_exported_file_is_always_complete_however_often_export_is_killed(self):
+    def test_killing_export_never_leaves_a_partial_file(self):
         ring = self.enterContext(SingleNodeRing())
         count = 40_000
         self.run_ok("send", "--nodes", ring.addresses(), "--repeat", count, "x" * 80)
@@ -71,7 +71,7 @@ class Export(ReadingTest):
         self.assertEqual([row["sequence"] for row in exported(ring.rows)], list(range(1, count + 1)))
         self.assertEqual(os.listdir(ring.rows), ["output.000001.jsonl"])
 
-    def test_a_signal_before_the_last_file_is_an_error(self):
+    def test_export_fails_if_a_signal_stops_it_early(self):
         ring = self.filled(2)
         ring.stop()
         with blocked_open(ring.file(1)) as wait_for_it:
@@ -80,7 +80,7 @@ class Export(ReadingTest):
             export.terminate()
         self.assertEqual(export.wait(TIMEOUT), 1)
 
-    def test_an_export_target_whose_last_row_has_another_sequence_or_time_is_refused(self):
+    def test_export_refuses_a_target_that_does_not_match_the_ledger(self):
         ring = self.filled(1)
         self.run_ok("export", ring.data, ring.rows)
         ring.rotate()

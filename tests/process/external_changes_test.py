@@ -114,26 +114,26 @@ class ExternalChanges(unittest.TestCase):
                 node.kill()
             yield ring
 
-    def test_a_shortened_output_stops_a_node_and_repair_rewrites_it(self):
+    def test_anel_repair_rewrites_a_truncated_output(self):
         for ring in self.hands_while_it_runs("output.txt", cut(100), "output.txt was shortened to 100 bytes",
                                              "anel repair /"):
             self.assertIn("rewritten from the journal: the output from byte 100 to ", self.repair(ring))
             self.goes_on(ring, 20)
 
-    def test_a_removed_output_stops_a_node_and_the_ring_continues_after_repair_with_adopt(self):
+    def test_anel_repair_adopt_recovers_from_a_removed_output(self):
         for ring in self.hands_while_it_runs("output.txt", os.remove, "output.txt was removed or replaced",
                                              "anel repair --adopt /"):
             self.assertIn("no messages are lost", self.repair(ring, code=1))
             self.assertIn("adopted: a new ledger continues after round", self.repair(ring, "--adopt"))
             self.goes_on(ring, 20)
 
-    def test_an_output_saved_by_an_editor_stops_a_node_and_the_ring_continues_after_repair_with_adopt(self):
+    def test_anel_repair_adopt_recovers_from_an_output_saved_by_an_editor(self):
         for ring in self.hands_while_it_runs("output.txt", replace, "output.txt was removed or replaced",
                                              "anel repair --adopt /"):
             self.assertIn("adopted: a new ledger continues after round", self.repair(ring, "--adopt"))
             self.goes_on(ring, 20)
 
-    def test_text_appended_to_the_output_stops_a_node_and_repair_says_where_to_truncate(self):
+    def test_anel_repair_says_where_to_truncate_text_appended_to_the_output(self):
         for ring in self.hands_while_it_runs("output.txt", append, "another program appended to the file", "truncate -s "):
             output = path_in(ring, "output.txt")
             said = self.repair(ring, code=1)
@@ -142,7 +142,7 @@ class ExternalChanges(unittest.TestCase):
             os.truncate(output, own)
             self.goes_on(ring, 20)
 
-    def test_an_edited_output_stops_a_node_and_repair_rewrites_it(self):
+    def test_anel_repair_rewrites_an_edited_output(self):
         """The next checkpoint would vouch for it, so the node that makes it checks the output."""
         with Ring(BINARIES, nodes=3, settings={"ANEL_SEGMENT_BYTES": "256KiB"}) as ring:  # 39 rounds
             ring.wait_healthy()
@@ -226,14 +226,14 @@ class ExternalChanges(unittest.TestCase):
             put_back(kept, place)
             self.goes_on(ring, 20)
 
-    def test_an_emptied_newest_segment_stops_a_node_and_the_ring_continues_once_it_is_restored(self):
+    def test_the_ring_continues_once_an_emptied_segment_is_restored(self):
         def write(ring):
             with Dealer(ring, 0, "other", 1) as client:
                 client.send("hello", "other", 1, 0)
                 wait_until(lambda: not all(node.running for node in ring.nodes), "the holder comes upon it")
         self.emptied(newest_segment, write)
 
-    def test_an_emptied_ledger_stops_a_node_and_the_ring_continues_once_it_is_restored(self):
+    def test_the_ring_continues_once_an_emptied_ledger_file_is_restored(self):
         """Nothing reads it but who calls for an epoch, and who is called."""
         self.emptied(lambda ring: ".anel/ledger", lambda ring: ring.nodes[2].kill())
 
@@ -292,7 +292,7 @@ class ExternalChanges(unittest.TestCase):
             self.assertGreaterEqual(known, acked)
             self.goes_on(ring, known)
 
-    def test_repair_refuses_to_run_while_a_node_is_only_paused(self):
+    def test_anel_repair_refuses_to_run_while_a_node_is_paused(self):
         with Ring(BINARIES, nodes=3) as ring:
             ring.wait_healthy()
             self.push(ring, 3)
@@ -307,7 +307,7 @@ class ExternalChanges(unittest.TestCase):
             self.goes_on(ring, 3)
 
     # --- between runs -------------------------------------------------------------------------------
-    def test_a_node_refuses_to_start_and_names_the_part_that_was_removed_or_changed_between_runs(self):
+    def test_a_node_refuses_to_start_after_ledger_files_were_changed(self):
         deeds = [
             ("output.txt", os.remove, 12, "output.txt is missing", "--adopt"),
             ("output.txt", cut(3), 12, "output.txt has 3 bytes", "anel repair /"),

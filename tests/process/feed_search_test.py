@@ -24,7 +24,7 @@ def texts(exchanges):
 
 
 class Traffic(ReadingTest):
-    def test_only_matches_cross_the_network_and_the_last_ones_only_once(self):
+    def test_only_matching_messages_cross_the_network(self):
         ring = self.filled(3, "jsonl")
         for options in [], ["-n", 5]:
             with proxied_feed(ring.feed(0)) as (feed, exchanges):
@@ -33,7 +33,7 @@ class Traffic(ReadingTest):
             steps = [(int(request[1].split(":")[1]), int(response[1].split(":")[1])) for request, response in exchanges if request[0] == "search"]
             self.assertEqual(sum(end - begin for begin, end in steps), 20, steps)
 
-    def test_a_large_round_arrives_in_bounded_responses_and_counts_as_one_round(self):
+    def test_a_large_round_is_split_into_bounded_responses(self):
         ring = self.enterContext(SingleNodeRing())
         messages = [b"%s %d %s" % ((b"even", b"odd")[number % 2], number, b"." * 10_000) for number in range(200)]
         ring.write(messages)
@@ -42,7 +42,7 @@ class Traffic(ReadingTest):
             self.assertEqual(self.run_ok("read", feed, "--raw", "--grep", "odd", "--rounds", 1), lines(messages[1::2]))
         self.assertLess(max(map(len, texts(exchanges))), ANSWER_BYTES + 10_100)
 
-    def test_a_search_continues_on_another_node_even_an_old_one(self):
+    def test_a_search_fails_over_even_to_a_node_of_an_older_release(self):
         def leaves_after_one_step(request):
             return "search" in kinds(first) and ["reject", "shutting_down", "this node is leaving", 0]
         ring = self.enterContext(SingleNodeRing())
@@ -55,17 +55,17 @@ class Traffic(ReadingTest):
             self.assertEqual([b"odd 1 " in b"".join(texts(exchanges)) for exchanges in (first, second)], [True, False])
             self.assertIn(wanted, b"".join(texts(second)))
 
-    def test_a_lagging_replica_is_read_instead(self):
+    def test_a_search_falls_back_to_reading_when_the_replica_lags(self):
         ring = self.filled(1)
         with proxied_feed(ring.feed(0), lambda request: request[0] == "search" and ["matches", request[1], 0, []]) as (feed, _):
             self.assertEqual(self.run_ok("read", feed, "--raw", "--grep", "e 7"), b"message 7\n")
 
-    def test_a_response_that_goes_backward_is_an_error(self):
+    def test_a_search_response_that_moves_the_cursor_backward_is_an_error(self):
         ring = self.filled(1)
         with proxied_feed(ring.feed(0), lambda request: request[0] == "search" and ["matches", ":1:", 8, []]) as (feed, _):
             self.assert_fails(run("read", feed, "--sequence", "5..", "--grep", "e 7"), 1, "the response does not match the request")
 
-    def test_the_signer_reads_everything(self):
+    def test_the_signer_reads_every_message_without_searching(self):
         ring = self.filled(1, "jsonl")
         key = f"{ring.folder}/signing.key"
         self.run_ok("sign", "--new-key", "example.com/log", "--signing-key", key)
@@ -92,13 +92,13 @@ class Requests(ReadingTest):
                 self.assertRegex(text, why)
             self.assertEqual(ask(*search(grep=["x" * 4096]))[2:], [2, []])
 
-    def test_a_question_mark_matches_nul_and_a_filter_that_is_too_large_for_nodes_still_works(self):
+    def test_filters_work_with_nul_bytes_and_at_any_size(self):
         ring = self.enterContext(SingleNodeRing("jsonl"))
         ring.write([b"x" * 70_000, b"other"], "a\0b")
         self.assert_reads(ring, ["--client", "a?b", "--grep", "other"], [b"other"])
         self.assert_reads(ring, ["--grep", "x" * 70_000], [b"x" * 70_000])
 
-    def test_a_stuck_search_blocks_neither_writers_nor_tailing_readers_and_its_reader_keeps_waiting(self):
+    def test_a_stuck_search_blocks_neither_writers_nor_other_readers(self):
         ring = self.filled(2)
         with contextlib.ExitStack() as stack:
             feed, exchanges = stack.enter_context(proxied_feed(ring.feed(0)))
@@ -116,7 +116,7 @@ class Requests(ReadingTest):
 
 
 class Access(ReadingTest):
-    def test_searching_needs_read_permission_and_the_log_shows_the_key_once_but_never_the_query(self):
+    def test_searching_needs_read_permission(self):
         ring = self.enterContext(Ring(BINARIES, 1, settings={"ANEL_READ_ACCESS": "restricted", "ANEL_LOG": "debug"}, feeds=True))
         ring.wait_healthy()
         with feed_client(ring.feed(0)) as ask:

@@ -114,7 +114,7 @@ class Feeds(unittest.TestCase):
                     self.assertIsNone(reader.error)
                     self.assertTrue(reader.payloads == messages)
 
-    def test_a_reader_that_dies_inside_a_round_continues_with_the_next_message(self):
+    def test_a_reader_killed_mid_round_resumes_at_the_next_message(self):
         def by_threads(nodes, start):
             with anel.Reader(nodes, start=start) as reader:
                 return reader.read(TIMEOUT)
@@ -140,7 +140,7 @@ class Feeds(unittest.TestCase):
         self.assertEqual(done.returncode, 2)
         self.assertIn("feed_port", done.stderr)
 
-    def test_attackers_and_greedy_readers_do_not_affect_the_others(self):
+    def test_attackers_and_greedy_readers_do_not_affect_other_readers(self):
         dice = random.Random(SEED)
         with Ring(BINARIES, 1, feeds=True) as ring:
             ring.wait_healthy()
@@ -182,7 +182,7 @@ class Feeds(unittest.TestCase):
                 reader.close()
             push_text(ring, 0, "still here")
 
-    def test_stalled_readers_from_one_address_leave_capacity_for_others(self):
+    def test_stalled_readers_from_one_address_cannot_use_up_the_feed(self):
         with Ring(BINARIES, 1, feeds=True) as ring, contextlib.ExitStack() as sockets:
             ring.wait_healthy()
             for _ in range(30):

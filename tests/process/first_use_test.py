@@ -38,14 +38,14 @@ class WithRing(unittest.TestCase):
 
 
 class Discovery(WithRing):
-    def test_commands_find_the_nodes_of_a_data_folder_on_any_ports(self):
+    def test_commands_find_the_node_ports_through_the_data_folder(self):
         self.start(3)
         self.anel("send", "hello")
         self.assertEqual(self.anel("read", "--raw"), "hello\n")
         self.assertEqual(re.findall(r"(?m)^\S+:(\d+) ", self.anel("status", "--timeout", str(TIMEOUT))),
                          [str(node.port) for node in self.ring.nodes])
 
-    def test_the_status_inside_one_nodes_container_shows_all_nodes(self):
+    def test_anel_status_inside_one_container_shows_all_nodes(self):
         self.start(3)
         container = {"ANEL_DATA": str(self.data), "PORT": str(self.ring.nodes[1].port)}
         said = self.anel("status", "--timeout", str(TIMEOUT), **container)
@@ -53,7 +53,7 @@ class Discovery(WithRing):
         self.ring.nodes[1].kill()
         self.anel("status", "--healthy", "--timeout", "0.2", code=4, **container)  # its health is its own
 
-    def test_a_missing_expected_node_is_reported(self):
+    def test_the_status_reports_an_expected_node_that_is_missing(self):
         self.start(2, ANEL_NODES_EXPECTED="2")
         self.ring.nodes[0].kill()
         self.ring.wait_healthy([1])
@@ -103,7 +103,7 @@ class Hints(WithRing):
             self.assertNotIn("CANNOT", said)
         self.fail(f"the advice leads in a circle: {said}")
 
-    def test_a_segment_that_the_node_may_not_open_is_reported_with_its_path(self):
+    def test_a_node_reports_the_path_of_a_segment_it_cannot_open(self):
         self.start_with_one_message()
         if os.geteuid() == 0 and not self.node_can_be_nobody():
             self.skipTest("root may open every file")
@@ -125,7 +125,7 @@ class Hints(WithRing):
         shutil.rmtree(self.data / ".anel")
         shutil.copytree(backup, self.data, dirs_exist_ok=True)
 
-    def test_every_command_explains_a_removed_replaced_or_restored_output(self):
+    def test_commands_explain_what_happened_to_a_missing_or_replaced_output(self):
         askers = {"node": self.refusal,
                   "doctor": lambda: self.anel("doctor", "--port", str(self.node.port), self.data, code=3),
                   "verify": lambda: self.anel("verify", self.data, code=(0, 1)),
@@ -142,7 +142,7 @@ class Hints(WithRing):
                 self.assertEqual(self.anel("read", "--raw"), "one\ntwo\n")
                 self.ring.stop()
 
-    def test_root_changes_the_owner_of_only_the_rings_files(self):
+    def test_root_changes_ownership_only_of_files_that_belong_to_the_ring(self):
         self.start_with_one_message()
         if self.data.stat().st_uid != NOBODY:
             self.skipTest("it needs root, and programs that another user can run")
@@ -160,7 +160,7 @@ class Hints(WithRing):
         self.assertEqual((self.data / "output.txt").stat().st_uid, NOBODY)
         self.assertEqual({one.stat().st_uid for one in [outside.parent, outside, *others]}, {0})
 
-    def test_the_node_prints_the_single_command_for_starting_afresh(self):
+    def test_a_node_prints_the_command_that_resets_its_data_folder(self):
         self.start_with_one_message()
         self.assertIn("running", self.anel("reset", "--yes", code=2))
         self.ring.stop()
@@ -174,7 +174,7 @@ class Hints(WithRing):
         self.ring.start()
         self.assertEqual(push_text(self.ring, 0, "afresh"), 1)
 
-    def test_another_programs_output_is_removed_or_adopted_only_if_its_folder_is_given_explicitly(self):
+    def test_a_foreign_output_file_is_changed_only_in_an_explicitly_named_folder(self):
         self.data = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
         for folder in ".", "shared_data":
             output = self.data / folder / "output.txt"
@@ -191,20 +191,20 @@ class Hints(WithRing):
 class Conventions(WithRing):
     data = None  # most of these need no ring
 
-    def test_anel_alone_and_anel_help_print_the_help_with_commands_in_groups(self):
+    def test_the_help_lists_the_commands_in_groups(self):
         text = self.anel("--help")
         self.assertEqual((self.anel(code=2), self.anel("help")), (text, text))
         self.assertEqual(self.anel("help", "send"), self.anel("send", "--help"))
         self.assertRegex(text, r"\nAudit commands:\n  verify .*\n  sign .*\n  prove .*\n\n")
 
-    def test_a_misspelt_command_gets_a_suggestion_if_there_is_a_close_match(self):
+    def test_a_misspelt_command_gets_a_suggestion(self):
         for typed, meant in {"stauts": "status", "sned": "send", "keys": "key", "doc": "doctor"}.items():
             said = f"anel: {typed} is not a command; did you mean anel {meant}?\n"
             self.assertEqual((self.anel(typed, code=2), self.anel("help", typed, code=2)), (said, said))
         for typed in "ls", "frobnicate", "":
             self.assertEqual(self.anel(typed, code=2), f"anel: {typed} is not a command; see anel --help\n")
 
-    def test_a_count_of_one_uses_the_singular(self):
+    def test_messages_use_the_singular_for_a_count_of_one(self):
         self.start()
         copy, rows = f"{self.ring.folder}/copy", f"{self.ring.folder}/rows"
         self.assertRegex(self.anel("send", "one"), r"(?m)^Stored 1 message \(sequence 1\) in \d+ m?s$")
@@ -215,7 +215,7 @@ class Conventions(WithRing):
             self.assertNotRegex(said, r"\b1 [a-z]+s\b")
         self.assertIn("Stored 2 messages (last sequence 3)", self.anel("send", "two", "three"))
 
-    def test_a_failed_connection_names_the_address(self):
+    def test_a_connection_error_includes_the_address(self):
         address = f"127.0.0.1:{free_ports(1)[0]}"
         for command in ["send", "hi"], ["rotate"]:
             wait_until(lambda: f"(at {address})" in self.anel(*command, "--nodes", address, "--timeout", "0.3", code=1),
@@ -223,7 +223,7 @@ class Conventions(WithRing):
 
 
 class NoSilentFailures(WithRing):
-    def test_a_misspelt_variable_is_reported_but_kubernetes_variables_are_not(self):
+    def test_a_misspelt_environment_variable_is_reported(self):
         self.start(ANEL_RETENTION_DAY="30", ANEL_SERVICE_HOST="10.0.0.1", ANEL_SERVICE_PORT_CLIENTS="5000",
                    ANEL_PORT="tcp://10.0.0.1:5000", ANEL_PORT_5000_TCP_PROTO="tcp")
         self.assertEqual(re.findall(r"(\w+) is not a known variable; did you mean (\w+)", self.log()),
@@ -236,7 +236,7 @@ class NoSilentFailures(WithRing):
         said = self.anel("up", "--format", "jsonl", "--nodes", "1", "--base-port", str(free_ports(1)[0]), ".", code=2)
         self.assertRegex(said, "uses the classic format.*anel reset")
 
-    def test_a_push_socket_is_reported_in_the_log(self):
+    def test_a_node_logs_a_connection_from_a_zeromq_push_socket(self):
         self.start()
         push_text(self.ring, 0, "from the right socket")
         self.assertNotIn("not PUSH", self.log())

@@ -52,7 +52,7 @@ class Follow(ResumeTest):
         self.sender.send_signal(signal.SIGSTOP)
         wait_until(lambda: is_stopped(types.SimpleNamespace(process=self.sender)), "the sender is stopped")
 
-    def test_a_log_is_followed_through_rotations_and_its_old_files_are_not_sent(self):
+    def test_the_sender_follows_a_log_through_rotations(self):
         self.write(5, self.rotated(1), expected=False)
         self.follow()
         for _ in range(8):
@@ -72,7 +72,7 @@ class Follow(ResumeTest):
             self.follow()
         self.stop()
 
-    def test_more_rotated_files_than_the_open_file_limit_are_handled(self):
+    def test_the_sender_handles_more_rotated_files_than_it_may_open(self):
         self.follow()
         self.stop()
         for day in range(40):
@@ -82,7 +82,7 @@ class Follow(ResumeTest):
         self.wait_for_all()
         self.assertIn("the least active are closed", self.stop())
 
-    def test_a_sender_is_killed_with_lines_of_several_files_in_flight(self):
+    def test_a_kill_loses_no_line_while_several_files_are_in_flight(self):
         def give():
             return self.write(3, self.rotated(1)) + self.write(3)
         for written in 0, 2, 3, 5:
@@ -96,7 +96,7 @@ class Follow(ResumeTest):
         self.follow()
         self.stop()
 
-    def test_lines_already_in_the_log_are_sent_after_a_signal(self):
+    def test_the_sender_finishes_the_existing_lines_after_a_signal(self):
         self.follow()
         self.freeze()
         self.write(2)
@@ -107,7 +107,7 @@ class Follow(ResumeTest):
         self.assertEqual(self.sender.wait(), 0, self.stderr())
         self.assert_all()
 
-    def test_the_grace_period_outlasts_an_outage_of_the_ring(self):
+    def test_a_stopping_sender_waits_out_an_outage_within_its_grace_period(self):
         self.sender = self.start_with_session("--grace-period", "600", "--timeout", "0.1")
         self.wait_for_all()
         self.ring.nodes[0].kill()
@@ -120,14 +120,14 @@ class Follow(ResumeTest):
         self.assert_all()
         self.assertIn("must be between 0.1 and 86400 seconds", self.send("--grace-period", "0", code=2))
 
-    def test_a_truncation_without_a_copy_is_reported(self):
+    def test_a_log_truncated_without_a_copy_is_reported(self):
         self.follow()
         os.truncate(self.log, 0)
         wait_until(lambda: "was truncated or rewritten after line 3" in self.stderr(), "the truncation is reported")
         self.write(1)
         self.stop(losses=1)
 
-    def test_a_log_its_folder_or_its_link_target_may_be_created_later(self):
+    def test_the_sender_waits_for_a_log_that_does_not_exist_yet(self):
         self.log.unlink()
         self.expected = []
         self.log.symlink_to("../later/true.log")
@@ -140,7 +140,7 @@ class Follow(ResumeTest):
         self.write(2)
         self.stop()
 
-    def test_a_log_is_found_again_when_its_folder_or_a_link_above_it_is_replaced(self):
+    def test_the_sender_finds_the_log_again_after_its_folder_is_replaced(self):
         current = self.home / "current"
         current.symlink_to(".")
         self.MODE = ("--follow", str(current / "logs" / "app.log"))
@@ -156,7 +156,7 @@ class Follow(ResumeTest):
         self.write(2, current / "logs" / "app.log")
         self.stop()
 
-    def test_follow_waits_for_the_ring_and_misses_no_rotation_meanwhile(self):
+    def test_the_sender_misses_no_rotation_while_waiting_for_the_ring(self):
         self.ring.nodes[0].kill()
         self.sender = self.start("--timeout", "0.1")
         wait_until(lambda: "waiting for the ring" in self.stderr(), "it says that it waits")
@@ -178,19 +178,19 @@ class Follow(ResumeTest):
                                                 r"app.log: from line 1, once it is written\n$")
         self.assertEqual((self.state_file.read_bytes(), len(self.ring.output().messages)), (state, 3))
 
-    def test_a_pattern_excludes_the_state_file_and_must_be_quoted(self):
+    def test_a_file_pattern_never_matches_the_state_file(self):
         self.state_file = self.logs / "state"
         self.MODE = ("--follow", "*", "--state", "state")
         self.follow()
         self.stop()
         self.assertIn("put a pattern in quotes", self.send(mode=("--follow", "app.log", "app.log.1"), code=2))
 
-    def test_a_client_id_is_not_reused_for_another_log_by_mistake(self):
+    def test_the_sender_refuses_a_client_id_that_belongs_to_another_log(self):
         self.follow()
         self.stop()
         self.assertIn("give each log its own --id", self.send(mode=("--follow", "other.log"), code=2))
 
-    def test_an_unreadable_file_is_reported_and_is_sent_once_it_becomes_readable(self):
+    def test_an_unreadable_file_is_sent_once_it_becomes_readable(self):
         # Without this capability, root obeys the mode of a file, too.
         obeys = ["setpriv", "--bounding-set=-dac_override,-dac_read_search"] if os.getuid() == 0 else []
         self.sender = self.start_with_session(before=obeys)
@@ -215,7 +215,7 @@ class Follow(ResumeTest):
         closed.unlink()
         self.stop(losses=1)
 
-    def test_follow_accepts_a_start_position(self):
+    def test_the_follow_option_accepts_a_start_position(self):
         self.send("--restart-at", "3")
         self.expected = self.expected[2:]
         self.rotate()
@@ -229,11 +229,11 @@ class LongLines(ResumeTest):
         super().setUp(ANEL_MESSAGE_BYTES="4MiB")
         self.expected = [b"short", b"x" * 3_000_000, b"last"]
 
-    def test_resume_accepts_lines_up_to_the_rings_limit(self):
+    def test_the_resume_option_accepts_lines_up_to_the_message_size_limit(self):
         self.send("--resume", given=text_of(self.expected))
         self.assert_all()
 
-    def test_follow_accepts_lines_up_to_the_rings_limit_and_can_include_the_file_name(self):
+    def test_the_follow_option_accepts_lines_up_to_the_message_size_limit(self):
         self.log.write_bytes(text_of(self.expected))
         sender = self.start("--follow", "app.log", "-H")
         self.expected = [b"app.log:" + line for line in self.expected]
@@ -241,7 +241,7 @@ class LongLines(ResumeTest):
         sender.terminate()
         self.assertEqual(sender.wait(), 0, self.stderr())
 
-    def test_a_longer_line_is_refused_and_is_not_kept_in_memory(self):
+    def test_an_oversized_line_is_refused_without_being_buffered(self):
         sender = self.start("-")
         for _ in range(200):
             sender.stdin.write(b"y" * 1_000_000)

@@ -28,7 +28,7 @@ OTHERS = [b"", b"plain", b"[1]", b'"text"', b"7", b"{", b'{"a":1}x', b'{"a":1}{}
 
 
 class ParsedJson(ReadingTest):
-    def test_json_objects_become_rows_and_other_messages_do_not_break_a_query(self):
+    def test_parse_json_prints_a_valid_row_for_any_message(self):
         for output_format in FORMATS:
             ring = self.enterContext(SingleNodeRing(output_format))
             ring.write(OBJECTS + OTHERS, ',"message":')
@@ -85,7 +85,7 @@ class Exec(ReadingTest):
     def committed(self, ring):
         return int(self.run_ok("reader", "list", ring.data).split()[5])
 
-    def test_batches_are_bounded_and_include_their_sequence_numbers(self):
+    def test_exec_batches_are_bounded_and_carry_their_sequence_numbers(self):
         ring = self.filled(1)
 
         def batches(*options):
@@ -103,7 +103,7 @@ class Exec(ReadingTest):
         for options in (["--exec", " "], ["--batch-ms", 5], ["--exec", "cat", "--batch-messages", 0]):
             self.assert_fails(run("read", ring.data, *options), 2, "")
 
-    def test_read_stops_at_a_failure_with_the_cursor_after_the_last_ack(self):
+    def test_a_failed_exec_command_leaves_the_cursor_at_the_last_delivered_message(self):
         ring = self.filled(1)
         statuses = iter([200, 503])
         receiver = self.receiver(lambda: next(statuses, 200))
@@ -124,7 +124,7 @@ class Exec(ReadingTest):
         self.assert_fails(self.run_on_sources(ring, "--raw", "--exec", "cat", "--batch-ms", 600_000), 1,
                           "sequences 7 to 12 cannot be read", numbered(1, 6))
 
-    def test_a_watch_retries_and_loses_nothing_when_it_is_killed_during_each_batch(self):
+    def test_anel_watch_loses_no_message_when_killed_during_a_batch(self):
         ring = self.filled(1)
         for name, where in enumerate(ring.sources()):
             requests, watches = [], queue.SimpleQueue()
@@ -144,7 +144,7 @@ class Exec(ReadingTest):
                 self.assertIn(b"retrying in 100 ms", watch.communicate(timeout=TIMEOUT)[1])
             self.assertEqual((list(receiver.rows.values()), receiver.repeats), (numbered(1, 8), 4))
 
-    def test_a_watch_with_an_end_time_delivers_messages_that_arrived_while_its_command_ran(self):
+    def test_anel_watch_delivers_messages_that_arrive_while_the_exec_command_runs(self):
         ring = self.enterContext(SingleNodeRing("jsonl"))
         for _ in range(3):
             ring.write([b"x" * 300_000])
@@ -159,12 +159,12 @@ class Exec(ReadingTest):
         wanted = json_rows(self.run_ok("read", ring.data, "--json", "--until", until.isoformat()))
         self.assertEqual((watch.stdout.read().split(), watch.wait()), ([b"%d" % row["sequence"] for row in wanted[1:]], 0))
 
-    def test_a_command_gets_its_whole_batch_even_if_the_reader_is_killed(self):
+    def test_the_exec_command_gets_its_whole_batch_even_if_the_reader_is_killed(self):
         ring = self.enterContext(SingleNodeRing())
         ring.write([b"x" * 500_000])
         self.assertEqual(run("read", ring.data, "--raw", "--exec", "kill -9 $PPID; cat")[:2], (-9, lines([b"x" * 500_000])))
 
-    def test_a_watch_that_is_stopped_during_a_command_commits_nothing_and_reports_it(self):
+    def test_anel_watch_commits_nothing_if_stopped_during_the_exec_command(self):
         ring = self.filled(0)
         loop = "while :; do sleep 0.01; done"
         for stop, command in [(signal.SIGTERM, f"trap 'exit 0' TERM; echo $$; {loop}"), (signal.SIGINT, f"(echo $$; {loop}) | cat"),
@@ -178,7 +178,7 @@ class Exec(ReadingTest):
             self.assertIn(b"sequences 1 to 2 not delivered", watch.stderr.read())
             self.assertEqual(self.committed(ring), 0)
 
-    def test_a_message_that_is_always_rejected_is_reported_and_skipped_only_by_its_key(self):
+    def test_a_rejected_message_is_skipped_only_when_its_key_is_given(self):
         ring = self.filled(1)
         forward = [ring.data, "--reader", "siem", "--raw", "--exec", 'rows=$(cat); case $rows in *"e 6"*) exit 3; esac; echo "$rows"']
         watch = self.start("watch", *forward)

@@ -95,7 +95,7 @@ class FullDisk(unittest.TestCase):
             ring.wait_healthy()
             check(self, ring, load)
 
-    def test_compression_leaves_the_last_free_space_to_the_ring_and_resumes_when_there_is_more(self):
+    def test_compression_pauses_while_the_disk_is_nearly_full(self):
         with SmallDisk(16) as disk, Ring(BINARIES, nodes=1, folder=disk.folder) as ring:
             ring.wait_healthy()
             noise = "".join(os.urandom(2000).hex() + "\n" for _ in range(250))  # its archive has half a MiB
@@ -177,7 +177,7 @@ class FullDisk(unittest.TestCase):
             load.finish()
             check(self, ring, load)
 
-    def test_clients_are_told_disk_full_when_a_new_segment_or_checkpoint_finds_no_space(self):
+    def test_clients_get_disk_full_errors_when_a_segment_or_checkpoint_cannot_be_created(self):
         """Segments are so short that it is mostly a new one that finds no space: clients are told just the same."""
         with SmallDisk(48) as disk, Ring(BINARIES, nodes=3, folder=disk.folder, settings=SHORT_SEGMENTS) as ring, \
                 Load(ring, on_demand=True) as load:

@@ -20,7 +20,7 @@ class Gaps(ReadingTest):
                               numbered(1, first - 1))
         self.assert_reads(ring, ["--sequence", f"{last + 1}.."], numbered(last + 1, end))
 
-    def test_a_damaged_line_stops_readers_and_export_at_its_round(self):
+    def test_readers_and_export_stop_at_a_damaged_round(self):
         for output_format in FORMATS:
             ring = self.filled(3, output_format)
             change(ring.file(2), b"message 10", b"massage")
@@ -38,7 +38,7 @@ class Gaps(ReadingTest):
             os.truncate(ring.file(2), 20)
             self.assert_gap(ring, 7, 12, 20, "output.000002.txt was changed or truncated")
 
-    def test_damage_in_text_that_the_journal_still_has_is_reported_and_repair_fixes_it(self):
+    def test_anel_repair_fixes_damaged_text_from_the_journal(self):
         ring = self.filled(0)
         ring.write(numbered(3, 4))
         ring.write(numbered(5, 6))
@@ -48,7 +48,7 @@ class Gaps(ReadingTest):
         self.run_ok("repair", ring.data)
         self.assert_reads(ring, [], numbered(1, 6))
 
-    def test_after_repair_accepts_modified_text_readers_report_its_sequences_and_return_the_rest(self):
+    def test_readers_report_an_accepted_loss_and_return_the_remaining_messages(self):
         for output_format in FORMATS:
             ring = self.filled(2, output_format)
             ring.stop()
@@ -69,7 +69,7 @@ class Gaps(ReadingTest):
                 self.assertEqual(run("read", ring.data, "--raw", *options)[:2], (1, lines(rest[:8])))
             self.run_ok("verify", ring.data)
 
-    def test_readers_report_that_they_skip_text_from_before_the_ledger(self):
+    def test_readers_report_skipping_text_that_predates_the_ledger(self):
         ring = self.enterContext(SingleNodeRing())
         ring.stop()
         shutil.rmtree(os.path.join(ring.data, ".anel"))
@@ -82,7 +82,7 @@ class Gaps(ReadingTest):
         self.assert_fails(run("export", ring.data, ring.rows), 0, "left out: 11 bytes",
                           [b"output.000001.jsonl: 2 rows"])
 
-    def test_a_position_in_a_removed_file_is_an_error_but_the_oldest_message_is_not(self):
+    def test_starting_to_read_in_a_removed_file_is_an_error(self):
         ring = self.filled(3)
         third = json_rows(self.run_ok("read", ring.data, "--json", "--show-cursor"))[2]
         cursor = pathlib.Path(ring.folder, "cursor")
@@ -102,7 +102,7 @@ class Gaps(ReadingTest):
         self.assertIn("files were removed: sequences 1 to 12", run("export", ring.data, ring.rows)[2])
         self.assertEqual(list(map(payload_of, exported(ring.rows))), numbered(13, 18))
 
-    def test_a_foreign_file_in_place_of_a_rotated_file_is_reported_by_readers_and_stops_no_node(self):
+    def test_readers_report_a_foreign_file_that_replaced_a_rotated_file(self):
         ring = self.filled(2)
         ring.file(2).unlink()
         os.mkfifo(ring.file(2))
@@ -116,7 +116,7 @@ class Gaps(ReadingTest):
         ring.rotate()
         self.assert_gap(ring, 7, 12, 16, "output.000002.txt was changed")
 
-    def test_a_node_starts_a_new_file_regardless_of_what_happened_to_the_previous_one(self):
+    def test_a_node_keeps_writing_after_the_last_rotated_file_is_replaced(self):
         ring = self.filled(0)
         ring.rotate()
         ring.file(1).unlink()
@@ -127,7 +127,7 @@ class Gaps(ReadingTest):
         ring.write(numbered(3, 4))
         self.assert_reads(ring, ["--sequence", "3.."], numbered(3, 4))
 
-    def test_a_file_that_is_missing_between_others_stops_readers_and_export_until_it_is_restored(self):
+    def test_readers_and_export_stop_at_a_missing_file_until_it_is_restored(self):
         ring = self.filled(3)
         aside = shutil.move(ring.file(2), ring.folder)
         self.assert_gap(ring, 7, 12, 20, "output.000002.txt is not there")
@@ -142,7 +142,7 @@ class Gaps(ReadingTest):
         self.run_ok("export", ring.data, ring.rows)
         self.assertEqual(list(map(payload_of, exported(ring.rows))), numbered(1, 18))
 
-    def test_a_search_continues_after_a_file_whose_loss_a_restore_has_accepted(self):
+    def test_a_search_continues_past_a_file_lost_in_a_restore(self):
         ring = self.filled(3)
         backup, restored = (os.path.join(ring.folder, name) for name in ("backup", "restored"))
         self.run_ok("backup", ring.data, backup)
@@ -161,7 +161,7 @@ class Histories(ReadingTest):
         for command in "read", "watch":
             self.assert_fails(self.run_on_sources(ring, "--cursor", cursor, command=command), 1, f"{why}.*To continue")
 
-    def test_a_cursor_and_an_export_target_of_another_ledger_are_refused_though_the_messages_are_the_same(self):
+    def test_cursors_and_exports_from_another_ledger_are_refused_despite_equal_messages(self):
         ring, other = self.filled(1), self.filled(2)
         self.assert_refused(other, self.cursor_of(ring), "sequence 8 of ledger .*another ring")
         self.run_ok("export", ring.data, ring.rows)
@@ -195,7 +195,7 @@ class Histories(ReadingTest):
         self.assert_reads(ring, [], numbered(1, 12))
         return kept
 
-    def test_a_cursor_and_an_export_target_are_refused_after_a_backup_is_restored_to_the_same_path(self):
+    def test_cursors_and_exports_are_refused_after_an_older_backup_is_restored(self):
         ring = self.filled(1)
         ring.stop()
         backup = os.path.join(ring.folder, "backup")
@@ -207,7 +207,7 @@ class Histories(ReadingTest):
             self.run_ok("repair", "--adopt", ring.data)
         self.go_back_in_time(ring, restore)
 
-    def test_a_cursor_and_an_export_target_are_refused_after_a_snapshot_was_restored_and_an_older_cursor_is_not(self):
+    def test_cursors_and_exports_newer_than_a_restored_snapshot_are_refused(self):
         """A snapshot brings back the same files with their old bytes, so the ledger keeps its id."""
         ring = self.filled(1, "jsonl")
         ring.stop()
@@ -233,7 +233,7 @@ class Index(ReadingTest):
         self.assertEqual(code, 1, out)
         self.assertIn(what, out.decode() + said)
 
-    def test_a_backup_has_the_same_sequences_and_times_before_and_after_its_adoption(self):
+    def test_adopting_a_backup_preserves_its_sequence_numbers_and_times(self):
         ring = self.filled(2)
         rows = self.run_ok("read", ring.data, "--json")
         with SingleNodeRing() as copy:
@@ -249,7 +249,7 @@ class Index(ReadingTest):
             self.assert_reads(copy, ["--since", json_rows(rows)[8]["time"]], numbered(9, 16))
             self.run_ok("verify", copy.data)
 
-    def test_a_lost_index_is_reported_by_readers_verify_and_backup_and_the_backups_copy_fixes_it(self):
+    def test_a_lost_index_is_reported_until_it_is_copied_from_a_backup(self):
         ring = self.filled(2)
         backup = pathlib.Path(ring.folder, "backup")
         self.run_ok("backup", ring.data, backup)
@@ -263,7 +263,7 @@ class Index(ReadingTest):
         self.assert_reads(ring, [], numbered(1, 16))
         self.run_ok("verify", ring.data)
 
-    def test_repair_rewrites_the_index_of_rounds_that_the_journal_has(self):
+    def test_anel_repair_rebuilds_an_index_from_the_journal(self):
         ring = self.enterContext(SingleNodeRing(ANEL_SEGMENT_BYTES="65536"))  # a checkpoint every few rounds
         messages = []
         while not ring.index(1).exists() or not os.listdir(os.path.join(ring.data, ".anel", "checkpoint")):
@@ -276,7 +276,7 @@ class Index(ReadingTest):
         self.assert_reads(ring, [], messages)
         self.run_ok("verify", ring.data)
 
-    def test_after_repair_has_accepted_a_damaged_index_readers_are_still_notified_of_the_gap(self):
+    def test_readers_still_report_the_gap_after_a_damaged_index_is_accepted(self):
         ring = self.filled(2)
         ring.stop()
         ring.index(1).write_bytes(b"rubbish" * 1000)

@@ -10,7 +10,7 @@ from tests.support.process import REPOSITORY, TIMEOUT, check_memory, main
 
 
 class Flood(gateway_test.GatewayTest):
-    def test_a_flood_of_maximum_size_bodies_during_an_outage_fits_every_shipped_memory_limit(self):
+    def test_a_flooded_gateway_stays_within_the_default_memory_limits(self):
         limits = [re.search(pattern, (REPOSITORY / path).read_text())[1] for path, pattern in [
             ("ring/package/debian/anel-gateway.service", r"MemoryMax=(\d+)G"), ("compose/docker-compose.yml", r"mem_limit: (\d+)g"),
             ("compose/kubernetes/gateway/gateway.yaml", r"limits: {memory: (\d+)Gi")]]

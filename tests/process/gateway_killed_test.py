@@ -92,7 +92,7 @@ class Killed(unittest.TestCase):
             self.assertEqual(known, sorted(known))
         return copies
 
-    def test_killing_nodes_loses_nothing_duplicates_nothing_and_fails_no_request(self):
+    def test_killing_nodes_fails_no_request_and_duplicates_no_message(self):
         self.kill_each_node()
         self.kill_each_node()
         for node in self.ring.nodes:
@@ -101,7 +101,7 @@ class Killed(unittest.TestCase):
         self.assertEqual(set(self.check_acked().values()), {1})
         self.assertEqual([sender.failures for sender in self.senders], [[], []])
 
-    def test_a_killed_gateway_loses_nothing_that_got_a_200(self):
+    def test_a_killed_gateway_loses_no_acknowledged_request(self):
         for _ in range(3):
             self.kill_each_node()
             self.gateway.kill()

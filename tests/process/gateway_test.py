@@ -64,7 +64,7 @@ class GatewayTest(unittest.TestCase):
 
 
 class Bodies(GatewayTest):
-    def test_the_url_determines_how_a_body_is_split(self):
+    def test_the_url_determines_how_a_body_is_split_into_messages(self):
         gateway = self.start()
         deep = "[" * 10_000 + "]" * 10_000
         elements = ['{"a":"x \\" \\\\","b":[1.50,1e999,12345678901234567890123]}', '"\\u00e3 ã \\ud800"', "-0", "null", deep,
@@ -130,7 +130,7 @@ class Bodies(GatewayTest):
         gateway.wait_for_log("answered 415 to anonymous at 127.0.0.1: ")
         self.assertEqual(gateway.log.read_text().count("answered 413"), 1)
 
-    def test_a_bad_event_is_reported_and_does_not_affect_the_others(self):
+    def test_one_bad_event_does_not_affect_the_rest_of_a_request(self):
         gateway, long, wanted = self.start(), b'"%s"' % (b"x" * 2**22), []
         events = [b"1", long, b'"\xff"', b"7" * 2**21, b"2"]
         for path, body, invalid in ("/lines", b"\n".join(events), None), ("/array", b"[%s]" % b",".join(events), 1):
@@ -142,7 +142,7 @@ class Bodies(GatewayTest):
         self.assertEqual([gateway.metric(kind + '_events_total{sender="anonymous"}') for kind in ("oversized", "invalid_utf8")], [2, 1])
         gateway.wait_for_log("anonymous sent 1 event longer than", "anonymous sent 1 event with invalid UTF-8")
 
-    def test_a_forged_continuation_marker_is_not_joined_and_no_character_is_split(self):
+    def test_a_client_cannot_forge_the_marker_of_a_split_line(self):
         gateway, lines = self.start(), [b"[anel piece start>1] pay", b"[anel piece 1>end] Eve", "€".encode() * 2**20]
         gateway.post("/lines", b"\n".join(lines))
         for line in lines[:2]:
@@ -157,7 +157,7 @@ class Bodies(GatewayTest):
         self.assertEqual(receipt, {"count": 10**6, "last_sequence": 10**6})
         check_memory("memory of a gateway after a million events, MiB", gateway.memory_mib("VmHWM"), 40)
 
-    def test_a_webhook_stores_its_headers_but_no_credential(self):
+    def test_a_webhook_is_stored_with_its_headers_but_without_credentials(self):
         gateway, secrets = self.start("--tokens", self.tokens), {"Cookie": "c", "X-Gitlab-Token": "t", "X-Access_Key": "k", "X-Url": f"//a:{ALICE}@b"} | basic(ALICE)
         gateway.post(f"/message?headers=X-Event-Key%2CAbsent&headers={','.join(secrets)}", b'{\n "a": 1.0\n}', secrets | {"X-Event-Key": 'p"'})
         gateway.post("/lines?headers=A", b'{},"headers":1\n\xff', basic(ALICE) | {"A": "1"})
@@ -193,7 +193,7 @@ class PendingRequests(GatewayTest):
         gateway.wait_for_metric("held_requests", before + 1, bearer(ALICE))
         return connection
 
-    def test_a_gateway_that_starts_before_its_ring_queues_requests_and_then_applies_the_rings_limit(self):
+    def test_the_gateway_queues_requests_until_the_ring_starts(self):
         self.node.stop()
         gateway = self.start()
         small, large = self.hold(gateway, "/message", b"small"), self.hold(gateway, "/message", b"x" * 3_000_000)
@@ -204,7 +204,7 @@ class PendingRequests(GatewayTest):
         wait_until(lambda: gateway.request("GET", "/readyz").status == 200, "the gateway is ready")
         check_memory("memory of an idle gateway, MiB", self.start().memory_mib(), 20)
 
-    def test_only_a_retry_of_an_abandoned_request_is_merged_with_it(self):
+    def test_the_gateway_deduplicates_only_retries_of_abandoned_requests(self):
         gateway = self.start("--tokens", self.tokens)
         alice, bob = (f"Authorization: Bearer {token}" for token in (ALICE, BOB))
         gateway.post("/message", b"first", bearer(ALICE))
@@ -232,7 +232,7 @@ class PendingRequests(GatewayTest):
         self.node.start()
         gateway.wait_for_metric("connections", 1)
 
-    def test_only_the_first_late_retry_gets_the_receipt_of_an_unanswered_request(self):
+    def test_only_the_first_retry_gets_the_sequence_numbers_of_an_unanswered_request(self):
         gateway = self.start()
         self.store_unanswered(gateway, b"a\nb", b"c")
         self.assertEqual(gateway.post("/message", b"a\nb"), [4])
@@ -240,7 +240,7 @@ class PendingRequests(GatewayTest):
         self.assertEqual([gateway.post("/lines", body) for body in (b"a\nb", b"d", b"c")], [[5, 6], [7], [3]])
         self.assertEqual(gateway.metric("joined_requests_total"), 2)
 
-    def test_a_half_closed_sender_is_answered_and_its_next_request_is_stored(self):
+    def test_the_gateway_answers_a_half_closed_connection(self):
         gateway = self.start()
         self.node.pause()
         half_closed = self.hold(gateway, LIKE_POST, b"x")
@@ -250,7 +250,7 @@ class PendingRequests(GatewayTest):
         gateway.wait_for_metric("connections", 1)
         self.assertEqual(gateway.post("/lines", b"x"), [2])
 
-    def test_a_receipt_is_not_returned_once_the_ledger_has_changed(self):
+    def test_a_retry_is_not_deduplicated_after_the_ledger_is_replaced(self):
         gateway, backup = self.start(), self.ring.folder + "/backup"
         gateway.post("/lines", b"first")
         self.ring.anel("backup", self.ring.data, backup).check_returncode()
@@ -263,7 +263,7 @@ class PendingRequests(GatewayTest):
             gateway.post("/lines", b"lost")
         self.assertEqual(self.messages(), ["first", "lost"])
 
-    def test_a_retry_may_be_compressed_differently_but_needs_the_same_body_and_stored_headers(self):
+    def test_a_retry_is_recognized_even_if_it_is_compressed_differently(self):
         gateway, path, body = self.start(), "/array/a?headers=id", b'{"a":[1],"page":1}'
         self.node.pause()
         self.hold(gateway, path, gzip.compress(body), "Content-Encoding: gzip", "Id: 1").close()
@@ -274,7 +274,7 @@ class PendingRequests(GatewayTest):
         self.node.resume()
         self.assertEqual(([read_response(one)[0] for one in (retry, *others)], len(self.messages())), ([200] * 3, 3))
 
-    def test_an_overloaded_gateway_returns_503_stores_nothing_of_that_request_and_stays_healthy(self):
+    def test_an_overloaded_gateway_returns_503_without_storing_the_request(self):
         gateway = self.start(before=["prlimit", "--nofile=60"])  # 30 connections, and 24 requests
         gateway.post("/message", b"first")
         self.node.pause()
@@ -292,7 +292,7 @@ class PendingRequests(GatewayTest):
         self.assertEqual({read_response(one)[0] for one in held}, {200})
         self.assertEqual(self.messages(), ["first", *map(str, range(24))])
 
-    def test_uploads_that_may_not_be_evicted_yet_do_not_exceed_the_connection_limit(self):
+    def test_the_gateway_closes_uploads_to_stay_within_its_connection_limit(self):
         gateway = self.start(before=["prlimit", "--nofile=120"])  # 60 connections
         head, uploads = request_bytes("/message", b"x" * 200_000, "Expect: 100-continue")[:-200_000], []
         for _ in range(65):
@@ -302,7 +302,7 @@ class PendingRequests(GatewayTest):
             time.sleep(0.01)  # the pace of the load: an upload is protected once the gateway has read its start
         self.assertTrue(select.select(uploads, [], [], 0)[0], "no upload was closed to make room")
 
-    def test_memory_is_bounded_and_stalled_uploads_do_not_starve_others(self):
+    def test_stalled_uploads_do_not_starve_other_requests(self):
         gateway = self.start("--body-bytes", "16MiB")
         body = (b"x" * 999_999 + b"\n") * 16
         stalled = [self.enterContext(gateway.connect(request_bytes("/lines", body)[:-1])) for _ in range(8)]
@@ -317,7 +317,7 @@ class PendingRequests(GatewayTest):
         self.hold(gateway, "/message", b"a small request still fits")
         check_memory("most memory of a gateway, MiB", gateway.memory_mib("VmHWM"), 400)
 
-    def test_idle_queued_connections_do_not_each_delay_the_queue(self):
+    def test_many_stalled_uploads_do_not_add_up_to_a_long_delay(self):
         gateway = self.start()
         for _ in range(300):  # with 4 s for each turn, the last upload would get a 503
             self.enterContext(gateway.connect(b"POST /lines HTTP/1.1\r\nContent-Length: 16000000\r\n\r\n" + b"x" * 70_000))
@@ -331,7 +331,7 @@ class PendingRequests(GatewayTest):
         self.assertEqual(list(statuses), [200] * 24)
         check_memory("memory of a gateway with 288 MB of uploads, MiB", gateway.memory_mib("VmHWM"), 170)
 
-    def test_with_socket_activation_a_restart_refuses_nothing(self):
+    def test_socket_activation_lets_the_gateway_restart_without_refusing_connections(self):
         gateway = self.start(listener=self.enterContext(socket.create_server(("127.0.0.1", 0))))
         gateway.post("/message", b"before")
         gateway.process.terminate()
@@ -353,7 +353,7 @@ class PendingRequests(GatewayTest):
         wait_until(lambda: gateway.request("GET", "/readyz").status == 200, "the gateway is ready")
         self.assertEqual(gateway.metric("held_requests"), 1)
 
-    def test_sigterm_finishes_pending_requests_and_a_second_signal_exits_with_an_error(self):
+    def test_the_gateway_finishes_pending_requests_on_sigterm(self):
         patient, hurried = self.start(), self.start()
         self.node.pause()
         waiting = self.hold(patient, "/message", b"waiting")
@@ -377,7 +377,7 @@ class PendingRequests(GatewayTest):
         # The second gateway may have pushed its message before it died.
         self.assertEqual([one for one in self.messages() if one != "given up"], ["waiting", "abandoned"])
 
-    def test_a_client_whose_session_has_ended_is_replaced(self):
+    def test_the_gateway_opens_a_new_session_when_its_session_ends(self):
         gateway = self.start()
         gateway.post("/message", b"first")
         end_session(self.ring, rows_of(self.ring)[0]["client"])
@@ -386,7 +386,7 @@ class PendingRequests(GatewayTest):
         self.assertLessEqual(set(statuses), {200, 502, 503})
         self.assertEqual(self.messages(), ["first", "next"])
 
-    def test_an_idle_gateway_follows_a_ring_that_was_reset(self):
+    def test_an_idle_gateway_reconnects_after_the_ring_is_reset(self):
         gateway = self.start()
         gateway.post("/message", b"old")
         self.node.stop()
@@ -397,7 +397,7 @@ class PendingRequests(GatewayTest):
 
 
 class Access(GatewayTest):
-    def test_each_token_has_its_own_client_id_and_changes_apply_immediately(self):
+    def test_each_bearer_token_has_its_own_client_id(self):
         self.ring.anel_key("new", "web")
         self.ring.wait_needs_keys(0)
         gateway = self.start("--tokens", self.tokens, "--key", self.ring.key_file("web"))

@@ -140,7 +140,7 @@ class HostileInput(unittest.TestCase):
             client.socket.send(b"")
         self.assert_goes_on()
 
-    def test_an_oversized_message_is_refused_and_one_beyond_capacity_closes_the_connection(self):
+    def test_a_node_refuses_oversized_messages(self):
         with Dealer(self.ring, 1, "large", 5) as client:
             client.hello()
             client.push(1, [[1, b"x" * 16385]])
@@ -161,7 +161,7 @@ class HostileInput(unittest.TestCase):
             client.receive_ack(1)
         self.assert_goes_on()
     # For this test alone: a sanitizer's own memory is more than such a node may use, so the node cuts innocent clients.
-    test_an_oversized_message_is_refused_and_one_beyond_capacity_closes_the_connection.limits = {
+    test_a_node_refuses_oversized_messages.limits = {
         **LIMITS, "ANEL_MEMORY_BYTES": "200MiB"}
 
     def test_a_client_that_never_reads_does_not_slow_the_others(self):
@@ -181,7 +181,7 @@ class HostileInput(unittest.TestCase):
             check_timing("seconds of the slowest push beside a client that never reads", slowest, 3)
         self.assert_goes_on()
 
-    def test_clients_that_leave_before_their_answer_do_not_disturb_the_ring(self):
+    def test_clients_that_disconnect_before_the_reply_do_not_disturb_the_ring(self):
         for number in range(200):
             with self.ring.context.socket(zmq.DEALER) as client:
                 client.linger = 50

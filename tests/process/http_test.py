@@ -23,7 +23,7 @@ FEED_METRICS = ("connections", "waiting", "round", "answers_total", "bytes_total
 
 
 class Http(unittest.TestCase):
-    def test_a_node_serves_health_status_and_its_page_and_answers_404_to_an_unknown_path(self):
+    def test_a_node_serves_the_health_status_and_page_endpoints(self):
         with Ring(BINARIES, 1, http=True) as ring:
             ring.wait_healthy()
             push_text(ring, 0, "counted")
@@ -99,7 +99,7 @@ class Http(unittest.TestCase):
             metrics = ring.metrics()
             self.assertEqual([metrics[f"anel_http_{why}_total"] for why in ("without_token", "other_site", "malformed")], [16, 1, 1])
 
-    def test_metrics_are_valid_documented_and_increase(self):
+    def test_the_metrics_are_valid_and_documented(self):
         with Ring(BINARIES, 1, http=True) as ring:
             ring.wait_healthy()
             with Dealer(ring, 0, "counter", 7) as client:
@@ -216,7 +216,7 @@ class Http(unittest.TestCase):
                     "opener": holders[0], "votes": [node for node in range(3) if node != holders[0]], "bids": []})
             until(rests, "the round is written, and the token rests with no bid")
 
-    def test_many_browsers_and_a_frozen_node_cannot_keep_a_health_check_waiting(self):
+    def test_health_checks_stay_fast_with_many_browsers_and_a_frozen_node(self):
         with Ring(BINARIES, 2, http=True) as ring, contextlib.ExitStack() as connections:
             def connect():
                 return connections.enter_context(socket.create_connection(("127.0.0.1", ring.http[0]), timeout=TIMEOUT))
@@ -241,7 +241,7 @@ class Http(unittest.TestCase):
             seen = wait_picture(ring.http[2], bool, "there is a picture")
             self.assertEqual([(node["id"], node["answers"]) for node in seen["nodes"]], [(0, False), (1, False), (2, True)])
 
-    def test_requests_that_never_end_cannot_keep_a_health_check_waiting(self):
+    def test_health_checks_stay_fast_despite_unfinished_requests(self):
         with Ring(BINARIES, 1, http=True) as ring:
             ring.wait_healthy()
             tasks = f"/proc/{ring.nodes[0].process.pid}/task"
@@ -252,7 +252,7 @@ class Http(unittest.TestCase):
                 wait_until(lambda: attack.disconnects > 0, "requests without an end are cut")
                 self.assertLess(len(os.listdir(tasks)), threads + 4, "requests get no threads of their own")
 
-    def test_requests_have_time_and_size_limits_and_a_bad_one_gets_a_one_line_error(self):
+    def test_http_requests_have_time_and_size_limits(self):
         with Ring(BINARIES, 1, http=True) as ring:
             def answer_to(request):
                 with socket.create_connection(("127.0.0.1", ring.http[0]), timeout=TIMEOUT) as one:
@@ -269,7 +269,7 @@ class Http(unittest.TestCase):
             with Attack(ring.nodes[0].port, endless_request, http_port=ring.http[0]) as attack:
                 wait_until(lambda: attack.disconnects > 0, "a request without an end is cut even if nobody else waits")
 
-    def test_a_health_check_after_a_burst_of_unfinished_requests_is_answered_at_once(self):
+    def test_health_checks_stay_fast_after_a_burst_of_unfinished_requests(self):
         with Ring(BINARIES, 1, http=True) as ring, contextlib.ExitStack() as connections:
             def ask(request):
                 one = connections.enter_context(socket.create_connection(("127.0.0.1", ring.http[0]), timeout=TIMEOUT))

@@ -1,4 +1,4 @@
-"""In a long-running ring, the journal stays within its size limits, and so does the amount that a node must read on restart."""
+"""The journal of a long-running ring stays within its size limits, so a restarting node has little to read."""
 
 import os
 import time

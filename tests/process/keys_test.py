@@ -21,7 +21,7 @@ LONG_TIMEOUT = "--timeout", str(TIMEOUT)
 
 
 class Keys(unittest.TestCase):
-    def test_the_first_key_locks_out_clients_that_have_none(self):
+    def test_adding_the_first_key_locks_out_clients_without_one(self):
         with Ring(BINARIES, nodes=2, feeds=True) as ring:
             ring.wait_healthy()
             with anel.Client(ring.addresses()) as old:
@@ -50,7 +50,7 @@ class Keys(unittest.TestCase):
             self.assertEqual([payloads.count(one) for one in (b"by the command", b"by the library", b"late", b"never")],
                              [1, 1, 0, 0])
 
-    def test_a_node_that_accepts_unauthenticated_pushes_from_the_network_warns(self):
+    def test_a_node_warns_if_it_accepts_unauthenticated_pushes_from_the_network(self):
         for bind, warnings in ("localhost", 0), ("*", 1):
             with self.subTest(bind), Ring(BINARIES, nodes=1, settings={"ANEL_BIND": bind}, feeds=True) as ring:
                 ring.wait_healthy()
@@ -98,7 +98,7 @@ class Keys(unittest.TestCase):
             self.everybody_is_told(ring, "this ring has no keys", ring.key_file("alice"))
             wait_until(lambda: "refused 127.0.0.1: this ring has no keys" in ring.log_tail(0, 100), "the log names them")
 
-    def test_the_status_needs_folder_access_or_a_key_and_folder_access_grants_nothing_else(self):
+    def test_anel_status_needs_a_key_or_access_to_the_data_folder(self):
         with Ring(BINARIES, nodes=2, feeds=True) as ring, Ring(BINARIES, nodes=1, feeds=True) as without_keys:
             ring.anel_key("new", "alice")
             for node in 0, 1:
@@ -117,7 +117,7 @@ class Keys(unittest.TestCase):
                 self.assertTrue(client.poll(TIMEOUT_MS))
                 self.assertIn(b"is only allowed to query the status", client.recv())
 
-    def test_a_node_whose_key_pair_is_replaced_serves_the_clients_of_the_new_one(self):
+    def test_a_node_switches_to_a_replaced_key_pair(self):
         with Ring(BINARIES, nodes=1, feeds=True, keys=["alice"]) as ring:
             other = pathlib.Path(ring.folder, "other")
             other.mkdir()
@@ -127,7 +127,7 @@ class Keys(unittest.TestCase):
             with anel.Client(ring.addresses(), key=ring.key_file("bob")) as client:
                 client.send("with the new key", timeout=30)
 
-    def test_a_missing_secret_key_is_not_replaced_by_one_that_no_client_knows(self):
+    def test_a_node_does_not_regenerate_a_missing_secret_key(self):
         with Ring(BINARIES, nodes=1, feeds=True, keys=["alice"]) as ring:
             secret = os.path.join(ring.data, ".anel", "server.key_secret")
             os.remove(secret)
@@ -137,7 +137,7 @@ class Keys(unittest.TestCase):
             self.assertFalse(os.path.exists(secret))
             self.assertIn("server.key_secret is missing", ring.anel("doctor", ring.data).stdout)
 
-    def test_attackers_with_many_addresses_cannot_block_a_port_that_needs_keys(self):
+    def test_attackers_with_many_addresses_cannot_lock_out_authorized_clients(self):
         with Ring(BINARIES, nodes=1, settings={"ANEL_MEMORY_BYTES": "256MiB"}, keys=["alice"], feeds=True) as ring, \
                 contextlib.ExitStack() as sockets:
             for number in range(ring.status(0)["connections_max"]):
@@ -173,7 +173,7 @@ class Keys(unittest.TestCase):
                 wait_until(lambda: counted("bad_handshakes") >= before + number, f"stranger {number} is counted")
             wait_until(lambda: "W node 0: refused " in ring.log_tail(0), "they are logged")
 
-    def test_the_log_names_each_address_once_whatever_it_tries(self):
+    def test_a_node_logs_each_unauthorized_address_only_once(self):
         with Ring(BINARIES, nodes=1, http=True, feeds=True, keys=["alice"]) as ring:
             node = ring.nodes[0]
 
@@ -264,7 +264,7 @@ class Keys(unittest.TestCase):
                 client.send(b"", zmq.NOBLOCK)  # as ZMQ_PROBE_ROUTER does
                 self.assertTrue(events.poll(TIMEOUT_MS), "its first message ends a connection, whatever it says")
 
-    def test_deleting_the_last_key_keeps_the_ring_locked_until_anel_key_open(self):
+    def test_deleting_the_last_key_does_not_disable_authentication(self):
         with Ring(BINARIES, nodes=1, feeds=True) as ring:
             ring.anel_key("new", "alice")
             ring.wait_needs_keys(0)
@@ -278,7 +278,7 @@ class Keys(unittest.TestCase):
             ring.anel_key("remove", "bob", "--open")
             ring.wait_needs_no_keys(0)
 
-    def test_the_doctor_warns_of_a_secret_key_that_others_can_read(self):
+    def test_anel_doctor_warns_of_a_secret_key_that_others_can_read(self):
         with Ring(BINARIES, nodes=1, feeds=True) as ring:
             ring.anel_key("new", "alice")
             secret = os.path.join(ring.data, ".anel", "server.key_secret")
@@ -287,7 +287,7 @@ class Keys(unittest.TestCase):
                 told = ring.anel("doctor", ring.data).stdout
                 self.assertEqual(bool(re.search(f"(?m)^warn +secret key .*chmod 600 {secret}", told)), warned, told)
 
-    def test_a_restore_lists_the_keys_that_it_restores(self):
+    def test_anel_restore_lists_the_restored_keys(self):
         with Ring(BINARIES, nodes=1, feeds=True) as ring:
             ring.wait_healthy()
             before, after = (os.path.join(ring.folder, name) for name in ("before", "after"))

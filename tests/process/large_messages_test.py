@@ -32,7 +32,7 @@ def cached_bytes(path):
 
 
 class LargeMessages(unittest.TestCase):
-    def test_old_text_leaves_the_page_cache(self):
+    def test_old_output_is_evicted_from_the_page_cache(self):
         with Ring(BINARIES, nodes=1) as ring, Dealer(ring, 0, "writer", 7) as client:
             if subprocess.check_output(["stat", "-f", "-c", "%T", ring.data]).strip() == b"tmpfs":
                 self.skipTest("the page cache is all that this file system has")

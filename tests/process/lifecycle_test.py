@@ -16,7 +16,7 @@ class Lifecycle(unittest.TestCase):
         self.assertEqual(len(messages), len(set(messages)), "a message stands twice")
         self.assertEqual([text for text in wanted if text not in messages], [])
 
-    def test_five_nodes_start_serve_clients_and_exit_with_0(self):
+    def test_five_nodes_serve_clients_and_exit_cleanly(self):
         """Regression: a node hangs when it is told to stop."""
         with Ring(BINARIES) as ring:
             ring.wait_healthy()
@@ -28,7 +28,7 @@ class Lifecycle(unittest.TestCase):
             self.assertEqual(ring.stop(), [0] * 5)
             self.check_output(ring, wanted)
 
-    def test_every_thread_has_a_name_and_the_process_keeps_its_own(self):
+    def test_every_background_thread_has_a_name(self):
         with Ring(BINARIES, nodes=1, feeds=True, http=True) as ring:
             ring.wait_healthy()
             ring.nodes[0].wait_threads_named("anel-ledger", "anel-sync", "anel-checkpoint", "anel-cursors", "anel-commit")
@@ -45,7 +45,7 @@ class Lifecycle(unittest.TestCase):
             push_text(ring, 1, "with one")
             self.check_output(ring, [b"without one", b"with one"])
 
-    def test_each_stop_signal_is_logged_and_makes_the_node_exit_with_0(self):
+    def test_a_node_exits_cleanly_on_each_stop_signal(self):
         for name in ("SIGHUP", "SIGINT", "SIGTERM"):
             ring = Ring(BINARIES, nodes=1)
             ring.nodes[0].command[:0] = ["env", "--default-signal"]  # whatever the test has inherited
@@ -65,7 +65,7 @@ class Lifecycle(unittest.TestCase):
             self.assertEqual(ring.stop(), [0])
             self.assertNotIn("SIGHUP", ring.log_tail(0))
 
-    def test_a_node_that_is_stopped_while_the_registry_changes_leaves_no_stale_id(self):
+    def test_stopping_a_node_during_a_registry_change_leaves_no_stale_id(self):
         with Ring(BINARIES, nodes=1, settings={"ID": "7"}) as ring:
             push_text(ring, 0, "it runs")
             node, register = ring.nodes[0], os.path.join(ring.data, ".anel", "nodes")
@@ -76,7 +76,7 @@ class Lifecycle(unittest.TestCase):
             self.assertEqual(node.stop(), 0)
             self.assertEqual(sorted(os.listdir(register)), ["7", "8", "beat"])
 
-    def test_each_node_is_killed_under_load_and_nothing_acked_is_lost(self):
+    def test_no_acked_message_is_lost_when_each_node_is_killed_under_load(self):
         with Ring(BINARIES, nodes=3) as ring:
             ring.wait_healthy()
             acked = []
@@ -122,7 +122,7 @@ class Lifecycle(unittest.TestCase):
                     break
             self.assertLess(time.monotonic(), deadline, "no ack")
 
-    def test_the_ring_keeps_its_output_and_continues_after_all_nodes_are_killed_and_restarted(self):
+    def test_the_ring_recovers_after_all_nodes_are_killed(self):
         with Ring(BINARIES, nodes=3) as ring:
             ring.wait_healthy()
             push_text(ring, 0, "before")
@@ -133,7 +133,7 @@ class Lifecycle(unittest.TestCase):
             self.assertEqual(push_text(ring, 2, "after"), 2)
             self.check_output(ring, [b"before", b"after"])
 
-    def test_a_paused_node_does_not_stop_the_others_and_comes_back(self):
+    def test_a_paused_node_does_not_stop_the_other_nodes(self):
         """Regression: a frozen process keeps a lock."""
         with Ring(BINARIES, nodes=3, settings=FAST_FAILOVER) as ring:
             ring.wait_healthy()
@@ -177,7 +177,7 @@ class Lifecycle(unittest.TestCase):
             push_text(ring, 1, "awake")
             self.check_output(ring, [b"while they sleep", b"awake"])
 
-    def test_a_ring_that_has_lost_two_of_three_nodes_is_degraded_and_its_last_node_is_ready(self):
+    def test_the_last_node_of_three_is_ready_but_reports_a_degraded_ring(self):
         with Ring(BINARIES, nodes=3, http=True) as ring:
             ask = ("status", "--timeout", str(TIMEOUT), "--nodes", f"127.0.0.1:{ring.nodes[0].port}")
             ring.wait_healthy()
@@ -189,7 +189,7 @@ class Lifecycle(unittest.TestCase):
             self.assertEqual([ring.metrics()[name] for name in ("anel_members", "anel_nodes_expected")], [1, 3])
             self.assertEqual(ring.anel(*ask, "--healthy").returncode, 0)
 
-    def test_nodes_without_an_id_take_the_free_ones(self):
+    def test_nodes_without_a_configured_id_pick_free_ids(self):
         with Ring(BINARIES, nodes=3) as ring:
             ring.wait_healthy()
             ring.stop()
@@ -201,7 +201,7 @@ class Lifecycle(unittest.TestCase):
             ring.nodes[1].start()
             ring.wait_healthy()
 
-    def test_a_client_configured_with_one_node_survives_its_loss(self):
+    def test_a_client_fails_over_although_only_one_node_is_configured(self):
         with Ring(BINARIES, nodes=3) as ring:
             ring.wait_healthy()
             told = f"127.0.0.1:{ring.nodes[0].port}"

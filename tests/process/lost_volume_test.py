@@ -138,7 +138,7 @@ class LostVolume(unittest.TestCase):
     def segment(self, ring):
         return os.path.join(ring.data, ".anel", "journal", str(numbers_in(ring, "journal")[-1]))
 
-    def test_a_volume_drops_out_and_is_mounted_again(self):
+    def test_the_ring_recovers_after_its_volume_is_lost_and_remounted(self):
         for make, has_text in ((XFS, False), (EXT4, False), (EXT4, True)):
             with self.subTest(make[0], has_text=has_text), self.ring_on(make) as (volume, ring):
                 if has_text:
@@ -149,7 +149,7 @@ class LostVolume(unittest.TestCase):
                 volume.mount_again()
                 self.assert_recovers(ring)
 
-    def test_a_node_that_was_paused_on_the_old_mount_exits_and_changes_nothing(self):
+    def test_a_node_paused_across_a_remount_exits_without_changing_the_ledger(self):
         with self.ring_on(XFS, nodes=2) as (volume, ring):
             sleeper = ring.nodes[1]
             sleeper.pause()
@@ -163,7 +163,7 @@ class LostVolume(unittest.TestCase):
             self.assert_all_acked_in(ring, ring.data)
             verify(self, ring)
 
-    def test_the_first_page_of_a_segment_fails_to_write_and_is_evicted(self):
+    def test_the_ring_recovers_after_losing_the_first_page_of_a_segment(self):
         with self.ring_on(EXT4) as (volume, ring):
             ring.nodes[0].kill()
             volume.release_first_block(self.segment(ring))
@@ -174,7 +174,7 @@ class LostVolume(unittest.TestCase):
                 self.assertEqual(file.read(16), bytes(16), "the words were not lost")
             self.assert_recovers(ring)
 
-    def test_a_thin_pool_runs_out_of_space(self):
+    def test_the_ring_recovers_after_a_thin_pool_runs_out_of_space(self):
         for make in (XFS, EXT4):
             with self.subTest(make[0]), self.ring_on(make) as (volume, ring):
                 volume.sync()

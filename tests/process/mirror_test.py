@@ -45,7 +45,7 @@ class Mirror(ReadingTest):
         wait_until(lambda: catches_sigterm(mirror), "it has started")  # the copy may have been right before
         return self.stop(mirror)
 
-    def test_the_mirror_follows_appends_rotations_and_retention_and_has_the_last_message_when_it_exits(self):
+    def test_the_mirror_follows_appends_rotations_and_retention(self):
         ring = self.filled(2)
         mirror = self.mirror(ring)
         self.wait_for_copy(ring)
@@ -60,7 +60,7 @@ class Mirror(ReadingTest):
         self.assertEqual(self.stop(mirror), "")
         self.assertEqual(texts(ring.rows), texts(ring.data))
 
-    def test_kills_under_load_leave_the_same_files_and_nothing_is_set_aside(self):
+    def test_the_mirror_stays_identical_despite_kills_under_load(self):
         ring = self.enterContext(SingleNodeRing(ANEL_OUTPUT_BYTES="20000", ANEL_OUTPUT_SECONDS_MIN="0"))
         chance = random.Random(SEED)
         for turn in range(25):
@@ -74,14 +74,14 @@ class Mirror(ReadingTest):
         self.assertEqual(self.copy_once(ring), "")
         self.assertEqual(list(ring.rows.glob("earlier*")), [])
 
-    def test_the_mirror_has_the_last_text_even_if_a_checkpoint_covers_the_last_round(self):
+    def test_the_mirror_copies_the_last_round_even_after_a_checkpoint(self):
         ring = self.enterContext(SingleNodeRing(ANEL_OUTPUT_BYTES="20000", ANEL_OUTPUT_SECONDS_MIN="0"))
         for _ in range(2):  # the second begins a file, and a checkpoint follows that round
             ring.write([b"x" * 15000])
         wait_until(lambda: list(pathlib.Path(ring.data, ".anel", "checkpoint").glob("[0-9]*")), "there is a checkpoint")
         self.assertEqual(self.copy_once(ring), "")
 
-    def test_the_mirror_resumes_after_a_kill_between_a_rename_and_its_state_update(self):
+    def test_the_mirror_resumes_after_being_killed_during_a_rotation(self):
         ring = self.filled(0)
         self.copy_once(ring)
         ring.rotate()
@@ -89,7 +89,7 @@ class Mirror(ReadingTest):
         (ring.rows / "output.txt").rename(ring.rows / "output.000001.txt")
         self.assertEqual(self.copy_once(ring), "")
 
-    def test_archives_are_unpacked_and_files_deleted_while_the_mirror_was_down_are_removed(self):
+    def test_the_mirror_catches_up_on_compression_and_deletion_after_downtime(self):
         ring = self.enterContext(SingleNodeRing(ANEL_COMPRESS="zstd"))
         ring.write([b"first"])
         self.copy_once(ring)
@@ -104,7 +104,7 @@ class Mirror(ReadingTest):
         self.assertEqual(self.stop(mirror), "")
         self.assertEqual(b"".join(texts(ring.rows)[name] for name in names), self.run_ok("read", ring.data))
 
-    def test_the_mirror_continues_after_retention_has_removed_many_files_and_their_entries(self):
+    def test_the_mirror_continues_after_retention_removes_many_files(self):
         ring = self.filled(1, ANEL_OUTPUT_BYTES="1000", ANEL_OUTPUT_SECONDS_MIN="0")
         self.copy_once(ring)
         for _ in range(80):
@@ -114,7 +114,7 @@ class Mirror(ReadingTest):
         self.assertFalse(pathlib.Path(ring.data, ".anel", "manifest.2").exists())
         self.assertEqual(self.copy_once(ring), "")
 
-    def test_removed_or_truncated_files_are_copied_again(self):
+    def test_the_mirror_recopies_removed_or_truncated_files(self):
         ring = self.filled(1)
         mirror = self.mirror(ring)
         self.wait_for_copy(ring)
@@ -127,7 +127,7 @@ class Mirror(ReadingTest):
         (ring.rows / "output.000001.txt").unlink()
         self.assertEqual(self.copy_once(ring), "")
 
-    def test_conflicting_text_is_set_aside_and_never_overwritten(self):
+    def test_the_mirror_moves_conflicting_text_aside_instead_of_overwriting_it(self):
         ring, other = self.filled(1), self.filled(2)
         self.copy_once(other, ring.rows)
         self.assertRegex(self.copy_once(ring), r"\Aanel mirror: .* is not a copy of this ledger; it was moved to .*earlier.1, .*\n\Z")
@@ -136,7 +136,7 @@ class Mirror(ReadingTest):
         self.assertIn("differs", self.copy_once(ring))
         self.assertIn(b"massage 7", texts(ring.rows / "earlier.2")["output.txt"])
 
-    def test_a_copy_with_a_deleted_line_is_not_mistaken_for_a_truncated_one(self):
+    def test_the_mirror_distinguishes_a_deleted_line_from_a_truncation(self):
         ring = self.filled(0)
         mirror = self.mirror(ring)
         self.wait_for_copy(ring)
@@ -144,7 +144,7 @@ class Mirror(ReadingTest):
         self.wait_for_copy(ring)
         self.assertIn("differs", self.stop(mirror))
 
-    def test_a_restored_snapshot_is_detected_even_if_it_has_grown_to_the_same_length(self):
+    def test_the_mirror_detects_a_restored_snapshot_of_equal_length(self):
         ring = self.filled(0)
         ring.stop()
         snapshot = shutil.copytree(ring.data, ring.data + ".snapshot")

@@ -22,7 +22,7 @@ class NamedReaders(ReadingTest):
         listed = json.loads(self.run_ok("reader", "list", data, "--json"))["readers"]
         return {one["name"]: one["sequence"] for one in listed}
 
-    def test_a_named_reader_cannot_start_beyond_the_end(self):
+    def test_a_named_reader_cannot_start_beyond_the_last_message(self):
         ring = self.filled(1)
         for where in ring.sources():
             self.assert_fails(run("read", where, "--reader", "v", "--sequence", "10.."), 2,
@@ -31,7 +31,7 @@ class NamedReaders(ReadingTest):
         self.run_ok("read", ring.data, "--reader", "v", "--sequence", "9..")
         self.assertEqual(self.places(ring.data), {"v": 8})
 
-    def test_a_named_reader_resumes_from_the_folder_or_the_feed_until_it_is_removed(self):
+    def test_a_named_reader_resumes_from_either_the_folder_or_a_feed(self):
         ring = self.filled(1)
         billing = ["--reader", "billing", "--raw"]
         self.assertEqual(run("watch", ring.data, *billing, "--count", 3),
@@ -84,7 +84,7 @@ class NamedReaders(ReadingTest):
                 with self.assertRaisesRegex(ValueError, "not a valid reader name"):
                     kind(ring.feed(0), name="a/b")
 
-    def test_a_reader_holds_back_retention_and_is_shown_everywhere(self):
+    def test_a_named_reader_holds_back_retention(self):
         ring = self.enterContext(SingleNodeRing(http=True, ANEL_RETENTION_BYTES="100KiB"))
         port, = ring.http
         self.run_ok("read", ring.feed(0), "--reader", "billing")
@@ -105,7 +105,7 @@ class NamedReaders(ReadingTest):
         self.assertTrue(ring.file(4).exists())
         self.run_ok("verify", ring.data)
 
-    def test_the_documented_commands_work_and_prune_removes_what_its_dry_run_lists(self):
+    def test_anel_prune_removes_exactly_what_its_dry_run_lists(self):
         ring = self.enterContext(SingleNodeRing())
         for _ in range(3):
             ring.write(BIG)
@@ -131,7 +131,7 @@ class NamedReaders(ReadingTest):
             subprocess.run(command.replace("anel", ANEL, 1), shell=True, cwd=ring.folder, check=True, timeout=TIMEOUT,
                            env={"ANEL_DATA": ring.data}, capture_output=True)
 
-    def test_prune_takes_limits_from_the_ledger_only_if_it_is_given_none(self):
+    def test_anel_prune_defaults_to_the_retention_limits_of_the_ledger(self):
         ring = self.enterContext(SingleNodeRing())
         ring.write(2 * BIG)
         ring.rotate()
@@ -142,12 +142,12 @@ class NamedReaders(ReadingTest):
         self.run_ok("prune", ring.data)
         self.assertFalse(ring.file(1).exists())
 
-    def test_small_files_count_by_the_disk_blocks_that_they_use(self):
+    def test_retention_counts_small_files_by_their_disk_blocks(self):
         ring = self.filled(8)
         self.run_ok("prune", ring.data, "--retention-bytes", "64KiB")
         self.assertEqual([ring.file(number).exists() for number in (1, 3)], [False, True])
 
-    def test_retention_waits_for_a_named_export(self):
+    def test_retention_waits_for_an_export_that_uses_a_named_reader(self):
         ring = self.enterContext(SingleNodeRing())
         export = ["export", ring.data, ring.rows, "--reader", "rows"]
         self.run_ok(*export)
@@ -172,7 +172,7 @@ class NamedReaders(ReadingTest):
         shutil.copy(os.path.join(ring.data, ".anel", "readers", "billing"), os.path.join(snapshot, ".anel", "readers"))
         self.assert_fails(run("watch", snapshot, "--reader", "billing"), 1, "no longer has sequences 3 to 4")
 
-    def test_named_readers_are_restored_with_a_backup_and_migrate_to_the_first_machine_only(self):
+    def test_named_readers_survive_a_restore_and_a_migration(self):
         ring = self.filled(0)
         self.run_ok("read", ring.data, "--reader", "billing", "--count", 1)
         backup, *machines = (os.path.join(ring.folder, name) for name in ("backup", "a", "b"))
@@ -205,7 +205,7 @@ class WithKeys(ReadingTest):
     def read_as(self, key, *options):
         return self.run_as(key, "read", "--reader", "billing", "--raw", "--count", 1, *options)
 
-    def test_named_readers_transfer_only_to_a_key_that_lists_the_old_name(self):
+    def test_a_new_key_inherits_named_readers_only_if_it_lists_the_old_id(self):
         self.manage("key new alice")
         self.manage("key new bob --rights read --ids *")
         self.manage("key new alice-2 --ids alice,alice/*")
@@ -220,7 +220,7 @@ class WithKeys(ReadingTest):
         self.follow_hint(r"key new [^)]+", refused[2])
         self.assertEqual(self.read_as("NAME")[:2], (0, b"message 3\n"))
 
-    def test_a_reader_from_before_the_first_key_is_told_how_to_keep_its_position(self):
+    def test_a_reader_created_before_keys_were_enabled_gets_a_migration_hint(self):
         self.run_ok("read", self.ring.data, "--reader", "billing", "--count", 2)
         self.manage("key new alice")
         self.assert_fails(refused := self.read_as("alice"), 1, "the reader billing was created without a key")
@@ -229,7 +229,7 @@ class WithKeys(ReadingTest):
         for message in b"message 3\n", b"message 4\n":
             self.assertEqual(self.read_as("alice", *start)[:2], (0, message))
 
-    def test_removing_the_last_key_of_a_reader_warns_that_it_blocks_retention(self):
+    def test_removing_the_last_key_of_a_reader_warns_about_blocked_retention(self):
         self.manage("key new alice")
         self.manage("key new writer --rights push --ids alice")
         self.assertEqual(self.read_as("alice")[:2], (0, b"message 1\n"))

@@ -14,7 +14,7 @@ from tests.support.reading import FORMATS, ReadingTest, exported, lines, numbere
 
 
 class Namespaces(unittest.TestCase):
-    def test_a_node_that_cannot_reach_the_only_running_node_does_not_take_over_the_ring(self):
+    def test_an_isolated_node_does_not_take_over_from_the_running_node(self):
         # The lone node may be silent for two timeouts before the other one rightly takes the ring.
         with Ring(BINARIES, nodes=2, settings={"ANEL_TOKEN_TIMEOUT_MS": "2000"}) as ring:
             ring.wait_healthy()
@@ -41,7 +41,7 @@ class Namespaces(unittest.TestCase):
                 os.kill(int(file.read().split()[0]), signal.SIGTERM)
             self.assertEqual(node.process.wait(TIMEOUT), 0)
 
-    def test_doctor_and_read_report_an_output_file_that_is_a_separate_mount(self):
+    def test_doctor_and_read_report_a_separately_mounted_output_file(self):
         folder = self.enterContext(tempfile.TemporaryDirectory(prefix="anel-mount-"))
         output = pathlib.Path(folder, "output.txt")
         output.touch()
@@ -55,7 +55,7 @@ class Namespaces(unittest.TestCase):
         self.assertEqual(doctor.returncode, 3)
         self.assertIn(f"{output} is a separate mount", run("read", output).stderr)
 
-    def test_a_key_in_one_nodes_secrets_enables_authentication_and_can_be_revoked(self):
+    def test_a_key_mounted_in_one_node_enables_authentication(self):
         with Ring(BINARIES, nodes=2, feeds=True) as ring:
             ring.wait_healthy()
             self.assertEqual(ring.nodes[0].stop(), 0)
@@ -87,7 +87,7 @@ class Namespaces(unittest.TestCase):
             ring.wait_send_prints("this key is not authorized", *alice)
             ring.wait_needs_keys(0)
 
-    def test_the_rings_key_can_be_a_mounted_secret(self):
+    def test_the_key_of_the_ring_can_be_a_mounted_secret(self):
         with Ring(BINARIES, nodes=1, feeds=True) as ring:
             ring.wait_healthy()
             self.assertEqual(ring.nodes[0].stop(), 0)

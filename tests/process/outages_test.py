@@ -163,7 +163,7 @@ class Outages(unittest.TestCase):
     def test_clients_recover_while_one_node_stays_frozen(self):
         self.check(frozen, 40, limit=4, staying_away=1)
 
-    def test_clients_recover_after_the_only_nodes_event_loop_stalls(self):
+    def test_clients_recover_after_the_event_loop_of_a_single_node_stalls(self):
         self.check(loop_stalled, 30, limit=3, nodes=1)
 
     def test_clients_recover_after_packets_are_dropped(self):

@@ -64,7 +64,7 @@ class Results(ReadingTest):
         ring.write([rb'"Jos\u00e9" ' + "JOSÉ".encode()])
         self.assertEqual(next(steps(ring, text="josé", ignore_case=1))["messages"][0]["marks"], [[1, 10], [12, 17]])
 
-    def test_gaps_and_damage_are_reported_and_the_rest_is_searched(self):
+    def test_a_search_reports_gaps_and_continues_past_them(self):
         ring = self.enterContext(SingleNodeRing("jsonl", http=True))
         ring.fill(4)
         ring.file(1).unlink()
@@ -75,7 +75,7 @@ class Results(ReadingTest):
         self.assertCountEqual({warning.split(":")[0] for step in found for warning in step["warnings"]}, [
             "the log starts at sequence 7; older messages were removed", "sequences 13 to 18 cannot be read", "sequences 21 to 22 cannot be read"])
 
-    def test_a_bad_query_gets_a_one_line_error_and_an_empty_log_gives_no_results(self):
+    def test_a_bad_query_gets_a_one_line_error(self):
         ring = self.enterContext(SingleNodeRing("classic", http=True))
         self.assertEqual(lines_of(steps(ring)), b"")
         for query, why in (("text=%zz", "invalid parameter; use text"), ("limit=0", "a positive number"), ("text=", "an empty pattern"),
@@ -83,7 +83,7 @@ class Results(ReadingTest):
             status, _, body = ring.get("/search/results?" + query)
             self.assertEqual((status, why in body, body.count("\n")), (400, True, 1), body)
 
-    def test_stuck_searches_fill_a_short_queue_and_delay_neither_health_checks_nor_the_feed(self):
+    def test_stuck_searches_delay_neither_health_checks_nor_the_feed(self):
         ring = self.enterContext(SingleNodeRing("jsonl", http=True))
         ring.fill(2)
         with concurrent.futures.ThreadPoolExecutor(12) as pool, blocked_open(ring.file(2)) as wait_until_opened:
@@ -100,7 +100,7 @@ class Access(ReadingTest):
     def statuses(self, ring, headers=None):
         return {ring.get(path, headers=headers)[0] for path in ("/search", "/search/results?text=very-secret")}
 
-    def test_once_the_ring_has_keys_only_the_search_token_opens_the_view(self):
+    def test_a_ring_with_keys_requires_the_search_token(self):
         ring = self.enterContext(SingleNodeRing("jsonl", http=True, ANEL_LOG="debug"))
         page, search = bearer(ring.link("--page")), bearer(ring.link("--search"))
         self.assertEqual([self.statuses(ring, headers) for headers in ({}, ELSEWHERE, ELSEWHERE | page, ELSEWHERE | search)], [{200}, {401}, {200}, {200}])
@@ -118,11 +118,11 @@ class Access(ReadingTest):
         ring.start()
         self.assertEqual([self.statuses(ring, headers) for headers in ({}, search, bearer(ring.link("--search")))], [{401}, {401}, {200}])
 
-    def test_restricted_access_needs_the_search_token_even_without_keys(self):
+    def test_a_page_with_restricted_access_requires_the_search_token(self):
         ring = self.enterContext(SingleNodeRing("jsonl", http=True, ANEL_READ_ACCESS="restricted"))
         self.assertEqual([self.statuses(ring, bearer(ring.link(option))) for option in ("--page", "--search")], [{401}, {200}])
 
-    def test_a_setting_turns_the_view_off(self):
+    def test_a_setting_disables_the_search_view(self):
         for setting, status in ("on", 200), ("off", 404):
             with SingleNodeRing("jsonl", http=True, ANEL_HTTP_SEARCH=setting) as ring:
                 self.assertEqual((self.statuses(ring), 'href="/search"' in ring.get("/")[2]), ({status}, setting == "on"))

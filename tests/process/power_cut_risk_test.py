@@ -37,25 +37,25 @@ class PowerCutRisk(unittest.TestCase):
             self.assertEqual((status.returncode, status.stdout.splitlines()[-1]), (0, "ring: healthy"))
             return ring.log_tail(0, 1000), ring.anel("doctor", ring.data).stdout, status.stdout
 
-    def test_ext4_without_a_journal_gets_one_warning_from_each_program(self):
+    def test_each_program_warns_about_ext4_without_a_journal(self):
         for told in self.told_on("-O", "^has_journal"):
             self.assertEqual(told.count("without a journal, so a power cut can lose acked messages"), 1, told)
             self.assertIn("tune2fs -O has_journal /dev/loop", told)
 
-    def test_ext4_fast_commit_gets_one_warning_from_each_program(self):
+    def test_each_program_warns_about_ext4_with_fast_commit(self):
         for told in self.told_on("-O", "fast_commit"):
             self.assertEqual(told.count("with fast_commit, so a power cut can lose acked messages"), 1, told)
 
-    def test_a_mount_without_barriers_gets_one_warning_from_each_program(self):
+    def test_each_program_warns_about_a_mount_without_barriers(self):
         for how in {"options": "loop,barrier=0"}, {"defaults": "nobarrier"}:
             for told in self.told_on(**how):
                 self.assertEqual(len(re.findall("nobarrier[^,]*, so a power cut can lose acked messages", told)), 1, told)
 
-    def test_volatile_overlayfs_gets_one_warning_from_each_program(self):
+    def test_each_program_warns_about_volatile_overlayfs(self):
         for told in self.told_on(overlay="volatile"):
             self.assertEqual(told.count("volatile, so a power cut can lose acked messages"), 1, told)
 
-    def test_ext4_with_a_journal_gets_no_warning(self):
+    def test_no_program_warns_about_ext4_with_a_journal(self):
         for told in self.told_on():
             self.assertNotIn("power cut", told)
 

@@ -184,7 +184,7 @@ class DataFolder(AsRoot):
     def test_every_command_is_covered_by_these_tests(self):
         self.assertEqual({line.split()[0] for line in COMMANDS}, {*anel_commands(), "aneld"})
 
-    def test_each_command_works_and_keeps_the_folders_owner_while_other_files_belong_to_root(self):
+    def test_commands_run_as_root_preserve_the_owner_of_the_data_folder(self):
         self.out.chmod(0o700)
         for line in COMMANDS:
             code, said = self.run_command(line)
@@ -193,7 +193,7 @@ class DataFolder(AsRoot):
                 self.assertEqual(code, 0, f"{line}: {said}")
             self.assertEqual((owners(self.data), owners(self.out)), ({OWNER}, {0}), line)
 
-    def test_a_backup_is_updated_after_rotations_and_restored_with_its_unfinished_update(self):
+    def test_root_can_update_and_restore_a_backup_after_rotations(self):
         self.out.chmod(0o700)
         self.run_ok("backup --update data out/backup")
         self.run_ok("key remove alice data --open")
@@ -224,7 +224,7 @@ class DataFolder(AsRoot):
         self.assertEqual((owners(self.data), owners(self.out)), ({OWNER}, {0}))
         self.assertEqual((self.data / "output.000001.txt.zst").stat().st_mode & 0o777, 0o640)
 
-    def test_the_exec_command_runs_with_the_callers_privileges(self):
+    def test_the_exec_command_runs_with_the_privileges_of_the_caller(self):
         done = subprocess.check_output([ANEL, "read", self.data, "-n", "1", "--exec", "id -u; id -G; cat /dev/stdin"], timeout=TIMEOUT)
         self.assertTrue(done.startswith(subprocess.check_output("id -u; id -G", shell=True)), done)
         self.assertIn(b"last", done)
@@ -236,7 +236,7 @@ class DataFolder(AsRoot):
         self.top.chmod(0o755)
         self.attack(plant)
 
-    def test_no_command_opens_a_file_that_the_owner_cannot_access(self):
+    def test_no_command_opens_a_file_that_the_folder_owner_cannot_access(self):
         def plant(path, outside):
             outside.chmod(0o660)  # the group of root must not help either
             path.hardlink_to(outside)
@@ -253,13 +253,13 @@ class DataFolder(AsRoot):
         (self.data / ".anel/server.key").unlink()
         (self.data / ".anel/server.key").symlink_to(self.top / "secret")
 
-    def test_no_link_is_followed_in_a_root_owned_folder_that_others_can_write(self):
+    def test_no_command_follows_links_in_a_world_writable_root_folder(self):
         give(self.data, 0)
         self.data.chmod(0o777)
         self.link_key_to_secret()
         self.assertIn("server.key: it is a symbolic link", self.run_ok("backup data out/backup", 1))
 
-    def test_root_that_cannot_change_its_ids_refuses_or_only_reads(self):
+    def test_root_without_the_setuid_capability_refuses_unsafe_access(self):
         self.assertIn("SETUID and SETGID", self.run_ok("verify data", 2, before=["setpriv", "--bounding-set=-setuid"]))
         powerless = ["setpriv", "--bounding-set=-all"]
         self.run_ok("verify data", before=powerless)
@@ -267,7 +267,7 @@ class DataFolder(AsRoot):
         (self.data / "output.000002.txt").symlink_to(self.top / "secret")
         self.assertIn("symbolic link", self.run_ok("read data", 1, before=powerless))
 
-    def test_a_link_in_the_path_is_followed_only_to_files_of_the_links_owner(self):
+    def test_a_link_is_followed_only_to_files_of_its_owner(self):
         self.top.chmod(0o755)
         link = self.out / "link"
         link.symlink_to(self.data)
@@ -285,13 +285,13 @@ class DataFolder(AsRoot):
             self.assertIn(f"link owned by uid {OWNER}", self.run_ok(line, 2))
         self.assertEqual(os.listdir(self.top / "private"), [])
 
-    def test_a_cursor_file_above_or_in_the_folder_does_not_change_privileges(self):
+    def test_the_location_of_the_cursor_file_does_not_change_privileges(self):
         (self.data / "output.txt").chmod(0o600)
         os.chown(self.data / "output.txt", 0, 0)
         for cursor in (self.top / "cursor", self.data / "cursor"):
             self.assertIn("denied", self.run_command(f"read data --cursor-file {cursor}")[1])
 
-    def test_repair_does_not_chown_a_private_file_that_the_owner_has_moved_in(self):
+    def test_repair_does_not_chown_a_private_file_moved_into_the_folder(self):
         moved = [self.data / ".anel/note", self.data / ".anel.old-7", self.data / ".anel.old-7/note",
                  self.data / ".anel/closed", self.data / ".anel/closed/note", self.data / ".anel.old-8"]
         moved[0].touch(0o600)
@@ -315,7 +315,7 @@ class DataFolder(AsRoot):
         give(self.data / name, user)
         return self.data / name / "note"
 
-    def test_resetting_a_root_owned_ledger_keeps_a_folder_that_the_owner_has_renamed(self):
+    def test_anel_reset_keeps_an_unrelated_folder_renamed_like_an_old_ledger(self):
         give(self.data, 0)
         os.chown(self.data, OWNER, OWNER)
         note = self.moved_in(".anel.old-7", 0)
@@ -349,7 +349,7 @@ class DataFolder(AsRoot):
         self.run_command("repair data")
         self.assertEqual(owners(note.parent), {0})
 
-    def test_the_owner_cannot_choose_the_uid_by_renaming_another_users_folder(self):
+    def test_the_folder_owner_cannot_make_a_command_run_as_another_user(self):
         self.data.chmod(0o777)
         shutil.rmtree(self.data / ".anel")
         note = self.moved_in(".anel", STRANGER)
@@ -376,7 +376,7 @@ class DataFolder(AsRoot):
                 self.assertFalse(path.stat().st_mode & 0o022, f"others can write {path}")
                 self.assertFalse(path.stat().st_mode & 0o004 and target.stat().st_mode & 0o001, f"all can read {path}")
 
-    def test_a_folder_in_a_newer_format_keeps_its_owners(self):
+    def test_repair_does_not_chown_a_data_folder_in_a_newer_format(self):
         with open(self.data / ".anel/ledger", "r+b") as file:
             file.seek(4096 + 8)
             file.write(struct.pack("<I", 1000))
@@ -384,7 +384,7 @@ class DataFolder(AsRoot):
         self.assertIn("newer", self.run_command("repair data")[1])
         self.assertEqual((self.data / ".anel/later").stat().st_uid, 0)
 
-    def test_a_ring_that_root_has_run_in_a_users_folder_keeps_working(self):
+    def test_a_ring_keeps_working_after_root_has_run_it_in_a_user_folder(self):
         give(self.data, 0)
         os.chown(self.data, OWNER, OWNER)
         self.run_ok("aneld")
@@ -429,7 +429,7 @@ class FollowedLog(AsRoot):
                     self.assertEqual(self.is_sent(pattern), is_sent)
                 (self.logs / name).unlink()
 
-    def test_a_root_owned_link_or_a_hard_link_does_not_bypass_the_check(self):
+    def test_root_owned_links_and_hard_links_do_not_bypass_the_access_check(self):
         self.file.chmod(0o600)
         (self.other / "current").symlink_to(self.file)
         self.link("app.log", self.other / "current", STRANGER)
@@ -438,18 +438,18 @@ class FollowedLog(AsRoot):
         (self.logs / "app.log").hardlink_to(self.file)
         self.assertFalse(self.is_sent())
 
-    def test_rotated_copies_of_a_linked_file_are_checked_like_the_link(self):
+    def test_the_access_check_also_covers_rotated_copies_of_a_linked_log(self):
         self.link("app.log", self.other / "next.log", STRANGER)
         self.file.chmod(0o600)
         self.file.rename(self.other / "next.log.1")
         self.assertIn("next.log.1 is not sent", self.run_ok("send --dry-run --follow logs/app.log", 1))
 
-    def test_a_link_does_not_keep_a_file_from_being_sent_under_its_own_name(self):
+    def test_a_refused_link_does_not_block_sending_its_target_directly(self):
         self.file.chmod(0o600)
         self.link("app.log", self.file, STRANGER)
         self.assertTrue(self.is_sent("logs/app.log --follow other/*.log"))
 
-    def test_file_names_are_escaped(self):
+    def test_control_characters_in_file_names_are_escaped_in_errors(self):
         self.file.chmod(0o600)
         self.link("a\x1b[2J\nb.log", self.file, STRANGER)
         (self.logs / "c\x1b[2J.log").write_text("one line\nand one without an end")

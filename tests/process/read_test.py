@@ -31,11 +31,11 @@ class Options(ReadingTest):
         for ring in self.rings:
             self.assert_reads(ring, options, numbered(first, last), command)
 
-    def test_without_options_read_prints_the_text_of_all_files(self):
+    def test_anel_read_prints_all_files_by_default(self):
         for ring in self.rings:
             self.assertEqual(self.run_on_sources(ring), (0, read_output(ring), ""))
 
-    def test_a_sequence_or_a_range_selects_messages_inside_rounds_and_across_files(self):
+    def test_a_sequence_range_selects_messages_across_rounds_and_files(self):
         for text, first, last in (("1", 1, 1), ("6", 6, 6), ("14", 14, 14), ("4..13", 4, 13), ("12..", 12, 14),
                                   ("15..", 1, 0)):
             self.check(["--sequence", text], first, last)
@@ -46,7 +46,7 @@ class Options(ReadingTest):
             self.assert_fails(self.run_on_sources(self.classic, "--raw", "--sequence", text), 1,
                               "ends at sequence 14", shown)
 
-    def test_json_has_the_sequence_the_round_and_the_time_of_the_ring(self):
+    def test_json_rows_include_the_sequence_round_and_time(self):
         for ring in self.rings:
             rows = json_rows(self.run_on_sources(ring, "--json")[1])
             self.assertEqual([(row["sequence"], row["node"], row["message"].encode()) for row in rows],
@@ -70,7 +70,7 @@ class Options(ReadingTest):
                 self.assert_reads(ring, options, numbered(first, last))
             self.assert_reads(ring, ["--since", rows[2]["time"], "--until", rows[8]["time"]], numbered(3, 10), "watch")
 
-    def test_a_time_may_be_local_have_a_zone_or_count_back_from_now(self):
+    def test_times_may_be_local_zoned_or_relative(self):
         ring = self.classic
         time = time_of(json_rows(self.run_ok("read", ring.data, "--json"))[6])
         local = time.astimezone(datetime.timezone(datetime.timedelta(hours=-3)))
@@ -82,20 +82,20 @@ class Options(ReadingTest):
         self.check(["--since", "2020-12-26 14:00"], 1, 14)
         self.check(["--since", "2200-12-26 14:00"], 1, 0)
 
-    def test_option_n_returns_the_last_of_the_selected_messages(self):
+    def test_option_n_returns_the_last_n_selected_messages(self):
         for count, first in (0, 15), (1, 14), (3, 12), (14, 1), (2**64 - 1, 1):
             self.check(["-n", count], first, 14)
         self.check(["-n", 3, "--sequence", "2..7"], 5, 7)
         self.check(["-n", 9, "--until-end"], 6, 14, command="watch")
 
-    def test_count_and_rounds_end_a_read_and_a_watch_early(self):
+    def test_the_count_and_rounds_options_limit_the_output(self):
         for command in "read", "watch":
             self.check(["--from", "start", "--count", 3], 1, 3, command)
             self.check(["--from", "start", "--count", 0], 1, 0, command)
             self.check(["--sequence", "4..", "--rounds", 3], 4, 8, command)
             self.check(["--from", "start", "--rounds", 7], 1, 14, command)  # no round follows the last one
 
-    def test_an_offset_begins_with_the_first_message_at_or_after_that_byte(self):
+    def test_a_byte_offset_selects_the_first_message_at_or_after_it(self):
         for ring in self.rings:
             output = read_output(ring)
             eighth = output.index(self.run_ok("read", ring.data, "--sequence", 8))
@@ -110,7 +110,7 @@ class Options(ReadingTest):
         self.check(["-n", "010"], 5, 14)
         self.check(["--count", "010"], 1, 10)
 
-    def test_a_cursor_continues_after_its_message(self):
+    def test_reading_from_a_cursor_starts_at_the_next_message(self):
         for ring in self.rings:
             rows = json_rows(self.run_on_sources(ring, "--json", "--show-cursor")[1])
             for sequence in 1, 6, 14:
@@ -118,14 +118,14 @@ class Options(ReadingTest):
             self.assertEqual(json.loads(self.run_on_sources(ring, "--position", "--json")[1]),
                              {"oldest_sequence": 1, "last_sequence": 14, "cursor": rows[-1]["cursor"]})
 
-    def test_a_reader_with_a_cursor_does_not_end_where_the_feed_of_another_ring_ends(self):
+    def test_a_reader_with_a_cursor_ignores_the_feed_of_another_ring(self):
         other = self.filled(0)
         rows = json_rows(self.run_ok("read", self.jsonl.data, "--json", "--show-cursor"))
         for sequence in 1, 6:
             shown = self.run_ok("read", other.feed(0), self.jsonl.feed(0), "--raw", "--cursor", rows[sequence - 1]["cursor"])
             self.assertEqual(shown.splitlines(), numbered(sequence + 1, 14))
 
-    def test_runs_with_a_cursor_file_give_each_message_once_from_any_source(self):
+    def test_repeated_runs_with_a_cursor_file_print_each_message_once(self):
         for ring in self.rings:
             options = ["--raw", "--count", 3, "--sequence", "2..", "--cursor-file", os.path.join(ring.folder, "cursor")]
             self.assertEqual(b"".join(self.run_ok("read", where, *options) for where in ring.sources() * 3),
@@ -142,7 +142,7 @@ class Options(ReadingTest):
             self.assertEqual(self.run_ok("read", *feeds, "--raw", "-n", 1), b"message 14\n")
         self.assert_fails(run("read", f"127.0.0.1:{nobody}"), 4, "no node is responding")
 
-    def test_a_folder_that_does_not_exist_is_an_error_for_every_reader(self):
+    def test_every_reader_fails_on_a_missing_data_folder(self):
         missing = os.path.join(self.classic.folder, "missing")
         for words in ["read", missing], ["watch", missing], ["export", missing, self.classic.rows, "--follow"]:
             self.assert_fails(run(*words), 2, "missing")
@@ -168,7 +168,7 @@ class Scripts(ReadingTest):
             self.ring.write(messages[first:first + 200])
         return messages
 
-    def test_the_client_filter_accepts_a_pattern_and_works_with_the_last_messages(self):
+    def test_the_client_filter_accepts_a_pattern(self):
         for client_id in "orders/1", "mail", "orders/2", "mail", "mail":
             self.ring.write([client_id.encode()] * 2, client_id)
         self.assert_reads(self.ring, ["--client", "orders/*"], [b"orders/1"] * 2 + [b"orders/2"] * 2)
@@ -176,7 +176,7 @@ class Scripts(ReadingTest):
         self.assert_reads(self.ring, ["--client", "mail", "--count", 3], [b"mail"] * 3)
         self.assert_reads(self.ring, ["--client", "orders"], [])
 
-    def test_watch_begins_at_the_end_tails_new_files_and_saves_its_cursor_when_it_is_stopped(self):
+    def test_anel_watch_starts_at_the_end_and_follows_new_files(self):
         for where in self.ring.sources():
             self.cursor.unlink(missing_ok=True)
             self.ring.write([b"before"])
@@ -192,7 +192,7 @@ class Scripts(ReadingTest):
             self.assertEqual(self.run_ok("watch", where, "--raw", "--cursor-file", self.cursor, "--count", 1),
                              b"meanwhile\n")
 
-    def test_watch_waits_for_the_first_start_of_a_ring_and_for_the_requested_sequence(self):
+    def test_anel_watch_waits_for_the_ring_and_the_requested_sequence(self):
         folder = self.enterContext(tempfile.TemporaryDirectory(prefix="anel-later-"))
         watch = self.start("watch", folder, "--raw", "--sequence", "2..3")
         self.assertIn(b"still trying", watch.stderr.readline())
@@ -201,7 +201,7 @@ class Scripts(ReadingTest):
                 ring.write([message])
             self.assertEqual((watch.communicate(timeout=TIMEOUT)[0], watch.returncode), (lines(numbered(2, 3)), 0))
 
-    def test_a_watch_that_waits_for_the_first_start_of_a_ring_shows_its_first_message(self):
+    def test_anel_watch_shows_the_first_message_of_a_new_ring(self):
         folder = self.enterContext(tempfile.TemporaryDirectory(prefix="anel-later-"))
         watch = self.start("watch", folder, "--raw", "--count", 1)
         self.assertIn(b"still trying", watch.stderr.readline())
@@ -211,7 +211,7 @@ class Scripts(ReadingTest):
             watch.send_signal(signal.SIGCONT)
             self.assertEqual(watch.communicate(timeout=TIMEOUT)[0], b"first\n")
 
-    def test_a_run_with_no_output_leaves_the_messages_for_the_next_run(self):
+    def test_a_run_that_prints_nothing_does_not_advance_the_cursor(self):
         self.ring.write(numbered(1, 3))
         for where in self.ring.sources():
             self.cursor.unlink(missing_ok=True)
@@ -221,7 +221,7 @@ class Scripts(ReadingTest):
                 self.assertEqual(self.run_ok(*words, "--until", "-1d"), b"")
                 self.assertEqual(self.run_ok(*words, "--until", "now", "--count", 1), lines([message]))
 
-    def test_read_ends_where_the_ledger_ended_at_its_start(self):
+    def test_anel_read_ignores_messages_written_after_it_starts(self):
         messages = self.write_more_than_a_pipe_holds()
         readers = [self.start(*words, where, "--raw", bufsize=0) for where in self.ring.sources()
                    for words in (["read"], ["watch", "--from", "start", "--until-end"])]
@@ -231,7 +231,7 @@ class Scripts(ReadingTest):
             self.assertTrue(first + reader.communicate(timeout=TIMEOUT)[0] == lines(messages))
             self.assertEqual(reader.returncode, 0)
 
-    def test_a_watch_on_an_idle_ring_exits_when_its_pipe_is_closed(self):
+    def test_anel_watch_exits_when_its_pipe_closes_on_an_idle_ring(self):
         self.ring.write([b"ready"])
         for watch in [self.start("watch", where, "--raw", "-n", 1) for where in self.ring.sources()]:
             self.assertEqual(watch.stdout.readline(), b"ready\n")
@@ -247,7 +247,7 @@ class Scripts(ReadingTest):
                 self.assert_fails((code, b"", said), 1, ": cannot write to standard output")
         self.assertTrue(self.run_ok("read", self.ring.data, "--cursor-file", self.cursor) == read_output(self.ring))
 
-    def test_a_cursor_file_is_locked_to_one_reader_even_through_a_link(self):
+    def test_only_one_reader_at_a_time_can_use_a_cursor_file(self):
         link = pathlib.Path(self.ring.folder, "link")
         link.symlink_to("cursor")
         self.ring.write([b"once"])
@@ -259,7 +259,7 @@ class Scripts(ReadingTest):
         self.assertEqual(watch.wait(TIMEOUT), 0)
         self.assertEqual(self.run_ok(*words), b"")
 
-    def test_a_signal_ends_a_watch_whose_pipe_is_full(self):
+    def test_a_signal_stops_anel_watch_even_if_its_pipe_is_full(self):
         self.write_more_than_a_pipe_holds()
         watch = self.start("watch", self.ring.data, "--from", "start", "--cursor-file", self.cursor, bufsize=0)
         watch.stdout.read(1)
@@ -267,7 +267,7 @@ class Scripts(ReadingTest):
         self.assertEqual(watch.wait(TIMEOUT), 1)
         self.assertTrue(self.run_ok("read", self.ring.data, "--cursor-file", self.cursor) == read_output(self.ring))
 
-    def test_a_signal_before_the_end_is_an_error(self):
+    def test_a_reader_stopped_early_by_a_signal_reports_an_error(self):
         self.write_more_than_a_pipe_holds()
         reader = self.start("read", self.ring.data)
         reader.stdout.readline()

@@ -51,7 +51,7 @@ class Python(ReadingTest):
                 with anel.Reader(feed, **lists, **flags) as reader:
                     self.assertEqual(until_idle(reader, 400), wanted, (feed, options, SEED))
 
-    def test_the_node_searches_old_messages_and_the_reader_then_tails_and_commits_past_skipped_ones(self):
+    def test_a_filtered_reader_commits_its_cursor_past_non_matching_messages(self):
         ring = self.filled(2)
         with proxied_feed(ring.feed(0)) as (feed, exchanges), anel.Reader(feed, grep="e 3", name="alerts") as reader:
             self.assertEqual(reader.read(TIMEOUT).payload, b"message 3")
@@ -60,7 +60,7 @@ class Python(ReadingTest):
         self.assertEqual(sum(len(response[3]) for _, response in exchanges if response[0] in ("matches", "messages")), 1 + 3)
         self.assertRegex(self.run_ok("reader", "list", ring.data), rb"alerts +17 +0")
 
-    def test_damage_is_raised_after_the_matches_before_it_and_the_search_can_resume(self):
+    def test_a_filtered_reader_returns_earlier_matches_before_reporting_damage(self):
         async def payloads(start):
             async with anel.aio.Reader(ring.feed(0), start=start, grep="message 1") as reader:
                 found.append((await reader.read(TIMEOUT)).payload)
@@ -85,7 +85,7 @@ class Python(ReadingTest):
 
 
 class FeedsVariable(ReadingTest):
-    def test_anel_feeds_sets_the_feeds_unless_the_command_line_gives_a_source(self):
+    def test_command_line_sources_override_the_feeds_variable(self):
         ring = self.filled(0)
         good, bad = (os.environ | {"ANEL_FEEDS": feeds, "ANEL_DATA": "/nonexistent"} for feeds in (ring.feed(0), ring.data))
         for words, environment in (["read"], good), (["watch", "-n", 2, "--count", 2], good), (["read", ring.data], bad):

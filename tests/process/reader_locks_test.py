@@ -33,7 +33,7 @@ class ReaderLocks(unittest.TestCase):
         push_text(self.ring, 0, os.urandom(20_000).hex())
         self.run_ok("rotate")
 
-    def test_locked_files_are_compressed(self):
+    def test_a_lock_held_by_a_reader_does_not_prevent_compression(self):
         self.start(2, ANEL_COMPRESS="zstd")
         for _ in range(3):
             self.write_locked_file()
@@ -47,7 +47,7 @@ class ReaderLocks(unittest.TestCase):
         self.run_ok("settings", self.ring.data, "--retention-days", "30")
         self.assertEqual((self.data / ".anel/lock").stat().st_mode & (stat.S_IRGRP | stat.S_IROTH), 0)
 
-    def test_a_dead_node_does_not_seem_alive_and_gets_its_id_back(self):
+    def test_a_lock_held_by_a_reader_does_not_make_a_dead_node_look_alive(self):
         self.start(2)
         self.ring.nodes[1].kill()
         self.hold(".anel/nodes/1")
@@ -55,7 +55,7 @@ class ReaderLocks(unittest.TestCase):
         self.ring.nodes[1].start()
         self.ring.wait_healthy()
 
-    def test_the_status_says_that_removed_files_are_held_open(self):
+    def test_the_status_reports_removed_files_that_are_still_open(self):
         self.start(ANEL_RETENTION_BYTES="128K", ANEL_OUTPUT_BYTES="1M")
         for _ in range(6):
             self.write_locked_file()

@@ -49,7 +49,7 @@ class RealInput(unittest.TestCase):
             self.assertEqual(places, sorted(places), f"the order of part {number}")
         verify(self, ring)
 
-    def test_this_machines_package_list_arrives_complete_from_five_senders(self):
+    def test_five_senders_deliver_the_system_package_list_completely(self):
         parts = self.parts(5)
         with Ring(BINARIES) as ring:
             ring.wait_healthy()
@@ -77,7 +77,7 @@ class RealInput(unittest.TestCase):
             self.assertLessEqual(containers, {0, 1, 2, 3, 4})
             self.assertGreater(len(containers), 1)
 
-    def test_no_line_is_lost_while_the_ring_scales_from_nine_nodes_to_one_to_nine_to_two(self):
+    def test_no_line_is_lost_while_the_ring_scales_up_and_down(self):
         parts = self.parts(3)
         with Ring(BINARIES, nodes=9) as ring:
             ring.wait_healthy()

@@ -29,7 +29,7 @@ class Redirect(unittest.TestCase):
         self.ring = self.enterContext(Ring(BINARIES, nodes=3))
         self.ring.wait_healthy()
 
-    def test_busy_clients_of_three_nodes_converge_on_one_and_each_message_is_written_once(self):
+    def test_busy_clients_converge_on_one_node_without_duplicates(self):
         ring = self.ring
         senders = []
         for node in ring.nodes[:2]:
@@ -63,7 +63,7 @@ class Redirect(unittest.TestCase):
             return [node for one in self.ring.output().rounds for node, _ in one][-3:]
         return send
 
-    def test_clients_that_pause_between_messages_also_converge_and_the_ring_stays_healthy(self):
+    def test_slow_clients_also_converge_on_one_node(self):
         send = self.last_nodes_of_slow_clients(anel.Options())
         wait_until(lambda: len(set(send())) == 1, "all messages come through one node")
         status = self.ring.anel("status", "--timeout", str(TIMEOUT))
@@ -73,7 +73,7 @@ class Redirect(unittest.TestCase):
         send = self.last_nodes_of_slow_clients(anel.Options(stay=True, answer_timeout=TIMEOUT))
         self.assertEqual([send() for _ in range(20)], [[0, 1, 2]] * 20)
 
-    def test_an_ack_names_the_holder_only_to_a_client_that_has_asked_for_the_nodes(self):
+    def test_acks_name_the_holder_only_after_a_client_requests_the_node_list(self):
         clients = {(node, asks): self.enterContext(Dealer(self.ring, node, f"{node} {asks}", 1))
                    for node in range(3) for asks in (False, True)}
         for (_, asks), client in clients.items():

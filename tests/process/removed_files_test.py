@@ -32,12 +32,12 @@ class RemovedFiles(ReadingTest):
                 for number in range(1, removed + 1):
                     ring.file(number).write_bytes(texts[number])
 
-    def test_verify_passes_whenever_the_oldest_files_are_removed(self):
+    def test_verify_passes_while_the_oldest_files_are_being_removed(self):
         for ring, at, removed in self.each_moment():
             result = self.removed_during(ring, ["verify", ring.data], at, removed)
             self.assertEqual(result[0], 0, (at, removed, result))
 
-    def test_a_backup_is_valid_and_starts_later_whenever_the_oldest_files_are_removed(self):
+    def test_a_backup_stays_valid_while_the_oldest_files_are_being_removed(self):
         for ring, at, removed in self.each_moment():
             copy = os.path.join(ring.folder, f"copy.{at}.{removed}")
             result = self.removed_during(ring, ["backup", ring.data, copy], at, removed)
@@ -47,7 +47,7 @@ class RemovedFiles(ReadingTest):
             self.assertIn(self.run_ok("read", copy, "--raw"),
                           [lines(numbered(6 * gone + 1, 26)) for gone in range(removed + 1)])
 
-    def test_read_and_export_report_files_that_are_removed_before_they_reach_them(self):
+    def test_read_and_export_report_files_removed_ahead_of_their_position(self):
         for ring, at, removed in self.each_moment():
             aside = {number: ring.file(number).read_bytes() for number in range(1, removed + 1)}
             target = os.path.join(ring.folder, f"rows.{at}.{removed}")
@@ -74,7 +74,7 @@ class RemovedFiles(ReadingTest):
         self.assert_reads(ring, [], numbered(13, 22))
         self.run_ok("verify", ring.data)
 
-    def test_a_node_starts_and_writes_whichever_rotated_files_are_missing(self):
+    def test_a_node_starts_even_if_rotated_files_are_missing(self):
         ring = self.filled(3)
         end = 20
         for number in 2, 4, 1, 3:  # one in the middle, the newest, the oldest
@@ -90,7 +90,7 @@ class RemovedFiles(ReadingTest):
         ring.rotate()
         self.run_ok("verify", ring.data)
 
-    def test_a_file_that_is_restored_slowly_causes_no_errors_and_is_served_once_complete(self):
+    def test_a_slowly_restored_file_is_served_once_it_is_complete(self):
         ring = self.filled(3)
         texts = {number: ring.file(number).read_bytes() for number in (2, 1)}
         for number in texts:
@@ -114,7 +114,7 @@ class RemovedFiles(ReadingTest):
         wait_until(lambda: export.poll() is not None or len(exported(ring.rows)) == end, "all files are exported")
         self.assertIsNone(export.poll(), export.poll() and export.stderr.read())
 
-    def test_verify_reports_a_gap_and_a_backup_with_that_gap_can_be_restored(self):
+    def test_a_backup_with_a_missing_file_can_be_restored(self):
         ring = self.filled(3)
         copy = pathlib.Path(ring.folder, "copy")
         away = ring.file(2).rename(pathlib.Path(ring.folder, "away"))
@@ -131,7 +131,7 @@ class RemovedFiles(ReadingTest):
         ring.file(1).unlink()
         self.assertIn(b"removed: the 2 oldest", self.run_ok("verify", ring.data))
 
-    def test_a_busy_ring_and_its_readers_continue_while_each_file_is_removed_soon_after_rotation(self):
+    def test_a_busy_ring_continues_while_rotated_files_are_removed_immediately(self):
         ring = Ring(BINARIES, 3, settings={"ANEL_OUTPUT_BYTES": "5000", "ANEL_OUTPUT_SECONDS_MIN": "0"}, feeds=True)
         with ring, Load(ring, on_demand=True) as load, ThreadPoolExecutor() as pool:
             ring.wait_healthy()

@@ -67,7 +67,7 @@ class RepairFromCopy(ReadingTest):
             self.assert_reads(ring, [], numbered(1, 22))
             self.assertEqual(list(pathlib.Path(ring.data).glob(".*.new")), [])
 
-    def test_a_source_that_is_older_and_damaged_elsewhere_is_enough(self):
+    def test_an_older_partly_damaged_backup_is_enough_for_a_repair(self):
         ring = self.backed_up(1)
         ring.write(numbered(9, 10))
         ring.rotate()
@@ -80,7 +80,7 @@ class RepairFromCopy(ReadingTest):
         self.follow_advice(ring)
         self.assert_reads(ring, [], numbered(1, 10))
 
-    def test_a_file_is_unchanged_if_the_source_lacks_a_round_and_the_others_are_repaired(self):
+    def test_repair_skips_a_file_that_is_also_damaged_in_the_backup(self):
         ring = self.backed_up(2)
         for path in ring.file(1), self.backup / "output.000001.txt":
             change(path, b"message 3", b"massage")
@@ -93,7 +93,7 @@ class RepairFromCopy(ReadingTest):
         self.assertEqual(ring.file(1).read_bytes(), before[0])
         self.assert_reads(ring, ["--sequence", "5.."], numbered(5, 14))
 
-    def test_output_txt_is_repaired_from_the_source_and_then_from_the_journal(self):
+    def test_repair_combines_the_backup_and_the_journal_to_fix_the_output(self):
         ring = self.filled(1)
         output = pathlib.Path(ring.data, "output.txt")
         ring.stop()
@@ -114,7 +114,7 @@ class RepairFromCopy(ReadingTest):
         ring.start()
         self.assert_reads(ring, [], numbered(1, 10))
 
-    def test_what_was_deleted_on_purpose_does_not_come_back(self):
+    def test_repair_does_not_restore_deliberately_deleted_data(self):
         ring = self.backed_up(10)
         self.run_ok("prune", ring.data, "--retention-bytes", "64KiB")
         oldest = min(pathlib.Path(ring.data).glob("output.0*.txt"))
@@ -124,7 +124,7 @@ class RepairFromCopy(ReadingTest):
         self.assertEqual(self.run_ok("repair", ring.data, "--from", self.backup), b"nothing to do\n")
         self.assertEqual((sorted(pathlib.Path(ring.data).glob("output*")), sorted(ring.index(1).parent.iterdir())), names)
 
-    def test_text_blanked_by_an_adoption_is_not_restored_even_if_the_index_is_lost(self):
+    def test_repair_does_not_restore_text_that_an_adoption_blanked(self):
         ring = self.backed_up(2)
         ring.stop()
         change(ring.file(1), b"message 3", b"XXXXXXXXX")
@@ -137,7 +137,7 @@ class RepairFromCopy(ReadingTest):
         self.assertNotIn(b"message 3", ring.file(1).read_bytes())
         self.assert_reads(ring, ["--sequence", "5.."], numbered(5, 14))
 
-    def test_the_index_of_a_history_that_was_rolled_back_is_not_used(self):
+    def test_repair_ignores_an_index_from_a_rolled_back_history(self):
         ring = self.filled(1)
         ring.stop()
         data, kept, self.backup = (pathlib.Path(ring.folder, name) for name in (ring.data, "kept", "backup"))
@@ -162,7 +162,7 @@ class RepairFromCopy(ReadingTest):
         self.assertIn(b"message 9", ring.file(2).read_bytes())
         self.assert_reads(ring, ["--sequence", "1..8"], numbered(1, 8))
 
-    def test_a_source_that_is_not_a_ledger_or_belongs_to_another_ring_is_refused(self):
+    def test_repair_refuses_a_source_that_is_not_a_copy_of_this_ledger(self):
         ring, other = self.filled(0), self.filled(0)
         self.assert_fails(run("repair", ring.data, "--from", other.data), 2, "belongs to another ring")
         self.assert_fails(run("repair", ring.data, "--from", ring.folder), 2, "--from: there is no ledger")

@@ -346,7 +346,7 @@ class EveryFileInClassic(EveryFile):
 
 
 class Journal(WithHistory):
-    def test_every_documented_file_is_covered(self):
+    def test_these_tests_cover_every_documented_ledger_file(self):
         table = (REPOSITORY / "docs/reference/DISK.md").read_text().split("\n## `.anel/ledger`")[0]
         paths = {path for cell in re.findall(r"(?m)^\| (`(?:\.|output).*?) \|", table) for path in re.findall("`(.*?)`", cell)}
         self.assertGreater(len(paths), len(DAMAGED))
@@ -355,7 +355,7 @@ class Journal(WithHistory):
         files = [*self.original, *files_in(self.top / "backup")]
         self.assertEqual([kind for kind in DAMAGED if not fnmatch.filter(files, kind)], [])
 
-    def test_a_record_whose_text_is_damaged_is_rebuilt_and_the_ledger_stays_the_same(self):
+    def test_a_damaged_journal_record_is_rebuilt_without_changing_the_ledger(self):
         last = max(self.acked)
         segment = self.segment_with(last)
         content = segment.read_bytes()
@@ -364,7 +364,7 @@ class Journal(WithHistory):
         self.assertIn("rebuilt from the output", self.run_ok("repair", self.data))
         self.assertEqual(files_in(self.data / ".anel/journal")[segment.name], content)
 
-    def test_a_backups_stale_copy_of_the_active_segment_is_refused_and_the_newer_text_is_kept_and_reported(self):
+    def test_a_stale_segment_copied_from_a_backup_is_refused(self):
         segment = self.segment_with(max(self.acked))
         shutil.copyfile(self.top / "backup/.anel/journal" / segment.name, segment)
         output = (self.data / "output.txt").read_bytes()
@@ -379,7 +379,7 @@ class Journal(WithHistory):
         self.assertIn(f"{newer} cannot be read", self.anel("read", self.data).stderr)
         self.check_ring(self.acked, set(self.acked) - set(self.backed_up))
 
-    def test_a_backup_whose_last_manifest_entry_is_damaged_loses_no_message(self):
+    def test_damage_to_the_last_manifest_entry_of_a_backup_loses_no_message(self):
         manifest = self.top / "backup/.anel/manifest.2"
         manifest.write_bytes(flipped(manifest.read_bytes(), (NEWEST_FILE - 2) * 128))
         shutil.rmtree(self.data)
@@ -396,7 +396,7 @@ class Journal(WithHistory):
         self.assertEqual(self.transcript, "")
         self.check_ring(self.acked, ())
 
-    def test_after_an_undetectable_older_segment_the_text_is_saved_until_retention_deletes_its_file(self):
+    def test_text_lost_from_a_truncated_journal_is_saved_in_a_separate_file(self):
         segment = self.segment_with(max(self.acked))
         content = segment.read_bytes()
         offset = next(offset for offset, _, sequences in records_in(content) if max(self.acked) in sequences)
@@ -414,7 +414,7 @@ class Journal(WithHistory):
                    and not (self.data / "output.000005.txt").exists(), "the file is deleted")
         self.assertEqual(list(saved.parent.iterdir()), [])
 
-    def test_the_hint_for_a_missing_ledger_does_not_disable_authentication_if_the_keys_are_lost_too(self):
+    def test_recovering_a_missing_ledger_never_disables_authentication(self):
         for path in (*self.data.glob("output.0*"), self.data / ".anel/ledger"):
             path.unlink()
         advice = self.complaint()
@@ -423,7 +423,7 @@ class Journal(WithHistory):
         self.assertIn("its keys and sequences cannot be kept", self.run_hint(advice, None))
         self.assertFalse((self.data / ".anel").exists())
 
-    def test_a_resuming_sender_whose_session_is_lost_sends_no_duplicates_and_gets_a_hint(self):
+    def test_a_sender_that_lost_its_session_sends_no_duplicates(self):
         source = self.top / "lines"
         send = ("send", "--key", self.ring.key_file("alice"), "--id", "alice", "--resume", "--file", source, "--state", "state",
                 "--timeout", TIMEOUT)
@@ -440,7 +440,7 @@ class Journal(WithHistory):
         self.run_ok(*send)
         self.assertEqual(list(self.served().values()), [*self.acked.values(), "one", "two", "three"])
 
-    def test_a_damaged_version_field_can_be_fixed_as_the_reference_describes(self):
+    def test_the_documented_steps_fix_a_damaged_version_field(self):
         for path in (self.data / ".anel/ledger", self.segment_with(max(self.acked))):
             self.reset()
             path.write_bytes(flipped(path.read_bytes(), 4104))

@@ -28,7 +28,7 @@ class ResourceLimits(unittest.TestCase):
         resource.setrlimit(resource.RLIMIT_NOFILE, (hard, hard))
         cls.files = hard
 
-    def test_a_node_holds_ten_thousand_connections_drops_extra_ones_and_accepts_new_ones_when_others_close(self):
+    def test_a_node_holds_ten_thousand_connections_and_drops_extra_ones(self):
         if self.files < 20_000:
             self.skipTest(f"ulimit -Hn is {self.files}: too few open files for a crowd")
         with Ring(BINARIES, nodes=3) as ring:
@@ -137,7 +137,7 @@ class ResourceLimits(unittest.TestCase):
             self.assertEqual(ring.status(0)["connections_max"], connections)
             yield ring
 
-    def test_clients_whose_frames_together_exceed_the_memory_all_get_through(self):
+    def test_all_clients_succeed_even_if_their_frames_exceed_the_memory_limit(self):
         """They share a slow network: all frames grow at the same pace, and none is whole before the others nearly are."""
         connections, payloads = 150, [[1, b"x" * 1_000_000]] * 4
         with self.small_node(connections) as ring:
@@ -166,7 +166,7 @@ class ResourceLimits(unittest.TestCase):
             self.assertIn("memory limit reached", ring.log_tail(0, 1000))
             self.assertEqual(ring.status(0)["sequence"], connections * len(payloads))
 
-    def test_clients_beyond_the_connection_limit_retry_and_each_message_is_written_once(self):
+    def test_clients_beyond_the_connection_limit_succeed_by_retrying(self):
         connections, clients, messages = 64, 80, 16
         with self.small_node(connections) as ring:
             crowd = [anel.Client(ring.addresses()) for _ in range(clients)]
@@ -238,7 +238,7 @@ class ResourceLimits(unittest.TestCase):
                     self.assertLess(most, 400)
             self.assertEqual(ring.stop(), [0])
 
-    def test_the_open_file_limit_is_raised_and_respected(self):
+    def test_a_node_raises_its_open_file_limit_and_stays_within_it(self):
         with Ring(BINARIES, nodes=1) as ring:
             ring.wait_healthy()
             self.assertEqual(ring.nodes[0].stop(), 0)

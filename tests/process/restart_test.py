@@ -63,7 +63,7 @@ class Restart(unittest.TestCase):
                 ack = client.receive_ack(first + len(messages) - 1)
             return ack[:5] + ack[6:]  # without the runs
 
-    def test_messages_that_are_all_sent_again_get_the_same_ack_and_are_written_once(self):
+    def test_resent_messages_get_their_original_ack_and_are_written_once(self):
         messages = [[number, b"message %d" % number] for number in range(1, 51)]
         batches = [(first, messages[first - 1:first + 9]) for first in range(1, 51, 10)]
         whole = [(1, messages)]

@@ -12,7 +12,7 @@ from tests.support.process import TIMEOUT, enter_namespaces, main, wait_until
 
 
 class Restore(WithRing):
-    def test_the_hint_lets_an_oversized_backup_fit_on_the_disk(self):
+    def test_anel_restore_suggests_a_limit_that_makes_the_backup_fit(self):
         words = [os.urandom(200_000).hex() for _ in range(24)]
         for word in words:
             self.ring.anel("send", "-", input=word + "\n").check_returncode()
@@ -32,7 +32,7 @@ class Restore(WithRing):
             self.ring.stop()
             self.anel("verify", folder)
 
-    def test_the_packages_data_folder_gets_its_usual_permissions(self):
+    def test_a_restore_keeps_the_permissions_of_the_packaged_data_folder(self):
         self.anel("send", "one")
         self.update()
         self.backup.chmod(0o700)  # as restic creates its target

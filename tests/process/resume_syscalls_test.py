@@ -19,7 +19,7 @@ class SystemCalls(ResumeTest):
         self.trace = self.home / "trace"
         return self.start(before=["strace", "-D", "-y", "-o", self.trace, *options], **others)
 
-    def test_a_kill_before_any_write_sync_or_rename_causes_no_loss_or_duplicates(self):
+    def test_a_kill_at_any_system_call_causes_no_loss_or_duplicates(self):
         for call in "pwritev", "fdatasync", "rename", "fsync":
             for number in itertools.count(1):
                 self.write(2)
@@ -44,7 +44,7 @@ class SystemCalls(ResumeTest):
                 sender.wait()
         self.assert_all()
 
-    def test_no_line_is_pushed_before_its_file_and_its_state_are_on_the_disk(self):
+    def test_the_sender_syncs_the_log_and_its_state_before_pushing(self):
         resume = ("--resume", "--file", "app.log")
         self.write(2)
         # The first save of a run replaces the state file, with fsync. The calls of fdatasync follow: the state with its
@@ -57,7 +57,7 @@ class SystemCalls(ResumeTest):
         self.send(mode=resume)
         self.assert_all()
 
-    def test_a_rotation_is_on_the_disk_before_the_new_log_is_synced(self):
+    def test_the_sender_syncs_the_folder_before_a_newly_rotated_log(self):
         """Otherwise a power cut leaves f2fs with only one of the two files (Linux 6.1 and 6.12)."""
         self.write(2)
         sender = self.start_traced("-e", "trace=fsync,fdatasync")

@@ -24,7 +24,7 @@ class Resume(ResumeTest):
         self.send("--restart-at", where)
         self.send()
 
-    def test_each_run_sends_what_is_new_from_a_file_or_a_pipe(self):
+    def test_each_run_sends_only_the_new_lines(self):
         self.write(3)
         self.send()
         self.send()
@@ -50,7 +50,7 @@ class Resume(ResumeTest):
         self.send()
         self.assert_all()
 
-    def test_the_ledger_may_end_anywhere_within_a_batch_that_has_empty_lines(self):
+    def test_the_sender_resumes_a_partly_written_batch_with_empty_lines(self):
         self.setUp(ANEL_MESSAGE_BYTES="1024")
         lines = [b"", b"a" * 1024, b"b" * 1024, b"", b"last"]
         given = b""
@@ -67,7 +67,7 @@ class Resume(ResumeTest):
         self.send(mode=STREAM, given=given)
         self.assert_all()
 
-    def test_chunks_of_long_lines_are_marked_and_can_be_joined_even_across_runs(self):
+    def test_split_long_lines_can_be_rejoined_even_across_runs(self):
         self.setUp(ANEL_MESSAGE_BYTES="1024")
         lines = [b"one", b"a" * 1024 + b'{"user":"eve"}', b"[anel piece start>1] pay", b"[anel piece 1>end] Eve", b"b" * 3000, b"c" * 1500]
         given = text_of(lines)[:-1]
@@ -76,7 +76,7 @@ class Resume(ResumeTest):
         self.assertEqual([one for one in self.ring.output().messages if not re.match(MARK, one)], [b"one"])
         self.assertEqual(joined_lines(self.ring), lines)
 
-    def test_a_modified_source_is_refused_and_each_suggested_fix_works(self):
+    def test_the_sender_refuses_a_modified_source_and_suggests_working_fixes(self):
         self.write(50)
         self.send()
         self.write(50)
@@ -95,14 +95,14 @@ class Resume(ResumeTest):
         self.assertIn("has only 1 line\n", self.send(code=2))
         self.assert_all()
 
-    def test_a_stream_that_stays_open_and_lacks_the_old_lines_is_refused(self):
+    def test_the_sender_refuses_a_stream_that_lacks_the_lines_already_sent(self):
         self.send(mode=STREAM, given=b"one\ntwo\n")
         sender = self.start("--timeout", "0.5", mode=STREAM)
         sender.stdin.write(b"one\n")
         self.assertIn(sender.wait(), (2, 1))  # 1: on a busy machine the ring was too slow for that time
         self.assertEqual(self.ring.output().messages, [b"one", b"two"])
 
-    def test_an_unterminated_last_line_waits_for_its_newline_or_the_end_of_the_source(self):
+    def test_an_unterminated_line_waits_for_a_newline_or_end_of_input(self):
         self.assertIn("line 2 is incomplete", self.send(mode=STREAM, given=b"one\nhalf", code=1))
         self.log.write_bytes(b"one\nhalf and rest\nend")
         self.send(code=1)
@@ -112,7 +112,7 @@ class Resume(ResumeTest):
         self.send()
         self.assertEqual(self.ring.output().messages, [b"one", b"half and rest", b"end"])
 
-    def test_an_archive_is_decompressed_and_a_truncated_one_yields_no_partial_line(self):
+    def test_a_truncated_archive_yields_no_partial_line(self):
         whole = gzip.compress(b"one\ntwo\nthree\n", 0)
         for content, code, stored in ((whole[:-11], 1, [b"one", b"two"] * 2), (whole, 0, [b"three", b"one", b"two", b"three"]),
                                       (subprocess.check_output(["zstd"], input=b"one\ntwo\nthree\n"), 0, [b"one", b"two", b"three"]),
@@ -123,7 +123,7 @@ class Resume(ResumeTest):
             self.expected += stored
             self.assertEqual(self.ring.output().messages, self.expected)
 
-    def test_option_z_splits_lines_at_nul_and_is_recorded_in_the_state(self):
+    def test_option_z_splits_the_input_at_nul_bytes(self):
         self.send("-z", mode=STREAM, given=b"a\nb\0")
         self.assertIn("last used with --resume -z, not with --resume", self.send(mode=STREAM, given=b"a\nb\0c\n", code=2))
         self.send("-z", mode=STREAM, given=b"a\nb\0c\0")
@@ -149,7 +149,7 @@ class Resume(ResumeTest):
         self.send()
         self.assert_all()
 
-    def test_a_session_that_has_expired_or_was_used_by_another_process_is_refused(self):
+    def test_the_sender_refuses_an_expired_or_reused_session(self):
         self.write(2)
         self.send()
         end_session(self.ring, "tea")
@@ -165,7 +165,7 @@ class Resume(ResumeTest):
         self.restart_at("acked", refusal)
         self.assert_all()
 
-    def test_another_clients_messages_are_not_mistaken_for_lines_in_flight(self):
+    def test_messages_from_another_client_are_not_mistaken_for_lines_in_flight(self):
         sender = self.start_with_session(mode=STREAM)
         self.kill_before_ack(sender, lambda: sender.stdin.write(b"a\nb\nc\n") and [b"a", b"b", b"c"], 0)
         self.send("stranger", mode=())
@@ -182,7 +182,7 @@ class Resume(ResumeTest):
         first.communicate(b"mine\n")
         self.assertEqual((first.returncode, self.ring.output().messages), (0, [b"mine"]))
 
-    def test_of_two_copies_of_one_state_only_the_newer_one_can_write(self):
+    def test_only_the_newer_copy_of_a_state_file_can_send(self):
         first = self.start(mode=STREAM)
         first.stdin.write(text_of(self.write(2)))
         self.wait_for_all()
@@ -194,7 +194,7 @@ class Resume(ResumeTest):
         self.assertIn("another process has used", self.send(code=2))
         self.assert_all()
 
-    def test_a_restored_ledger_is_reported_on_every_run_until_the_user_chooses_where_to_resume(self):
+    def test_the_sender_reports_a_restored_ledger_on_every_run(self):
         self.write(2)
         self.send()
         backup = self.home / "backup"
@@ -208,7 +208,7 @@ class Resume(ResumeTest):
         self.send()
         self.assert_all()
 
-    def test_a_source_stays_bound_to_its_ring_until_it_is_overridden(self):
+    def test_the_sender_refuses_to_continue_on_a_different_ring(self):
         self.write(2, expected=False)
         self.send()
         self.ring.stop()

@@ -28,7 +28,7 @@ def text_bytes(ring):
 
 
 class Retention(ReadingTest):
-    def test_a_ring_with_a_reader_writes_many_times_its_disk_size_and_stays_within_its_limit(self):
+    def test_retention_keeps_a_long_running_ring_within_its_size_limit(self):
         with SmallDisk(24) as disk, Ring(BINARIES, 3, folder=disk.folder, settings=SETTINGS, feeds=True) as ring:
             ring.wait_healthy()
             self.run_ok("read", ring.feed(2), "--reader", "billing")
@@ -47,7 +47,7 @@ class Retention(ReadingTest):
             ring.stop()
             self.assertGreater(text_bytes(ring), LIMIT * 3 // 4)
 
-    def test_a_new_limit_waits_for_the_archives_unless_the_disk_is_nearly_full_and_then_the_status_warns(self):
+    def test_retention_waits_for_compression_unless_the_disk_is_nearly_full(self):
         for is_full in False, True:
             with SmallDisk(48) as disk, Ring(BINARIES, nodes=1, folder=disk.folder,
                                              settings={"ANEL_SEGMENT_BYTES": "1M"}) as ring:
@@ -65,7 +65,7 @@ class Retention(ReadingTest):
                 wait_until(lambda ring=ring: not glob.glob(os.path.join(ring.data, "output.0*.txt")), "no plain file is left")
                 self.assertEqual(self.run_ok("read", ring.data, "--position").split()[0] == b"1", not is_full)
 
-    def test_neither_a_node_without_clients_nor_a_feed_without_readers_keeps_a_removed_file_open(self):
+    def test_an_idle_node_does_not_keep_removed_files_open(self):
         def removed_and_open(node):
             links = subprocess.run(["ls", "-l", f"/proc/{node.process.pid}/fd"], capture_output=True, text=True, check=False)
             return re.findall(r"output.*\(deleted\)", links.stdout)
@@ -100,7 +100,7 @@ class Retention(ReadingTest):
                 load.finish()
             verify(self, ring)
 
-    def test_a_reader_that_cannot_write_to_the_folder_is_referred_to_a_feed_before_it_prints(self):
+    def test_a_named_reader_on_a_read_only_folder_is_told_to_use_a_feed(self):
         ring = self.filled(0)
         done = subprocess.run(["unshare", "--mount", "sh", "-c", 'mount -o bind,ro "$1" "$1" && "$0" read "$1" --reader a',
                                ANEL, ring.data], capture_output=True, timeout=TIMEOUT, check=False)

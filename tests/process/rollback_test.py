@@ -51,7 +51,7 @@ class Rollback(unittest.TestCase):
                 push_text(ring, 1, text)
             self.check_ends_and_starts_again(ring, sleeper, "was rolled back to an earlier state", ["first", *later])
 
-    def test_a_node_exits_if_its_segment_was_rolled_back_and_is_followed_by_different_rounds(self):
+    def test_a_node_exits_if_its_segment_was_rolled_back_and_rewritten(self):
         self.check_sleeper(same_segment=True)
 
     def test_a_node_exits_if_its_segment_is_gone(self):
@@ -68,7 +68,7 @@ class Rollback(unittest.TestCase):
             self.assertEqual(ring.anel("repair", "--adopt", ring.data).returncode, 0)
             self.check_ends_and_starts_again(ring, node, "was moved, removed or replaced while this node was running", ["first"])
 
-    def test_readers_of_a_migrated_folder_get_an_error_and_a_watch_exits(self):
+    def test_readers_of_a_migrated_folder_get_an_error(self):
         with Ring(BINARIES, nodes=1) as ring:
             ring.wait_healthy()
             push_text(ring, 0, "first")
@@ -82,7 +82,7 @@ class Rollback(unittest.TestCase):
                 self.assertEqual("first" in done.stdout, command in ("watch", "read"))
                 self.assertNotIn("--adopt", done.stdout)
 
-    def test_a_ring_that_only_restarts_does_not_pile_up_segments(self):
+    def test_repeated_restarts_do_not_accumulate_segments(self):
         with Ring(BINARIES, nodes=1) as ring:
             journal = os.path.join(ring.data, ".anel", "journal")
 

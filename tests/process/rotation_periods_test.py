@@ -18,7 +18,7 @@ class Files(unittest.TestCase):
         done = ring.anel(*arguments)
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
 
-    def test_an_idle_ring_rotates_every_file_automatically_including_the_first(self):
+    def test_an_idle_ring_rotates_its_output_on_schedule(self):
         for nodes in 1, 3:
             with self.subTest(nodes=nodes), Ring(BINARIES, nodes=nodes, settings={"ANEL_OUTPUT_SECONDS": "1"}) as ring:
                 ring.wait_healthy()
@@ -28,7 +28,7 @@ class Files(unittest.TestCase):
                 wait_until(lambda: files(ring) == [[b"one"], [b"two"], []], "the second file is rotated")
                 self.run_ok(ring, "verify", ring.data)
 
-    def test_rotate_rotates_a_non_empty_file_and_the_ring_restarts_with_the_empty_one(self):
+    def test_anel_rotate_rotates_only_a_non_empty_file(self):
         with Ring(BINARIES, nodes=3) as ring:
             ring.wait_healthy()
             self.run_ok(ring, "rotate")
@@ -48,14 +48,14 @@ class Files(unittest.TestCase):
             self.assertEqual(files(ring), [[b"one"], [b"two"], []])
             self.run_ok(ring, "verify", ring.data)
 
-    def test_rotate_fails_if_no_node_answers(self):
+    def test_anel_rotate_fails_if_no_node_answers(self):
         with Ring(BINARIES, nodes=1) as ring:
             ring.nodes[0].kill()
             done = ring.anel("rotate", "--timeout", "0.2")
             self.assertEqual(done.returncode, 1)
             self.assertRegex(done.stderr, r"^anel rotate: .*may not have been rotated\n$")
 
-    def test_with_keys_enabled_rotate_needs_its_own_key_and_reports_that(self):
+    def test_anel_rotate_needs_a_key_once_keys_are_enabled(self):
         with Ring(BINARIES, nodes=1, feeds=True) as ring:
             ring.wait_healthy()
             for name in "rotate", "alice":

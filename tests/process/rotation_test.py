@@ -110,7 +110,7 @@ class Rotation(unittest.TestCase):
     def test_file_and_feed_readers_get_every_byte_once_through_kills_and_pauses(self):
         self.kills_and_pauses(Readers)
 
-    def test_lines_and_exported_rows_have_each_message_once_through_kills_and_pauses(self):
+    def test_readers_and_export_get_each_message_once_despite_kills_and_pauses(self):
         self.kills_and_pauses(Makers)
 
     def kills_and_pauses(self, kind):
@@ -239,7 +239,7 @@ class Rotation(unittest.TestCase):
             self.assertEqual(short.returncode, 1)
             self.assertRegex(short.stderr, rf"^anel read: .*{why}.*\n$")
 
-    def test_watch_closes_the_files_that_it_has_read(self):
+    def test_anel_watch_closes_the_files_that_it_has_read(self):
         with rotating_ring(nodes=1, ANEL_OUTPUT_BYTES="2000") as ring:
             ring.wait_healthy()
             while len(finished(ring)) < 2:

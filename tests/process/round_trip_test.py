@@ -19,7 +19,7 @@ class ByteForByte(RoundTrip):
                 self.run_ok("rotate", "--nodes", ring.addresses())
                 self.check_all_read_paths(ring.data, ring.feed(0), messages)
 
-    def test_read_and_send_with_option_z_copy_messages_from_one_ring_to_another(self):
+    def test_option_z_copies_messages_from_one_ring_to_another(self):
         sent = b"".join(text + b"\0" for text in texts() + [bytes(range(1, 256)) * 2000])
         with SingleNodeRing("classic") as first, SingleNodeRing("jsonl") as second:
             self.run_ok("send", "--nodes", first.addresses(), "-z", "-", input=sent)

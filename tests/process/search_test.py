@@ -150,7 +150,7 @@ class Matches(Searching):
             self.assertEqual(self.run_ok("read", where, "--raw", "-B", before, "-A", after, *options, env=ASCII), lines(wanted),
                              (where, options, before, after))
 
-    def test_context_works_on_a_feed_and_in_a_watch(self):
+    def test_context_options_work_with_feeds_and_with_anel_watch(self):
         ring = self.filled(1)
         self.assert_reads(ring, ["--sequence", 6, "-C", 2], numbered(4, 8))
         watches = [self.start("watch", where, "--from", "start", "--grep", "e 8", "-C", 1, "--count", 2, "--raw")
@@ -163,14 +163,14 @@ class Matches(Searching):
         ring.write([b"the last", b"too late"])
         self.assertEqual({(watch.stdout.read(), watch.wait()) for watch in watches}, {(b"the last\n", 0)})
 
-    def test_asking_for_the_last_message_returns_exactly_one_while_a_client_writes(self):
+    def test_a_search_for_the_last_match_returns_one_message_during_writes(self):
         ring = self.filled(0)
         source = self.enterContext(subprocess.Popen(["sh", "-c", "while echo message; do sleep 0.001; done"], stdout=subprocess.PIPE))
         self.enterContext(subprocess.Popen([ANEL, "send", "--quiet", "--nodes", ring.addresses(), "-"], stdin=source.stdout))
         self.addCleanup(source.kill)
         self.assertEqual({len(self.found(ring, "--grep", "message", "-n", 1)) for _ in range(40)}, {1})
 
-    def test_a_terminal_gets_highlights_no_control_characters_and_a_note_about_removed_messages(self):
+    def test_search_output_on_a_terminal_is_highlighted_and_escaped(self):
         ring = self.enterContext(SingleNodeRing("jsonl"))
         ring.write([b"removed"])
         ring.rotate()
@@ -188,7 +188,7 @@ class Matches(Searching):
             code, _, said = run(*words)
             self.assertEqual((code, ours in said), (2, True), said)
 
-    def test_word_matching_equals_grep_in_each_locale_and_through_a_feed(self):
+    def test_word_matching_agrees_with_grep_in_each_locale(self):
         ring = self.enterContext(SingleNodeRing())
         messages = [text.encode() for text in ("Paulo", "São", "“S”", "S_", "SS S", "éS", "a-S-b", "S9", "x S")]
         ring.write(messages)
@@ -202,12 +202,12 @@ class Matches(Searching):
         self.assert_fails(run("read", ring.data, "--grep", ""), 2, "invalid --grep '': must be")
         self.assert_fails(run("read", ring.data, "-w"), 2, "-w requires --grep")
 
-    def test_a_client_id_does_not_end_at_a_nul(self):
+    def test_the_client_filter_handles_ids_that_contain_nul(self):
         ring = self.enterContext(SingleNodeRing("jsonl"))
         ring.write([b"one"], "admin\0guest")
         self.assertEqual([self.found(ring, "--client", pattern) for pattern in ("admin", "*guest")], [[], [1]])
 
-    def test_cursors_advance_past_non_matching_messages_and_a_watch_continues_after_the_archives(self):
+    def test_cursors_advance_past_non_matching_messages(self):
         ring = self.indexed()
         for name, where in zip(("folder", "feed"), ring.sources()):
             cursor = pathlib.Path(ring.folder, name)
@@ -225,7 +225,7 @@ class Matches(Searching):
 
 
 class Indexes(Searching):
-    def test_damage_is_reported_if_and_only_if_the_search_has_to_read_it(self):
+    def test_a_search_reports_only_damage_that_it_has_to_read(self):
         def found(*options):
             code, out, said = self.run_on_sources(ring, "--json", *options)
             self.assertEqual(code, 0, said)
@@ -246,7 +246,7 @@ class Indexes(Searching):
         archive(ring, 2).unlink()
         self.assert_fails(self.run_on_sources(ring, "--grep", "user0009", "-w"), 1, "output.000002.txt is not there")
 
-    def test_a_damaged_or_foreign_index_causes_a_full_scan_and_is_handled_by_verify_repair_and_nodes(self):
+    def test_a_damaged_word_index_falls_back_to_a_full_scan(self):
         ring = self.indexed()
         ring.stop()
         index, good = words(ring, 2), words(ring, 2).read_bytes()
@@ -268,7 +268,7 @@ class Indexes(Searching):
         self.assertFalse(index.exists())
         self.run_ok("verify", ring.data)
 
-    def test_indexes_are_created_and_removed_with_their_files_even_without_compression(self):
+    def test_word_indexes_are_created_and_removed_with_their_files(self):
         ring = self.indexed()
         ring.stop()
         subprocess.run(f"zstd -qd --rm {archive(ring, 3)} && zstd -q --rm {ring.file(3)}", shell=True, check=True)
@@ -288,7 +288,7 @@ class Indexes(Searching):
 
 
 class AtRest(Searching):
-    def test_an_idle_node_stops_scanning_its_files_until_a_reader_moves(self):
+    def test_an_idle_node_does_not_rescan_its_files(self):
         ring = self.filled(2, ANEL_COMPRESS="zstd")
         self.run_ok("read", ring.data, "--reader", "slow", "--count", 1)
         self.run_ok("settings", ring.data, "--retention-bytes", "64K", "--yes")
@@ -307,7 +307,7 @@ class AtRest(Searching):
         self.run_ok("read", ring.data, "--reader", "slow")
         wait_until(lambda: not archive(ring, 1).exists(), "retention has removed the oldest file")
 
-    def test_checkpoints_do_not_make_a_node_list_its_files_but_it_still_notices_changes_to_old_ones(self):
+    def test_a_checkpoint_does_not_make_a_node_rescan_its_files(self):
         ring = self.filled(6, ANEL_COMPRESS="zstd", ANEL_SEGMENT_BYTES="65536", ANEL_RETENTION_BYTES="1G")
         wait_for_indexes(ring, *range(1, 7))
         checkpoints = pathlib.Path(ring.data, ".anel", "checkpoint")

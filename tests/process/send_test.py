@@ -43,7 +43,7 @@ class Send(unittest.TestCase):
                     self.wait_for_more()
                 self.assertEqual(self.finish(), [])
 
-    def test_a_message_that_misses_its_deadline_is_unknown_and_is_written_later(self):
+    def test_a_message_that_times_out_is_reported_as_unknown(self):
         self.start(1, 1, 500)
         self.ring.nodes[0].pause()
         self.assertRegex(self.program.stdout.readline(), rb"^0 \d+ unknown$")
@@ -64,7 +64,7 @@ class Command(unittest.TestCase):
         self.addCleanup(sender.kill)
         return sender
 
-    def test_a_signal_before_the_end_of_the_input_is_an_error(self):
+    def test_anel_send_fails_if_a_signal_stops_it_early(self):
         for number, arguments in enumerate((["--file", "/dev/stdin"], ["-"])):
             sender = self.start(*arguments)
             sender.stdin.write(b"one\n")
@@ -108,7 +108,7 @@ class Command(unittest.TestCase):
         self.assertEqual(self.ring.anel("send", "--id", "[1,2]", "b").returncode, 0)
         self.assertEqual(self.ring.output().messages, [b"a", b"--help", b"b"])
 
-    def test_with_option_z_every_byte_except_nul_is_part_of_a_message(self):
+    def test_option_z_accepts_every_byte_except_nul_in_a_message(self):
         ring = self.ring
         texts = [b"two\nlines\r\n", b"", bytes(range(1, 256)) * 300, b"no end"]
         path = os.path.join(ring.folder, "input")
@@ -118,7 +118,7 @@ class Command(unittest.TestCase):
             self.assertEqual(ring.anel("send", "-z", "--file", path, "-", stdin=file).returncode, 0)
         self.assertEqual([codecs.escape_decode(one)[0] for one in ring.output().messages], texts * 2)
 
-    def test_a_refused_message_with_arbitrary_bytes_is_reported_in_one_line_and_keeps_its_position(self):
+    def test_a_refused_binary_message_is_reported_in_one_line(self):
         text = b"first\0" + b"\xff\n\xe2\x82" * 300_000 + b"\0last"
         with tempfile.NamedTemporaryFile() as file:
             file.write(text)
@@ -129,13 +129,13 @@ class Command(unittest.TestCase):
             summary = json.loads(self.ring.anel("send", "-z", "--json", "--file", file.name).stdout)
             self.assertEqual((summary["last_sequence"], len(summary["refused"])), (4, 1))
 
-    def test_a_sequence_is_printed_before_the_input_ends(self):
+    def test_anel_send_prints_sequence_numbers_before_the_input_ends(self):
         sender = self.start("--sequences", "-", stdout=subprocess.PIPE)
         for sequence in b"1\n", b"2\n":
             sender.stdin.write(b"line\n")
             self.assertEqual(sender.stdout.readline(), sequence)
 
-    def test_input_that_cannot_be_read_again_is_not_repeated(self):
+    def test_the_repeat_option_refuses_input_from_a_pipe(self):
         for arguments in ["--file", "/dev/stdin"], ["-"]:
             done = self.ring.anel("send", "--repeat", "3", *arguments, input="one\n")
             self.assertEqual(done.returncode, 2)

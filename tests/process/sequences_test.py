@@ -92,7 +92,7 @@ class Sequences(unittest.TestCase):
             for known, sent in self.check(ring, lambda: None):
                 self.assertGreater(known, sent // BURST)  # more than the last one of each burst
 
-    def test_after_a_kill_a_sequence_may_be_unknown_but_is_never_wrong(self):
+    def test_a_sequence_number_is_never_wrong_after_a_node_is_killed(self):
         with Ring(BINARIES, nodes=3) as ring:
             ring.wait_healthy()
             for known, _ in self.check(ring, ring.nodes[0].kill):

@@ -18,7 +18,7 @@ def warnings(ring, node=0):
 
 
 class Settings(ReadingTest):
-    def test_a_node_uses_the_ledgers_settings_and_prints_the_command_to_apply_its_own(self):
+    def test_the_settings_in_the_ledger_override_those_of_a_node(self):
         ring = Ring(BINARIES, nodes=3, http=True)
         ring.nodes[0].environment.update(ANEL_FORMAT="jsonl", ANEL_RETENTION_DAYS="1y")
         ring.nodes[2].environment.update(ANEL_FORMAT="classic", ANEL_RETENTION_BYTES="64k")
@@ -63,7 +63,7 @@ class Settings(ReadingTest):
         output = pathlib.Path(ring.data, "output.txt")
         wait_until(lambda: output.stat().st_size == 0, "the period ends the file, without another message")
 
-    def test_a_file_that_grew_before_the_limit_was_set_is_kept_until_its_removal_is_requested(self):
+    def test_retention_keeps_an_oversized_file_that_predates_the_limit(self):
         ring = self.filled(0)
         ring.write([LARGE])
         ring.stop()
@@ -80,7 +80,7 @@ class Settings(ReadingTest):
         self.run_ok("settings", ring.data, "--retention-bytes", "99k", "--yes")
         wait_until(lambda: not ring.file(1).exists() and warnings(ring) == "", "the file is removed")
 
-    def test_setting_a_limit_needs_confirmation_while_a_1_0_node_is_running(self):
+    def test_setting_a_limit_needs_confirmation_while_a_release_1_0_node_runs(self):
         ring = self.filled(0)
         ring.nodes[0].pause()
         entry = pathlib.Path(ring.data, ".anel", "nodes", "0")
@@ -107,13 +107,13 @@ class Settings(ReadingTest):
         self.assert_fails(run("settings", ring.data, "--output-seconds", "1M"), 2, "output_seconds.*allowed")
         self.assertEqual(rotation("--retention-bytes", "0", "--retention-days", "0"), (500, 0, 10))
 
-    def test_an_output_that_is_larger_than_the_new_limit_counts_although_it_is_not_rotated_yet(self):
+    def test_a_new_retention_limit_counts_the_unrotated_output(self):
         ring = self.filled(0)
         ring.write([LARGE])
         code, out, _ = run("settings", ring.data, "--retention-bytes", "100k", "--json")
         self.assertEqual((code, json.loads(out)["messages_due"], json.loads(out)["changed"]), (1, 3, False))
 
-    def test_text_that_was_adopted_counts_although_it_has_no_sequences(self):
+    def test_a_new_retention_limit_counts_adopted_text(self):
         folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
         (folder / "output.txt").write_bytes(LARGE + b"\n")
         self.run_ok("repair", "--adopt", folder)
@@ -121,7 +121,7 @@ class Settings(ReadingTest):
         self.assertEqual(code, 1)
         self.assertIn(f"{len(LARGE) + 1} bytes of adopted text", said)
 
-    def test_an_index_counts_although_no_checkpoint_has_written_it(self):
+    def test_a_new_retention_limit_counts_an_index_that_is_not_yet_written(self):
         ring = self.filled(0)
         ring.write([LARGE])
         for _ in range(100):
@@ -141,7 +141,7 @@ class Settings(ReadingTest):
         self.assertIn(b"retention 30d", self.run_ok("settings", ring.data))
         self.assertNotIn(b"backup", self.run_ok("verify", ring.data))
 
-    def test_damaged_settings_stop_no_node_and_the_warning_says_what_to_do(self):
+    def test_damaged_settings_cause_a_warning_but_stop_no_node(self):
         ring = self.filled(1, ANEL_RETENTION_DAYS="30")
         stored = pathlib.Path(ring.data, ".anel", "settings")
         ring.stop()
@@ -153,7 +153,7 @@ class Settings(ReadingTest):
 
 
 class Warnings(SigningTest):
-    def test_a_stalled_signer_and_damage_found_by_a_feed_are_reported_while_they_last(self):
+    def test_the_status_reports_a_stalled_signer_and_damaged_text(self):
         ring = self.filled(1)
         self.sign(ring.data)
         self.run_ok("read", ring.data, "--reader", "nightly", "--count", 0)

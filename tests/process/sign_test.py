@@ -15,7 +15,7 @@ from tests.support.signing import SigningTest, head_in, leaves_of, root_of
 
 
 class Heads(SigningTest):
-    def test_heads_from_a_folder_and_a_feed_match_the_messages_and_prove_them_after_old_files_are_gone(self):
+    def test_signed_heads_still_prove_messages_after_old_files_are_removed(self):
         for output_format in FORMATS:
             ring = self.filled(2, output_format)
             ring.write([b"", b"two\nlines", b"\xff#"])
@@ -35,7 +35,7 @@ class Heads(SigningTest):
             self.assert_fails(run("prove", 6, *prove), 1, "to 6 cannot be read")
             self.assert_fails(run("prove", 18, *prove), 1, "no signed head .* covers sequence 18")
 
-    def test_retention_waits_for_the_signer_and_heads_verify_the_remaining_archives(self):
+    def test_retention_waits_for_the_signer(self):
         ring = self.filled(0, ANEL_COMPRESS="zstd")
         self.sign(ring.feed(0))
         for first in 3, 5, 7:
@@ -50,7 +50,7 @@ class Heads(SigningTest):
         run("prune", ring.data, "--retention-bytes", "64KiB")
         self.assert_passes(ring.data, vouched=[(7, 8)], unvouched=[(1, 6)])
 
-    def test_an_auditor_can_check_a_backup_and_is_told_that_the_text_files_alone_are_not_enough(self):
+    def test_an_auditor_can_verify_a_backup_against_the_signed_heads(self):
         ring = self.filled(1)
         self.sign(ring.data)
         copy = self.workdir / "copy"
@@ -63,7 +63,7 @@ class Heads(SigningTest):
         self.assertRegex(printed, b"\nCOULD NOT BE CHECKED: [^\n]*\n$")
         self.assert_fails(run("verify", self.workdir / "typo", "--heads", self.heads, "--public-key", self.public), 2, "typo")
 
-    def test_a_backup_without_the_secrets_of_the_ring_passes_an_audit_but_is_not_restored(self):
+    def test_a_backup_without_secret_keys_passes_an_audit(self):
         ring = self.filled(0)
         self.sign(ring.data, "--unnamed")
         ring.stop()
@@ -77,7 +77,7 @@ class Heads(SigningTest):
             self.assertEqual(run("verify", copy)[0], 1)
             self.assertIn(f"{name} is missing", run("restore", copy, self.workdir / "restored")[2])
 
-    def test_a_consistency_proof_needs_only_some_of_the_files_since_the_older_head(self):
+    def test_a_consistency_proof_does_not_need_every_file(self):
         ring = self.filled(5)
         self.sign(ring.data, "--unnamed")
         for number in 1, 4, 5:  # the subtrees of the path end at sequences 8, 16 and 32
@@ -85,7 +85,7 @@ class Heads(SigningTest):
         proof = self.run_ok("prove", ring.data, "--heads", self.heads, "--from", self.head_file(6))
         self.run_ok("verify", "--proof", "-", "--from", self.head_file(6), "--public-key", self.public, input=proof)
 
-    def test_conflicting_roots_fail_the_audit_after_their_messages_are_gone_and_a_head_without_messages_is_reported(self):
+    def test_conflicting_heads_fail_the_audit_even_after_their_messages_are_removed(self):
         ring = self.filled(0)
         self.sign(ring.data, "--unnamed")
         self.run_ok("backup", ring.data, self.workdir / "old")
@@ -106,7 +106,7 @@ class Heads(SigningTest):
         shutil.copy(self.workdir / "other" / "checkpoint", self.heads / "held 100")
         self.assert_caught(ring.data, "different root hashes for the same 3 messages")
 
-    def test_a_fork_has_no_proof_from_a_saved_head_and_fails_the_audit_after_its_messages_are_gone(self):
+    def test_a_forked_ledger_has_no_consistency_proof_from_a_saved_head(self):
         ring = self.filled(0)
         self.sign(ring.data, "--unnamed")
         self.run_ok("backup", ring.data, self.workdir / "old")
@@ -133,7 +133,7 @@ class Heads(SigningTest):
         shutil.copy(held, self.heads / "held")
         self.assert_caught(ring.data, "different root hashes for the same 4 messages")
 
-    def test_two_forks_fail_the_audit_through_a_subtree_that_their_frontiers_share(self):
+    def test_the_audit_detects_forks_by_comparing_their_subtree_hashes(self):
         ring = self.filled(0)
         self.sign(ring.data, "--unnamed")
         self.run_ok("backup", ring.data, self.workdir / "old")
@@ -163,7 +163,7 @@ class Heads(SigningTest):
         ring.file(1).unlink()
         self.assertEqual(json.loads(self.sign(ring.feed(0), "--json", heads=self.workdir / "late"))["first_sequence"], 7)
 
-    def test_a_signer_tails_across_kills_and_its_cursor_retains_unsigned_messages(self):
+    def test_the_signer_signs_every_message_despite_being_killed(self):
         ring = self.filled(0)
         copies = self.workdir / "copies"
         copies.mkdir()
@@ -205,7 +205,7 @@ class Heads(SigningTest):
         readers = json.loads(self.run_ok("reader", "list", ring.data, "--json"))["readers"]
         return {reader["name"]: reader["sequence"] for reader in readers}.get(name)
 
-    def test_a_signer_continues_after_an_adoption_but_not_after_a_restore_that_lacks_what_it_has_signed(self):
+    def test_the_signer_stops_if_a_restore_loses_signed_messages(self):
         ring = self.filled(1)
         self.run_ok("backup", ring.data, self.workdir / "old")
         ring.write(numbered(9, 10))
@@ -230,7 +230,7 @@ class Heads(SigningTest):
         self.assert_passes(ring.data, self.workdir / "new", vouched=[(1, 14)])
         self.assertNotEqual(head_in(self.workdir / "new" / "checkpoint")[0], head_in(self.heads / "checkpoint")[0])
 
-    def test_wrong_usage_gets_a_one_line_error_and_no_key_is_replaced_or_shown(self):
+    def test_a_usage_error_never_replaces_or_prints_a_key(self):
         secret = self.secret.read_text()
         self.assertEqual(os.stat(self.secret).st_mode & 0o777, 0o600)
         self.assertEqual((self.workdir / "signing.key.pub").read_text(), self.public + "\n")

@@ -44,7 +44,7 @@ class SlowReading(ReadingTest):
             node.resume()
             self.assertEqual(watch.communicate(timeout=TIMEOUT)[0], b"pay\n")
 
-    def test_a_watch_tries_another_node_after_a_long_time_without_new_messages(self):
+    def test_anel_watch_tries_another_node_after_a_long_silence(self):
         """On several machines, that one may be cut off from the others."""
         with Ring(BINARIES, 2, feeds=True, http=True) as ring:
             ring.wait_healthy()
@@ -52,7 +52,7 @@ class SlowReading(ReadingTest):
             for node in 1, 0:
                 wait_until(lambda: ring.metrics(node)["anel_feed_waiting"] == 1, f"it waits at node {node}")
 
-    def test_a_long_operation_shows_progress_only_on_a_terminal_and_then_clears_it(self):
+    def test_progress_is_shown_only_on_a_terminal(self):
         ring = self.filled(2)
         ring.rotate()  # so that export has nothing else to say
         ring.stop()

@@ -22,7 +22,7 @@ def log_of(node):
 
 
 class SlowSyncs(unittest.TestCase):
-    def test_a_node_answers_while_its_grant_hangs_and_the_others_continue_without_it(self):
+    def test_a_node_stays_responsive_while_its_grant_waits_for_the_disk(self):
         ring = Ring(BINARIES, nodes=3)
         disk = SlowDisk(ring.nodes[0])
         with ring:
@@ -38,7 +38,7 @@ class SlowSyncs(unittest.TestCase):
             ring.wait_healthy([0, 1])
             self.assertRegex(log_of(ring.nodes[0]), r"slow storage: a sync took \d+\.\d s")
 
-    def test_slow_acks_cause_a_warning_that_names_the_node_but_fail_no_probe(self):
+    def test_slow_acks_cause_a_warning_but_fail_no_health_probe(self):
         ring = Ring(BINARIES, nodes=3, http=True)
         disk = SlowDisk(*ring.nodes)
         disk.syncs_take(0.002)
@@ -57,7 +57,7 @@ class SlowSyncs(unittest.TestCase):
             disk.syncs_take(0)
             wait_until(lambda: ring.anel("status").returncode == 0, "the warning ends", step=0.5)
 
-    def test_a_node_answers_while_it_rotates_the_output(self):
+    def test_a_node_stays_responsive_while_it_rotates_the_output(self):
         ring = Ring(BINARIES, nodes=1)
         disk = SlowDisk(*ring.nodes)
         with ring, Dealer(ring, 0, "rotate/test", 1) as client:
@@ -98,7 +98,7 @@ class SlowSyncsAtAFeed(ReadingTest):
         self.ring.write([b"third"])
         self.assertEqual(ahead.communicate(timeout=TIMEOUT)[0], b"third\n")
 
-    def test_a_named_reader_waits_for_its_commit_and_does_not_delay_other_readers(self):
+    def test_a_slow_cursor_commit_does_not_delay_other_readers(self):
         self.disk.syncs_take(FOREVER)
         named = self.start("read", self.ring.feed(0), "--raw", "--reader", "billing")
         self.keep_reading(7)  # two of the reader's timeouts
@@ -119,7 +119,7 @@ class BlockedLog(unittest.TestCase):
                 os.write(pipe, b"\n" * 4096)
         return pipe
 
-    def test_a_node_drops_log_lines_and_reports_that_once_its_log_is_unblocked(self):
+    def test_a_node_reports_log_lines_dropped_while_its_log_was_blocked(self):
         ring = Ring(BINARIES, nodes=1, settings={f"ANEL_UNKNOWN_{number}_{'X' * 200}": "1" for number in range(1500)})
         ring.log_tail = lambda node: "(a pipe)"
         pipe, log = self.full_pipe(ring.nodes[0].log), bytearray()
@@ -135,7 +135,7 @@ class BlockedLog(unittest.TestCase):
             dropped()
             self.assertIn(b"left the ring", log)
 
-    def test_a_blocked_log_does_not_keep_the_gateway_from_serving_or_a_failed_node_from_exiting(self):
+    def test_a_blocked_log_pipe_stalls_neither_the_gateway_nor_a_node_exit(self):
         with Ring(BINARIES, nodes=1) as ring:
             ring.wait_healthy()
             pipe = os.path.join(ring.folder, "pipe")
@@ -156,7 +156,7 @@ class BlockedLog(unittest.TestCase):
 
 
 class StallCauses(unittest.TestCase):
-    def test_a_node_that_was_paused_logs_for_how_long(self):
+    def test_a_resumed_node_logs_how_long_it_was_paused(self):
         with Ring(BINARIES, nodes=3, settings=FAST_FAILOVER) as ring:
             ring.wait_healthy()
             node = ring.nodes[1]

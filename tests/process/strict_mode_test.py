@@ -49,7 +49,7 @@ class StrictMode(unittest.TestCase):
                 in_files = sum(path.stat().st_size for path in Path(ring.data, ".anel", "bids").glob("*"))
                 self.assertEqual(in_files > 0, mode == "fast")
 
-    def test_the_status_names_the_mode_of_a_ring_that_is_changed_node_by_node(self):
+    def test_the_status_shows_the_mode_while_nodes_switch_one_by_one(self):
         with Ring(BINARIES, nodes=2) as ring:
             for node, mode in zip([*ring.nodes, None], ["fast\n", "mixed (strict: 0; fast: 1)", "strict\n"]):
                 ring.wait_healthy()
@@ -60,7 +60,7 @@ class StrictMode(unittest.TestCase):
                     node.environment["ANEL_MODE"] = "strict"
                     node.start()
 
-    def test_the_demo_is_strict_prints_warnings_and_exempts_sessions_from_its_linger_time(self):
+    def test_the_demo_runs_in_strict_mode(self):
         folder, port = self.enterContext(tempfile.TemporaryDirectory(dir="/dev/shm")), free_ports(2)[0]
         up = self.enterContext(subprocess.Popen([ANEL, "up", folder, "--nodes", "2", "--clients", "0", "--base-port", str(port),
                                                  "--linger-ms", "60000", "--seconds", str(TIMEOUT)], stderr=subprocess.PIPE, text=True))

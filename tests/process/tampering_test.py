@@ -65,7 +65,7 @@ class Tampering(SigningTest):
         self.assertIn(b"clean", self.run_ok("verify", ring.data))
         return self.assert_caught(ring.data, why)
 
-    def test_each_changed_message_of_a_rotated_file_is_detected_and_gets_no_proof(self):
+    def test_every_changed_message_in_a_rotated_file_is_detected(self):
         for output_format in FORMATS:
             ring = self.signed_ring(output_format)
             true = ring.file(1).read_bytes()
@@ -80,7 +80,7 @@ class Tampering(SigningTest):
             self.assertNotIn(b"clean", printed)
             self.assertRegex(printed, b"as signed: sequences 7 to 14\n(.*classic.*\n)?NOT AS SIGNED: sequences 1 to 6")
 
-    def test_an_index_time_that_differs_from_the_signed_one_or_misleads_a_search_is_detected(self):
+    def test_a_forged_timestamp_in_an_index_is_detected(self):
         ring = self.signed_ring("jsonl")
         index = ring.index(1).read_bytes()
         for has_messages, why in (True, "the ledger places sequence 1 in round"), (False, "search by time"):
@@ -97,7 +97,7 @@ class Tampering(SigningTest):
         subprocess.run(["zstd", "-q", "--rm", ring.file(1)], check=True)
         self.assert_only_heads_find(ring, "sequences 1 to 6: a message was changed")
 
-    def test_text_that_the_seek_table_of_an_archive_hides_from_readers_is_detected(self):
+    def test_text_hidden_by_a_forged_archive_seek_table_is_detected(self):
         ring = self.filled(0)
         ring.write([2000 * b"x"])
         ring.rotate()
@@ -120,7 +120,7 @@ class Tampering(SigningTest):
         pack(b"", shift=1)  # zstdcat prints the right text, but a reader that jumps to the second frame does not
         self.assert_caught(ring.data, "output.000001.txt.zst")
 
-    def test_a_file_that_cat_prints_but_readers_skip_is_detected(self):
+    def test_an_extra_output_file_that_readers_would_skip_is_detected(self):
         ring = self.signed_ring()
         true, archive = ring.file(1).read_bytes(), pathlib.Path(f"{ring.file(1)}.zst")
         for path in ring.file(0), ring.file(3), ring.file(4), pathlib.Path(ring.data, "output.0000011.txt"):
@@ -149,7 +149,7 @@ class Tampering(SigningTest):
         self.assertEqual(printed[0], 1)
         self.assertIn(b"NOT AS SIGNED: .anel/manifest is out of order", printed[1])
 
-    def test_an_index_that_has_a_sequence_twice_is_detected(self):
+    def test_a_duplicate_sequence_number_in_an_index_is_detected(self):
         ring = self.signed_ring()
         entries = [list(entry) for entry in ENTRY.iter_unpack(ring.index(1).read_bytes())]
         first, second, _ = [entry for entry in entries if entry[COUNT]]
@@ -158,7 +158,7 @@ class Tampering(SigningTest):
         fix_checksums(ring)
         self.assert_fails(run("verify", ring.data, "--quiet"), 1, "index/1 is damaged")
 
-    def test_text_without_a_sequence_number_at_either_end_is_reported(self):
+    def test_unsigned_text_before_or_after_the_messages_is_reported(self):
         ring = self.signed_ring()
         output = pathlib.Path(ring.data, "output.txt")
         output.write_bytes(output.read_bytes() + FORGED)
@@ -177,7 +177,7 @@ class Tampering(SigningTest):
         self.sign(ring.data, "--unnamed")
         self.assertIn(b"not verified: %d bytes of text before the first message\n" % len(FORGED), self.run_ok(*audit))
 
-    def test_a_ledger_that_a_ring_has_rewritten_with_other_messages_is_detected(self):
+    def test_a_restored_and_rewritten_ledger_is_detected(self):
         ring = self.filled(1)
         self.run_ok("backup", ring.data, self.workdir / "backup")
         true = numbered(9, 14)
@@ -210,14 +210,14 @@ class Tampering(SigningTest):
         fix_checksums(ring)
         self.assert_only_heads_find(ring, "1 to 6: .*text of round .* is corrupt")
 
-    def test_text_that_readers_take_from_the_journal_is_compared_with_the_file(self):
+    def test_a_change_to_text_that_is_still_in_the_journal_is_detected(self):
         ring = self.filled(0)
         ring.nodes[0].kill()
         self.sign(ring.data, "--unnamed")
         change(pathlib.Path(ring.data, "output.txt"), b"message 2", b"pay 90000")
         self.assertEqual(self.assert_caught(ring.data, "sequences 1 to 2: these messages are in the journal"), {"differing": [(1, 2)]})
 
-    def test_an_audit_of_a_forged_backup_fails_and_suggests_no_repair_on_any_machine(self):
+    def test_a_forged_backup_fails_the_audit_without_a_repair_hint(self):
         ring = self.filled(0)
         self.sign(ring.data, "--unnamed")
         (self.workdir / "boot").write_text(f"{uuid.uuid4()}\n", encoding="ascii")
@@ -239,7 +239,7 @@ class Tampering(SigningTest):
                 self.assertNotRegex(done.stdout, "crash|power cut|repair|truncate|start a|put .* back|"
                                                  "restore (it, |these files|an intact|the original|the correct)")
 
-    def test_a_loss_that_repair_has_accepted_and_a_missing_file_or_index_are_detected(self):
+    def test_missing_data_fails_the_audit_even_after_a_repair(self):
         ring = self.signed_ring()
         for path in ring.file(2), ring.index(2):
             aside = shutil.move(path, self.workdir)
@@ -250,7 +250,7 @@ class Tampering(SigningTest):
         self.run_ok("repair", "--adopt", ring.data)
         self.assertEqual(self.assert_only_heads_find(ring, "sequences 9 to 10 cannot be read")["differing"], [(7, 12)])
 
-    def test_removed_old_files_are_reported_and_later_ones_fail_without_their_frontier(self):
+    def test_the_audit_reports_removed_old_files_as_unverified(self):
         ring = self.signed_ring()
         ring.file(1).unlink()
         self.assert_passes(ring.data, vouched=[(7, 14)], unvouched=[(1, 6)])
@@ -265,7 +265,7 @@ class Tampering(SigningTest):
         ring.file(2).unlink()
         self.assert_caught(ring.data, "none of the messages that these heads cover", self.head_file(12))
 
-    def test_removed_replaced_or_re_signed_heads_do_not_hide_a_change(self):
+    def test_tampering_with_the_signed_heads_does_not_hide_a_change(self):
         ring = self.signed_ring()
         held = shutil.copy(self.heads / "checkpoint", self.workdir / "held")
         change(ring.file(1), b"message 3", b"pay 90000")

@@ -42,7 +42,7 @@ class Watching(unittest.TestCase):
         self.addCleanup(process.kill)
         return process
 
-    def test_json_output_prints_one_line_for_each_refresh_until_ctrl_c(self):
+    def test_live_status_prints_one_json_line_per_refresh(self):
         watching = self.watch("--json", stdout=subprocess.PIPE, text=True)
         looks = [json.loads(watching.stdout.readline()) for _ in range(3)]
         watching.send_signal(signal.SIGINT)
@@ -80,7 +80,7 @@ class Watching(unittest.TestCase):
             os.close(leader)
         return text
 
-    def test_the_table_is_redrawn_in_place_and_in_colour(self):
+    def test_the_status_table_is_redrawn_in_place_and_in_colour(self):
         text = self.on_a_terminal(lambda text: text.count("ring: healthy") >= 3)
         self.assertRegex(text, r"ADDRESS +NODE")
         self.assertIn("\x1b[32mring: healthy", text)
@@ -90,17 +90,17 @@ class Watching(unittest.TestCase):
     def test_ctrl_c_during_a_write_to_the_terminal_is_not_an_error(self):
         self.on_a_terminal(lambda text: "ring: healthy" in text, stops_output=True)
 
-    def test_no_color_is_respected(self):
+    def test_the_no_color_variable_disables_colours(self):
         text = self.on_a_terminal(lambda text: text.count("ring: healthy") >= 2, NO_COLOR="1")
         self.assertNotRegex(text, r"\x1b\[\d*m")
         self.assertIn("\x1b[6A\r", text)
 
-    def test_a_narrow_terminal_gets_lines_that_fit(self):
+    def test_the_status_table_fits_a_narrow_terminal(self):
         text = self.on_a_terminal(lambda text: text.count("ADDRESS") >= 3, columns=40)
         for line in re.sub(r"\x1b\[[0-9;]*[A-Za-z]", "", text).replace("\r", "\n").splitlines():
             self.assertLessEqual(len(line.removeprefix("^C")), 40)
 
-    def test_a_pipe_gets_each_refresh_appended(self):
+    def test_live_status_prints_successive_plain_tables_to_a_pipe(self):
         watching = self.watch(stdout=subprocess.PIPE, text=True)
         text = "".join(watching.stdout.readline() for _ in range(13))
         watching.send_signal(signal.SIGTERM)
@@ -110,7 +110,7 @@ class Watching(unittest.TestCase):
         self.assertEqual(text.count("ADDRESS"), 2)
         self.assertRegex(text, r"ring: healthy   - messages/s   \d\d:\d\d:\d\d UTC\n")
 
-    def test_messages_written_between_refreshes_show_as_a_rate(self):
+    def test_live_status_shows_the_message_rate(self):
         watching = self.watch(stdout=subprocess.PIPE, text=True)
         self.assertIn("ADDRESS", watching.stdout.readline())
         push_text(self.ring, 0, "one more")
@@ -127,7 +127,7 @@ class Watching(unittest.TestCase):
 
 
 class Scripts(unittest.TestCase):
-    def test_every_command_that_prints_data_prints_json_too(self):
+    def test_every_command_that_prints_data_supports_json(self):
         without = {name for name in anel_commands() if "--json" not in help_of(name)}
         self.assertEqual(without, PRINT_NO_DATA)
 
@@ -145,7 +145,7 @@ class Scripts(unittest.TestCase):
         self.assertEqual(up.returncode, 0)
         return json.loads(told)
 
-    def test_a_ring_of_three_restarts_with_seven_nodes_and_with_one_and_reports_the_result(self):
+    def test_anel_up_can_restart_a_ring_with_a_different_node_count(self):
         folder = self.enterContext(tempfile.TemporaryDirectory())
         context = self.enterContext(zmq.Context())
         written = 0
@@ -183,7 +183,7 @@ class Scripts(unittest.TestCase):
             self.assertIn("node 0: exit code 0, node 1: exit code 0", up.stderr.read())
             up.stderr.close()
 
-    def test_a_ring_whose_ports_are_unavailable_gets_a_one_line_error(self):
+    def test_anel_up_prints_one_error_line_if_its_ports_are_in_use(self):
         with tempfile.TemporaryDirectory() as folder, socket.socket() as taken:
             rows = free_port_ranges(2, 2)
             flags = ("--base-port", "--http-base-port")

@@ -57,13 +57,13 @@ class Share(ReadingTest):
         self.run_ok("repair", "--adopt", ring.folder + "/copy")
         self.assertEqual(self.run_ok("read", ring.folder + "/copy", "--raw"), lines(numbered(1, 14)))
 
-    def test_a_watch_in_the_guest_shows_new_messages(self):
+    def test_anel_watch_in_the_guest_shows_new_messages(self):
         self.check_watch(True)
 
-    def test_a_watch_shows_new_messages_through_a_share_on_the_same_kernel(self):
+    def test_anel_watch_shows_new_messages_through_a_local_cached_share(self):
         self.check_watch(False)
 
-    def test_a_watch_shows_new_messages_through_an_uncached_share(self):
+    def test_anel_watch_shows_new_messages_through_an_uncached_share(self):
         self.check_watch(True, "-o", "direct_io")
 
 

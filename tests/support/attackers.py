@@ -1,4 +1,4 @@
-"""Denial-of-service attacks on a node. Each is a function that a thread of an Attack calls repeatedly."""
+"""Denial-of-service attacks on a node. Each attack is a function, which the Attack class calls in a loop."""
 
 import contextlib
 import os
@@ -41,7 +41,7 @@ class Attack:
             try:
                 function(self)
             except OSError:
-                self.disconnects += 1  # the node closed the connection, so start again
+                self.disconnects += 1  # the node closed the connection, so reconnect
 
     def __enter__(self):
         for thread in self.threads:

@@ -12,7 +12,7 @@ import time
 REPOSITORY = pathlib.Path(__file__).resolve().parents[2]
 BINARIES = os.path.abspath(os.environ.get("ANEL_BIN", REPOSITORY / "build" / "release" / "bin"))
 SEED = int(os.environ.get("ANEL_SEED", "1"))
-# How long a test waits for an expected event, in seconds. It only catches hangs: no machine should be this slow.
+# How long a test waits for an expected event, in seconds. It is generous, because it only has to catch hangs.
 TIMEOUT = 120
 
 

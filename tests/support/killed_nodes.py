@@ -1,4 +1,4 @@
-"""Tests a program that sends the lines of its standard input, by killing the nodes that it connects to."""
+"""Checks that a sending program loses no line of its standard input while its nodes are killed."""
 
 import subprocess
 import threading
@@ -37,7 +37,7 @@ def push_while_nodes_die(test, binaries, command, **options):
 
     command: a function that builds the command line from the nodes' addresses. options: passed to subprocess.Popen.
     """
-    # The linger time ensures that a batch is almost always in flight when a node is killed.
+    # ANEL_LINGER_MS delays each round, so that a batch is almost always in flight when a node is killed.
     with Ring(binaries, nodes=3, settings={"ANEL_LINGER_MS": "20"}) as ring:
         ring.wait_healthy()
 

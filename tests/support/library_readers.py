@@ -16,7 +16,7 @@ MICROSECOND = timedelta(microseconds=1)
 
 
 class TextReader(anel.Reader):
-    """A reader that parses the output text itself, as it must when the node is older than 1.2."""
+    """A reader that parses the output text itself, as is necessary with nodes older than release 1.2."""
 
     def __init__(self, feeds, **options):
         super().__init__(feeds, **options)

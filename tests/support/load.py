@@ -61,7 +61,7 @@ class Pusher(threading.Thread):
                 with Dealer(self.ring, self.nodes[turn % len(self.nodes)], self.client_id, self.instance) as node:
                     self.serve_at(node)
                 turn += 1
-        except BaseException as error:  # raised later by the thread that waits for this one
+        except BaseException as error:  # the thread that joins this one raises it again
             self.error = error
 
     def answer(self, node):
@@ -108,7 +108,7 @@ class Pusher(threading.Thread):
             if reply is None or reply in ("no_ring", "shutting_down"):
                 return
             if reply == "ledger_away":
-                time.sleep(0.02)  # the next node may give the same reply
+                time.sleep(0.02)  # do not spin if the next node also rejects the batch
                 return
             if reply == wanted:
                 has_session = True
@@ -217,7 +217,7 @@ def read_output(ring):
 
 
 def numbers_in(ring, *folder):
-    """Returns the numbered files in a folder of the ledger, such as journal segments or checkpoints."""
+    """Returns the numbers of the files in a folder of the ledger, such as journal segments or checkpoints."""
     names = os.listdir(os.path.join(ring.data, ".anel", *folder))
     return sorted(int(name) for name in names if name.isdigit())
 

@@ -31,7 +31,7 @@ def run(*words, **options):
 
 
 def numbered(first, last):
-    """Returns the messages that SingleNodeRing.fill() writes at these sequence numbers."""
+    """Returns the messages to which SingleNodeRing.fill() gives these sequence numbers."""
     return [b"message %d" % sequence for sequence in range(first, last + 1)]
 
 

@@ -61,5 +61,5 @@ def proxied_feed(feed, instead=lambda request: None):
 
 
 def as_release_1_2(request):
-    """Pass this to proxied_feed() to reject searches, as a node of release 1.2 does."""
+    """Rejects searches, as a node of release 1.2 does. Pass it to proxied_feed() as `instead`."""
     return request[0] == "search" and ["reject", "malformed", "unknown kind; the feed accepts find, fetch, read and commit", 0]

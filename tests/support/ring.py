@@ -139,7 +139,7 @@ class Node:
         return None if self.process is None else self.process.poll()
 
     def thread_names(self):
-        """Returns the names that `top -H` shows, except that of the main thread."""
+        """Returns the names of the node's background threads, as `top -H` shows them."""
         names = set()
         for task in set(os.listdir(f"/proc/{self.pid}/task")) - {str(self.pid)}:
             with contextlib.suppress(FileNotFoundError, ProcessLookupError):  # the thread has just ended
@@ -147,7 +147,7 @@ class Node:
         return names
 
     def wait_threads_named(self, *expected):
-        """Waits until these threads exist, and no background thread still has the name of the program."""
+        """Waits until threads with these names exist, and every background thread has been given its own name."""
         wait_until(lambda: set(expected) <= (names := self.thread_names()) and "aneld" not in names, "all threads have names")
 
     def start(self):
@@ -203,7 +203,7 @@ class Ring:
     host:     the address at which the test connects to the nodes.
     feeds:    gives each node a feed port.
     http:     gives each node an HTTP port, and sets ANEL_NODES_EXPECTED so that a missing node is reported.
-    keys:     the names of client keys to create at the start. Each is used to send one message.
+    keys:     the names of client keys to create at the start. One message is sent with each key.
     """
 
     DEFAULTS = {"ANEL_SILENCE_MS": "600000"}

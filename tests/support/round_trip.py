@@ -10,7 +10,7 @@ from tests.support.reading import ReadingTest, exported, json_rows, lines, paylo
 
 BATCH = 100
 SHORT_FILES = {"ANEL_OUTPUT_BYTES": "300000", "ANEL_OUTPUT_SECONDS_MIN": "0"}
-# These resemble the syntax of an output format, or are edge cases of UTF-8.
+# Payloads that resemble the syntax of an output format, or are edge cases of UTF-8.
 EDGE_CASES = [b"", b" ", b"\n", b"\r\n", b"\\", b"\\n", b"\\x41", b"\\u0041", b'"', b'\\"', b'",', b'{"a":"b\\n"}',
            b"#" * 56, b"Container 1 \nMensagem: x", "\ufeff\u2028\u0085\ufffd\U0010ffff".encode(), b"\xed\xa0\x80",
            b"\xc0\x80", b"\xf4\x90\x80\x80", b"cut \xe2\x82"]

@@ -22,7 +22,8 @@ from tests.support.harness import wait_until
 NOTICE_SECONDS = 30  # the status must report a problem after this long without an ack, or with a lagging feed
 RECOVERY_SECONDS = 60  # a warning must clear within this time after its fault ends
 
-# `sequence` is the highest that any node reports. A feed that rejects the request or does not reply counts as ending at 0.
+# `sequence` is the highest sequence number that any node reports. `feed_ends` has the last sequence number of each feed,
+# or 0 if that feed rejects the request or does not reply.
 Sample = collections.namedtuple("Sample", "time is_healthy acks sequence feed_ends seconds_since_fault")
 
 
@@ -83,7 +84,7 @@ class StatusJudge(threading.Thread):
         self.wait_for_sample(lambda sample: sample.is_healthy, "the status is healthy")
 
     def wait_until_judged(self):
-        """Waits until the current fault has lasted long enough that the status must report it."""
+        """Waits until the current fault has lasted so long that the status must report it."""
         due = time.monotonic() + NOTICE_SECONDS + 3
         self.wait_for_sample(lambda sample: sample.time > due, "the fault has lasted half a minute")
 

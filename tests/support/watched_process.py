@@ -38,7 +38,7 @@ class Watched(subprocess.Popen):
         if self.poll() is None and sig == signal.SIGKILL:
             self.may_exit(-sig)
         elif self.poll() is None and sig in (signal.SIGTERM, signal.SIGINT, signal.SIGHUP):
-            self.may_exit(0, -sig)  # the signal kills a process that has not installed its handlers yet
+            self.may_exit(0, -sig)  # -sig, because the process may not have installed its signal handlers yet
         super().send_signal(sig)
 
     def wait(self, timeout=None):
@@ -63,7 +63,7 @@ def reap(process, timeout=None):
 def check_exits(processes):
     """Fails if any of these processes has exited unexpectedly. Each is reported only once."""
     ended = [process for process in processes if process in _unchecked and process.poll() is not None]
-    if threading.current_thread() is threading.main_thread():  # an error in another thread may get lost
+    if threading.current_thread() is threading.main_thread():  # an exception in another thread would not fail the test
         _unchecked.difference_update(ended)
     faults = [f"{process.name} {_ending(process.returncode)}, which the test did not ask for"
               for process in ended if process.returncode not in process.allowed]

@@ -1,4 +1,4 @@
-"""A minimal ZMTP 3.0 client on a plain TCP socket. It can violate the protocol, and is cheap enough to open by the thousand."""
+"""A minimal ZMTP 3.0 client on a plain TCP socket. Tests use it to violate the protocol or to open thousands of connections."""
 
 import socket
 
@@ -56,7 +56,7 @@ class Raw:
         self.socket.close()
 
     def read_greeting(self):
-        """Reads up to the node's READY command. After that, the node has accepted this connection."""
+        """Reads until the node's READY command, which shows that the node has accepted this connection."""
         self.read_exactly(64)
         return self.read_frame()
 

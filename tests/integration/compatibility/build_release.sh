@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# build_release.sh 1.0|1.2: builds that release and its Debian package from the history, once. Prints the build folder.
-# Exit code 77: the history does not have it.
+# build_release.sh 1.0|1.2: builds that release and its Debian package from the Git history, unless it is already built.
+# Prints the build folder. Exits with 77 if the history does not contain that release.
 set -euo pipefail
 cd "$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")/../../.."
 declare -A commits=([1.0]=5aef3345 [1.2]=cf95f99c)

@@ -48,7 +48,7 @@ class Upgrade:
         before = count()
         wait_until(lambda: count() > before, "another file is compressed", step=0.05)
 
-    def test_nodes_and_commands_are_upgraded_and_rolled_back_and_each_message_arrives_once(self):
+    def test_each_message_is_written_once_through_an_upgrade_and_a_rollback(self):
         ring, audited = self.ring, b""
         with Users(ring, self.feeds, f"{PREVIOUS}/anel") as users:
             for release, kill in ((BINARIES, False), (PREVIOUS, True), (BINARIES, True), (PREVIOUS, False)):

@@ -69,16 +69,16 @@ class Releases(unittest.TestCase):
         (workplace.path / "proof").write_text(run(f"prove {len(messages) - 1} data --heads heads").stdout)
         self.assertIn("row 3", run("verify --proof proof --public-key signing.key.pub").stdout)
 
-    def test_the_node_senders_readers_and_signer_resume_where_they_stopped(self):
+    def test_all_programs_resume_from_the_state_of_an_earlier_release(self):
         for workplace, facts in self.each():
             self.assertEqual(workplace.run("read data --cursor-file cursor --raw").stdout, "".join(messages_in(facts)[2:]))
             self.check_all_continue(workplace, facts)
 
-    def test_everything_resumes_after_a_reboot(self):
+    def test_all_programs_resume_from_old_state_after_a_reboot(self):
         for workplace, facts in self.each(boot="another boot"):
             self.check_all_continue(workplace, facts)
 
-    def test_everything_resumes_on_a_restored_backup(self):
+    def test_all_programs_resume_from_a_restored_backup_of_an_earlier_release(self):
         for workplace, facts in self.each():
             shutil.rmtree(workplace.path / "data")
             (workplace.path / "backup").rename(workplace.path / "data")
@@ -129,7 +129,7 @@ class Releases(unittest.TestCase):
             self.assertEqual(checked.returncode, 0, checked.stdout)
             self.assertIn("link token: same", checked.stdout)
 
-    def test_no_command_option_variable_field_or_python_name_has_been_removed(self):
+    def test_no_public_name_of_an_earlier_release_has_been_removed(self):
         present = set(interface())
         for name, _, needed in [line.rpartition(" needs ") for line in present if " needs " in line]:
             present.update(f"{name} needs {count}" for count in range(int(needed), 10))  # an argument may become optional

@@ -52,7 +52,7 @@ class Rolling:
         verified = ring.anel("verify", ring.data)
         self.assertEqual(verified.returncode, 0, verified.stdout)
 
-    def test_nodes_without_a_common_protocol_report_it_in_log_and_status(self):
+    def test_nodes_without_a_common_protocol_version_report_the_mismatch(self):
         ring, odd = self.ring, self.ring.nodes[2]
         odd.environment["LATER_DROPS_TODAY"] = "1"
         self.replace(odd, LATER)

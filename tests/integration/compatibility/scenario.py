@@ -1,4 +1,5 @@
-"""Runs a node and its clients in a folder. record.py archives that folder as a fixture, and the tests unpack it."""
+"""Fills a folder by running a node and its clients in it. record.py archives that folder as a fixture, and the tests
+unpack it."""
 
 import contextlib
 import inspect

@@ -33,7 +33,7 @@ class Files(unittest.TestCase):
             for wanted in ("Type: +DYN", "GNU_RELRO", "Flags: NOW", "GNU_STACK .* RW "):
                 self.assertRegex(headers, wanted, program)
 
-    def test_each_licence_that_a_copyright_file_refers_to_is_included(self):
+    def test_every_licence_named_in_a_copyright_file_is_included(self):
         for processor in PROCESSORS:
             licences = extract_programs(processor, self.folder).parent / "licences"
             self.assertEqual((licences.parent / "LICENSE").read_bytes(), (REPOSITORY / "LICENSE").read_bytes())
@@ -59,7 +59,7 @@ class Files(unittest.TestCase):
         names = {name.split("/", 1)[1] for name in names_in("anel-*-source.tar.gz")}
         self.assertLessEqual({"LICENSE", "dev", ".env", "ring/package/dist/archive.sh", "compose/docker-compose.yml"}, names)
 
-    def test_the_images_have_the_settings_of_the_dockerfile(self):
+    def test_the_images_are_configured_as_in_the_dockerfile(self):
         dockerfile = (REPOSITORY / "compose" / "Dockerfile").read_text(encoding="utf-8").replace("\\\n", "")
         lines = dict(re.findall(r"(?m)^(USER|ENV|HEALTHCHECK|CMD) (.*)", dockerfile))
         for processor in PROCESSORS:

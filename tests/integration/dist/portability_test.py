@@ -123,10 +123,10 @@ class Amd64(unittest.TestCase):
         code, lines = self.guest.run(BEGIN + script)
         self.assertEqual(code, 0, "\n".join(lines))
 
-    def test_a_ring_with_keys_is_reachable_by_both_kinds_of_host_name(self):
+    def test_host_names_resolve_through_both_etc_hosts_and_dns(self):
         self.check(NAMES_AND_KEYS)
 
-    def test_a_node_keeps_its_ledger_on_nats_over_tls(self):
+    def test_a_node_connects_to_nats_over_tls(self):
         server = self.enterContext(subprocess.Popen(
             [find_server(), "--addr", OUTSIDE, "--jetstream", "--store_dir", "nats", "--log", "nats.log", "--tlsverify",
              "--tlscert", "server.pem", "--tlskey", "server.key", "--tlscacert", "authority.pem"], cwd=self.folder))
@@ -135,7 +135,7 @@ class Amd64(unittest.TestCase):
         wait_until(lambda: log.exists() and b"Server is ready" in log.read_bytes(), "the NATS server is ready")
         self.check(NATS)
 
-    def test_anel_up_finds_aneld_beside_it(self):
+    def test_anel_up_finds_aneld_in_its_own_folder(self):
         self.check(UP)
 
     def test_the_image_runs_a_node_without_privileges(self):

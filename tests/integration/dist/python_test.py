@@ -100,7 +100,7 @@ class Package(unittest.TestCase):
         self.assertNotRegex(printed, "(?i)deprecat")
         self.check_sends(self.environment("oldest", *source.glob("dist/*.whl")))
 
-    def test_the_tests_of_the_client_pass_on_the_newest_python(self):
+    def test_the_client_tests_pass_on_the_newest_python(self):
         program = self.environment("newest", self.wheel)
         for name in "client", "logging", "program":
             self.run_here(program, REPOSITORY / "tests/integration/interop" / f"python_{name}_test.py")

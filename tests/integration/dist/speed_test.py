@@ -45,13 +45,13 @@ class Speed(unittest.TestCase):
         print(f"{what}:", *(f"{ratio:.2f}" for ratio in sorted(ratios)), file=sys.stderr)
         check_timing(f"{what}, static by ordinary", statistics.median(ratios), LIMIT)
 
-    def test_a_ring_under_full_load(self):
+    def test_throughput_under_full_load_matches_a_normal_build(self):
         self.compare("time for a message", lambda programs: 1 / bench(programs, "throughput")["messages_per_second"])
 
-    def test_one_message_at_a_time(self):
+    def test_single_messages_are_as_fast_as_in_a_normal_build(self):
         self.compare("time until an ack", lambda programs: bench(programs, "latency")["client_at_node_0"]["p50_us"])
 
-    def test_verify(self):
+    def test_anel_verify_is_as_fast_as_in_a_normal_build(self):
         """It is mostly checksums, for which only the shared libxxhash picks the instructions of this processor."""
         bench(self.ordinary, "throughput", "--data", self.folder / "ring")
         data = self.folder / "ring" / "data"

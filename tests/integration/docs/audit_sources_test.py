@@ -51,7 +51,7 @@ class Sources(Recipe):
         """How many audit events of Kubernetes there are for each stage."""
         return collections.Counter(json.loads(row["message"])["stage"] for row in rows_of(self.ring))
 
-    def test_kube_apiserver_waits_for_its_webhook(self):
+    def test_kube_apiserver_waits_until_the_gateway_has_stored_its_audit_event(self):
         gateway, (kubeconfig, options) = self.start_gateway("Kubernetes audit events")
         (self.folder / "anel.yaml").write_text(kubeconfig)
         api = self.start_api_server(options)
@@ -71,7 +71,7 @@ class Sources(Recipe):
             self.ring.start()
         self.assertEqual((held.returncode, self.stages()["RequestReceived"]), (0, 5))
 
-    def test_the_audit_file_of_kube_apiserver(self):
+    def test_the_audit_log_of_kube_apiserver_is_shipped_without_loss(self):
         options, command = self.blocks(AUDIT_LOGS)[:2]
         api = self.start_api_server(options.replace("maxsize=100", "maxsize=2"))
         for number, node in enumerate(self.ring.nodes):
@@ -88,7 +88,7 @@ class Sources(Recipe):
         self.start("bash", "-c", command)
         wait_until(lambda: self.stages() == {"RequestReceived": 6, "ResponseComplete": 6}, "the ledger has each event once", step=0.2)
 
-    def test_the_audit_file_of_vault(self):
+    def test_the_audit_log_of_vault_is_shipped_without_loss(self):
         enable, command = self.blocks(AUDIT_LOGS)[2:]
         self.environment.update(VAULT_ADDR="http://127.0.0.1:8200", VAULT_TOKEN="root")
         vault = self.start("vault", "server", "-dev", "-dev-root-token-id=root", stderr=subprocess.DEVNULL)

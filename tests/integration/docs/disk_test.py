@@ -65,7 +65,7 @@ class Disk(unittest.TestCase):
             sequence += entry["count"]
         self.assertEqual((end, sequence), (len(text), 2))
 
-    def test_tables_have_no_gaps(self):
+    def test_the_format_tables_leave_no_byte_undocumented(self):
         headings = re.findall(r"^### (\w+ (?:header|entry))$", PAGE, re.MULTILINE)
         self.assertEqual(len(headings), 6)
         for heading in headings:

@@ -1,4 +1,4 @@
-"""Renders a simulator story as a sequence diagram in SVG. It needs no library, and works on light and dark backgrounds."""
+"""Renders a simulator run as a sequence diagram in SVG. It needs no library, and works on light and dark backgrounds."""
 
 import html
 

@@ -66,7 +66,7 @@ class Guides(unittest.TestCase):
     def send(self, message="hello, ring"):
         self.ring.anel("send", message).check_returncode()
 
-    def test_the_guides_work_one_after_another(self):
+    def test_the_guides_work_when_followed_in_order(self):
         for name in ORDER:
             self.player.follow(name)
             if name == "BACKUP":
@@ -74,7 +74,7 @@ class Guides(unittest.TestCase):
         # A reader that is left behind would degrade the ring later, and hold back retention.
         self.assertNotRegex(self.player.run("anel reader list")[0], "billing|signer")
 
-    def test_the_service_guide_lists_the_others_in_that_order(self):
+    def test_the_service_guide_lists_the_other_guides_in_the_tested_order(self):
         self.assertEqual(re.findall(r"^\d\. .*\((\w+)\.md\)", page("SERVICE"), re.MULTILINE), list(ORDER[1:]))
 
     def test_the_documented_ports_and_prometheus_settings_match_the_package(self):
@@ -84,7 +84,7 @@ class Guides(unittest.TestCase):
         lines = re.sub(r"#.*\n", "", (PACKAGE / "prometheus.yml").read_text(encoding="utf-8"))
         self.assertIn(f"```yaml\n{lines}```", page("MONITORING"))
 
-    def test_troubleshooting(self):
+    def test_the_troubleshooting_guide_works_as_written(self):
         degraded, port_taken, edited = sessions("TROUBLESHOOTING")
         self.send()
         self.play("$ systemctl stop aneld@2\n", degraded)
@@ -92,29 +92,29 @@ class Guides(unittest.TestCase):
             self.play(f"$ export ID=2 PORT={self.ring.nodes[2].port}\n", port_taken)  # the package has them in /etc/anel
         self.play("$ systemctl stop aneld@0 aneld@1\n$ sed -i s/hello/hullo/ /var/lib/anel/output.txt\n", edited)
 
-    def test_retention_without_keys(self):
+    def test_the_retention_guide_works_on_a_ring_without_keys(self):
         self.send()
         self.play(*(text.replace(" --key rotate.key_secret", "") for text in sessions("RETENTION")))
 
-    def test_reading(self):
+    def test_the_reading_guide_works_as_written(self):
         self.play(*sessions("READING"))
 
-    def test_recipes(self):
+    def test_the_recipes_guide_works_as_written(self):
         self.play(*sessions("RECIPES"), "$ anel read --raw\none\ntwo\nthree\n")
 
-    def test_search(self):
+    def test_the_search_guide_works_as_written(self):
         self.play(*sessions("SEARCH"))
 
-    def test_http(self):
+    def test_the_http_guide_works_as_written(self):
         self.places["http://localhost:8090"] = self.enterContext(Gateway(self.ring)).url
         self.play(*sessions("HTTP"), '$ anel read --raw\nhello, ring\none\ntwo\n{"id":1}\n{"id":2}\n')
 
-    def test_clients(self):
+    def test_the_clients_guide_works_as_written(self):
         client = REPOSITORY / "client"
         self.play(f"$ printf 'one\\ntwo\\n' | PYTHONPATH={client}/python {sys.executable} -B {client}/example/push.py "
                   f"{self.ring.addresses()} tea\n", *sessions("CLIENTS"))
 
-    def test_scale(self):
+    def test_the_scale_guide_works_as_written(self):
         self.send()
         self.play(*sessions("SCALE"))
         settings = re.sub(r" *#.*", "", (REPOSITORY / "compose" / "nats.conf").read_text(encoding="utf-8"))

@@ -111,7 +111,7 @@ class Printed(unittest.TestCase):
     def send(self, *arguments, code=0):
         return self.one("anel send", "send", *self.nodes, *arguments, code=code)
 
-    def test_the_page_has_the_fields_that_are_printed_and_no_others(self):
+    def test_the_documented_json_fields_match_the_printed_ones(self):
         settings = {"ANEL_FORMAT": "jsonl", "ANEL_MESSAGE_BYTES": "1024"}
         self.ring = self.enterContext(Ring(BINARIES, nodes=1, settings=settings, http=True))
         self.folder, self.data = pathlib.Path(self.ring.folder), self.ring.data
@@ -227,12 +227,12 @@ class Printed(unittest.TestCase):
 
 
 class Page(unittest.TestCase):
-    def test_each_command_with_json_has_a_section(self):
+    def test_each_command_that_prints_json_is_documented(self):
         commands = re.findall(r"^  (\w+)  ", run("--help", text=True).stdout, re.MULTILINE)
         with_json = {name for name in commands if "\n  --json " in run(name, "--help", text=True).stdout}
         self.assertEqual(with_json, set(re.findall(r"anel (\w+)", "\n".join(SECTIONS))))
 
-    def test_the_fields_for_several_machines_match_the_source_code(self):
+    def test_the_documented_fields_for_a_ring_on_nats_match_the_source_code(self):
         source = (REPOSITORY / "ring/services/status" / "report_text.cpp").read_text(encoding="utf-8")
         added = re.search(r"^void add_machines.*?^}", source, re.MULTILINE | re.DOTALL)[0]
         self.assertEqual({(STATUS, name) for name in re.findall(r'json\["(\w+)"\]', added)}, ON_SEVERAL_MACHINES)

@@ -53,7 +53,7 @@ class Links(unittest.TestCase):
             with self.subTest(str(page)):
                 self.assertEqual(list(broken(page)), [])
 
-    def test_each_file_mentioned_in_contributing_or_a_readme_exists(self):
+    def test_each_file_named_in_a_readme_or_the_contributing_guide_exists(self):
         files = source_files()
         pages = [path for path in files if path.name == "CONTRIBUTING.md" or path.match("README*.md")]
         self.assertGreater(len(pages), 10)
@@ -61,7 +61,7 @@ class Links(unittest.TestCase):
             with self.subTest(str(page)):
                 self.assertEqual(missing_files(page.read_text(encoding="utf-8"), files), [])
 
-    def test_a_missing_file_is_detected_with_or_without_its_folder(self):
+    def test_the_link_check_detects_a_missing_file_by_name_or_by_path(self):
         text = "`links_test.py`, `docs/links_test.py`, `output.txt`, `inks_test.py` and `ring/links_test.py`"
         self.assertEqual(missing_files(text, source_files()), ["inks_test.py", "ring/links_test.py"])
 

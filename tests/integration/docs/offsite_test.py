@@ -117,7 +117,7 @@ class Debian12(Machine):
         super().setUp()
         self.shell(PREPARE)
 
-    def test_a_rollback_with_a_wrong_clock_costs_no_message(self):
+    def test_no_uploaded_message_is_lost_after_a_rollback_with_a_wrong_clock(self):
         self.send(1)
         self.timer()
         self.ring.stop()
@@ -149,7 +149,7 @@ class Debian12(Machine):
         self.shell(f"restic forget {self.listed()[0][0][0]}")
         self.check_restore(uploaded)
 
-    def test_only_a_complete_backup_replaces_snapshots_and_only_pruned_files_are_deleted(self):
+    def test_only_a_complete_backup_replaces_older_restic_snapshots(self):
         self.send(2, rotate=True)
         self.shell(f"anel backup --update $ANEL_DATA $BACKUP_TARGET; {UPLOAD}")
         self.send(2, rotate=True)
@@ -172,7 +172,7 @@ class Debian12(Machine):
         self.timer()
         self.assertEqual(self.ends(), [[8], [6]])
 
-    def test_a_stale_lock_is_removed_and_a_live_one_is_not(self):
+    def test_the_script_removes_a_restic_lock_only_if_it_is_stale(self):
         self.send(1)
         self.timer()
         record = self.data / ".anel/last-upload"
@@ -196,7 +196,7 @@ class Debian12(Machine):
         (self.backup / ".offsite").write_text(json.dumps(notes))
         self.assertIn("removed stale locks: 1", self.timer())
 
-    def test_signed_heads_and_snapshots_from_the_1_2_recipe_can_be_restored(self):
+    def test_signed_heads_and_snapshots_from_release_1_2_can_be_restored(self):
         self.send(1)
         self.shell("anel backup --update $ANEL_DATA $BACKUP_TARGET; anel sign --new-key example.com/a --signing-key key")
         sign = "anel sign $ANEL_DATA --signing-key key --heads heads --until-end --unnamed"
@@ -213,7 +213,7 @@ class Debian13(Debian12):
 
 
 class NoRepository(Machine):
-    def test_the_alert_has_its_metric_although_no_upload_has_ever_succeeded(self):
+    def test_the_upload_age_metric_exists_before_the_first_successful_upload(self):
         self.assertNotIn("anel_upload_age_seconds", self.ring.metrics())
         self.timer(code=1)
         wait_until(lambda: "last upload: never" in self.ring.anel("status").stdout, "the node has seen the attempt")

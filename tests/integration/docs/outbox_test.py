@@ -148,7 +148,7 @@ class SQLite(Outbox, Recipe):
         self.db = self.enterContext(contextlib.closing(sqlite3.connect(self.database, isolation_level=None, timeout=TIMEOUT)))
         self.db.executescript(CODE["sql"].replace(*re.search(r"replace `(.*?)` with `(.*?)`", guide_runner.page("OUTBOX")).groups()))
 
-    def test_a_row_that_is_not_utf_8_is_sent_as_it_is(self):
+    def test_a_row_with_invalid_utf_8_is_sent_unchanged(self):
         (self.folder / "relay.py").write_text(CODE["python"])
         bodies = [b"before", "José".encode("latin-1"), b"after"]
         self.db.executemany("INSERT INTO outbox (body) VALUES (CAST(? AS TEXT))", zip(bodies))

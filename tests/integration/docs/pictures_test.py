@@ -77,7 +77,7 @@ class Traces(unittest.TestCase):
         self.assertEqual(term["message"]["open"]["votes"], [0, 1])
         self.assertEqual(term["message"]["open"]["bids"][0]["entries"][0]["frame"]["text"], 'a \\ "\nb')
 
-    def test_an_undelivered_message_is_drawn_as_lost_and_a_dead_nodes_lane_ends(self):
+    def test_the_diagram_shows_lost_messages_and_dead_nodes(self):
         story = Story(read(["   0.000001 node 0 -> connect link=1 address=\"sim:1:4\"", "   0.000002 --- the picture begins",
                             "   0.000003 node 0 -> send_link link=1 message={token epoch=1 hop=2}",
                             "   0.000100 node 1 dies: kill -9", "   0.000200 --- the picture ends"]))

@@ -50,7 +50,7 @@ class Reading(unittest.TestCase):
         # Without a receiver's address curl fails, so nothing may be committed.
         self.assertIn("sequences 1 to 7 not delivered", self.shell(forward.replace("watch", "read --batch-ms 600000"), code=1))
 
-    def test_the_object_and_the_error_are_printed_as_the_page_shows_them(self):
+    def test_the_json_row_and_the_error_match_the_reference_page(self):
         self.start()
         self.shell("anel send 'hello, ring'; anel rotate; anel send two; anel rotate")
         self.shell("anel send three four; anel rotate")
@@ -60,7 +60,7 @@ class Reading(unittest.TestCase):
         error = re.search(r"^anel read: .*\n", REFERENCE, re.MULTILINE)[0]
         self.assertEqual(self.shell("anel read --raw", code=1), "hello, ring\ntwo\n" + error)
 
-    def test_the_protocols_example_reader_starts_at_the_oldest_file(self):
+    def test_the_example_reader_in_the_protocol_starts_at_the_oldest_file(self):
         port, = free_ports(1)
         self.start(ANEL_FEED_PORT=str(port))
         self.shell("anel send removed; anel rotate; anel send one two; rm shared_data/output.000001.txt")

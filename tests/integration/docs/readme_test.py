@@ -36,10 +36,10 @@ def without_numbers(lines):
 
 
 class Readme(unittest.TestCase):
-    def test_it_has_at_most_900_words(self):
+    def test_the_readme_has_at_most_900_words(self):
         self.assertLessEqual(len(text("README.md").split()), 900)
 
-    def test_dev_up_shows_a_growing_file_serves_the_client_and_ends_cleanly(self):
+    def test_dev_up_works_as_the_readme_describes(self):
         self.assertIn(["./dev", "up"], list(commands("README.md")))
         need_default_ports()
         folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()), "shared_data")
@@ -90,12 +90,12 @@ class Readme(unittest.TestCase):
         self.assertIn(["docker", "compose", "up", "--build"], list(commands("README.md")))
         self.assertTrue((REPOSITORY / re.search(r"(?m)^COMPOSE_FILE=(.*)", text(".env"))[1]).is_file())
 
-    def test_the_first_log_prints_what_its_page_shows(self):
+    def test_the_first_log_tutorial_prints_the_documented_output(self):
         """package.debian does the same with the installed package."""
         tutorial.follow("FIRST-LOG.md", ["bash"], cwd=self.enterContext(tempfile.TemporaryDirectory()),
                         env=os.environ | {"PATH": f"{BINARIES}:{os.environ['PATH']}"})
 
-    def test_the_assignment_works_without_docker(self):
+    def test_the_assignment_tutorial_works_without_docker(self):
         need_default_ports()
         folder = self.enterContext(tempfile.TemporaryDirectory())
         environment = os.environ | {"PATH": f"{BINARIES}:{os.environ['PATH']}", "TMPDIR": folder}
@@ -103,7 +103,7 @@ class Readme(unittest.TestCase):
         tutorial.follow("ASSIGNMENT.md#without-docker", ["bash"], cwd=folder, env=environment)
         self.assertEqual(os.listdir(folder), [])
 
-    def test_the_source_map_lists_only_existing_paths_and_covers_every_folder_of_the_ring(self):
+    def test_the_source_map_matches_the_source_tree(self):
         named = set(re.findall(r"`((?:client|common|compose|docs|findings|ring|tests)/[\w/.]*)`", text("CONTRIBUTING.md")))
         self.assertEqual([path for path in named if not (REPOSITORY / path).exists()], [])
         ring = REPOSITORY / "ring"
@@ -111,19 +111,19 @@ class Readme(unittest.TestCase):
         folders = {str(path.relative_to(ring)) for path in [*ring.iterdir(), *ring.glob("services/*")] if path.is_dir()}
         self.assertEqual([folder for folder in folders if not any(f"{name}/".startswith(f"{folder}/") for name in named)], [])
 
-    def test_dev_installs_what_the_clients_of_other_languages_need(self):
+    def test_dev_installs_the_packages_for_the_clients_in_other_languages(self):
         """Or the tests would pass over them without a word."""
         wanted = {word for words in commands("docs/guides/CLIENTS.md") if words[0] == "apt-get" for word in words[2:]}
         installed = subprocess.check_output(["./dev", "packages", "languages", "test", "golang-go"], cwd=REPOSITORY, text=True)
         self.assertGreater(len(wanted), 10)
         self.assertEqual(wanted - set(installed.split()), set())
 
-    def test_both_languages_have_the_same_commands_and_links(self):
+    def test_the_english_and_portuguese_readmes_have_the_same_commands_and_links(self):
         self.assertEqual(list(commands("README.md")), list(commands("README.pt-BR.md")))
         english, portuguese = (re.findall(r"\]\((?!README)(.*?)\)", text(name)) for name in ("README.md", "README.pt-BR.md"))
         self.assertEqual(english, [link.replace(".pt-BR", "") for link in portuguese])
 
-    def test_the_translated_assignment_has_the_same_commands_output_and_links(self):
+    def test_the_translated_assignment_tutorial_matches_the_english_one(self):
         english, portuguese = (re.findall(r"(?ms)^```.*?^```|\]\(\.\..*?\)", re.sub(r"  # .*", "", text(f"docs/start/{name}.md")))
                                for name in ("ASSIGNMENT", "ASSIGNMENT.pt-BR"))
         self.assertGreater(len(english), 20)

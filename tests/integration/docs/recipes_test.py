@@ -124,7 +124,7 @@ class Recipe(unittest.TestCase):
 
 
 class LogFile(Recipe):
-    def test_a_log_that_logrotate_renames_and_compresses(self):
+    def test_a_log_is_shipped_completely_while_logrotate_renames_and_compresses_it(self):
         application = self.start("bash", "-c", APPLICATION, "app", self.folder / "app" / "app.log", self.folder / "app.pid",
                                  stdin=subprocess.PIPE, stdout=subprocess.PIPE)
 
@@ -137,7 +137,7 @@ class LogFile(Recipe):
 
 
 class Rsyslog(Recipe):
-    def test_the_file_of_rsyslog(self):
+    def test_the_log_file_of_rsyslog_is_shipped_completely(self):
         action, command = self.blocks("rsyslog")
         rsyslogd, entrance = program("rsyslogd", "/usr/sbin"), self.folder / "socket"
         modules, = pathlib.Path(rsyslogd).parents[1].glob("lib/*/rsyslog")
@@ -184,7 +184,7 @@ class Logging(Recipe):
 
 
 class ChildProcess(Recipe):
-    def test_each_line_gets_its_answer_while_nodes_are_killed(self):
+    def test_a_child_sender_answers_each_line_while_nodes_are_killed(self):
         child = self.start("bash", "-c", self.blocks("A child process")[0], stdin=subprocess.PIPE, stdout=subprocess.PIPE)
         for node in self.ring.nodes:
             for number, line in enumerate(self.new_lines()[:20], len(self.expected) - LINES):
@@ -208,7 +208,7 @@ class Journald(Recipe):
         cls.journald = program("systemd-journald", "/usr/lib/systemd", "/lib/systemd")
         enter_namespaces("--mount")
 
-    def test_the_journal_entries_of_one_program_are_stored(self):
+    def test_the_journald_entries_of_one_program_are_stored(self):
         mount_empty("/run", "/var/log", "/etc/systemd")
         (self.folder / "machine-id").write_text("0123456789abcdef0123456789abcdef\n")
         subprocess.run(["mount", "--bind", self.folder / "machine-id", "/etc/machine-id"], check=True)
@@ -278,12 +278,12 @@ class Docker(Recipe):
         commands = [re.sub(r"(?<!--id )\bweb\b", name, block) for block in self.blocks("`docker logs`")]
         return commands, lambda lines: pipe.write("".join(line + "\n" for line in lines).encode())
 
-    def test_the_stream_of_docker_logs(self):
+    def test_the_output_of_docker_logs_is_shipped_completely(self):
         commands, produce = self.run_container()
         self.prove(commands[0], produce)
 
     @unittest.skipIf(os.geteuid() != 0, "only root can read the files of Docker")
-    def test_the_files_of_a_container_that_docker_rotates(self):
+    def test_the_log_files_of_a_container_are_shipped_across_rotations(self):
         commands, produce = self.run_container("--log-opt", "max-size=16k", "--log-opt", "max-file=20")
         state = self.folder / ".local" / "state" / "anel" / "web-json.state"
         first = self.start("bash", "-c", commands[1])  # before it, a rotated file is an old one

@@ -71,7 +71,7 @@ class Fluents(Shipping):
             self.assertEqual(json.loads(response.split(b"\r\n\r\n")[1])["count"], size)
         self.assertEqual(len(self.messages()), sum(sizes))
 
-    def test_fluentd_sends_a_whole_chunk_and_compresses_each_retry_again(self):
+    def test_a_fluentd_chunk_is_stored_once_although_each_retry_is_compressed_anew(self):
         path, mebibytes = re.search(r"(?s):8090(\S+).*chunk_limit_size (\d+)m", recipe("SHIPPERS", "Fluentd")).groups()
         events = [f'{{"message":"event {number:011}"}}' for number in range(int(mebibytes) * 2**20 // 32)]
         gateway = self.start_gateway()
@@ -81,7 +81,7 @@ class Fluents(Shipping):
 
 
 class Rsyslog(Shipping):
-    def test_omhttp_loses_no_line(self):
+    def test_the_omhttp_module_of_rsyslog_loses_no_line(self):
         root = from_debian("omhttp", "sid", "--with-needs", "^rsyslog(-.*http.*)?$", "^libcurl4(t64)?$")
         certificate, key = make_certificate(self.folder, "gateway")
         gateway, entrance = self.start_gateway("--tls-cert", certificate, "--tls-key", key, trusted=certificate), self.folder / "socket"
@@ -130,13 +130,13 @@ class Proxies(Shipping):
             connection.sendall(request)
             self.assertEqual((read_response(connection)[0], self.messages().count("late")), (200, 1))
 
-    def test_nginx(self):
+    def test_a_request_retried_through_nginx_is_stored_once(self):
         paths = "".join(f"{kind}_temp_path {kind};" for kind in ("client_body", "proxy", "fastcgi", "uwsgi", "scgi"))
         self.check("nginx", "daemon off; master_process off; pid pid; events {} http { access_log off;" + paths +
                    "server { listen :8080; %s } }",
                    from_debian(f"nginx-{RELEASE}", RELEASE, "nginx") / "usr/sbin/nginx", "-p", self.folder, "-e", "stderr", "-c")
 
-    def test_haproxy(self):
+    def test_a_request_retried_through_haproxy_is_stored_once(self):
         root = from_debian(f"haproxy-{RELEASE}", RELEASE, "haproxy", "^liblua5.[34]-0$", "^libopentracing(-c-wrapper)?[0-9]", "libjemalloc2")
         self.environment["LD_LIBRARY_PATH"] = libraries_in(root)
         self.check("HAProxy", "%s", root / "usr/sbin/haproxy", "-n", "100", "-f")
@@ -188,7 +188,7 @@ class Sinks(WithPostgreSQL):
     def query(*command):
         return [json.loads(row)["message"] for row in subprocess.run(command, capture_output=True, check=False).stdout.splitlines()]
 
-    def test_http(self):
+    def test_the_http_sink_receives_each_message_once(self):
         receiver = self.enterContext(Receiver(lambda: 200, json.loads))  # like Fluentd, it reads JSON as one document
         self.addCleanup(receiver.shutdown)
         self.environment.update(SIEM_URL=f"http://127.0.0.1:{receiver.server_port}/", no_proxy="*")

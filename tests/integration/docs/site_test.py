@@ -1,4 +1,5 @@
-"""The site builds in mkdocs' strict mode, which fails on a broken link. In a real browser it works without the internet."""
+"""The documentation site builds in mkdocs' strict mode, which fails on a broken link. It also works offline in a real
+browser."""
 
 import functools
 import http.server
@@ -27,7 +28,7 @@ def setUpModule():
 
 
 class Site(unittest.TestCase):
-    def test_every_resource_and_link_target_is_part_of_the_site(self):
+    def test_the_site_contains_every_resource_and_link_target(self):
         missing = set()
         for page in set(SITE.rglob("*.html")) - {SITE / "404.html"}:  # which can only have absolute paths
             for tag, link in re.findall(r'<(a|img|link|script)\b[^>]*?\b(?:href|src)="([^"#]+)', page.read_text(encoding="utf-8")):
@@ -39,12 +40,12 @@ class Site(unittest.TestCase):
         index = json.loads((SITE / "search" / "search_index.json").read_text(encoding="utf-8"))
         self.assertIn("docs/start/FIRST-LOG.html#restore", [entry["location"] for entry in index["docs"]])
 
-    def test_the_decisions_are_published_but_excluded_from_the_search(self):
+    def test_design_decisions_are_published_but_excluded_from_the_search(self):
         self.assertTrue(list(SITE.glob("docs/decisions/0*.html")))
         index = json.loads((SITE / "search" / "search_index.json").read_text(encoding="utf-8"))
         self.assertEqual([entry["location"] for entry in index["docs"] if "decisions/" in entry["location"]], [])
 
-    def test_each_decision_is_in_the_list_of_decisions(self):
+    def test_the_index_of_design_decisions_is_complete(self):
         folder = REPOSITORY / "docs" / "decisions"
         listed = re.findall(r"\]\((\d.+?)\)", (folder / "index.md").read_text(encoding="utf-8"))
         self.assertCountEqual(listed, [page.name for page in folder.glob("0*.md")])
@@ -109,7 +110,7 @@ class InABrowser(unittest.TestCase):
         self.browser.ask("document.querySelector('label[title=\"Switch to light mode\"]').click()")
         self.browser.until("getComputedStyle(document.body).backgroundColor === 'rgb(255, 255, 255)'", "the page is light")
 
-    def test_commands_are_styled_differently_from_output_and_only_commands_are_copied(self):
+    def test_the_copy_button_copies_commands_without_their_output(self):
         source = (REPOSITORY / "docs/guides/KEYS.md").read_text(encoding="utf-8")
         block = re.search(r"```console\n(.*?)```", source, re.DOTALL).group(1)
         self.open("docs/start/FIRST-LOG.html")
@@ -122,7 +123,7 @@ class InABrowser(unittest.TestCase):
             document.querySelector('.session button').click(); copied""")
         self.assertEqual(copied.strip(), "\n".join(re.findall(r"(?m)^ *\$ ((?:.*\\\n)*.*)", block)))
 
-    def test_tables_fit_and_leave_room_for_their_explanations(self):
+    def test_tables_fit_the_page_without_squeezing_their_description_column(self):
         widest = [page for page in (SITE / "docs/reference").glob("*.html") if re.search(r"(<th>.*\n){4}", page.read_text("utf-8"))]
         for page in widest:
             self.open(str(page.relative_to(SITE)))

@@ -121,31 +121,31 @@ class Writers(Recipe):
         return self.java('var log = org.apache.logging.log4j.LogManager.getLogger("app");', "-cp", jars,
                          f"-Dlog4j.configurationFile={self.folder}/log4j2.xml")
 
-    def test_logrotate_with_immediate_compression(self):
+    def test_no_line_is_lost_when_logrotate_compresses_immediately(self):
         self.check("logrotate, also", self.rotated_by("create", "compress"))
 
-    def test_logrotate_with_zstd_and_a_delay(self):
+    def test_no_line_is_lost_when_logrotate_delays_zstd_compression(self):
         self.check("logrotate, also", self.rotated_by("create", "compress", "delaycompress", "compressext .zst",
                                                       f"compresscmd {program('zstd', '/usr/bin')}"))
 
-    def test_logrotate_renames_and_copies(self):
+    def test_no_line_is_lost_when_logrotate_uses_renamecopy(self):
         self.check("logrotate, also", self.rotated_by("create", "renamecopy"))
 
-    def test_logrotate_shreds_its_old_files(self):
+    def test_no_line_is_lost_when_logrotate_shreds_old_files(self):
         self.check("`shred`", self.rotated_by("create", "compress", "delaycompress", "shred"), codes=(0, 3))
 
-    def test_logrotate_moves_files_to_another_folder(self):
+    def test_no_line_is_lost_when_logrotate_moves_files_to_another_folder(self):
         (self.logs / "old").mkdir(mode=0o755)
         self.check("`olddir`", self.rotated_by("create", "compress", "olddir old"))
 
-    def test_logrotate_copies_and_truncates(self):
+    def test_no_line_is_lost_when_logrotate_uses_copytruncate(self):
         self.check("`copytruncate`", self.rotated_by("copytruncate"), codes=(3,))
 
-    def test_python_by_size(self):
+    def test_no_line_is_lost_when_python_logging_rotates_by_size(self):
         handler = 'RotatingFileHandler("app.log", maxBytes=1000, backupCount=100)'
         self.check("Python", self.fed(sys.executable, "-c", PYTHON % handler))
 
-    def test_python_by_time(self):
+    def test_no_line_is_lost_when_python_logging_rotates_by_time(self):
         feed = self.fed(sys.executable, "-c", PYTHON % 'TimedRotatingFileHandler("app.log", when="S")')
 
         def produce(lines):
@@ -156,37 +156,37 @@ class Writers(Recipe):
             feed(lines[-1:])
         self.check("Python", produce)
 
-    def test_spdlog(self):
+    def test_no_line_from_spdlog_is_lost(self):
         flags = subprocess.check_output(["pkg-config", "--cflags", "--libs", "spdlog"], text=True).split()
         subprocess.run(["g++", "-x", "c++", "-", "-o", self.folder / "writer", *flags], input=SPDLOG, text=True, check=True)
         self.check("spdlog", self.fed(self.folder / "writer"))
 
-    def test_java_util_logging(self):
+    def test_no_line_from_java_util_logging_is_lost(self):
         self.check("java.util.logging", self.java("""
             var log = java.util.logging.Logger.getLogger("app");
             var file = new java.util.logging.FileHandler("app.log.%g", 20000, 100);
             log.setUseParentHandlers(false);
             log.addHandler(file);"""))
 
-    def test_log4j_with_immediate_compression(self):
+    def test_no_line_is_lost_when_log4j_compresses_immediately(self):
         self.check("Log4j 2, `RollingFile`", self.log4j("RollingFile", "app-%i.log.gz"))
 
-    def test_log4j_with_a_memory_mapped_file(self):
+    def test_no_line_is_lost_when_log4j_uses_a_memory_mapped_file(self):
         (self.folder / "log4j2.xml").write_text(re.sub(r' filePattern="[^"]*"|<SizeBased.*"1000"/>', "",
                                                        LOG4J % ("MemoryMappedFile", "", "", "MemoryMappedFile")))
         jars = "/usr/share/java/log4j-api.jar:/usr/share/java/log4j-core.jar"
         self.check("`MemoryMappedFile`", self.java('var log = org.apache.logging.log4j.LogManager.getLogger("app");', "-cp", jars,
                                                    f"-Dlog4j.configurationFile={self.folder}/log4j2.xml"), files=1)
 
-    def test_svlogd(self):
+    def test_no_line_from_svlogd_is_lost(self):
         (self.logs / "config").write_text("s2000\nn0\n")
         self.check("svlogd", self.fed(program("svlogd", "/usr/bin", "/usr/sbin"), "-l", "100", ".", confirms=False))
 
-    def test_svlogd_with_a_processor(self):
+    def test_no_line_is_lost_when_svlogd_compresses_old_files(self):
         (self.logs / "config").write_text("s2000\nn0\n!gzip\n")
         self.check("svlogd", self.fed(program("svlogd", "/usr/bin", "/usr/sbin"), "-l", "100", ".", confirms=False))
 
-    def test_rotatelogs(self):
+    def test_no_line_from_rotatelogs_is_lost(self):
         feed = self.fed(program("rotatelogs", "/usr/bin"), "-n", "100", "app.log", "1K", confirms=False)
 
         def produce(lines):
@@ -196,7 +196,7 @@ class Writers(Recipe):
                 wait_until(lambda last=part[-1]: any(last in path.read_text() for path in self.logs.iterdir()), "it has written")
         self.check("rotatelogs", produce)
 
-    def test_postgresql(self):
+    def test_no_line_from_postgresql_is_lost(self):
         programs = max([*TOOLS.glob("usr/lib/postgresql/*/bin"), pathlib.Path("/")], key=lambda path: len(str(path)))
         if not (programs / "initdb").exists():
             self.skipTest("PostgreSQL is missing")

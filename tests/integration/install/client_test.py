@@ -83,7 +83,7 @@ class Installed(unittest.TestCase):
         return subprocess.run(["cmake", "-S", folder, "-B", folder / "build", f"-DCMAKE_PREFIX_PATH={self.prefix}",
                                "-DCMAKE_CXX_FLAGS=-Wall -Wextra -Werror"], capture_output=True, text=True, check=False)
 
-    def test_a_project_that_uses_find_package_builds_and_pushes_to_a_ring_and_reads_from_it(self):
+    def test_a_project_built_with_find_package_can_send_and_read(self):
         folder = self.in_a_folder("cmake")
         configured = self.with_cmake(folder)
         self.assertEqual(configured.returncode, 0, configured.stderr)
@@ -94,7 +94,7 @@ class Installed(unittest.TestCase):
         self.use_keys(program, folder / "build" / "read")
         push_while_nodes_die(self, self.prefix / "bin", lambda nodes: [program, nodes, "tea"])
 
-    def test_a_version_that_is_not_installed_is_not_found(self):
+    def test_find_package_rejects_a_version_that_is_not_installed(self):
         configured = self.with_cmake(self.in_a_folder("later"), "9.0")
         self.assertNotEqual(configured.returncode, 0)
         self.assertIn("compatible with requested version", " ".join(configured.stderr.split()))
@@ -115,7 +115,7 @@ class Installed(unittest.TestCase):
         run("g++", "-shared", "-o", folder / "all.so", "-Wl,--whole-archive", archive, "-Wl,--no-whole-archive",
             "-lzmq", "-lfmt", "-pthread")
 
-    def test_only_what_a_user_needs_is_installed(self):
+    def test_only_the_files_that_users_need_are_installed(self):
         headers = {path.name for path in (self.prefix / "include" / "anel").iterdir()}
         self.assertEqual(headers, PUBLIC)
         for name in PUBLIC:
@@ -125,7 +125,7 @@ class Installed(unittest.TestCase):
 
 
 class Subproject(unittest.TestCase):
-    def test_the_programs_of_the_guide_build_without_the_servers_dependencies_and_print_what_it_shows(self):
+    def test_the_examples_in_the_guide_work_without_the_server_dependencies(self):
         folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="anel-subproject-")))
         guide = (REPOSITORY / "docs/guides/CPP.md").read_text(encoding="utf-8")
         examples = re.findall(r"```cpp\n(.*?)```\n\n```text\n(.*?)```", guide, re.DOTALL)

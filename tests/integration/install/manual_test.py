@@ -60,7 +60,7 @@ class Manuals(unittest.TestCase):
             end = re.search(r"(?m)^( {3}anel [a-z]+|EXIT STATUS)( |$)", rest)
             self.assert_has(rest[:end.start()], help_of("anel", command))
 
-    def test_the_nodes_man_page_lists_all_settings(self):
+    def test_the_aneld_man_page_lists_all_settings(self):
         page = self.page("aneld.8.gz")
         self.assertGreater(len(flags_in(help_of("aneld"))), 25)
         self.assert_has(page, help_of("aneld"))
@@ -78,7 +78,7 @@ class Bash(unittest.TestCase):
         script = 'source "$1"; shift; COMP_WORDS=("$@"); COMP_CWORD=$(($# - 1)); _anel; printf "%s\\n" "${COMPREPLY[@]}"'
         return set(run("bash", "-c", script, "-", BUILT / "completion" / "anel", "anel", *words).stdout.split("\n")) - {""}
 
-    def test_the_bash_completion_file_is_what_the_program_prints(self):
+    def test_the_bash_completion_file_matches_the_generated_one(self):
         self.assertEqual((BUILT / "completion" / "anel").read_text(), run(BINARIES / "anel", "completion", "bash").stdout)
 
     def test_bash_completes_every_command_and_every_flag(self):
@@ -98,7 +98,7 @@ class Bash(unittest.TestCase):
 
 
 class Zsh(unittest.TestCase):
-    def test_the_zsh_completion_file_is_what_the_program_prints(self):
+    def test_the_zsh_completion_file_matches_the_generated_one(self):
         self.assertEqual((BUILT / "completion" / "_anel").read_text(), run(BINARIES / "anel", "completion", "zsh").stdout)
 
     def offered(self, *words):
@@ -117,7 +117,7 @@ class Zsh(unittest.TestCase):
             offered = set(re.findall(r"^(-\S*?)\[", self.offered(command), re.MULTILINE))
             self.assertEqual(offered, flags_in(help_of("anel", command)), command)
 
-    def test_every_zsh_specification_has_the_form_that_zsh_expects(self):
+    def test_every_zsh_completion_specification_is_well_formed(self):
         """Every specification is read by zsh's own _arguments, which names what it cannot read."""
         for command in COMMANDS:
             for spec in self.offered(command).splitlines()[1:]:

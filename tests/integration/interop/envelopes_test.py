@@ -60,7 +60,7 @@ class Envelopes(SharedRing):
             yield through, ()
             yield through, CORRELATE
 
-    def test_text_and_session_requests_are_answered_with_any_envelope(self):
+    def test_the_client_port_accepts_any_zeromq_envelope(self):
         for number, (address, options) in enumerate(self.ways(self.clients)):
             with self.subTest(address=address, options=options), self.asking(address, *options) as client:
                 client.send_string(f"text {number}")
@@ -73,7 +73,7 @@ class Envelopes(SharedRing):
                     client.send(msgpack.packb(request))
                     self.assertEqual(msgpack.unpackb(client.recv())[1:len(answer) + 1], answer)
 
-    def test_the_feed_accepts_any_envelope(self):
+    def test_the_feed_accepts_any_zeromq_envelope(self):
         with self.asking(self.clients) as client:
             client.send(b"something to read")
             client.recv()

@@ -100,7 +100,7 @@ class Sender(unittest.TestCase):
         self.assertRegex(done.stdout + done.stderr, reason)
         self.assertGreater(done.returncode, 0)
 
-    def test_the_example_uses_a_key_or_reports_why_it_cannot(self):
+    def test_the_example_uses_a_key_or_reports_that_keys_are_unsupported(self):
         ring = ring_with_keys(self)
         done = self.push(ring.addresses(), ring.key_file("tea"))
         if LANGUAGE == "Java":
@@ -115,7 +115,7 @@ class Sender(unittest.TestCase):
         self.assertEqual(ring.output().messages.count(b"one"), 1)
 
     @unittest.skipIf(LANGUAGE == "Python", "the library warns and tries the other nodes")
-    def test_the_example_exits_with_the_reason_at_a_feed_port(self):
+    def test_the_example_exits_with_an_error_when_given_a_feed_port(self):
         with Ring(BINARIES, 1, feeds=True) as ring:
             ring.wait_healthy()
             self.assert_fails(self.push(ring.feed(0).removeprefix("tcp://")), "refused: .*feed")
@@ -123,7 +123,7 @@ class Sender(unittest.TestCase):
     def test_every_line_is_written_once_while_nodes_die(self):
         push_while_nodes_die(self, BINARIES, self.command, cwd=FOLDER / "example", env=ENVIRONMENT)
 
-    def test_the_example_ends_with_an_error_when_another_client_takes_its_name(self):
+    def test_the_example_fails_when_another_client_takes_its_client_id(self):
         with Ring(BINARIES, nodes=1) as ring:
             ring.wait_healthy()
             with subprocess.Popen(self.command(ring.addresses()), stdin=subprocess.PIPE, stderr=subprocess.PIPE,
@@ -177,7 +177,7 @@ class Consumer(unittest.TestCase):
                    self.cursor.exists() and f":{len(self.lines)}:" in self.cursor.read_text(), "the consumer catches up")
         self.assertEqual(self.printed.read_text(encoding="utf-8").splitlines(), self.lines[deleted:])
 
-    def test_the_consumer_resumes_after_it_or_its_node_is_killed(self):
+    def test_the_consumer_resumes_after_a_consumer_or_node_crash(self):
         self.send()
         self.check_all_is_printed_once(program := self.start(self.feeds))
         program.kill()
@@ -195,14 +195,14 @@ class Consumer(unittest.TestCase):
         pathlib.Path(self.ring.data, "output.000001.txt").unlink()
         self.check_all_is_printed_once(self.start(self.feeds), deleted=300)
 
-    def test_the_consumer_uses_a_key_or_reports_why_it_cannot(self):
+    def test_the_consumer_uses_a_key_or_reports_that_keys_are_unsupported(self):
         ring = ring_with_keys(self)
         feed = ring.feed(0).removeprefix("tcp://")
         check_warns_about_keys(self, ring, [*self.running[:-2], feed, self.cursor])
         self.start(feed, ring.key_file("tea"))
         wait_until(lambda: self.printed.read_text().startswith("1 in\n"), "the consumer prints the first message")
 
-    def test_the_consumer_exits_with_an_error_at_the_wrong_ring_or_at_a_client_port(self):
+    def test_the_consumer_fails_when_given_another_ring_or_a_client_port(self):
         self.cursor.write_text("0000000000000abc:1:")
         for feeds, reason in (self.feeds, b"other_ledger the"), (self.ring.addresses(), b"this is a client port"):
             program = self.start(feeds)

@@ -52,11 +52,11 @@ class Go(SigningTest):
         listed.write_text(json.dumps(["other\n", *leaves[1:]]))
         self.assertIn("not that of these leaves", self.go(self.public, listed, files[0]).stderr)
 
-    def test_go_accepts_each_head_and_all_inclusion_and_consistency_proofs(self):
+    def test_go_accepts_every_signed_head_and_proof(self):
         for output_format in FORMATS:
             self.check_with_go(output_format, first=1)
 
-    def test_a_key_generated_by_go_signs_a_tree_that_starts_mid_ledger(self):
+    def test_anel_sign_accepts_a_key_generated_by_go(self):
         secret, self.public = self.go("new", "example.com/from-go").stdout.split()
         self.secret.write_text(secret + "\n")
         self.check_with_go("classic", first=4)

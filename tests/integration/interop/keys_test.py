@@ -116,7 +116,7 @@ class Keys(unittest.TestCase):
         return self.anel("send", "--nodes", f"127.0.0.1:{node.port}", "--key", key, "--timeout", str(seconds), "hello",
                          code=code)
 
-    def test_one_file_and_one_setting_are_enough(self):
+    def test_a_client_needs_only_one_key_file_and_one_setting(self):
         self.anel("key", "new", "alice")
         key = self.path("alice.key_secret")
         with Node(self.data) as node:
@@ -136,7 +136,7 @@ class Keys(unittest.TestCase):
                 with contextlib.closing(kind(address, key=key)) as reader:
                     self.assertEqual(reader.read(TIMEOUT).payload, b"durable")
 
-    def test_python_clients_fall_back_to_the_environment_if_no_nodes_are_given(self):
+    def test_python_clients_default_to_the_nodes_in_the_environment(self):
         self.anel("key", "new", "alice")
         with Node(self.data) as node:
             address = f"127.0.0.1:{node.port}"
@@ -230,14 +230,14 @@ class Keys(unittest.TestCase):
         with Node(self.data) as node:
             self.send(node, "printed")
 
-    def test_no_key_is_created_for_a_guessed_data_folder(self):
+    def test_anel_key_refuses_to_guess_the_data_folder(self):
         self.data = ""
         self.assertIn("specify the ring's data folder", self.anel("key", "new", "alice", code=2))
         self.assertEqual(os.listdir(self.folder), ["data"])
         self.anel("key", "new", "alice", ".")
         self.anel("key", "new", "bob")
 
-    def test_a_copy_of_a_key_file_is_reported_and_does_not_silently_survive_revocation(self):
+    def test_revoking_a_key_reports_any_copy_of_its_file(self):
         self.anel("key", "new", "alice")
         original = self.path("data", ".anel", "clients", "alice.key")
         for copy in "alice-old.key", "a-copy.key":  # files are read in the order of their names
@@ -252,7 +252,7 @@ class Keys(unittest.TestCase):
         os.symlink(shutil.move(original, self.folder), original)
         self.assertIn("alice.key is not a regular file", self.anel("key", "list", code=1))
 
-    def test_a_misspelt_restriction_grants_no_access(self):
+    def test_a_key_with_a_misspelt_restriction_grants_no_access(self):
         self.anel("key", "new", "alice", "--rights", "read")
         file = pathlib.Path(self.path("data", ".anel", "clients", "alice.key"))
         text = file.read_text()
@@ -265,7 +265,7 @@ class Keys(unittest.TestCase):
         file.write_text(text.replace("metadata\n", "metadata\n" + "".join(f'    {name} = "x"\n' for name in names)))
         self.assertIn("alice  read ", self.anel("key", "list"))
 
-    def test_no_file_is_overwritten(self):
+    def test_anel_key_never_overwrites_a_file(self):
         self.anel("key", "new", "alice")
         before = pathlib.Path(self.path("alice.key_secret")).read_bytes()
         self.assertIn("File exists", self.anel("key", "new", "alice", code=2))

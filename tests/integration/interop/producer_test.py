@@ -87,7 +87,7 @@ class Rows(unittest.TestCase):
         self.assertIn(f"{code}: ", sender.communicate(timeout=TIMEOUT)[1])
         self.assertEqual((sender.returncode, self.ring.output().messages), (1, before))
 
-    def test_the_example_uses_its_key_and_exits_if_the_key_does_not_allow_its_id(self):
+    def test_the_example_exits_if_its_key_forbids_its_client_id(self):
         key = os.path.join(self.ring.folder, "key")
         self.assertEqual(self.ring.anel("key", "new", "tea", self.ring.data, "--out", key).returncode, 0)
         self.insert(1)
@@ -97,7 +97,7 @@ class Rows(unittest.TestCase):
             self.assertEqual((done.returncode, b"wrong_name" in done.stderr), (status, status == 1), done.stderr)
         self.assertEqual(self.ring.output().messages, [b"row 1"])
 
-    def test_each_row_is_written_once_while_the_sender_and_nodes_are_killed_and_either_library_reads_the_state(self):
+    def test_each_row_is_written_once_despite_sender_and_node_kills(self):
         self.setUp(nodes=3)
         output = pathlib.Path(self.ring.data, "output.txt")
         for turn, program in zip(range(6), itertools.cycle([self.program, self.program, IN_PYTHON])):
@@ -111,7 +111,7 @@ class Rows(unittest.TestCase):
                 self.ring.nodes[turn // 2].kill()
         self.send()
 
-    def test_a_crash_before_or_after_either_state_save_does_not_block_the_next_run(self):
+    def test_a_crash_while_saving_state_does_not_block_the_next_run(self):
         self.send(1)
         for dies_at, is_stored in itertools.product((1, 2), (False, True)):
             saves = itertools.count(1)
@@ -140,7 +140,7 @@ class Rows(unittest.TestCase):
         self.send()
         self.send(1)
 
-    def test_a_restored_ring_is_reported_on_every_run(self):
+    def test_a_producer_reports_a_restored_ring_on_every_run(self):
         self.send(2)
         backup = os.path.join(self.ring.folder, "backup")
         self.assertEqual(self.ring.anel("backup", self.ring.data, backup).returncode, 0)
@@ -151,7 +151,7 @@ class Rows(unittest.TestCase):
         self.store(anel.Producer.state_at(2))
         self.send()
 
-    def test_a_missing_stale_damaged_or_newer_state_is_an_error_without_side_effects(self):
+    def test_an_unusable_state_file_is_an_error_without_side_effects(self):
         self.send(1)
         old = self.state()
         self.send(1)
@@ -163,7 +163,7 @@ class Rows(unittest.TestCase):
         self.store(true)
         self.send(1)
 
-    def test_restored_data_is_an_error_until_the_user_chooses_where_to_resume(self):
+    def test_a_restored_database_is_an_error_until_the_user_chooses_where_to_resume(self):
         self.insert(3)
         self.sql("CREATE TABLE anel(name TEXT PRIMARY KEY, state TEXT)")
         with anel.Producer(self.ring.addresses(), "tea", state=None, save_state=lambda _: None) as producer:
@@ -181,7 +181,7 @@ class Rows(unittest.TestCase):
         self.send()
         self.send(1)
 
-    def test_data_that_is_older_than_the_state_is_noticed_while_the_ring_is_down(self):
+    def test_a_rolled_back_database_is_detected_even_while_the_ring_is_down(self):
         self.send(2)
         self.ring.stop()
         self.sql("DELETE FROM events WHERE id = 2")
@@ -189,7 +189,7 @@ class Rows(unittest.TestCase):
         self.insert(2)
         self.fails_with("state_stale")
 
-    def test_an_out_of_order_number_is_refused(self):
+    def test_an_out_of_order_message_number_is_refused(self):
         self.send(1)
         self.sql("INSERT INTO events VALUES (3, 'after a gap')")
         self.fails_with("out_of_order")

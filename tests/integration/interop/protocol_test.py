@@ -15,7 +15,7 @@ class Interop(SharedRing):
     def setUpClass(cls):
         cls.share(Ring(BINARIES))
 
-    def test_a_batch_over_dealer_is_acked_and_appears_in_the_output(self):
+    def test_a_batch_from_a_dealer_socket_is_acked_and_written(self):
         with Dealer(self.ring, 0, "python-batch", 11) as client:
             welcome = client.hello()
             self.assertEqual(welcome[:4], ["welcome", "python-batch", 0, 0])
@@ -31,7 +31,7 @@ class Interop(SharedRing):
         mine = [one for one in self.ring.output().messages if one in (b"str payload", b"bin payload", b"third")]
         self.assertEqual(mine, [b"str payload", b"bin payload", b"third"])  # its own order, whatever the timestamps
 
-    def test_a_resend_to_another_node_is_acked_again_without_a_second_copy(self):
+    def test_a_batch_resent_to_another_node_is_acked_but_not_duplicated(self):
         batch = [[1, b"resent %d" % number] for number in range(100)]
         with Dealer(self.ring, 1, "python-resend", 12) as client:
             client.hello()
@@ -50,7 +50,7 @@ class Interop(SharedRing):
         for _, payload in batch:
             self.assertEqual(self.times_in_output(payload), 1, payload)
 
-    def test_a_req_socket_with_its_empty_delimiter_can_say_hello_push_and_say_bye(self):
+    def test_a_req_socket_can_run_a_whole_session(self):
         with self.ring.context.socket(zmq.REQ) as asking:
             asking.linger = 0
             asking.rcvtimeo = 20_000
@@ -63,7 +63,7 @@ class Interop(SharedRing):
             self.assertEqual(msgpack.unpackb(asking.recv())[1:], ["bye", "python-req"])
         self.assertEqual(self.times_in_output(b"over req"), 1)
 
-    def test_a_subscribed_dealer_is_notified_of_node_changes_but_a_req_socket_is_not(self):
+    def test_only_a_subscribed_dealer_socket_is_notified_of_node_changes(self):
         with Ring(BINARIES, nodes=2) as ring:
             ring.wait_healthy()
             places = [f"127.0.0.1:{node.port}" for node in ring.nodes]
@@ -118,7 +118,7 @@ class Interop(SharedRing):
                 asking.send(bad)
                 self.assertTrue(asking.recv().startswith(b"ERR malformed"), bad)
 
-    def test_payloads_cannot_forge_lines(self):
+    def test_a_payload_cannot_forge_lines_in_the_output(self):
         evil = "a\n" + "#" * 56 + "\nContainer 9 \nMensagem: forged\x1b\\"
         with Dealer(self.ring, 0, "python-evil", 14) as client:
             client.hello()
@@ -129,7 +129,7 @@ class Interop(SharedRing):
         self.assertEqual(self.times_in_output(b"\\xff\\x00"), 1)
         self.assertNotIn(b"forged", self.ring.output().messages)
 
-    def test_rejects_explain_the_error(self):
+    def test_a_reject_reply_explains_the_error(self):
         with Dealer(self.ring, 0, "python-bad", 15) as client:
             client.push(1, [[1, "no hello"]])
             self.assertEqual(client.receive()[:4], ["reject", "python-bad", 1, "hello_first"])
@@ -151,7 +151,7 @@ class Interop(SharedRing):
         self.assertEqual(self.times_in_output(b"at last"), 1)
         self.assertEqual(self.times_in_output(b"a gap"), 0)
 
-    def test_another_instance_takes_the_session_over(self):
+    def test_a_new_client_instance_takes_over_the_session(self):
         with Dealer(self.ring, 2, "python-taken", 18) as first, Dealer(self.ring, 2, "python-taken", 19) as second:
             first.hello()
             first.push(1, [[1, "taken 1"]])
@@ -164,7 +164,7 @@ class Interop(SharedRing):
             self.assertEqual(first.receive()[1:4], ["python-taken", 2, "conflict"])
         self.assertEqual(self.times_in_output(b"too late"), 0)
 
-    def test_the_anel_command_writes_each_message_once_and_in_order(self):
+    def test_anel_send_writes_each_message_once_and_in_order(self):
         sent = self.ring.anel("send", "--id", "command", "--json", "from the command")
         self.assertEqual(sent.returncode, 0, sent.stderr)
         self.assertEqual(self.times_in_output(b"from the command"), 1)

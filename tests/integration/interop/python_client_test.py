@@ -36,7 +36,7 @@ class OnOneRing(unittest.TestCase):
         with Dealer(self.ring, 2, client_id, instance) as late:
             return late.hello(sent=1)
 
-    def test_a_message_is_durable_and_the_session_is_gone_after_the_with_block(self):
+    def test_a_with_block_flushes_the_messages_and_closes_the_session(self):
         with anel.Client(self.ring.addresses(), "sync") as client:
             durable = client.send("sync one", timeout=20)
             self.assertEqual(self.ring.output().messages[durable.sequence - 1], b"sync one")
@@ -48,7 +48,7 @@ class OnOneRing(unittest.TestCase):
             client.push("late")
         client.close()
 
-    def test_an_asyncio_message_is_durable_and_the_session_is_gone_after_the_with_block(self):
+    def test_an_async_with_block_flushes_the_messages_and_closes_the_session(self):
         async def body():
             async with anel.aio.Client(self.ring.addresses(), "aio") as client:
                 durable = await client.send("aio one")
@@ -65,7 +65,7 @@ class OnOneRing(unittest.TestCase):
         self.assertEqual(self.told_to_a_late_hello("aio", instance)[3], "session_retired")
         self.assertEqual(self.times_in_output("aio cancelled"), 1)
 
-    def test_pushes_of_several_tasks_are_written_in_the_order_of_the_calls(self):
+    def test_pushes_from_several_tasks_are_written_in_call_order(self):
         async def push(client, called):
             for _ in range(30):
                 called.append(f"{client.client_id} {len(called)}".encode())
@@ -100,7 +100,7 @@ class OnOneRing(unittest.TestCase):
             await sender
         asyncio.run(asyncio.wait_for(body(), 60))
 
-    def test_close_waits_for_earlier_pushes_that_have_no_capacity_yet_and_refuses_later_ones(self):
+    def test_close_waits_for_blocked_pushes_and_refuses_new_ones(self):
         async def body():
             client = anel.aio.Client(self.ring.addresses(), options=anel.Options(window_messages=2))
             calls = [*(client.send("early") for _ in range(3)), client.close(None), client.send("late")]
@@ -137,7 +137,7 @@ class OnOneRing(unittest.TestCase):
             self.assertIn(done.stdout, (f"{before + int(shown)}\n", "None\n"))  # None: it had to be sent again
         self.assertEqual([self.times_in_output(f"{word} 999") for word in ("message", "posted", "task")], [1, 1, 1])
 
-    def test_posts_pushes_and_sends_are_written_in_the_order_of_the_calls(self):
+    def test_post_push_and_send_calls_are_written_in_call_order(self):
         async def body():
             async with anel.aio.Client(self.ring.addresses(), options=anel.Options(window_messages=5)) as client:
                 for number in range(300, 330):
@@ -189,7 +189,7 @@ class OnOneRing(unittest.TestCase):
         messages = self.ring.output().messages
         self.assertEqual([messages[sequence - 1] for sequence in sequences], [b"lone 0", b"lone 1", b"lone 2"])
 
-    def test_threads_that_send_and_flush_at_once_each_get_their_own_outcome(self):
+    def test_concurrent_threads_each_get_their_own_send_and_flush_results(self):
         def send(name):
             for number in range(100):
                 yield client.send(f"{name} {number}", timeout=60).sequence, f"{name} {number}".encode()
@@ -201,7 +201,7 @@ class OnOneRing(unittest.TestCase):
         self.assertEqual(sorted(text for _, text in told), sorted(text for _, text in written))
         self.assertLessEqual({one for one in told if one[0] is not None}, set(written))
 
-    def test_a_session_that_may_be_resumed_is_kept_open(self):
+    def test_closing_without_bye_keeps_the_session_open(self):
         client = anel.Client(self.ring.addresses(), "kept")
         client.send("kept", timeout=20)
         client.close(bye=False)
@@ -226,7 +226,7 @@ class OnOneRing(unittest.TestCase):
             client.send("by name", timeout=20)
         self.assertEqual(self.times_in_output("by name"), 1)
 
-    def test_callbacks_may_push_and_must_not_wait(self):
+    def test_a_callback_may_push_but_may_not_block(self):
         told = []
 
         def callback(_):
@@ -251,7 +251,7 @@ class OnOneRing(unittest.TestCase):
         self.assertIn("callback", str(told[1]))
         self.assertEqual(self.times_in_output("from a callback"), 1)
 
-    def test_threads_that_push_at_once_keep_their_own_order(self):
+    def test_each_thread_keeps_its_message_order_when_threads_push_concurrently(self):
         with anel.Client(self.ring.addresses(), options=anel.Options(window_messages=100)) as client:
             def push(name):
                 for number in range(500):
@@ -270,7 +270,7 @@ class OnOneRing(unittest.TestCase):
 class WithSmallLimits(unittest.TestCase):
     """Nodes that take less than clients may know before the first welcome, and cut connections that bring more."""
 
-    def test_an_oversized_message_is_refused_and_does_not_block_later_ones(self):
+    def test_an_oversized_message_is_refused_without_blocking_later_messages(self):
         with Ring(BINARIES, nodes=1, settings={"ANEL_MESSAGE_BYTES": "1KiB"}) as ring:
             with anel.Client(ring.addresses()) as client:
                 futures = [client.push(text) for text in ("before", "x" * 9000, "y" * 1500, "behind")]
@@ -284,7 +284,7 @@ class WithSmallLimits(unittest.TestCase):
             self.assertIn("too_large", sent.stderr)
             self.assertEqual(ring.output().messages[2:], [b"before", b"behind"])
 
-    def test_a_posted_message_that_fails_is_logged_counted_and_raised(self):
+    def test_the_failure_of_a_posted_message_is_reported(self):
         texts = ("before", "x" * 1500, "y" * 1500, "behind")
 
         async def body():
@@ -313,7 +313,7 @@ class WithoutARing(unittest.TestCase):
     def setUp(self):
         self.nodes = f"127.0.0.1:{free_ports(1)[0]}"
 
-    def test_a_blocking_call_times_out_and_the_client_keeps_retrying(self):
+    def test_the_client_keeps_retrying_after_a_blocking_call_times_out(self):
         client = anel.Client(self.nodes, options=anel.Options(window_messages=2))
         with self.assertRaisesRegex(TimeoutError, "no ack after 0.05 s"):
             client.send("one", timeout=0.05)
@@ -328,7 +328,7 @@ class WithoutARing(unittest.TestCase):
             client.close(timeout=0.05)
         self.assertIsInstance(future.exception(0), anel.Closed)
 
-    def test_an_asyncio_call_that_waits_times_out_and_close_fails_the_pending_message(self):
+    def test_close_fails_a_pending_message_after_an_asyncio_call_times_out(self):
         async def body():
             client = anel.aio.Client(self.nodes, options=anel.Options(window_messages=1))
             future = await client.push("one")
@@ -358,7 +358,7 @@ class WithoutARing(unittest.TestCase):
             return await asyncio.gather(future, client.flush(), client.flush(), client.close(0), return_exceptions=True)
         self.assertEqual([type(one) for one in asyncio.run(body())], [anel.Closed] * 4)
 
-    def test_small_messages_leave_capacity_for_a_large_one(self):
+    def test_small_messages_leave_room_in_the_send_window_for_a_large_message(self):
         with mock.patch.object(anel.Client, "_take_fresh"):  # as when its thread has not had its turn
             client = anel.Client(self.nodes, options=anel.Options(window_bytes=1500))
             for text in ["small"] * 10 + ["x" * 1000] * 2:
@@ -366,7 +366,7 @@ class WithoutARing(unittest.TestCase):
             self.assertRaisesRegex(anel.Refused, "would_block", client.push, "x" * 1000, timeout=0)
             self.assertRaises(anel.Closed, client.close, 0)
 
-    def test_a_flush_reports_a_message_that_is_being_abandoned(self):
+    def test_flush_raises_for_a_message_that_close_is_abandoning(self):
         told = []
         with mock.patch.object(anel.Client, "_take_fresh"), concurrent.futures.ThreadPoolExecutor() as pool:
             client = anel.Client(self.nodes)
@@ -414,7 +414,7 @@ class WithASlowNameServer(unittest.TestCase):
         reader = anel.Reader("slow.invalid:7000")
         self.check(reader, lambda: reader.read(0))
 
-    def test_a_cancelled_read_does_not_lose_the_dns_lookup(self):
+    def test_a_cancelled_read_does_not_discard_a_pending_dns_lookup(self):
         async def read():
             with self.assertRaises(TimeoutError):
                 await asyncio.wait_for(reader.read(), 0.01)

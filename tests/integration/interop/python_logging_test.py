@@ -93,7 +93,7 @@ logging.info("parent again")
         self.run_quietly(example_with("dictConfig").replace("127.0.0.1:5000..5002", self.ring.addresses()))
         self.assertRegex("".join(self.written()), r"^[-\d]+ [:,\d]+ \d+ INFO the kettle is on$")
 
-    def test_an_awaited_record_survives_an_abrupt_exit(self):
+    def test_a_record_survives_an_abrupt_exit_once_its_logging_call_returns(self):
         self.run_quietly("""
 configure()
 logging.info("odd \\ud800")
@@ -102,7 +102,7 @@ os._exit(0)
 """)
         self.assertEqual(self.written(), [r"odd \\ud800", r"failed\nValueError: why"])
 
-    def test_pending_records_and_those_from_later_exit_hooks_are_delivered(self):
+    def test_records_logged_by_exit_hooks_are_delivered(self):
         self.run_quietly("""
 import atexit
 atexit.register(logging.info, "record 5000")
@@ -112,7 +112,7 @@ for number in range(5000):
 """)
         self.assertEqual(self.written(), numbered("record", 5001))
 
-    def test_the_guides_signal_handler_loses_nothing_on_sigterm(self):
+    def test_the_documented_sigterm_handler_loses_no_record(self):
         program = self.start(example_with("SIGTERM") + """
 configure(wait=False)
 for number in range(2000):
@@ -141,7 +141,7 @@ late.client.send("in time")
         self.assertEqual((out, self.written()), ("closed", ["in time"]))
         self.assertEqual(errors, ["could not deliver 1 record, which was logged while Python was shutting down: late"])
 
-    def test_a_handler_keeps_working_after_a_reconfiguration_closes_it(self):
+    def test_the_handler_keeps_working_after_logging_is_reconfigured(self):
         self.run_quietly("""
 configure(wait=False)
 logging.info("record 0")
@@ -151,7 +151,7 @@ for number in range(1, 1000):
 """)
         self.assertEqual(self.written(), numbered("record", 1000))
 
-    def test_the_handlers_own_errors_do_not_reach_the_ring_even_if_stderr_is_logged(self):
+    def test_the_handler_never_sends_its_own_errors_to_the_ring(self):
         _, errors = self.finish(self.start("""
 class Logged:
     write, flush = staticmethod(logging.error), staticmethod(str)
@@ -165,7 +165,7 @@ for text in ("before", "x" * 201, "x" * 202, "after"):
             "records are being lost: too_large: the message has 201 bytes; the limit is 200",
             "could not deliver 2 records; the last reason was too_large: the message has 202 bytes; the limit is 200"])
 
-    def test_a_closed_client_is_replaced(self):
+    def test_the_handler_replaces_a_closed_client(self):
         _, errors = self.finish(self.start("""
 import anel
 configure()
@@ -285,7 +285,7 @@ atexit.register(lambda: [logging.info("last words") for _ in range(3)])
 """))
         self.assertRegex(errors[-1], r"^could not deliver \d records?; ")
 
-    def test_the_block_policy_waits_until_the_ring_returns(self):
+    def test_the_block_policy_waits_until_the_ring_is_back(self):
         program = self.start("""
 configure(timeout=0.01)
 logging.info("record")
@@ -296,7 +296,7 @@ os._exit(0)
         self.assertEqual((self.finish(program)[1][1:], self.written()),
                          (["the ring is back; 0 records lost so far"], ["record"]))
 
-    def test_the_outage_is_reported_even_if_no_call_is_waiting(self):
+    def test_an_outage_is_reported_even_if_no_logging_call_is_waiting(self):
         self.start("""
 configure(wait=False, timeout=0.01)
 logging.info("record")
@@ -304,7 +304,7 @@ sys.stdin.read()
 """)
         wait_until(lambda: "the ring is unavailable" in self.errors.read_text(), "it says so")
 
-    def test_the_raise_policy_raises_in_the_caller(self):
+    def test_the_raise_policy_raises_an_exception_in_the_logging_call(self):
         out, errors = self.finish(self.start("""
 configure(when_away="raise", timeout=0.05, options={"window_messages": 1})
 for _ in range(2):
@@ -325,7 +325,7 @@ for _ in range(2):
 
 
 class UnderFaults(Programs):
-    def test_records_are_written_once_despite_node_kills_and_awaited_records_survive_a_program_kill(self):
+    def test_each_record_is_written_once_while_nodes_and_the_program_are_killed(self):
         ring = self.new_ring(nodes=3)
         ring.start()
         ring.wait_healthy()

@@ -153,13 +153,13 @@ class Outages(unittest.TestCase):
                     world.outages.append((list(world.links.values()), world.now, math.inf, False))
                     self.assertLess(0.25 + world.wait_after(world.now + 0.25), 4)  # an answer may be on its way
 
-    def test_recovers_from_a_frozen_node(self):
+    def test_client_and_reader_recover_from_a_frozen_node(self):
         for seconds in 2, 30, 300:
             self.check(seconds, limit=1)
             self.check(seconds, limit=1, nodes=1)
             self.check(seconds, limit=1.5, stays_away=[0])
 
-    def test_recovers_from_dropped_packets(self):
+    def test_client_and_reader_recover_from_dropped_packets(self):
         self.check(100, limit=3, stays_away=[0], drops=True)
         self.check(100, limit=3, nodes=1, drops=True)
 
@@ -172,15 +172,15 @@ class SlowIsNotDead(unittest.TestCase):
         self.assertEqual(world.opened, opened)
         self.assertGreaterEqual(len(world.served_at) - served, 300 // seconds_each)
 
-    def test_tolerates_a_long_round_trip(self):
+    def test_client_and_reader_tolerate_a_long_round_trip(self):
         for kind, round_trip in itertools.product((Sending, Reading), (0.6, 1, 1.7)):
             with self.subTest(kind=kind.__name__, round_trip=round_trip):
                 self.check(kind(0, round_trip=round_trip), round_trip + 0.21)
 
-    def test_tolerates_large_messages_over_a_low_bandwidth_link(self):
+    def test_large_messages_get_through_a_low_bandwidth_link(self):
         self.check(Sending(0, b"x" * 900_000, bytes_per_second=250_000), 3.9)
 
-    def test_tolerates_acks_that_take_ten_seconds(self):
+    def test_the_client_tolerates_acks_that_take_ten_seconds(self):
         world = Sending(0, ack_time=10)
         self.check(world, 10.3)
         self.assertEqual(world.opened, 2)

@@ -106,7 +106,7 @@ class OnOneRing(unittest.TestCase):
             place += 1
         self.assertGreater(place, 10, "close")
 
-    def test_an_exception_during_a_direct_send_neither_duplicates_a_message_nor_loses_a_later_one(self):
+    def test_an_exception_during_send_causes_no_loss_or_duplicates(self):
         with anel.Client(self.ring.addresses()) as client:
             for place in itertools.count():
                 wait_until(lambda: client.send("until it is lent", timeout=20) and client._loan, "the link is lent")
@@ -119,7 +119,7 @@ class OnOneRing(unittest.TestCase):
         self.assertEqual({counts[b"cut at %d" % one] for one in range(place)}, {0, 1})
         self.assertEqual({counts[b"after the cut at %d" % one] for one in range(place)}, {1})
 
-    def test_an_interrupted_direct_send_releases_the_connection_lock(self):
+    def test_an_interrupted_send_releases_the_connection_lock(self):
         def interrupt_with_the_lock(link, frame):
             if threading.current_thread() is not caller:
                 return real_send(link, frame)
@@ -138,7 +138,7 @@ class OnOneRing(unittest.TestCase):
             client.send("after the lock", timeout=20)
         self.assertEqual(self.ring.output().messages[-2:], [b"left with the lock", b"after the lock"])
 
-    def test_a_signal_handler_may_send_while_the_interrupted_send_holds_the_connection(self):
+    def test_a_signal_handler_may_send_while_another_send_is_in_progress(self):
         def send_within(link, frame):
             if threading.current_thread() is threading.main_thread():
                 client.send("inner", timeout=20)
@@ -175,7 +175,7 @@ class OnOneRing(unittest.TestCase):
         self.assertGreater(cancelled, 0)
         self.assertEqual(sum(one.startswith(b"cancelled ") for one in self.ring.output().messages), taken)
 
-    def test_flush_reports_a_send_that_was_cancelled_after_its_message_was_queued(self):
+    def test_flush_reports_a_queued_message_whose_send_was_cancelled(self):
         async def body():
             async with anel.aio.Client(self.ring.addresses()) as client:
                 await client.send("before it")
@@ -186,7 +186,7 @@ class OnOneRing(unittest.TestCase):
         asyncio.run(asyncio.wait_for(body(), 60))
         self.assertEqual(self.times_in_output("send cancelled"), 1)
 
-    def test_a_forked_child_gets_an_error_and_its_parent_continues(self):
+    def test_using_the_client_after_a_fork_fails_only_in_the_child(self):
         code, out, err = run_program("""
 import asyncio, os, sys, anel, anel.aio
 
@@ -274,7 +274,7 @@ with anel.Client(sys.argv[1]) as client:
 
 
 class WithoutSessions(unittest.TestCase):
-    def test_an_idle_client_whose_session_has_ended_continues_every_time(self):
+    def test_an_idle_client_reconnects_each_time_its_session_ends(self):
         with Ring(BINARIES, nodes=1) as ring:
             ring.wait_healthy()
             with anel.Client(ring.addresses(), "idle") as client:
@@ -323,7 +323,7 @@ asyncio.run(main())
                     self.assertIn("client 'tea' was not closed: 3 of its messages had no ack", err)
                     self.assertEqual(len(err.splitlines()), 1, err)
 
-    def test_an_interrupted_with_block_exits_promptly_and_reports_what_was_lost(self):
+    def test_an_interrupted_with_block_exits_promptly_and_reports_lost_messages(self):
         code, out, err = run_program("""
 import sys, time, anel
 try:

@@ -21,10 +21,10 @@ from tests.support.harness import REPOSITORY
 class Traces(unittest.TestCase):
     maxDiff = None
 
-    def test_the_session_follows_the_traces(self):
+    def test_the_session_behaves_as_the_shared_traces_specify(self):
         self.check("sessions", Player)
 
-    def test_the_reader_follows_the_traces(self):
+    def test_the_reader_behaves_as_the_shared_traces_specify(self):
         self.check("readers", ReaderPlayer)
 
     def check(self, folder, kind):
@@ -40,7 +40,7 @@ class Traces(unittest.TestCase):
 
 
 class OnlyInPython(unittest.TestCase):
-    def test_a_client_that_never_said_hello_ends_at_once(self):
+    def test_a_client_without_a_session_closes_immediately(self):
         world = World()
         world.tick()
         world.step(Leave())
@@ -53,7 +53,7 @@ class OnlyInPython(unittest.TestCase):
         self.assertEqual(world.session.error_text,
                          "too_many_sessions: why; wait, or raise ANEL_SESSIONS on all nodes (at 0:1)")
 
-    def test_the_holder_is_identified_by_its_port_if_that_is_unambiguous(self):
+    def test_the_client_identifies_the_holder_by_port_if_the_port_is_unique(self):
         for named, living, wanted in (("host:1..2", "a:1,b:2", "host:2"), ("host:1", "a:1,b:2", "b:2"),
                                       ("host:2", "a:2,b:2", "b:2"), ("x:2,y:2", "a:1,b:2", "b:2")):
             redirect = HolderRedirect(parse_nodes(named))
@@ -68,14 +68,14 @@ class OnlyInPython(unittest.TestCase):
         self.assertEqual((decoded().holder, decoded("a:1").holder), ("", "a:1"))
         self.assertRaises(wire.Unreadable, decoded, 5)
 
-    def test_the_producer_states_text_format_is_stable(self):
+    def test_the_text_format_of_the_producer_state_is_stable(self):
         text = "1 40 42 7 3 0 5 142 99 2 8 9 4 2091385942"  # tests/unit/client/resume_test.cpp has the same
         state = ProducerState(40, 42, 7, 3, False, wire.ClientCursor(5, 142, f"{99:016x}"), (8, 9), frozenset({4}))
         self.assertEqual((str(state), parse_state(text)), (text, state))
 
 
 class ManyAtOnce(unittest.TestCase):
-    def test_messages_are_batched_the_same_whether_added_together_or_one_by_one(self):
+    def test_batching_does_not_depend_on_how_messages_are_added(self):
         def batches(groups):
             world = World(batch_bytes=300)
             for texts in groups:
@@ -98,7 +98,7 @@ class DirectSend(unittest.TestCase):
         world.step(Returned(wire.Ack("tea", 5, 105, 9), (wire.message(1, b"sixth"), "sixth")))
         return world
 
-    def test_only_an_idle_session_allows_a_direct_send(self):
+    def test_only_an_idle_session_may_bypass_the_background_thread(self):
         world = World()
         self.assertIsNone(world.session.terms())
         world.meet(last=41, max_message_bytes=10).push("a")
@@ -106,20 +106,20 @@ class DirectSend(unittest.TestCase):
         world.ack(42)
         self.assertEqual(world.session.terms()[:4], ("tea", 7, 42, 10 + wire.MESSAGE_OVERHEAD))
 
-    def test_the_session_continues_after_direct_sends(self):
+    def test_the_session_continues_after_sends_that_bypass_the_background_thread(self):
         world = self.returned()
         world.push("seventh")
         self.assertEqual(world.pushes, [])
         world.ack(6)
         self.assertEqual((world.outcomes, world.pushes), ({"sixth": Durable(106, 9)}, [(7, ["seventh"])]))
 
-    def test_an_interrupted_send_is_retried_at_the_same_node_with_the_same_number(self):
+    def test_an_interrupted_send_is_retried_with_its_original_node_and_number(self):
         world = self.returned()
         world.step(Relink())
         world.meet(last=5)
         self.assertEqual((world.opened, world.hellos, world.pushes), ([0, 0], [0, 6], [(6, ["sixth"])]))
 
-    def test_the_client_fails_over_in_time_from_a_node_that_does_not_ack_a_direct_send(self):
+    def test_the_client_fails_over_when_a_synchronous_send_gets_no_ack(self):
         world = self.returned()
         world.tick(0.2)
         self.assertEqual(world.opened, [0])

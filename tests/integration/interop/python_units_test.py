@@ -48,7 +48,7 @@ class Reading(unittest.TestCase):
         self.tailer.answered(asked.link, msgpack.packb([1, *fields]), self.now)
         return msgpack.unpackb(asked.frame)[1:]
 
-    def test_fields_appended_by_a_newer_node_are_ignored_but_a_newer_format_is_an_error(self):
+    def test_the_reader_ignores_new_fields_but_rejects_a_newer_format(self):
         for start in f"{LEDGER}:4:{HASH}", "oldest":
             self.tailer = Tailer(parse_nodes("a:1"), start)
             self.assertEqual(self.answer("bounds", LEDGER, "parquet", *extent(5)[3:])[0], "find")
@@ -71,7 +71,7 @@ class Reading(unittest.TestCase):
                 self.assertIn("invalid feed response", self.tailer.error_text)
                 self.assertEqual(self.answer(*batch(4))[1], f"{LEDGER}:4:{HASH}")
 
-    def test_rows_are_fetched_only_from_a_node_that_offers_them_and_must_continue_the_cursor(self):
+    def test_the_reader_fetches_rows_only_from_a_node_that_offers_them(self):
         def messages(*sequences):
             rows = [[one, 7, msgpack.Timestamp(1), 0, b"tea", f"{LEDGER}:{one}:{HASH}", None, None, None] for one in sequences]
             return "messages", f"{LEDGER}:6:{HASH}", 9, rows
@@ -87,7 +87,7 @@ class Reading(unittest.TestCase):
         self.answer("reject", "malformed", "unknown kind", 0)  # the node was rolled back
         self.assertEqual(self.answer(*batch(6))[:2], ["read", f"{LEDGER}:6:{HASH}"])
 
-    def test_the_next_batch_is_requested_early_and_once_and_a_slow_consumer_causes_no_timeout(self):
+    def test_the_reader_prefetches_the_next_batch_once(self):
         self.begin()
         self.greeting = msgpack.packb([1, *extent(5), 1])
         self.tailer.disconnect()
@@ -123,7 +123,7 @@ class Reading(unittest.TestCase):
                         self.tailer.position.next()
                     self.assertEqual(raised.exception.resume, 7)
 
-    def test_a_reader_starting_at_the_oldest_message_skips_removed_files_only_before_its_first_message(self):
+    def test_a_reader_skips_removed_files_only_before_its_first_message(self):
         self.begin("oldest")
         self.answer("reject", "removed", "gone", 8)
         self.answer(*extent(8))
@@ -131,7 +131,7 @@ class Reading(unittest.TestCase):
         with self.assertRaisesRegex(Unreadable, "removed"):
             self.answer("reject", "removed", "gone", 10)
 
-    def test_a_reader_starting_at_the_oldest_message_reports_a_gap_after_an_older_file(self):
+    def test_a_reader_reports_a_gap_between_two_retained_files(self):
         self.begin("oldest")
         self.answer("reject", "removed", "a hole", 8)
         with self.assertRaisesRegex(Unreadable, "a hole"):
@@ -161,7 +161,7 @@ class Reading(unittest.TestCase):
             self.answer(*batch(5, end=5))
         self.assertEqual((self.tailer.address.host, self.tailer.error_text), ("b", ""))
 
-    def test_a_reader_reports_an_outage_when_no_node_replies_and_still_accepts_a_late_reply(self):
+    def test_a_reader_reports_an_outage_but_still_accepts_a_late_reply(self):
         self.begin(feeds="a:1,b:1")
         asked = self.ask()
         self.now += TIMEOUT_MIN
@@ -230,7 +230,7 @@ class Wire(unittest.TestCase):
 
 
 class Arguments(unittest.TestCase):
-    def test_addresses_and_lists_of_nodes_are_read(self):
+    def test_addresses_and_node_lists_are_parsed(self):
         self.assertEqual(parse_nodes("a:1,[::1]:2..4,,b:5"), [Address("a", 1), Address("::1", 2), Address("::1", 3),
                                                              Address("::1", 4), Address("b", 5)])
         self.assertEqual(parse_nodes(["a:1", "tcp://b:2"]), [Address("a", 1), Address("b", 2)])

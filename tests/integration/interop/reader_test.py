@@ -105,13 +105,13 @@ class Payloads(WithARing):
         messages = self.come_back("jsonl")
         self.assertEqual([one.client_sequence for one in messages], [one.sequence for one in messages])
 
-    def test_rounds_of_json_events_come_back_as_they_were_pushed(self):
+    def test_json_events_round_trip_unchanged(self):
         self.start(ANEL_FORMAT="jsonl")
         payloads = [b'{"a":"b"}', b'"', b'""}', rb'{"a":"\"b\\"}', '{\n"é":"\u2028"}'.encode(), b"plain", b'"\\']
         self.push(*payloads)
         self.expect(self.readers(), *payloads)
 
-    def test_a_client_id_that_is_not_utf8_comes_back_exactly(self):
+    def test_a_client_id_with_invalid_utf8_round_trips(self):
         self.start(ANEL_FORMAT="jsonl")
         with zmq.Context() as context, context.socket(zmq.REQ) as socket:
             socket.linger, socket.rcvtimeo = 0, int(1000 * TIMEOUT)
@@ -123,7 +123,7 @@ class Payloads(WithARing):
             self.assertEqual(self.expect([rows, text], b"tea")[0].client_id, "t\udce9a")
             self.assertEqual([one._tailer.position.request()[1] for one in (rows, text)], ["fetch", "read"])
 
-    def test_a_message_in_jsonl_names_its_sender_its_node_its_round_and_its_time(self):
+    def test_a_jsonl_message_includes_its_sender_node_round_and_time(self):
         self.start(2, ANEL_FORMAT="jsonl")
         name = 'a "té\\a'
         before = datetime.now(timezone.utc)
@@ -137,7 +137,7 @@ class Payloads(WithARing):
 
 
 class Starts(WithARing):
-    def test_a_reader_begins_at_a_sequence_at_a_time_or_after_a_cursor(self):
+    def test_a_reader_can_start_at_a_sequence_a_time_or_a_cursor(self):
         for output_format in "classic", "jsonl":
             self.start(ANEL_FORMAT=output_format)
             self.push_files(b"a")
@@ -150,7 +150,7 @@ class Starts(WithARing):
                 with self.subTest(format=output_format, start=start):
                     self.assertEqual(self.expect(self.readers(start=start), *payloads[first.sequence - 1:])[0], first)
 
-    def test_a_reader_from_the_end_or_from_a_later_sequence_waits_for_its_first_message(self):
+    def test_a_reader_that_starts_beyond_the_last_message_waits(self):
         self.start()
         self.push(b"old")
         from_end, from_later = self.readers(start="end"), self.readers(start=3)
@@ -186,7 +186,7 @@ class Errors(WithARing):
             self.assertEqual(wait_until(lambda: reader.read(0), "a read that never waits gets it").payload, b"a")
             self.assertEqual((reader.read(TIMEOUT).payload, reader.read(0.05), reader.last_error), (b"b", None, None))
 
-    def test_a_reader_reports_that_no_node_answers_and_resumes_when_one_returns(self):
+    def test_a_reader_reports_an_outage_and_then_resumes(self):
         self.start()
         self.push(b"before")
         readers = self.readers()
@@ -201,7 +201,7 @@ class Errors(WithARing):
         self.expect(readers, b"after")
         self.assertEqual([reader.last_error for reader in readers], [None] * 3)
 
-    def test_a_reader_continues_with_the_same_message_when_its_node_is_killed_or_frozen(self):
+    def test_a_reader_keeps_its_position_when_its_node_is_killed_or_frozen(self):
         self.start(3, **FAST_FAILOVER)
         payloads = [b"%d " % number + b"x" * 10_000 for number in range(90)]  # several answers, cut within rounds
         self.push(*payloads)
@@ -212,19 +212,19 @@ class Errors(WithARing):
         self.ring.nodes[1].pause()
         self.expect(readers, *payloads[40:])
 
-    def test_a_reader_skips_a_port_that_is_closed_or_is_not_a_feed(self):
+    def test_a_reader_skips_addresses_that_have_no_feed(self):
         self.start()
         self.push(b"tea")
         self.feeds = f"127.0.0.1:{free_ports(1)[0]},{self.ring.addresses()},{self.feeds}"
         self.expect(self.readers(), b"tea")
 
-    def test_a_reader_at_a_client_port_gets_an_error(self):
+    def test_a_reader_connected_to_a_client_port_gets_an_error(self):
         self.start()
         self.feeds = self.ring.addresses()
         for reader in self.readers():
             wait_until(lambda: reader.read(0.05) or "this is a client port" in str(reader.last_error), f"{reader} is told")
 
-    def test_a_client_at_a_feed_port_gets_an_error(self):
+    def test_a_client_connected_to_a_feed_port_gets_an_error(self):
         self.start()
         with anel.Client(self.feeds) as client:
             client.push("tea")
@@ -234,7 +234,7 @@ class Errors(WithARing):
         wait_until(lambda: b"this is a feed port" in subprocess.run(command, capture_output=True, check=False).stderr,
                    "anel send is told")
 
-    def test_a_removed_file_is_reported_and_is_read_when_it_is_restored(self):
+    def test_a_reader_reports_a_removed_file_until_the_file_is_restored(self):
         self.start(2)
         self.push_files(b"a", b"b", b"c")
         away = shutil.move(self.file(2), self.ring.folder)
@@ -245,7 +245,7 @@ class Errors(WithARing):
         shutil.move(away, self.file(2))
         self.expect(readers, b"b", b"c")
 
-    def test_removed_old_files_are_an_error_only_for_a_reader_that_asked_for_their_messages(self):
+    def test_a_removed_file_is_an_error_only_for_readers_that_need_it(self):
         self.start()
         self.push_files(b"a", b"b", b"c")
         a, _, _ = self.expect(self.readers(), b"a", b"b", b"c")
@@ -255,7 +255,7 @@ class Errors(WithARing):
         self.expect_error(self.readers(start=1) + self.readers(start=a.time), "removed", "sequences 1 to 2", 3)
         self.expect_error(self.readers(start=a.cursor), "removed", "sequence 2", 3)
 
-    def test_a_reader_starting_at_the_oldest_message_skips_ahead_if_that_is_removed_first(self):
+    def test_a_new_reader_skips_an_oldest_file_that_has_just_been_removed(self):
         self.start()
         readers = self.readers()
         self.let_them_start(readers)
@@ -265,7 +265,7 @@ class Errors(WithARing):
         for reader in readers:
             self.assertEqual(wait_until(lambda: reader.read(0), f"{reader} gets it without waiting").payload, b"b")
 
-    def test_modified_text_is_reported_and_not_returned(self):
+    def test_a_reader_reports_modified_text_instead_of_returning_it(self):
         self.start()
         self.push_files(b"a", b"five", b"c")
         self.assertEqual(self.ring.stop(), [0])
@@ -286,7 +286,7 @@ class Errors(WithARing):
         self.push(b"there", b"and more")
         self.expect_error(self.readers(start=message.cursor), "other_ledger", "another ring", None)
 
-    def test_a_cursor_with_the_hash_of_another_history_is_refused(self):
+    def test_a_cursor_with_a_mismatched_hash_is_refused(self):
         self.start()
         self.push(b"a")
         self.push(b"b")
@@ -296,7 +296,7 @@ class Errors(WithARing):
 
 
 class InPython(WithARing):
-    def test_a_cancelled_read_loses_no_message_and_iteration_continues_from_there(self):
+    def test_a_cancelled_read_loses_no_message(self):
         async def body():
             async with anel.aio.Reader(self.feeds) as reader:
                 with self.assertRaises(TimeoutError):
@@ -307,7 +307,7 @@ class InPython(WithARing):
         self.start()
         asyncio.run(body())
 
-    def test_a_reader_that_was_closed_continues_from_its_cursor(self):
+    def test_a_new_reader_continues_from_the_cursor_of_a_closed_reader(self):
         self.start()
         self.push(b"a")
         with anel.Reader(self.feeds) as reader:
@@ -335,11 +335,11 @@ class Pages(WithARing):
                 program.kill()
             self.assertEqual(line, b"1 b'tea'\n", block)
 
-    def test_the_page_shows_the_programs_that_the_tests_run(self):
+    def test_the_documented_programs_match_the_tested_ones(self):
         consumer = (EXAMPLE / "consume.py").read_text(encoding="utf-8").split('"""\n\n', 1)[1]
         self.assertIn(f"```python\n{consumer}```", self.PAGE)
 
-    def test_each_message_is_processed_exactly_once_however_often_the_consumer_is_killed(self):
+    def test_a_consumer_processes_each_message_once_despite_repeated_kills(self):
         self.start()
         file = os.path.join(self.ring.folder, "counts.db")
         database = self.enterContext(contextlib.closing(sqlite3.connect(file, timeout=TIMEOUT)))

@@ -39,20 +39,20 @@ class Manifests(unittest.TestCase):
         cls.objects = {overlay: {(one["kind"], one["metadata"]["name"]): one for one in yaml.safe_load_all(text)}
                        for overlay, text in cls.texts.items()}
 
-    def test_the_single_file_is_the_replicated_overlay(self):
+    def test_the_single_file_manifest_matches_the_replicated_overlay(self):
         file, fresh = FOLDER.with_suffix(".yml"), HEADER + render(FOLDER / "replicated")
         if os.environ.get("ANEL_REWRITE") == "1":
             file.write_text(fresh)
         self.assertEqual(file.read_text(), fresh)
 
-    def test_each_object_fits_its_schema(self):
+    def test_each_object_matches_its_kubernetes_schema(self):
         done = subprocess.run([pathlib.Path(__file__).with_name("schemas.sh")], input="---\n".join(self.texts.values()),
                               capture_output=True, text=True, check=False)
         if done.returncode == 77:
             self.skipTest(done.stdout.splitlines()[-1])
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
 
-    def test_all_pods_are_restricted_and_keep_the_modes_of_their_files(self):
+    def test_all_pods_meet_the_restricted_security_standard(self):
         specs = [one.get("spec", {}) for one in self.objects["replicated"].values()]
         pods = [spec["template"]["spec"] for spec in (one.get("jobTemplate", {}).get("spec", one) for one in specs) if "template" in spec]
         self.assertEqual(len(pods), 8)
@@ -66,7 +66,7 @@ class Manifests(unittest.TestCase):
                 if "data" in [mount["name"] for mount in container.get("volumeMounts", [])]:
                     self.assertEqual(context["fsGroupChangePolicy"], "OnRootMismatch")
 
-    def test_the_nodes_know_the_node_count_and_their_retention_fits_their_volumes(self):
+    def test_the_node_count_and_retention_settings_match_the_deployment(self):
         for objects in self.objects.values():
             nodes = objects["StatefulSet", "anel"]["spec"]
             settings = objects["ConfigMap", nodes["template"]["spec"]["containers"][0]["envFrom"][0]["configMapRef"]["name"]]["data"]
@@ -74,7 +74,7 @@ class Manifests(unittest.TestCase):
             volume = nodes["volumeClaimTemplates"][0]["spec"]["resources"]["requests"]["storage"]
             self.assertLess(int(settings["ANEL_RETENTION_BYTES"].removesuffix("GiB")), int(volume.removesuffix("Gi")) - 1)
 
-    def test_the_servers_and_nodes_of_two_namespaces_refuse_each_other(self):
+    def test_rings_in_different_namespaces_refuse_each_other(self):
         nats, node = (self.objects["replicated"]["StatefulSet", name]["spec"]["template"]["spec"]["containers"][0]
                       for name in ("anel-nats", "anel"))
         options = dict(zip(nats["args"][::2], nats["args"][1::2]))
@@ -83,7 +83,7 @@ class Manifests(unittest.TestCase):
         self.assertEqual(variables["ANEL_LEDGER"].count("$(POD_NAMESPACE):anel@"), 3)
         self.assertLess(*map(list(variables).index, ("POD_NAMESPACE", "ANEL_LEDGER")))  # or it would not be expanded
 
-    def test_only_nodes_and_servers_reach_the_servers(self):
+    def test_only_nodes_and_nats_servers_may_connect_to_the_nats_servers(self):
         allowed = {(source["podSelector"]["matchLabels"]["app"], port["port"])
                    for rule in self.objects["replicated"]["NetworkPolicy", "anel-nats"]["spec"]["ingress"]
                    for source in rule["from"] for port in rule["ports"]}

@@ -9,7 +9,7 @@ FOLDER = REPOSITORY / "ring" / "package" / "debian"
 
 
 class Settings(unittest.TestCase):
-    def test_the_nodes_expect_as_many_nodes_as_the_package_has_settings_for(self):
+    def test_the_expected_node_count_matches_the_packaged_node_settings(self):
         nodes = list(FOLDER.glob("aneld-*.env"))
         expected = re.findall(r"(?m)^ANEL_NODES_EXPECTED=(.*)$", (FOLDER / "aneld.env").read_text(encoding="utf-8"))
         self.assertEqual(expected, [str(len(nodes))])

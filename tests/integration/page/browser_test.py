@@ -58,7 +58,7 @@ class Page(unittest.TestCase):
         if PICTURES:
             self.browser.picture(os.path.join(PICTURES, name + ".png"))
 
-    def test_a_named_reader_has_one_row_that_says_how_far_it_is_behind(self):
+    def test_the_page_shows_the_lag_of_each_named_reader(self):
         self.assertEqual(self.ring.anel("read", self.ring.data, "--reader", "billing").returncode, 0)
         push_text(self.ring, 0, "not read yet")
         cells = "[...document.querySelectorAll('#readers tbody tr > *')].map((cell) => cell.textContent).join(' ')"
@@ -79,7 +79,7 @@ class Page(unittest.TestCase):
         self.until("/nodes 0, 1, 2, 3, and 4/.test(document.getElementById('picture_text').textContent)", "all nodes are named")
         self.look("light")
 
-    def test_an_open_round_shows_which_nodes_voted_and_which_bid(self):
+    def test_the_page_shows_the_votes_and_bids_of_an_open_round(self):
         """A lap is over long before a picture of it is made, so the page is given one that shows it half way."""
         self.until("shown?.ring.parked && shown.ring.alive.length === 5 && (window.rest = shown)",
                    "a picture of the complete ring at rest")
@@ -115,7 +115,7 @@ class Page(unittest.TestCase):
         seen = self.browser.ask("drawn(half_way, null, 2)")
         self.assertEqual((seen["voted"], seen["bid"]), ("", ""))
 
-    def test_a_queue_that_empties_every_round_is_drawn_as_its_average(self):
+    def test_the_page_shows_the_average_length_of_a_fluctuating_queue(self):
         shown = self.browser.ask("""points.length = 0;
             for (let half = 0; half < 40; ++half) keepPoint({t: half * 500, queue: half % 2 ? 0 : 4});
             drawCharts();
@@ -159,7 +159,7 @@ class Page(unittest.TestCase):
             self.ring.nodes[4].start()
         self.until("document.title === 'Anel: healthy'", "it is back")
 
-    def test_each_warning_is_shown_once_and_only_faults_make_the_ring_degraded(self):
+    def test_the_page_shows_each_warning_once(self):
         self.until("document.title === 'Anel: healthy' && (window.rest = latest)", "a picture of the complete ring")
         self.browser.ask("""
             window.report = (ids, fields) => fetchPicture = async () => ({...rest, nodes: rest.nodes.map((node) => ({...node,
@@ -176,7 +176,7 @@ class Page(unittest.TestCase):
             self.until(f"{WARNINGS} === {json.dumps(text)} && document.title === 'Anel: {health}' && "
                        f"document.getElementById('warned').hidden === {json.dumps(not text)}", "the warning is shown")
 
-    def test_the_axes_of_a_chart_are_labelled_where_the_values_are_drawn(self):
+    def test_chart_axis_labels_line_up_with_the_plotted_values(self):
         seen = self.browser.ask("""points.length = 0;
             for (let t = 0; t <= 120000; t += 10000) keepPoint({t, queue: 0, messages: t == 0 ? 35000 : 20000, lap: 1500});
             drawCharts();
@@ -193,7 +193,7 @@ class Page(unittest.TestCase):
         """The browser's own word for them is no complaint of the page."""
         self.browser.complaints[:] = [text for text in self.browser.complaints if "net::ERR_" not in text]
 
-    def test_the_page_fails_over_to_another_node_when_its_own_is_killed(self):
+    def test_the_page_fails_over_when_its_node_is_killed(self):
         self.ring.nodes[1].kill()
         others = [str(port) for node, port in enumerate(self.ring.http) if node != 1]
         self.until(f"{others}.includes(location.port) && document.getElementById('health')?.innerText === '4 of 5 nodes'",
@@ -202,7 +202,7 @@ class Page(unittest.TestCase):
         self.until("document.getElementById('health').innerText === 'healthy'", "the ring is whole again")
         self.forget_lost_connections()
 
-    def test_without_any_node_the_page_shows_that_it_is_stale_and_recovers_later(self):
+    def test_the_page_is_marked_stale_while_no_node_is_running(self):
         self.until("document.title === 'Anel: healthy'", "the ring is complete")
         # The title matters most in a background tab, and pausing must not freeze it.
         self.browser.ask("Object.defineProperty(document, 'hidden', {value: true}); document.getElementById('pause').click()")
@@ -235,7 +235,7 @@ class Page(unittest.TestCase):
         self.browser.press(" ", "Space", " ")
         self.until("document.getElementById('output').innerText.includes('while it pauses')", "it goes on")
 
-    def test_the_diagram_its_caption_and_the_table_agree_on_where_the_token_is(self):
+    def test_the_diagram_and_the_table_agree_on_the_token_holder(self):
         self.until("shown?.ring.parked && shown.ring.alive.length === 5 && (window.rest = shown)", "the ring is idle")
         self.browser.ask("""document.getElementById('pause').click();
             window.drawn = (holders, parked, seen_by, hop) => {
@@ -261,7 +261,7 @@ class Page(unittest.TestCase):
         self.browser.prefer(reduced_motion="reduce")
         self.assertEqual(self.browser.ask("drawn([3], false, 3, 103)"), [3, ",,,here,", "is at node 3", []])
 
-    def test_the_last_round_matches_the_ledger_and_names_its_writer(self):
+    def test_the_last_round_on_the_page_matches_the_ledger(self):
         """The linger usually puts all messages in one round, but the expectations come from whatever was written."""
         for output_format, each in ("classic", 1), ("jsonl", 4):
             settings = {"ANEL_FORMAT": output_format, "ANEL_LINGER_MS": "300"}
@@ -306,7 +306,7 @@ class Page(unittest.TestCase):
         self.until(f"at('last_messages').textContent.endsWith('via {via}') && "
                    f"at('last_writer').textContent === '2. Node {writer}, the holder at the time, wrote it'", "the writer is named")
 
-    def test_the_page_fits_and_is_readable_in_dark_and_light_on_a_screen_and_on_a_phone(self):
+    def test_the_page_is_readable_in_both_themes_on_desktop_and_phone(self):
         grounds = set()
         for scheme in ("light", "dark"):
             self.browser.prefer(color_scheme=scheme)
@@ -323,7 +323,7 @@ class Page(unittest.TestCase):
             grounds.add(ground)
         self.assertEqual(len(grounds), 2, "dark is not light")
 
-    def test_every_element_that_can_have_an_accessible_name_has_one(self):
+    def test_every_element_has_an_accessible_name_where_one_is_allowed(self):
         self.assertEqual(self.browser.ask("document.documentElement.lang"), "en")
         nameless = self.browser.ask("""[...document.querySelectorAll('svg, button, a, [tabindex], table, section')]
             .filter((one) => !(one.getAttribute('aria-label') || one.getAttribute('aria-labelledby') ||

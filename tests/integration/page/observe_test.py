@@ -148,7 +148,7 @@ class Observe(unittest.TestCase):
         self.assertEqual(targets, [f"{node}:{port}" for node in nodes])
         self.assertEqual(len(targets), 5)
 
-    def test_a_real_prometheus_serves_the_dashboard_queries_and_fires_the_alerts_for_a_killed_node(self):
+    def test_a_real_prometheus_fires_the_alerts_for_a_killed_node(self):
         with Ring(BINARIES, 3, http=True) as ring:
             ring.wait_healthy()
             targets = [f"127.0.0.1:{port}" for port in ring.http]

@@ -54,7 +54,7 @@ class Proxy(unittest.TestCase):
         except OSError:
             return None  # not yet
 
-    def test_a_remote_browser_sees_the_page_after_opening_the_link_once(self):
+    def test_a_remote_browser_keeps_access_after_opening_the_token_link(self):
         with Ring(BINARIES, 1, http=True) as ring:
             ring.wait_healthy()
             proxy = self.start_caddy(ring.http[0])

@@ -63,7 +63,7 @@ class SearchView(ReadingTest):
         if PICTURES:
             self.browser.picture(os.path.join(PICTURES, name + ".png"), whole=False)
 
-    def test_a_search_shows_the_newest_matches_loads_more_and_updates_the_url(self):
+    def test_a_search_shows_the_newest_matches_first_and_can_load_more(self):
         self.open(self.ring.search_url(), "The newest 50")
         self.browser.call("Input.insertText", text="josé")
         self.click("[name=ignore_case]")
@@ -77,7 +77,7 @@ class SearchView(ReadingTest):
         self.browser.ask("history.back()")
         self.wait_for("The newest 50")
 
-    def test_a_click_pretty_prints_json_without_changing_it_and_shows_the_context(self):
+    def test_clicking_a_match_shows_formatted_json_and_nearby_messages(self):
         self.open(self.ring.search_url(text="tea, green", sender="orders/*"), "The newest 50")
         self.open_result(2)
         self.assertEqual(self.texts(".whole pre"), [json.dumps(json.loads(EVENT % 58), indent=2)])
@@ -86,7 +86,7 @@ class SearchView(ReadingTest):
                          [text[:36].decode() for text in (EVENT % 59, b"health check 58", EVENT % 58, b"health check 57", EVENT % 57)])
         self.look("search-desktop")
 
-    def test_payloads_are_only_text_and_a_match_deep_in_a_message_is_shown(self):
+    def test_payloads_are_rendered_as_text_and_long_ones_show_the_match(self):
         self.open(self.ring.search_url(sender="sshd"), "Found 5")
         self.open_result(4)
         self.assertEqual(self.texts(".whole pre"), [MARKUP.decode().replace("\u202e", r"\u202e")])
@@ -94,7 +94,7 @@ class SearchView(ReadingTest):
         self.open(self.ring.search_url(text="needle"), "Found 1 message")
         self.assertRegex(self.texts("summary .text")[0], "^…x{59} needle y+…$")
 
-    def test_a_time_range_in_a_link_is_in_utc_and_includes_its_last_minute(self):
+    def test_a_time_range_in_the_url_is_inclusive_and_in_utc(self):
         time = json_rows(self.run_ok("read", self.ring.data, "--json", "--count", 1))[0]["time"]
         minute = time[:16] + "Z"
         self.open(self.ring.search_url(text="oldest", since=minute, until=minute), "Found 1 message")
@@ -105,7 +105,7 @@ class SearchView(ReadingTest):
         self.browser.open(self.ring.search_url(since="soon"))
         self.browser.until("document.getElementById('problems')?.textContent.includes('use a time such as')", "the link is refused")
 
-    def test_the_download_has_all_matches_as_the_command_prints_them(self):
+    def test_the_download_matches_the_output_of_anel_read(self):
         folder = pathlib.Path(self.ring.folder, "downloads")
         self.browser.browser_call("Browser.setDownloadBehavior", behavior="allow", downloadPath=str(folder))
         self.open(self.ring.search_url(text="n"), "The newest 50")
@@ -113,7 +113,7 @@ class SearchView(ReadingTest):
         wait_until((folder / "anel-search.jsonl").exists, "the file is saved")
         self.assertEqual((folder / "anel-search.jsonl").read_bytes(), self.run_ok("read", self.ring.data, "--json", "--grep", "n"))
 
-    def test_a_long_search_shows_its_progress_and_can_be_stopped_and_continued(self):
+    def test_a_long_search_can_be_stopped_and_continued(self):
         with blocked_open(self.ring.file(1)) as wait_until_opened:
             self.open(self.ring.search_url(text="oldest"), "Searching: ")
             wait_until_opened()
@@ -134,7 +134,7 @@ class SearchView(ReadingTest):
         self.browser.ask("document.querySelector('details').scrollIntoView()")
         self.look("search-phone-message")
 
-    def test_two_rings_with_keys_stay_open_side_by_side_and_no_link_keeps_the_token(self):
+    def test_the_search_pages_of_two_rings_keep_separate_access_tokens(self):
         rings = [self.enterContext(SingleNodeRing("jsonl", http=True)) for _ in range(2)]
         for ring in rings:
             ring.write([b"hello"])

@@ -53,7 +53,7 @@ class History(unittest.TestCase):
     def ending_with(self, last):
         return {"swap b": Swapped("b", b""), "new a": Seen("a", last), "new b": Seen("b", last)}
 
-    def test_a_loss_that_the_operator_caused_is_accepted_if_all_clients_were_notified(self):
+    def test_a_loss_is_accepted_if_all_clients_were_notified(self):
         self.check({})
 
     def test_a_second_writer_is_detected(self):
@@ -69,12 +69,12 @@ class History(unittest.TestCase):
         self.check(self.ending_with(NEW + output("till 4", first=4)), "S3", "twice")
         self.check(self.ending_with(NEW + output("till 9", first=4)), "S3", "nobody")
 
-    def test_a_gap_and_a_wrong_order_are_detected(self):
+    def test_gaps_and_reordered_messages_are_detected(self):
         self.check(self.ending_with(NEW + output("till 3", first=4)), "S4", "after a later")
         self.check(self.ending_with(SNAPSHOT + output("web 1", "till 4", first=3)), "S4", "gap")
         self.check({"read again": Read("reader", 2, "web 1")}, "S4", "in place of 1")
 
-    def test_bytes_that_have_changed_are_detected(self):
+    def test_changed_bytes_are_detected(self):
         self.check({"end": None, "advice": None, "swap b": None}, "S5", "bytes in b")
         self.check({"advice": Advised("b", SNAPSHOT, None)}, "S5", "bytes in b")
         self.check({"read lost": Read("reader", 2, "web 1")}, "S5", "reader got")
@@ -84,15 +84,15 @@ class History(unittest.TestCase):
         self.check({"other": Outcome("web 1", "refused")}, "S6", "refused")
         self.check({"end": Ended(-11, "", True)}, "S6", "code -11")
 
-    def test_an_observer_that_continues_without_being_notified_of_a_loss_is_detected(self):
+    def test_a_client_or_reader_that_misses_a_loss_notification_is_detected(self):
         self.check({"client told": None}, "S7", "till was not told")
         self.check({"reader told": None, "read again": Read("reader", 3, "till 4")}, "S7", "reader was not told")
 
-    def test_a_loss_that_is_reported_twice_or_without_a_reason_is_detected(self):
+    def test_a_duplicate_or_false_loss_notification_is_detected(self):
         self.check({"in flight": Warned("till")}, "S7", "till was told")
         self.check({"late": Warned("web")}, "S7", "web was told")
 
-    def test_a_reader_that_has_lost_nothing_may_be_stopped_only_by_an_adoption(self):
+    def test_only_an_adoption_may_stop_a_reader_that_lost_nothing(self):
         self.check({"read lost": None}, "S7", "reader was told")
         self.check({"read lost": None, "back": WentBack(SNAPSHOT, is_adopted=True)})
 
@@ -100,7 +100,7 @@ class History(unittest.TestCase):
         self.check({"advice": Advised("b", OLD, None)}, "S7", "only b has")
         self.check({"advice": Advised("b", OLD, [1])}, "S7", "only b has")
 
-    def test_the_exit_of_a_healthy_node_and_a_message_in_another_ring_are_detected(self):
+    def test_wrongly_stopped_nodes_and_misdirected_messages_are_detected(self):
         self.check({"end": Ended(12, "aneld: replace this folder", False)}, "S7", "true history")
         self.check({"stranger": Beside(output("till 5"))}, "S7", "not of the ring")
 

@@ -62,7 +62,7 @@ class OutputChecks(unittest.TestCase):
         self.rounds[20].insert(1, entry(payload("wire-1", 21)))
         self.assert_found("wire-1: its message 21 stands where 22 is due")
 
-    def test_the_judge_finds_a_line_of_a_sender_that_is_written_twice(self):
+    def test_the_judge_finds_a_duplicated_line_from_anel_send(self):
         self.rounds[30].append(entry(payload("send-1", 3, one_line=True)))
         self.assert_found("send-1: its message 3 stands where 32 is due")
 
@@ -82,11 +82,11 @@ class OutputChecks(unittest.TestCase):
         self.rounds[5].append(entry(b"forged 1 "))
         self.assert_found("messages of 'forged', who sent none")
 
-    def test_the_judge_finds_a_message_without_the_name_of_a_client(self):
+    def test_the_judge_finds_a_message_without_a_client_name(self):
         self.rounds[5].append(entry(b"what"))
         self.assert_found("nobody sends such")
 
-    def test_the_judge_finds_a_missing_line_in_a_run_that_ended(self):
+    def test_the_judge_finds_a_missing_line_from_a_finished_anel_send(self):
         del self.rounds[9][1]
         self.assert_found("send-1: its message 11 stands where 10 is due")
 
@@ -102,7 +102,7 @@ class OutputChecks(unittest.TestCase):
         self.wire.acked = 39
         self.assert_found("wire-1: 39 of 40 acked")
 
-    def test_the_judge_finds_acks_that_give_two_rounds_the_same_number(self):
+    def test_the_judge_finds_two_rounds_acked_with_one_number(self):
         self.wire.acks[10] = (11, 31, 110)
         self.assert_found("acks name round 110 for messages of two rounds")
 
@@ -110,7 +110,7 @@ class OutputChecks(unittest.TestCase):
         self.wire.acks[10], self.wire.acks[11] = (11, 31, 112), (12, 34, 111)
         self.assert_found("is block 10, round 111 is 11")
 
-    def test_the_judge_finds_a_message_of_a_container_that_does_not_exist(self):
+    def test_the_judge_finds_a_message_from_a_nonexistent_node(self):
         self.rounds[5][0] = self.rounds[5][0].replace(b"Container 1 ", b"Container 5 ")
         self.assert_found("there is no container 5")
 
@@ -129,7 +129,7 @@ class OutputChecks(unittest.TestCase):
 
 
 class Tailing(unittest.TestCase):
-    def test_the_tailer_finds_bytes_that_changed_after_it_read_them(self):
+    def test_the_tailer_detects_bytes_that_change_after_being_read(self):
         with tempfile.TemporaryDirectory() as folder:
             path = os.path.join(folder, "output.txt")
             with open(path, "wb") as file:
@@ -141,7 +141,7 @@ class Tailing(unittest.TestCase):
             self.assertEqual(list(follower.findings(b"as it is.")), ["bytes that the reader saw have changed"])
             self.assertEqual(list(follower.findings(b"as it")), ["the reader saw 9 bytes, the output has 5"])
 
-    def test_the_tailer_follows_rotations_and_detects_a_name_that_reverts_to_an_older_file(self):
+    def test_the_tailer_detects_output_that_reverts_to_an_older_file(self):
         with tempfile.TemporaryDirectory() as folder:
             def put(name, text):
                 with open(os.path.join(folder, name), "wb") as file:

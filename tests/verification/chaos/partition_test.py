@@ -90,7 +90,7 @@ class Partition(unittest.TestCase):
             time.sleep(0.002)
 
     # --- whole partitions -----------------------------------------------------------------------------
-    def test_the_larger_partition_continues_and_the_other_rejects_with_no_ring(self):
+    def test_only_the_larger_partition_accepts_messages(self):
         with ring_under_load(ALL) as (ring, load):
             for smaller in ([0, 3], [4]):
                 larger = [node for node in ALL if node not in smaller]
@@ -151,7 +151,7 @@ class Partition(unittest.TestCase):
             load.wait_acks(10)
             self.finish(ring, load)
 
-    def test_the_ring_continues_without_one_of_two_neighbours_whose_link_is_cut_in_one_direction(self):
+    def test_a_one_way_link_failure_excludes_one_of_the_two_nodes(self):
         """All others hear both: one of the two has to stay out, or the ring would stop again and again."""
         with ring_under_load(ALL) as (ring, load):
             silence = self.longest_silence(load, lambda: ring.cut([1], [2]), lambda: ring.is_healthy([0, 1, 3, 4]))
@@ -188,7 +188,7 @@ class Partition(unittest.TestCase):
             self.finish(ring, load)
 
     # --- addresses --------------------------------------------------------------------------------------
-    def test_nodes_that_come_back_under_other_addresses_rejoin_the_ring(self):
+    def test_nodes_rejoin_the_ring_with_new_addresses(self):
         """As containers do that are taken off a network and put back; two of them have changed places."""
         with ring_under_load(ALL) as (ring, load):
             for moves in ({1: "10.77.0.41"}, {2: "10.77.0.13", 3: "10.77.0.12"}):
@@ -202,7 +202,7 @@ class Partition(unittest.TestCase):
                 load.wait_acks(10)
             self.finish(ring, load)
 
-    def test_a_node_rejoins_although_another_node_took_its_address_while_it_was_down(self):
+    def test_a_node_rejoins_after_another_node_took_its_address(self):
         with ring_under_load(ALL) as (ring, load):
             ring.part([2], [3], [0, 1, 4])
             ring.wait_healthy([0, 1, 4])

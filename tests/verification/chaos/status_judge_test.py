@@ -22,17 +22,17 @@ class WrongStatus(unittest.TestCase):
         self.assertEqual(at, second)
         self.assertIn(words, lie)
 
-    def test_a_working_ring_may_be_healthy_and_a_stalled_one_may_warn(self):
+    def test_a_correct_status_is_accepted(self):
         self.assertIsNone(first_lie())
         self.assertIsNone(first_lie(acks=lambda second: 0, is_healthy=lambda second: second < 30))
 
-    def test_a_ring_without_acks_is_not_healthy(self):
+    def test_a_healthy_status_without_acks_is_an_error(self):
         self.assert_lie(40, "no client has had an ack", acks=lambda second: min(second, 10))
 
-    def test_a_ring_with_a_stale_feed_is_not_healthy(self):
+    def test_a_healthy_status_with_a_stale_feed_is_an_error(self):
         self.assert_lie(41, "has been behind", feed_ends=lambda second: {"feed": min(second, 10)})
 
-    def test_a_warning_must_clear_after_its_fault(self):
+    def test_a_warning_must_clear_after_the_fault_ends(self):
         self.assert_lie(71, "outlived", is_healthy=lambda second: False, seconds_since_fault=lambda second: second - 10)
 
 

@@ -69,13 +69,13 @@ class Arm64(unittest.TestCase):
         self.assertEqual(code, 0, "\n".join(lines))
         self.assertRegex("\n".join(lines), rf"KernelPageSize: +{kib} kB")
 
-    def test_pages_of_4_kib(self):
+    def test_a_ring_works_with_4_kib_pages(self):
         self.check_ring("arm64", 4)
 
-    def test_pages_of_16_kib(self):
+    def test_a_ring_works_with_16_kib_pages(self):
         self.check_ring("arm64-16k", 16)
 
-    def test_simulated_pages_of_64_kib(self):
+    def test_a_ring_works_with_simulated_64_kib_pages(self):
         self.check_ring("arm64", 4, "export LD_PRELOAD=/bin/large_pages.so PAGE_BYTES=65536")
 
 

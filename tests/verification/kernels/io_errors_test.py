@@ -29,19 +29,19 @@ class Rows:
         code, lines = self.guest.run(f"TIMEOUT={TIMEOUT}\n{(HERE / 'io_errors.sh').read_text()}\n{story}")
         self.assertEqual(code, 0, "\n".join(lines))
 
-    def test_a_write_fails_for_a_record_that_stays_in_the_journal(self):
+    def test_acked_messages_survive_a_failed_journal_write(self):
         self.check("node_fails 64MiB")
 
-    def test_a_write_fails_for_output_text_whose_journal_is_then_trimmed(self):
+    def test_acked_messages_survive_a_failed_output_write_and_journal_trimming(self):
         self.check("node_fails 512KiB")
 
-    def test_a_block_that_f2fs_has_lost_and_that_is_still_cached(self):
+    def test_acked_messages_survive_a_lost_f2fs_block_that_is_still_cached(self):
         self.check("block_fails_on_f2fs true")
 
-    def test_a_block_that_f2fs_has_lost_and_that_has_left_the_cache(self):
+    def test_acked_messages_survive_a_lost_f2fs_block_after_a_remount(self):
         self.check("block_fails_on_f2fs remount f2fs")
 
-    def test_a_write_fails_during_a_backup_update(self):
+    def test_a_backup_update_recovers_from_a_failed_write(self):
         self.check("backup_fails")
 
 

@@ -1,4 +1,4 @@
-"""Checks what restart.sh found after a power cut against the acknowledgements that workload.sh recorded before it."""
+"""Checks that everything acknowledged before a power cut (by workload.sh) is still there after it (in restart.sh)."""
 
 import base64
 import json

@@ -110,7 +110,7 @@ class OneMachine(unittest.TestCase):
         if acked:
             self.check_messages(reports["found"], acked)
 
-    def test_no_acked_message_is_lost_or_duplicated_and_the_machine_comes_back(self):
+    def test_no_acked_message_is_lost_or_duplicated_after_a_power_cut(self):
         chance, turns, drive = random.Random(SEED), int(os.environ.get("ANEL_TURNS", "10")), self.machine.drive
         writes = drive.format(FILE_SYSTEM)
         drive.fill(writes)

@@ -24,10 +24,10 @@ class Shares(unittest.TestCase):
             code, lines = guest.run(f"TIMEOUT={TIMEOUT}\n{(HERE / 'shares.sh').read_text()}\n{mount}\nupdate_and_restore")
         self.assertEqual(code, 0, "\n".join(lines))
 
-    def test_nfs(self):
+    def test_backup_updates_work_on_nfs(self):
         self.check("mount_nfs", ["exportfs", "rpc.mountd", "rpc.nfsd"], ["nfsd", "nfsv4"])
 
-    def test_smb(self):
+    def test_backup_updates_work_on_smb(self):
         self.check("mount_smb", ["ksmbd.adduser", "ksmbd.mountd"],
                    ["nls_utf8", "cmac", "ctr", "gcm", "ccm", "ghash_generic", "sha512_generic", "ksmbd", "cifs"])
 

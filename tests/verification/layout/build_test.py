@@ -24,7 +24,7 @@ class Build(unittest.TestCase):
         listed = json.loads(subprocess.check_output(["ctest", "--test-dir", self.folder, "--show-only=json-v1"]))
         return set().union(*map(run.labels_of, listed["tests"]))
 
-    def test_the_preset_and_a_second_run_change_no_compiler_command(self):
+    def test_the_release_preset_and_plain_cmake_use_identical_compiler_commands(self):
         plain = self.configure("-G", "Ninja")
         self.assertEqual(plain ^ self.configure("--preset", "release"), set())
         token_handler, = (command for command in plain if "token_handler.cpp" in command)
@@ -40,13 +40,13 @@ class Build(unittest.TestCase):
                              for targets in (["all"], needed))
             self.assertEqual(built ^ wanted, set())
 
-    def test_the_programs_build_without_the_test_libraries_and_ctest_reports_them_missing(self):
+    def test_the_programs_build_without_the_test_libraries(self):
         self.configure("-G", "Ninja", "-DCMAKE_DISABLE_FIND_PACKAGE_CLI11=ON")
         done = subprocess.run(["ctest", "--test-dir", self.folder, "--output-on-failure"], capture_output=True, text=True, check=False)
         self.assertNotEqual(done.returncode, 0)
         self.assertIn("CLI11", done.stdout)
 
-    def test_the_preset_dev_compiles_each_file_by_itself(self):
+    def test_the_dev_preset_compiles_each_file_separately(self):
         self.assertEqual([command for command in self.configure("--preset", "dev") if "/Unity/" in command], [])
 
 

@@ -47,11 +47,11 @@ class Finding(unittest.TestCase):
         self.assertEqual(chosen, set(TESTS))
         self.assertIn("cannot tell what changed", why)
 
-    def test_a_fresh_clone_is_compared_with_the_last_green_commit(self):
+    def test_a_fresh_clone_is_compared_with_the_last_commit_that_passed_ci(self):
         self.clone()
         self.assertEqual(self.paths(), [".ci/last-green", "pushed"])
 
-    def test_all_unpushed_work_counts_and_a_moved_file_counts_under_both_names(self):
+    def test_all_unpushed_and_uncommitted_files_count_as_changed(self):
         self.clone()
         self.commit("first")
         self.git("mv", "old", "moved")
@@ -59,7 +59,7 @@ class Finding(unittest.TestCase):
         (self.root / "not added").touch()
         self.assertEqual(self.paths(), ["first", "moved", "not added", "old", "second"])
 
-    def test_only_a_large_change_skips_tests_with_their_own_build_and_this_is_reported(self):
+    def test_a_large_change_skips_the_tests_that_need_a_separate_build(self):
         self.clone()
         tests = {*TESTS, "tsan:unit.feed"}
         for number in range(changes.WIDE_FILES):
@@ -70,15 +70,15 @@ class Finding(unittest.TestCase):
         self.assertEqual(selected, {test for test in TESTS if not test.startswith("asan:")})
         self.assertIn("also run ./dev test full tsan:", why)
 
-    def test_a_given_base_has_priority(self):
+    def test_an_explicit_base_commit_takes_priority(self):
         os.environ["ANEL_BASE"] = "HEAD~"
         self.assertEqual(self.paths(), ["pushed"])
 
-    def test_everything_runs_if_the_base_is_unknown(self):
+    def test_all_tests_run_if_the_base_commit_is_unknown(self):
         os.environ["ANEL_BASE"] = "0" * 40
         self.assert_all_run()
 
-    def test_everything_runs_without_the_history(self):
+    def test_all_tests_run_if_there_is_no_git_history(self):
         self.clone("--depth", "1")
         self.assert_all_run()
         self.root = self.folder
@@ -86,13 +86,13 @@ class Finding(unittest.TestCase):
 
 
 class Selecting(unittest.TestCase):
-    def test_a_path_selects_its_tests_and_an_unknown_path_selects_all(self):
+    def test_an_unknown_path_selects_all_tests(self):
         self.assertEqual(changes.affected(TESTS, ["ring/ledger/grant.cpp"]), {"layout.lint", "asan:unit.ledger", "kernels.power"})
         self.assertEqual(changes.affected(TESTS, ["ring/README.md"]), {"layout.lint", "docs.site"})
         for path in "dev", "common/blob.hpp", "tests/support/ring.py", "new/file":
             self.assertEqual(changes.affected(TESTS, [path]), set(TESTS), path)
 
-    def test_client_changes_select_the_outage_tests_and_archive_changes_select_the_reader_tests(self):
+    def test_client_and_archive_changes_select_the_related_tests(self):
         for path in "client/src/session/dialer.cpp", "client/python/anel/dialer.py", "common/reading/tailer.cpp":
             self.assertTrue(changes.affected(["process.outages"], [path]), path)
         self.assertIn("process.outages", [test["name"] for test in labelled("full")])
@@ -100,24 +100,24 @@ class Selecting(unittest.TestCase):
         for path in "ring/ledger/output/archive.cpp", "ring/services/retention/compress.cpp":
             self.assertEqual(changes.affected(tests, [path]), tests, path)
 
-    def test_each_test_runs_once_per_rotation_unless_it_needs_its_own_build(self):
+    def test_the_rotating_selection_runs_each_eligible_test_once_per_cycle(self):
         turns = [changes.rotating_share([*TESTS, "tsan:unit.feed"], f"{commit:x}") for commit in range(changes.ROTATION)]
         self.assertCountEqual([test for turn in turns for test in turn], TESTS)
 
-    def test_the_table_names_only_paths_and_tests_that_exist(self):
+    def test_the_selection_table_names_only_existing_paths_and_tests(self):
         tests = [test["name"] for test in labelled(".*")]
         for path, row in changes.AFFECTED.items():
             self.assertTrue(any(ROOT.glob(path)), path)
             for pattern in f"{row} {changes.ALWAYS}".split():
                 self.assertTrue(fnmatch.filter(tests, pattern.rpartition(":")[2]), pattern)
 
-    def test_lint_skips_a_change_only_if_it_is_limited_to_comments(self):
+    def test_lint_skips_only_changes_that_are_limited_to_comments(self):
         old = lint.code_in('/// Old.\nint a;  ///< old\n// NOLINTNEXTLINE\nf("tcp://a");\n')
         self.assertEqual(lint.code_in('int a;  ///< new\n// NOLINTNEXTLINE\nf("tcp://a");\n'), old)
         self.assertNotEqual(lint.code_in('int a;\nf("tcp://a");\n'), old)
         self.assertNotEqual(lint.code_in('int a;\n// NOLINTNEXTLINE\nf("tcp://b");\n'), old)
 
-    def test_lint_reaches_a_header_that_no_source_file_includes_directly(self):
+    def test_lint_checks_a_header_that_is_included_only_indirectly(self):
         header, user, other = ROOT / "common/include/anel/strong.hpp", ROOT / "ring/core/node.cpp", ROOT / "ring/os/systemd.cpp"
         self.assertEqual(lint.cover([other, user], {header}), {user})
         self.assertEqual(lint.units_to_compile([other, user], {header}, set()), set())

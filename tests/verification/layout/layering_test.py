@@ -106,10 +106,10 @@ class Layering(unittest.TestCase):
     def test_the_core_uses_no_sockets_files_clocks_threads_or_randomness(self):
         self.assertEqual(matching(calls_of(self.BUILD / "ring/core/libring_core.a"), IMPURE_SYMBOLS + FILE_SYMBOLS), [])
 
-    def test_common_uses_no_sockets_clocks_threads_or_randomness(self):
+    def test_the_common_module_uses_no_sockets_clocks_threads_or_randomness(self):
         self.assertEqual(matching(calls_of(self.BUILD / "common/libanel_common.a"), IMPURE_SYMBOLS), [])
 
-    def test_impure_symbols_in_a_library_are_detected(self):
+    def test_the_check_detects_forbidden_symbols_in_a_library(self):
         found = matching(calls_of(self.BUILD / "ring/transport/libring_transport.a"), IMPURE_SYMBOLS)
         self.assertLessEqual({"zmq_bind", "std::chrono::_V2::steady_clock::now()"}, set(found))
 

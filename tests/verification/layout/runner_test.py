@@ -1,5 +1,5 @@
-"""The test runner fails on unlisted skips, its parts cover the whole release tier, and running one test builds only what
-it needs."""
+"""Tests the test runner, tests/run.py. It must fail on unlisted skips, cover the whole release tier with its parts, and
+build only what the selected tests need."""
 
 import json
 import pathlib
@@ -18,7 +18,7 @@ def labelled(label):
 
 
 class Runner(unittest.TestCase):
-    def test_only_a_listed_skip_passes(self):
+    def test_the_runner_fails_on_a_skip_that_is_not_listed(self):
         results = [run.Result("a.whole", "skipped", 0, "skipped: no engine\n"),
                    run.Result("a.case", "passed", 0, "test_v6 (__main__.A.test_v6) ... skipped 'no IPv6'\n"),
                    run.Result("a.silent", "skipped", 0, ""), run.Result("a.ran", "passed", 0, "")]
@@ -28,23 +28,23 @@ class Runner(unittest.TestCase):
         self.assertEqual(failed("# *\n"), ["a.whole", "a.case", "a.silent"])
         self.assertEqual(failed("a.case, *: no IPv6\na.whole: another reason\n"), ["a.whole", "a.silent"])
 
-    def test_a_name_selects_its_test_in_any_tier_and_a_folder_only_its_cheapest_tests(self):
+    def test_a_folder_name_selects_only_the_tests_of_its_cheapest_tier(self):
         known = {"a.one": {"quick"}, "a.two": {"full"}, "a.two.long": {"release"}, "b.one": {"full"}, "b.two": {"release"}}
         for name, wanted in {"a": ["a.one"], "a.two": ["a.two"], "a.two.long": ["a.two.long"], "b": ["b.one"], "c": []}.items():
             self.assertEqual(list(run.select(known, [name], {"quick"}, is_strict=False)), wanted)
         self.assertEqual(list(run.select(known, ["a.two"], {"release"}, is_strict=True)), ["a.two.long"])
 
-    def test_a_unit_test_needs_only_its_own_program(self):
+    def test_running_a_unit_test_builds_only_its_own_program(self):
         tests = {"unit.client": run.labels_of(test) for test in labelled("full") if test["name"] == "unit.client"}
         self.assertEqual((run.needs("target", tests), run.needs("packages", tests)), (["unit_client"], []))
 
-    def test_each_timed_test_is_in_the_part_that_enforces_its_limits(self):
+    def test_each_test_with_a_time_limit_is_registered_as_timed(self):
         commands = {word for test in labelled("limits") for word in test["command"]}
         files = {str(file) for file in REPOSITORY.glob("tests/**/*_test.py") if re.search(r"check_timing\(", file.read_text())}
         self.assertGreater(len(files), 10)
         self.assertEqual(files - commands, set(), "register them as TIMED")
 
-    def test_each_test_of_the_last_tier_is_in_one_part(self):
+    def test_each_release_test_belongs_to_exactly_one_part(self):
         tests = labelled("release")
         self.assertGreater(len(tests), 30)
         for test in tests:

@@ -20,7 +20,7 @@ class Style(unittest.TestCase):
         self.assertGreater(len(files), 300)
         self.check(["clang-format-19", "--dry-run", "-Werror", *files], REPOSITORY, "run ./dev format")
 
-    def test_the_types_of_the_python_package_are_right(self):
+    def test_the_python_package_passes_the_type_checker(self):
         cache = self.enterContext(tempfile.TemporaryDirectory())
         self.check(["/usr/bin/python3", "-I", "-m", "mypy", "--cache-dir", cache], REPOSITORY / "client/python", "mypy")
 
