@@ -1,10 +1,10 @@
-// The network between machines that are network namespaces of this one. A packet arrives after a delay, as on a long
-// wire; Linux can do that itself only where its module netem is there.
+// A virtual network that delays packets between network namespaces, each of which stands in for a machine. Linux can
+// add such delays itself only if the netem module is available.
 //
-//   virtual_network DELAY_US NAMESPACE...     the delay is that of one way
+//   virtual_network DELAY_US NAMESPACE...     DELAY_US is the one-way delay
 //
-// The N-th machine gets the device `wire` with the address 10.79.0.N. Prints a line when all have theirs. A digit N on
-// standard input cuts the wire of machine N, or restores it. The network is gone when standard input ends.
+// The Nth machine gets the device `wire` with the address 10.79.0.N. A line is printed once all devices exist. A digit
+// N on standard input disconnects or reconnects machine N. The network is removed when standard input ends.
 #include <fcntl.h>
 #include <linux/if.h>
 #include <linux/if_tun.h>

@@ -1,7 +1,9 @@
-// senders NODES THREADS DEADLINE_MS: threads that share one client, and call Client::send until standard input ends.
+// A test program in which several threads share one client, and call Client::send until standard input ends.
+// Usage: senders NODES THREADS DEADLINE_MS
 //
-// Thread 1 sends "1 0", "1 1", and so on. It prints a line for each message whose outcome is not Durable, and at last
-// "1 sent COUNT". Now and then it pushes with a callback instead. Exit code 1: one of those ran on a thread that sends.
+// Thread 1 sends "1 0", "1 1", and so on. It prints a line for each message whose outcome is not Durable, and finally
+// "1 sent COUNT". Occasionally it pushes with a callback instead. The exit status is 1 if a callback ran on a sending
+// thread.
 #include <fmt/format.h>
 
 #include <cstdio>

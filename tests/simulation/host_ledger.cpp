@@ -1,4 +1,4 @@
-// Opens and calls a simulated node's ledger, in the same way as Daemon and the backends in ring/node/backend.
+// Connects a simulated node to its ledger. This mirrors what Daemon and ring/node/backend do in a real node.
 #include "ring/ledger/bid_files.hpp"
 #include "ring/node/ledger_queue.hpp"
 #include "ring/os/timed_files.hpp"

@@ -1,11 +1,11 @@
-// What makes `later_aneld` differ from `aneld`. It does what docs/decisions/0056-formats-that-can-grow.md allows a later
-// release to do:
+// Turns `aneld` into `later_aneld`, a simulated future release. It makes the changes that
+// docs/decisions/0056-formats-that-can-grow.md allows:
 //
-// - It appends fields to its answers to clients and readers.
-// - It speaks the next version of the ring protocol, whose messages have one more field, while all living nodes do.
-//   Otherwise it falls back to today's version.
+// - It appends fields to its replies to clients and readers.
+// - It speaks the next version of the ring protocol, whose messages have one more field, if all live nodes do.
+//   Otherwise it falls back to the current version.
 //
-// With LATER_DROPS_TODAY in its environment it does not speak today's version any more.
+// If LATER_DROPS_TODAY is set in its environment, it no longer speaks the current version.
 
 #include <algorithm>
 #include <atomic>

@@ -1,5 +1,6 @@
-// Without arguments it prints one message of each kind that nodes send each other, for record.py. With files of such
-// lines it checks that this build reads each message, and writes the same bytes for it.
+// Checks that the messages between nodes stay compatible across releases. Without arguments, this program prints one
+// message of each kind, for record.py. Given files of such lines, it checks that this build decodes each message and
+// encodes it to identical bytes.
 #include <fmt/format.h>
 
 #include <fstream>

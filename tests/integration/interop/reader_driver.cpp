@@ -1,5 +1,5 @@
-// The reader of the C++ library, driven by reader_test.py. Each line of standard input is a timeout in milliseconds,
-// and is answered by a line of JSON with what next() returned. A negative one is for done().
+// Lets reader_test.py drive the C++ library's reader. Each input line is a timeout in milliseconds for next(), whose
+// result is printed as a line of JSON. A negative timeout calls done() instead.
 // Usage: reader_driver FEEDS oldest|end|sequence|time|cursor VALUE [KEY_FILE [NAME]]
 #include <iostream>
 #include <nlohmann/json.hpp>

@@ -1,4 +1,4 @@
-// A simulated client that follows docs/PROTOCOL.md. After a crash, it resumes in the same way as a producer.
+// A simulated client that follows docs/PROTOCOL.md. After a crash, it resumes from its saved state.
 #pragma once
 
 #include <deque>

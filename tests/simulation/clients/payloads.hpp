@@ -1,4 +1,4 @@
-// Generates payloads that are unique, so that each identifies its message, and awkward, to stress the output format.
+// Generates unique payloads, so that each one identifies its message. They contain bytes that the output must escape.
 #pragma once
 
 #include <string>

@@ -1,4 +1,4 @@
-// The simulated operator's actions on whole folders: restores, migrations, and the fixes that fatal errors suggest.
+// The simulated operator restores backups, migrates ledgers, and applies the fixes that nodes suggest in fatal errors.
 #include <fmt/format.h>
 
 #include "ring/services/backup/migrate.hpp"

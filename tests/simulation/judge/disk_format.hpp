@@ -16,7 +16,7 @@ struct StoredRound {
     std::uint64_t previous_hash = 0;
     std::size_t length = 0;      ///< the size of the record in bytes
     std::uint64_t file = 0;      ///< the number of its output file
-    bool may_leave_gap = false;  ///< the first round in a segment may be preceded by spaces in the output
+    bool may_leave_gap = false;  ///< true for a segment's first round, whose text may follow padding
 };
 
 struct SegmentHead {

@@ -59,8 +59,8 @@ void FolderWatch::on_file_call(const Program& program, const FileCall& call, con
             may_be_written_again_ = nullptr;
             segment_linked(program, file);
         }
-        // A complete record counts even before it is decided. Once the segment is sealed, the grant determines which
-        // records count.
+        // A complete record is treated as part of the ledger even before it is decided. Once the segment is sealed, the
+        // next grant determines which of its records remain.
         if (is_open_segment) {
             take_records(program.name, UINT64_MAX);
             take_part(program.name, static_cast<std::size_t>(call.offset));
@@ -117,7 +117,7 @@ void FolderWatch::decided(const Program& program, const SharedFile& segment, std
         throw Violation{
             fmt::format("S1: {} decides in segment {}, which is not the newest", program.name, head.number)};
     }
-    // When a replica rewrites a record that its disk lost, the next record may have survived, and is then counted too.
+    // A replica may rewrite a record that its disk lost. If the following record survived, it becomes valid again too.
     if (is_replica_ ? slot > slots_ : slot != slots_) {
         throw Violation{fmt::format("S1: {} decides slot {} of segment {}, which is not the next one or has no record",
                                     program.name, slot, head.number)};

@@ -22,8 +22,8 @@ public:
     /// Checks at the end of a run that the output contains the text of every round, except in files that were deleted.
     void check_end() const;
 
-    /// Returns whether a round has been decided here since the folder was created or restored. is_recovered() also
-    /// requires one since the last power cut.
+    /// Returns whether a round has been decided in this folder since it was created or restored. is_recovered() also
+    /// requires a decided round since the last power cut.
     [[nodiscard]] bool is_in_use() const { return is_in_use_; }
     [[nodiscard]] bool is_recovered() const { return is_recovered_; }
     /// Returns the file number of output.txt, according to the newest segment.
@@ -44,12 +44,13 @@ private:
     void decided(const Program& program, const SharedFile& segment, std::uint64_t slot);
     /// Passes any new complete records in `segment_` to the judge, up to slot `last`.
     void take_records(const std::string& process, std::uint64_t last);
-    /// A short write splits a record, and the page cache may lose one part before the next is written. To the holder,
-    /// this looks the same as losing a complete record, so the judge is given the record as it was written.
+    /// Handles a record that is written in several parts. The page cache may lose one part before the next is written,
+    /// which the holder cannot tell from losing the whole record. The judge therefore gets the record as it was
+    /// written.
     void take_part(const std::string& process, std::size_t offset);
     /// If `bytes` start with a complete record, takes it as the next record of `segment_` and returns true.
     bool take_record(const std::string& process, std::string_view bytes);
-    /// Called when a new segment is linked into the journal, which fixes the number of rounds in the previous one.
+    /// Called when a new segment is added to the journal. From then on, the previous segment cannot gain rounds.
     void segment_linked(const Program& program, const SharedFile& segment);
     void pruned(std::uint64_t number);
     void find_durable();
@@ -75,7 +76,7 @@ private:
     std::string parts_;  ///< the bytes written after `records_end_`
     std::deque<Unsynced> unsynced_;
     std::map<std::uint64_t, std::uint64_t> bases_;  ///< maps each file's identity to its start offset in the output
-    std::uint64_t seen_end_ = 0;                    ///< lost rounds have left text up to this offset
+    std::uint64_t seen_end_ = 0;                    ///< the end of the text that lost rounds left in the output
 };
 
 }  // namespace anel::simulation

@@ -1,4 +1,4 @@
-// The judge's checks on what clients are told and what nodes send.
+// Checks the replies that clients receive, and the messages that nodes send.
 #include "tests/simulation/judge/judge.hpp"
 
 #include <fmt/format.h>
@@ -166,7 +166,8 @@ void Judge::reported_durable(NodeId node, Round round) const {
 }
 
 void Judge::granted(NodeId node, const Grant& grant) {
-    // A frozen candidate may learn of its grant after newer ones, so only check that each epoch is granted once.
+    // A frozen candidate may learn of its grant after later epochs have begun. Grants can therefore appear out of
+    // order, so only check that no epoch is granted twice.
     if (!granted_.insert(grant.epoch).second) {
         throw Violation{fmt::format("S1: node {} was granted epoch {}, which had already been granted", node.value,
                                     grant.epoch.value)};

@@ -1,5 +1,5 @@
-// The judge checks the safety promises. It observes every decided round, reply and token, and shares no code with the
-// product.
+// The judge is the simulator's checker for Anel's safety guarantees. It observes every decided round, reply and token,
+// and shares no code with the product.
 #pragma once
 
 #include <map>
@@ -60,11 +60,11 @@ public:
 
     // --- what happens in the ledger (judge_history.cpp) ------------------------------------------
     void decided(StoredRound stored);
-    /// All rounds up to this one would survive a power cut.
+    /// Notes that all rounds up to this one would survive a power cut.
     void became_durable(Round round);
     enum class Cause { power_cut, operator_ };
-    /// After a power cut or a restore, the ledger consists of the round with `base_hash`, its predecessors, and
-    /// `rounds`. Only the operator may roll back acked messages.
+    /// Resets the history after a power cut or a restore. The ledger now ends with the round that has `base_hash`,
+    /// followed by `rounds`. Only the operator may roll back acked messages.
     void recovered(std::uint64_t base_hash, std::vector<StoredRound> rounds, Cause cause);
     /// A grant has discarded the rounds after the one with this hash. None of them may have been durable.
     void rounds_discarded(std::uint64_t last_hash);
@@ -82,7 +82,7 @@ public:
     };
     /// Checks that retention was allowed to delete this file. @param sizes  the folder's current files, by number
     void check_pruned(std::uint64_t file, StoredLimits limits, const std::map<std::uint64_t, FileSizes>& sizes);
-    /// Checks a round that a reader received at the cursor `before`.
+    /// Checks a round that a reader received. `before` is the reader's cursor before that round.
     void check_read_round(const std::string& reader, const Cursor& before, const RoundText& given,
                           bool must_be_durable) const;
 
@@ -114,7 +114,7 @@ private:
         explicit DecidedRound(StoredRound stored);
         std::vector<PrintedMessage> messages;
         bool was_durable = false;
-        WallTime true_us = 0;  ///< the true time at which it was decided
+        WallTime true_us = 0;  ///< the simulation's time (not a node's clock) when it was decided
     };
 
     void add(const DecidedRound& round);
@@ -147,7 +147,7 @@ private:
     std::unordered_map<std::string, WrittenMessage> written_;
     std::set<std::string> acked_;
     std::unordered_map<std::string, RejectCode> refused_;
-    std::vector<DecidedRound> rounds_;                            ///< the rounds after the first `forgotten_`
+    std::vector<DecidedRound> rounds_;                            ///< all rounds except the oldest `forgotten_`
     std::unordered_map<std::uint64_t, DecidedRound> all_rounds_;  ///< by hash, including rounds that were rolled back
     std::string text_;  ///< the whole output, with zeros in the gaps between rounds
     Round durable_;

@@ -72,7 +72,7 @@ void Judge::recovered(std::uint64_t base_hash, std::vector<StoredRound> rounds, 
     const auto durable_hash = reported_durable_.value == 0 ? 0 : rounds_.at(reported_durable_.value - 1).hash;
     rebuild_up_to(base_hash);
     for (auto& stored : rounds) {
-        // A record that was written but never decided counts if it survived, because no other round took its slot.
+        // An undecided record that survived becomes part of the ledger, because no other round took its slot.
         const DecidedRound round{std::move(stored)};
         if (cause == Cause::power_cut && !all_rounds_.contains(round.hash)) check_round(round);
         add(round);

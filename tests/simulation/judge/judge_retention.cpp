@@ -1,4 +1,5 @@
-// Checks that retention deletes only the files that the folder's settings allow, according to the true time.
+// Checks that retention deletes only files that exceed the folder's limits. Ages are measured by the simulation's
+// clock.
 #include <fmt/format.h>
 
 #include <set>
@@ -13,7 +14,7 @@ std::map<std::uint64_t, Judge::FileSizes> Judge::sizes_up_to(std::uint64_t hash)
         const auto& round = at->second;
         at = all_rounds_.find(round.previous_hash);
         const auto end_before = at == all_rounds_.end() ? 0 : at->second.offset + at->second.record.text.size();
-        const auto blanks = round.offset - end_before;  // the spaces may be in either file
+        const auto blanks = round.offset - end_before;  // padding may belong to either adjacent file
         sizes[round.file - 1].text += blanks;
         sizes[round.file].text += blanks + round.record.text.size();
         sizes[round.file].index += 56;

@@ -70,7 +70,7 @@ void Judge::check_file(const DecidedRound& round) const {
     });
     const auto period = period_of(record.wall_us);
     if (!asked && (period == period_of(text->record.wall_us) || periods_.contains(period))) return;
-    // The writer's replica may already have started its next file, for a round that was lost in the rollback.
+    // The holder's replica may already have rotated its output, for a round that the log lost in a rollback.
     const bool is_first_after_restore = restored_to_ && text->record.round <= *restored_to_;
     if (round.file == text->file && !(world_.plan.config.remote_ledger && is_first_after_restore)) {
         throw Violation{fmt::format("round {} does not rotate file {}", record.round.value, round.file)};
@@ -80,7 +80,7 @@ void Judge::check_file(const DecidedRound& round) const {
 
 void Judge::check_last_period() const {
     const auto& plan = world_.plan;
-    // If a node's clock is a few minutes behind the last writer's, the period has not ended for that node yet.
+    // A node whose clock is a few minutes behind the previous holder's may still be in the old rotation period.
     if (plan.config.rotation.seconds != 1 || plan.wall_jump > 0 || plan.wall_jump_mean > Duration{0}) return;
     const auto* text = last_with_text();
     if (text && text->file == rounds_.back().file) {
@@ -117,8 +117,8 @@ void Judge::check_messages(const DecidedRound& round) const {
     }
 }
 
-/// Checks the order of messages. The sort key starts with (timestamp, node), which is raised if necessary so that it
-/// never decreases within one client's messages.
+/// Checks that messages are sorted by (timestamp, node). If a message would sort before an earlier message of its own
+/// client, it takes that earlier message's sort key.
 void Judge::check_order(const DecidedRound& round) const {
     using SortKey = std::tuple<Timestamp, std::uint64_t, std::string, std::uint64_t>;
     std::map<std::string, std::pair<Timestamp, std::uint64_t>> raised;
@@ -152,7 +152,7 @@ void Judge::check_end_of_session(const DecidedRound& round, const std::string& c
                                 round.record.round.value, client_id, with_new, idle_us)};
 }
 
-/// Checks that each message belongs to exactly one run, and that the run belongs to the client that pushed it.
+/// Checks that each message is in exactly one run (a range of sequence numbers), and that its client owns that run.
 void Judge::check_runs(const DecidedRound& round) const {
     const auto& record = round.record;
     std::set<std::uint64_t> covered;

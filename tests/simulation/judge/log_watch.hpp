@@ -10,7 +10,8 @@ class LogWatch {
 public:
     LogWatch(Judge& judge, const std::vector<Blob>& entries) : judge_{judge}, entries_{entries} {}
 
-    /// Declares that the log continues an existing ledger, whose last round has this hash and is in this output file.
+    /// Declares that the log continues an existing ledger. The arguments identify that ledger's last round and output
+    /// file.
     void begins_after(std::uint64_t hash, std::uint64_t file);
     /// Processes the entries that have been appended since the last call.
     void read_new_entries();

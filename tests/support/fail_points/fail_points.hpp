@@ -5,23 +5,23 @@
 //   stop           sends SIGSTOP to the process, once
 //   exit           exits immediately with status 77, to simulate a crash
 //   error:NAME     the system call fails from then on with ENOSPC, EIO, EDQUOT or EROFS
-//   short          the write there is done in two pieces, from then on
+//   short          splits every later write at this point into two
 //
-// Points, in the order a round passes them:
+// The fail points, in the order in which a round reaches them:
 //   record.reserve output.reserve record.write record.written | decide.before decide.after |
 //   output.write output.first_half output.middle output.written | sync.requested (then the token goes on);
 //   segment.sync segment.synced around each fdatasync of a segment
 // wherever a record is read back: record.read
 // a grant or rotation: spare.taken or segment.reserve, grant.before_seal grant.sealed or rotate.sealed, grant.durable,
 //   segment.write, grant.before_link, grant.linked, output.filler; segment.write_again after a restart
-// a new file of the output: output.prepared before the seal;
+// a new output file: output.prepared before the seal;
 //   manifest.write output.before_rename output.renamed after the link
 // a checkpoint: output.sync index.write checkpoint.write checkpoint.before_link trim.unlink
 // an archive: archive.write archive.before_link archive.before_rename archive.named
 // the first start: probe.write ledger.write ledger.before_link
 // a repair: repair.write repair.before_link; a backup: backup.write
-// a new name of a reader: reader.write reader.before_link; retention: index.last.write index.last.before_link
-// wherever a folder gets its fsync, with the name in the error message: sync the data folder, sync .anel/journal,
+// a new named reader: reader.write reader.before_link; retention: index.last.write index.last.before_link
+// each fsync of a folder (named as in its error message): sync the data folder, sync .anel/journal,
 //   sync a checkpoint, ...
 #pragma once
 
@@ -31,7 +31,8 @@
 
 namespace anel::fail_points {
 
-/// Replaces everything armed by what `text` says; an empty text disarms. `bad_configuration` names the bad entry.
+/// Replaces the armed fail points with those in `text`, which may be empty. An invalid entry is reported as
+/// `bad_configuration`.
 [[nodiscard]] Result<void> arm(std::string_view text);
 
 }  // namespace anel::fail_points

@@ -62,7 +62,7 @@ struct ClientThreadFixture {
 
 BOOST_FIXTURE_TEST_SUITE(client_thread, ClientThreadFixture)
 
-BOOST_AUTO_TEST_CASE(each_future_gets_the_sequence_of_its_own_message_when_one_ack_covers_several) {
+BOOST_AUTO_TEST_CASE(each_future_gets_its_own_sequence_when_one_ack_covers_several_messages) {
     Client client{wanted};
     auto first = client.push("first", 1);
     auto second = client.push("second", 1);
@@ -72,7 +72,7 @@ BOOST_AUTO_TEST_CASE(each_future_gets_the_sequence_of_its_own_message_when_one_a
     BOOST_TEST((testing::await_value(second) == Outcome{Durable{Sequence{51}, {9}}}));
 }
 
-BOOST_AUTO_TEST_CASE(extremely_long_and_short_timeouts_work) {
+BOOST_AUTO_TEST_CASE(a_client_accepts_extremely_long_and_extremely_short_timeouts) {
     wanted.timing.answer_timeout = std::chrono::microseconds::max();
     Client client{wanted};
     BOOST_REQUIRE(client.post("a", 1));
@@ -83,7 +83,7 @@ BOOST_AUTO_TEST_CASE(extremely_long_and_short_timeouts_work) {
     BOOST_TEST(client.flush(std::chrono::milliseconds::max()));
 }
 
-BOOST_AUTO_TEST_CASE(flush_waits_for_the_callbacks_of_a_client_that_gives_up) {
+BOOST_AUTO_TEST_CASE(flush_does_not_succeed_while_a_closing_client_is_still_running_callbacks) {
     bool flushed = true;
     Client client{wanted};
     BOOST_REQUIRE(
@@ -105,7 +105,7 @@ BOOST_AUTO_TEST_CASE(a_slow_callback_does_not_make_the_node_time_out) {
     BOOST_TEST(client.flush(testing::timeout));
 }
 
-BOOST_AUTO_TEST_CASE(each_push_that_races_with_close_is_refused_or_gets_an_outcome) {
+BOOST_AUTO_TEST_CASE(a_push_that_races_with_close_is_either_refused_or_gets_an_outcome) {
     wanted.window_messages = 100'000'000;  // nothing is acked, and no push may wait for capacity
     for (int turn = 0; turn < 20; ++turn) {
         std::atomic<int> open{0};
@@ -141,7 +141,7 @@ BOOST_AUTO_TEST_CASE(two_threads_may_close_at_once) {
     }
 }
 
-BOOST_AUTO_TEST_CASE(close_fails_if_an_outcome_is_unknown) {
+BOOST_AUTO_TEST_CASE(close_fails_if_it_cannot_tell_whether_a_message_was_stored) {
     Client client{wanted};
     BOOST_REQUIRE(client.post("a", 1));
     node.welcome();

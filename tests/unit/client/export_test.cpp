@@ -59,7 +59,7 @@ BOOST_AUTO_TEST_CASE(a_line_in_an_exported_file_is_found_at_any_offset) {
     }
 }
 
-BOOST_AUTO_TEST_CASE(only_one_process_at_a_time_can_use_the_folder) {
+BOOST_AUTO_TEST_CASE(only_one_process_at_a_time_can_export_to_a_folder) {
     const ExportFixture places;
     {
         const auto first = ExportFolder::open(places.target(), RowFormat::csv);

@@ -100,7 +100,7 @@ BOOST_AUTO_TEST_CASE(a_client_says_which_name_cannot_be_resolved) {
     });
 }
 
-BOOST_AUTO_TEST_CASE(while_one_name_is_looked_up_the_other_nodes_are_tried) {
+BOOST_AUTO_TEST_CASE(a_slow_name_lookup_does_not_stop_a_client_from_trying_other_nodes) {
     may_end = false;
     names.set("quick.example", "127.0.0.1");
     const client::Timing timing{.answer_timeout = 40ms};
@@ -110,7 +110,7 @@ BOOST_AUTO_TEST_CASE(while_one_name_is_looked_up_the_other_nodes_are_tried) {
     may_end = true;
 }
 
-BOOST_AUTO_TEST_CASE(closing_a_client_does_not_wait_for_a_lookup_and_the_lookup_writes_to_no_reused_descriptor) {
+BOOST_AUTO_TEST_CASE(a_client_closes_without_waiting_for_a_pending_name_lookup) {
     may_end = false;
     const auto before = names.times(slow_name);
     auto client = Client::start({.nodes = {std::string{slow_name} + ":1"}});
@@ -132,7 +132,7 @@ BOOST_AUTO_TEST_CASE(closing_a_client_does_not_wait_for_a_lookup_and_the_lookup_
 
 BOOST_AUTO_TEST_SUITE_END()
 
-BOOST_AUTO_TEST_CASE(events_do_not_accumulate_on_a_link_that_is_never_polled) {
+BOOST_AUTO_TEST_CASE(events_do_not_accumulate_on_a_connection_that_is_never_polled) {
     zmq::context_t context;
     Dealer dealer{context};
     dealer.open("tcp://127.0.0.1:1", [](zmq::socket_t&) {});

@@ -80,6 +80,8 @@ private:
 
 }  // namespace
 
-BOOST_AUTO_TEST_CASE(the_reader_matches_the_traces) { BOOST_TEST(check_traces<ReaderPlayer>("readers") > 5U); }
+BOOST_AUTO_TEST_CASE(the_reader_behaves_as_the_shared_trace_files_specify) {
+    BOOST_TEST(check_traces<ReaderPlayer>("readers") > 5U);
+}
 
 }  // namespace anel::client::traces

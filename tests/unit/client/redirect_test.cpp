@@ -1,4 +1,4 @@
-// Which address a session uses to redirect to the holder. tests/traces/sessions/redirect.trace covers when it does so.
+// Tests which address a client uses when it reconnects to the holder. See also tests/traces/sessions/redirect.trace.
 #include "client/src/session/holder_redirect.hpp"
 
 #include <boost/test/unit_test.hpp>

@@ -29,7 +29,7 @@ command::SendState state_with_batches() {
 
 }  // namespace
 
-BOOST_AUTO_TEST_CASE(a_producer_state_has_a_stable_text_format_and_any_corruption_is_detected) {
+BOOST_AUTO_TEST_CASE(a_producer_state_round_trips_as_text_and_corruption_is_detected) {
     const std::string text = "1 40 42 7 3 0 5 142 99 2 8 9 4 2091385942";  // python_session_test.py has the same
     BOOST_TEST(to_text(ProducerState{40, {42}, {7}, {3}, false, {{5}, {142}, 99}, {{8}, {9}}, {{4}}}) == text);
     BOOST_TEST(to_text(parse_producer_state(text).value()) == text);
@@ -42,7 +42,7 @@ BOOST_AUTO_TEST_CASE(a_producer_state_has_a_stable_text_format_and_any_corruptio
     BOOST_TEST((parse_producer_state(with_crc("2 more to come")).error().code == Code::state_newer));
 }
 
-BOOST_AUTO_TEST_CASE(a_state_file_from_a_newer_version_is_recognized_even_after_lines_from_this_version) {
+BOOST_AUTO_TEST_CASE(a_state_file_is_refused_if_a_newer_version_has_appended_to_it) {
     const test_disk::Folder folder;
     const std::string newer = R"({"version":2})";
     std::ofstream{folder.file()} << command::line_of_state({}, {})
@@ -52,7 +52,7 @@ BOOST_AUTO_TEST_CASE(a_state_file_from_a_newer_version_is_recognized_even_after_
     BOOST_TEST(file.error().message().find("is newer than this program") != std::string::npos);
 }
 
-BOOST_AUTO_TEST_CASE(the_state_tracks_how_many_messages_of_a_partly_stored_batch_are_durable) {
+BOOST_AUTO_TEST_CASE(the_saved_state_counts_the_durable_messages_of_a_partly_stored_batch) {
     auto state = state_with_batches();
     BOOST_TEST(state.saved_count() == 702U);
     state.settle(599);
@@ -83,7 +83,7 @@ BOOST_AUTO_TEST_CASE(a_state_file_with_a_torn_last_line_yields_the_previous_stat
     }
 }
 
-BOOST_AUTO_TEST_CASE(a_state_file_and_its_folder_are_synced_and_a_failed_sync_is_never_retried) {
+BOOST_AUTO_TEST_CASE(saving_a_state_syncs_its_file_and_never_retries_a_failed_sync) {
     const test_disk::Folder folder;
     auto file = command::StateFile::open(folder.file());
     auto state = state_with_batches();

@@ -56,7 +56,7 @@ BOOST_AUTO_TEST_CASE(csv_rows_quote_all_text_and_have_a_base64_column) {
                "7,2,2026-12-26T12:00:00.000250Z,1,\"tea\",,3,9,\"x\",\n");
 }
 
-BOOST_AUTO_TEST_CASE(a_round_with_unparsable_text_is_an_error_that_names_its_sequences) {
+BOOST_AUTO_TEST_CASE(the_error_for_an_unparsable_round_names_the_affected_sequences) {
     std::string rows;
     const auto written = RowWriter{RowFormat::raw}.append(rows, {{2}, noon, 0, {7}, 2, "Container 1 \nMensagem: a\n"});
     BOOST_REQUIRE(!written);

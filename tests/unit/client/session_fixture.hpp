@@ -72,7 +72,7 @@ public:
     Instant now{std::chrono::seconds{1000}};
     std::set<LinkNumber> links;  ///< the links that are open
     std::vector<SentPush> pushes;
-    std::map<std::uint64_t, Outcome> outcomes;  ///< by ordinal; settling a message twice fails the test
+    std::map<std::uint64_t, Outcome> outcomes;  ///< by message number; a second outcome fails the test
     std::size_t runs = 0;                       ///< the number of Settled actions so far
 
 private:

@@ -54,7 +54,7 @@ void run_ring(SessionFixture& world, FakeRing& ring, std::mt19937_64& random) {
 
 }  // namespace
 
-BOOST_AUTO_TEST_CASE(each_message_is_written_once_and_in_order_despite_random_faults) {
+BOOST_AUTO_TEST_CASE(a_session_delivers_each_message_once_and_in_order_despite_random_faults) {
     for (std::uint64_t seed = 1; seed <= 300; ++seed) {
         BOOST_TEST_INFO_SCOPE("seed " << seed);
         std::mt19937_64 random{seed};

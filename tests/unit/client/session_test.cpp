@@ -7,7 +7,7 @@ using namespace std::chrono_literals;
 
 BOOST_AUTO_TEST_SUITE(session)
 
-BOOST_AUTO_TEST_CASE(the_messages_that_one_ack_covers_are_reported_as_one_run) {
+BOOST_AUTO_TEST_CASE(a_session_reports_all_messages_of_one_ack_in_a_single_action) {
     SessionFixture world;
     for (int number = 0; number < 12; ++number) BOOST_REQUIRE(push(world.session, 1, "x"));
     world.tick();
@@ -19,13 +19,13 @@ BOOST_AUTO_TEST_CASE(the_messages_that_one_ack_covers_are_reported_as_one_run) {
     BOOST_TEST((world.outcomes.size() == 12U && world.runs == 2U));
 }
 
-BOOST_AUTO_TEST_CASE(a_full_window_returns_would_block) {
+BOOST_AUTO_TEST_CASE(a_push_is_refused_with_would_block_when_the_window_is_full) {
     SessionFixture world;
     for (int number = 0; number < 64; ++number) BOOST_REQUIRE(push(world.session, 1, "x"));
     BOOST_TEST((push(world.session, 1, "x").error().code == Code::would_block));
 }
 
-BOOST_AUTO_TEST_CASE(a_pending_name_lookup_is_reported_and_the_next_node_is_tried) {
+BOOST_AUTO_TEST_CASE(a_session_tries_the_next_node_while_a_name_lookup_is_pending) {
     SessionFixture world;
     world.tick();
     world.step(LookingUp{"slow.example"});

@@ -199,6 +199,8 @@ private:
     Texts log_;
 };
 
-BOOST_AUTO_TEST_CASE(the_session_matches_the_traces) { BOOST_TEST(check_traces<Player>("sessions") > 50U); }
+BOOST_AUTO_TEST_CASE(the_session_behaves_as_the_shared_trace_files_specify) {
+    BOOST_TEST(check_traces<Player>("sessions") > 50U);
+}
 
 }  // namespace session_traces

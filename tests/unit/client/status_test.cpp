@@ -48,7 +48,7 @@ BOOST_AUTO_TEST_CASE(a_serving_node_is_healthy_even_if_another_is_missing) {
     BOOST_TEST(!is_serving(silent()));
 }
 
-BOOST_AUTO_TEST_CASE(a_warning_degrades_the_ring_and_is_shown_once_but_takes_no_node_out_of_service) {
+BOOST_AUTO_TEST_CASE(a_warning_marks_the_ring_as_degraded_but_leaves_its_nodes_in_service) {
     auto warning = node("operational", true, {0, 1, 2});
     (*warning.status)["warnings"] = json::array({"a copy is missing"});
     BOOST_TEST((health_of({warning}) == Health::degraded));
@@ -58,7 +58,7 @@ BOOST_AUTO_TEST_CASE(a_warning_degrades_the_ring_and_is_shown_once_but_takes_no_
     BOOST_TEST(table.back() == "warning: a:1: a copy is missing");
 }
 
-BOOST_AUTO_TEST_CASE(missing_keys_and_wrong_types_do_no_harm) {
+BOOST_AUTO_TEST_CASE(a_status_with_missing_fields_or_wrong_types_can_still_be_displayed) {
     const std::vector<NodeAnswer> odd{{"a:1", json::object(), {}},
                                       {"b:2", json{{"members", "x"}, {"state", 7}, {"epoch", nullptr}}, {}}};
     BOOST_TEST((health_of(odd) == Health::no_ring));

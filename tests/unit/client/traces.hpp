@@ -1,4 +1,4 @@
-// Parses and runs the traces that the C++ and Python libraries share.
+// Parses and runs trace files: scripted test cases that the C++ and Python client libraries share.
 #pragma once
 
 #include <boost/test/unit_test.hpp>

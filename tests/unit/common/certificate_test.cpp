@@ -96,7 +96,7 @@ BOOST_DATA_TEST_CASE(invalid_permissions_are_rejected,
     BOOST_TEST(!rights_of(*parse_certificate(with(sample)), "alice"));
 }
 
-BOOST_AUTO_TEST_CASE(no_key_may_use_client_ids_that_could_fill_the_session_table) {
+BOOST_AUTO_TEST_CASE(a_key_cannot_be_given_client_ids_that_could_fill_the_session_table) {
     for (const std::string ids : {"*", "web-*", "alice/*, web*", "alice/*, web/*"}) {
         BOOST_TEST(!rights_of(*parse_certificate(with("    ids = " + ids)), "alice"), ids);
     }

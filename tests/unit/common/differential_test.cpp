@@ -1,4 +1,5 @@
-// Compares our strict parser with msgpack-c, which must decode everything that ours accepts to the same values.
+// Compares our strict parser with the msgpack-c library. Whenever ours accepts an input, both must decode it
+// identically.
 #include <bit>
 #include <boost/test/unit_test.hpp>
 #include <cmath>
@@ -168,7 +169,7 @@ std::string request_of(Dice& dice) {
 
 }  // namespace
 
-BOOST_AUTO_TEST_CASE(both_parsers_decode_every_encoding_of_a_request_to_the_same_values) {
+BOOST_AUTO_TEST_CASE(our_parser_and_the_msgpack_library_decode_valid_requests_identically) {
     ANEL_LOG_SEED();
     Dice dice{seed()};
     for (int turn = 0; turn < 20'000; ++turn) {
@@ -181,7 +182,7 @@ BOOST_AUTO_TEST_CASE(both_parsers_decode_every_encoding_of_a_request_to_the_same
     }
 }
 
-BOOST_AUTO_TEST_CASE(msgpack_c_agrees_on_every_corrupted_request_that_our_parser_accepts) {
+BOOST_AUTO_TEST_CASE(the_msgpack_library_agrees_whenever_our_parser_accepts_a_mutated_request) {
     ANEL_LOG_SEED();
     Dice dice{seed()};
     std::size_t taken = 0;
@@ -207,7 +208,7 @@ BOOST_AUTO_TEST_CASE(msgpack_c_agrees_on_every_corrupted_request_that_our_parser
     BOOST_TEST(taken > 1000U);  // else the test says nothing
 }
 
-BOOST_AUTO_TEST_CASE(every_corrupted_reply_that_our_parser_accepts_is_valid_msgpack) {
+BOOST_AUTO_TEST_CASE(our_parser_accepts_a_mutated_reply_only_if_it_is_valid_msgpack) {
     ANEL_LOG_SEED();
     Dice dice{seed()};
     const std::vector<Bytes> replies{encode(ClientReply{Welcome{"id", {1}, {2}, {}}}),

@@ -110,7 +110,7 @@ const std::vector<Refused> refused{
 }  // namespace
 
 // Regression: a hello with options bypasses the check of its cursor.
-BOOST_AUTO_TEST_CASE(the_options_in_a_hello_are_skipped_but_its_cursor_is_still_read) {
+BOOST_AUTO_TEST_CASE(the_cursor_of_a_hello_is_read_even_if_options_follow_it) {
     const auto with = [](std::string_view cursor, const std::string& options) {
         return "\x98\x01" + str("hello") + str("tea") + "\x07\x01\x02" + str(cursor) + options;
     };
@@ -147,7 +147,7 @@ BOOST_AUTO_TEST_CASE(a_fractional_timestamp_is_rounded_down) {
     BOOST_TEST(time_of(float64(std::nextafter(0x1p63, 0))) == INT64_MAX - 1023);
 }
 
-BOOST_AUTO_TEST_CASE(a_negative_instance_is_read_as_unsigned) {
+BOOST_AUTO_TEST_CASE(a_negative_instance_number_is_read_as_unsigned) {
     for (const auto& [packed, bits] :
          std::vector<std::pair<std::string, std::uint64_t>>{{int64(INT64_MIN), std::uint64_t{1} << 63U},
                                                             {int64(-2), UINT64_MAX - 1},
@@ -162,7 +162,7 @@ BOOST_AUTO_TEST_CASE(a_negative_instance_is_read_as_unsigned) {
     }
 }
 
-BOOST_AUTO_TEST_CASE(kind_and_client_id_may_be_binary) {
+BOOST_AUTO_TEST_CASE(the_request_kind_and_the_client_id_may_be_binary_strings) {
     BOOST_TEST((read<ByeRequest>("\x94\x01" + bin("bye") + bin("tea") + "\x07") == ByeRequest{"tea", {7}}));
     BOOST_TEST((read<StatusRequest>("\x92\x01" + bin("status")) == StatusRequest{}));
 }

@@ -143,7 +143,7 @@ BOOST_AUTO_TEST_CASE(a_message_over_the_limit_is_reported_as_too_large) {
     BOOST_TEST(refused.error().sequence.value == 6U);
 }
 
-BOOST_AUTO_TEST_CASE(a_batch_over_the_limit_is_rejected_with_its_client_id_even_if_it_is_truncated) {
+BOOST_AUTO_TEST_CASE(a_truncated_oversized_batch_is_still_rejected_with_its_client_id) {
     const limits::ClientLimits limits{.message_bytes = 100, .batch_bytes = 200, .window_bytes = 1000};
     const auto frame = text_of(encode_push("id", {1}, {5}, std::vector<Message>(50, Message{1, "0123456789"})));
     for (const auto& large : {frame, frame.substr(0, frame.size() - 1), frame + "x"}) {
@@ -156,7 +156,7 @@ BOOST_AUTO_TEST_CASE(a_batch_over_the_limit_is_rejected_with_its_client_id_even_
     BOOST_TEST((decode(std::string(201, 'x'), limits).error().code == ErrorCode::too_large));
 }
 
-BOOST_AUTO_TEST_CASE(an_error_includes_whatever_could_be_parsed_about_the_sender) {
+BOOST_AUTO_TEST_CASE(a_decoding_error_identifies_the_client_as_far_as_possible) {
     const auto bad = decode(push_head + "\x91\x01");
     BOOST_REQUIRE(!bad);
     BOOST_TEST(bad.error().client_id == "id");
@@ -216,7 +216,7 @@ BOOST_AUTO_TEST_CASE(a_reply_of_an_unknown_kind_is_ignored_without_an_error) {
     BOOST_TEST(!decode_reply(as_bytes("\x93\x02" + str("dance") + "\x01")));  // of another version
 }
 
-BOOST_AUTO_TEST_CASE(random_bytes_never_cause_a_read_past_their_end) {
+BOOST_AUTO_TEST_CASE(the_decoders_never_read_past_the_end_of_random_input) {
     ANEL_LOG_SEED();
     Dice dice{seed()};
     for (int turn = 0; turn < 50'000; ++turn) {

@@ -79,7 +79,7 @@ BOOST_AUTO_TEST_CASE(every_push_round_trips) {
     }
 }
 
-BOOST_AUTO_TEST_CASE(the_largest_batch_is_accepted_and_one_more_message_is_too_large) {
+BOOST_AUTO_TEST_CASE(a_batch_is_accepted_up_to_the_limit_and_rejected_beyond_it) {
     const std::vector<Message> most(limits::batch_messages_max, Message{1, "x"});
     BOOST_TEST(decode_request(encode_push("id", {1}, {1}, most), defaults).has_value());
     const std::vector<Message> more(limits::batch_messages_max + 1, Message{1, "x"});
@@ -90,7 +90,7 @@ BOOST_AUTO_TEST_CASE(the_largest_batch_is_accepted_and_one_more_message_is_too_l
     BOOST_TEST(refused.error().sequence.value == 9U);
 }
 
-BOOST_AUTO_TEST_CASE(an_ack_with_impossible_runs_is_rejected) {
+BOOST_AUTO_TEST_CASE(an_ack_with_impossible_sequence_ranges_is_rejected) {
     for (const SequenceRuns& runs : {SequenceRuns{{{5}, 0}}, SequenceRuns{{{0}, 1}}, SequenceRuns{{{5}, 2}, {{9}, 2}},
                                      SequenceRuns{{{5}, UINT64_MAX}, {{9}, 2}}}) {
         BOOST_TEST(!decode_reply(encode(ClientReply{Ack{"id", {3}, {10}, {1}, runs}})).has_value());
@@ -131,7 +131,7 @@ BOOST_AUTO_TEST_CASE(replies_to_plain_text_are_lines_of_text) {
     BOOST_TEST(is_plain_text(encode(ClientReply{TextOk{{42}}})));
 }
 
-BOOST_AUTO_TEST_CASE(reject_codes_have_unique_names_and_seven_are_final) {
+BOOST_AUTO_TEST_CASE(each_reject_code_has_a_unique_name) {
     std::set<std::string_view> names;
     std::size_t final_codes = 0;
     for (const auto code : all_codes) {
@@ -150,7 +150,7 @@ BOOST_AUTO_TEST_CASE(reject_codes_have_unique_names_and_seven_are_final) {
 }
 
 // Regression: non-Latin text is mistaken for msgpack.
-BOOST_AUTO_TEST_CASE(a_frame_is_plain_text_unless_it_starts_like_msgpack_and_not_like_text) {
+BOOST_AUTO_TEST_CASE(plain_text_in_any_script_is_distinguished_from_msgpack) {
     BOOST_TEST(is_plain_text({}));
     for (unsigned byte = 0; byte < 256; ++byte) {
         const Bytes frame{static_cast<std::byte>(byte), std::byte{0x80}};

@@ -1,4 +1,4 @@
-// A node's memory for clients stays bounded however many connect or misbehave, and an evicted client is notified.
+// A node's memory use stays bounded, no matter how many clients connect or misbehave. Evicted clients are notified.
 #include <algorithm>
 
 #include "tests/unit/core/fixtures/clients_fixture.hpp"
@@ -48,7 +48,7 @@ struct EphemeralCrowd : ClientsFixture {
 
 }  // namespace
 
-BOOST_FIXTURE_TEST_CASE(the_idlest_ephemeral_session_is_evicted_unless_it_is_busy, EphemeralCrowd) {
+BOOST_FIXTURE_TEST_CASE(a_full_table_evicts_the_idlest_ephemeral_session_but_no_busy_one, EphemeralCrowd) {
     BOOST_TEST(!admits("c"));
     arrive("a", push("a", 7, 1, {"x"}));
     run();
@@ -59,7 +59,7 @@ BOOST_FIXTURE_TEST_CASE(the_idlest_ephemeral_session_is_evicted_unless_it_is_bus
     BOOST_TEST((session_epoch("follower") != 0U && session_epoch("a") == 0U));
 }
 
-BOOST_FIXTURE_TEST_CASE(an_outage_does_not_make_a_busy_session_idle, EphemeralCrowd) {
+BOOST_FIXTURE_TEST_CASE(time_spent_in_an_outage_does_not_count_as_session_idle_time, EphemeralCrowd) {
     tick(std::chrono::hours{48});
     context.view_began_at = context.now.steady;
     context.before_view_us = context.tip.wall_us;
@@ -69,14 +69,15 @@ BOOST_FIXTURE_TEST_CASE(an_outage_does_not_make_a_busy_session_idle, EphemeralCr
     BOOST_TEST(admits("c"));
 }
 
-BOOST_FIXTURE_TEST_CASE(the_instance_that_takes_a_session_over_decides_whether_it_is_ephemeral, EphemeralCrowd) {
+BOOST_FIXTURE_TEST_CASE(an_ephemeral_session_becomes_resumable_if_a_resumable_client_takes_it_over, EphemeralCrowd) {
     open_session("a", "a", 8);
     BOOST_TEST(!context.sessions.find("a")->is_ephemeral());
     BOOST_TEST(context.sessions.ephemeral().size() == 1U);
 }
 
 // The runs take three and a half days, and none of them says bye. The test `unit.core.million_sessions` enables this.
-BOOST_AUTO_TEST_CASE(a_million_short_sessions_are_all_served_next_to_an_idle_client, *boost::unit_test::disabled()) {
+BOOST_AUTO_TEST_CASE(a_million_short_sessions_are_served_while_another_client_stays_idle,
+                     *boost::unit_test::disabled()) {
     ClientsFixture fixture{three_node_config()};
     fixture.open_session("follower", "follower", 7);
     for (int run = 0; run < 1'000'000;) {
@@ -97,7 +98,7 @@ BOOST_AUTO_TEST_CASE(a_million_short_sessions_are_all_served_next_to_an_idle_cli
     BOOST_TEST(fixture.only_reply<Ack>().sequence.value == 1'000'001U);
 }
 
-BOOST_FIXTURE_TEST_CASE(a_client_whose_session_was_evicted_is_notified_and_its_messages_are_rejected, Crowd) {
+BOOST_FIXTURE_TEST_CASE(a_client_is_told_when_its_session_has_been_evicted, Crowd) {
     let_idle();
     open_session("d", "d", 7);  // the idlest, "a", gave up its slot
     BOOST_TEST(session_epoch("a") == 0U);
@@ -129,7 +130,7 @@ BOOST_FIXTURE_TEST_CASE(a_queued_batch_is_rejected_if_its_session_is_evicted, Cr
     BOOST_TEST(output.empty());
 }
 
-BOOST_FIXTURE_TEST_CASE(if_no_session_is_idle_a_hello_is_rejected_until_a_client_says_bye, Crowd) {
+BOOST_FIXTURE_TEST_CASE(a_full_table_with_no_idle_session_rejects_hellos_until_a_session_ends, Crowd) {
     arrive("d", hello("d", 7));
     run();
     BOOST_TEST((only_reply<Reject>().code == RejectCode::too_many_sessions));
@@ -143,7 +144,7 @@ BOOST_FIXTURE_TEST_CASE(if_no_session_is_idle_a_hello_is_rejected_until_a_client
     BOOST_TEST(context.sessions.size() == few_sessions);
 }
 
-BOOST_FIXTURE_TEST_CASE(an_evicted_client_that_starts_over_does_not_get_its_old_batches_written, Crowd) {
+BOOST_FIXTURE_TEST_CASE(an_evicted_clients_old_batches_are_not_written_in_its_new_session, Crowd) {
     arrive("a", push("a", 7, 1, {"first life"}));
     run();
     BOOST_TEST(take_replies_of<Ack>().size() == 1U);
@@ -214,7 +215,7 @@ BOOST_AUTO_TEST_CASE(memory_stays_bounded_with_ten_times_more_client_ids_than_se
     BOOST_TEST(fixture.clients.idle());
 }
 
-BOOST_AUTO_TEST_CASE(memory_stays_bounded_with_endless_instances_of_one_client_id) {
+BOOST_AUTO_TEST_CASE(memory_stays_bounded_however_often_one_client_restarts) {
     auto config = three_node_config();
     config.clients = 50;
     ClientsFixture fixture{config};
@@ -228,7 +229,7 @@ BOOST_AUTO_TEST_CASE(memory_stays_bounded_with_endless_instances_of_one_client_i
     BOOST_TEST(fixture.clients.idle());
 }
 
-BOOST_AUTO_TEST_CASE(a_client_that_ignores_busy_uses_no_more_memory_than_its_window) {
+BOOST_AUTO_TEST_CASE(a_client_that_ignores_busy_replies_cannot_exceed_its_window) {
     auto config = three_node_config();
     config.client_limits = {.message_bytes = 1000, .batch_bytes = 4000, .window_bytes = 8000};
     ClientsFixture fixture{config};

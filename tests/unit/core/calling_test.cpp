@@ -1,4 +1,4 @@
-// Candidates take turns to call for a new epoch, so that normally one calls and the others answer.
+// Candidates take turns proposing a new epoch, so that they rarely compete.
 #include <boost/test/data/test_case.hpp>
 
 #include "tests/unit/core/fixtures/small_ring.hpp"
@@ -17,8 +17,8 @@ constexpr Duration moment{1};
 }  // namespace
 
 // Regression: all candidates call at the same time, and none answers.
-BOOST_DATA_TEST_CASE(isolated_candidates_call_one_turn_apart, boost::unit_test::data::xrange(std::uint64_t{5}),
-                     candidate) {
+BOOST_DATA_TEST_CASE(isolated_candidates_call_for_a_new_epoch_one_after_another,
+                     boost::unit_test::data::xrange(std::uint64_t{5}), candidate) {
     SmallRing ring{5};
     ring.boot_all();
     for (const auto& [id, host] : ring.hosts) ring.isolated.insert(id);

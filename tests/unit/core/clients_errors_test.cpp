@@ -1,4 +1,4 @@
-// Sequences of events in which a node has mishandled its clients, or easily could.
+// Regression tests and edge cases for how a node handles client requests.
 #include "tests/unit/core/fixtures/clients_fixture.hpp"
 
 using namespace anel;
@@ -45,7 +45,7 @@ BOOST_AUTO_TEST_CASE(a_push_and_a_bye_in_the_same_bid_are_both_acked) {
     BOOST_TEST(byed);
 }
 
-BOOST_AUTO_TEST_CASE(a_batch_that_was_decided_despite_no_ring_does_not_block_the_next_one) {
+BOOST_AUTO_TEST_CASE(a_batch_that_is_decided_after_a_no_ring_reject_does_not_block_later_batches) {
     ClientsFixture fixture;
     fixture.open_session("c", "id", 7);
     fixture.arrive("c", push("id", 7, 1, {"x", "y", "z"}));
@@ -80,7 +80,7 @@ BOOST_AUTO_TEST_CASE(a_client_that_moves_to_another_node_gets_its_welcome_first)
     BOOST_TEST(fixture.only_reply<Ack>().last.value == 1U);
 }
 
-BOOST_AUTO_TEST_CASE(a_client_that_reconnects_while_its_old_batch_is_queued_resumes_from_the_welcome) {
+BOOST_AUTO_TEST_CASE(a_client_can_reconnect_and_resume_while_its_old_batch_is_still_queued) {
     ClientsFixture fixture;
     fixture.open_session("c", "id", 7);
     fixture.arrive("c", push("id", 7, 1, {"a"}));
@@ -97,7 +97,7 @@ BOOST_AUTO_TEST_CASE(a_client_that_reconnects_while_its_old_batch_is_queued_resu
     BOOST_TEST(fixture.context.sessions.find("id")->last.value == 4U);
 }
 
-BOOST_AUTO_TEST_CASE(an_instance_can_use_a_new_session_while_a_batch_from_its_old_one_is_in_a_bid) {
+BOOST_AUTO_TEST_CASE(a_bid_from_a_clients_old_session_does_not_block_its_new_session) {
     ClientsFixture fixture;
     fixture.open_session("c", "id", 7);
     fixture.arrive("c", push("id", 7, 1, {"a", "b"}));
@@ -119,7 +119,7 @@ BOOST_AUTO_TEST_CASE(an_instance_can_use_a_new_session_while_a_batch_from_its_ol
     BOOST_TEST(fixture.output.find("second life") != std::string::npos);
 }
 
-BOOST_AUTO_TEST_CASE(no_stale_reject_is_sent_for_a_batch_that_another_node_wrote) {
+BOOST_AUTO_TEST_CASE(a_batch_that_another_node_wrote_is_acked_rather_than_rejected) {
     ClientsFixture fixture;
     fixture.open_session("c", "id", 7);
     fixture.arrive("c", push("id", 7, 1, {"a"}));
@@ -130,7 +130,7 @@ BOOST_AUTO_TEST_CASE(no_stale_reject_is_sent_for_a_batch_that_another_node_wrote
 }
 
 // The writer froze behind its decide and before its sync; all windows were full, so nobody missed the token.
-BOOST_AUTO_TEST_CASE(a_node_syncs_the_journal_itself_if_replies_have_waited_a_token_timeout) {
+BOOST_AUTO_TEST_CASE(a_node_syncs_the_journal_itself_if_replies_are_overdue) {
     ClientsFixture fixture{small()};
     fixture.open_session("c", "id", 7);
     BOOST_TEST(!fixture.clients.wants_sync());
@@ -148,7 +148,7 @@ BOOST_AUTO_TEST_CASE(a_node_syncs_the_journal_itself_if_replies_have_waited_a_to
     BOOST_TEST(!fixture.clients.wants_sync());
 }
 
-BOOST_AUTO_TEST_CASE(no_other_node_syncs_while_the_writer_keeps_making_rounds_durable) {
+BOOST_AUTO_TEST_CASE(a_node_does_not_sync_the_journal_while_the_holders_syncs_keep_completing) {
     ClientsFixture fixture{small()};
     fixture.open_session("c", "id", 7);
     for (std::uint64_t sequence = 1; sequence <= 8; ++sequence) {
@@ -164,7 +164,7 @@ BOOST_AUTO_TEST_CASE(no_other_node_syncs_while_the_writer_keeps_making_rounds_du
 }
 
 // The hello of one whose session is decided and not durable.
-BOOST_AUTO_TEST_CASE(a_node_syncs_the_journal_itself_if_a_welcome_has_waited_a_token_timeout) {
+BOOST_AUTO_TEST_CASE(a_node_syncs_the_journal_itself_if_a_welcome_is_overdue) {
     ClientsFixture fixture{small()};
     fixture.decide({bid_of(1, {{0, hello("id", 7)}})});
     fixture.arrive("c", hello("id", 7));

@@ -28,7 +28,7 @@ NodeConfig small_node() {
 
 }  // namespace
 
-BOOST_AUTO_TEST_CASE(the_node_accepts_plain_text_again_after_busy_and_no_ring) {
+BOOST_AUTO_TEST_CASE(a_node_accepts_plain_text_again_after_the_ring_comes_back) {
     ClientsFixture fixture{small_node()};
     send_request(fixture, "a", "one");
     fixture.run();
@@ -48,7 +48,7 @@ BOOST_AUTO_TEST_CASE(the_node_accepts_plain_text_again_after_busy_and_no_ring) {
     }
 }
 
-BOOST_AUTO_TEST_CASE(the_node_accepts_plain_text_again_after_busy_and_disk_full) {
+BOOST_AUTO_TEST_CASE(a_node_accepts_plain_text_again_after_disk_space_is_freed) {
     ClientsFixture fixture{small_node()};
     send_request(fixture, "a", "one");
     fixture.run();
@@ -65,7 +65,7 @@ BOOST_AUTO_TEST_CASE(the_node_accepts_plain_text_again_after_busy_and_disk_full)
     }
 }
 
-BOOST_AUTO_TEST_CASE(a_batch_can_be_resent_if_it_gets_no_ring_after_another_batch_was_rejected) {
+BOOST_AUTO_TEST_CASE(a_batch_can_be_resent_after_the_batch_behind_it_was_too_large) {
     auto config = three_node_config();
     config.client_limits = {.message_bytes = 1000, .batch_bytes = 4000, .window_bytes = 8000};
     ClientsFixture fixture{config};

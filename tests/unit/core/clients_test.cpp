@@ -1,4 +1,4 @@
-// How a node serves clients: which requests it accepts, when it replies, and that it never confirms anything too early.
+// Tests which client requests a node accepts, and when it replies. Nothing may be confirmed before it is durable.
 #include "tests/unit/core/fixtures/clients_fixture.hpp"
 
 using namespace anel;
@@ -7,7 +7,7 @@ using namespace anel::testing;
 BOOST_AUTO_TEST_SUITE(clients)
 
 // Regression: a node that was paused welcomes a client based on an outdated session table.
-BOOST_AUTO_TEST_CASE(a_welcome_waits_until_the_hello_is_durable_and_the_session_table_is_current) {
+BOOST_AUTO_TEST_CASE(a_welcome_is_sent_only_after_the_hello_is_durable) {
     ClientsFixture fixture;
     fixture.arrive("c", hello("id", 7));
     BOOST_TEST(!fixture.clients.has_work());  // first it must be known whether there is a session
@@ -42,7 +42,7 @@ BOOST_AUTO_TEST_CASE(a_push_without_a_hello_is_rejected) {
     BOOST_TEST(!fixture.clients.has_work());
 }
 
-BOOST_AUTO_TEST_CASE(a_push_before_the_welcome_or_over_another_connection_is_refused) {
+BOOST_AUTO_TEST_CASE(a_push_is_accepted_only_on_the_connection_that_got_the_welcome) {
     ClientsFixture fixture;
     fixture.arrive("c", hello("id", 7));
     fixture.arrive("c", push("id", 7, 1, {"x"}));
@@ -57,7 +57,7 @@ BOOST_AUTO_TEST_CASE(a_push_before_the_welcome_or_over_another_connection_is_ref
 }
 
 // libzmq 4.3.4 and 4.3.5 read the backlog of several connections in no particular order.
-BOOST_AUTO_TEST_CASE(every_connection_that_sends_a_hello_gets_a_reply_but_only_the_newest_may_push) {
+BOOST_AUTO_TEST_CASE(only_the_newest_of_a_clients_connections_may_push) {
     std::vector<std::string> order{"1", "2", "3", "4"};
     do {
         ClientsFixture fixture;
@@ -81,7 +81,7 @@ BOOST_AUTO_TEST_CASE(every_connection_that_sends_a_hello_gets_a_reply_but_only_t
     } while (std::ranges::next_permutation(order).found);
 }
 
-BOOST_AUTO_TEST_CASE(a_connection_that_cannot_share_the_reply_to_a_stale_hello_must_send_a_new_one) {
+BOOST_AUTO_TEST_CASE(a_stale_hello_makes_the_clients_other_connection_send_a_new_hello) {
     for (const auto& waiting : {push("id", 7, 1, {"x"}), hello("id", 7, 1, 1)}) {
         ClientsFixture fixture;
         fixture.open_session("2", "id", 7);
@@ -108,7 +108,7 @@ BOOST_AUTO_TEST_CASE(an_ack_waits_until_its_round_is_durable) {
     BOOST_TEST(fixture.clients.idle());
 }
 
-BOOST_AUTO_TEST_CASE(an_ack_has_the_sequence_of_every_new_message_but_only_of_the_last_duplicate) {
+BOOST_AUTO_TEST_CASE(an_ack_lists_sequence_ranges_for_new_messages_but_not_for_duplicates) {
     ClientsFixture fixture;
     fixture.open_session("c", "id", 7);
     fixture.decide({bid_of(1, {{0, hello("other", 8)}})});
@@ -121,7 +121,7 @@ BOOST_AUTO_TEST_CASE(an_ack_has_the_sequence_of_every_new_message_but_only_of_th
     BOOST_TEST((fixture.only_reply<Ack>() == Ack{"id", {3}, {5}, {3}, {}}));
 }
 
-BOOST_AUTO_TEST_CASE(a_duplicate_is_acked_once_it_is_durable_and_is_never_written_again) {
+BOOST_AUTO_TEST_CASE(a_duplicate_is_acked_without_being_written_again) {
     ClientsFixture fixture;
     fixture.open_session("c", "id", 7);
     fixture.arrive("c", push("id", 7, 1, {"one"}));
@@ -150,7 +150,7 @@ BOOST_AUTO_TEST_CASE(a_batch_that_overlaps_written_messages_adds_only_the_new_on
     BOOST_TEST(fixture.context.sessions.find("id")->last.value == 3U);
 }
 
-BOOST_AUTO_TEST_CASE(a_gap_is_refused_once_and_names_the_expected_sequence) {
+BOOST_AUTO_TEST_CASE(a_push_that_skips_client_sequences_is_rejected_with_the_expected_sequence) {
     ClientsFixture fixture;
     fixture.open_session("c", "id", 7);
     fixture.arrive("c", push("id", 7, 1, {"one"}));
@@ -169,7 +169,7 @@ BOOST_AUTO_TEST_CASE(a_gap_is_refused_once_and_names_the_expected_sequence) {
 }
 
 // Regression: two clients share an id, and use the same client sequence for different messages.
-BOOST_AUTO_TEST_CASE(if_two_instances_send_hello_to_two_nodes_in_one_round_one_gets_conflict) {
+BOOST_AUTO_TEST_CASE(one_of_two_simultaneous_hellos_for_a_client_id_gets_a_conflict) {
     ClientsFixture fixture;
     fixture.arrive("c", hello("id", 7));
     fixture.answer_segment_polls();
@@ -190,7 +190,7 @@ BOOST_AUTO_TEST_CASE(if_two_instances_send_hello_to_two_nodes_in_one_round_one_g
     BOOST_TEST(loser.context.sessions.find("id")->instance.value == 8U);
 }
 
-BOOST_AUTO_TEST_CASE(after_a_takeover_the_older_instance_gets_conflict) {
+BOOST_AUTO_TEST_CASE(a_client_instance_gets_a_conflict_after_another_takes_over_its_session) {
     ClientsFixture fixture;
     fixture.open_session("c", "id", 7);
     fixture.decide({bid_of(1, {{fixture.session_epoch("id"), hello("id", 8)}})});
@@ -202,7 +202,7 @@ BOOST_AUTO_TEST_CASE(after_a_takeover_the_older_instance_gets_conflict) {
 }
 
 // Regression: a session is taken over in the round that wrote its last messages, and its client resends them.
-BOOST_AUTO_TEST_CASE(messages_written_in_the_round_of_a_takeover_are_acked_before_the_rest_are_rejected) {
+BOOST_AUTO_TEST_CASE(a_session_takeover_does_not_suppress_the_acks_for_written_messages) {
     ClientsFixture fixture;
     fixture.open_session("c", "id", 7);
     fixture.arrive("c", push("id", 7, 1, {"one", "two"}));
@@ -218,7 +218,7 @@ BOOST_AUTO_TEST_CASE(messages_written_in_the_round_of_a_takeover_are_acked_befor
     BOOST_TEST(reject.sequence.value == 3U);
 }
 
-BOOST_AUTO_TEST_CASE(if_half_of_a_batch_was_written_before_a_takeover_only_the_other_half_is_rejected) {
+BOOST_AUTO_TEST_CASE(a_session_takeover_rejects_only_the_unwritten_part_of_a_batch) {
     ClientsFixture fixture;
     fixture.open_session("c", "id", 7);
     const auto session_epoch = fixture.session_epoch("id");
@@ -232,7 +232,7 @@ BOOST_AUTO_TEST_CASE(if_half_of_a_batch_was_written_before_a_takeover_only_the_o
     BOOST_TEST(std::get<Reject>(said.back().reply).sequence.value == 3U);
 }
 
-BOOST_AUTO_TEST_CASE(if_a_snapshot_hides_how_a_session_ended_its_client_must_send_hello_again) {
+BOOST_AUTO_TEST_CASE(a_client_must_send_hello_again_if_a_checkpoint_shows_a_different_session) {
     ClientsFixture fixture;
     fixture.open_session("c", "id", 7);
     fixture.arrive("c", push("id", 7, 1, {"x"}));
@@ -243,7 +243,7 @@ BOOST_AUTO_TEST_CASE(if_a_snapshot_hides_how_a_session_ended_its_client_must_sen
     BOOST_TEST(reject.sequence.value == 1U);
 }
 
-BOOST_AUTO_TEST_CASE(a_queued_batch_is_rejected_when_another_instance_takes_over) {
+BOOST_AUTO_TEST_CASE(a_queued_batch_is_rejected_when_another_instance_takes_over_the_session) {
     ClientsFixture fixture;
     fixture.open_session("c", "id", 7);
     fixture.arrive("c", push("id", 7, 1, {"x"}));
@@ -254,7 +254,7 @@ BOOST_AUTO_TEST_CASE(a_queued_batch_is_rejected_when_another_instance_takes_over
     BOOST_TEST(fixture.context.tip.sequence.value == 0U);
 }
 
-BOOST_AUTO_TEST_CASE(a_queued_batch_is_not_acked_just_because_another_instance_used_its_client_sequence) {
+BOOST_AUTO_TEST_CASE(a_batch_is_not_acked_when_another_instance_writes_the_same_client_sequence) {
     ClientsFixture fixture;
     fixture.open_session("c", "id", 7);
     fixture.arrive("c", push("id", 7, 1, {"mine"}));
@@ -280,7 +280,7 @@ BOOST_AUTO_TEST_CASE(a_new_instance_gets_no_ack_for_a_message_that_the_previous_
     BOOST_TEST(fixture.has_no_replies());
 }
 
-BOOST_AUTO_TEST_CASE(batches_from_an_earlier_session_of_the_same_instance_are_not_written) {
+BOOST_AUTO_TEST_CASE(batches_from_a_clients_earlier_session_are_not_written) {
     ClientsFixture fixture;
     fixture.open_session("c", "id", 7);
     fixture.arrive("c", push("id", 7, 1, {"first life"}));
@@ -309,7 +309,7 @@ BOOST_AUTO_TEST_CASE(a_hello_that_resumes_a_session_is_rejected_if_another_insta
     BOOST_TEST(fixture.context.sessions.find("id")->instance.value == 8U);
 }
 
-BOOST_AUTO_TEST_CASE(a_hello_from_the_sessions_current_instance_is_welcomed_without_a_round) {
+BOOST_AUTO_TEST_CASE(a_client_that_already_owns_its_session_is_welcomed_without_a_round) {
     ClientsFixture fixture;
     fixture.open_session("c", "id", 7);
     fixture.arrive("c", push("id", 7, 1, {"x"}));
@@ -322,7 +322,7 @@ BOOST_AUTO_TEST_CASE(a_hello_from_the_sessions_current_instance_is_welcomed_with
     BOOST_TEST((fixture.context.tip.round == before));
 }
 
-BOOST_AUTO_TEST_CASE(a_takeover_gets_a_welcome_but_no_acks_for_other_instances_messages) {
+BOOST_AUTO_TEST_CASE(a_client_that_takes_over_a_session_receives_only_a_welcome) {
     ClientsFixture fixture;
     fixture.open_session("c", "id", 7);
     fixture.arrive("c", push("id", 7, 1, {"x"}));
@@ -358,7 +358,7 @@ BOOST_AUTO_TEST_CASE(a_bye_without_a_hello_is_refused) {
     BOOST_TEST(!fixture.clients.has_work());
 }
 
-BOOST_AUTO_TEST_CASE(refuse_all_rejects_queued_and_new_requests_until_accept_all) {
+BOOST_AUTO_TEST_CASE(requests_are_rejected_between_the_calls_to_refuse_all_and_accept_all) {
     ClientsFixture fixture;
     fixture.open_session("c", "id", 7);
     fixture.arrive("c", push("id", 7, 1, {"x"}));
@@ -408,7 +408,7 @@ BOOST_AUTO_TEST_CASE(small_and_large_frames_in_a_bid_keep_their_bytes_and_their_
     }
 }
 
-BOOST_AUTO_TEST_CASE(a_full_disk_rejects_bid_and_queued_batches_with_a_single_reject) {
+BOOST_AUTO_TEST_CASE(a_full_disk_rejects_all_pending_batches_of_a_client_with_one_reply) {
     ClientsFixture fixture{small_limits()};
     fixture.open_session("c", "id", 7);
     for (std::uint64_t sequence = 1; sequence <= 5; ++sequence) {
@@ -426,7 +426,7 @@ BOOST_AUTO_TEST_CASE(a_full_disk_rejects_bid_and_queued_batches_with_a_single_re
     BOOST_TEST(fixture.only_reply<Ack>().last.value == 1U);
 }
 
-BOOST_AUTO_TEST_CASE(a_client_can_retry_a_hello_after_disk_full) {
+BOOST_AUTO_TEST_CASE(a_client_can_retry_a_hello_that_was_rejected_for_a_full_disk) {
     ClientsFixture fixture;
     fixture.arrive("c", hello("id", 7));
     fixture.answer_segment_polls();
@@ -460,7 +460,7 @@ BOOST_AUTO_TEST_CASE(after_a_view_change_only_unwritten_batches_are_bid_again) {
 }
 
 // Regression: a bid is marked as seen before it is decided, and is rejected when it is bid again.
-BOOST_AUTO_TEST_CASE(a_bid_that_was_not_decided_is_bid_again_in_the_same_order) {
+BOOST_AUTO_TEST_CASE(the_messages_of_an_undecided_bid_are_bid_again_in_their_original_order) {
     ClientsFixture fixture;
     fixture.open_session("c", "id", 7);
     fixture.arrive("c", push("id", 7, 1, {"a"}));
@@ -480,7 +480,7 @@ BOOST_AUTO_TEST_CASE(clients_cannot_use_the_nodes_reserved_client_ids) {
     BOOST_TEST(fixture.context.sessions.size() == 0U);
 }
 
-BOOST_AUTO_TEST_CASE(a_req_client_gets_its_replies_on_its_req_connection) {
+BOOST_AUTO_TEST_CASE(a_client_with_a_req_socket_gets_its_replies_on_that_socket) {
     ClientsFixture fixture;
     const Connection req{"r", std::string(1, '\0')};
     fixture.clients.arrived({req, hello("id", 7)});
@@ -491,7 +491,7 @@ BOOST_AUTO_TEST_CASE(a_req_client_gets_its_replies_on_its_req_connection) {
 }
 
 /// A REQ with ZMQ_REQ_CORRELATE passes over answers that have not the number of its last request.
-BOOST_AUTO_TEST_CASE(an_ack_has_the_envelope_of_the_last_request) {
+BOOST_AUTO_TEST_CASE(an_ack_uses_the_routing_envelope_of_the_clients_last_request) {
     ClientsFixture fixture;
     const std::string first{"\5proxy\4\0\0\0\1\0", 12};
     const std::string second{"\5proxy\4\0\0\0\2\0", 12};

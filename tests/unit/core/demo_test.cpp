@@ -1,4 +1,4 @@
-// Runs the demo in simulated time: five nodes with a linger, and five clients that stay in step as in `anel demo`.
+// Runs `anel demo` in simulated time. Each round must contain one message from each of the five clients.
 #include <fmt/format.h>
 
 #include "ring/tools/up/demo_step.hpp"
@@ -84,7 +84,7 @@ std::string round_in_step(std::size_t number) {
 
 }  // namespace
 
-BOOST_AUTO_TEST_CASE(each_second_has_one_round_with_the_same_message_number_from_every_client) {
+BOOST_AUTO_TEST_CASE(the_demo_writes_one_round_per_second_with_one_message_from_every_client) {
     for (std::uint64_t seed = 0; seed < 10; ++seed) {
         BOOST_TEST_INFO_SCOPE("seed " << seed);
         Demonstration demo{seed};
@@ -97,7 +97,7 @@ BOOST_AUTO_TEST_CASE(each_second_has_one_round_with_the_same_message_number_from
     }
 }
 
-BOOST_AUTO_TEST_CASE(a_client_that_missed_rounds_gets_back_in_step) {
+BOOST_AUTO_TEST_CASE(a_demo_client_that_missed_rounds_catches_up_with_the_others) {
     for (std::uint64_t seed = 0; seed < 10; ++seed) {
         BOOST_TEST_INFO_SCOPE("seed " << seed);
         Demonstration demo{seed};
@@ -111,7 +111,7 @@ BOOST_AUTO_TEST_CASE(a_client_that_missed_rounds_gets_back_in_step) {
     }
 }
 
-BOOST_AUTO_TEST_CASE(a_client_that_reads_its_ack_late_gets_back_in_step) {
+BOOST_AUTO_TEST_CASE(a_demo_client_that_reads_its_ack_late_catches_up_with_the_others) {
     for (std::uint64_t seed = 0; seed < 30; ++seed) {
         BOOST_TEST_INFO_SCOPE("seed " << seed);
         Demonstration demo{seed};
@@ -125,7 +125,7 @@ BOOST_AUTO_TEST_CASE(a_client_that_reads_its_ack_late_gets_back_in_step) {
     }
 }
 
-BOOST_AUTO_TEST_CASE(rounds_from_other_sessions_do_not_count_as_missed) {
+BOOST_AUTO_TEST_CASE(unrelated_sessions_do_not_put_the_demo_clients_out_of_step) {
     Demonstration demo{1};
     demo.run(5s);
     for (std::uint64_t visit = 1; visit <= 20; ++visit) {

@@ -53,7 +53,7 @@ BOOST_FIXTURE_TEST_CASE(a_working_link_resets_the_exclusion_backoff_but_waiting_
     BOOST_TEST(again(other) == 1);
 }
 
-BOOST_FIXTURE_TEST_CASE(a_node_that_accuses_two_others_in_a_row_blames_itself, ExclusionsFixture) {
+BOOST_FIXTURE_TEST_CASE(a_node_blames_itself_if_its_links_to_two_different_nodes_fail, ExclusionsFixture) {
     BOOST_TEST((out.cause_of_dead_link(other) == other));
     BOOST_TEST((out.cause_of_dead_link(other) == other));  // the same one again tells nothing new
     BOOST_TEST((out.cause_of_dead_link(third) == self));
@@ -62,7 +62,7 @@ BOOST_FIXTURE_TEST_CASE(a_node_that_accuses_two_others_in_a_row_blames_itself, E
     BOOST_TEST((out.cause_of_dead_link(other) == other));
 }
 
-BOOST_FIXTURE_TEST_CASE(a_node_excludes_itself_for_as_long_as_it_would_exclude_another, ExclusionsFixture) {
+BOOST_FIXTURE_TEST_CASE(a_node_that_blames_itself_stays_out_of_the_ring_temporarily, ExclusionsFixture) {
     BOOST_TEST(!out.keeps_away_until(now));
     out.add(self, now, timeout);
     BOOST_TEST((out.keeps_away_until(now) == now + timeout));

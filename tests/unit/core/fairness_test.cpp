@@ -7,7 +7,7 @@ using namespace anel::testing;
 BOOST_AUTO_TEST_SUITE(fairness)
 
 // Regression: only part of a push is accepted.
-BOOST_AUTO_TEST_CASE(a_full_window_replies_busy_once_and_drops_batches_until_the_expected_one_arrives) {
+BOOST_AUTO_TEST_CASE(a_client_that_exceeds_its_window_gets_a_single_busy_reply) {
     ClientsFixture fixture{small_limits()};
     fixture.open_session("c", "id", 7);
     std::uint64_t next = 1;
@@ -61,7 +61,7 @@ BOOST_AUTO_TEST_CASE(a_batch_as_large_as_the_window_is_accepted_if_nothing_else_
     BOOST_TEST(fixture.take_replies_of<Ack>().size() == 1U);
 }
 
-BOOST_AUTO_TEST_CASE(a_bid_takes_one_batch_of_any_size_and_more_batches_up_to_bid_bytes) {
+BOOST_AUTO_TEST_CASE(only_the_first_batch_of_a_bid_may_exceed_the_bid_size_limit) {
     ClientsFixture fixture{small_limits()};
     fixture.open_session("c", "id", 7);
     fixture.arrive("c", push("id", 7, 1, {std::string(900, 'a'), std::string(900, 'a'), std::string(900, 'a')}));
@@ -82,7 +82,7 @@ BOOST_AUTO_TEST_CASE(a_bid_takes_one_batch_of_any_size_and_more_batches_up_to_bi
     BOOST_TEST(sum <= small_limits().bid_bytes);
 }
 
-BOOST_AUTO_TEST_CASE(a_full_token_gets_no_bid_and_an_empty_token_takes_a_batch_of_any_size) {
+BOOST_AUTO_TEST_CASE(a_bid_may_exceed_the_tokens_free_space_only_if_the_token_is_empty) {
     ClientsFixture fixture;
     fixture.open_session("c", "id", 7);
     fixture.arrive("c", push("id", 7, 1, {std::string(9000, 'a')}));
@@ -113,7 +113,7 @@ BOOST_AUTO_TEST_CASE(clients_beyond_the_limit_are_told_to_retry) {
     BOOST_TEST(fixture.take_replies_of<Busy>().size() == 50 - small_limits().clients);
 }
 
-BOOST_AUTO_TEST_CASE(a_flood_of_hellos_from_one_client_uses_one_entry) {
+BOOST_AUTO_TEST_CASE(repeated_hellos_from_one_client_occupy_only_one_table_entry) {
     ClientsFixture fixture{small_limits()};
     for (int index = 0; index < 1000; ++index) fixture.arrive("c", hello("id", 7));
     fixture.answer_segment_polls();
@@ -131,7 +131,7 @@ BOOST_AUTO_TEST_CASE(a_flood_of_byes_uses_no_more_memory_than_the_window) {
     BOOST_TEST(fixture.clients.pending_bytes() <= small_limits().client_limits.window_bytes);
 }
 
-BOOST_AUTO_TEST_CASE(a_flood_of_pushes_to_an_ended_session_gets_one_reject_per_sync) {
+BOOST_AUTO_TEST_CASE(many_pushes_to_an_ended_session_share_a_single_reject) {
     ClientsFixture fixture;
     fixture.open_session("c", "id", 7);
     fixture.round({bid_of(1, {{fixture.session_epoch("id"), bye("id", 7)}})});
@@ -172,7 +172,7 @@ BOOST_AUTO_TEST_CASE(backlogged_clients_get_equal_bytes_regardless_of_their_batc
     BOOST_TEST((of_b > 370 && of_b < 430), of_b);
 }
 
-BOOST_AUTO_TEST_CASE(empty_messages_do_not_get_a_client_many_times_its_share_of_the_output) {
+BOOST_AUTO_TEST_CASE(a_client_cannot_exceed_its_share_of_the_output_with_empty_messages) {
     ClientsFixture fixture;
     fixture.open_session("a", "empty", 1);
     fixture.open_session("b", "usual", 2);
@@ -196,7 +196,7 @@ BOOST_AUTO_TEST_CASE(small_messages_cannot_starve_a_batch_that_needs_a_whole_bid
     BOOST_TEST(fixture.context.sessions.find("bulk")->last.value == 1U);
 }
 
-BOOST_AUTO_TEST_CASE(greedy_clients_leave_capacity_for_one_that_has_nothing_waiting) {
+BOOST_AUTO_TEST_CASE(greedy_clients_leave_queue_space_for_a_client_with_nothing_queued) {
     ClientsFixture fixture{small_limits()};
     for (const auto* id : {"a", "b", "c", "tea"}) fixture.open_session(id, id, 1);
     for (std::uint64_t first = 1; first <= 100; ++first) {
@@ -228,7 +228,7 @@ BOOST_AUTO_TEST_CASE(a_flood_of_plain_text_leaves_capacity_for_other_plain_text_
     }
 }
 
-BOOST_AUTO_TEST_CASE(all_client_ids_and_plain_text_with_the_same_key_share_its_rate_limit) {
+BOOST_AUTO_TEST_CASE(all_traffic_that_uses_one_key_shares_that_keys_rate_limit) {
     ClientsFixture fixture;
     for (const auto* id : {"alice/1", "alice/2", "bob"}) fixture.open_session(id, id, 1);
     const std::string alice = "alice";
@@ -253,7 +253,7 @@ BOOST_AUTO_TEST_CASE(all_client_ids_and_plain_text_with_the_same_key_share_its_r
     BOOST_TEST(fixture.context.sessions.find("alice/1")->last.value == 3U);
 }
 
-BOOST_AUTO_TEST_CASE(a_key_with_many_ids_gets_no_more_bytes_than_a_key_with_one) {
+BOOST_AUTO_TEST_CASE(a_key_gains_no_throughput_by_using_many_client_ids) {
     ClientsFixture fixture;
     const std::vector<std::string> ids{"alice/1", "alice/2", "alice/3", "alice/4", "alice/5", "alice/6"};
     for (const auto& id : ids) fixture.open_session(id, id, 1);
@@ -272,7 +272,7 @@ BOOST_AUTO_TEST_CASE(a_key_with_many_ids_gets_no_more_bytes_than_a_key_with_one)
     }
 }
 
-BOOST_AUTO_TEST_CASE(without_keys_a_connection_with_many_ids_gets_no_more_bytes_than_one_with_one) {
+BOOST_AUTO_TEST_CASE(a_connection_without_a_key_gains_no_throughput_by_using_many_client_ids) {
     ClientsFixture fixture;
     for (const auto* id : {"a", "b", "c"}) fixture.open_session("many", id, 1);
     fixture.open_session("one", "d", 1);
@@ -299,7 +299,7 @@ BOOST_AUTO_TEST_CASE(a_client_that_moves_to_another_connection_keeps_the_order_o
     BOOST_TEST(fixture.context.sessions.find("id")->last.value == 11U);
 }
 
-BOOST_AUTO_TEST_CASE(all_hellos_with_the_same_key_share_one_turn) {
+BOOST_AUTO_TEST_CASE(a_key_gains_no_extra_turns_by_sending_many_hellos) {
     auto config = three_node_config();
     config.bid_bytes = 2000;
     ClientsFixture fixture{config};
@@ -312,7 +312,7 @@ BOOST_AUTO_TEST_CASE(all_hellos_with_the_same_key_share_one_turn) {
     BOOST_TEST(fixture.context.sessions.find("bob")->last.value == 1U);
 }
 
-BOOST_AUTO_TEST_CASE(a_key_with_many_ids_uses_at_most_half_of_the_memory_and_regains_its_share) {
+BOOST_AUTO_TEST_CASE(one_key_can_fill_at_most_half_of_the_queue_memory) {
     auto config = small_limits();
     config.clients = 100;
     ClientsFixture fixture{config};

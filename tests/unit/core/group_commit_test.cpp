@@ -1,4 +1,4 @@
-// A ring with busy clients: group commit, how rarely the token circulates, and which holder the acks advertise.
+// Tests how a busy ring combines messages into rounds, avoids laps, and directs clients to the holder.
 #include "ring/core/token/shortcuts/gathering.hpp"
 
 #include <string>
@@ -94,7 +94,7 @@ RemoteLoad run_remote_load(Duration append, const std::vector<Duration>& pauses)
 
 BOOST_AUTO_TEST_SUITE(group_commit)
 
-BOOST_AUTO_TEST_CASE(clients_that_were_acked_together_share_a_round_that_closes_when_the_last_one_pushes) {
+BOOST_AUTO_TEST_CASE(a_round_closes_as_soon_as_all_recently_acked_clients_have_pushed_again) {
     BusyRing ring{{0, 0, 0, 0, 0}};
     ring.send_all();
     const auto before = ring.ledger.rounds.size();
@@ -145,7 +145,7 @@ BOOST_AUTO_TEST_CASE(several_acks_for_one_client_do_not_delay_the_next_round) {
     }
 }
 
-BOOST_AUTO_TEST_CASE(there_is_no_wait_after_a_pause_or_for_a_large_round) {
+BOOST_AUTO_TEST_CASE(group_commit_delays_neither_a_large_round_nor_the_first_after_a_pause) {
     BusyRing ring{{0, 0, 0}};
     ring.send_all();
     ring.run(Gathering::expected_for);
@@ -163,7 +163,7 @@ BOOST_AUTO_TEST_CASE(the_token_makes_no_lap_if_all_clients_are_connected_to_the_
     check_one_ring(ring, 3);
 }
 
-BOOST_AUTO_TEST_CASE(a_member_whose_results_do_not_fit_into_a_notice_gets_the_token_at_once) {
+BOOST_AUTO_TEST_CASE(a_member_gets_the_token_at_once_if_its_results_exceed_one_control_message) {
     std::vector<std::uint64_t> nodes(300, 0);
     nodes.back() = 1;
     BusyRing ring{nodes};
@@ -198,7 +198,7 @@ BOOST_AUTO_TEST_CASE(a_node_stops_acking_a_client_that_has_moved_to_another_node
     BOOST_TEST(ring.ack_time(0).count() == 0);
 }
 
-BOOST_AUTO_TEST_CASE(a_member_advertises_the_holder_until_it_gets_the_token_itself) {
+BOOST_AUTO_TEST_CASE(acks_name_the_holder_unless_the_acking_node_is_the_holder) {
     BusyRing ring{{2}};
     (void)ring.ack_time(0);
     BOOST_TEST((ring.named_by(2) == NodeId{0}));
@@ -207,14 +207,14 @@ BOOST_AUTO_TEST_CASE(a_member_advertises_the_holder_until_it_gets_the_token_itse
     BOOST_TEST(!ring.named_by(2).has_value());
 }
 
-BOOST_AUTO_TEST_CASE(on_multiple_machines_nearby_clients_share_an_append_however_slow_it_is) {
+BOOST_AUTO_TEST_CASE(nearby_clients_share_one_append_to_a_slow_replicated_log) {
     for (const auto append : {1ms, 3ms, 8ms, 30ms}) {
         const auto load = run_remote_load(append, {100us, 200us, 300us, 400us, 500us});
         BOOST_TEST(load.per_round > 4.7, append.count() << " ms: " << load.per_round);
     }
 }
 
-BOOST_AUTO_TEST_CASE(on_multiple_machines_a_round_does_not_wait_for_clients_that_are_slower_than_the_log) {
+BOOST_AUTO_TEST_CASE(a_round_does_not_wait_for_clients_slower_than_the_replicated_log) {
     for (const auto append : {3ms, 8ms, 30ms}) {
         const Duration far = append * 5 / 2;
         for (const auto& pauses : {std::vector<Duration>(5, far), {100us, 200us, 300us, far, far + 1ms}}) {
@@ -226,7 +226,7 @@ BOOST_AUTO_TEST_CASE(on_multiple_machines_a_round_does_not_wait_for_clients_that
     }
 }
 
-BOOST_AUTO_TEST_CASE(a_ring_on_multiple_machines_advertises_its_holder_but_a_ring_with_a_linger_does_not) {
+BOOST_AUTO_TEST_CASE(acks_name_the_holder_on_multiple_machines_but_not_with_a_linger) {
     for (const bool remote : {false, true}) {
         NodeConfig config;
         config.remote_ledger = remote;
@@ -237,7 +237,7 @@ BOOST_AUTO_TEST_CASE(a_ring_on_multiple_machines_advertises_its_holder_but_a_rin
     }
 }
 
-BOOST_AUTO_TEST_CASE(the_advertised_holder_changes_only_when_another_member_keeps_the_token) {
+BOOST_AUTO_TEST_CASE(the_holder_named_in_acks_changes_only_once_the_token_has_settled) {
     HolderHint hint;
     hint.begin({0});
     Instant now{1s};

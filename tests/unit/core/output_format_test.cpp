@@ -178,7 +178,7 @@ const std::vector<Row> rows{
 
 }  // namespace
 
-BOOST_AUTO_TEST_CASE(the_classic_format_matches_the_reference_byte_for_byte) {
+BOOST_AUTO_TEST_CASE(the_classic_format_matches_the_expected_text_byte_for_byte) {
     std::string text;
     append_message(text, OutputFormat::classic,
                    {{2}, "a", {1}, {1}, {1}, {368186, "client 2 time: 368186 - message: 3"}});

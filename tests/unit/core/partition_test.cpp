@@ -37,7 +37,7 @@ std::set<std::uint64_t> running_of(const SmallRing& ring) {
 
 }  // namespace
 
-BOOST_DATA_TEST_CASE(the_larger_side_continues_and_the_smaller_side_makes_its_clients_fail_over,
+BOOST_DATA_TEST_CASE(the_larger_side_of_a_partition_continues_and_the_smaller_rejects_its_clients,
                      data::make({1, 2, 3, 4}), border) {
     SmallRing ring{5};
     ring.boot_all();
@@ -62,7 +62,7 @@ BOOST_DATA_TEST_CASE(the_larger_side_continues_and_the_smaller_side_makes_its_cl
 }
 
 // Regression: the two sides of a partition fence each other forever.
-BOOST_DATA_TEST_CASE(after_an_even_split_one_side_keeps_the_ring, data::make({2U, 4U, 6U}), count) {
+BOOST_DATA_TEST_CASE(one_side_keeps_the_ring_after_an_even_partition, data::make({2U, 4U, 6U}), count) {
     SmallRing ring{count};
     ring.boot_all();
     ring.run(2s);
@@ -85,7 +85,7 @@ BOOST_DATA_TEST_CASE(after_an_even_split_one_side_keeps_the_ring, data::make({2U
 }
 
 /// The ring rests. It hears of the new node from the register, and says there that it works.
-BOOST_DATA_TEST_CASE(a_node_that_starts_across_a_partition_does_not_disturb_an_idle_ring, data::make({1U, 3U}),
+BOOST_DATA_TEST_CASE(a_node_that_starts_behind_a_partition_does_not_disturb_an_idle_ring, data::make({1U, 3U}),
                      members) {
     SmallRing ring{members + 1};
     part(ring, members);

@@ -1,4 +1,4 @@
-// Plain text pushes. An OK is as reliable as an ack, regardless of any failures in between.
+// Tests clients that send plain text instead of msgpack. An OK reply must guarantee durability, just as an ack does.
 #include <array>
 #include <boost/test/data/test_case.hpp>
 
@@ -132,8 +132,7 @@ BOOST_AUTO_TEST_CASE(a_busy_node_still_replies_correctly_to_messages_that_it_has
     }
 }
 
-BOOST_DATA_TEST_CASE(a_new_message_is_not_confused_with_a_rejected_one_that_was_decided_anyway,
-                     data::make(refusals_of_all), code) {
+BOOST_DATA_TEST_CASE(a_new_message_never_gets_the_reply_meant_for_an_earlier_one, data::make(refusals_of_all), code) {
     ClientsFixture fixture;
     send_request(fixture, "warm", "warm");
     fixture.run();
@@ -154,7 +153,7 @@ BOOST_DATA_TEST_CASE(a_new_message_is_not_confused_with_a_rejected_one_that_was_
     BOOST_TEST(count(fixture.output, "Mensagem: new\n") == 1U);
 }
 
-BOOST_DATA_TEST_CASE(only_messages_that_were_never_bid_are_rejected_and_the_others_get_unknown,
+BOOST_DATA_TEST_CASE(a_message_that_may_have_been_written_is_reported_as_unknown_not_rejected,
                      data::make(std::array{RejectCode::no_ring, RejectCode::disk_full, RejectCode::shutting_down,
                                            RejectCode::ledger_away}),
                      code) {
@@ -183,7 +182,7 @@ BOOST_DATA_TEST_CASE(only_messages_that_were_never_bid_are_rejected_and_the_othe
     BOOST_TEST(count(fixture.output, "Mensagem: ") == 2U);
 }
 
-BOOST_AUTO_TEST_CASE(a_message_whose_outcome_is_hidden_by_a_snapshot_is_not_rejected) {
+BOOST_AUTO_TEST_CASE(a_message_is_not_rejected_if_a_checkpoint_hides_its_outcome) {
     const auto own = anonymous_client_id({0}, {0xabcd});
     for (const bool session_is_left : {true, false}) {
         ClientsFixture fixture;
@@ -233,7 +232,7 @@ BOOST_DATA_TEST_CASE(the_first_message_after_a_rejoin_does_not_crash_the_node, d
     BOOST_TEST(count(fixture.output, "Mensagem: new\n") == 1U);
 }
 
-BOOST_AUTO_TEST_CASE(a_message_that_was_written_before_a_snapshot_does_not_crash_the_node) {
+BOOST_AUTO_TEST_CASE(a_node_survives_loading_a_checkpoint_that_covers_its_pending_message) {
     ClientsFixture fixture;
     send_request(fixture, "a", "a");
     fixture.run();

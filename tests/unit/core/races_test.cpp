@@ -1,4 +1,4 @@
-// Step-by-step race conditions, each of which would break a ring with slightly weaker rules.
+// Reproduces race conditions step by step. Each test shows why one rule of the ring protocol is needed.
 #include <boost/test/data/test_case.hpp>
 
 #include "tests/unit/core/fixtures/clients_fixture.hpp"
@@ -44,7 +44,7 @@ std::size_t under_way(const SmallRing& ring) {
 // Regression: the holder decides another node's bid and dies before announcing it, and the bidder bids it again. The
 // bidder must first learn of the round from the ledger, or its messages would be written twice. This also applies to
 // plain text.
-BOOST_AUTO_TEST_CASE(a_bid_that_the_holder_decided_before_dying_is_acked_and_not_bid_again) {
+BOOST_AUTO_TEST_CASE(a_bid_is_acked_and_not_repeated_if_the_holder_dies_after_deciding_it) {
     auto ring = standing_ring();
     const auto holder = parked_at(ring);
     const auto bidder = (holder + 1) % 3;
@@ -90,7 +90,7 @@ BOOST_AUTO_TEST_CASE(two_nodes_that_cannot_reach_each_other_do_not_fence_each_ot
 // Regression: a member answers every call but its links fail, so every view that includes it fails. Its links either
 // never come up, or are refused immediately, before or after its predecessor's own link comes up. The member is
 // excluded for increasingly long periods.
-BOOST_DATA_TEST_CASE(a_member_that_answers_calls_but_accepts_no_links_does_not_block_the_others,
+BOOST_DATA_TEST_CASE(a_member_that_refuses_incoming_links_does_not_block_the_ring,
                      boost::unit_test::data::make({false, true}) * boost::unit_test::data::make({0U, 1U, 2U}), refused,
                      bad) {
     SmallRing ring{3};
@@ -157,7 +157,7 @@ BOOST_DATA_TEST_CASE(a_member_whose_outgoing_links_fail_does_not_block_the_other
 
 // Regression: links are slower than the timeout, so each node accuses its successor. Here, the link handshake takes
 // slightly too long. Unless that raises the timeout, no ring can form while the links are slow.
-BOOST_DATA_TEST_CASE(a_ring_whose_links_are_slow_raises_its_timeout, boost::unit_test::data::make({3U, 5U}), count) {
+BOOST_DATA_TEST_CASE(a_ring_raises_its_timeout_when_its_links_are_slow, boost::unit_test::data::make({3U, 5U}), count) {
     SmallRing ring{count};
     ring.link_delay = 160ms;
     ring.boot_all();
@@ -169,7 +169,7 @@ BOOST_DATA_TEST_CASE(a_ring_whose_links_are_slow_raises_its_timeout, boost::unit
 }
 
 // Regression: a node accepts calls and views that belong to an older ring, or to its own earlier incarnation.
-BOOST_AUTO_TEST_CASE(views_for_another_incarnation_and_suspicions_from_an_older_epoch_are_ignored) {
+BOOST_AUTO_TEST_CASE(a_node_ignores_stale_views_and_stale_failure_reports) {
     auto ring = standing_ring();
     const auto before = ring.status(1);
     auto view = *before.view;
@@ -191,7 +191,7 @@ BOOST_AUTO_TEST_CASE(views_for_another_incarnation_and_suspicions_from_an_older_
 
 // Its word that it leaves the epoch is lost, so the others count it in and answer that all is well; it asks to be admitted,
 // and they answer that all is well.
-BOOST_AUTO_TEST_CASE(a_node_whose_suspicion_was_lost_repeats_it_when_the_coordinator_says_that_the_ring_works) {
+BOOST_AUTO_TEST_CASE(a_node_repeats_its_failure_report_if_the_coordinator_missed_it) {
     auto ring = standing_ring();
     const auto epoch = ring.status(0).view->epoch;
     const auto coordinator = ring.status(0).view->coordinator;
@@ -233,7 +233,7 @@ BOOST_AUTO_TEST_CASE(an_ack_arrives_even_if_the_durable_notice_is_lost_on_an_idl
 // Regression: a copy of a rejected plain text message is still in flight when its number is reused. Here, the message
 // is rejected because the disk is full, and its copy in a wake is decided once there is space. The new message must not
 // be confirmed in its place.
-BOOST_AUTO_TEST_CASE(after_a_full_disk_a_plain_text_message_is_not_confirmed_in_place_of_a_delayed_one) {
+BOOST_AUTO_TEST_CASE(a_plain_text_message_gets_no_ok_for_an_earlier_rejected_message) {
     ClientsFixture fixture;
     const auto send_request = [&](const std::string& from, const std::string& text) {
         fixture.arrive(from, Blob::copy(text));
@@ -290,7 +290,7 @@ BOOST_AUTO_TEST_CASE(a_client_that_failed_over_keeps_its_order_within_one_round)
 // Regression: a hello waits in a frozen node until its session has ended elsewhere, and then recreates the session from
 // zero. The client's messages would be written twice. Here, the hello waits in node 0 while the client pushes to node
 // 1. Before the client gets an ack, another instance takes over the session and ends it.
-BOOST_DATA_TEST_CASE(a_delayed_hello_does_not_revive_a_session_that_has_ended,
+BOOST_DATA_TEST_CASE(a_delayed_hello_does_not_revive_an_ended_session,
                      boost::unit_test::data::make({"in the queue", "in a bid", "not judged yet"}), where) {
     const std::string place{where};
     ClientsFixture fixture;

@@ -1,4 +1,4 @@
-// A remote ledger replies with a delay, so other inputs can arrive before its reply.
+// Tests a node whose ledger is on a remote server, so that other events can occur while the node waits for a reply.
 #include "ring/core/node.hpp"
 #include "tests/unit/core/fixtures/ring_checks.hpp"
 
@@ -49,7 +49,7 @@ struct LoneCandidate {
 
 BOOST_AUTO_TEST_SUITE(remote_ledger)
 
-BOOST_AUTO_TEST_CASE(a_hello_that_comes_after_a_poll_waits_for_the_next_one) {
+BOOST_AUTO_TEST_CASE(a_hello_is_answered_only_by_a_ledger_poll_that_starts_after_it) {
     ClientsFixture fixture;
     fixture.open_session("a", "tea", 7);
     fixture.open_session("b", "rum", 8);
@@ -68,7 +68,7 @@ BOOST_AUTO_TEST_CASE(a_hello_that_comes_after_a_poll_waits_for_the_next_one) {
     BOOST_TEST(!fixture.clients.wants_segment_state());
 }
 
-BOOST_AUTO_TEST_CASE(a_repeated_hello_also_waits_for_the_next_poll) {
+BOOST_AUTO_TEST_CASE(a_repeated_hello_also_waits_for_the_next_ledger_poll) {
     ClientsFixture fixture;
     fixture.open_session("a", "tea", 7);
     fixture.arrive("b", hello("tea", 7));
@@ -114,7 +114,7 @@ BOOST_AUTO_TEST_CASE(a_node_that_cannot_join_the_ring_rejects_its_clients_prompt
 }
 
 /// Its machine is cut off from all others, but not from its clients.
-BOOST_FIXTURE_TEST_CASE(a_node_that_reaches_neither_the_ring_nor_the_ledger_rejects_its_clients_promptly, RemoteRing) {
+BOOST_FIXTURE_TEST_CASE(a_fully_disconnected_node_rejects_its_clients_promptly, RemoteRing) {
     ring.unanswered.insert({2});
     ring.isolated = {{2}};
     ring.send_request(2, "text", Blob::copy("hi"));
@@ -127,7 +127,7 @@ BOOST_FIXTURE_TEST_CASE(a_node_that_reaches_neither_the_ring_nor_the_ledger_reje
     BOOST_TEST((ring.replies_at<TextError>(2, "text").at(0).code == RejectCode::ledger_away));
 }
 
-BOOST_AUTO_TEST_CASE(a_hello_triggers_a_poll_while_an_earlier_hello_still_waits_for_rounds) {
+BOOST_AUTO_TEST_CASE(a_new_hello_triggers_a_ledger_poll_even_while_the_node_catches_up) {
     ClientsFixture fixture;
     fixture.clients.segment_state_asked();
     fixture.clients.segment_state_read(Round{5});
@@ -150,7 +150,7 @@ struct EmptyBid : ClientsFixture {
     }
 };
 
-BOOST_FIXTURE_TEST_CASE(a_round_replaces_the_poll_only_for_hellos_that_arrived_before_its_bid, EmptyBid) {
+BOOST_FIXTURE_TEST_CASE(a_decided_round_answers_earlier_hellos_without_a_ledger_poll, EmptyBid) {
     closed = connection_of("b");
     arrive("c", hello("tea", 7));
     clients.judge_by_round(true);
@@ -161,7 +161,7 @@ BOOST_FIXTURE_TEST_CASE(a_round_replaces_the_poll_only_for_hellos_that_arrived_b
 }
 
 /// As with a holder of release 1.1.
-BOOST_FIXTURE_TEST_CASE(an_undecided_round_does_not_replace_the_poll, EmptyBid) {
+BOOST_FIXTURE_TEST_CASE(a_hello_still_needs_a_ledger_poll_if_the_round_is_not_decided, EmptyBid) {
     clients.judge_by_round(false);
     BOOST_TEST(has_no_replies());
     BOOST_REQUIRE(clients.wants_segment_state() && !clients.has_work());
@@ -183,7 +183,7 @@ BOOST_FIXTURE_TEST_CASE(nodes_stay_ready_on_a_slow_ledger_but_not_on_one_that_ha
     for (std::uint64_t id = 0; id < 3; ++id) BOOST_TEST(!is_ready(ring.status(id).readiness));
 }
 
-BOOST_FIXTURE_TEST_CASE(a_member_that_waits_for_the_holder_also_sends_its_clients_an_error, RemoteRing) {
+BOOST_FIXTURE_TEST_CASE(every_member_reports_a_slow_ledger_while_the_holder_waits_for_it, RemoteRing) {
     const auto epoch = ring.status(0).view->epoch;
     ring.ledger_delay = std::chrono::seconds{5};
     for (std::uint64_t id = 0; id < 3; ++id) push_at(id);
@@ -198,7 +198,7 @@ BOOST_FIXTURE_TEST_CASE(a_member_that_waits_for_the_holder_also_sends_its_client
     }
 }
 
-BOOST_FIXTURE_TEST_CASE(neither_a_waiting_member_nor_a_hello_interrupts_a_slow_append, RemoteRing) {
+BOOST_FIXTURE_TEST_CASE(members_do_not_poll_the_ledger_during_a_slow_append, RemoteRing) {
     ring.ledger_delay = std::chrono::seconds{5};
     ring.poll_delay = std::chrono::milliseconds{10};
     ring.segment_polls = 0;
@@ -242,7 +242,7 @@ BOOST_AUTO_TEST_CASE(the_ring_continues_without_a_node_whose_ledger_never_replie
     }
 }
 
-BOOST_AUTO_TEST_CASE(busy_members_take_turns_using_the_openers_larger_bid) {
+BOOST_AUTO_TEST_CASE(busy_members_take_turns_making_the_largest_bid_of_a_round) {
     auto config = RemoteRing::config();
     config.bid_bytes = 2000;  // one of the pushes below
     SmallRing ring{3, config};

@@ -7,7 +7,7 @@ using namespace std::chrono_literals;
 
 BOOST_AUTO_TEST_SUITE(ring)
 
-BOOST_AUTO_TEST_CASE(a_full_disk_rejects_messages_and_the_ring_resumes_when_there_is_space) {
+BOOST_AUTO_TEST_CASE(a_ring_rejects_messages_on_a_full_disk_until_space_is_freed) {
     SmallRing ring{3};
     ring.boot_all();
     ring.run(2s);
@@ -46,7 +46,7 @@ BOOST_AUTO_TEST_CASE(all_nodes_report_a_full_disk_until_space_is_freed) {
     all_are(Readiness::ready);
 }
 
-BOOST_AUTO_TEST_CASE(a_full_disk_is_still_reported_after_a_round_that_fits_into_reserved_space) {
+BOOST_AUTO_TEST_CASE(the_disk_full_warning_persists_after_a_round_fits_into_reserved_space) {
     SmallRing ring{3};
     ring.boot_all();
     ring.run(2s);
@@ -81,7 +81,7 @@ BOOST_AUTO_TEST_CASE(a_node_reports_that_its_clients_are_waiting_for_a_hung_disk
 }
 
 // The lowest calls first each time, is answered, and finds no space.
-BOOST_AUTO_TEST_CASE(a_node_that_finds_no_space_for_an_epoch_lets_all_others_try_first) {
+BOOST_AUTO_TEST_CASE(a_candidate_without_disk_space_lets_the_other_nodes_try_first) {
     for (const std::size_t count : {3U, 5U, 33U}) {
         SmallRing ring{count};
         ring.boot_all();
@@ -95,7 +95,7 @@ BOOST_AUTO_TEST_CASE(a_node_that_finds_no_space_for_an_epoch_lets_all_others_try
     }
 }
 
-BOOST_AUTO_TEST_CASE(every_node_reports_a_full_disk_if_it_prevents_a_grant) {
+BOOST_AUTO_TEST_CASE(every_node_reports_a_full_disk_that_prevents_a_new_epoch) {
     SmallRing ring{3};
     ring.boot_all();
     ring.run(2s);
@@ -124,7 +124,7 @@ BOOST_AUTO_TEST_CASE(every_node_reports_a_full_disk_if_it_prevents_a_grant) {
 
 // Regression: nodes ask for an epoch in turn, and each call clears the previous node's report of a full disk. In a
 // large ring, the first node's turn comes again before the last node has had one.
-BOOST_AUTO_TEST_CASE(every_node_in_a_large_ring_keeps_reporting_a_full_disk_that_prevents_a_grant) {
+BOOST_AUTO_TEST_CASE(a_large_ring_keeps_reporting_a_full_disk_that_prevents_a_new_epoch) {
     constexpr std::uint64_t nodes = 24;
     SmallRing ring{nodes};
     ring.boot_all();

@@ -1,4 +1,4 @@
-// Strict mode, and the behavior that it shares with fast mode, on both ledger backends.
+// Tests strict mode and the behavior that it shares with fast mode, with both a local and a remote ledger.
 #include "tests/unit/core/fixtures/ring_checks.hpp"
 
 using namespace anel;
@@ -51,7 +51,7 @@ BOOST_AUTO_TEST_CASE(a_strict_ring_writes_nothing_in_an_epoch_with_a_frozen_memb
     });
 }
 
-BOOST_AUTO_TEST_CASE(hellos_and_byes_neither_wait_for_the_linger_nor_start_or_shorten_it) {
+BOOST_AUTO_TEST_CASE(hellos_and_byes_are_independent_of_the_linger) {
     on_every_ring({Mode::strict, Mode::fast}, 5s, [](SmallRing& ring, std::uint64_t node) {
         const auto come_and_go = [&](const std::string& name) {
             for (std::uint64_t at = 0; at < 3; ++at) {
@@ -76,7 +76,7 @@ BOOST_AUTO_TEST_CASE(hellos_and_byes_neither_wait_for_the_linger_nor_start_or_sh
     });
 }
 
-BOOST_AUTO_TEST_CASE(a_frozen_holder_is_noticed_although_nobody_needs_the_token) {
+BOOST_AUTO_TEST_CASE(a_frozen_holder_is_detected_even_when_nobody_needs_the_token) {
     on_every_ring({Mode::strict, Mode::fast}, {}, [](SmallRing& ring, std::uint64_t node) {
         for (std::uint64_t number = 1; number < 40 + 2 * node; ++number) {
             ring.send_request(node, "tea", push("tea", 7, number, {"x"}));

@@ -47,7 +47,7 @@ void run_until(SmallRing& ring, Duration time) {
 
 }  // namespace
 
-BOOST_AUTO_TEST_CASE(an_idle_ring_rotates_its_file_when_the_period_ends_and_then_sleeps) {
+BOOST_AUTO_TEST_CASE(an_idle_ring_rotates_its_output_when_the_rotation_period_ends) {
     auto lingering = with_periods();
     lingering.linger = 5ms;
     auto remote = with_periods();
@@ -76,7 +76,7 @@ BOOST_AUTO_TEST_CASE(an_idle_ring_rotates_its_file_when_the_period_ends_and_then
     }
 }
 
-BOOST_AUTO_TEST_CASE(a_holder_checks_its_clock_every_minute_only_while_there_is_text_to_rotate) {
+BOOST_AUTO_TEST_CASE(an_idle_holder_checks_the_clock_only_while_there_is_text_to_rotate) {
     SmallRing ring{3, with_periods()};
     ring.boot_all();
     ring.run(2s);
@@ -88,7 +88,7 @@ BOOST_AUTO_TEST_CASE(a_holder_checks_its_clock_every_minute_only_while_there_is_
     BOOST_TEST((ring.next_wakeup().value() <= ring.now + 60s));
 }
 
-BOOST_AUTO_TEST_CASE(a_ring_that_was_down_at_the_end_of_a_period_rotates_the_file_when_it_starts) {
+BOOST_AUTO_TEST_CASE(a_ring_rotates_its_output_at_startup_if_it_missed_a_scheduled_rotation) {
     SmallRing ring{3, with_periods()};
     write_in_the_first_period(ring);
     for (const std::uint64_t id : {0U, 1U, 2U}) ring.kill(id);
@@ -147,7 +147,7 @@ BOOST_AUTO_TEST_CASE(the_output_is_rotated_within_an_epoch) {
     }
 }
 
-BOOST_AUTO_TEST_CASE(all_members_switch_to_a_new_segment_even_if_no_round_was_decided_in_it) {
+BOOST_AUTO_TEST_CASE(all_members_switch_to_a_new_segment_even_while_it_is_empty) {
     NodeConfig config;
     config.segment_bytes = 2000;
     config.bid_bytes = 1;  // one frame a bid
@@ -186,7 +186,7 @@ BOOST_AUTO_TEST_CASE(all_members_switch_to_a_new_segment_even_if_no_round_was_de
     BOOST_TEST(ring.status(0).view->epoch.value == 1U);
 }
 
-BOOST_AUTO_TEST_CASE(without_space_for_a_new_segment_the_round_is_rejected_but_the_epoch_continues) {
+BOOST_AUTO_TEST_CASE(the_epoch_continues_if_there_is_no_space_for_a_new_segment) {
     NodeConfig config;
     config.segment_bytes = 2000;
     SmallRing ring{3, config};
@@ -212,7 +212,7 @@ BOOST_AUTO_TEST_CASE(without_space_for_a_new_segment_the_round_is_rejected_but_t
     BOOST_TEST(ring.status(0).view->epoch.value == 1U);
 }
 
-BOOST_AUTO_TEST_CASE(nodes_that_take_turns_writing_create_one_checkpoint_instead_of_one_each) {
+BOOST_AUTO_TEST_CASE(the_number_of_checkpoints_does_not_grow_when_the_holder_changes_often) {
     NodeConfig config;
     config.checkpoint_rounds = 20;
     SmallRing ring{5, config};

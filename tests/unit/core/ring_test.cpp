@@ -10,8 +10,7 @@ namespace data = boost::unit_test::data;
 
 BOOST_AUTO_TEST_SUITE(ring)
 
-BOOST_DATA_TEST_CASE(a_ring_forms_from_a_cold_start_delivers_messages_and_parks_the_token, data::make({1, 2, 3, 5, 64}),
-                     count) {
+BOOST_DATA_TEST_CASE(a_new_ring_delivers_messages_and_then_parks_the_token, data::make({1, 2, 3, 5, 64}), count) {
     SmallRing ring{static_cast<std::size_t>(count)};
     ring.boot_all();
     ring.run(2s);
@@ -71,7 +70,7 @@ BOOST_AUTO_TEST_CASE(a_killed_node_pauses_the_ring_for_at_most_100_ms) {
     }
 }
 
-BOOST_AUTO_TEST_CASE(a_node_that_leaves_stops_and_the_others_continue) {
+BOOST_AUTO_TEST_CASE(the_ring_continues_after_a_node_shuts_down_gracefully) {
     for (std::uint64_t leaver = 0; leaver < 3; ++leaver) {
         SmallRing ring{3};
         ring.boot_all();
@@ -151,7 +150,7 @@ BOOST_AUTO_TEST_CASE(a_node_continues_even_if_most_nodes_are_frozen) {
     check_service(ring, "after");
 }
 
-BOOST_AUTO_TEST_CASE(an_isolated_node_rejoins_and_sends_no_wrong_reply_to_plain_text) {
+BOOST_AUTO_TEST_CASE(an_isolated_node_rejoins_without_sending_wrong_replies_to_plain_text) {
     for (std::uint64_t lonely = 0; lonely < 3; ++lonely) {
         SmallRing ring{3};
         ring.boot_all();
@@ -211,7 +210,7 @@ BOOST_AUTO_TEST_CASE(a_coordinator_does_not_spin_if_its_members_never_become_rea
     check_one_ring(ring, 2);
 }
 
-BOOST_AUTO_TEST_CASE(a_view_whose_links_never_come_up_is_abandoned_without_needless_wakeups) {
+BOOST_AUTO_TEST_CASE(a_view_is_abandoned_if_its_links_never_come_up) {
     SmallRing ring{3};
     ring.boot(0);
     ring.boot(1);

@@ -43,7 +43,7 @@ BOOST_AUTO_TEST_CASE(a_dead_node_is_detected_without_waiting_for_a_timeout) {
     BOOST_TEST((ring.status(0).overdue_after == ring.hosts[{0}].config.timing.token_timeout));
 }
 
-BOOST_AUTO_TEST_CASE(a_ring_with_a_long_silence_timeout_forms_quickly_but_waits_for_a_silent_member) {
+BOOST_AUTO_TEST_CASE(a_long_silence_timeout_does_not_slow_down_forming_a_ring) {
     SmallRing ring{3};
     for (auto& [id, host] : ring.hosts) host.config.timing = Timing::from(300ms, 10s);
     ring.boot_all();
@@ -63,7 +63,7 @@ BOOST_AUTO_TEST_CASE(a_ring_with_a_long_silence_timeout_forms_quickly_but_waits_
 
 // The writer told its round and its sync never ends, because it is frozen since or its disk is. Nobody has work, so
 // nobody misses the token.
-BOOST_AUTO_TEST_CASE(an_ack_arrives_even_if_the_writers_sync_never_completes) {
+BOOST_AUTO_TEST_CASE(an_ack_arrives_even_if_the_holders_sync_never_completes) {
     SmallRing ring{3};
     ring.boot_all();
     ring.run(2s);
@@ -87,7 +87,7 @@ BOOST_AUTO_TEST_CASE(an_ack_arrives_even_if_the_writers_sync_never_completes) {
 }
 
 // The same with a writer that is frozen: who waits for its sync misses the token too, and not only when a client has more.
-BOOST_AUTO_TEST_CASE(a_node_that_waits_for_a_frozen_writers_sync_suspects_that_the_token_is_lost) {
+BOOST_AUTO_TEST_CASE(a_node_suspects_token_loss_while_it_waits_for_a_frozen_holders_sync) {
     for (const bool has_result : {false, true}) {
         BOOST_TEST_INFO_SCOPE("has the result: " << has_result);
         SmallRing ring{5};

@@ -39,7 +39,7 @@ BOOST_AUTO_TEST_CASE(every_node_gets_to_bid_even_if_the_token_is_always_full) {
     }
 }
 
-BOOST_AUTO_TEST_CASE(with_a_linger_one_lap_collects_the_messages_of_several_nodes) {
+BOOST_AUTO_TEST_CASE(a_linger_lets_one_lap_collect_the_messages_of_several_nodes) {
     NodeConfig config;
     config.linger = 20ms;
     SmallRing ring{3, config};

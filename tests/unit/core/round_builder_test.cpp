@@ -1,4 +1,4 @@
-// Building a record from an elected round, compared with a naive implementation of docs/DESIGN.md, section 4.
+// Tests how the bids of an elected round become a journal record (docs/DESIGN.md, section 4).
 #include <map>
 
 #include "ring/core/clients/own_client.hpp"
@@ -197,7 +197,7 @@ BOOST_AUTO_TEST_CASE(one_clients_messages_stay_in_order_regardless_of_their_time
                lines({{0, "b1"}, {1, "a1"}, {1, "a2"}, {1, "a3"}, {0, "b2"}}));
 }
 
-BOOST_AUTO_TEST_CASE(a_message_sorts_with_its_predecessors_node_but_is_printed_with_its_own) {
+BOOST_AUTO_TEST_CASE(a_clients_messages_keep_their_order_when_they_arrive_through_different_nodes) {
     Builder world;
     world.has("a", session_of(1, 1, 0));
     world.has("b", session_of(2, 2, 0));
@@ -208,7 +208,7 @@ BOOST_AUTO_TEST_CASE(a_message_sorts_with_its_predecessors_node_but_is_printed_w
                lines({{1, "b1"}, {2, "a1"}, {0, "a2"}}));
 }
 
-BOOST_AUTO_TEST_CASE(among_duplicates_the_one_from_the_lowest_node_is_kept_with_its_timestamp) {
+BOOST_AUTO_TEST_CASE(the_copy_from_the_lowest_node_id_is_kept_among_duplicates) {
     Builder world;
     world.has("a", session_of(1, 1, 0));
     world.has("b", session_of(2, 2, 0));
@@ -226,7 +226,7 @@ BOOST_AUTO_TEST_CASE(a_gap_in_a_clients_messages_can_be_filled_by_another_nodes_
 }
 
 // Regression: a message is written after a gap, and the next ack then covers the missing message too.
-BOOST_AUTO_TEST_CASE(nothing_after_a_gap_is_written) {
+BOOST_AUTO_TEST_CASE(messages_after_a_gap_in_the_client_sequence_are_not_written) {
     Builder world;
     world.has("a", session_of(1, 1, 4));
     const auto record = world.build({bid_of(0, {{1, push("a", 1, 5, {"a5"})}, {1, push("a", 1, 7, {"a7"})}})});
@@ -245,7 +245,7 @@ BOOST_AUTO_TEST_CASE(a_round_with_only_duplicates_is_not_recorded) {
     BOOST_TEST(!world.build({bid_of(0, {{0, hello("a", 1)}})}).has_value());
 }
 
-BOOST_AUTO_TEST_CASE(a_message_from_another_session_epoch_or_instance_is_not_written) {
+BOOST_AUTO_TEST_CASE(a_message_with_the_wrong_session_epoch_or_instance_is_not_written) {
     Builder world;
     world.has("a", session_of(1, 5, 0));
     BOOST_TEST(!world.build({bid_of(0, {{4, push("a", 1, 1, {"x"})}})}).has_value());
@@ -255,7 +255,7 @@ BOOST_AUTO_TEST_CASE(a_message_from_another_session_epoch_or_instance_is_not_wri
     BOOST_TEST(world.build({bid_of(0, {{5, push("a", 1, 1, {"x"})}})}).has_value());
 }
 
-BOOST_AUTO_TEST_CASE(a_new_sessions_epoch_is_the_round_of_its_hello) {
+BOOST_AUTO_TEST_CASE(a_new_sessions_epoch_is_the_number_of_the_round_that_opened_it) {
     Builder world;
     const auto record = world.build({bid_of(1, {{0, hello("a", 7)}})});
     BOOST_REQUIRE(record);
@@ -266,7 +266,7 @@ BOOST_AUTO_TEST_CASE(a_new_sessions_epoch_is_the_round_of_its_hello) {
     BOOST_TEST((*change_of(*record, "a")->session == expected));
 }
 
-BOOST_AUTO_TEST_CASE(a_hello_that_takes_over_a_session_continues_after_its_last_sequence) {
+BOOST_AUTO_TEST_CASE(a_session_keeps_its_last_client_sequence_when_it_is_taken_over) {
     Builder world;
     world.has("a", session_of(1, 1, 4));
     const auto record = world.build({bid_of(1, {{1, hello("a", 7)}, {1, push("a", 1, 5, {"old"})}})});
@@ -277,7 +277,7 @@ BOOST_AUTO_TEST_CASE(a_hello_that_takes_over_a_session_continues_after_its_last_
     BOOST_TEST(session.last.value == 5U);  // the old instance's message was in time
 }
 
-BOOST_AUTO_TEST_CASE(the_lowest_node_wins_when_two_hellos_are_in_one_round) {
+BOOST_AUTO_TEST_CASE(the_lowest_node_id_wins_if_two_hellos_compete_in_one_round) {
     Builder world;
     const auto record =
         world.build({bid_of(2, {{0, hello("a", 9)}}), bid_of(0, {{0, hello("a", 7)}, {0, hello("a", 8)}})});
@@ -293,7 +293,7 @@ BOOST_AUTO_TEST_CASE(a_hello_that_resumes_a_session_never_creates_one) {
     BOOST_TEST(!world.build({bid_of(2, {{1, hello("b", 9, 1)}})}).has_value());
 }
 
-BOOST_AUTO_TEST_CASE(a_bye_ends_only_its_own_instances_session) {
+BOOST_AUTO_TEST_CASE(a_bye_cannot_end_the_session_of_another_instance) {
     Builder world;
     world.has("a", session_of(1, 1, 4));
     const auto record = world.build({bid_of(1, {{1, bye("a", 1)}})});
@@ -303,7 +303,7 @@ BOOST_AUTO_TEST_CASE(a_bye_ends_only_its_own_instances_session) {
     BOOST_TEST(!world.build({bid_of(1, {{1, bye("nobody", 2)}})}).has_value());
 }
 
-BOOST_AUTO_TEST_CASE(a_session_that_writes_in_the_round_of_its_bye_gets_its_final_position) {
+BOOST_AUTO_TEST_CASE(a_record_includes_the_last_messages_of_a_session_that_ends_in_it) {
     Builder world;
     world.has("a", session_of(1, 1, 4));
     const auto record = world.build({bid_of(1, {{1, bye("a", 1)}}), bid_of(2, {{1, push("a", 1, 5, {"x", "y"})}})});
@@ -369,7 +369,7 @@ BOOST_AUTO_TEST_CASE(a_session_that_is_active_in_the_round_is_not_idle) {
     BOOST_TEST(!change_of(*record, "old")->session.has_value());
 }
 
-BOOST_AUTO_TEST_CASE(sessions_dated_in_the_future_can_be_evicted_a_day_after_the_clock_is_corrected) {
+BOOST_AUTO_TEST_CASE(sessions_with_future_timestamps_become_evictable_a_day_after_the_clock_is_fixed) {
     Builder world;
     world.context.config.sessions = 2;
     const auto now = world.context.now.wall_us;
@@ -401,7 +401,7 @@ BOOST_AUTO_TEST_CASE(round_timestamps_go_backwards_only_if_a_clock_was_minutes_a
     BOOST_TEST(world.build({bid_of(0, {{0, hello("new", 7)}})})->wall_us == now);
 }
 
-BOOST_AUTO_TEST_CASE(plain_text_sessions_report_every_sequence_and_end_when_their_node_restarts) {
+BOOST_AUTO_TEST_CASE(a_nodes_plain_text_session_ends_when_that_node_restarts) {
     Builder world;
     const auto mine = anonymous_client_id({1}, {0xb});
     const auto replaced = anonymous_client_id({1}, {0xbbb});
@@ -431,7 +431,7 @@ BOOST_AUTO_TEST_CASE(the_order_of_bids_on_the_token_does_not_matter) {
     BOOST_TEST((world.build(bids) == record));
 }
 
-BOOST_AUTO_TEST_CASE(random_bids_agree_with_the_naive_reference) {
+BOOST_AUTO_TEST_CASE(the_round_builder_matches_a_naive_implementation_on_random_bids) {
     ANEL_LOG_SEED();
     Dice dice{seed()};
     for (int turn = 0; turn < 3000; ++turn) {
@@ -482,7 +482,7 @@ BOOST_AUTO_TEST_CASE(random_bids_agree_with_the_naive_reference) {
     }
 }
 
-BOOST_AUTO_TEST_CASE(bids_whose_chunks_do_not_match_their_entries_do_no_harm) {
+BOOST_AUTO_TEST_CASE(the_round_builder_tolerates_bids_with_inconsistent_sizes) {
     Builder world;
     world.has("a", session_of(1, 1, 0));
     const auto good = push("a", 1, 1, {"x"});

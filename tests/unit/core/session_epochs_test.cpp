@@ -23,7 +23,7 @@ std::size_t count_in_output(const ClientsFixture& fixture, std::string_view text
 
 }  // namespace
 
-BOOST_AUTO_TEST_CASE(a_welcome_contains_the_session_epoch_and_a_hello_with_that_epoch_resumes_the_session) {
+BOOST_AUTO_TEST_CASE(a_client_resumes_its_session_with_the_session_epoch_from_its_welcome) {
     ClientsFixture fixture;
     fixture.arrive("c", hello("id", 7));
     fixture.run();
@@ -76,7 +76,7 @@ BOOST_AUTO_TEST_CASE(a_hello_with_a_session_epoch_never_creates_a_session) {
 }
 
 // The hello that slept is proposed already when its client comes to the same node.
-BOOST_AUTO_TEST_CASE(a_client_that_reconnects_while_its_old_hello_is_being_decided_does_not_get_that_session) {
+BOOST_AUTO_TEST_CASE(a_reconnecting_client_cannot_resume_a_session_opened_by_its_delayed_hello) {
     ClientsFixture fixture;
     fixture.decide({bid_of(1, {{0, hello("id", 7)}})});
     const auto session_epoch = fixture.session_epoch("id");
@@ -121,7 +121,7 @@ BOOST_AUTO_TEST_CASE(a_client_may_start_a_new_session_on_the_same_connection_aft
 }
 
 // As clients did that know of no session epochs: section 1.6 of docs/PROTOCOL.md says what they can rely on.
-BOOST_AUTO_TEST_CASE(a_hello_without_a_session_epoch_is_handled_according_to_its_sent_field) {
+BOOST_AUTO_TEST_CASE(a_hello_without_a_session_epoch_resumes_if_the_client_has_sent_messages) {
     ClientsFixture fixture;
     fixture.open_session("c", "id", 7);
     fixture.arrive("c", push("id", 7, 1, {"one"}));

@@ -58,7 +58,7 @@ BOOST_AUTO_TEST_CASE(only_recent_sessions_that_are_not_ephemeral_count_as_resuma
     BOOST_TEST(table.resumable_since(6 * hour) == 0U);
 }
 
-BOOST_AUTO_TEST_CASE(a_deleted_session_is_gone_and_deleting_it_again_has_no_effect) {
+BOOST_AUTO_TEST_CASE(deleting_a_session_twice_is_harmless) {
     SessionTable table;
     table.change({"a", at_round(1), {}});
     table.change({"a", std::nullopt, {}});
@@ -69,7 +69,7 @@ BOOST_AUTO_TEST_CASE(a_deleted_session_is_gone_and_deleting_it_again_has_no_effe
     BOOST_TEST(table.by_idleness().empty());
 }
 
-BOOST_AUTO_TEST_CASE(the_nodes_own_sessions_are_listed) {
+BOOST_AUTO_TEST_CASE(the_table_lists_the_sessions_that_nodes_use_for_plain_text) {
     SessionTable table;
     table.change({"anon:1:2", at_round(1), {}});
     table.change({"anonymous", at_round(2), {}});
@@ -90,7 +90,7 @@ BOOST_AUTO_TEST_CASE(a_reset_replaces_the_table_with_the_snapshot) {
     BOOST_TEST(table.anonymous() == std::set<std::string>{"anon:0:1"}, boost::test_tools::per_element());
 }
 
-BOOST_AUTO_TEST_CASE(random_changes_give_the_same_result_as_a_simple_list) {
+BOOST_AUTO_TEST_CASE(the_table_matches_a_naive_list_under_random_changes) {
     ANEL_LOG_SEED();
     Dice dice{seed()};
     SessionTable table;

@@ -29,7 +29,7 @@ struct SlowGrant {
     Epoch epoch;
 };
 
-BOOST_FIXTURE_TEST_CASE(no_node_starts_a_rival_grant_or_rejects_a_client_during_a_slow_grant, SlowGrant) {
+BOOST_FIXTURE_TEST_CASE(a_slow_grant_causes_neither_a_rival_grant_nor_rejected_clients, SlowGrant) {
     for (std::uint64_t id = 1; id < 4; ++id) BOOST_TEST((ring.status(id).phase == Phase::seeking));
     ring.send_request(2, "c", hello("tea", 7));
     check_one_grant_forms_a_ring_of(4);

@@ -45,7 +45,7 @@ Token with_bids() {
 
 }  // namespace
 
-BOOST_AUTO_TEST_CASE(a_spilled_bid_leaves_the_token_and_is_fetched_by_the_node_that_closes_the_round) {
+BOOST_AUTO_TEST_CASE(a_large_bid_is_passed_to_the_holder_through_a_file) {
     MemoryBids store;
     auto token = with_bids();
     spill_bid(token, NodeId{1}, store);
@@ -59,7 +59,7 @@ BOOST_AUTO_TEST_CASE(a_spilled_bid_leaves_the_token_and_is_fetched_by_the_node_t
     BOOST_TEST(token.open->bids[0].chunks.front().text() == "onetwo");
 }
 
-BOOST_AUTO_TEST_CASE(a_bid_that_cannot_be_spilled_travels_on_the_token) {
+BOOST_AUTO_TEST_CASE(a_bid_travels_on_the_token_if_its_file_cannot_be_written) {
     MemoryBids store;
     store.refuses = true;
     auto token = with_bids();
@@ -67,7 +67,7 @@ BOOST_AUTO_TEST_CASE(a_bid_that_cannot_be_spilled_travels_on_the_token) {
     BOOST_TEST((token == with_bids()));
 }
 
-BOOST_AUTO_TEST_CASE(a_spilled_bid_whose_bytes_were_changed_is_not_fetched) {
+BOOST_AUTO_TEST_CASE(a_bid_file_with_changed_bytes_is_rejected) {
     const auto spoil = [](auto how) {
         MemoryBids store;
         auto token = with_bids();

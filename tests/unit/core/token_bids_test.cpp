@@ -17,7 +17,7 @@ NodeConfig placing(std::size_t from) {
 
 }  // namespace
 
-BOOST_AUTO_TEST_CASE(only_large_bids_are_spilled_and_none_if_spilling_is_disabled) {
+BOOST_AUTO_TEST_CASE(only_large_bids_are_spilled_to_files) {
     for (const auto& [from, spilled] :
          {std::pair{std::size_t{1}, true}, {std::size_t{1'000'000}, false}, {std::size_t{0}, false}}) {
         TokenFixture idle{placing(from)};
@@ -32,7 +32,7 @@ BOOST_AUTO_TEST_CASE(only_large_bids_are_spilled_and_none_if_spilling_is_disable
     }
 }
 
-BOOST_AUTO_TEST_CASE(a_spilled_bid_that_is_lost_ends_the_epoch_and_none_of_its_round_is_written) {
+BOOST_AUTO_TEST_CASE(a_lost_bid_file_ends_the_epoch_without_writing_the_round) {
     TokenFixture fixture;
     auto token = fixture.opened_by_self(3);
     auto lost = bid_of(2, {{1, Blob::copy("three")}});
@@ -48,7 +48,7 @@ BOOST_AUTO_TEST_CASE(a_spilled_bid_that_is_lost_ends_the_epoch_and_none_of_its_r
     BOOST_TEST(warning->about.value == 2U);
 }
 
-BOOST_AUTO_TEST_CASE(after_a_spilled_bid_is_lost_bids_travel_on_the_token_for_a_while) {
+BOOST_AUTO_TEST_CASE(bids_travel_on_the_token_for_a_while_after_a_bid_file_is_lost) {
     for (const bool a_while_ago : {false, true}) {
         TokenFixture fixture{placing(1)};
         fixture.queue_batch();

@@ -1,4 +1,5 @@
-// A node accepts each token once, writes its round before forwarding it, and retransmits it until it is acked.
+// Tests how a node handles the token on one lap: it ignores duplicates, writes the round, and forwards the token
+// reliably.
 #include "tests/unit/core/fixtures/token_fixture.hpp"
 
 using namespace anel;
@@ -115,7 +116,7 @@ BOOST_AUTO_TEST_CASE(a_fenced_holder_ends_the_epoch_and_does_not_forward_the_tok
     BOOST_TEST(fixture.clients.has_bid());  // it is bid again in the next epoch
 }
 
-BOOST_AUTO_TEST_CASE(a_full_disk_is_reported_to_all_members_and_the_token_moves_on) {
+BOOST_AUTO_TEST_CASE(a_holder_reports_a_full_disk_to_all_members_and_forwards_the_token) {
     TokenFixture fixture;
     fixture.queue_batch();
     fixture.receive_token(TokenFixture::parked(5));

@@ -1,4 +1,4 @@
-// Parked and held tokens, standing votes, and the linger.
+// Tests when the holder keeps the token, reuses earlier votes, and waits for more messages (the linger).
 #include "tests/unit/core/fixtures/token_fixture.hpp"
 
 using namespace anel;
@@ -7,7 +7,7 @@ using namespace std::chrono_literals;
 
 BOOST_AUTO_TEST_SUITE(token_parking)
 
-BOOST_AUTO_TEST_CASE(an_empty_round_stays_open_and_its_standing_votes_elect_the_next_message_without_a_lap) {
+BOOST_AUTO_TEST_CASE(a_parked_token_elects_the_next_round_without_another_lap) {
     TokenFixture fixture;
     fixture.receive_token(fixture.opened_by_self(5));
     BOOST_TEST(fixture.token_handler.parked());
@@ -89,7 +89,7 @@ BOOST_AUTO_TEST_CASE(a_pause_between_two_messages_causes_no_lap) {
     BOOST_TEST(fixture.sent_tokens().size() == 1U);
 }
 
-BOOST_AUTO_TEST_CASE(an_empty_round_that_lacks_a_vote_does_not_stay_open) {
+BOOST_AUTO_TEST_CASE(the_votes_of_an_empty_round_are_reused_only_if_all_members_voted) {
     TokenFixture fixture;
     auto token = fixture.opened_by_self(5);
     token.open->votes = 0b001;
@@ -98,7 +98,7 @@ BOOST_AUTO_TEST_CASE(an_empty_round_that_lacks_a_vote_does_not_stay_open) {
     BOOST_TEST(fixture.token_handler.take_suspicion().has_value());
 }
 
-BOOST_AUTO_TEST_CASE(the_linger_starts_with_the_first_message_and_later_ones_do_not_extend_it) {
+BOOST_AUTO_TEST_CASE(later_messages_do_not_extend_the_linger) {
     auto config = three_node_config(1);
     config.linger = 10ms;
     TokenFixture fixture{config};

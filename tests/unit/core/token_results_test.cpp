@@ -24,7 +24,7 @@ RoundResult round_of(const std::string& client_id, std::uint64_t round) {
 
 }  // namespace
 
-BOOST_AUTO_TEST_CASE(a_holder_that_keeps_the_token_sends_a_member_only_the_results_that_it_lacks) {
+BOOST_AUTO_TEST_CASE(a_holder_sends_each_member_only_the_results_that_it_lacks) {
     TokenFixture fixture;
     fixture.open_session("c", "own", 7);
     fixture.context.sessions.change({"id", SessionEntry{{7}, {1}, {}, {}, {1}, 0, {}}, {}});
@@ -57,7 +57,7 @@ BOOST_AUTO_TEST_CASE(a_holder_that_keeps_the_token_sends_a_member_only_the_resul
     BOOST_TEST((last[0].changes[0].runs == SequenceRuns{{{3}, 2}}));  // not that of its first message
 }
 
-BOOST_AUTO_TEST_CASE(a_merged_result_is_equivalent_to_its_rounds_even_if_a_member_already_has_some_of_them) {
+BOOST_AUTO_TEST_CASE(applying_a_merged_result_equals_applying_its_rounds_one_by_one) {
     const std::vector rounds{round_of("a", 1), round_of("a", 2), round_of("b", 3), round_of("c", 4), round_of("b", 5)};
     auto merged = rounds[1];
     for (const std::size_t next : {2U, 3U, 4U}) BOOST_REQUIRE(merge(merged, rounds[next]));
@@ -74,7 +74,7 @@ BOOST_AUTO_TEST_CASE(a_merged_result_is_equivalent_to_its_rounds_even_if_a_membe
     BOOST_TEST((rest_after({{}, {}, {4}, {4}, 0}, merged) == rounds[4]));
 }
 
-BOOST_AUTO_TEST_CASE(a_round_is_merged_only_if_it_merely_advances_existing_sessions) {
+BOOST_AUTO_TEST_CASE(a_result_is_not_merged_if_it_opens_or_ends_a_session) {
     using Edit = void (*)(RoundResult&);
     for (const Edit edit : std::initializer_list<Edit>{
              [](RoundResult& result) { result.changes[0].session.reset(); },
@@ -91,7 +91,7 @@ BOOST_AUTO_TEST_CASE(a_round_is_merged_only_if_it_merely_advances_existing_sessi
     }
 }
 
-BOOST_AUTO_TEST_CASE(a_merged_result_has_the_sequences_of_all_its_rounds_in_as_few_runs_as_possible) {
+BOOST_AUTO_TEST_CASE(a_merged_result_joins_adjacent_sequence_ranges) {
     std::vector rounds{round_of("a", 2), round_of("a", 3), round_of("b", 4), round_of("a", 5)};
     for (auto& round : rounds) round.changes[0].runs = {{round.first, 1}};
     for (const std::size_t next : {1U, 2U, 3U}) BOOST_REQUIRE(merge(rounds[0], rounds[next]));
@@ -100,7 +100,7 @@ BOOST_AUTO_TEST_CASE(a_merged_result_has_the_sequences_of_all_its_rounds_in_as_f
     BOOST_TEST((rounds[0].changes[1].runs == SequenceRuns{{{2}, 2}, {{5}, 1}}));
 }
 
-BOOST_AUTO_TEST_CASE(a_merged_result_omits_all_runs_before_a_round_whose_runs_were_removed) {
+BOOST_AUTO_TEST_CASE(a_merged_result_drops_sequence_ranges_that_precede_a_missing_range) {
     std::vector rounds{round_of("a", 2), round_of("a", 3), round_of("a", 4)};
     for (const std::size_t told : {0U, 2U}) rounds[told].changes[0].runs = {{rounds[told].first, 1}};
     BOOST_REQUIRE(merge(rounds[0], rounds[1]));
@@ -109,7 +109,7 @@ BOOST_AUTO_TEST_CASE(a_merged_result_omits_all_runs_before_a_round_whose_runs_we
     BOOST_TEST((rounds[0].changes[0].runs == SequenceRuns{{{4}, 1}}));
 }
 
-BOOST_AUTO_TEST_CASE(a_member_removes_only_its_own_clients_runs_from_the_token) {
+BOOST_AUTO_TEST_CASE(a_member_removes_only_its_clients_sequence_ranges_from_the_token) {
     TokenFixture fixture;
     fixture.open_session("d", "gone", 7);
     fixture.queue_batch();
@@ -124,7 +124,7 @@ BOOST_AUTO_TEST_CASE(a_member_removes_only_its_own_clients_runs_from_the_token) 
     BOOST_TEST(changes.at(1).runs.empty());
 }
 
-BOOST_AUTO_TEST_CASE(the_runs_of_the_holders_own_clients_go_into_their_acks_and_not_onto_the_token) {
+BOOST_AUTO_TEST_CASE(the_holder_keeps_its_clients_sequence_ranges_off_the_token) {
     TokenFixture fixture;
     fixture.open_session("c", "odd", 7);
     fixture.open_session("c", "even", 7);
@@ -143,7 +143,7 @@ BOOST_AUTO_TEST_CASE(the_runs_of_the_holders_own_clients_go_into_their_acks_and_
     BOOST_TEST(fixture.take_replies_of<Ack>().at(0).runs.size() == 200U);
 }
 
-BOOST_AUTO_TEST_CASE(a_member_applies_results_that_are_sent_directly_unless_it_has_missed_one) {
+BOOST_AUTO_TEST_CASE(a_member_applies_results_from_the_holder_only_if_none_is_missing) {
     for (const std::uint64_t missed : {0, 1}) {
         TokenFixture fixture;
         fixture.queue_batch();
@@ -158,7 +158,7 @@ BOOST_AUTO_TEST_CASE(a_member_applies_results_that_are_sent_directly_unless_it_h
     }
 }
 
-BOOST_AUTO_TEST_CASE(the_durable_notice_goes_only_to_members_with_a_bid_in_the_round) {
+BOOST_AUTO_TEST_CASE(only_members_with_a_bid_are_told_that_a_round_is_durable) {
     TokenFixture fixture;
     fixture.queue_batch();
     fixture.receive_token(TokenFixture::parked(5));
@@ -174,7 +174,7 @@ BOOST_AUTO_TEST_CASE(the_durable_notice_goes_only_to_members_with_a_bid_in_the_r
     BOOST_TEST(fixture.token_handler.may_leave());
 }
 
-BOOST_AUTO_TEST_CASE(a_node_leaves_the_epoch_if_a_result_does_not_follow_its_tip) {
+BOOST_AUTO_TEST_CASE(a_node_leaves_the_epoch_if_a_result_skips_rounds) {
     TokenFixture fixture;
     auto token = TokenFixture::parked(5);
     token.closed.push_back({{2}, {0}, {1}, false, RoundResult{{1}, {7}, {1}, 0, 0, 0, {}}});

@@ -1,4 +1,4 @@
-// Waking the holder, and the messages that a wake carries.
+// Tests wakes, with which a member tells the holder that messages are waiting. A wake can also carry those messages.
 #include "tests/unit/core/fixtures/token_fixture.hpp"
 
 using namespace anel;
@@ -7,7 +7,7 @@ using namespace std::chrono_literals;
 
 BOOST_AUTO_TEST_SUITE(token_waking)
 
-BOOST_AUTO_TEST_CASE(a_parked_token_is_woken_by_local_messages_and_by_a_wake) {
+BOOST_AUTO_TEST_CASE(a_parked_token_resumes_for_local_messages_or_for_a_members_wake) {
     TokenFixture fixture;
     fixture.receive_token(TokenFixture::parked(5));
     BOOST_TEST(fixture.token_handler.parked());
@@ -79,7 +79,7 @@ BOOST_AUTO_TEST_CASE(a_duplicate_or_delayed_wake_writes_nothing_twice) {
     BOOST_TEST((fixture.context.tip.round == round));
 }
 
-BOOST_AUTO_TEST_CASE(a_member_sends_its_messages_in_a_wake_and_keeps_them_queued) {
+BOOST_AUTO_TEST_CASE(a_member_keeps_messages_queued_after_sending_them_in_a_wake) {
     TokenFixture fixture;
     fixture.open_session("c", "id", 7);
     fixture.receive_token(fixture.opened_by_other(5));  // votes "none"; nobody before has a bid either
@@ -106,7 +106,7 @@ BOOST_AUTO_TEST_CASE(a_member_sends_its_messages_in_a_wake_and_keeps_them_queued
     BOOST_TEST(fixture.sent_tokens()[0].open->bids.empty());
 }
 
-BOOST_AUTO_TEST_CASE(a_wake_carries_neither_a_hello_nor_anything_queued_after_it) {
+BOOST_AUTO_TEST_CASE(a_wake_carries_no_messages_while_a_hello_heads_the_queue) {
     TokenFixture fixture;
     fixture.open_session("c", "id", 7);
     fixture.arrive("d", hello("other", 8));

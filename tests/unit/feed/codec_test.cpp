@@ -49,7 +49,7 @@ BOOST_AUTO_TEST_CASE(a_response_round_trips) {
     }
 }
 
-BOOST_AUTO_TEST_CASE(a_search_with_the_largest_filter_and_its_matches_round_trip) {
+BOOST_AUTO_TEST_CASE(the_largest_search_request_and_its_response_round_trip) {
     const FilterOptions filter{.clients = {"a/*"},
                                .excluded_clients = {"a/b"},
                                .texts = {std::string(limits::filter_bytes_max - 9, 'x'), "\xff"},
@@ -63,7 +63,7 @@ BOOST_AUTO_TEST_CASE(a_search_with_the_largest_filter_and_its_matches_round_trip
     BOOST_TEST((decode_feed_answer(frame).value() == answer));
 }
 
-BOOST_AUTO_TEST_CASE(the_query_for_file_boundaries_and_both_of_its_responses_round_trip) {
+BOOST_AUTO_TEST_CASE(a_file_boundaries_request_and_its_responses_round_trip) {
     const FeedRequest request = FeedRead{.cursor = {}, .bytes = 1, .asks_files = true};
     BOOST_TEST((decode_feed_request(encode(request)).value() == request));
     for (const bool begins : {false, true}) {
@@ -140,7 +140,7 @@ BOOST_AUTO_TEST_CASE(the_error_for_an_invalid_feed_request_explains_the_problem)
     BOOST_TEST(text_of(Bytes{}) == "a feed message is missing; it must be an array [1, kind, ...]");
 }
 
-BOOST_AUTO_TEST_CASE(a_round_with_no_messages_or_more_messages_than_bytes_is_rejected) {
+BOOST_AUTO_TEST_CASE(a_round_with_an_impossible_message_count_is_rejected) {
     for (const std::uint64_t count : {0U, 4U}) {
         BOOST_TEST(!decode_feed_answer(encode(FeedAnswer{ReadBatch{{{{3}, 99, 5, {7}, count, "abc"}}, {}, {}}})));
     }

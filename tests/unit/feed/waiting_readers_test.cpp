@@ -71,7 +71,7 @@ BOOST_FIXTURE_TEST_CASE(a_reader_at_the_end_waits_for_new_messages_or_for_the_he
     BOOST_TEST(!readers.next_wakeup());
 }
 
-BOOST_FIXTURE_TEST_CASE(searches_and_cursor_checks_wait_neither_for_messages_nor_for_capacity, WaitingReadersFixture) {
+BOOST_FIXTURE_TEST_CASE(searches_and_cursor_checks_are_answered_even_without_free_capacity, WaitingReadersFixture) {
     BOOST_TEST(ask("a", Search{}) == "");
     must_ask("b", 50, 0);
     BOOST_TEST(due(30, 0) == "a:0 b:0 ");
@@ -108,7 +108,7 @@ BOOST_FIXTURE_TEST_CASE(without_free_capacity_readers_wait_in_order_of_arrival, 
     BOOST_TEST(!readers.lacks_capacity());
 }
 
-BOOST_FIXTURE_TEST_CASE(a_sender_that_occupies_all_slots_loses_its_newest_one, WaitingReadersFixture) {
+BOOST_FIXTURE_TEST_CASE(a_sender_that_fills_the_wait_queue_gives_up_a_place_to_another, WaitingReadersFixture) {
     for (const auto* who : {"a1", "a2", "a3"}) must_ask(who, 0, 10);
     BOOST_TEST(ask("a4", 0, 10) == "a4:too_many_readers ");
     BOOST_TEST(ask("b1", 0, 10) == "a3:too_many_readers ");
@@ -116,7 +116,7 @@ BOOST_FIXTURE_TEST_CASE(a_sender_that_occupies_all_slots_loses_its_newest_one, W
     BOOST_TEST(due(10) == "a1:10 a2:10 b1:10 ");
 }
 
-BOOST_FIXTURE_TEST_CASE(a_sender_that_does_not_read_leaves_capacity_for_others, WaitingReadersFixture) {
+BOOST_FIXTURE_TEST_CASE(a_sender_that_ignores_its_responses_leaves_capacity_for_other_readers, WaitingReadersFixture) {
     in_flight[Sender::at("a")] = 800;
     for (const auto* who : {"a1", "a2", "b"}) must_ask(who, 0, 100);
     BOOST_TEST(due(5000, 1000) == "a1:100 b:100 ");
@@ -129,8 +129,7 @@ BOOST_FIXTURE_TEST_CASE(one_senders_bytes_in_flight_do_not_count_against_other_s
     BOOST_TEST(due(5000, 1000) == "a:100 ");
 }
 
-BOOST_FIXTURE_TEST_CASE(a_reader_that_waits_for_capacity_for_a_whole_heartbeat_is_told_to_use_another_node,
-                        WaitingReadersFixture) {
+BOOST_FIXTURE_TEST_CASE(a_reader_that_waits_too_long_for_capacity_is_sent_to_another_node, WaitingReadersFixture) {
     must_ask("a", 0, 100);
     now += feed_heartbeat;
     BOOST_TEST(due(1000, 99) == "a:too_many_readers ");
@@ -145,8 +144,7 @@ BOOST_FIXTURE_TEST_CASE(all_readers_are_notified_when_the_node_leaves, WaitingRe
     BOOST_TEST(readers.waiting() == 0U);
 }
 
-BOOST_FIXTURE_TEST_CASE(commits_wait_without_a_deadline_and_only_duplicates_from_one_sender_are_merged,
-                        WaitingReadersFixture) {
+BOOST_FIXTURE_TEST_CASE(identical_cursor_commits_from_one_sender_are_merged, WaitingReadersFixture) {
     const auto taken = [&] {
         std::string who;
         for (const auto& one : readers.take_equal(readers.oldest_commit().value())) who += one.from.routing_id + " ";
@@ -164,7 +162,7 @@ BOOST_FIXTURE_TEST_CASE(commits_wait_without_a_deadline_and_only_duplicates_from
     BOOST_TEST(!readers.oldest_commit());
 }
 
-BOOST_FIXTURE_TEST_CASE(a_search_waits_for_the_rounds_that_were_known_when_it_arrived, WaitingReadersFixture) {
+BOOST_FIXTURE_TEST_CASE(a_search_waits_until_the_folder_has_all_previously_known_rounds, WaitingReadersFixture) {
     known = {7};
     BOOST_TEST(ask("a", Search{}) == "");
     known = {8};
@@ -178,7 +176,7 @@ BOOST_FIXTURE_TEST_CASE(a_search_waits_for_the_rounds_that_were_known_when_it_ar
     BOOST_TEST(due(0) == "b:0 ");
 }
 
-BOOST_FIXTURE_TEST_CASE(senders_take_turns_to_search_however_many_connections_they_have, WaitingReadersFixture) {
+BOOST_FIXTURE_TEST_CASE(a_sender_gains_no_extra_search_turns_by_opening_many_connections, WaitingReadersFixture) {
     for (const auto* who : {"a1", "a2", "b"}) BOOST_REQUIRE_EQUAL(ask(who, FeedSearch{{}, {9}, {.texts = {who}}}), "");
     std::string turns;
     for (int step = 0; step < 5; ++step) {
@@ -190,7 +188,7 @@ BOOST_FIXTURE_TEST_CASE(senders_take_turns_to_search_however_many_connections_th
     BOOST_TEST(turns == "a1 b a2 b a1 ");
 }
 
-BOOST_FIXTURE_TEST_CASE(a_search_is_answered_at_its_deadline_and_then_no_longer_runs, WaitingReadersFixture) {
+BOOST_FIXTURE_TEST_CASE(a_search_stops_and_is_answered_at_its_deadline, WaitingReadersFixture) {
     BOOST_REQUIRE_EQUAL(ask("a", FeedSearch{}), "");
     must_ask("b", 29, 5);
     BOOST_TEST(due(30) == "b:5 ");

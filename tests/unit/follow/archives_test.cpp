@@ -7,7 +7,7 @@ using namespace std::chrono_literals;
 
 BOOST_FIXTURE_TEST_SUITE(archives, NumberedLog)
 
-BOOST_AUTO_TEST_CASE(gzip_and_zstd_are_detected_by_content_and_may_have_several_members) {
+BOOST_AUTO_TEST_CASE(gzip_and_zstd_archives_are_recognized_by_their_content) {
     begin({"current", "@*.s"}, "current");
     stop();
     append("@1.s", gzip_of(read("current")) + gzip_of(lines(2)));
@@ -41,7 +41,7 @@ BOOST_AUTO_TEST_CASE(the_sender_waits_for_an_incomplete_archive) {
     end();
 }
 
-BOOST_AUTO_TEST_CASE(an_archive_that_was_just_created_is_not_overtaken_by_a_later_one) {
+BOOST_AUTO_TEST_CASE(a_later_archive_waits_for_an_earlier_one_that_is_still_being_written) {
     begin({"app*"});
     const auto first = gzip_of(lines(2));
     append("app-1.gz", first.substr(0, 10));
@@ -54,7 +54,7 @@ BOOST_AUTO_TEST_CASE(an_archive_that_was_just_created_is_not_overtaken_by_a_late
 }
 
 // Regression: the sender finds the archives in the middle of a pass, before it sees that the open file has grown.
-BOOST_AUTO_TEST_CASE(the_rest_of_an_open_file_that_was_compressed_comes_before_later_archives) {
+BOOST_AUTO_TEST_CASE(an_open_file_is_read_to_its_end_before_later_archives) {
     append("app.log", lines(2));
     start({"app.log", "app-*.log*"});
     BOOST_REQUIRE(step());
@@ -69,7 +69,7 @@ BOOST_AUTO_TEST_CASE(the_rest_of_an_open_file_that_was_compressed_comes_before_l
 }
 
 // Here, a file is compressed after the last write to the next file, so its archive looks newer.
-BOOST_AUTO_TEST_CASE(a_deleted_file_with_unsent_lines_does_not_overtake_an_earlier_archive) {
+BOOST_AUTO_TEST_CASE(an_earlier_archive_is_sent_before_a_later_deleted_file) {
     append("app.log", "");
     start({"app.log", "app-*.log*"});
     remove("app.log");
@@ -100,7 +100,7 @@ BOOST_AUTO_TEST_CASE(an_unreadable_file_is_reported_once_and_blocks_nothing_else
     BOOST_TEST(stop() != "");
 }
 
-BOOST_AUTO_TEST_CASE(an_archive_without_the_last_lines_is_not_mistaken_for_the_next_file_with_the_same_header) {
+BOOST_AUTO_TEST_CASE(a_truncated_archive_is_not_mistaken_for_another_file_with_an_identical_header) {
     append("app.log", header());
     begin();
     const auto archived = read("app.log");
@@ -115,7 +115,7 @@ BOOST_AUTO_TEST_CASE(an_archive_without_the_last_lines_is_not_mistaken_for_the_n
     end(1, 1);
 }
 
-BOOST_AUTO_TEST_CASE(an_archive_in_a_subfolder_is_recognized_if_it_was_found_during_a_rotation) {
+BOOST_AUTO_TEST_CASE(a_log_in_a_subfolder_is_recognized_after_it_is_rotated_and_compressed) {
     append("app.log", "");
     begin({"*", "*/*"}, "c1/app.log");
     stop();

@@ -7,7 +7,7 @@ using namespace std::chrono_literals;
 
 BOOST_FIXTURE_TEST_SUITE(copies, NumberedLog)
 
-BOOST_AUTO_TEST_CASE(a_longer_copy_or_a_new_inode_is_resumed_after_the_matching_prefix) {
+BOOST_AUTO_TEST_CASE(a_log_that_is_replaced_by_its_copy_is_resumed_without_duplicates) {
     begin();
     for (const int more : {0, 3, 0, 3}) {
         if (more == 0) stop();
@@ -20,7 +20,7 @@ BOOST_AUTO_TEST_CASE(a_longer_copy_or_a_new_inode_is_resumed_after_the_matching_
     end();
 }
 
-BOOST_AUTO_TEST_CASE(a_shared_header_does_not_hide_that_a_file_has_disappeared) {
+BOOST_AUTO_TEST_CASE(a_missing_file_is_reported_even_if_another_has_an_identical_header) {
     append("app.log", header());
     start({"app.log"});
     run({});
@@ -33,7 +33,7 @@ BOOST_AUTO_TEST_CASE(a_shared_header_does_not_hide_that_a_file_has_disappeared) 
     end(1, 1);
 }
 
-BOOST_AUTO_TEST_CASE(the_archive_of_a_differently_numbered_log_is_not_a_copy) {
+BOOST_AUTO_TEST_CASE(the_archive_of_a_similarly_named_log_is_not_treated_as_a_copy) {
     start({"job.*", "run-*"});
     for (const auto* name : {"job.2026-01-01.log", "run-1.log"}) append(name, expect(fmt::format("{:.3}\n", name)));
     run();
@@ -42,7 +42,7 @@ BOOST_AUTO_TEST_CASE(the_archive_of_a_differently_numbered_log_is_not_a_copy) {
     end(0, 2);
 }
 
-BOOST_AUTO_TEST_CASE(the_archive_of_a_differently_numbered_log_does_not_hide_a_loss) {
+BOOST_AUTO_TEST_CASE(the_archive_of_a_similarly_named_log_does_not_hide_a_loss) {
     append("job.1.log", expect("start\n"));
     start({"job.*"});
     stop();
@@ -57,7 +57,7 @@ BOOST_AUTO_TEST_CASE(the_archive_of_a_differently_numbered_log_does_not_hide_a_l
     end(2, 1);
 }
 
-BOOST_AUTO_TEST_CASE(the_next_runs_archive_is_not_treated_as_the_continuation_of_a_finished_file) {
+BOOST_AUTO_TEST_CASE(a_new_jobs_archive_is_not_mistaken_for_the_previous_jobs_log) {
     begin({"job.log"}, "job.log");
     const auto text = read("job.log");
     remove("job.log");
@@ -98,7 +98,7 @@ BOOST_AUTO_TEST_CASE(a_rewrite_in_place_is_detected_even_far_before_the_read_pos
     }
 }
 
-BOOST_AUTO_TEST_CASE(a_file_that_is_rewritten_in_place_is_resumed_after_the_matching_prefix) {
+BOOST_AUTO_TEST_CASE(a_rewritten_file_is_resumed_after_its_unchanged_prefix) {
     begin();
     const auto text = read("app.log");
     truncate("app.log", 31);
@@ -107,7 +107,7 @@ BOOST_AUTO_TEST_CASE(a_file_that_is_rewritten_in_place_is_resumed_after_the_matc
     end();
 }
 
-BOOST_AUTO_TEST_CASE(a_copy_is_never_sent_regardless_of_when_it_was_made) {
+BOOST_AUTO_TEST_CASE(a_copy_of_a_followed_log_is_never_sent) {
     begin();
     append("app.log.20260130", read("app.log"));
     run();
@@ -121,7 +121,7 @@ BOOST_AUTO_TEST_CASE(a_copy_is_never_sent_regardless_of_when_it_was_made) {
     BOOST_TEST(count_warnings("looks like a copy of") == 3U);
 }
 
-BOOST_AUTO_TEST_CASE(files_with_the_same_header_are_sent_in_full_even_if_one_has_only_the_header) {
+BOOST_AUTO_TEST_CASE(files_with_identical_headers_are_each_sent_in_full) {
     start({"*.csv"});
     for (const bool is_away : {false, true}) {
         if (is_away) stop();
@@ -151,7 +151,7 @@ BOOST_AUTO_TEST_CASE(files_are_told_apart_even_if_they_start_with_a_very_long_co
     end();
 }
 
-BOOST_AUTO_TEST_CASE(many_short_files_with_a_long_banner_arrive_in_their_order) {
+BOOST_AUTO_TEST_CASE(short_files_that_share_a_long_banner_arrive_in_order) {
     for (int job = 0; job < 20; ++job) {
         std::string text;
         for (int line = 0; line < 9; ++line) text += expected.emplace_back(fmt::format("banner {}", line)) + "\n";
@@ -176,7 +176,7 @@ BOOST_AUTO_TEST_CASE(the_random_bytes_that_shred_writes_are_not_sent) {
     end();
 }
 
-BOOST_AUTO_TEST_CASE(no_line_is_lost_if_a_job_logs_the_same_line_every_day) {
+BOOST_AUTO_TEST_CASE(no_line_is_lost_if_a_job_logs_an_identical_line_every_day) {
     start({"app.log"});
     for (int day = 0; day < 3; ++day) {
         append("app.log", expected.emplace_back("backup done") + "\n");
@@ -191,7 +191,7 @@ BOOST_AUTO_TEST_CASE(no_line_is_lost_if_a_job_logs_the_same_line_every_day) {
     end(0, 3);
 }
 
-BOOST_AUTO_TEST_CASE(the_next_run_of_a_job_is_not_mistaken_for_a_copy_of_the_previous_runs_archive) {
+BOOST_AUTO_TEST_CASE(a_jobs_new_log_is_not_mistaken_for_a_copy_of_its_old_archive) {
     append("job.log.gz", gzip_of(expected.emplace_back("done") + "\n"));
     append("job.log", expected.emplace_back("done") + "\n");
     start({"job.log*"});
@@ -203,7 +203,7 @@ BOOST_AUTO_TEST_CASE(the_next_run_of_a_job_is_not_mistaken_for_a_copy_of_the_pre
     end(0, 2);
 }
 
-BOOST_AUTO_TEST_CASE(a_copy_or_an_archive_may_end_with_the_same_partial_line_as_its_original) {
+BOOST_AUTO_TEST_CASE(a_partial_line_is_sent_once_even_if_a_copy_also_contains_it) {
     begin();
     const auto writer = hold("app.log");
     append(*writer, expected.emplace_back("cut by the truncation"));
@@ -237,7 +237,7 @@ BOOST_AUTO_TEST_CASE(an_edited_file_is_sent_in_full_with_a_warning) {
     BOOST_TEST(count_warnings("replaces a file that was already sent") == 2U);
 }
 
-BOOST_AUTO_TEST_CASE(a_file_that_is_trimmed_in_place_gets_a_warning_however_many_files_were_closed_before) {
+BOOST_AUTO_TEST_CASE(an_in_place_edit_is_reported_even_after_many_other_files_were_closed) {
     begin({"*.log"});
     for (int job = 0; job < 9; ++job) {
         append(fmt::format("job-{}.log", job), lines(1));
@@ -250,7 +250,7 @@ BOOST_AUTO_TEST_CASE(a_file_that_is_trimmed_in_place_gets_a_warning_however_many
     end(1, 1);
 }
 
-BOOST_AUTO_TEST_CASE(after_copytruncate_nothing_is_duplicated_if_the_copy_lacks_lines_that_were_sent) {
+BOOST_AUTO_TEST_CASE(copytruncate_causes_no_duplicates_if_the_copy_lacks_the_newest_lines) {
     begin();
     for (const int more : {2, 60'000}) {
         append("app.log", lines(10'000));

@@ -7,7 +7,7 @@ using namespace std::chrono_literals;
 
 BOOST_FIXTURE_TEST_SUITE(file_selection, NumberedLog)
 
-BOOST_AUTO_TEST_CASE(patterns_match_files_in_several_folders_and_the_oldest_is_sent_first) {
+BOOST_AUTO_TEST_CASE(matching_files_from_several_folders_are_sent_oldest_first) {
     append("old/b/9.log", lines(2));
     append("old/a/10.log.gz", gzip_of(""));
     append("old/a/11.log", lines(2));
@@ -19,7 +19,7 @@ BOOST_AUTO_TEST_CASE(patterns_match_files_in_several_folders_and_the_oldest_is_s
     end();
 }
 
-BOOST_AUTO_TEST_CASE(files_that_were_rotated_before_the_first_run_are_not_sent_even_when_they_are_compressed) {
+BOOST_AUTO_TEST_CASE(files_rotated_before_the_senders_first_run_are_never_sent) {
     append("app.log.2.gz", gzip_of("older\n"));
     append("app.log.1", "old\n");
     begin();
@@ -33,7 +33,7 @@ BOOST_AUTO_TEST_CASE(files_that_were_rotated_before_the_first_run_are_not_sent_e
     BOOST_TEST(count_warnings("skipping 2 files rotated before this first run") == 1U);
 }
 
-BOOST_AUTO_TEST_CASE(another_log_in_the_same_folder_is_mentioned_once_and_not_read) {
+BOOST_AUTO_TEST_CASE(an_unmatched_log_in_the_folder_is_mentioned_once_but_not_read) {
     append("app_8080.log", "other\n");
     begin();
     shift();
@@ -44,7 +44,7 @@ BOOST_AUTO_TEST_CASE(another_log_in_the_same_folder_is_mentioned_once_and_not_re
     BOOST_TEST(count_warnings("add --follow") == 0U);
 }
 
-BOOST_AUTO_TEST_CASE(a_writer_that_switches_to_a_new_name_is_an_error_until_a_pattern_is_added) {
+BOOST_AUTO_TEST_CASE(the_sender_reports_an_error_if_logging_moves_to_an_unmatched_name) {
     begin();
     append("app1.log", lines(3));
     BOOST_TEST(stop().find("appears to continue in") != std::string::npos);
@@ -52,7 +52,7 @@ BOOST_AUTO_TEST_CASE(a_writer_that_switches_to_a_new_name_is_an_error_until_a_pa
     end();
 }
 
-BOOST_AUTO_TEST_CASE(a_known_file_is_read_after_any_rename_but_newer_unread_files_are_reported) {
+BOOST_AUTO_TEST_CASE(a_followed_file_is_read_to_its_end_after_any_rename) {
     begin();
     stop();
     append("app.log", lines(2));
@@ -80,7 +80,7 @@ BOOST_AUTO_TEST_CASE(a_pattern_that_matches_several_logs_never_loses_a_rotated_f
     BOOST_TEST(count_warnings("error.log-[0-9][0-9]") == 1U);
 }
 
-BOOST_AUTO_TEST_CASE(files_with_reused_names_are_read_in_the_order_in_which_they_were_written) {
+BOOST_AUTO_TEST_CASE(files_with_reused_names_are_read_oldest_first) {
     for (const auto* day : {"mon.log", "tue.log"}) append(day, lines(1));
     begin({"*.log"}, "wed.log");
     stop();
@@ -88,7 +88,7 @@ BOOST_AUTO_TEST_CASE(files_with_reused_names_are_read_in_the_order_in_which_they
     end();
 }
 
-BOOST_AUTO_TEST_CASE(a_matching_link_follows_the_rotation_of_its_target) {
+BOOST_AUTO_TEST_CASE(a_followed_link_tracks_the_rotation_of_its_target) {
     append("pods/a/0.log", lines(2));
     append("links/keep", "");
     create_symlink(path("pods/a/0.log"), path("links/a.log"));
@@ -102,7 +102,7 @@ BOOST_AUTO_TEST_CASE(a_matching_link_follows_the_rotation_of_its_target) {
     end();
 }
 
-BOOST_AUTO_TEST_CASE(the_followed_names_may_change_between_runs) {
+BOOST_AUTO_TEST_CASE(the_list_of_followed_files_may_change_between_runs) {
     append("app.log.1", "old\n");
     append("audit.log", lines(9));
     begin({"app.log", "audit.log"});
@@ -124,7 +124,7 @@ BOOST_AUTO_TEST_CASE(two_explicitly_named_logs_are_never_treated_as_copies) {
     end(0, 1);
 }
 
-BOOST_AUTO_TEST_CASE(late_writes_to_an_old_file_are_sent_however_old_it_is) {
+BOOST_AUTO_TEST_CASE(late_writes_to_a_rotated_file_are_always_sent) {
     begin();
     for (int day = 1; day <= 8; ++day) {
         rename("app.log", fmt::format("app.log.2026-01-0{}", day));
@@ -147,7 +147,7 @@ BOOST_AUTO_TEST_CASE(a_busy_old_file_does_not_delay_newer_ones) {
     BOOST_TEST(std::ranges::count(ledger, "new") == 1);
 }
 
-BOOST_AUTO_TEST_CASE(the_state_saved_per_line_does_not_grow_with_the_number_of_old_files) {
+BOOST_AUTO_TEST_CASE(the_state_updates_do_not_grow_with_the_number_of_old_files) {
     for (int hour = 0; hour < 300; ++hour) std::ofstream{path(fmt::format("app.log.2025{:06}", hour))} << "old\n";
     begin();
     const auto before = journal.size();

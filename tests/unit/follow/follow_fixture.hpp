@@ -101,7 +101,7 @@ private:
     std::chrono::nanoseconds written_{};
 };
 
-/// Drives the line source and the saved state in the same way as `anel send --follow`.
+/// Runs the sender's logic for reading lines and saving state, as `anel send --follow` does.
 class FollowFixture : public LogDisk {
 public:
     command::SendOptions options;
@@ -114,7 +114,7 @@ public:
     std::chrono::milliseconds clock_step{};  ///< added to the clock each time the source reads it
     int starts = 0;
     std::function<void()> before_scan = [] {};  ///< called whenever the sender might scan its folders
-    /// Called with each warning, and with the last message that was read in the same step, if any.
+    /// Called for each warning. It also receives the last message that the sender read in that step, if there is one.
     std::function<void(const std::string&, std::string_view)> on_notice = [](const auto&, auto) {};
 
     /// Starts the sender. @param names  the files to follow; if empty, those of the previous run

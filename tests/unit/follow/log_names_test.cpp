@@ -8,7 +8,7 @@ using namespace anel::command;
 
 BOOST_AUTO_TEST_SUITE(log_names)
 
-BOOST_AUTO_TEST_CASE(a_plain_name_matches_its_usual_rotated_names_but_no_other_log) {
+BOOST_AUTO_TEST_CASE(a_log_name_matches_its_rotated_names_but_no_other_log) {
     for (const auto* name :
          {"app.log.1", "app.log.01", "app.log.2.gz", "app.1.log", "app.log-20260131", "app.log-20260131.zst",
           "app.log.1769860800", "app-2026-01.log", "app-2026-01-31T12-00-00.000.log.gz"})
@@ -28,7 +28,7 @@ BOOST_AUTO_TEST_CASE(the_suggested_pattern_has_wildcards_only_for_the_digits_of_
     BOOST_TEST(pattern_for("a*[1].log.1", "a*[1].log") == "a[*][[]1].log.[0-9]");
 }
 
-BOOST_AUTO_TEST_CASE(files_that_were_written_in_the_same_clock_tick_are_ordered_by_name) {
+BOOST_AUTO_TEST_CASE(files_with_equal_timestamps_are_ordered_by_name) {
     // Docker calls a log after its container's id.
     for (const std::vector<std::string>& names :
          {std::vector<std::string>{"3f4a91c0-json.log.10", "3f4a91c0-json.log.9", "3f4a91c0-json.log.1",

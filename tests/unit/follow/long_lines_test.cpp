@@ -33,7 +33,7 @@ std::vector<std::string> joined_lines(const std::vector<std::string>& messages) 
 
 BOOST_FIXTURE_TEST_SUITE(long_lines, NumberedLog)
 
-BOOST_AUTO_TEST_CASE(the_pieces_of_long_lines_from_two_logs_can_be_joined_even_if_the_sender_is_killed_after_each) {
+BOOST_AUTO_TEST_CASE(split_lines_can_be_reassembled_even_if_the_sender_is_killed_repeatedly) {
     options.with_filename = true;
     piece_bytes = 1024;
     for (const char letter : {'a', 'b'}) {
@@ -54,7 +54,7 @@ BOOST_AUTO_TEST_CASE(the_pieces_of_long_lines_from_two_logs_can_be_joined_even_i
     BOOST_TEST((lines == expected));
 }
 
-BOOST_AUTO_TEST_CASE(a_nul_at_the_edge_of_a_piece_does_not_remove_the_next_pieces_marker) {
+BOOST_AUTO_TEST_CASE(a_split_line_can_be_reassembled_with_a_nul_byte_at_the_split) {
     piece_bytes = 1024;
     for (std::size_t at = 970; at < 985; ++at) {
         append("app.log", expected.emplace_back(std::string(1500, 'x')).replace(at, 1, 1, '\0') + "\n");
@@ -64,7 +64,7 @@ BOOST_AUTO_TEST_CASE(a_nul_at_the_edge_of_a_piece_does_not_remove_the_next_piece
     BOOST_TEST((joined_lines(ledger) == expected));
 }
 
-BOOST_AUTO_TEST_CASE(the_path_counts_toward_the_size_limit) {
+BOOST_AUTO_TEST_CASE(the_file_name_prefix_counts_toward_the_message_size_limit) {
     options.with_filename = true;
     const auto prefix = path("app.log").string() + ":";
     piece_bytes = 3'000'000 + prefix.size();
@@ -78,7 +78,7 @@ BOOST_AUTO_TEST_CASE(the_path_counts_toward_the_size_limit) {
     BOOST_TEST((joined_lines(ledger) == expected));
 }
 
-BOOST_AUTO_TEST_CASE(the_rest_of_a_line_that_version_1_2_started_to_send_is_marked) {
+BOOST_AUTO_TEST_CASE(a_long_line_started_by_an_older_release_is_finished_with_a_marker) {
     append("input", std::string(1024, 'x') + "rest\n");
     const auto open = [&] {
         return command::LineReader{std::make_shared<Descriptor>(::open(path("input").c_str(), O_RDONLY)), {"input"}};

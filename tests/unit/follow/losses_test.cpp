@@ -25,7 +25,7 @@ BOOST_AUTO_TEST_CASE(a_file_that_is_deleted_while_open_is_read_to_its_end_withou
     end();
 }
 
-BOOST_AUTO_TEST_CASE(fully_sent_files_may_be_deleted_or_reused) {
+BOOST_AUTO_TEST_CASE(fully_sent_files_may_be_deleted_or_reused_without_a_warning) {
     begin({"day*.log"}, "day0.log");
     for (int day = 1; day < 20; ++day) {
         const auto name = fmt::format("day{}.log", day % 7);
@@ -72,7 +72,7 @@ BOOST_AUTO_TEST_CASE(a_slow_scan_in_the_middle_of_a_rotation_reports_no_loss) {
     end();
 }
 
-BOOST_AUTO_TEST_CASE(a_name_that_cannot_be_listed_does_not_hide_the_loss_of_another_file) {
+BOOST_AUTO_TEST_CASE(a_listing_error_does_not_hide_the_loss_of_another_file) {
     create_symlink(path("loop.log"), path("loop.log"));
     begin({"*.log"});
     stop();
@@ -92,7 +92,7 @@ BOOST_AUTO_TEST_CASE(a_gap_in_the_rotation_numbers_is_reported_for_archives_too)
     end(1);
 }
 
-BOOST_AUTO_TEST_CASE(a_writer_with_increasing_file_numbers_may_delete_its_oldest_file) {
+BOOST_AUTO_TEST_CASE(deleting_the_oldest_of_increasingly_numbered_files_causes_no_warning) {
     begin();
     for (int number = 1; number < 6; ++number) {
         rename("app.log", fmt::format("app.log.{}", number));
@@ -103,7 +103,7 @@ BOOST_AUTO_TEST_CASE(a_writer_with_increasing_file_numbers_may_delete_its_oldest
     end();
 }
 
-BOOST_AUTO_TEST_CASE(a_possible_loss_is_reported_if_the_newest_archive_is_deleted_while_the_sender_is_down) {
+BOOST_AUTO_TEST_CASE(deleting_the_newest_archive_while_the_sender_is_down_causes_a_warning) {
     begin();
     shift();
     append("app.log.1.gz", gzip_of(read("app.log.1")));
@@ -126,7 +126,7 @@ BOOST_AUTO_TEST_CASE(a_possible_loss_is_reported_if_the_newest_archive_is_delete
     end(2);
 }
 
-BOOST_AUTO_TEST_CASE(lines_that_were_read_and_not_acked_are_reported_if_their_file_is_emptied) {
+BOOST_AUTO_TEST_CASE(unacked_lines_are_reported_as_lost_if_their_file_is_emptied) {
     append("app.log", "never acked\n");
     start({"app.log"});
     BOOST_REQUIRE(step());
@@ -136,7 +136,7 @@ BOOST_AUTO_TEST_CASE(lines_that_were_read_and_not_acked_are_reported_if_their_fi
     end(1);
 }
 
-BOOST_AUTO_TEST_CASE(a_replaced_file_is_not_reported_as_lost_even_if_a_shorter_copy_continues_it) {
+BOOST_AUTO_TEST_CASE(a_replaced_file_causes_no_loss_warning_if_its_replacement_has_every_line) {
     begin();
     append("app.log", lines(1));
     append("app.log-20260130", read("app.log"));
@@ -148,7 +148,7 @@ BOOST_AUTO_TEST_CASE(a_replaced_file_is_not_reported_as_lost_even_if_a_shorter_c
     end(0, 1);
 }
 
-BOOST_AUTO_TEST_CASE(a_replaced_file_is_reported_if_both_its_copy_and_the_new_file_are_too_short) {
+BOOST_AUTO_TEST_CASE(a_replaced_file_causes_a_loss_warning_if_no_copy_has_its_last_line) {
     begin();
     append("app.log", lines(1));
     append("app.log-20260130", read("app.log"));
@@ -173,7 +173,7 @@ BOOST_AUTO_TEST_CASE(a_later_rotation_does_not_hide_the_loss_of_a_file_that_was_
     end(1);
 }
 
-BOOST_AUTO_TEST_CASE(an_empty_file_is_not_reported_as_lost_after_renamecopy) {
+BOOST_AUTO_TEST_CASE(logrotates_renamecopy_causes_no_loss_warning_for_an_empty_file) {
     append("app.log", "");
     start({"app.log"});
     stop();
@@ -185,7 +185,7 @@ BOOST_AUTO_TEST_CASE(an_empty_file_is_not_reported_as_lost_after_renamecopy) {
     end();
 }
 
-BOOST_AUTO_TEST_CASE(an_unread_file_is_not_reported_as_lost_after_renamecopy_has_run_twice) {
+BOOST_AUTO_TEST_CASE(two_runs_of_logrotates_renamecopy_cause_no_loss_warning) {
     append("app.log", lines(5));
     start({"app.log"});
     kill();
@@ -207,7 +207,7 @@ BOOST_AUTO_TEST_CASE(a_shorter_archive_does_not_hide_the_loss_of_an_unread_file)
     end(1);
 }
 
-BOOST_AUTO_TEST_CASE(a_short_copy_that_matches_a_pattern_does_not_hide_a_truncation) {
+BOOST_AUTO_TEST_CASE(a_truncation_is_reported_even_if_a_shorter_copy_is_followed_too) {
     append("app.log", lines(2));
     start({"app.log*"});
     run();
@@ -218,7 +218,7 @@ BOOST_AUTO_TEST_CASE(a_short_copy_that_matches_a_pattern_does_not_hide_a_truncat
     end(1, 1);
 }
 
-BOOST_AUTO_TEST_CASE(a_file_that_is_renamed_to_match_a_pattern_and_deleted_between_two_scans_is_reported) {
+BOOST_AUTO_TEST_CASE(a_renamed_file_is_reported_if_it_disappears_before_the_next_scan) {
     begin({"*.log"});
     append(".new", "unseen\n");
     rename(".new", "job.log");

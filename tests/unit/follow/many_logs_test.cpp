@@ -15,7 +15,7 @@ BOOST_AUTO_TEST_CASE(a_double_star_matches_any_depth_but_does_not_follow_links) 
     end();
 }
 
-BOOST_AUTO_TEST_CASE(a_quiet_log_is_either_read_to_its_end_or_reported_as_lost_regardless_of_other_logs) {
+BOOST_AUTO_TEST_CASE(the_loss_of_an_idle_log_is_reported_even_among_many_logs) {
     for (int job = 0; job < 9; ++job) append(fmt::format("job-{}.log", job), lines(1));
     begin({"*.log"}, "job-9.log");
     append("job-0.log", lines(1));
@@ -33,7 +33,7 @@ BOOST_AUTO_TEST_CASE(a_file_that_is_created_and_deleted_between_two_scans_is_rep
     end(1);
 }
 
-BOOST_AUTO_TEST_CASE(job_runs_with_identical_output_are_all_sent_regardless_of_their_names) {
+BOOST_AUTO_TEST_CASE(logs_with_identical_contents_from_different_jobs_are_all_sent) {
     const auto text = lines(20);
     const auto one_run = std::exchange(expected, {});
     start({"**/*.log"});
@@ -47,7 +47,7 @@ BOOST_AUTO_TEST_CASE(job_runs_with_identical_output_are_all_sent_regardless_of_t
     end(0, 5);
 }
 
-BOOST_AUTO_TEST_CASE(a_partial_line_is_held_back_next_to_a_new_log_and_in_a_rotated_file_that_has_a_writer) {
+BOOST_AUTO_TEST_CASE(a_partial_line_is_held_back_while_its_file_has_a_writer) {
     begin({"worker-*"}, "worker-1.log");
     append("worker-1.log", "half");
     append("worker-2.log", lines(1));
@@ -61,7 +61,7 @@ BOOST_AUTO_TEST_CASE(a_partial_line_is_held_back_next_to_a_new_log_and_in_a_rota
     end();
 }
 
-BOOST_AUTO_TEST_CASE(a_partial_line_is_held_back_for_the_idle_time_if_a_possible_successor_exists) {
+BOOST_AUTO_TEST_CASE(a_partial_line_in_a_superseded_log_is_sent_after_an_idle_timeout) {
     begin({"*.log"}, "worker.1.log");
     append("worker.1.log", "hal");
     append("worker.2.log", lines(1));
@@ -103,7 +103,7 @@ BOOST_AUTO_TEST_CASE(a_removed_file_is_read_until_its_writer_closes_it) {
     end(1);
 }
 
-BOOST_AUTO_TEST_CASE(if_descriptors_run_out_the_idlest_files_are_closed_and_still_read) {
+BOOST_AUTO_TEST_CASE(all_logs_are_read_even_if_file_descriptors_run_out) {
     open_files_max = 2;
     for (int job = 0; job < 5; ++job) append(fmt::format("job-{}.log", job), lines(1));
     begin({"*.log"}, "job-5.log");
@@ -129,7 +129,7 @@ BOOST_AUTO_TEST_CASE(neither_a_sparse_file_nor_a_large_archive_stalls_another_lo
     BOOST_TEST(ledger == expected, boost::test_tools::per_element());
 }
 
-BOOST_AUTO_TEST_CASE(large_generations_of_one_log_arrive_oldest_first) {
+BOOST_AUTO_TEST_CASE(large_rotated_files_of_one_log_arrive_oldest_first) {
     append("old/app.log.3.gz", gzip_of(lines(200'000)));
     append("old/app.log.2", lines(200'000));
     append("app.log.1", lines(200'000));

@@ -428,15 +428,15 @@ BOOST_AUTO_TEST_CASE(each_line_arrives_once_and_in_order_or_its_loss_is_reported
     for (std::uint64_t world = 0; world < worlds(); ++world) run_one_log(seed() + world);
 }
 
-BOOST_AUTO_TEST_CASE(no_line_is_lost_silently_with_many_logs_arbitrary_bytes_and_writers_that_keep_old_files_open) {
+BOOST_AUTO_TEST_CASE(no_line_is_lost_silently_when_many_logs_change_at_random) {
     for (std::uint64_t world = 0; world < worlds(); ++world) run_many_logs(seed() + world);
 }
 
-BOOST_AUTO_TEST_CASE(seeds_that_once_caused_a_false_alarm) {
+BOOST_AUTO_TEST_CASE(regression_seeds_raise_no_false_alarm) {
     for (const auto known : {20690U, 530479U, 1732887008U}) run_one_log(known);
 }
 
-BOOST_AUTO_TEST_CASE(seeds_that_once_caused_a_missing_or_wrong_warning) {
+BOOST_AUTO_TEST_CASE(regression_seeds_produce_the_correct_warnings) {
     for (const auto known : {745U, 1253U}) run_one_log(known);
     for (const auto known : {27U, 2717U, 2957U, 3195U, 3392U}) run_many_logs(known);
 }

@@ -112,7 +112,7 @@ std::vector<Row> table() {
 
 }  // namespace
 
-BOOST_AUTO_TEST_CASE(each_example_gets_its_verdict_from_the_rule_in_its_row) {
+BOOST_AUTO_TEST_CASE(each_example_is_classified_by_the_rule_that_it_illustrates) {
     int rule = 0;
     for (const auto& row : table()) {
         BOOST_TEST_INFO_SCOPE(row.condition);
@@ -128,7 +128,7 @@ BOOST_AUTO_TEST_CASE(each_example_gets_its_verdict_from_the_rule_in_its_row) {
     BOOST_TEST(rule == static_cast<int>(anel::command::MatchRule::copy) + 1);
 }
 
-BOOST_AUTO_TEST_CASE(the_reference_lists_the_same_rules) {
+BOOST_AUTO_TEST_CASE(the_documentation_lists_the_same_rules_as_the_code) {
     constexpr std::array labels{"new", "continuation", "duplicate", "wait"};
     std::ifstream page{ANEL_DOCS "/reference/sending.md"};
     std::string line;

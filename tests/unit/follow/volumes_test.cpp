@@ -1,4 +1,4 @@
-// Logs on cloned volumes, and logs that an error hides. Neither may be skipped silently.
+// The sender must not silently skip a log that is on a cloned volume, or in a folder that cannot be read.
 #include <linux/capability.h>
 #include <sys/syscall.h>
 #include <unistd.h>
@@ -78,7 +78,7 @@ extern "C" int __wrap_statx(int folder, const char* path, int flags, unsigned ma
 
 BOOST_FIXTURE_TEST_SUITE(volumes, Volumes)
 
-BOOST_AUTO_TEST_CASE(clones_keep_their_positions_when_device_numbers_change_and_files_are_rotated) {
+BOOST_AUTO_TEST_CASE(logs_on_cloned_volumes_keep_their_positions_when_device_numbers_change) {
     begin_with_two_clones();
     end();
     mount_clone("a/app.log", 2);
@@ -92,7 +92,7 @@ BOOST_AUTO_TEST_CASE(clones_keep_their_positions_when_device_numbers_change_and_
     end();
 }
 
-BOOST_AUTO_TEST_CASE(a_new_clone_is_sent_and_a_deleted_one_is_reported) {
+BOOST_AUTO_TEST_CASE(a_log_on_a_newly_cloned_volume_is_sent_from_its_start) {
     open_files_max = 2;
     begin_with_two_clones();
     mount_clone("c/app.log", 3);
@@ -103,7 +103,7 @@ BOOST_AUTO_TEST_CASE(a_new_clone_is_sent_and_a_deleted_one_is_reported) {
     BOOST_TEST(count_warnings("b/app.log was deleted") == 1U);
 }
 
-BOOST_AUTO_TEST_CASE(a_new_clone_does_not_take_the_position_of_an_inaccessible_or_deselected_one) {
+BOOST_AUTO_TEST_CASE(a_cloned_volume_does_not_inherit_the_position_of_an_unavailable_one) {
     begin_with_two_clones();
     stop();
     set_mode("a", 0);
@@ -167,7 +167,7 @@ BOOST_AUTO_TEST_CASE(a_file_below_an_inaccessible_folder_does_not_count_as_delet
     end();
 }
 
-BOOST_AUTO_TEST_CASE(a_folder_that_is_deleted_while_inaccessible_is_a_possible_loss) {
+BOOST_AUTO_TEST_CASE(a_possible_loss_is_reported_if_an_inaccessible_folder_is_deleted) {
     append("deleted/web/0.log", "never read\n");
     append("repaired/web/0.log", lines(1));
     for (const auto* folder : {"deleted", "repaired"}) set_mode(folder, 0);
@@ -177,7 +177,7 @@ BOOST_AUTO_TEST_CASE(a_folder_that_is_deleted_while_inaccessible_is_a_possible_l
     end(1);
 }
 
-BOOST_AUTO_TEST_CASE(restart_at_refuses_an_incomplete_listing) {
+BOOST_AUTO_TEST_CASE(the_restart_at_option_fails_if_a_folder_cannot_be_listed) {
     for (const auto* name : {"a/app.log", "b/app.log"}) append(name, lines(2));
     set_mode("b", 0);
     options.follow = {path("*/app.log")};

@@ -18,12 +18,12 @@ struct Generation {
     std::vector<std::string> lines{};
     std::set<std::string> destroyed{};   ///< lines that the sender may be unable to send
     std::set<std::string> unreported{};  ///< destroyed lines that must still either arrive or get a warning
-    /// Lines written after the rotation. Each maps to the run of the sender that had the deleted file open, or to 0.
-    /// These lines may be lost silently, unless that run is the last one.
+    /// Lines that were written after the rotation. The value identifies the sender process that had the deleted file
+    /// open (0 if none). Such a line may be lost without a warning, unless that process is the final one.
     std::map<std::string, int> late_lines{};
     bool may_lose = false;         ///< a warning about a possible loss would be justified
     bool may_repeat = false;       ///< a warning about repeated lines would be justified
-    bool may_be_mistaken = false;  ///< later generations reuse its name, and are copied or compressed
+    bool may_be_mistaken = false;  ///< a later file reuses its name and is copied or compressed
     std::size_t repeat_warnings = 0;
     std::vector<std::string> cut_lines{};  ///< lines that the sender reported as cut
 };
@@ -78,7 +78,7 @@ public:
         file_at(name).link = link;
     }
     void renamed(const std::string& from, const std::string& to) { file_at(from).name = to; }
-    /// Treats the truncated file as a new one. The sender may see it before created() assigns its generation.
+    /// Treats a truncated file as a new file. The sender may see that file before the test calls created() for it.
     void truncated(const std::string& name) {
         auto& file = file_at(name);
         mark_gone(file);
@@ -135,8 +135,7 @@ private:
         if (!is_cut && !notice.ends_with("may be repeated")) return true;
         const auto named = files_known_as(name);
         if (named.empty()) return false;
-        // A deleted file that is still open shares its name with a newer one. The message shows which one is being
-        // read.
+        // A deleted file that is still open can share its name with a newer file. The last message tells them apart.
         const auto has_message = [&](const File* file) {
             return std::ranges::any_of(generations.at(file->generation).lines,
                                        [&](const std::string& one) { return one.starts_with(message); });
@@ -144,7 +143,7 @@ private:
         auto& generation = generations.at(std::ranges::max(named, {}, has_message)->generation);
         if (!is_cut) ++generation.repeat_warnings;
         else if (line - 1 < generation.lines.size()) generation.cut_lines.push_back(generation.lines[line - 1]);
-        // The sender cannot tell a new file that replaces a deleted one from an edited copy.
+        // If a deleted file is replaced by a new one, the sender cannot tell whether the new file is an edited copy.
         return notice.find(" replaces ") != notice.npos ? named.size() > 1 : generation.may_repeat;
     }
 
@@ -170,17 +169,17 @@ private:
             const bool fits = lines_read == sent || (lines_read == 0 && !has_sent_from(one->generation));
             return std::tuple{fits, !std::ranges::all_of(generation.unreported, is_sent), generation.may_lose};
         });
-        // A file that has shrunk is reported a second time if its text also turns out to differ.
+        // The sender reports a shrunken file a second time if the remaining text has changed too.
         file.is_reported = notice.find(" shrank to ") == notice.npos;
         generations.at(file.generation).unreported.clear();
         excuse_unknown_after(file);
         return generations.at(file.generation).may_lose;
     }
 
-    /// The sender cannot report a file that was created and deleted while it was down. It also cannot notice that an
-    /// unread file is missing if it mistakes a later file's copy or archive for it. However, old files are deleted
-    /// first, so an older file of the same log has disappeared too. The warning about that file also covers these
-    /// files, provided that they were deleted between the same two scans.
+    /// The sender cannot report two kinds of loss: a file that existed only while the sender was down, and an unread
+    /// file whose name was reused by a later file's copy or archive. However, old files are deleted first, so an older
+    /// file of that log must be gone too. The warning about the older file excuses every file that was deleted between
+    /// the same two scans.
     void excuse_unknown_after(const File& reported) {
         for (const auto& file : files_) {
             auto& generation = generations.at(file.generation);

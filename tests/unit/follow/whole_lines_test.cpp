@@ -17,7 +17,7 @@ BOOST_AUTO_TEST_CASE(a_partial_line_is_held_back_until_it_is_complete) {
     end();
 }
 
-BOOST_AUTO_TEST_CASE(each_incomplete_line_is_reported_and_their_timeouts_do_not_add_up) {
+BOOST_AUTO_TEST_CASE(the_timeouts_for_partial_lines_in_several_files_run_concurrently) {
     begin();
     stop();
     for (int file = 0; file < 6; ++file) {
@@ -32,7 +32,7 @@ BOOST_AUTO_TEST_CASE(each_incomplete_line_is_reported_and_their_timeouts_do_not_
     end();
 }
 
-BOOST_AUTO_TEST_CASE(the_zeros_in_a_hole_are_not_sent_even_after_a_kill_in_the_middle_of_a_batch) {
+BOOST_AUTO_TEST_CASE(the_zeros_in_a_file_hole_are_never_sent) {
     append("app.log", "");
     truncate("app.log", 3'000'000);
     append("app.log", lines(4));
@@ -51,7 +51,7 @@ BOOST_AUTO_TEST_CASE(a_hole_is_not_sent_as_empty_messages_if_the_delimiter_is_nu
     end();
 }
 
-BOOST_AUTO_TEST_CASE(a_mapped_file_is_followed_across_a_kill_and_a_clean_exit_of_its_writer) {
+BOOST_AUTO_TEST_CASE(a_memory_mapped_log_is_followed_across_restarts_of_its_writer) {
     append("app.log", "");
     truncate("app.log", 4'000'000);
     start({"app.log"});

@@ -154,7 +154,7 @@ BOOST_AUTO_TEST_CASE(any_range_of_an_archive_can_be_read_with_or_without_its_see
 }
 
 // Regression: a sequential check finds the right text, but a reader that seeks to a frame gets different text.
-BOOST_AUTO_TEST_CASE(a_seek_table_with_the_right_total_but_a_wrong_frame_size_is_damage) {
+BOOST_AUTO_TEST_CASE(a_wrong_frame_size_in_the_seek_table_is_reported_as_damage) {
     const std::string text(2000, 'x');
     for (const std::size_t first_frame_bytes : {999U, 1000U, 1001U}) {
         BOOST_TEST_INFO_SCOPE("the table gives the first frame " << first_frame_bytes << " bytes");
@@ -190,7 +190,7 @@ BOOST_AUTO_TEST_CASE(a_file_is_not_compressed_until_a_checkpoint_covers_it) {
     BOOST_TEST(ledger.compress().archived == Numbers{2});
 }
 
-BOOST_AUTO_TEST_CASE(a_crash_at_any_step_loses_nothing_and_the_next_process_leaves_only_the_archive) {
+BOOST_AUTO_TEST_CASE(a_crash_at_any_step_of_compression_loses_nothing) {
     for (int calls = 0, code = crash_status; code == crash_status; ++calls) {
         BOOST_TEST_INFO_SCOPE("died at call " << calls);
         Ledger ledger{1};
@@ -207,7 +207,7 @@ BOOST_AUTO_TEST_CASE(a_crash_at_any_step_loses_nothing_and_the_next_process_leav
     }
 }
 
-BOOST_AUTO_TEST_CASE(a_power_cut_leaves_the_plain_file_or_the_archive_and_never_half_of_one) {
+BOOST_AUTO_TEST_CASE(a_power_cut_during_compression_leaves_one_complete_copy_of_the_text) {
     Ledger ledger{1, 1000};
     ledger.node.reset();
     const auto text = content_of(ledger.plain(1));
@@ -229,7 +229,7 @@ BOOST_AUTO_TEST_CASE(a_power_cut_leaves_the_plain_file_or_the_archive_and_never_
     }
 }
 
-BOOST_AUTO_TEST_CASE(readers_backups_and_other_nodes_continue_while_a_node_is_frozen_at_any_step) {
+BOOST_AUTO_TEST_CASE(a_node_that_freezes_during_compression_blocks_no_other_process) {
     const auto meanwhile = [](Ledger& ledger) {
         ledger.rotate_file(100);
         must_checkpoint(*ledger.node, ledger.rounds);
@@ -246,14 +246,14 @@ BOOST_AUTO_TEST_CASE(readers_backups_and_other_nodes_continue_while_a_node_is_fr
     });
 }
 
-BOOST_AUTO_TEST_CASE(a_file_that_retention_removes_at_any_step_does_not_come_back) {
+BOOST_AUTO_TEST_CASE(compression_does_not_recreate_a_file_that_retention_has_removed) {
     const auto meanwhile = [](Ledger& ledger) {
         BOOST_TEST(prune(ledger.disk, ledger.folder.path(), {.limits = {.bytes = 1}}).value().removed.size() == 1U);
     };
     at_each_step(meanwhile, [](Ledger& ledger) { BOOST_TEST(ledger.names().empty()); });
 }
 
-BOOST_AUTO_TEST_CASE(a_file_that_retention_removes_at_any_step_of_its_repair_does_not_come_back) {
+BOOST_AUTO_TEST_CASE(repairing_an_archive_does_not_recreate_a_file_that_retention_has_removed) {
     for (const bool is_missing : {false, true}) {
         for (int calls = 0;; ++calls) {
             BOOST_TEST_INFO_SCOPE("missing: " << is_missing << ", frozen at call " << calls);
@@ -277,7 +277,7 @@ BOOST_AUTO_TEST_CASE(a_file_that_retention_removes_at_any_step_of_its_repair_doe
     }
 }
 
-BOOST_AUTO_TEST_CASE(a_file_that_is_removed_by_hand_at_any_step_does_not_come_back_if_another_node_runs) {
+BOOST_AUTO_TEST_CASE(compression_does_not_recreate_a_file_that_was_removed_by_hand) {
     const auto meanwhile = [](Ledger& ledger) {
         fs::remove(ledger.plain(1));
         fs::remove(ledger.archive(1));
@@ -298,7 +298,7 @@ BOOST_AUTO_TEST_CASE(a_reader_continues_when_its_file_is_replaced_by_an_archive)
     BOOST_TEST(!fs::exists(ledger.plain(1)));
 }
 
-BOOST_AUTO_TEST_CASE(edited_or_truncated_text_is_not_compressed_and_is_not_retried_immediately) {
+BOOST_AUTO_TEST_CASE(an_edited_or_truncated_file_is_not_compressed) {
     Ledger ledger{4, large};
     flip(ledger.plain(1), 30);
     flip(ledger.plain(2), 30);
@@ -318,7 +318,7 @@ BOOST_AUTO_TEST_CASE(edited_or_truncated_text_is_not_compressed_and_is_not_retri
     BOOST_TEST(again.failed.empty());
 }
 
-BOOST_AUTO_TEST_CASE(a_full_disk_or_a_shutdown_leaves_the_plain_file_unchanged) {
+BOOST_AUTO_TEST_CASE(an_interrupted_compression_leaves_the_uncompressed_file_unchanged) {
     Ledger ledger{1, large};
     {
         const ArmedFailPoints full{"archive.write=error:ENOSPC@2"};
@@ -331,7 +331,7 @@ BOOST_AUTO_TEST_CASE(a_full_disk_or_a_shutdown_leaves_the_plain_file_unchanged) 
     ledger.check_whole();
 }
 
-BOOST_AUTO_TEST_CASE(a_damaged_frame_loses_only_its_own_messages_and_can_be_adopted) {
+BOOST_AUTO_TEST_CASE(a_damaged_compression_frame_loses_only_its_own_messages) {
     Ledger ledger{2, large};
     ledger.compress();
     ledger.node.reset();
@@ -363,7 +363,7 @@ BOOST_AUTO_TEST_CASE(verify_detects_an_archive_that_is_truncated_or_has_extra_by
     }
 }
 
-BOOST_AUTO_TEST_CASE(a_backup_copies_archives_unchanged_and_a_ring_can_run_on_it) {
+BOOST_AUTO_TEST_CASE(a_backup_with_archives_can_be_used_to_run_a_ring) {
     Ledger ledger{2};
     ledger.compress();
     const Folder copy;
@@ -380,7 +380,7 @@ BOOST_AUTO_TEST_CASE(a_backup_copies_archives_unchanged_and_a_ring_can_run_on_it
 }
 
 // A backup has such a file if it was compressed while the backup ran.
-BOOST_AUTO_TEST_CASE(text_from_the_journal_is_never_written_into_an_archive_but_can_restore_a_damaged_one) {
+BOOST_AUTO_TEST_CASE(recovery_never_writes_journal_text_into_an_archive) {
     Ledger ledger{0};
     ledger.rotate_file(100);
     ArchiveEncoder encoder;
@@ -402,7 +402,7 @@ BOOST_AUTO_TEST_CASE(text_from_the_journal_is_never_written_into_an_archive_but_
     ledger.check_whole();
 }
 
-BOOST_AUTO_TEST_CASE(an_archive_with_the_newest_files_number_blocks_the_next_rotation) {
+BOOST_AUTO_TEST_CASE(a_stray_archive_with_the_current_files_number_blocks_the_next_rotation) {
     Ledger ledger{1};
     std::ofstream{ledger.archive(2)} << "of another history";
     BOOST_TEST(error_text(ledger.node->rotate(ledger.segment, {ledger.rounds}, 1)).find(".zst already exists") !=

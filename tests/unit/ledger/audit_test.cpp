@@ -72,7 +72,7 @@ BOOST_AUTO_TEST_CASE(a_decided_round_whose_text_is_not_written_yet_is_not_an_err
     BOOST_TEST(report.last_round_pending);
 }
 
-BOOST_AUTO_TEST_CASE(a_round_that_a_new_epoch_inherits_may_lack_its_text_until_the_grant_is_complete) {
+BOOST_AUTO_TEST_CASE(an_audit_tolerates_unwritten_text_while_a_grant_is_in_progress) {
     const Folder folder;
     const auto grant_until = [&](const char* fail_point) {
         return run_in_child([&] {
@@ -147,7 +147,7 @@ BOOST_AUTO_TEST_CASE(the_last_round_may_contain_any_bytes_after_a_power_cut) {
     BOOST_TEST(report.last_round_pending);
 }
 
-BOOST_AUTO_TEST_CASE(each_change_in_output_older_than_the_journal_is_reported_with_its_sequences) {
+BOOST_AUTO_TEST_CASE(an_audit_reports_the_sequences_of_edited_text_older_than_the_journal) {
     const Folder folder;
     auto ledger = must_open(options_for(folder));
     (void)fill_below_the_journal(*ledger);
@@ -197,7 +197,7 @@ BOOST_AUTO_TEST_CASE(an_externally_appended_message_is_detected_whether_or_not_t
         "the output has 82 bytes after the last round, and they match no journal record"));
 }
 
-BOOST_AUTO_TEST_CASE(an_undecided_record_is_not_an_error_even_if_the_next_segment_is_already_trimmed) {
+BOOST_AUTO_TEST_CASE(an_audit_tolerates_an_undecided_record_while_the_journal_is_trimmed) {
     const Folder folder;
     static_cast<void>(wait_process(start_process([&] {
         auto holder = must_open(options_for(folder));
@@ -228,7 +228,7 @@ BOOST_AUTO_TEST_CASE(an_undecided_record_is_not_an_error_even_if_the_next_segmen
     BOOST_TEST((!waiting.act && !std::filesystem::exists(folder.path() / ".anel/journal/2")));
 }
 
-BOOST_AUTO_TEST_CASE(a_journal_only_audit_ignores_output_older_than_the_journal) {
+BOOST_AUTO_TEST_CASE(an_audit_of_only_the_journal_ignores_older_output) {
     const Folder folder;
     auto ledger = must_open(options_for(folder));
     const auto segment = fill_below_the_journal(*ledger);

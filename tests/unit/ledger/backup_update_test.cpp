@@ -1,5 +1,5 @@
-// `anel backup --update` always leaves a backup that can be restored and updated again, whatever the ring has done
-// since the last run, and wherever the update is interrupted.
+// `anel backup --update` must always leave a usable backup, even if it is interrupted. The backup can then be restored
+// or updated again, whatever the ring has done in the meantime.
 #include <fmt/format.h>
 
 #include <boost/test/unit_test.hpp>
@@ -195,7 +195,7 @@ void cut_the_power_at_each_step(const Case& one, bool has_links) {
 
 }  // namespace
 
-BOOST_AUTO_TEST_CASE(a_backup_can_be_restored_and_updated_after_a_power_cut_at_any_step,
+BOOST_AUTO_TEST_CASE(a_backup_stays_usable_after_a_power_cut_at_any_step_of_an_update,
                      *boost::unit_test::label("updates")) {
     for (const auto* story : stories) {
         BOOST_TEST_INFO_SCOPE(story);
@@ -203,7 +203,7 @@ BOOST_AUTO_TEST_CASE(a_backup_can_be_restored_and_updated_after_a_power_cut_at_a
     }
 }
 
-BOOST_AUTO_TEST_CASE(a_backup_survives_a_power_cut_at_any_step_without_hard_links,
+BOOST_AUTO_TEST_CASE(a_backup_survives_power_cuts_on_a_file_system_without_hard_links,
                      *boost::unit_test::label("updates")) {
     for (const auto* story : {"aca|acsa", "araca|araa", "araca|z"}) {
         BOOST_TEST_INFO_SCOPE(story);
@@ -211,8 +211,7 @@ BOOST_AUTO_TEST_CASE(a_backup_survives_a_power_cut_at_any_step_without_hard_link
     }
 }
 
-BOOST_AUTO_TEST_CASE(a_backup_can_be_restored_and_updated_after_the_disk_fills_up_at_any_step,
-                     *boost::unit_test::label("updates")) {
+BOOST_AUTO_TEST_CASE(a_backup_stays_usable_if_the_disk_fills_up_during_an_update, *boost::unit_test::label("updates")) {
     for (const auto* story : {"aaraac", "aca|acsa", "aca|aracz", "araca|za"}) {
         const Case one{story};
         RecordingDisk disk;
@@ -241,7 +240,7 @@ BOOST_AUTO_TEST_CASE(an_update_neither_reads_nor_writes_old_text) {
     one.check_update(one.backup.path());
 }
 
-BOOST_AUTO_TEST_CASE(an_update_replaces_a_plain_file_with_its_archive_only_if_their_text_matches) {
+BOOST_AUTO_TEST_CASE(an_update_replaces_a_file_with_its_archive_only_if_both_match) {
     const Case one{"araraca|z"};
     const auto archive = one.original.path() / archive_name(2);
     fs::copy_file(one.original.path() / archive_name(1), archive, fs::copy_options::overwrite_existing);
@@ -251,7 +250,7 @@ BOOST_AUTO_TEST_CASE(an_update_replaces_a_plain_file_with_its_archive_only_if_th
     BOOST_TEST((files.contains(rotated_name(2)) && !files.contains(archive_name(2))));
 }
 
-BOOST_AUTO_TEST_CASE(an_update_keeps_old_files_and_their_checksums_when_the_originals_manifest_is_trimmed) {
+BOOST_AUTO_TEST_CASE(a_backup_keeps_old_files_that_retention_has_removed_from_the_original) {
     Original original;
     const Folder target;
     original.play("a");
@@ -284,13 +283,13 @@ BOOST_AUTO_TEST_CASE(an_update_rejects_new_text_that_is_damaged_or_truncated) {
     }
 }
 
-BOOST_AUTO_TEST_CASE(no_initial_backup_is_made_of_damaged_text) {
+BOOST_AUTO_TEST_CASE(a_first_backup_is_refused_if_the_text_is_damaged) {
     const Case one{"aaa"};
     overwrite(one.original.path() / output_name, 20, "damage");
     one.check_refusal("would be damaged");
 }
 
-BOOST_AUTO_TEST_CASE(an_update_refuses_to_leave_a_gap) {
+BOOST_AUTO_TEST_CASE(an_update_is_refused_if_the_backup_would_miss_some_messages) {
     Case{"aca|aracp"}.check_refusal("has already deleted the following messages");
     Case{"aca|raracp"}.check_refusal("has already deleted the following messages");
 }
@@ -305,7 +304,7 @@ BOOST_AUTO_TEST_CASE(an_update_rejects_a_different_ledger) {
     one.check_refusal("neither empty nor a backup");
 }
 
-BOOST_AUTO_TEST_CASE(an_update_rejects_a_different_history_of_the_same_ledger) {
+BOOST_AUTO_TEST_CASE(an_update_rejects_a_ledger_that_has_diverged_from_the_backup) {
     for (const auto* since : {"", "saa", "saaacsac", "saaracp"}) {
         BOOST_TEST_INFO_SCOPE(since);
         Case one{"aa"};

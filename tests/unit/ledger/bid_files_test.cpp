@@ -1,4 +1,4 @@
-// The files for spilled bids either work or report an error, whatever happens to their folder.
+// Tests the files through which nodes pass large bids, including when their folder is deleted or unusable.
 #include <boost/test/unit_test.hpp>
 
 #include <cerrno>
@@ -55,7 +55,7 @@ struct Full : FileSystem {
 }  // namespace
 
 // Regression: a forged token declares a bid that is too large to fit in memory.
-BOOST_AUTO_TEST_CASE(other_nodes_read_the_latest_bid_regardless_of_its_number_of_chunks) {
+BOOST_AUTO_TEST_CASE(other_nodes_can_read_the_latest_bid_from_its_file) {
     Shared shared;
     auto bidder = shared.of(1);
     auto closer = shared.of(0);
@@ -93,7 +93,7 @@ BOOST_AUTO_TEST_CASE(nodes_find_the_new_bid_folder_after_the_old_one_was_deleted
     BOOST_TEST(began_anew.get(NodeId{1}, 10).size() == 10U);
 }
 
-BOOST_AUTO_TEST_CASE(put_reports_failure_if_a_bid_cannot_be_spilled) {
+BOOST_AUTO_TEST_CASE(writing_a_bid_file_reports_any_failure) {
     Shared shared;
     AlmostFull almost_full;
     Full full;

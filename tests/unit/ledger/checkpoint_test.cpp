@@ -118,7 +118,7 @@ BOOST_AUTO_TEST_CASE(a_delayed_older_checkpoint_changes_nothing) {
     require_clean(folder);
 }
 
-BOOST_AUTO_TEST_CASE(a_damaged_checkpoint_falls_back_to_the_previous_one) {
+BOOST_AUTO_TEST_CASE(a_node_uses_the_previous_checkpoint_if_the_newest_is_damaged) {
     const Folder folder;
     {
         auto ledger = must_open(options_for(folder));
@@ -189,7 +189,7 @@ BOOST_AUTO_TEST_CASE(no_checkpoint_is_published_after_a_failed_sync_of_the_outpu
     BOOST_TEST((ledger->write_record(segment, make_round(3)).error().code == ErrorCode::sync_failed));
 }
 
-BOOST_AUTO_TEST_CASE(a_node_survives_if_the_first_checkpoint_has_no_space_for_the_index_folder) {
+BOOST_AUTO_TEST_CASE(a_node_survives_a_full_disk_during_its_first_checkpoint) {
     struct FullDisk : FileSystem {
         int make_folder(int parent, const char* name, mode_t mode) override {
             if (!is_full) return FileSystem::make_folder(parent, name, mode);
@@ -214,7 +214,7 @@ BOOST_AUTO_TEST_CASE(a_node_survives_if_the_first_checkpoint_has_no_space_for_th
 }
 
 /// A checkpoint takes only the headers of most records, but it may have to write the text of the last one.
-BOOST_AUTO_TEST_CASE(no_checkpoint_covers_a_last_record_that_was_edited) {
+BOOST_AUTO_TEST_CASE(a_checkpoint_fails_if_its_last_record_was_edited) {
     const Folder folder;
     auto options = options_for(folder);
     std::optional<Error> error;
@@ -236,7 +236,7 @@ BOOST_AUTO_TEST_CASE(no_checkpoint_covers_a_last_record_that_was_edited) {
 }
 
 /// The checkpoint's thread tells it the node, but the node may decide, rotate or ask for an epoch before it hears.
-BOOST_AUTO_TEST_CASE(a_failed_checkpoint_is_reported_by_whichever_call_comes_next) {
+BOOST_AUTO_TEST_CASE(a_failed_checkpoint_is_reported_by_the_next_ledger_call) {
     const Folder folder;
     auto ledger = must_open(options_for(folder));
     auto segment = must_grant(*ledger, 0).segment;

@@ -44,7 +44,7 @@ BOOST_AUTO_TEST_CASE(checksums_agree_with_rfc_3720) {
     BOOST_TEST(crc32c(as_bytes("123456789")) == 0xe3069283U);
 }
 
-BOOST_AUTO_TEST_CASE(hardware_table_driven_and_incremental_checksums_agree) {
+BOOST_AUTO_TEST_CASE(all_checksum_implementations_give_the_same_result) {
     std::mt19937_64 random{1};
     for (int turn = 0; turn < 200; ++turn) {
         const auto bytes = random_bytes(random, random() % (turn % 4 == 0 ? 150'000 : 5000));
@@ -80,7 +80,7 @@ BOOST_AUTO_TEST_CASE(a_record_is_decoded_as_it_was_encoded) {
 
 // Regression: after a power cut, a complete record from a lost history follows a different round with the same number
 // and length.
-BOOST_AUTO_TEST_CASE(a_record_is_valid_only_after_the_exact_record_that_it_was_chained_to) {
+BOOST_AUTO_TEST_CASE(a_record_is_valid_only_after_its_original_predecessor) {
     Position before{
         .slots = 2, .file_offset = 9000, .round = {6}, .sequence = {6}, .wall_us = 4, .output_end = 50, .hash = 99};
     Bytes bytes;
@@ -134,7 +134,7 @@ BOOST_AUTO_TEST_CASE(an_incomplete_or_damaged_header_is_not_recognized) {
     BOOST_TEST(!read_header<Header>(-1, 0, "a header"));
 }
 
-BOOST_AUTO_TEST_CASE(bad_fail_points_are_refused) {
+BOOST_AUTO_TEST_CASE(invalid_fail_point_specifications_are_refused) {
     for (const char* text : {"x", "=stop", "x=", "x=stop@0", "x=stop@", "x=error:EWHAT", "x=stop@1b"}) {
         BOOST_TEST((fail_points::arm(text).error().code == ErrorCode::bad_configuration), text);
     }

@@ -1,5 +1,5 @@
-// A process crashes before any system call that modifies the volume, or during a write. The next node must find every
-// durable round exactly once, and continue.
+// Crashes a process at each point where it modifies the volume, including in the middle of a write. After each crash,
+// the next node must find every durable round exactly once, and continue.
 #include <fcntl.h>
 #include <unistd.h>
 
@@ -119,7 +119,7 @@ void recover(const Folder& folder, std::uint64_t reports) {
 
 }  // namespace
 
-BOOST_AUTO_TEST_CASE(a_crash_at_any_call_loses_no_durable_round) {
+BOOST_AUTO_TEST_CASE(a_crash_at_any_system_call_loses_no_durable_round) {
     for (const CrashPoint cut : {CrashPoint::before, CrashPoint::within_write}) {
         int code = crash_status;
         for (int calls = 0; code != 0; calls += static_cast<int>(anel::testing::sample_stride())) {
@@ -140,7 +140,7 @@ BOOST_AUTO_TEST_CASE(a_crash_at_any_call_loses_no_durable_round) {
     }
 }
 
-BOOST_AUTO_TEST_CASE(after_a_crash_at_any_call_of_a_recovery_the_next_node_completes_it) {
+BOOST_AUTO_TEST_CASE(the_next_node_completes_a_recovery_that_crashed_at_any_point) {
     for (const char other_boot : {'A', 'B'}) {
         int code = crash_status;
         for (int calls = 0; code != 0; ++calls) {

@@ -1,4 +1,4 @@
-// Recovery saves any text before it removes it from the output.
+// Before recovery removes text from the output, it saves a copy of that text.
 #include "ring/ledger/output/discarded_text.hpp"
 
 #include <boost/test/unit_test.hpp>
@@ -37,7 +37,7 @@ struct WithTornText {
 
 }  // namespace
 
-BOOST_FIXTURE_TEST_CASE(text_that_cannot_be_saved_stays_in_place_until_there_is_space, WithTornText) {
+BOOST_FIXTURE_TEST_CASE(recovery_does_not_remove_text_until_it_has_space_to_save_a_copy, WithTornText) {
     const auto ledger = must_open(options);
     {
         const ArmedFailPoints armed{"discarded.write=error:ENOSPC"};
@@ -58,14 +58,14 @@ BOOST_FIXTURE_TEST_CASE(a_replica_saves_the_text_that_it_truncates, WithTornText
     BOOST_TEST(copies() == std::vector{torn});
 }
 
-BOOST_FIXTURE_TEST_CASE(pages_that_never_reached_the_disk_are_not_saved, WithTornText) {
+BOOST_FIXTURE_TEST_CASE(recovery_does_not_save_text_that_never_reached_the_disk, WithTornText) {
     overwrite(folder.path() / "output.txt", text_of(1).size(), std::string(torn.size(), '\0'));
     static_cast<void>(must_grant(*must_open(options), 1));
     BOOST_TEST(copies().empty());
     BOOST_TEST(warnings.empty());
 }
 
-BOOST_FIXTURE_TEST_CASE(a_node_that_loses_the_race_keeps_no_copy_of_the_winners_text, WithTornText) {
+BOOST_FIXTURE_TEST_CASE(a_losing_candidate_saves_no_copy_of_the_winners_text, WithTornText) {
     struct Overtaken : FileSystem {
         int make_folder(int parent, const char* name, mode_t mode) override {
             if (std::string_view{name} == discarded_folder) overtake();
@@ -83,7 +83,7 @@ BOOST_FIXTURE_TEST_CASE(a_node_that_loses_the_race_keeps_no_copy_of_the_winners_
     BOOST_TEST(warnings.empty());
 }
 
-BOOST_AUTO_TEST_CASE(a_backups_copy_of_a_segment_is_accepted_only_if_the_next_segment_proves_it_complete) {
+BOOST_AUTO_TEST_CASE(a_segment_restored_from_a_backup_is_refused_unless_it_is_provably_complete) {
     const Folder folder;
     const Folder target;
     auto ledger = must_open(options_for(folder));

@@ -253,7 +253,7 @@ std::vector<FileCall::Kind> calls_of_a_healthy_life() {
 
 }  // namespace
 
-BOOST_AUTO_TEST_CASE(no_durable_round_is_lost_whichever_call_fails_with_whichever_error) {
+BOOST_AUTO_TEST_CASE(no_failed_system_call_loses_a_durable_round) {
     ANEL_LOG_SEED();
     anel::testing::Dice dice{anel::testing::seed()};
     const auto calls = calls_of_a_healthy_life();

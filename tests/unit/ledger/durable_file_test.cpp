@@ -34,7 +34,7 @@ std::set<std::string> texts_after(const PowerCut& cut, const std::string& name) 
 
 }  // namespace
 
-BOOST_AUTO_TEST_CASE(a_power_cut_leaves_the_old_or_the_new_contents_and_only_the_new_after_completion) {
+BOOST_AUTO_TEST_CASE(a_power_cut_leaves_either_the_old_or_the_new_file_contents) {
     RecordingDisk disk;
     FileSystem files;
     const auto path = disk.folder() / "state";
@@ -68,7 +68,7 @@ BOOST_AUTO_TEST_CASE(an_existing_name_is_not_replaced_even_without_hard_links) {
     }
 }
 
-BOOST_AUTO_TEST_CASE(temporary_files_of_dead_processes_are_deleted_but_not_those_of_live_ones) {
+BOOST_AUTO_TEST_CASE(temporary_files_are_deleted_only_after_their_process_has_died) {
     const Folder folder;
     FileSystem files;
     const auto fd = open_folder_of(files, folder.path() / "file").value();

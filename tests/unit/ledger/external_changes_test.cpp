@@ -61,7 +61,7 @@ struct ExternalChange {
 
 }  // namespace
 
-BOOST_AUTO_TEST_CASE(changes_between_runs_are_reported_and_the_refusal_to_start_loses_nothing) {
+BOOST_AUTO_TEST_CASE(a_node_refuses_to_start_on_a_folder_that_another_program_changed) {
     const auto remove = [](const char* part) {
         return [part](const fs::path& folder) { fs::remove_all(folder / part); };
     };
@@ -128,7 +128,7 @@ BOOST_AUTO_TEST_CASE(the_removal_of_the_first_segment_is_noticed) {
     }
 }
 
-BOOST_AUTO_TEST_CASE(changes_while_the_ring_runs_are_detected_before_the_next_round_is_decided) {
+BOOST_AUTO_TEST_CASE(external_changes_are_detected_before_the_next_round_is_decided) {
     const std::vector<ExternalChange> deeds{
         {"output.txt removed", [](const fs::path& at) { fs::remove(at / "output.txt"); },
          ErrorCode::modified_externally, "output.txt was removed or replaced while the ring was running",
@@ -168,7 +168,7 @@ BOOST_AUTO_TEST_CASE(changes_while_the_ring_runs_are_detected_before_the_next_ro
 }
 
 // Here, another program appends to the output.
-BOOST_AUTO_TEST_CASE(externally_appended_text_stops_the_ring_until_it_is_removed_and_is_not_overwritten) {
+BOOST_AUTO_TEST_CASE(externally_appended_text_stops_the_ring_until_it_is_removed) {
     for (const bool reboot : {false, true}) {
         BOOST_TEST_CONTEXT((reboot ? "the machine was started again" : "only the ring was")) {
             const Folder folder;
@@ -208,7 +208,7 @@ BOOST_AUTO_TEST_CASE(externally_appended_text_stops_the_ring_until_it_is_removed
     }
 }
 
-BOOST_AUTO_TEST_CASE(an_edit_while_the_ring_runs_is_noticed_at_the_next_checkpoint_and_can_be_undone) {
+BOOST_AUTO_TEST_CASE(an_edit_of_the_output_is_detected_at_the_next_checkpoint) {
     constexpr std::size_t large = 600'000;
     // In the newest large round, and in the one before it.
     for (const std::uint64_t before_end : {10U, 1'000'000U}) {
@@ -248,7 +248,7 @@ BOOST_AUTO_TEST_CASE(an_edit_while_the_ring_runs_is_noticed_at_the_next_checkpoi
 }
 
 // Regression: a new checksum covers the edit, so that every later start accepts it.
-BOOST_AUTO_TEST_CASE(an_edit_just_before_the_previous_checkpoint_is_noticed_at_the_next_one) {
+BOOST_AUTO_TEST_CASE(an_edit_just_before_one_checkpoint_is_detected_at_the_next) {
     const Folder folder;
     auto ledger = must_open(options_for(folder));
     const auto segment = must_grant(*ledger, 0).segment;
@@ -262,7 +262,7 @@ BOOST_AUTO_TEST_CASE(an_edit_just_before_the_previous_checkpoint_is_noticed_at_t
 }
 
 /// Links go to the open folder wherever it is. What is there covers nothing for who starts.
-BOOST_AUTO_TEST_CASE(moving_the_checkpoints_while_the_ring_runs_is_detected_and_nothing_is_trimmed) {
+BOOST_AUTO_TEST_CASE(a_running_node_detects_that_its_checkpoint_folder_was_moved) {
     for (const bool replaced : {false, true}) {
         BOOST_TEST_CONTEXT("replaced by another folder: " << replaced) {
             const Folder folder;

@@ -136,7 +136,7 @@ BOOST_AUTO_TEST_CASE(the_error_for_an_unwritable_folder_names_both_users_and_the
 
 // A container of a rootless runtime, or of one that remaps users: its uid 1000 is another user to the host, where the
 // folder has to be given away, and the host's users have no number in it.
-BOOST_AUTO_TEST_CASE(the_error_in_a_container_with_remapped_user_ids_names_the_hosts_ids) {
+BOOST_AUTO_TEST_CASE(a_permission_error_shows_the_hosts_user_ids_in_a_remapped_container) {
     if (::geteuid() != 0) {
         tell_skipped("only root can become another user");
         return;
@@ -206,7 +206,7 @@ BOOST_AUTO_TEST_CASE(a_read_only_data_folder_is_refused) {
 }
 
 // A compose file that names output.txt among its volumes, or a volume on a part of .anel.
-BOOST_AUTO_TEST_CASE(a_data_folder_is_refused_if_a_part_of_it_is_a_separate_mount) {
+BOOST_AUTO_TEST_CASE(a_data_folder_that_contains_a_mount_point_is_refused) {
     for (const std::string part : {"output.txt", ".anel", ".anel/journal", ".anel/checkpoint", ".anel/bids"}) {
         const Folder folder;
         static_cast<void>(must_open(options_for(folder)));
@@ -228,7 +228,7 @@ BOOST_AUTO_TEST_CASE(a_data_folder_is_refused_if_a_part_of_it_is_a_separate_moun
     static_cast<void>(must_open(options_for(folder)));
 }
 
-BOOST_AUTO_TEST_CASE(a_data_folder_is_refused_if_a_part_of_it_is_a_link_or_a_special_file) {
+BOOST_AUTO_TEST_CASE(a_data_folder_that_contains_links_or_special_files_is_refused) {
     for (const std::string part : {"output.txt", "output.000001.txt", ".anel", ".anel/ledger", ".anel/journal/1",
                                    ".anel/nodes/3", ".anel/clients/eve.key"}) {
         const Folder folder;
@@ -307,7 +307,7 @@ BOOST_AUTO_TEST_CASE(a_backup_fails_if_it_cannot_open_the_checksums) {
     has(copied.error().message(), "cannot open index");
 }
 
-BOOST_AUTO_TEST_CASE(a_backup_fails_if_the_name_of_its_new_folder_is_not_durable) {
+BOOST_AUTO_TEST_CASE(a_backup_fails_if_it_cannot_make_its_new_folder_durable) {
     const Folder folder;
     static_cast<void>(must_open(options_for(folder)));
     const Folder parent;
@@ -346,7 +346,7 @@ BOOST_AUTO_TEST_CASE(a_disk_that_fills_up_never_leaves_a_round_half_decided) {
     BOOST_TEST(again->read({0})->tip.round.value == round - 1);
 }
 
-BOOST_AUTO_TEST_CASE(network_file_systems_are_refused_by_name) {
+BOOST_AUTO_TEST_CASE(a_data_folder_on_a_network_file_system_is_refused) {
     const Folder folder;
     auto options = options_for(folder);
     for (const auto& [magic, name] : {std::pair{0x6969L, "nfs"},
@@ -378,7 +378,7 @@ BOOST_AUTO_TEST_CASE(a_missing_file_system_feature_is_reported) {
 }
 
 // Regression: nodes write different formats to the same ledger.
-BOOST_AUTO_TEST_CASE(a_ledger_keeps_the_format_and_the_rotation_that_it_was_created_with) {
+BOOST_AUTO_TEST_CASE(a_ledger_keeps_its_original_format_and_rotation_settings) {
     const Folder folder;
     auto options = options_for(folder);
     options.format = OutputFormat::jsonl;
@@ -389,7 +389,7 @@ BOOST_AUTO_TEST_CASE(a_ledger_keeps_the_format_and_the_rotation_that_it_was_crea
     BOOST_TEST(ledger->rotation().seconds == seconds_of_day);
 }
 
-BOOST_AUTO_TEST_CASE(every_file_from_an_older_or_newer_version_is_refused_with_the_same_error_code) {
+BOOST_AUTO_TEST_CASE(files_from_an_unsupported_version_all_cause_one_error_code) {
     for (const auto& [name, header] : {std::pair{"ledger", 4096}, {"journal/1", 4096}, {"checkpoint/1", 0}}) {
         for (const auto& [version, program] : {std::pair{'\x01', "is older than"}, {'\xff', "is newer than"}}) {
             BOOST_TEST_INFO_SCOPE(name);
@@ -467,7 +467,7 @@ BOOST_AUTO_TEST_CASE(a_missing_journal_is_not_mistaken_for_an_empty_one) {
     has(refusal(options_for(folder), ErrorCode::ledger_damaged), ".anel/journal/1 is missing");
 }
 
-BOOST_AUTO_TEST_CASE(two_processes_that_create_a_ledger_concurrently_get_the_same_one) {
+BOOST_AUTO_TEST_CASE(two_processes_that_create_a_ledger_concurrently_end_up_sharing_one) {
     for (int turn = 0; turn < 20; ++turn) {
         const Folder folder;
         std::array<std::unique_ptr<FileLedger>, 3> ledgers;

@@ -56,7 +56,7 @@ BOOST_AUTO_TEST_CASE(a_power_cut_never_leaves_a_ring_that_requires_keys_but_has_
     BOOST_TEST(after.image(after.oldest())->find(".anel/clients/alice.key"));
 }
 
-BOOST_AUTO_TEST_CASE(nodes_that_create_the_key_pair_concurrently_all_get_the_same_one) {
+BOOST_AUTO_TEST_CASE(nodes_that_create_the_key_pair_concurrently_end_up_sharing_one) {
     const Folder folder;
     const Folders folders = open(folder);
     std::array<std::string, 8> keys;
@@ -86,7 +86,7 @@ BOOST_AUTO_TEST_CASE(only_the_owner_of_the_folder_can_read_the_secret_key) {
     BOOST_TEST((secret.st_mode & 0777U) == 0600U);
 }
 
-BOOST_AUTO_TEST_CASE(a_client_key_can_be_added_only_once_and_removed_only_once) {
+BOOST_AUTO_TEST_CASE(a_client_key_cannot_be_added_or_removed_twice) {
     const Folder folder;
     const Folders folders = open(folder);
     FileSystem files;
@@ -102,7 +102,7 @@ BOOST_AUTO_TEST_CASE(a_client_key_can_be_added_only_once_and_removed_only_once) 
 }
 
 // Else the ring would serve everybody after a restore or a repair.
-BOOST_AUTO_TEST_CASE(a_backup_includes_the_keys_and_a_new_ledger_keeps_them) {
+BOOST_AUTO_TEST_CASE(keys_survive_a_backup_and_the_creation_of_a_new_ledger) {
     const Folder folder;
     const Folder copy;
     const auto ledger = must_open(options_for(folder));

@@ -1,4 +1,4 @@
-// The basic operations of a ledger, called in the same way as a node calls them.
+// Tests the ledger's basic operations, in the order in which a node uses them.
 #include <unistd.h>
 
 #include <atomic>
@@ -162,7 +162,7 @@ BOOST_AUTO_TEST_CASE(starting_a_new_segment_does_not_change_the_epoch) {
     BOOST_TEST(words->durable.value == 1U);
 }
 
-BOOST_AUTO_TEST_CASE(a_rotation_is_fenced_if_another_round_has_been_decided_since) {
+BOOST_AUTO_TEST_CASE(a_node_with_an_outdated_last_round_cannot_start_a_new_segment) {
     const Folder folder;
     auto slow = must_open(options_for(folder));
     auto other = must_open(options_for(folder));
@@ -223,7 +223,7 @@ BOOST_AUTO_TEST_CASE(a_sync_covers_every_record_however_much_the_segment_has_gro
     BOOST_TEST(disk.right == 5);
 }
 
-BOOST_AUTO_TEST_CASE(an_idle_caller_syncs_a_small_round_inline_if_the_disk_is_fast) {
+BOOST_AUTO_TEST_CASE(a_small_round_is_synced_on_the_calling_thread_if_the_disk_is_fast) {
     /// Time passes only in its syncs, so a busy machine cannot make one look slow.
     struct Disk : FileSystem, Env {
         std::chrono::milliseconds takes{0};

@@ -1,4 +1,4 @@
-// The page cache loses pages without a reboot, after an unmount or a failed write-back.
+// Tests recovery when unsynced data is lost without a reboot, which can happen after an unmount or a failed disk write.
 #include <fcntl.h>
 
 #include <boost/test/data/test_case.hpp>
@@ -61,7 +61,7 @@ struct SharedBlock : ThreeRounds {
 
 }  // namespace
 
-BOOST_DATA_TEST_CASE_F(ThreeRounds, all_records_are_found_regardless_of_the_counters,
+BOOST_DATA_TEST_CASE_F(ThreeRounds, all_records_are_found_even_if_the_segments_counters_are_lost,
                        boost::unit_test::data::xrange(6U) * boost::unit_test::data::xrange(3U), decided, lost_text) {
     holder.reset();
     set_words(decided, std::min(decided, 2U));
@@ -87,14 +87,14 @@ BOOST_FIXTURE_TEST_CASE(a_holder_whose_counter_went_backwards_is_fenced_and_lose
     BOOST_TEST(folder.output() == text + text_of(4));
 }
 
-BOOST_FIXTURE_TEST_CASE(a_paused_holder_is_fenced_even_if_the_seal_is_lost, ThreeRounds) {
+BOOST_FIXTURE_TEST_CASE(a_paused_holder_is_fenced_even_if_the_page_cache_loses_the_seal, ThreeRounds) {
     static_cast<void>(must_grant(*must_open(options_for(folder)), 1));
     set_words(3, 3);
     BOOST_TEST((append(*holder, {1}, make_round(4)).error().code == ErrorCode::epoch_must_end));
 }
 
 // Regression: the holder resumes, and overwrites the text of a newer round.
-BOOST_FIXTURE_TEST_CASE(no_epoch_begins_while_a_paused_holder_may_write_the_text_of_a_lost_record, ThreeRounds) {
+BOOST_FIXTURE_TEST_CASE(a_grant_is_refused_while_a_paused_holder_could_still_write_stale_text, ThreeRounds) {
     BOOST_REQUIRE(holder->write_record({1}, make_round(4)));
     BOOST_REQUIRE(holder->decide({1}, {4}));
     lose_last_record();
@@ -127,7 +127,7 @@ BOOST_FIXTURE_TEST_CASE(the_text_of_a_lost_round_is_overwritten_with_spaces, Thr
 }
 
 // A node that starts compares the whole output with the journal. One that is running already does not.
-BOOST_FIXTURE_TEST_CASE(a_running_node_writes_the_spaces_that_a_candidate_failed_to_write, ThreeRounds) {
+BOOST_FIXTURE_TEST_CASE(a_running_node_blanks_out_lost_text_if_the_candidate_failed_to, ThreeRounds) {
     const std::string torn = "Container 0 \nMensagem: nev";
     overwrite(output, text.size(), torn);
     static_cast<void>(must_grant(*must_open(options_for(folder)), 1));
@@ -146,7 +146,7 @@ BOOST_FIXTURE_TEST_CASE(a_round_that_a_grant_discarded_is_never_reported_as_dura
     BOOST_TEST(holder->segment_state({1})->durable.value == 3U);
 }
 
-BOOST_DATA_TEST_CASE_F(SharedBlock, a_node_starts_even_if_the_last_output_block_of_the_checkpoint_is_lost,
+BOOST_DATA_TEST_CASE_F(SharedBlock, a_node_starts_even_if_the_last_checkpointed_output_block_is_lost,
                        boost::unit_test::data::make({0, 63}), stale_byte) {
     holder.reset();
     lose_block(static_cast<char>(stale_byte));
@@ -154,7 +154,7 @@ BOOST_DATA_TEST_CASE_F(SharedBlock, a_node_starts_even_if_the_last_output_block_
     BOOST_TEST(folder.output() == all + text_of(5, "new"));
 }
 
-BOOST_FIXTURE_TEST_CASE(a_starting_node_saves_the_last_output_block_if_an_earlier_release_did_not, SharedBlock) {
+BOOST_FIXTURE_TEST_CASE(a_node_copies_the_last_output_block_at_startup_if_no_copy_exists, SharedBlock) {
     holder.reset();
     std::filesystem::remove_all(folder.path() / ".anel/tail");
     static_cast<void>(must_open(options_for(folder)));
@@ -162,14 +162,14 @@ BOOST_FIXTURE_TEST_CASE(a_starting_node_saves_the_last_output_block_if_an_earlie
     continue_with(5);
 }
 
-BOOST_FIXTURE_TEST_CASE(a_repair_restores_a_lost_block_too, SharedBlock) {
+BOOST_FIXTURE_TEST_CASE(a_repair_restores_a_lost_output_block, SharedBlock) {
     holder.reset();
     lose_block('?');
     BOOST_TEST(!repair({.folder = folder.path(), .files = nullptr, .boot = {}}).value().needs_adoption());
     BOOST_TEST(folder.output() == all);
 }
 
-BOOST_FIXTURE_TEST_CASE(restoring_a_block_never_undoes_an_edit_or_uses_a_damaged_copy, SharedBlock) {
+BOOST_FIXTURE_TEST_CASE(restoring_an_output_block_never_undoes_an_edit_or_uses_a_damaged_copy, SharedBlock) {
     holder.reset();
     const auto is_refused = [&] {
         const auto before = folder.output();
@@ -183,7 +183,7 @@ BOOST_FIXTURE_TEST_CASE(restoring_a_block_never_undoes_an_edit_or_uses_a_damaged
     BOOST_TEST(is_refused());
 }
 
-BOOST_FIXTURE_TEST_CASE(the_checkpoint_after_a_rotation_restores_the_lost_block_before_deleting_its_copy, SharedBlock) {
+BOOST_FIXTURE_TEST_CASE(a_checkpoint_restores_the_lost_last_block_of_a_rotated_file, SharedBlock) {
     const auto third = holder->rotate(second, {4}, 1).value();
     must_append(*holder, third, make_round(5));
     must_sync(*holder, third, 5);

@@ -215,11 +215,9 @@ void campaign(const std::string& adopted, std::size_t least) {
 
 }  // namespace
 
-BOOST_AUTO_TEST_CASE(the_ledger_recovers_from_a_power_cut_at_any_point_whichever_unsynced_parts_survive) {
-    campaign("", 1000);
-}
+BOOST_AUTO_TEST_CASE(the_ledger_recovers_from_a_power_cut_at_any_point) { campaign("", 1000); }
 
-BOOST_AUTO_TEST_CASE(the_ledger_recovers_from_a_power_cut_if_adopted_output_ends_mid_line_near_the_end_of_a_block,
+BOOST_AUTO_TEST_CASE(an_adopted_ledger_with_a_partial_last_line_survives_any_power_cut,
                      *boost::unit_test::label("adopted")) {
     campaign(std::string((std::size_t{1} << 20U) - 3000, 'x'), 300);
 }

@@ -176,7 +176,7 @@ BOOST_AUTO_TEST_CASE(every_slot_of_a_shared_segment_is_decided_once) {
     BOOST_TEST(shared[1] == slots);
 }
 
-BOOST_AUTO_TEST_CASE(killing_and_pausing_processes_at_random_violates_no_guarantee) {
+BOOST_AUTO_TEST_CASE(the_ledger_stays_consistent_when_processes_are_killed_and_paused_at_random) {
     ANEL_LOG_SEED();
     std::mt19937_64 random{testing::seed()};
     const Folder folder;

@@ -150,7 +150,7 @@ BOOST_AUTO_TEST_CASE(in_a_replica_a_message_is_readable_once_it_is_decided) {
     BOOST_TEST((rounds.refresh(Evidence::counters) && rounds.last_sequence().value == 2U));
 }
 
-BOOST_AUTO_TEST_CASE(a_reader_in_a_node_scans_past_the_counters_only_if_they_may_have_been_lost) {
+BOOST_AUTO_TEST_CASE(a_nodes_reader_looks_past_the_durable_counter_only_if_it_may_be_stale) {
     const Folder folder;
     Writer writer{folder.path()};
     writer.add(1);
@@ -205,7 +205,7 @@ BOOST_AUTO_TEST_CASE(a_message_is_readable_once_it_is_durable) {
     BOOST_TEST(files.syncs == 1);
 }
 
-BOOST_AUTO_TEST_CASE(a_durable_round_that_its_holder_has_not_written_yet_comes_from_the_journal) {
+BOOST_AUTO_TEST_CASE(a_reader_gets_text_from_the_journal_if_the_output_lacks_it) {
     const Folder folder;
     auto ledger = must_open(options_for(folder));
     const auto grant = must_grant(*ledger, 0);
@@ -238,7 +238,7 @@ BOOST_AUTO_TEST_CASE(a_reader_tails_the_journal_across_new_and_trimmed_segments)
     BOOST_TEST(must_read(folder.path()) == text_up_to(5));
 }
 
-BOOST_AUTO_TEST_CASE(after_a_reboot_text_that_the_output_has_lost_is_read_from_the_journal) {
+BOOST_AUTO_TEST_CASE(a_reader_gets_text_from_the_journal_if_a_reboot_lost_it) {
     const Folder folder;
     auto options = options_for(folder);
     options.boot = boot('x');
@@ -296,7 +296,7 @@ BOOST_AUTO_TEST_CASE(a_search_matches_a_full_scan_even_if_clocks_went_backwards)
     }
 }
 
-BOOST_FIXTURE_TEST_CASE(a_deleted_file_is_reported_with_its_sequences_and_is_read_once_it_is_restored, FiveFiles) {
+BOOST_FIXTURE_TEST_CASE(a_deleted_output_file_becomes_readable_again_once_it_is_restored, FiveFiles) {
     FolderSource source{folder.path()};
     BOOST_TEST(must_read(source) == folder.output());
     const auto text = content_of(file(2));
@@ -346,7 +346,7 @@ BOOST_FIXTURE_TEST_CASE(a_backup_can_be_searched_like_the_original, FiveFiles) {
 }
 
 // Here, the ledger has the same id and sequence numbers as before, but different messages.
-BOOST_AUTO_TEST_CASE(a_cursor_from_a_history_that_was_rolled_back_is_rejected) {
+BOOST_AUTO_TEST_CASE(a_cursor_is_rejected_if_its_round_was_rolled_back) {
     const Folder folder;
     const Folder snapshot;
     const auto copy_over = [](const fs::path& from, const fs::path& to) {
@@ -376,7 +376,7 @@ BOOST_FIXTURE_TEST_CASE(a_cursor_of_another_ledger_is_refused, FiveFiles) {
     check_error(read({.start = other.read().cursor}), ReadFault::other_ledger, "the reader is at sequence 30", 0);
 }
 
-BOOST_AUTO_TEST_CASE(after_an_adoption_no_acked_sequence_refers_to_different_bytes) {
+BOOST_AUTO_TEST_CASE(an_adoption_never_reuses_an_acked_sequence_for_different_text) {
     const Folder copy;
     {
         const FiveFiles original;

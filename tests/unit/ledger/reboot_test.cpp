@@ -40,7 +40,7 @@ void decide_three(const Folder& folder) {
 
 }  // namespace
 
-BOOST_AUTO_TEST_CASE(after_a_reboot_valid_records_count_and_the_decided_counter_is_ignored) {
+BOOST_AUTO_TEST_CASE(recovery_after_a_reboot_trusts_the_records_rather_than_the_decided_counter) {
     const Folder folder;
     decide_three(folder);
     set_words(folder, 1, 1, 1);
@@ -93,7 +93,7 @@ BOOST_AUTO_TEST_CASE(nothing_is_decided_in_a_segment_from_an_earlier_boot) {
     BOOST_TEST((ledger->rotate({1}, {1}, std::nullopt).error().code == ErrorCode::epoch_must_end));
 }
 
-BOOST_AUTO_TEST_CASE(rounds_below_the_durable_counter_must_exist) {
+BOOST_AUTO_TEST_CASE(recovery_reports_damage_if_a_durable_round_is_missing) {
     const Folder folder;
     {
         auto ledger = must_open(on(folder, 'A'));
@@ -137,7 +137,7 @@ BOOST_AUTO_TEST_CASE(after_a_reboot_unacked_trailing_text_is_overwritten_with_sp
     BOOST_TEST(folder.output() == text_of(1) + blank + text_of(2, "new"));
 }
 
-BOOST_AUTO_TEST_CASE(all_output_since_the_checkpoint_is_rewritten) {
+BOOST_AUTO_TEST_CASE(recovery_rewrites_all_output_since_the_last_checkpoint) {
     const Folder folder;
     {
         auto ledger = must_open(on(folder, 'A'));
@@ -164,7 +164,7 @@ BOOST_AUTO_TEST_CASE(all_output_since_the_checkpoint_is_rewritten) {
     BOOST_TEST(folder.output() == text_of(1) + text_of(2) + text_of(3) + text_of(4));
 }
 
-BOOST_AUTO_TEST_CASE(if_a_candidate_dies_before_writing_the_spaces_the_next_one_writes_them) {
+BOOST_AUTO_TEST_CASE(the_next_candidate_blanks_out_unacked_text_if_the_previous_one_died) {
     const Folder folder;
     {
         auto ledger = must_open(on(folder, 'A'));
@@ -187,7 +187,7 @@ BOOST_AUTO_TEST_CASE(if_a_candidate_dies_before_writing_the_spaces_the_next_one_
 }
 
 // Regression: a fenced holder's valid record is counted although it comes after the segment's final count.
-BOOST_AUTO_TEST_CASE(a_fenced_holders_record_after_the_final_count_is_ignored) {
+BOOST_AUTO_TEST_CASE(recovery_ignores_a_record_that_a_fenced_holder_wrote_too_late) {
     const Folder folder;
     {
         auto stale = must_open(on(folder, 'A'));
@@ -209,7 +209,7 @@ BOOST_AUTO_TEST_CASE(a_fenced_holders_record_after_the_final_count_is_ignored) {
 }
 
 // Regression: one descriptor consumes a sync error, and another one then reports the data as durable.
-BOOST_AUTO_TEST_CASE(records_older_than_the_sync_descriptor_are_rewritten_before_they_count_as_durable) {
+BOOST_AUTO_TEST_CASE(a_node_rewrites_inherited_records_before_it_syncs_them) {
     struct Recorder : FileSystem {
         std::vector<std::string> calls;
         ssize_t write(int fd, const iovec* pieces, int count, off_t offset) override {

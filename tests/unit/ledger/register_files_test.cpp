@@ -66,7 +66,7 @@ BOOST_AUTO_TEST_CASE(an_entry_with_an_extra_line_from_a_newer_release_is_still_r
     BOOST_TEST((looking.nodes->refresh().at(later.id) == later.own));
 }
 
-BOOST_AUTO_TEST_CASE(a_node_that_has_deregistered_does_not_come_back_under_any_id) {
+BOOST_AUTO_TEST_CASE(a_deregistered_node_does_not_reappear_in_the_register) {
     const Folder folder;
     Registered seven{folder, NodeId{7}};
     Registered eight{folder, NodeId{8}};
@@ -78,7 +78,7 @@ BOOST_AUTO_TEST_CASE(a_node_that_has_deregistered_does_not_come_back_under_any_i
 }
 
 // Regression: two nodes take the same id.
-BOOST_AUTO_TEST_CASE(an_id_that_a_live_node_has_is_refused) {
+BOOST_AUTO_TEST_CASE(a_node_cannot_register_with_the_id_of_a_live_node) {
     const Folder folder;
     const Registered one{folder, NodeId{1}};
     auto twin = RegisterFiles::open(folder.path());
@@ -136,7 +136,7 @@ BOOST_AUTO_TEST_CASE(an_overwritten_entry_is_restored) {
     BOOST_TEST((one.nodes->refresh() == Registrations{{zero.id, zero.own}}));
 }
 
-BOOST_AUTO_TEST_CASE(a_node_whose_file_was_removed_before_it_started_is_seen) {
+BOOST_AUTO_TEST_CASE(a_restarted_node_is_discovered_even_if_its_register_file_was_deleted) {
     const Folder folder;
     Registered zero{folder};
     std::optional<Registered> one{folder};

@@ -156,7 +156,7 @@ BOOST_AUTO_TEST_CASE(a_repair_restores_text_from_the_journal_and_reports_the_byt
     go_on(folder, 5, long_output());
 }
 
-BOOST_AUTO_TEST_CASE(a_repair_is_refused_while_a_node_runs_and_a_node_is_refused_during_a_repair) {
+BOOST_AUTO_TEST_CASE(a_repair_and_a_node_cannot_run_at_the_same_time) {
     const Folder folder;
     {
         auto ledger = must_open(options_for(folder));
@@ -177,7 +177,7 @@ BOOST_AUTO_TEST_CASE(a_repair_is_refused_while_a_node_runs_and_a_node_is_refused
     BOOST_TEST(error.message().find("anel repair or migrate is running") != std::string::npos, error.message());
 }
 
-BOOST_AUTO_TEST_CASE(a_repair_adopts_a_copied_folder_and_its_sequences_continue) {
+BOOST_AUTO_TEST_CASE(an_adopted_copy_of_a_folder_continues_its_sequence_numbers) {
     const Folder original;
     make_long_ledger(original);
     const Folder copy;
@@ -200,7 +200,7 @@ BOOST_AUTO_TEST_CASE(a_repair_adopts_a_copied_folder_and_its_sequences_continue)
     go_on(original, 5, long_output());
 }
 
-BOOST_AUTO_TEST_CASE(a_repair_accepts_edits_of_output_older_than_the_journal_and_finds_later_edits) {
+BOOST_AUTO_TEST_CASE(a_repair_can_accept_edits_of_text_older_than_the_journal) {
     const Folder folder;
     make_long_ledger(folder);
     put(folder, 700'000, "edited");
@@ -263,7 +263,7 @@ BOOST_AUTO_TEST_CASE(a_repair_recreates_a_missing_output_if_the_journal_has_all_
     go_on(folder, 3, text_of(1) + text_of(2));
 }
 
-BOOST_AUTO_TEST_CASE(a_repair_keeps_the_text_of_a_newer_output_beyond_the_end_of_an_older_ledger) {
+BOOST_AUTO_TEST_CASE(a_repair_keeps_output_text_that_is_newer_than_a_restored_ledger) {
     for (const std::string_view end : {"\n", ""}) {
         const Folder folder;
         restore_older_ledger(folder, end);
@@ -353,7 +353,7 @@ BOOST_AUTO_TEST_CASE(a_repair_keeps_externally_appended_text_on_request) {
     go_on(folder, 5, long_output() + "a note\n");
 }
 
-BOOST_AUTO_TEST_CASE(a_repair_that_was_interrupted_while_swapping_ledgers_is_completed) {
+BOOST_AUTO_TEST_CASE(a_repair_that_was_interrupted_while_swapping_ledgers_can_be_completed) {
     const Folder folder;
     make_long_ledger(folder);
     fs::rename(folder.path() / ".anel", folder.path() / ".anel.new");
@@ -363,7 +363,7 @@ BOOST_AUTO_TEST_CASE(a_repair_that_was_interrupted_while_swapping_ledgers_is_com
     go_on(folder, 5, long_output());
 }
 
-BOOST_AUTO_TEST_CASE(a_repair_that_was_interrupted_before_the_swap_is_ignored_once_the_ring_has_resumed) {
+BOOST_AUTO_TEST_CASE(an_unfinished_repair_is_ignored_once_the_ring_has_resumed) {
     const Folder folder;
     make_long_ledger(folder);
     fs::copy(folder.path() / ".anel", folder.path() / ".anel.new", fs::copy_options::recursive);
@@ -375,7 +375,7 @@ BOOST_AUTO_TEST_CASE(a_repair_that_was_interrupted_before_the_swap_is_ignored_on
     BOOST_TEST(!fs::exists(folder.path() / ".anel"));
 }
 
-BOOST_AUTO_TEST_CASE(a_repair_writes_nothing_to_an_output_that_is_shifted_or_from_a_different_time) {
+BOOST_AUTO_TEST_CASE(a_repair_refuses_an_output_whose_text_is_at_the_wrong_offsets) {
     for (const auto mode : {RepairMode::rewrite, RepairMode::adopt}) {
         const Folder folder;
         make_long_ledger(folder);
@@ -404,7 +404,7 @@ BOOST_AUTO_TEST_CASE(a_repair_reports_a_damaged_checkpoint) {
     }
 }
 
-BOOST_AUTO_TEST_CASE(a_backup_includes_the_tail_that_a_repair_kept_even_before_the_ring_has_resumed) {
+BOOST_AUTO_TEST_CASE(a_backup_right_after_a_repair_includes_the_trailing_text) {
     const Folder folder;
     restore_older_ledger(folder, "\n");
     const auto before = folder.output();
@@ -418,7 +418,7 @@ BOOST_AUTO_TEST_CASE(a_backup_includes_the_tail_that_a_repair_kept_even_before_t
     go_on(target, 5, before);
 }
 
-BOOST_AUTO_TEST_CASE(a_repair_fixes_the_number_of_records_so_that_a_reboot_cannot_change_it) {
+BOOST_AUTO_TEST_CASE(an_adoption_gives_the_same_ledger_with_or_without_a_reboot) {
     // When the machine starts anew: never, before the repair, or between it and the start of the ring.
     const std::optional<BootId> here;
     const std::optional<BootId> next = boot('B');
@@ -478,7 +478,7 @@ BOOST_AUTO_TEST_CASE(a_repair_reports_damage_that_nothing_can_restore) {
     BOOST_TEST((report.error().code == ErrorCode::ledger_damaged));
 }
 
-BOOST_AUTO_TEST_CASE(a_repair_that_crashes_at_any_call_is_finished_by_the_next_repair) {
+BOOST_AUTO_TEST_CASE(a_crashed_repair_is_finished_by_the_next_repair) {
     // Everything at once: copied, edited and cut.
     const Folder source;
     make_long_ledger(source);

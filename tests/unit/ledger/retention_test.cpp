@@ -145,7 +145,7 @@ std::string fault_of(const ReadResult<CommittedCursor>& committed) {
 
 }  // namespace
 
-BOOST_FIXTURE_TEST_CASE(the_oldest_files_and_their_indexes_are_deleted_until_the_rest_fit_the_limit, RetentionFixture) {
+BOOST_FIXTURE_TEST_CASE(retention_deletes_the_oldest_files_until_the_rest_fit_the_limit, RetentionFixture) {
     const auto all = pruned({{}}).retained_bytes;
     BOOST_TEST(pruned({{all, 0}}).removed.empty());
     const auto trial = pruned({.limits = {all - 1, 0}, .dry_run = true});
@@ -167,7 +167,7 @@ BOOST_FIXTURE_TEST_CASE(a_file_is_kept_until_a_checkpoint_covers_it, RetentionFi
     BOOST_TEST(finished() == Numbers{5});
 }
 
-BOOST_AUTO_TEST_CASE(a_wrong_clock_costs_one_day_of_retention_and_blocks_nothing) {
+BOOST_AUTO_TEST_CASE(a_wrong_clock_shortens_retention_by_at_most_one_day) {
     BOOST_TEST(old_files({101, 102}, 102) == 0U);
     BOOST_TEST(old_files({101, 102, 103}, 103) == 1U);
     BOOST_TEST(old_files({101, 102, 103}, 9000) == 2U);                    // only the pruner's clock
@@ -178,7 +178,7 @@ BOOST_AUTO_TEST_CASE(a_wrong_clock_costs_one_day_of_retention_and_blocks_nothing
     BOOST_TEST(old_files({101, 102, 103}, 1) == 0U);
 }
 
-BOOST_AUTO_TEST_CASE(with_two_different_clocks_files_are_deleted_at_most_a_day_early_and_not_much_late) {
+BOOST_AUTO_TEST_CASE(retention_by_age_stays_accurate_when_two_clocks_disagree) {
     constexpr WallTime hour = one_day / 24;
     constexpr WallTime days = 8;
     for (std::uint64_t seed = 0; seed < 500; ++seed) {
@@ -212,7 +212,7 @@ BOOST_FIXTURE_TEST_CASE(retention_defaults_to_the_limits_that_are_stored_in_the_
     BOOST_TEST(finished() == (Numbers{3, 4}));
 }
 
-BOOST_FIXTURE_TEST_CASE(raising_the_limit_during_a_pass_saves_the_remaining_files, RetentionFixture) {
+BOOST_FIXTURE_TEST_CASE(raising_the_retention_limit_stops_a_deletion_pass_in_progress, RetentionFixture) {
     BOOST_REQUIRE(replace_settings(files, ledger->folders(), {.retention = nearly_nothing}));
     Interrupted raising{1, [&] { BOOST_REQUIRE(replace_settings(files, ledger->folders(), {})); }};
     BOOST_REQUIRE(prune(raising, folder.path(), {}));
@@ -239,7 +239,7 @@ struct OversizedFolder : RetentionFixture {
     }
 };
 
-BOOST_FIXTURE_TEST_CASE(an_oversized_file_stays_until_newer_files_fill_the_limit, OversizedFolder) {
+BOOST_FIXTURE_TEST_CASE(a_file_larger_than_the_retention_limit_stays_until_newer_files_fill_it, OversizedFolder) {
     BOOST_TEST((pruned({}).obstacle == Obstacle::oversized));
     BOOST_TEST(finished() == Numbers{5});
     rotate_and_add(limit / 2);
@@ -250,7 +250,7 @@ BOOST_FIXTURE_TEST_CASE(an_oversized_file_stays_until_newer_files_fill_the_limit
     BOOST_TEST(finished() == (Numbers{7}));
 }
 
-BOOST_FIXTURE_TEST_CASE(an_oversized_file_is_deleted_if_the_operator_has_allowed_that_for_this_limit, OversizedFolder) {
+BOOST_FIXTURE_TEST_CASE(a_file_larger_than_the_retention_limit_is_deleted_with_the_operators_consent, OversizedFolder) {
     BOOST_TEST(pruned({.limits = {limit}, .dry_run = true}).removed.size() == 5U);
     BOOST_TEST(count_due(files, folder.path(), {limit}, 0)->last_file == 5U);
     for (const auto& [file, bytes] : {std::pair{4U, limit}, {5U, 2 * limit}}) {
@@ -262,13 +262,13 @@ BOOST_FIXTURE_TEST_CASE(an_oversized_file_is_deleted_if_the_operator_has_allowed
     BOOST_TEST(finished().empty());
 }
 
-BOOST_FIXTURE_TEST_CASE(an_oversized_file_is_still_deleted_by_age, OversizedFolder) {
+BOOST_FIXTURE_TEST_CASE(a_file_larger_than_the_retention_limit_still_expires_by_age, OversizedFolder) {
     BOOST_REQUIRE(replace_settings(files, ledger->folders(), {.retention = {.bytes = limit, .days = 1}}));
     pruned({.now_us = 2 * one_day});
     BOOST_TEST(finished().empty());
 }
 
-BOOST_FIXTURE_TEST_CASE(a_file_that_no_rotation_could_have_made_smaller_is_not_oversized, OversizedFolder) {
+BOOST_FIXTURE_TEST_CASE(a_large_file_is_deleted_normally_if_rotation_could_not_have_split_it, OversizedFolder) {
     rotate_and_add(2 * limit);
     rotate_and_add(100);
     BOOST_TEST((pruned({}).obstacle == Obstacle::none));
@@ -295,8 +295,7 @@ BOOST_FIXTURE_TEST_CASE(no_node_starts_while_the_settings_cannot_be_read, Retent
     BOOST_TEST(error_text(opened).find(".anel/settings") != std::string::npos, error_text(opened));
 }
 
-BOOST_FIXTURE_TEST_CASE(files_that_are_waiting_to_be_compressed_are_not_deleted_because_of_their_size,
-                        RetentionFixture) {
+BOOST_FIXTURE_TEST_CASE(the_size_limit_does_not_delete_files_that_await_compression, RetentionFixture) {
     BOOST_REQUIRE(
         replace_settings(files, ledger->folders(), {.retention = {.bytes = 7 * 4096}, .compress = Compress::zstd}));
     if (!disk_space_at(ledger->folders().data.get()).has_room()) return;  // process.retention has a disk of its own
@@ -306,7 +305,7 @@ BOOST_FIXTURE_TEST_CASE(files_that_are_waiting_to_be_compressed_are_not_deleted_
     BOOST_TEST(finished() == (Numbers{2, 3, 4}));
 }
 
-BOOST_FIXTURE_TEST_CASE(files_are_not_deleted_because_of_an_output_that_is_about_to_be_rotated, RetentionFixture) {
+BOOST_FIXTURE_TEST_CASE(an_overdue_rotation_does_not_make_retention_delete_more_files, RetentionFixture) {
     std::filesystem::resize_file(folder.path() / output_name, 100 * 4096);
     BOOST_REQUIRE(
         replace_settings(files, ledger->folders(),
@@ -315,7 +314,7 @@ BOOST_FIXTURE_TEST_CASE(files_are_not_deleted_because_of_an_output_that_is_about
     BOOST_TEST(pruned({}).removed.empty());
 }
 
-BOOST_FIXTURE_TEST_CASE(a_file_that_is_restored_after_its_deletion_is_reported_and_left_alone, RetentionFixture) {
+BOOST_FIXTURE_TEST_CASE(retention_reports_an_expired_file_that_reappears_but_does_not_delete_it, RetentionFixture) {
     const Folder saved;
     std::filesystem::copy(folder.path(), saved.path());
     pruned({{.bytes = 3 * 8192}});
@@ -331,7 +330,7 @@ BOOST_FIXTURE_TEST_CASE(a_file_that_is_restored_after_its_deletion_is_reported_a
     BOOST_TEST(finished() == (Numbers{1, 2}));
 }
 
-BOOST_AUTO_TEST_CASE(a_restored_file_of_adopted_text_is_also_left_alone) {
+BOOST_AUTO_TEST_CASE(retention_does_not_delete_a_file_of_adopted_text_that_reappears) {
     FileSystem files;
     const Folder folder;
     std::ofstream{folder.path() / output_name} << "adopted\n";
@@ -367,7 +366,7 @@ BOOST_FIXTURE_TEST_CASE(a_file_is_kept_until_every_named_reader_has_read_it, Ret
 }
 
 // Regression: a power cut rewinds a committed cursor into a file that has been deleted.
-BOOST_FIXTURE_TEST_CASE(a_cursor_is_durable_before_a_file_that_it_has_passed_is_deleted, RetentionFixture) {
+BOOST_FIXTURE_TEST_CASE(retention_syncs_a_readers_cursor_before_it_deletes_a_file, RetentionFixture) {
     struct Watching : FileSystem {
         int fdatasync(int fd) override {
             synced.push_back(status_at(fd, "")->inode);
@@ -416,7 +415,7 @@ BOOST_FIXTURE_TEST_CASE(a_cursor_whose_sync_failed_is_rewritten_before_a_file_is
 }
 
 // Regression: the second attempt finds the unsynced name from the first attempt, and a power cut then removes it.
-BOOST_FIXTURE_TEST_CASE(a_reader_does_not_get_its_cursor_before_its_name_is_durable, RetentionFixture) {
+BOOST_FIXTURE_TEST_CASE(a_new_named_reader_is_stored_durably_before_it_gets_a_cursor, RetentionFixture) {
     {
         const ArmedFailPoints failing{"sync .anel/readers/billing=error:EIO,sync .anel/readers=error:EIO"};
         BOOST_TEST(!commit_cursor("billing", 1));
@@ -429,7 +428,7 @@ BOOST_FIXTURE_TEST_CASE(a_reader_does_not_get_its_cursor_before_its_name_is_dura
 
 // Regression: a replica serves a round before it is on the local disk, and a power cut leaves the cursor ahead of the
 // folder.
-BOOST_FIXTURE_TEST_CASE(in_a_replica_a_cursor_is_committed_only_when_its_round_is_on_this_disk, RetentionFixture) {
+BOOST_FIXTURE_TEST_CASE(a_replica_commits_a_cursor_only_after_it_has_stored_that_round, RetentionFixture) {
     struct FailingSyncs : Env {
         FailingSyncs() { set_env(this); }
         ~FailingSyncs() override { set_env(nullptr); }
@@ -467,8 +466,7 @@ BOOST_FIXTURE_TEST_CASE(a_named_readers_cursor_is_writable_by_everyone_who_can_w
     ::umask(umask_before);
 }
 
-BOOST_FIXTURE_TEST_CASE(a_cursor_just_before_the_oldest_message_is_verified_and_an_older_one_gets_an_error,
-                        RetentionFixture) {
+BOOST_FIXTURE_TEST_CASE(a_cursor_into_deleted_messages_gets_an_error, RetentionFixture) {
     const auto early = cursor_after(3);
     auto border = cursor_after(8);
     FolderReader slow{folder.path()};
@@ -490,7 +488,7 @@ BOOST_FIXTURE_TEST_CASE(a_cursor_just_before_the_oldest_message_is_verified_and_
     BOOST_TEST(name_of(slow.read({.sequence = {8}}, 1).error().fault) == "removed");
 }
 
-BOOST_AUTO_TEST_CASE(after_a_crash_at_any_step_the_folder_is_consistent_and_the_next_run_finishes) {
+BOOST_AUTO_TEST_CASE(the_next_retention_pass_finishes_the_work_of_a_crashed_one) {
     struct Died {};
     for (int change = 1;; ++change) {
         RetentionFixture committed;
@@ -509,7 +507,7 @@ BOOST_AUTO_TEST_CASE(after_a_crash_at_any_step_the_folder_is_consistent_and_the_
     }
 }
 
-BOOST_FIXTURE_TEST_CASE(the_manifest_is_trimmed_with_its_files_and_late_writers_do_no_harm, RetentionFixture) {
+BOOST_FIXTURE_TEST_CASE(retention_trims_the_manifest_along_with_the_deleted_files, RetentionFixture) {
     const auto manifest_files = [](const Folder& of) {
         auto names = list_names(open_folder_to_read(of.path() / ".anel")->data.get(), ".anel").value();
         std::erase_if(names, [](const auto& name) { return !name.starts_with("manifest"); });
@@ -547,7 +545,7 @@ BOOST_FIXTURE_TEST_CASE(the_manifest_is_trimmed_with_its_files_and_late_writers_
     BOOST_TEST((FileLedger::open(options_for(copy)).error().code == ErrorCode::ledger_damaged));
 }
 
-BOOST_FIXTURE_TEST_CASE(a_power_cut_never_loses_the_manifests_trim_marker_after_a_chunk_was_deleted, RetentionFixture) {
+BOOST_FIXTURE_TEST_CASE(a_trimmed_manifest_stays_valid_after_a_power_cut, RetentionFixture) {
     add_up_to(68);
     pruned();
     add_up_to(70);
@@ -568,7 +566,7 @@ BOOST_FIXTURE_TEST_CASE(a_power_cut_never_loses_the_manifests_trim_marker_after_
     }
 }
 
-BOOST_FIXTURE_TEST_CASE(a_backup_is_valid_if_its_files_are_pruned_while_it_copies_them, RetentionFixture) {
+BOOST_FIXTURE_TEST_CASE(a_backup_stays_valid_if_retention_deletes_files_during_the_copy, RetentionFixture) {
     const Folder target;
     int steps = 0;
     const auto report = backup(folder.path(), target.path(), [&](std::string_view, std::uint64_t, std::uint64_t) {
@@ -580,7 +578,7 @@ BOOST_FIXTURE_TEST_CASE(a_backup_is_valid_if_its_files_are_pruned_while_it_copie
     BOOST_TEST(read_from(target.path()).sequences == (Numbers{5, 6, 7, 8, 9, 10}));
 }
 
-BOOST_AUTO_TEST_CASE(a_backup_is_valid_if_its_newest_file_is_rotated_and_pruned_at_any_step,
+BOOST_AUTO_TEST_CASE(a_backup_stays_valid_if_its_newest_file_expires_during_the_copy,
                      *boost::unit_test::label("backups")) {
     check_backups([](RetentionFixture& committed) {
         return [&] {
@@ -591,7 +589,7 @@ BOOST_AUTO_TEST_CASE(a_backup_is_valid_if_its_newest_file_is_rotated_and_pruned_
     });
 }
 
-BOOST_AUTO_TEST_CASE(a_backup_is_valid_if_a_new_file_is_renamed_and_the_old_one_is_pruned_at_any_step,
+BOOST_AUTO_TEST_CASE(a_backup_stays_valid_if_a_rotation_completes_and_retention_runs_meanwhile,
                      *boost::unit_test::label("backups")) {
     check_backups([](RetentionFixture& committed) {
         // The folder as it is just before the new file gets its name.
@@ -611,15 +609,14 @@ BOOST_AUTO_TEST_CASE(a_backup_is_valid_if_a_new_file_is_renamed_and_the_old_one_
     });
 }
 
-BOOST_FIXTURE_TEST_CASE(a_backup_has_the_text_of_a_round_that_is_decided_and_not_written_yet, RetentionFixture) {
+BOOST_FIXTURE_TEST_CASE(a_backup_includes_decided_text_that_the_output_still_lacks, RetentionFixture) {
     BOOST_REQUIRE(ledger->write_record(segment, make_round(11)) && ledger->decide(segment, {11}));
     const Folder target;
     BOOST_TEST(backup(folder.path(), target.path()).value().last_round.value == 11U);
     BOOST_TEST(!audit(target.path()).value().last_round_pending);
 }
 
-BOOST_AUTO_TEST_CASE(an_audit_passes_if_its_newest_file_is_rotated_and_pruned_at_any_step,
-                     *boost::unit_test::label("backups")) {
+BOOST_AUTO_TEST_CASE(an_audit_passes_if_its_newest_file_expires_while_it_runs, *boost::unit_test::label("backups")) {
     BeforeOpen before_open;
     for (int open = 1, left = 0; left <= 0; ++open) {
         BOOST_TEST_INFO_SCOPE("before open " << open);
@@ -635,7 +632,7 @@ BOOST_AUTO_TEST_CASE(an_audit_passes_if_its_newest_file_is_rotated_and_pruned_at
     }
 }
 
-BOOST_FIXTURE_TEST_CASE(an_adoption_leaves_an_empty_output_empty_if_the_previous_file_was_deleted, RetentionFixture) {
+BOOST_FIXTURE_TEST_CASE(an_adoption_adds_nothing_to_an_empty_output_whose_predecessors_were_deleted, RetentionFixture) {
     segment = ledger->rotate(segment, {rounds}, one_day).value();
     const Folder target;
     BOOST_REQUIRE(backup(folder.path(), target.path()));
@@ -650,8 +647,7 @@ BOOST_FIXTURE_TEST_CASE(an_adoption_leaves_an_empty_output_empty_if_the_previous
     BOOST_TEST(std::filesystem::file_size(target.path() / "output.txt") == 0U);
 }
 
-BOOST_FIXTURE_TEST_CASE(a_reader_name_belongs_to_its_key_and_unknown_readers_leave_capacity_for_others,
-                        RetentionFixture) {
+BOOST_FIXTURE_TEST_CASE(a_reader_name_can_be_used_only_with_the_key_that_owns_it, RetentionFixture) {
     const NameUser alice{true, "alice"};
     const NameUser stranger{true, ""};
     BOOST_REQUIRE(commit_cursor("own", 1, alice) && commit_cursor("local", 1));

@@ -104,14 +104,14 @@ BOOST_AUTO_TEST_CASE(rotated_files_are_not_written_again_by_checkpoints_and_new_
     BOOST_TEST(!audit(folder.path())->difference);
 }
 
-BOOST_AUTO_TEST_CASE(rotated_files_are_closed_once_any_nodes_checkpoint_covers_them) {
+BOOST_AUTO_TEST_CASE(nodes_close_a_rotated_file_once_a_checkpoint_covers_it) {
     const Folder folder;
     Ring ring{folder, nullptr};
     for (int turn = 0; turn < 4; ++turn) ring.turn(true);
     testing::wait_until([&] { return open_files(folder) == 0; });
 }
 
-BOOST_AUTO_TEST_CASE(rotated_files_free_their_space_when_removed_even_if_no_checkpoint_can_be_made) {
+BOOST_AUTO_TEST_CASE(deleting_a_rotated_file_frees_its_space_even_if_checkpoints_fail) {
     const Folder folder;
     Ring ring{folder, nullptr};
     for (int turn = 0; turn < 4; ++turn) ring.turn(false);
@@ -122,7 +122,7 @@ BOOST_AUTO_TEST_CASE(rotated_files_free_their_space_when_removed_even_if_no_chec
     BOOST_TEST(!audit(folder.path())->difference);
 }
 
-BOOST_AUTO_TEST_CASE(an_idle_node_closes_a_deleted_file_and_rewrites_no_text_until_it_is_active_again) {
+BOOST_AUTO_TEST_CASE(an_idle_node_closes_a_deleted_file_without_rewriting_any_text) {
     struct Counter : FileSystem {
         ssize_t write(int fd, const iovec* pieces, int count, off_t offset) override {
             writes += fs::read_symlink("/proc/self/fd/" + std::to_string(fd)).filename() == "output.txt" ? 1 : 0;
@@ -154,7 +154,7 @@ BOOST_AUTO_TEST_CASE(an_idle_node_closes_a_deleted_file_and_rewrites_no_text_unt
     BOOST_TEST(files.writes == 1);  // round 3, which no checkpoint covers
 }
 
-BOOST_AUTO_TEST_CASE(a_deleted_file_is_freed_in_steps_but_only_after_others_have_closed_it) {
+BOOST_AUTO_TEST_CASE(a_deleted_file_is_freed_gradually_once_no_process_has_it_open) {
     const Folder folder;
     const auto path = folder.path() / "removed";
     for (const int closed_after : {3, 1'000'000}) {

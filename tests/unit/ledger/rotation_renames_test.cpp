@@ -266,7 +266,7 @@ void power_goes_at(const std::string& point, bool repaired) {
 }  // namespace
 
 // Regression: a node that was paused renames an older file to output.txt, or recreates a deleted file.
-BOOST_AUTO_TEST_CASE(a_holder_that_pauses_at_any_call_of_a_rotation_never_displaces_a_newer_file) {
+BOOST_AUTO_TEST_CASE(a_holder_that_pauses_during_a_rotation_never_replaces_a_newer_file) {
     int calls = 0;
     const auto rotate = [](FileLedger& ledger, SegmentNumber segment) -> Result<void> {
         auto next = ledger.rotate(segment, {1}, 1);
@@ -283,7 +283,7 @@ BOOST_AUTO_TEST_CASE(a_holder_that_pauses_at_any_call_of_a_rotation_never_displa
 
 // Regression: two holders both create file 2, and the fenced one cleans up by deleting the file that a segment refers
 // to.
-BOOST_AUTO_TEST_CASE(a_holder_that_pauses_at_any_call_of_a_rotation_leaves_the_next_holders_pending_file_alone) {
+BOOST_AUTO_TEST_CASE(a_holder_that_pauses_during_a_rotation_never_deletes_the_next_holders_file) {
     int calls = 0;
     for (bool slept = true; slept; ++calls) {
         BOOST_TEST_CONTEXT("asleep in front of call " << calls) {
@@ -318,7 +318,7 @@ BOOST_AUTO_TEST_CASE(a_holder_that_pauses_at_any_call_of_a_rotation_leaves_the_n
     BOOST_TEST(calls > 15);
 }
 
-BOOST_AUTO_TEST_CASE(if_a_node_dies_at_any_call_of_a_rotation_the_next_node_completes_it) {
+BOOST_AUTO_TEST_CASE(the_next_node_completes_a_rotation_that_crashed_at_any_point) {
     int code = crash_status;
     for (int calls = 0; code != 0; ++calls) {
         BOOST_TEST_CONTEXT("dead in front of call " << calls) {
@@ -368,7 +368,7 @@ BOOST_AUTO_TEST_CASE(if_a_node_dies_at_any_call_of_a_rotation_the_next_node_comp
     }
 }
 
-BOOST_AUTO_TEST_CASE(a_watcher_sees_the_old_file_move_before_the_new_one_is_written_to) {
+BOOST_AUTO_TEST_CASE(a_file_watcher_sees_the_rename_before_any_write_to_the_new_output) {
     const Folder folder;
     begin_in(folder);
     Watcher files{folder};
@@ -384,7 +384,7 @@ BOOST_AUTO_TEST_CASE(a_watcher_sees_the_old_file_move_before_the_new_one_is_writ
     files.check(3);
 }
 
-BOOST_AUTO_TEST_CASE(a_watcher_of_the_old_file_sees_it_move_even_if_the_node_that_renamed_it_died) {
+BOOST_AUTO_TEST_CASE(a_file_watcher_sees_the_rename_even_if_the_rotating_node_dies) {
     for (const bool starts_later : {false, true}) {
         const Folder folder;
         begin_in(folder);
@@ -415,7 +415,7 @@ BOOST_AUTO_TEST_CASE(after_a_power_cut_a_torn_file_is_repaired_before_its_rotati
     power_goes_at("output.before_rename", true);
 }
 
-BOOST_AUTO_TEST_CASE(a_file_that_blocks_a_rotation_is_reported_before_anything_is_sealed) {
+BOOST_AUTO_TEST_CASE(a_stray_file_that_blocks_a_rotation_is_reported_before_the_segment_is_sealed) {
     const Folder folder;
     auto ledger = must_open(options_for(folder));
     const auto grant = must_grant(*ledger, 0);
@@ -430,7 +430,7 @@ BOOST_AUTO_TEST_CASE(a_file_that_blocks_a_rotation_is_reported_before_anything_i
     BOOST_TEST(ledger->rotate(grant.segment, {1}, 1).has_value());
 }
 
-BOOST_AUTO_TEST_CASE(a_missing_manifest_is_reported_and_no_substitute_is_accepted) {
+BOOST_AUTO_TEST_CASE(a_missing_manifest_is_reported_as_an_error) {
     const Folder folder;
     {
         auto ledger = must_open(options_for(folder));
@@ -454,7 +454,7 @@ BOOST_AUTO_TEST_CASE(a_missing_manifest_is_reported_and_no_substitute_is_accepte
     static_cast<void>(must_open(options_for(folder)));
 }
 
-BOOST_AUTO_TEST_CASE(a_member_continues_in_a_file_that_the_holder_created_but_did_not_rename) {
+BOOST_AUTO_TEST_CASE(a_member_can_continue_a_rotation_that_the_holder_left_unfinished) {
     const Folder folder;
     const auto holder = prepare_process([&] {
         static_cast<void>(fail_points::arm("output.before_rename=exit"));

@@ -127,7 +127,7 @@ BOOST_AUTO_TEST_CASE(rotation_is_triggered_by_size_or_time_but_never_for_an_empt
     BOOST_TEST(!(OutputRotation{.seconds = 86'400}.begins_file(late, round(9 * day + 1))));
 }
 
-BOOST_AUTO_TEST_CASE(two_nodes_whose_clocks_are_in_different_periods_each_rotate_only_once_per_period) {
+BOOST_AUTO_TEST_CASE(nodes_with_disagreeing_clocks_do_not_rotate_the_output_repeatedly) {
     constexpr std::int64_t day = 86'400'000'000;
     const auto begins = [](WallTime last_us, WallTime own_us, WallTime now_us) {
         auto record = make_round(5);
@@ -141,7 +141,7 @@ BOOST_AUTO_TEST_CASE(two_nodes_whose_clocks_are_in_different_periods_each_rotate
     BOOST_TEST(begins(400 * day, 9 * day, 10 * day));
 }
 
-BOOST_AUTO_TEST_CASE(only_the_round_that_opens_the_session_of_anel_rotate_rotates_the_file) {
+BOOST_AUTO_TEST_CASE(the_rotate_command_triggers_exactly_one_rotation) {
     const auto begins = [](std::uint64_t bytes, const char* client_id, std::optional<SessionEntry> session) {
         auto record = make_round(5);
         record.changes.push_back({client_id, session, {}});
@@ -156,7 +156,7 @@ BOOST_AUTO_TEST_CASE(only_the_round_that_opens_the_session_of_anel_rotate_rotate
     BOOST_TEST(!begins(1, "rotate/1", std::nullopt));
 }
 
-BOOST_AUTO_TEST_CASE(a_full_file_keeps_growing_while_it_is_too_young_or_the_next_period_is_near) {
+BOOST_AUTO_TEST_CASE(rotation_by_size_respects_the_minimum_time_between_rotations) {
     constexpr std::int64_t second = 1'000'000;
     constexpr std::int64_t day = 86'400 * second;
     const OutputFill full{.bytes = 1000, .begun_us = day, .last_us = day + second};
@@ -182,7 +182,7 @@ BOOST_AUTO_TEST_CASE(a_full_file_keeps_growing_while_it_is_too_young_or_the_next
     BOOST_TEST(begins({.seconds = 1, .seconds_min = 10}, full, day + 2 * second));
 }
 
-BOOST_AUTO_TEST_CASE(rotated_files_are_numbered_and_output_txt_is_the_newest) {
+BOOST_AUTO_TEST_CASE(rotated_files_are_numbered_and_the_newest_file_keeps_the_plain_name) {
     const Folder folder;
     Holder holder{rotating(folder, two_rounds())};
     for (int count = 0; count < 5; ++count) {
@@ -216,7 +216,7 @@ BOOST_AUTO_TEST_CASE(rotation_is_off_by_default_and_creates_no_extra_files) {
     }
 }
 
-BOOST_AUTO_TEST_CASE(rotation_continues_after_the_oldest_files_are_deleted_and_an_audit_reports_them) {
+BOOST_AUTO_TEST_CASE(rotation_continues_after_the_oldest_files_are_deleted) {
     const Folder folder;
     {
         Holder holder{rotating(folder, {.bytes = 900'000})};
@@ -236,7 +236,7 @@ BOOST_AUTO_TEST_CASE(rotation_continues_after_the_oldest_files_are_deleted_and_a
     BOOST_TEST(report.files == 4U);
 }
 
-BOOST_AUTO_TEST_CASE(a_rotated_file_that_was_edited_or_is_missing_between_others_is_detected) {
+BOOST_AUTO_TEST_CASE(an_edited_or_missing_rotated_file_is_detected) {
     const Folder folder;
     Holder holder{rotating(folder, {.bytes = 900'000})};
     for (int count = 0; count < 5; ++count) {
@@ -292,7 +292,7 @@ BOOST_AUTO_TEST_CASE(an_audit_sees_files_that_were_created_after_it_opened_the_o
     BOOST_TEST(report->files == 5U);
 }
 
-BOOST_AUTO_TEST_CASE(a_node_that_is_paused_during_startup_while_the_output_rotates_reports_no_error) {
+BOOST_AUTO_TEST_CASE(a_node_starts_normally_if_the_output_rotates_during_its_startup) {
     const Folder folder;
     Holder holder{rotating(folder, two_rounds())};
     holder.add();
@@ -309,7 +309,7 @@ BOOST_AUTO_TEST_CASE(a_node_that_is_paused_during_startup_while_the_output_rotat
     BOOST_TEST(opened.has_value(), error_text(opened));
 }
 
-BOOST_AUTO_TEST_CASE(an_up_to_date_node_reports_no_error_if_its_segment_is_trimmed_while_it_reads) {
+BOOST_AUTO_TEST_CASE(a_node_tolerates_its_segment_being_trimmed_while_it_reads) {
     const Folder folder;
     auto ledger = must_open(options_for(folder));
     const auto segment = must_grant(*ledger, 0).segment;

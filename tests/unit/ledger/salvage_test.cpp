@@ -1,4 +1,4 @@
-// With --accept-loss, a repair keeps every round of a damaged ledger that a record or an index entry describes.
+// Tests `anel repair --accept-loss`, which salvages every round that the journal or the index still describes.
 #include <boost/test/unit_test.hpp>
 #include <numeric>
 
@@ -81,7 +81,7 @@ struct Damaged {
 
 }  // namespace
 
-BOOST_AUTO_TEST_CASE(the_rounds_after_a_damaged_record_are_kept_but_the_sessions_are_not) {
+BOOST_AUTO_TEST_CASE(a_salvage_keeps_the_rounds_after_a_damaged_record_but_drops_the_sessions) {
     const Damaged ledger;
     const auto output = ledger.folder.output();
     overwrite(ledger.segment, ledger.record_at(4) + 20, "!");
@@ -96,7 +96,7 @@ BOOST_AUTO_TEST_CASE(the_rounds_after_a_damaged_record_are_kept_but_the_sessions
     BOOST_TEST(ledger.folder.output() == output);
 }
 
-BOOST_AUTO_TEST_CASE(the_index_substitutes_for_a_damaged_record_and_the_sessions_are_kept) {
+BOOST_AUTO_TEST_CASE(a_salvage_uses_the_index_in_place_of_a_damaged_record) {
     const Damaged ledger;
     overwrite(ledger.segment, ledger.record_at(2) + 20, "!");
     BOOST_TEST(!ledger.salvage().has(FindingKind::unchecked, FindingKind::sessions));
@@ -104,7 +104,7 @@ BOOST_AUTO_TEST_CASE(the_index_substitutes_for_a_damaged_record_and_the_sessions
     BOOST_TEST(ledger.history().snapshot->sessions.at(0).second.last.value == 5U);
 }
 
-BOOST_AUTO_TEST_CASE(sequences_whose_records_are_lost_are_not_reused_and_clients_learn_of_the_loss) {
+BOOST_AUTO_TEST_CASE(a_salvage_does_not_reuse_the_sequences_of_lost_records) {
     const Damaged ledger;
     FileSystem files;
     const auto old = open_to_read(files, ledger.folder.path())->file.identity().id;
@@ -115,7 +115,7 @@ BOOST_AUTO_TEST_CASE(sequences_whose_records_are_lost_are_not_reused_and_clients
     BOOST_TEST(open_to_read(files, ledger.folder.path())->file.identity().left(old).value().value == 3U);
 }
 
-BOOST_AUTO_TEST_CASE(a_record_that_is_not_chained_never_overwrites_text) {
+BOOST_AUTO_TEST_CASE(a_salvage_never_overwrites_text_with_a_record_outside_the_hash_chain) {
     const Damaged ledger;
     const auto output = ledger.folder.output();
     // An intact record of another round 5, as a reused file or a client's id could contain it.
@@ -128,7 +128,7 @@ BOOST_AUTO_TEST_CASE(a_record_that_is_not_chained_never_overwrites_text) {
     BOOST_TEST((ledger.readable() == from_to(1, 4)));
 }
 
-BOOST_AUTO_TEST_CASE(text_that_a_record_replaces_is_saved) {
+BOOST_AUTO_TEST_CASE(a_salvage_saves_any_text_that_it_overwrites) {
     const Damaged ledger;
     overwrite(ledger.folder.path() / "output.txt", 4 * text_of(1).size(), "a note");
     overwrite(ledger.folder.path() / ".anel/ledger", 4096 + 20, "!");
@@ -138,7 +138,7 @@ BOOST_AUTO_TEST_CASE(text_that_a_record_replaces_is_saved) {
         content_of(fs::directory_iterator{ledger.folder.path() / ".anel.discarded"} -> path()).starts_with("a note"));
 }
 
-BOOST_AUTO_TEST_CASE(a_manifest_is_reconstructed_even_after_retention_has_trimmed_it) {
+BOOST_AUTO_TEST_CASE(a_salvage_rebuilds_a_manifest_that_retention_has_trimmed) {
     for (const char* lost : {"manifest.34", "manifest.66", "journal"}) {
         BOOST_TEST_INFO_SCOPE(lost);
         const Damaged ledger{70};
@@ -156,7 +156,7 @@ BOOST_AUTO_TEST_CASE(a_manifest_is_reconstructed_even_after_retention_has_trimme
     }
 }
 
-BOOST_AUTO_TEST_CASE(a_salvage_that_crashes_at_any_call_is_finished_by_the_next_salvage) {
+BOOST_AUTO_TEST_CASE(a_crashed_salvage_is_finished_by_the_next_salvage) {
     int code = crash_status;
     for (int calls = 0; code != 0; ++calls) {
         BOOST_TEST_INFO_SCOPE("call " << calls);

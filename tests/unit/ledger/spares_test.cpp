@@ -142,7 +142,7 @@ struct Paused : HookedFiles {
 
 }  // namespace
 
-BOOST_FIXTURE_TEST_CASE(nodes_that_take_turns_under_load_neither_create_nor_delete_files, SparesFixture) {
+BOOST_FIXTURE_TEST_CASE(nodes_under_load_reuse_spares_instead_of_creating_segment_files, SparesFixture) {
     const std::array nodes{granted(), open(), open()};
     std::set<std::pair<std::uint64_t, std::uint64_t>> files;
     for (int turn = 0; turn < 12; ++turn) {
@@ -202,7 +202,7 @@ BOOST_FIXTURE_TEST_CASE(a_spare_older_than_a_day_is_deleted_along_with_its_old_t
 // --- old bytes -----------------------------------------------------------------------------------
 
 // Here, both uses of the file start after the same round, so the old record has the expected round number and hash.
-BOOST_FIXTURE_TEST_CASE(a_record_from_an_earlier_use_of_the_file_does_not_count_after_a_power_cut, SparesFixture) {
+BOOST_FIXTURE_TEST_CASE(an_old_record_in_a_reused_spare_is_ignored_after_a_power_cut, SparesFixture) {
     for (int time = 0; time < 3; ++time) {
         work(*granted(), 1);
         say(*granted());
@@ -254,8 +254,7 @@ BOOST_FIXTURE_TEST_CASE(a_file_is_not_reused_while_it_is_open_mapped_or_linked_e
     BOOST_TEST(!is_left_alone());
 }
 
-BOOST_FIXTURE_TEST_CASE(a_backup_is_not_overwritten_if_it_is_the_last_link_to_a_spare_that_a_node_has_just_opened,
-                        SparesFixture) {
+BOOST_FIXTURE_TEST_CASE(a_spare_is_not_reused_if_a_backup_has_a_hard_link_to_it, SparesFixture) {
     struct Removing : QuickDisk {
         int open(int in, const char* name, int flags, mode_t mode) override {
             const int fd = QuickDisk::open(in, name, flags, mode);
@@ -272,7 +271,7 @@ BOOST_FIXTURE_TEST_CASE(a_backup_is_not_overwritten_if_it_is_the_last_link_to_a_
 }
 
 // An open that began before the trim and ends late sees the same, and so does a start after a power cut.
-BOOST_FIXTURE_TEST_CASE(an_old_name_that_refers_to_a_reused_file_counts_as_trimmed_rather_than_damaged, SparesFixture) {
+BOOST_FIXTURE_TEST_CASE(a_segment_whose_file_was_reused_counts_as_trimmed_rather_than_damaged, SparesFixture) {
     leave_a_spare();
     say(*granted());
     BOOST_REQUIRE(life() != 0U);
@@ -285,7 +284,7 @@ BOOST_FIXTURE_TEST_CASE(an_old_name_that_refers_to_a_reused_file_counts_as_trimm
     check();
 }
 
-BOOST_AUTO_TEST_CASE(a_node_that_is_paused_at_any_call_of_a_round_or_a_rotation_corrupts_no_later_segment) {
+BOOST_AUTO_TEST_CASE(a_paused_node_never_corrupts_a_segment_that_reuses_its_file) {
     for (int calls = 0;; ++calls) {
         BOOST_TEST_INFO_SCOPE("paused after " << calls << " calls");
         SparesFixture yard;
@@ -323,7 +322,7 @@ BOOST_AUTO_TEST_CASE(a_node_that_is_paused_at_any_call_of_a_round_or_a_rotation_
 
 // --- two nodes want one spare --------------------------------------------------------------------
 
-BOOST_FIXTURE_TEST_CASE(a_spare_is_not_reused_if_another_node_turned_it_into_a_segment_before_exiting, SparesFixture) {
+BOOST_FIXTURE_TEST_CASE(a_spare_is_not_reused_if_another_node_has_just_taken_it, SparesFixture) {
     struct LeaseHook : QuickDisk {
         std::function<void()> before;
         bool has_alone(int fd) override {
@@ -360,7 +359,7 @@ BOOST_FIXTURE_TEST_CASE(a_spare_is_not_reused_if_another_node_turned_it_into_a_s
     check();
 }
 
-BOOST_FIXTURE_TEST_CASE(a_node_that_is_paused_with_a_lease_on_a_spare_blocks_no_other_node, SparesFixture) {
+BOOST_FIXTURE_TEST_CASE(a_paused_node_with_a_file_lease_on_a_spare_blocks_nobody, SparesFixture) {
     leave_a_spare();
     const auto paused = descriptor("spare", 1);
     BOOST_REQUIRE(::fcntl(paused.get(), F_SETSIG, SIGURG) == 0 && ::fcntl(paused.get(), F_SETLEASE, F_WRLCK) == 0);
@@ -419,7 +418,7 @@ BOOST_FIXTURE_TEST_CASE(spares_that_cannot_be_reused_are_deleted_to_make_space_f
     check();
 }
 
-BOOST_FIXTURE_TEST_CASE(the_main_loop_of_a_node_that_was_idle_leaves_old_segments_to_another_thread, SparesFixture) {
+BOOST_FIXTURE_TEST_CASE(a_node_closes_old_segments_outside_its_main_loop, SparesFixture) {
     struct Held : QuickDisk {
         std::promise<void> has_begun;
         std::promise<void> may_end;
@@ -447,7 +446,7 @@ BOOST_FIXTURE_TEST_CASE(the_main_loop_of_a_node_that_was_idle_leaves_old_segment
 }
 
 // Here, the node's own segment still exists as a spare, so it appears to be part of the journal.
-BOOST_FIXTURE_TEST_CASE(a_node_whose_segment_is_a_spare_detects_that_the_journal_was_rolled_back, SparesFixture) {
+BOOST_FIXTURE_TEST_CASE(a_node_detects_a_journal_rollback_even_if_its_segment_became_a_spare, SparesFixture) {
     const auto sleeper = granted();
     say(*sleeper);
     const Folder copy;

@@ -105,7 +105,7 @@ std::uint64_t durable_after(const std::function<void(FileLedger&, SegmentNumber)
 }  // namespace
 
 // Regression: acked rounds are in a segment whose name was never synced.
-BOOST_AUTO_TEST_CASE(a_grant_syncs_everything_that_it_depends_on_before_linking_its_segment) {
+BOOST_AUTO_TEST_CASE(a_grant_syncs_its_prerequisites_before_it_publishes_its_segment) {
     const Folder folder;
     auto holder = must_open(options_for(folder));
     must_append(*holder, must_grant(*holder, 0).segment, make_round(1));

@@ -65,7 +65,7 @@ bool says(const std::string& text, std::string_view part) { return text.find(par
 
 BOOST_AUTO_TEST_SUITE(diverged_log)
 
-BOOST_AUTO_TEST_CASE(a_diverged_node_cannot_decide_at_the_same_position_and_the_others_continue) {
+BOOST_AUTO_TEST_CASE(a_diverged_node_is_refused_while_the_other_nodes_continue) {
     for (const std::string action : {"write", "grant", "read"}) {
         BOOST_TEST_INFO_SCOPE(action);
         Fork fork;
@@ -101,7 +101,7 @@ BOOST_FIXTURE_TEST_CASE(a_running_node_ignores_the_grant_of_a_diverged_node, For
     BOOST_TEST(!good.has_failed);
 }
 
-BOOST_FIXTURE_TEST_CASE(an_idle_node_exits_at_the_first_entry_of_a_longer_log_even_if_it_checked_recently, Fork) {
+BOOST_FIXTURE_TEST_CASE(an_idle_node_exits_as_soon_as_it_sees_a_diverged_log, Fork) {
     sleeper.stop();
     sleeper.sure_for = std::chrono::hours{1};
     sleeper.must_start();
@@ -112,7 +112,7 @@ BOOST_FIXTURE_TEST_CASE(an_idle_node_exits_at_the_first_entry_of_a_longer_log_ev
     BOOST_TEST(says(sleeper.failed, " --sequence 3.. "), sleeper.failed);
 }
 
-BOOST_FIXTURE_TEST_CASE(a_holder_that_was_suspended_during_a_rollback_of_the_servers_decides_no_round, Fork) {
+BOOST_FIXTURE_TEST_CASE(a_holder_that_was_paused_during_a_log_rollback_decides_no_round, Fork) {
     sleeper.stop();
     sleeper.sure_for = std::chrono::hours{1};
     sleeper.must_start();
@@ -124,7 +124,7 @@ BOOST_FIXTURE_TEST_CASE(a_holder_that_was_suspended_during_a_rollback_of_the_ser
     BOOST_TEST(says(sleeper.failed, " --sequence 3.. "), sleeper.failed);
 }
 
-BOOST_FIXTURE_TEST_CASE(a_grant_that_is_lost_while_its_ack_is_in_flight_decides_no_round, LostLastEntry) {
+BOOST_FIXTURE_TEST_CASE(a_node_decides_no_round_if_the_log_has_lost_its_grant, LostLastEntry) {
     sleeper.log->delivery_paused = true;
     sleeper.log->before_answer = [&] { lose_it(); };
     sleeper.segment = sleeper.ledger->grant({}).value_or(Grant{}).segment;
@@ -147,7 +147,7 @@ BOOST_FIXTURE_TEST_CASE(a_node_never_builds_on_an_entry_that_is_lost_during_deli
     BOOST_TEST(sleeper.has_failed);
 }
 
-BOOST_FIXTURE_TEST_CASE(a_lone_node_does_not_wait_forever_for_a_barrier_that_was_lost, LostLastEntry) {
+BOOST_FIXTURE_TEST_CASE(a_node_does_not_wait_forever_for_a_lost_barrier_entry, LostLastEntry) {
     sleeper.log->delivery_paused = true;
     BOOST_REQUIRE(server.append(encode(LogEntry{})));  // so its first barrier, which is exact, is refused
     const auto lose_the_second = [&] {
@@ -161,7 +161,7 @@ BOOST_FIXTURE_TEST_CASE(a_lone_node_does_not_wait_forever_for_a_barrier_that_was
 }
 
 /// For example, it was paused, and the token that told of round 2 waited in its socket while the log went back.
-BOOST_AUTO_TEST_CASE(a_node_exits_if_the_log_has_lost_a_round_that_it_knows_only_from_the_token) {
+BOOST_AUTO_TEST_CASE(a_node_exits_if_the_log_has_lost_a_round_from_the_token) {
     const auto lost = make_round(2);
     for (const int rounds : {0, 1, 2, 3}) {
         TwoMachines ring;
@@ -173,7 +173,7 @@ BOOST_AUTO_TEST_CASE(a_node_exits_if_the_log_has_lost_a_round_that_it_knows_only
     }
 }
 
-BOOST_FIXTURE_TEST_CASE(a_round_on_the_token_that_the_node_has_not_read_yet_is_not_considered_lost, TwoMachines) {
+BOOST_FIXTURE_TEST_CASE(a_node_does_not_mistake_an_unread_round_for_a_lost_one, TwoMachines) {
     one.become_holder();
     two.log->delivery_paused = true;
     one.must_write();
@@ -195,7 +195,7 @@ BOOST_AUTO_TEST_CASE(nodes_in_the_same_state_never_append_identical_entries) {
     for (const auto& entry : first) BOOST_TEST((!is_exact(entry) || std::ranges::count(second, entry) == 0));
 }
 
-BOOST_AUTO_TEST_CASE(a_resent_part_is_a_different_entry_with_the_same_data) {
+BOOST_AUTO_TEST_CASE(a_resent_part_of_a_round_is_distinguishable_from_the_original) {
     LoggedRound round{{}, make_round(1, "a", 10'000), false};
     RoundParts parts{round, {}, {.kind = LogEntry::Kind::part, .epoch = {1}, .round = {}}, 1 << 20};
     const Blob first = parts.entry(0, {});
@@ -216,7 +216,7 @@ BOOST_FIXTURE_TEST_CASE(an_idle_node_exits_if_the_log_has_become_shorter, TwoMac
     BOOST_TEST(says(one.failed, " --sequence 4.. "), one.failed);
 }
 
-BOOST_FIXTURE_TEST_CASE(a_node_whose_rounds_have_all_survived_also_exits_but_can_restart, Fork) {
+BOOST_FIXTURE_TEST_CASE(a_node_can_restart_after_a_rollback_that_lost_none_of_its_rounds, Fork) {
     put_back(0);
     const auto written = sleeper.write();
     BOOST_REQUIRE(!written.has_value());
@@ -241,7 +241,7 @@ BOOST_AUTO_TEST_CASE(a_starting_node_reports_the_first_sequence_that_exists_only
     }
 }
 
-BOOST_FIXTURE_TEST_CASE(replacing_a_folder_is_suggested_only_if_all_its_messages_are_in_the_log, Fork) {
+BOOST_FIXTURE_TEST_CASE(a_node_suggests_replacing_its_folder_only_if_no_messages_would_be_lost, Fork) {
     RoundRecord silent{.round = {3}, .first = {3}, .count = 0, .wall_us = 5'000'000, .text = {}, .changes = {}};
     BOOST_REQUIRE(sleeper.ledger->commit(sleeper.segment, std::move(silent)).has_value());
     for (int count = 0; count < 4; ++count) good.must_write();

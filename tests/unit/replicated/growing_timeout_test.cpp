@@ -8,14 +8,14 @@ using namespace std::chrono_literals;
 
 BOOST_AUTO_TEST_SUITE(growing_timeout)
 
-BOOST_AUTO_TEST_CASE(elections_and_rejections_do_not_change_the_timeout) {
+BOOST_AUTO_TEST_CASE(server_elections_and_rejected_requests_do_not_change_the_timeout) {
     GrowingTimeout timeout{500ms};
     for (int request = 0; request < 8; ++request) timeout.unanswered(timeout.get());
     for (int request = 0; request < 1000; ++request) timeout.unanswered(100ms);
     BOOST_TEST((timeout.get() == 500ms));
 }
 
-BOOST_AUTO_TEST_CASE(the_timeout_grows_until_slow_servers_reply_and_shrinks_when_they_are_fast_again) {
+BOOST_AUTO_TEST_CASE(the_timeout_adapts_to_the_response_time_of_the_servers) {
     GrowingTimeout timeout{500ms};
     for (auto waited = 0ms; timeout.get() < 3s; timeout.unanswered(timeout.get())) {
         waited += timeout.get();

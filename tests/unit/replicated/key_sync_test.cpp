@@ -122,7 +122,7 @@ BOOST_AUTO_TEST_CASE(the_keys_round_trip_as_text_and_truncated_text_is_rejected)
     BOOST_TEST(!parse_shared_keys(to_text(SharedKeys{.set = adding(alice, "../alice")})));
 }
 
-BOOST_AUTO_TEST_CASE(if_two_operators_add_the_same_name_concurrently_the_first_wins_and_sets_the_rings_key) {
+BOOST_AUTO_TEST_CASE(the_first_of_two_concurrent_additions_of_one_key_name_wins) {
     auto set = adding(alice, "alice");
     set.merge(adding(bob, "alice"));
     set.merge({.entries = {{bob, {"bob", new_key_pair()->public_key}}}});
@@ -143,7 +143,7 @@ BOOST_AUTO_TEST_CASE(a_node_that_was_down_has_the_current_keys_once_it_has_start
     BOOST_TEST((clients_with_keys(one.folders).value() == std::vector<std::string>{"bob"}));
 }
 
-BOOST_AUTO_TEST_CASE(an_isolated_node_stops_serving_before_the_ring_stops_waiting_for_it) {
+BOOST_AUTO_TEST_CASE(an_isolated_node_stops_serving_before_a_key_removal_is_confirmed) {
     zero.start();
     zero.change(adding(alice, "alice"));
     one.start();
@@ -157,7 +157,7 @@ BOOST_AUTO_TEST_CASE(an_isolated_node_stops_serving_before_the_ring_stops_waitin
     BOOST_TEST((back.needed && back.clients.empty()));
 }
 
-BOOST_AUTO_TEST_CASE(a_new_node_with_the_id_of_an_isolated_node_leaves_that_nodes_entry_alone) {
+BOOST_AUTO_TEST_CASE(a_node_does_not_overwrite_the_entry_of_an_isolated_node_with_its_id) {
     zero.start();
     zero.is_cut_off = true;
     const auto first = servers.keys().nodes.begin()->first;
@@ -183,7 +183,7 @@ BOOST_AUTO_TEST_CASE(a_dead_nodes_entry_is_removed_when_another_node_starts) {
     wait_until([&] { return zero.has_passed_on() && servers.lines_of(1) == 0; });
 }
 
-BOOST_AUTO_TEST_CASE(rolling_back_the_servers_neither_revives_a_removed_key_nor_disables_authentication) {
+BOOST_AUTO_TEST_CASE(a_rollback_of_the_servers_does_not_revive_a_removed_key) {
     zero.start();
     const auto while_open = servers.snapshot();
     zero.change(adding(alice, "alice"));
@@ -228,7 +228,7 @@ BOOST_AUTO_TEST_CASE(only_a_ring_that_has_never_had_keys_imports_them_from_a_fol
     BOOST_TEST((one.lets_in(alice) && !one.lets_in(bob)));
 }
 
-BOOST_AUTO_TEST_CASE(key_files_that_are_deleted_by_hand_are_restored_and_authentication_stays_on) {
+BOOST_AUTO_TEST_CASE(a_node_restores_key_files_that_were_deleted_by_hand) {
     zero.start();
     zero.change(adding(alice, "alice"));
     std::error_code ignored;  // the node may be putting them back already
@@ -239,7 +239,7 @@ BOOST_AUTO_TEST_CASE(key_files_that_are_deleted_by_hand_are_restored_and_authent
     });
 }
 
-BOOST_AUTO_TEST_CASE(a_folder_that_cannot_store_keys_causes_a_warning_until_it_can) {
+BOOST_AUTO_TEST_CASE(a_node_warns_while_it_cannot_store_keys_in_its_folder) {
     const auto in_the_way = zero.folders.path / ledger_folder / shared_keys_file;
     zero.start();
     wait_until([&] {

@@ -62,8 +62,7 @@ BOOST_FIXTURE_TEST_CASE(a_large_round_is_split_into_parts, TwoMachines) {
     BOOST_TEST((two.output() == texts(1, 1'300'000)));
 }
 
-BOOST_FIXTURE_TEST_CASE(a_round_that_is_too_large_for_the_server_ends_the_epoch_and_the_next_epoch_uses_smaller_parts,
-                        TwoMachines) {
+BOOST_FIXTURE_TEST_CASE(a_holder_uses_smaller_parts_after_the_server_refuses_a_large_round, TwoMachines) {
     one.become_holder();
     one.log->before_append = [this] { server.entry_bytes_max = 2000; };
     const auto refused = one.write(3000);  // too small to be compressed
@@ -97,7 +96,7 @@ BOOST_AUTO_TEST_CASE(every_machine_rotates_the_output_at_the_same_offset) {
     BOOST_TEST(two.output() == texts(12));
 }
 
-BOOST_AUTO_TEST_CASE(a_round_without_text_rotates_the_file_on_every_machine) {
+BOOST_AUTO_TEST_CASE(an_empty_round_can_rotate_the_output_on_every_machine) {
     for (const bool asked : {false, true}) {
         MemoryServer server{1};
         Machine one{server, {.seconds = asked ? 0U : 1U}};
@@ -135,7 +134,7 @@ BOOST_AUTO_TEST_CASE(a_running_node_exits_on_its_next_operation_if_the_log_gets_
     }
 }
 
-BOOST_FIXTURE_TEST_CASE(no_node_continues_on_a_replica_that_has_stored_a_refused_append, TwoMachines) {
+BOOST_FIXTURE_TEST_CASE(no_node_starts_on_a_log_that_contains_a_misplaced_entry, TwoMachines) {
     one.become_holder();
     one.must_write();
     BOOST_TEST(two.tip().round.value == 1U);
@@ -153,7 +152,7 @@ BOOST_FIXTURE_TEST_CASE(no_node_continues_on_a_replica_that_has_stored_a_refused
     }
 }
 
-BOOST_FIXTURE_TEST_CASE(a_node_that_receives_a_rejected_append_saves_its_rounds_and_exits, TwoMachines) {
+BOOST_FIXTURE_TEST_CASE(a_running_node_exits_when_it_receives_a_misplaced_log_entry, TwoMachines) {
     one.become_holder();
     one.must_write();
     {
@@ -177,7 +176,7 @@ BOOST_FIXTURE_TEST_CASE(a_missing_entry_stops_the_node, TwoMachines) {
     BOOST_TEST(two.failed.find("of the replicated log is missing") != std::string::npos);
 }
 
-BOOST_FIXTURE_TEST_CASE(a_barrier_may_appear_between_the_parts_of_a_round, TwoMachines) {
+BOOST_FIXTURE_TEST_CASE(a_barrier_entry_may_appear_between_the_parts_of_a_round, TwoMachines) {
     constexpr std::size_t two_parts = 1'500'000;
     one.become_holder();
     const auto before = server.entries.size();
@@ -215,7 +214,7 @@ BOOST_AUTO_TEST_CASE(a_round_with_a_flipped_bit_or_from_another_history_stops_th
 }
 
 /// The leader of NATS compares positions before an entry has a majority (seen with nats-server 2.15.1).
-BOOST_AUTO_TEST_CASE(a_rejection_caused_by_an_entry_that_is_later_lost_decides_nothing) {
+BOOST_AUTO_TEST_CASE(an_append_succeeds_after_rejections_caused_by_an_uncommitted_entry) {
     for (const bool vanishes : {false, true}) {
         TwoMachines ring;
         ring.one.become_holder();
@@ -228,7 +227,7 @@ BOOST_AUTO_TEST_CASE(a_rejection_caused_by_an_entry_that_is_later_lost_decides_n
     }
 }
 
-BOOST_FIXTURE_TEST_CASE(all_nodes_ignore_a_part_whose_predecessor_is_missing, TwoMachines) {
+BOOST_FIXTURE_TEST_CASE(all_nodes_ignore_a_part_of_a_round_if_the_previous_part_is_missing, TwoMachines) {
     one.become_holder();
     const LogEntry second{.kind = LogEntry::Kind::part, .epoch = one.tip().epoch, .round = {1}, .part = 1, .parts = 2};
     BOOST_REQUIRE(server.append(encode(second)).has_value());
@@ -237,7 +236,7 @@ BOOST_FIXTURE_TEST_CASE(all_nodes_ignore_a_part_whose_predecessor_is_missing, Tw
     BOOST_TEST(two.output() == texts(1));
 }
 
-BOOST_FIXTURE_TEST_CASE(parts_that_were_stored_after_a_rejected_one_are_resent, TwoMachines) {
+BOOST_FIXTURE_TEST_CASE(a_holder_resends_all_parts_of_a_round_after_a_rejected_part, TwoMachines) {
     constexpr std::size_t four_parts = 3'500'000;
     one.become_holder();
     const auto before = server.entries.size();
@@ -248,7 +247,7 @@ BOOST_FIXTURE_TEST_CASE(parts_that_were_stored_after_a_rejected_one_are_resent, 
     BOOST_TEST((two.output() == texts(1, four_parts)));
 }
 
-BOOST_FIXTURE_TEST_CASE(all_nodes_ignore_a_fenced_holders_parts_that_were_stored_after_the_grant, TwoMachines) {
+BOOST_FIXTURE_TEST_CASE(all_nodes_ignore_entries_that_a_fenced_holder_appends_after_the_grant, TwoMachines) {
     one.become_holder();
     static_cast<void>(two.tip());
     static_cast<void>(one.tip());
@@ -287,7 +286,7 @@ BOOST_FIXTURE_TEST_CASE(rounds_are_decided_while_the_replica_waits_for_its_disk,
     BOOST_TEST(one.folder.output() == texts(30));
 }
 
-BOOST_FIXTURE_TEST_CASE(a_view_change_gets_the_same_rounds_from_memory_without_waiting_for_the_disk, TwoMachines) {
+BOOST_FIXTURE_TEST_CASE(a_view_change_completes_while_the_disk_hangs, TwoMachines) {
     one.become_holder();
     one.must_write();
     const auto known = two.tip();
@@ -363,8 +362,7 @@ BOOST_FIXTURE_TEST_CASE(an_unwritable_replica_stops_even_an_idle_node, TwoMachin
 
 // Regression: the node sees a history that is one round short, and mistakes the round in the log for its own next
 // round.
-BOOST_FIXTURE_TEST_CASE(a_node_whose_disk_has_lost_its_last_round_exits_instead_of_reporting_a_shorter_history,
-                        TwoMachines) {
+BOOST_FIXTURE_TEST_CASE(a_node_exits_if_its_disk_has_lost_its_last_round, TwoMachines) {
     one.become_holder();
     one.must_write();
     BOOST_TEST(two.tip().round.value == 1U);
@@ -423,7 +421,7 @@ BOOST_AUTO_TEST_CASE(a_node_reports_a_failed_write_or_sync_at_shutdown) {
 
 /// Three machines, and a server that does all to appends that memory_log.hpp knows. Whoever is
 /// next leads, writes a few rounds and is stopped or not. Whatever was acked is in each output, once.
-BOOST_AUTO_TEST_CASE(nothing_is_lost_if_the_server_replies_late_twice_or_never) {
+BOOST_AUTO_TEST_CASE(no_round_is_lost_if_server_replies_are_late_duplicated_or_missing) {
     for (std::uint64_t seed = 1; seed <= 6; ++seed) {
         std::mt19937_64 random{seed};
         MemoryServer server{seed};

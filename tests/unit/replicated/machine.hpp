@@ -60,7 +60,7 @@ struct Machine {
         BOOST_REQUIRE_MESSAGE(history.has_value(), error_text(history));
         return history->tip;
     }
-    /// Catches up with the log, and returns the whole output. The folder lags behind the log until then.
+    /// Waits until this machine's folder has caught up with the log, and returns its whole output.
     [[nodiscard]] std::string output() const {
         static_cast<void>(tip());
         return test::output_of(folder.path());

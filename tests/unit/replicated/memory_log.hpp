@@ -64,7 +64,7 @@ public:
         entries.push_back(entry);
         return fault_occurs() ? std::nullopt : std::optional{entries.size()};
     }
-    /// Returns the link that the next entry needs in order to be chained to the last one.
+    /// Returns the reference to the last entry, which the next entry must contain to continue the hash chain.
     [[nodiscard]] LogLink last() {
         const std::lock_guard lock{mutex};
         return link_to(entries.size(), entries.back());
@@ -75,7 +75,7 @@ private:
         Blob entry;
         std::uint64_t position;
     };
-    /// Returns an entry such as another node might append.
+    /// Returns an entry that appears to come from another node.
     [[nodiscard]] static Blob barrier() { return encode(LogEntry{}); }
     [[nodiscard]] bool fault_occurs() { return static_cast<double>(random_() % 1000) < faults * 1000; }
     void end_hold() {

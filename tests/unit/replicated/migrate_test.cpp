@@ -32,7 +32,7 @@ struct StoppedRing {
 
 BOOST_AUTO_TEST_SUITE(migration)
 
-BOOST_FIXTURE_TEST_CASE(the_source_is_closed_and_only_the_first_copy_may_start_the_log_and_only_once, StoppedRing) {
+BOOST_FIXTURE_TEST_CASE(only_the_first_copy_of_a_migrated_ledger_may_start_the_log, StoppedRing) {
     BOOST_TEST(!may_begin_log(old));
     BOOST_TEST(!move().value().is_adopted);
     BOOST_TEST((ledger_in(first) == ledger_in(old)));
@@ -48,7 +48,7 @@ BOOST_FIXTURE_TEST_CASE(the_source_is_closed_and_only_the_first_copy_may_start_t
 }
 
 // A node that takes over its copy gives the old ledger another name, and then the new one its own.
-BOOST_FIXTURE_TEST_CASE(a_copy_does_not_count_as_empty_if_its_node_was_killed_while_importing_it, StoppedRing) {
+BOOST_FIXTURE_TEST_CASE(an_interrupted_import_is_not_mistaken_for_an_empty_folder, StoppedRing) {
     BOOST_REQUIRE(move().has_value());
     std::filesystem::rename(second.path() / ".anel", second.path() / ".anel.new");
     BOOST_TEST(error_text(LocalReplica::id_of(second.path())).find("was interrupted") != std::string::npos);
@@ -77,13 +77,13 @@ BOOST_FIXTURE_TEST_CASE(adopting_a_replica_is_neither_allowed_nor_suggested, Sto
     BOOST_TEST((ledger_in(second) == ledger));
 }
 
-BOOST_FIXTURE_TEST_CASE(a_backup_can_never_start_a_log_or_a_ring_with_the_original_ledger_id, StoppedRing) {
+BOOST_FIXTURE_TEST_CASE(a_ring_or_log_started_from_a_backup_gets_a_new_ledger_id, StoppedRing) {
     BOOST_REQUIRE(backup(old.path(), first.path()).has_value());
     BOOST_TEST(!may_begin_log(first));
     BOOST_TEST(is_refused_alone(first, "set ANEL_LEDGER"));
 }
 
-BOOST_AUTO_TEST_CASE(the_copies_of_a_backup_or_of_a_replica_share_a_new_ledger_id) {
+BOOST_AUTO_TEST_CASE(migrating_a_backup_gives_all_copies_one_new_ledger_id) {
     for (const bool follows : {false, true}) {
         const StoppedRing ring;
         const Folder copy;
@@ -98,7 +98,7 @@ BOOST_AUTO_TEST_CASE(the_copies_of_a_backup_or_of_a_replica_share_a_new_ledger_i
 }
 
 /// There are eight markers: two that close the targets, five for the log, and the one that closes the source.
-BOOST_AUTO_TEST_CASE(a_migration_that_fails_at_any_marker_leaves_only_the_source_open_and_can_be_repeated) {
+BOOST_AUTO_TEST_CASE(a_failed_migration_leaves_the_source_usable_and_can_be_repeated) {
     for (const int marker : {2, 3, 5, 7, 8}) {
         BOOST_TEST_INFO_SCOPE("marker " << marker);
         const StoppedRing ring;
@@ -113,7 +113,7 @@ BOOST_AUTO_TEST_CASE(a_migration_that_fails_at_any_marker_leaves_only_the_source
     }
 }
 
-BOOST_FIXTURE_TEST_CASE(once_its_source_is_closed_a_migration_can_be_completed_only_with_its_own_copies, StoppedRing) {
+BOOST_FIXTURE_TEST_CASE(a_migration_cannot_be_completed_with_copies_from_an_earlier_attempt, StoppedRing) {
     const Folder earlier;
     {
         const test::ArmedFailPoints armed{"marker.write=error:EIO@5"};  // the one that closes the source

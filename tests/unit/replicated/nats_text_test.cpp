@@ -9,7 +9,7 @@ using namespace anel;
 
 BOOST_AUTO_TEST_SUITE(nats_text)
 
-BOOST_AUTO_TEST_CASE(a_stream_with_a_newer_layout_is_reported_as_newer_without_advice_to_abandon_it) {
+BOOST_AUTO_TEST_CASE(a_stream_from_a_newer_release_is_reported_as_such) {
     StreamFacts stream;
     stream.description = "anel ledger with other words layout 99";
     const auto error = description_of(stream, {}).error();
@@ -17,7 +17,7 @@ BOOST_AUTO_TEST_CASE(a_stream_with_a_newer_layout_is_reported_as_newer_without_a
     BOOST_TEST(error.hint.text == "do not modify it; upgrade Anel");
 }
 
-BOOST_AUTO_TEST_CASE(an_announcement_has_the_release_and_its_protocols_and_may_have_extra_fields) {
+BOOST_AUTO_TEST_CASE(a_node_announcement_lists_its_release_and_tolerates_extra_fields) {
     const Announcement told{"lives", {2}, 5, {{9}, "a:6000", "a:5000", "key", "1.0.0", {7, 8}}, {3}};
     BOOST_TEST((parse_announcement(to_text(told) + " later words").value().node == told.node));
     BOOST_TEST(parse_announcement(to_text(Announcement{"lives", {2}, 5, {}})).has_value());
@@ -33,7 +33,7 @@ BOOST_AUTO_TEST_CASE(only_a_newly_stored_entry_counts_as_an_ack) {
     }
 }
 
-BOOST_AUTO_TEST_CASE(a_lost_race_is_not_an_error_but_a_full_store_is_reported_with_the_servers_message) {
+BOOST_AUTO_TEST_CASE(a_full_server_is_an_error_but_a_lost_append_race_is_not) {
     BOOST_TEST(
         !parse_answer(R"({"error": {"err_code": 10071, "description": "wrong last sequence: 4"}})").is_refusal());
     BOOST_TEST(!parse_answer(R"({"seq": 7})").is_refusal());
@@ -43,7 +43,7 @@ BOOST_AUTO_TEST_CASE(a_lost_race_is_not_an_error_but_a_full_store_is_reported_wi
         "the servers report \"insufficient resources\": a ledger reserves 4 GiB"));
 }
 
-BOOST_AUTO_TEST_CASE(a_monitoring_page_without_the_settings_is_inconclusive) {
+BOOST_AUTO_TEST_CASE(a_server_monitoring_page_without_sync_settings_is_inconclusive) {
     constexpr auto varz = R"({"version": "2.15.1", "server_name": "a", "jetstream": {}})";
     const auto good = parse_server_facts(varz, R"({"config": {"store_dir": "/data", "sync_always": true}})");
     BOOST_TEST((good && good->name == "a" && good->version == "2.15.1" && good->syncs_always));
@@ -57,7 +57,7 @@ BOOST_AUTO_TEST_CASE(a_monitoring_page_without_the_settings_is_inconclusive) {
     }
 }
 
-BOOST_AUTO_TEST_CASE(both_forms_of_a_delivery_are_parsed) {
+BOOST_AUTO_TEST_CASE(both_formats_of_a_delivered_nats_message_are_parsed) {
     for (const auto* subject : {"$JS.ACK.ANEL_a.c.1.70.2.99.0", "$JS.ACK._.hash.ANEL_a.c.1.70.2.99.0"}) {
         const auto delivery = parse_delivery(subject);
         BOOST_TEST((delivery && delivery->position == 70 && delivery->number == 2), subject);
@@ -65,7 +65,7 @@ BOOST_AUTO_TEST_CASE(both_forms_of_a_delivery_are_parsed) {
     BOOST_TEST(!parse_delivery("$JS.FC.ANEL_a.c.1.70.2.99.0"));
 }
 
-BOOST_AUTO_TEST_CASE(an_entry_is_misplaced_if_it_is_not_right_after_the_position_that_it_expects) {
+BOOST_AUTO_TEST_CASE(an_entry_is_misplaced_if_it_does_not_follow_its_expected_predecessor) {
     const auto misplaced = [](std::uint64_t position, std::string_view headers) {
         std::string encoded;
         append_base64(encoded, headers);
@@ -81,14 +81,14 @@ BOOST_AUTO_TEST_CASE(an_entry_is_misplaced_if_it_is_not_right_after_the_position
     BOOST_TEST(!misplaced(9, ""));
 }
 
-BOOST_AUTO_TEST_CASE(each_replica_counts_toward_the_accounts_quota_unless_it_has_a_limit_for_that_replica_count) {
+BOOST_AUTO_TEST_CASE(the_free_space_of_an_account_allows_for_the_number_of_replicas) {
     const auto room = [](const char* text) { return free_space_of_account(parse_answer(text), 3).value_or(1); };
     BOOST_TEST(room(R"({"reserved_storage": 30, "limits": {"max_storage": 90}})") == 20U);
     BOOST_TEST(room(R"({"tiers": {"R3": {"reserved_storage": 30, "limits": {"max_storage": 90}}}})") == 60U);
     BOOST_TEST(!free_space_of_account(parse_answer(R"({"limits": {"max_storage": -1}})"), 3));
 }
 
-BOOST_AUTO_TEST_CASE(the_options_in_an_address_are_parsed_even_if_a_password_or_a_path_contains_separators) {
+BOOST_AUTO_TEST_CASE(address_options_are_parsed_even_if_the_password_contains_separators) {
     constexpr auto text = "tls://me:a/b?c@a:1,b:2/orders?ca=/run/anel@0/ca.pem&creds=/x&unchecked";
     const auto address = parse_engine_address(text).value();
     BOOST_TEST((address.servers == std::vector<std::string>{"tls://me:a/b?c@a:1", "tls://b:2"}));
@@ -101,7 +101,7 @@ BOOST_AUTO_TEST_CASE(the_options_in_an_address_are_parsed_even_if_a_password_or_
     }
 }
 
-BOOST_AUTO_TEST_CASE(a_warning_is_logged_once_and_lasts_while_it_is_reported) {
+BOOST_AUTO_TEST_CASE(a_repeated_warning_is_logged_only_when_it_starts_and_ends) {
     std::vector<std::string> said;
     Warnings warnings{[&](const std::string& line) { said.push_back(line); },
                       [&](const std::string& line) { said.push_back("over: " + line); }};

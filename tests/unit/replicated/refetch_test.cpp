@@ -40,7 +40,7 @@ struct StoppedMachine {
 
 }  // namespace
 
-BOOST_FIXTURE_TEST_CASE(only_the_damaged_rounds_are_fetched, StoppedMachine) {
+BOOST_FIXTURE_TEST_CASE(a_replica_fetches_only_its_damaged_rounds_from_the_log, StoppedMachine) {
     BOOST_TEST(refetch(server).empty());
     BOOST_TEST(connections == 0);
     test::overwrite(segment, Segment::records_begin + 20, "!");
@@ -51,14 +51,14 @@ BOOST_FIXTURE_TEST_CASE(only_the_damaged_rounds_are_fetched, StoppedMachine) {
     BOOST_TEST((test::content_of(segment) == intact));
 }
 
-BOOST_FIXTURE_TEST_CASE(the_end_of_a_truncated_segment_is_fetched, StoppedMachine) {
+BOOST_FIXTURE_TEST_CASE(a_replica_fetches_the_end_of_a_truncated_segment_from_the_log, StoppedMachine) {
     std::filesystem::resize_file(segment, 3 * filler);
     BOOST_TEST((refetch(server) == std::vector<Round>{{3}, {4}, {5}}));
     machine.must_start();
     BOOST_TEST((machine.output() == texts(5, filler)));
 }
 
-BOOST_FIXTURE_TEST_CASE(the_replica_is_left_alone_if_the_log_lacks_the_round_or_has_a_different_one, StoppedMachine) {
+BOOST_FIXTURE_TEST_CASE(a_replica_is_not_repaired_if_the_log_lacks_the_matching_round, StoppedMachine) {
     test::overwrite(segment, Segment::records_begin + 20, "!");
     const auto damaged = test::content_of(segment);
     server.first = server.entries.size();

@@ -26,7 +26,7 @@ BOOST_FIXTURE_TEST_CASE(a_node_that_was_down_resumes_where_its_replica_ends, Two
 }
 
 /// For example, the backup ran after its node had put round 3 into the journal, and before the text was written.
-BOOST_FIXTURE_TEST_CASE(a_backup_whose_last_text_is_only_in_the_journal_can_become_a_replica, TwoMachines) {
+BOOST_FIXTURE_TEST_CASE(a_backup_with_unwritten_output_text_can_become_a_replica, TwoMachines) {
     one.become_holder();
     for (int count = 0; count < 3; ++count) one.must_write();
     one.stop();
@@ -116,7 +116,7 @@ BOOST_FIXTURE_TEST_CASE(a_former_replica_can_start_neither_another_log_nor_a_rin
     BOOST_TEST(FileLedger::open(alone).has_value());
 }
 
-BOOST_FIXTURE_TEST_CASE(another_node_is_blamed_only_if_it_is_using_the_folder, TwoMachines) {
+BOOST_FIXTURE_TEST_CASE(a_startup_error_blames_another_node_only_if_one_holds_the_folder, TwoMachines) {
     BOOST_TEST(error_text(one.start()).find("another running node writes") != std::string::npos);
     one.stop();
     const auto lock = one.folder.path() / ".anel/nodes/0";
@@ -140,7 +140,7 @@ BOOST_AUTO_TEST_CASE(a_replica_with_more_rounds_than_the_log_is_refused) {
 }
 
 /// For example, a backup was started once with another name in ANEL_LEDGER. Its first grant would end all other nodes.
-BOOST_AUTO_TEST_CASE(a_replica_with_different_rounds_is_refused_however_the_log_ends) {
+BOOST_AUTO_TEST_CASE(a_replica_is_refused_if_its_rounds_differ_from_the_log) {
     for (const std::string last : {"that round", "barrier", "grant", "next round"}) {
         TwoMachines ring;
         TwoMachines other;
@@ -236,7 +236,7 @@ BOOST_AUTO_TEST_CASE(text_torn_by_a_power_cut_is_rewritten_at_the_same_offset) {
 }
 
 /// The entries before the round decide where the halving of the log meets it.
-BOOST_AUTO_TEST_CASE(a_starting_node_does_not_resume_at_a_barrier_inside_a_round) {
+BOOST_AUTO_TEST_CASE(a_starting_node_does_not_resume_in_the_middle_of_a_round) {
     for (int more_entries = 0; more_entries < 4; ++more_entries) {
         TwoMachines ring;
         ring.one.become_holder();
@@ -274,7 +274,7 @@ BOOST_FIXTURE_TEST_CASE(a_node_that_restarts_repeatedly_does_not_accumulate_segm
     wait_until([&] { return one.folder.numbers("journal").size() == 1; });
 }
 
-BOOST_AUTO_TEST_CASE(a_replica_that_resumes_in_an_empty_segment_first_makes_its_name_durable) {
+BOOST_AUTO_TEST_CASE(a_replica_makes_an_empty_segment_durable_before_it_resumes_there) {
     struct Syncs : Env {
         Syncs() { set_env(this); }
         ~Syncs() override { set_env(nullptr); }

@@ -22,7 +22,7 @@ std::string healthy_response(std::string_view subject) {
 
 BOOST_AUTO_TEST_SUITE(slow_nats)
 
-BOOST_AUTO_TEST_CASE(a_node_keeps_a_slow_but_responsive_server_until_that_server_loses_the_leader) {
+BOOST_AUTO_TEST_CASE(a_node_keeps_a_slow_server_as_long_as_that_server_has_a_leader) {
     std::atomic<bool> has_leader = true;
     // This is too slow for the regular probe, so the node keeps comparing the two servers.
     const FakeNats slow{[&](std::string_view subject) {
@@ -46,7 +46,7 @@ BOOST_AUTO_TEST_CASE(a_node_does_not_switch_servers_if_the_leader_is_slow_throug
 }
 
 /// Regression: each renewal of the key lease reads quickly, and then abandons its write just before the ack arrives.
-BOOST_AUTO_TEST_CASE(a_write_of_the_keys_eventually_succeeds_even_if_it_always_exceeds_the_initial_timeout) {
+BOOST_AUTO_TEST_CASE(a_key_update_succeeds_even_if_it_always_exceeds_the_initial_timeout) {
     const FakeNats server{[](std::string_view subject) {
         return FakeNats::Response{healthy_response(subject), subject.starts_with("anel.") ? 6s : 0s};
     }};

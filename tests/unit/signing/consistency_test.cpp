@@ -1,4 +1,5 @@
-// Consistency proofs between two heads match RFC 6962, and fail for any other history.
+// Consistency proofs show that one Merkle tree extends another. They must match RFC 6962, and fail for any other
+// history.
 #include "ring/services/signing/consistency.hpp"
 
 #include <bit>
@@ -36,7 +37,7 @@ ConsistencyProof made_proof(std::uint64_t old_size, std::uint64_t size) {
 
 }  // namespace
 
-BOOST_AUTO_TEST_CASE(each_proof_matches_the_definition_and_is_valid_only_for_its_own_history) {
+BOOST_AUTO_TEST_CASE(a_consistency_proof_is_valid_only_for_its_own_history) {
     for (std::uint64_t size = 2; size <= 20; ++size) {
         for (std::uint64_t old_size = 1; old_size < size; ++old_size) {
             BOOST_TEST_INFO_SCOPE("from " << old_size << " to " << size);
@@ -58,7 +59,7 @@ BOOST_AUTO_TEST_CASE(each_proof_matches_the_definition_and_is_valid_only_for_its
     }
 }
 
-BOOST_AUTO_TEST_CASE(a_frontier_can_replace_the_first_leaves_of_any_subtree_on_a_path) {
+BOOST_AUTO_TEST_CASE(a_consistency_proof_can_be_built_from_stored_subtree_hashes) {
     constexpr std::uint64_t size = 21;
     for (std::uint64_t old_size = 1; old_size < size; ++old_size) {
         for (auto stored = old_size + 1; stored <= size; ++stored) {
@@ -77,14 +78,14 @@ BOOST_AUTO_TEST_CASE(a_frontier_can_replace_the_first_leaves_of_any_subtree_on_a
     }
 }
 
-BOOST_AUTO_TEST_CASE(a_head_is_consistent_with_itself_but_not_with_a_larger_predecessor) {
+BOOST_AUTO_TEST_CASE(an_empty_proof_shows_only_that_a_signed_head_matches_itself) {
     const auto head = head_of(tree_of(0, 6));
     BOOST_TEST((ConsistencyProof{6, {}, head}.holds_for(head)));
     BOOST_TEST(!(ConsistencyProof{6, {}, head}.holds_for(head_of(tree_of(0, 6, 2)))));
     BOOST_TEST(!(ConsistencyProof{7, {}, head}.holds_for(head_of(tree_of(0, 7)))));
 }
 
-BOOST_AUTO_TEST_CASE(a_frontier_yields_the_root_of_the_leaves_before_each_of_its_subtrees) {
+BOOST_AUTO_TEST_CASE(stored_subtree_hashes_give_the_roots_of_earlier_trees) {
     const auto tree = tree_of(0, 13);
     for (std::uint64_t leaves = 0; leaves < 30; ++leaves) {
         const auto front = tree.front(leaves);

@@ -1,4 +1,4 @@
-// The signer never signs two conflicting trees, even if it is killed at any system call. It retains only a few heads.
+// The signer never signs two conflicting trees, even if it is killed. It keeps only a few of its signed tree heads.
 #include "ring/services/signing/signer.hpp"
 
 #include <fcntl.h>
@@ -97,7 +97,7 @@ bool sign_five(Signer& signer, std::string_view history, std::vector<std::string
 
 }  // namespace
 
-BOOST_AUTO_TEST_CASE(after_a_kill_at_any_call_all_heads_belong_to_one_tree_even_if_the_ledger_has_changed) {
+BOOST_AUTO_TEST_CASE(a_killed_signer_never_signs_two_conflicting_trees) {
     bool survived = false;
     for (int calls = 0; !survived; ++calls) {
         BOOST_TEST_INFO_SCOPE("killed after " << calls << " calls");
@@ -124,13 +124,13 @@ BOOST_AUTO_TEST_CASE(after_a_kill_at_any_call_all_heads_belong_to_one_tree_even_
     }
 }
 
-BOOST_FIXTURE_TEST_CASE(the_state_is_durable_before_its_head_is_published, SignerFixture) {
+BOOST_FIXTURE_TEST_CASE(the_signer_saves_its_state_before_it_publishes_a_signed_head, SignerFixture) {
     auto signer = open();
     BOOST_REQUIRE(give(signer, leaf_of("one")) && signer.sign() && signer.sign());
     BOOST_TEST(files.calls == "sync, signer.state, sync folder, sync, checkpoint, sync folder, ");
 }
 
-BOOST_FIXTURE_TEST_CASE(one_head_per_hour_is_kept_even_across_restarts, SignerFixture) {
+BOOST_FIXTURE_TEST_CASE(the_signer_keeps_one_signed_head_per_hour_across_restarts, SignerFixture) {
     for (WallTime minute = 25; minute < 225; minute += 10) {
         auto signer = open();
         BOOST_REQUIRE(give(signer, leaf_of("tick"), false, minute * minute_us) && signer.sign());
@@ -140,7 +140,7 @@ BOOST_FIXTURE_TEST_CASE(one_head_per_hour_is_kept_even_across_restarts, SignerFi
     BOOST_TEST(std::filesystem::exists(folder.path() / "1970-01/00000000000000000006.head"));
 }
 
-BOOST_FIXTURE_TEST_CASE(a_round_from_a_clock_that_is_far_ahead_does_not_stop_the_hourly_heads, SignerFixture) {
+BOOST_FIXTURE_TEST_CASE(a_timestamp_far_in_the_future_does_not_stop_the_hourly_signed_heads, SignerFixture) {
     const WallTime now_us = 1'000'000 * std::time(nullptr);
     auto signer = open();
     for (const WallTime minutes : {500'000, 1})
@@ -150,7 +150,7 @@ BOOST_FIXTURE_TEST_CASE(a_round_from_a_clock_that_is_far_ahead_does_not_stop_the
     BOOST_TEST((kept() == std::set<std::uint64_t>{2}));
 }
 
-BOOST_FIXTURE_TEST_CASE(a_head_is_kept_every_16_mib_even_across_restarts, SignerFixture) {
+BOOST_FIXTURE_TEST_CASE(the_signer_keeps_a_signed_head_every_16_mib_across_restarts, SignerFixture) {
     const auto text = leaf_of(std::string(range_bytes_max / 2, 'x'));
     for (const auto& leaf : {text, text, leaf_of("a"), leaf_of("b")}) {
         auto signer = open();
@@ -159,7 +159,7 @@ BOOST_FIXTURE_TEST_CASE(a_head_is_kept_every_16_mib_even_across_restarts, Signer
     BOOST_TEST((kept() == std::set<std::uint64_t>{2}));
 }
 
-BOOST_FIXTURE_TEST_CASE(a_head_is_kept_just_before_the_round_that_completes_a_large_subtree, SignerFixture) {
+BOOST_FIXTURE_TEST_CASE(the_signer_keeps_a_signed_head_just_before_a_large_subtree_is_complete, SignerFixture) {
     constexpr std::uint64_t per_round = large_subtree_leaves / 4;
     std::string text;
     for (std::uint64_t count = 0; count < per_round; ++count) text += leaf_of("x");
@@ -178,7 +178,7 @@ BOOST_FIXTURE_TEST_CASE(no_part_of_a_round_with_trailing_text_is_signed, SignerF
     BOOST_TEST((signer.newest().value().root == leaf_hash(leaf_of("two"))));
 }
 
-BOOST_FIXTURE_TEST_CASE(a_state_that_is_locked_outdated_damaged_missing_or_for_another_key_is_refused, SignerFixture) {
+BOOST_FIXTURE_TEST_CASE(the_signer_refuses_an_unusable_state_file, SignerFixture) {
     const auto path = folder.path() / signer_state_name;
     std::string old;
     {

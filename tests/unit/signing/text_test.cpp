@@ -1,4 +1,4 @@
-// Keys, heads and proofs can be parsed back from their text, and any modification is detected.
+// Keys, signed tree heads and proofs can be parsed back from their text, and any modification is detected.
 #include <boost/test/unit_test.hpp>
 
 #include "ring/services/signing/proof.hpp"
@@ -34,7 +34,7 @@ std::vector<std::string> changes_of(const std::string& text) {
 
 }  // namespace
 
-BOOST_AUTO_TEST_CASE(a_key_round_trips_but_a_typo_or_the_wrong_half_of_the_pair_is_rejected) {
+BOOST_AUTO_TEST_CASE(a_mistyped_key_or_the_wrong_half_of_a_key_pair_is_rejected) {
     const auto key = new_key();
     const auto public_text = key.public_key().text();
     BOOST_TEST(SigningKey::parse(key.secret_text() + "\n").value().public_key().text() == public_text);
@@ -58,7 +58,7 @@ BOOST_AUTO_TEST_CASE(a_proof_round_trips_but_is_rejected_if_any_byte_changes) {
     BOOST_TEST(open_proof(text, new_key().public_key()).error().message() == "it is not signed with this key");
 }
 
-BOOST_AUTO_TEST_CASE(a_witness_signature_is_allowed_but_not_sufficient) {
+BOOST_AUTO_TEST_CASE(a_witness_signature_cannot_replace_the_signers_own_signature) {
     const auto key = new_key();
     const auto note = some_proof(key).head.note;
     const auto text = note_text(note).value();
@@ -67,7 +67,7 @@ BOOST_AUTO_TEST_CASE(a_witness_signature_is_allowed_but_not_sufficient) {
     BOOST_TEST(!open_head(witnessed, key.public_key()));
 }
 
-BOOST_AUTO_TEST_CASE(a_correctly_signed_note_that_is_not_a_head_is_rejected) {
+BOOST_AUTO_TEST_CASE(signed_text_that_is_not_a_tree_head_is_rejected) {
     const auto key = new_key();
     const auto root = hash_lines({Hash{}});
     const auto opens = [&](const std::string& text) { return open_head(key.sign(text), key.public_key()).has_value(); };

@@ -58,7 +58,7 @@ BOOST_AUTO_TEST_CASE(the_certificate_transparency_test_vectors_give_their_known_
     }
 }
 
-BOOST_AUTO_TEST_CASE(each_path_matches_the_definition_whichever_frontier_the_search_starts_from) {
+BOOST_AUTO_TEST_CASE(inclusion_paths_are_correct_from_any_starting_point) {
     for (std::size_t size = 1; size <= 18; ++size) {
         const auto leaves = some_leaves(size);
         for (std::size_t index = 0; index < size; ++index) {
@@ -73,7 +73,7 @@ BOOST_AUTO_TEST_CASE(each_path_matches_the_definition_whichever_frontier_the_sea
     }
 }
 
-BOOST_AUTO_TEST_CASE(a_path_is_invalid_at_any_other_index_or_with_a_hash_added_or_removed) {
+BOOST_AUTO_TEST_CASE(an_inclusion_path_is_invalid_if_its_index_or_length_changes) {
     for (std::size_t size = 2; size <= 13; ++size) {
         const auto leaves = some_leaves(size);
         const auto root = defined_root(leaves);
@@ -90,7 +90,7 @@ BOOST_AUTO_TEST_CASE(a_path_is_invalid_at_any_other_index_or_with_a_hash_added_o
     }
 }
 
-BOOST_AUTO_TEST_CASE(a_frontier_has_one_hash_for_each_set_bit_of_the_tree_size) {
+BOOST_AUTO_TEST_CASE(a_tree_stores_one_hash_for_each_set_bit_of_its_size) {
     BOOST_TEST(Tree::with_frontier(13, some_leaves(3)).has_value());
     BOOST_TEST(!Tree::with_frontier(13, some_leaves(1)).has_value());
 }

@@ -51,7 +51,7 @@ BOOST_AUTO_TEST_CASE(only_one_push_per_client_is_timed_at_once) {
     BOOST_TEST(batches.count() == 2U);
 }
 
-BOOST_AUTO_TEST_CASE(a_client_that_is_rejected_or_starts_over_is_not_timed_from_its_first_attempt) {
+BOOST_AUTO_TEST_CASE(the_timer_restarts_when_a_client_is_rejected_or_starts_over) {
     push("a", 1, 1, 1000);
     reply(Busy{"a", ClientSequence{1}, 5}, 1100);
     push("a", 1, 1, 5000);
@@ -63,7 +63,7 @@ BOOST_AUTO_TEST_CASE(a_client_that_is_rejected_or_starts_over_is_not_timed_from_
     BOOST_TEST(latencies.count() == 1U);
 }
 
-BOOST_AUTO_TEST_CASE(plain_text_is_timed_by_its_connection) {
+BOOST_AUTO_TEST_CASE(plain_text_messages_are_timed_per_connection) {
     const std::string_view text = "hello";
     timer.arrived({{"x", {}}, Blob::copy(text)}, at(10), batches);
     reply(TextOk{Sequence{1}}, 40, "y");
@@ -80,7 +80,7 @@ BOOST_AUTO_TEST_CASE(requests_other_than_pushes_are_ignored) {
     BOOST_TEST(batches.count() == 0U);
 }
 
-BOOST_AUTO_TEST_CASE(many_clients_use_the_whole_table) {
+BOOST_AUTO_TEST_CASE(the_timer_samples_many_clients_at_once) {
     for (int client = 0; client < 10'000; ++client) push(std::to_string(client), 1, 1, 1000);
     for (int client = 0; client < 10'000; ++client) ack(std::to_string(client), 1, 2000);
     BOOST_TEST(latencies.count() > 1000U);

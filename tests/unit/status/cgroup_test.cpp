@@ -23,7 +23,7 @@ struct Container {
 
 }  // namespace
 
-BOOST_FIXTURE_TEST_CASE(with_version_2_the_lowest_limit_among_the_ancestors_applies, Container) {
+BOOST_FIXTURE_TEST_CASE(the_lowest_memory_limit_among_the_ancestors_applies_in_cgroup_v2, Container) {
     write("cgroup", "0::/pod/node");
     write("mountinfo", "35 24 0:30 / " + mount + " rw - cgroup2 cgroup2 rw");
     write("fs/pod/node/memory.max", "max");
@@ -32,7 +32,7 @@ BOOST_FIXTURE_TEST_CASE(with_version_2_the_lowest_limit_among_the_ancestors_appl
     BOOST_TEST(limit() == 268435456U);
 }
 
-BOOST_FIXTURE_TEST_CASE(with_version_1_the_limit_is_found_even_if_only_a_subtree_is_mounted, Container) {
+BOOST_FIXTURE_TEST_CASE(the_memory_limit_is_found_in_a_partly_mounted_cgroup_v1_tree, Container) {
     write("cgroup", "5:cpu:/other\n4:memory:/docker/4f2a");
     write("mountinfo", "40 36 0:36 /docker/4f2a " + mount + " ro - cgroup cgroup rw,memory");
     write("fs/memory.limit_in_bytes", "268435456");

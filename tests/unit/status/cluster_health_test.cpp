@@ -52,7 +52,7 @@ BOOST_AUTO_TEST_CASE(a_removed_server_counts_as_a_missing_replica) {
     BOOST_TEST(says(health, "was removed"));
 }
 
-BOOST_AUTO_TEST_CASE(a_leader_without_followers_is_treated_like_no_response) {
+BOOST_AUTO_TEST_CASE(a_leading_server_without_followers_does_not_count_as_a_quorum) {
     const LogReplicas alone{.wanted = 3, .last = 1, .replicas = {{"a", true, 0}, {"b", true, 0}}};
     for (const auto& answer : {std::optional{alone}, std::optional<LogReplicas>{}}) {
         ClusterHealth health;
@@ -83,7 +83,7 @@ BOOST_AUTO_TEST_CASE(a_server_is_unreachable_only_if_it_does_not_answer) {
     BOOST_TEST(says(health, "The server b is not replicating"));  // the old error is forgotten
 }
 
-BOOST_AUTO_TEST_CASE(a_growing_log_counts_as_having_a_quorum_however_slow_its_replicas_are) {
+BOOST_AUTO_TEST_CASE(a_growing_log_proves_that_the_servers_have_a_quorum) {
     ClusterHealth health;
     for (std::uint64_t poll = 0; poll < 12; ++poll) {
         health.saw(LogReplicas{.wanted = 3, .last = poll / 2, .replicas = {{"a", true, 0}, {"b", true, 0}}});
@@ -91,7 +91,7 @@ BOOST_AUTO_TEST_CASE(a_growing_log_counts_as_having_a_quorum_however_slow_its_re
     }
 }
 
-BOOST_AUTO_TEST_CASE(a_leader_that_stores_rounds_is_working_even_if_it_is_too_slow_for_our_polls) {
+BOOST_AUTO_TEST_CASE(a_leading_server_counts_as_working_while_it_stores_rounds) {
     const std::optional<LogReplicas> no_response;
     ClusterHealth health;
     for (std::uint64_t poll = 0; poll < 12; ++poll) {
@@ -104,7 +104,7 @@ BOOST_AUTO_TEST_CASE(a_leader_that_stores_rounds_is_working_even_if_it_is_too_sl
     BOOST_TEST(says(health, "cannot find a working leader"));
 }
 
-BOOST_AUTO_TEST_CASE(links_are_blamed_only_if_all_nodes_reach_each_other) {
+BOOST_AUTO_TEST_CASE(the_warning_blames_the_link_ports_only_if_the_nodes_reach_each_other) {
     using Outsiders = std::map<NodeId, ClusterHealth::NodeOutsideView>;
     const std::set<NodeId> none;
     const std::string own = "10.0.0.1:6";
@@ -119,7 +119,7 @@ BOOST_AUTO_TEST_CASE(links_are_blamed_only_if_all_nodes_reach_each_other) {
     BOOST_TEST(health.warnings().empty());
 }
 
-BOOST_AUTO_TEST_CASE(if_only_other_nodes_reach_a_node_the_routes_are_blamed_rather_than_the_links) {
+BOOST_AUTO_TEST_CASE(the_warning_blames_the_nats_servers_if_heartbeats_are_missing) {
     const std::map<NodeId, ClusterHealth::NodeOutsideView> outsiders{{NodeId{2}, {"10.0.0.3:6", true, true}}};
     const std::set unheard{NodeId{0}};
     ClusterHealth health;

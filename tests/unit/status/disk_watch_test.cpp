@@ -24,7 +24,7 @@ struct WatchedDisk {
 
 }  // namespace
 
-BOOST_FIXTURE_TEST_CASE(any_operation_on_the_disk_can_hang_until_it_completes, WatchedDisk) {
+BOOST_FIXTURE_TEST_CASE(a_stalled_disk_operation_counts_as_hung_until_it_completes, WatchedDisk) {
     BOOST_TEST(!hangs(FileCall::lock, 100));
     for (const auto kind : {FileCall::write, FileCall::read, FileCall::exchange, FileCall::sync}) {
         BOOST_TEST(hangs(kind, 16));
@@ -32,20 +32,20 @@ BOOST_FIXTURE_TEST_CASE(any_operation_on_the_disk_can_hang_until_it_completes, W
     }
 }
 
-BOOST_FIXTURE_TEST_CASE(a_slow_disk_gets_more_time_until_it_is_quick_again, WatchedDisk) {
+BOOST_FIXTURE_TEST_CASE(the_hang_threshold_rises_while_the_disk_is_slow, WatchedDisk) {
     for (const int polls : {14, 40, 0, 100}) BOOST_TEST(!hangs(FileCall::sync, polls));
     for (int count = 0; count < 8; ++count) hangs(FileCall::sync, 0);
     BOOST_TEST(hangs(FileCall::sync, 16));
 }
 
-BOOST_FIXTURE_TEST_CASE(a_long_hang_raises_the_limit_no_more_than_a_short_one, WatchedDisk) {
+BOOST_FIXTURE_TEST_CASE(a_very_long_hang_raises_the_threshold_only_by_a_bounded_amount, WatchedDisk) {
     BOOST_TEST(hangs(FileCall::sync, 3600));
     BOOST_TEST(!hangs(FileCall::write, 3 * 16));
     BOOST_TEST(hangs(FileCall::write, 3 * 16 + 1));
 }
 
 /// A frozen file system blocks writes, but completes syncs.
-BOOST_FIXTURE_TEST_CASE(a_long_sync_is_tolerated_while_other_syncs_complete_but_a_blocked_write_is_not, WatchedDisk) {
+BOOST_FIXTURE_TEST_CASE(a_long_sync_is_tolerated_while_other_syncs_complete, WatchedDisk) {
     const auto quick_sync = [&] { hangs(FileCall::sync, 0); };
     BOOST_TEST(hangs(FileCall::write, 16, quick_sync));
     BOOST_TEST(!hangs(FileCall::sync, 100, quick_sync));

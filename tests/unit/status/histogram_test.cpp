@@ -7,7 +7,7 @@ using anel::Histogram;
 
 BOOST_AUTO_TEST_SUITE(histogram)
 
-BOOST_AUTO_TEST_CASE(buckets_are_contiguous_and_know_their_lower_bound) {
+BOOST_AUTO_TEST_CASE(histogram_buckets_cover_all_values_without_gaps) {
     for (std::size_t bucket = 1; bucket < Histogram::bucket_count; ++bucket) {
         const auto least = Histogram::least_of(bucket);
         BOOST_TEST(Histogram::bucket_of(least) == bucket);
@@ -24,7 +24,7 @@ BOOST_AUTO_TEST_CASE(the_width_of_a_bucket_is_at_most_a_quarter_of_its_lower_bou
     }
 }
 
-BOOST_AUTO_TEST_CASE(counts_below_a_power_of_two_are_exact) {
+BOOST_AUTO_TEST_CASE(the_count_of_values_below_a_power_of_two_is_exact) {
     Histogram seen;
     std::uint64_t sum = 0;
     for (std::uint64_t value = 0; value < 5000; ++value) {

@@ -18,7 +18,7 @@ static SendControl report(Epoch epoch, SuspectReason reason, std::uint64_t about
     return send;
 }
 
-BOOST_AUTO_TEST_CASE(a_log_line_is_repeated_only_after_a_few_seconds_with_the_number_of_suppressed_lines) {
+BOOST_AUTO_TEST_CASE(a_repeated_log_line_is_suppressed_for_a_few_seconds) {
     LogLimit limit;
     const Instant start{1000s};
     BOOST_TEST((limit.may_log(start) == 0U));
@@ -28,7 +28,7 @@ BOOST_AUTO_TEST_CASE(a_log_line_is_repeated_only_after_a_few_seconds_with_the_nu
     BOOST_TEST((limit.may_log(start + 60s) == 1U));
 }
 
-BOOST_AUTO_TEST_CASE(only_requests_that_could_never_be_accepted_are_counted) {
+BOOST_AUTO_TEST_CASE(only_permanently_invalid_requests_are_counted_as_unusable) {
     Observer observer{NodeId{0}};
     const auto answer = [&](ClientReply reply) {
         observer.saw(Action{ReplyClient{{"c", {}}, std::move(reply)}}, Moment{Instant{1000s}, 0});
@@ -72,7 +72,7 @@ BOOST_AUTO_TEST_CASE(the_reason_for_the_end_of_each_epoch_is_logged_once) {
                "epoch 2 ends: a node asked for a new epoch\n");
 }
 
-BOOST_AUTO_TEST_CASE(a_view_change_names_each_node_that_is_gone_and_why) {
+BOOST_AUTO_TEST_CASE(the_log_explains_why_each_node_left_the_view) {
     Observer observer{NodeId{0}};
     Epoch epoch;
     const auto enter = [&](std::initializer_list<std::uint64_t> ids) {
@@ -100,7 +100,7 @@ BOOST_AUTO_TEST_CASE(a_view_change_names_each_node_that_is_gone_and_why) {
     BOOST_TEST(enter({0}) == "node 3 was dropped because it stopped responding");
 }
 
-BOOST_AUTO_TEST_CASE(a_node_that_was_paused_does_not_blame_the_neighbour_whose_link_it_lost) {
+BOOST_AUTO_TEST_CASE(a_node_that_was_paused_does_not_blame_its_neighbour) {
     Observer observer{NodeId{0}};
     auto why_after_a_gap_of = [&, now = Moment{}, epoch = Epoch{}](Duration gap) mutable {
         observer.awake(now.steady += gap);

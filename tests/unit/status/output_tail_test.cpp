@@ -33,7 +33,7 @@ BOOST_AUTO_TEST_CASE(the_tail_has_the_last_complete_lines_and_no_partial_line) {
     BOOST_TEST(read_output_tail(path, 9).lines.front() == "one");
 }
 
-BOOST_AUTO_TEST_CASE(only_the_end_of_a_large_file_is_read_and_long_lines_are_cut_between_characters) {
+BOOST_AUTO_TEST_CASE(only_the_end_of_a_large_output_file_is_read) {
     write(std::string(40'000, 'x') + "\nshort\n" + "a" + [] {
         std::string text;
         for (int count = 0; count < 500; ++count) text += "\u00e9";

@@ -52,7 +52,7 @@ BOOST_AUTO_TEST_CASE(a_handler_that_throws_fails_only_its_own_request) {
     BOOST_TEST(status_line_of(client) == "HTTP/1.1 500");
 }
 
-BOOST_AUTO_TEST_CASE(requests_beyond_a_limit_wait_in_the_kernel_and_all_are_answered) {
+BOOST_AUTO_TEST_CASE(requests_beyond_the_connection_limit_are_delayed_but_answered) {
     const auto open_files = [] { return std::ranges::distance(std::filesystem::directory_iterator{"/proc/self/fd"}); };
     std::vector<Descriptor> clients(300);
     for (auto& client : clients) client = Descriptor{socket(AF_INET, SOCK_STREAM, 0)};

@@ -66,7 +66,7 @@ BOOST_AUTO_TEST_CASE(rates_are_shown_once_the_samples_cover_three_seconds) {
     BOOST_TEST(draw()["point"]["messages"].is_null());
 }
 
-BOOST_AUTO_TEST_CASE(rates_do_not_go_below_zero_when_the_only_node_that_knew_the_last_values_is_gone) {
+BOOST_AUTO_TEST_CASE(rates_never_become_negative_when_a_node_disappears) {
     zero["status"]["sequence"] = 100;
     zero["token"]["hop"] = 40;
     for (int second = 0; second < 3; ++second) draw();
@@ -75,7 +75,7 @@ BOOST_AUTO_TEST_CASE(rates_do_not_go_below_zero_when_the_only_node_that_knew_the
     BOOST_TEST(point["hops"] == 0.0);
 }
 
-BOOST_AUTO_TEST_CASE(one_round_of_five_messages_each_second_is_a_steady_rate) {
+BOOST_AUTO_TEST_CASE(one_round_per_second_is_shown_as_a_steady_rate) {
     between = std::chrono::milliseconds{510};
     while (time < std::chrono::minutes{1}) {
         zero["status"]["sequence"] = 5 * ((time + between) / std::chrono::seconds{1});
@@ -84,7 +84,7 @@ BOOST_AUTO_TEST_CASE(one_round_of_five_messages_each_second_is_a_steady_rate) {
     }
 }
 
-BOOST_AUTO_TEST_CASE(quantiles_cover_what_all_nodes_measured_in_the_last_seconds) {
+BOOST_AUTO_TEST_CASE(quantiles_combine_the_recent_measurements_of_all_nodes) {
     zero["ack_us"] = Json{{40, 1000}};
     draw();
     const auto bucket = Histogram::bucket_of(2000);
@@ -98,14 +98,14 @@ BOOST_AUTO_TEST_CASE(quantiles_cover_what_all_nodes_measured_in_the_last_seconds
     BOOST_TEST(draw()["point"]["ack_p50"].is_null());
 }
 
-BOOST_AUTO_TEST_CASE(a_restart_of_a_node_does_not_count_as_an_increase) {
+BOOST_AUTO_TEST_CASE(a_node_restart_does_not_inflate_the_rates) {
     draw();
     one["status"]["incarnation"] = "b";
     one["ack_us"] = Json{{40, 7}};
     BOOST_TEST(draw()["point"]["ack_p50"].is_null());
 }
 
-BOOST_AUTO_TEST_CASE(views_are_merged_and_show_their_coordinators_reason_regardless_of_clocks) {
+BOOST_AUTO_TEST_CASE(the_view_histories_of_all_nodes_are_merged_by_epoch) {
     const auto view = [](std::uint64_t epoch, int coordinator, std::int64_t wall, const char* why) {
         return Json{
             {"epoch", epoch}, {"coordinator", coordinator}, {"members", {0, 1}}, {"why", why}, {"wall_ms", wall}};
@@ -119,7 +119,7 @@ BOOST_AUTO_TEST_CASE(views_are_merged_and_show_their_coordinators_reason_regardl
     BOOST_TEST(views[2]["why"] == "saw");
 }
 
-BOOST_AUTO_TEST_CASE(a_ring_with_too_few_nodes_shows_its_most_recent_members_as_silent) {
+BOOST_AUTO_TEST_CASE(missing_members_of_an_undersized_ring_are_shown_as_silent) {
     const auto view = [](std::uint64_t epoch, std::vector<int> members) {
         return Json{{"epoch", epoch}, {"coordinator", 0}, {"members", members}};
     };
@@ -146,7 +146,7 @@ BOOST_AUTO_TEST_CASE(a_parked_token_is_shown_as_its_holder_reports_it) {
     }
 }
 
-BOOST_AUTO_TEST_CASE(the_newest_token_is_shown) {
+BOOST_AUTO_TEST_CASE(the_picture_shows_the_newest_token_that_any_node_reports) {
     zero["token"] = {{"epoch", 2}, {"hop", 3}, {"open", nullptr}};
     one["token"] = {{"epoch", 1}, {"hop", 900}, {"open", nullptr}};
     BOOST_TEST(draw()["token"]["hop"] == 3);

@@ -32,7 +32,7 @@ struct Timeline {
 
 }  // namespace
 
-BOOST_FIXTURE_TEST_CASE(the_warning_begins_within_half_a_minute_and_ends_when_acks_are_quick, Timeline) {
+BOOST_FIXTURE_TEST_CASE(the_slow_ack_warning_starts_within_half_a_minute_and_clears_afterwards, Timeline) {
     ack(20, Cause::storage, 1s);
     BOOST_TEST(!acks.cause());
     ack(8, Cause::ring, 1s);
@@ -46,7 +46,7 @@ BOOST_FIXTURE_TEST_CASE(an_ack_that_never_arrives_counts_as_slow, Timeline) {
     BOOST_TEST((acks.cause() == Cause::ring));
 }
 
-BOOST_FIXTURE_TEST_CASE(sparse_traffic_can_trigger_the_warning_and_it_clears_without_traffic, Timeline) {
+BOOST_FIXTURE_TEST_CASE(the_slow_ack_warning_works_with_sparse_traffic, Timeline) {
     ack(3, Cause::storage, 1s, 15s);
     BOOST_TEST((acks.cause() == Cause::storage));
     wait(std::nullopt, 30s);
@@ -64,7 +64,7 @@ BOOST_FIXTURE_TEST_CASE(occasional_stalls_and_the_linger_do_not_trigger_the_warn
     BOOST_TEST(!acks.cause());
 }
 
-BOOST_FIXTURE_TEST_CASE(a_throttled_process_is_reported_as_the_cause_but_a_single_freeze_is_not, Timeline) {
+BOOST_FIXTURE_TEST_CASE(the_warning_blames_throttling_but_not_a_single_freeze, Timeline) {
     wait(Cause::ring, 1min, 1min);
     BOOST_TEST(!acks.cause());
     wait(Cause::ring, 28s, 700ms);

@@ -99,7 +99,7 @@ BOOST_DATA_TEST_CASE(messages_that_are_not_requests_are_recognized, data::make(n
     BOOST_TEST(!request_of(std::move(received)));
 }
 
-BOOST_AUTO_TEST_CASE(an_empty_message_is_a_probe_and_an_empty_request_is_not) {
+BOOST_AUTO_TEST_CASE(an_empty_message_is_treated_as_a_connection_probe) {
     BOOST_TEST(is_probe(take({""})));
     auto received = take({"", ""});
     BOOST_TEST(!is_probe(received));

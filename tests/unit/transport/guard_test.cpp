@@ -1,4 +1,4 @@
-// Which connections the guard closes, and which address it logs.
+// Tests the guard, which protects a node's ports by closing connections that exceed a limit.
 #include <fmt/format.h>
 #include <netinet/in.h>
 #include <sys/mman.h>
@@ -105,7 +105,7 @@ BOOST_AUTO_TEST_CASE(only_unauthenticated_connections_are_limited_to_the_size_of
     BOOST_TEST(world.serves_client());
 }
 
-BOOST_AUTO_TEST_CASE(above_the_memory_limit_unauthenticated_connections_are_closed_first) {
+BOOST_AUTO_TEST_CASE(the_memory_limit_closes_unauthenticated_connections_first) {
     constexpr std::size_t headroom = 100'000'000;
     EncryptedPort world{{.memory_bytes = resident_bytes() + headroom, .time_to_free = 1h}};
     void* ballast = mmap(nullptr, 3 * headroom, PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS | MAP_POPULATE, -1, 0);
@@ -115,7 +115,7 @@ BOOST_AUTO_TEST_CASE(above_the_memory_limit_unauthenticated_connections_are_clos
     munmap(ballast, 3 * headroom);
 }
 
-BOOST_AUTO_TEST_CASE(above_the_memory_limit_clients_on_every_port_are_disconnected_but_nodes_are_not) {
+BOOST_AUTO_TEST_CASE(the_memory_limit_disconnects_clients_but_never_nodes) {
     zmq::context_t context;
     Guard guard{{.memory_bytes = 1}};
     std::atomic<std::uint64_t> connections{0};
@@ -136,7 +136,7 @@ BOOST_AUTO_TEST_CASE(above_the_memory_limit_clients_on_every_port_are_disconnect
     BOOST_TEST(is_heard());
 }
 
-BOOST_AUTO_TEST_CASE(at_the_connection_limit_a_silent_connection_is_evicted_but_an_active_one_is_not) {
+BOOST_AUTO_TEST_CASE(the_connection_limit_evicts_silent_connections_but_not_active_ones) {
     zmq::context_t context;
     Guard guard{{}};
     std::atomic<std::uint64_t> connections{0};
@@ -162,7 +162,7 @@ BOOST_AUTO_TEST_CASE(at_the_connection_limit_a_silent_connection_is_evicted_but_
     speak(second);
 }
 
-BOOST_AUTO_TEST_CASE(a_message_with_very_many_frames_is_dropped_over_several_iterations_and_counted_once) {
+BOOST_AUTO_TEST_CASE(a_message_with_too_many_frames_is_dropped_gradually_and_counted_once) {
     zmq::context_t context;
     Guard guard{{}};
     std::atomic<std::uint64_t> connections{0};
@@ -249,7 +249,7 @@ BOOST_AUTO_TEST_CASE(a_refusal_is_not_logged_under_the_address_of_the_next_conne
     BOOST_TEST(guard.refusals().take_lines().at(0).substr(0, 10) == "refused -:");
 }
 
-BOOST_AUTO_TEST_CASE(a_message_keeps_its_address_after_its_connection_has_closed) {
+BOOST_AUTO_TEST_CASE(a_messages_source_address_is_known_even_after_its_connection_closes) {
     zmq::context_t context;
     Guard guard{{}};
     std::atomic<std::uint64_t> connections{0};

@@ -49,7 +49,7 @@ BOOST_AUTO_TEST_CASE(a_token_truncated_anywhere_is_rejected) {
     }
 }
 
-BOOST_AUTO_TEST_CASE(flipped_bits_and_random_bytes_do_no_harm) {
+BOOST_AUTO_TEST_CASE(the_decoders_survive_flipped_bits_and_random_bytes) {
     const auto seed = seed_or(5);
     BOOST_TEST_INFO_SCOPE("replay with ANEL_SEED=" << seed);
     RandomMessages random{seed};
@@ -141,14 +141,14 @@ BOOST_AUTO_TEST_CASE(a_wakes_entries_must_add_up_to_the_size_of_its_frames) {
 }
 
 // Regression: a tiny message makes the decoder allocate gigabytes.
-BOOST_AUTO_TEST_CASE(declared_counts_do_not_allocate_memory) {
+BOOST_AUTO_TEST_CASE(a_forged_element_count_causes_no_large_allocation) {
     // [version, "token", 1, 1, [], [2^32-1 elements and nothing of them
     const unsigned char bytes[] = {
         0x96, ring_protocol_version, 0xa5, 't', 'o', 'k', 'e', 'n', 1, 1, 0x90, 0xdd, 0xff, 0xff, 0xff, 0xff};
     BOOST_TEST(!decode_link(Blob::copy(std::as_bytes(std::span{bytes}))));
 }
 
-BOOST_AUTO_TEST_CASE(a_different_version_is_distinguished_from_garbage) {
+BOOST_AUTO_TEST_CASE(a_message_from_another_protocol_version_is_distinguished_from_garbage) {
     auto bytes = encode_control(AskMetrics{1});
     bytes[1] = static_cast<std::byte>(ring_protocol_version + 1);
     BOOST_TEST((decode_control(bytes).error().code == ErrorCode::unsupported));

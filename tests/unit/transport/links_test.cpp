@@ -166,7 +166,7 @@ BOOST_AUTO_TEST_CASE(a_link_may_be_closed_while_a_token_is_partly_sent) {
 }
 
 // Regression: a link to a dead peer appears to be alive, and the restarted peer is rejected.
-BOOST_AUTO_TEST_CASE(closing_one_end_drops_the_other_at_once) {
+BOOST_AUTO_TEST_CASE(closing_one_end_of_a_link_disconnects_the_other_at_once) {
     here.connect(LinkId{1}, there.bind(LinkId{2}, "127.0.0.1"));
     here.send(LinkId{1}, hello);
     BOOST_REQUIRE(until([&] { return !at_there.empty(); }));
@@ -183,7 +183,7 @@ BOOST_AUTO_TEST_CASE(closing_one_end_drops_the_other_at_once) {
     BOOST_TEST(of<LinkDropped>(at_here)[0].link.value == 3);
 }
 
-BOOST_AUTO_TEST_CASE(messages_sent_before_a_close_are_delivered_before_the_drop_is_reported) {
+BOOST_AUTO_TEST_CASE(messages_sent_before_a_close_arrive_before_the_disconnect_is_reported) {
     auto connected = connected_to(there.bind(LinkId{2}, "127.0.0.1"));
     auto& socket = connected.raw();
     // A link that is closed drops what libzmq has not sent yet. This socket sends all of it first.
@@ -199,7 +199,7 @@ BOOST_AUTO_TEST_CASE(messages_sent_before_a_close_are_delivered_before_the_drop_
     BOOST_TEST(std::holds_alternative<LinkDropped>(at_there.back()));
 }
 
-BOOST_AUTO_TEST_CASE(connecting_to_a_closed_port_or_an_invalid_address_is_reported_as_a_drop) {
+BOOST_AUTO_TEST_CASE(a_failed_connection_attempt_is_reported_as_a_dropped_link) {
     const auto address = there.bind(LinkId{1}, "127.0.0.1");
     there.close(LinkId{1});
     BOOST_REQUIRE(
@@ -239,7 +239,7 @@ BOOST_AUTO_TEST_CASE(intruders_that_connect_and_disconnect_do_not_break_a_link) 
     BOOST_REQUIRE(until([&] { return !of<LinkDropped>(at_there).empty(); }));
 }
 
-BOOST_AUTO_TEST_CASE(a_flood_of_intruders_is_disconnected_while_the_node_is_busy_and_the_peer_stays) {
+BOOST_AUTO_TEST_CASE(a_flood_of_intruders_does_not_disconnect_a_busy_nodes_peer) {
     const auto address = there.bind(LinkId{1}, "127.0.0.1");
     here.connect(LinkId{2}, address);
     here.send(LinkId{2}, hello);
@@ -252,7 +252,7 @@ BOOST_AUTO_TEST_CASE(a_flood_of_intruders_is_disconnected_while_the_node_is_busy
     BOOST_TEST(of<LinkDropped>(at_there).empty());
 }
 
-BOOST_AUTO_TEST_CASE(the_peer_stays_connected_when_intruders_have_its_address_and_lower_descriptors) {
+BOOST_AUTO_TEST_CASE(intruders_from_the_peers_own_address_do_not_disconnect_the_peer) {
     const auto address = there.bind(LinkId{1}, "127.0.0.1");
     std::vector<Descriptor> low(100);
     for (auto& one : low) one = Descriptor{socket(AF_INET, SOCK_STREAM, 0)};
@@ -314,7 +314,7 @@ BOOST_AUTO_TEST_CASE(a_frame_over_the_limit_closes_the_link) {
 }
 
 // Regression: a port that is already in use keeps a node out of the ring.
-BOOST_AUTO_TEST_CASE(links_stay_in_their_range_of_ports_and_binding_fails_when_it_is_used_up) {
+BOOST_AUTO_TEST_CASE(links_bind_only_within_their_configured_port_range) {
     for (int attempt = 0; attempt < 10; ++attempt) {
         std::uint16_t first = 0;
         {

@@ -5,9 +5,9 @@
 
 namespace anel::testing {
 
-/// A connection to a control port normally has one second to connect, and another for its first handshake. Sockets that
-/// are opened while this object exists have no such timeouts; see zmq_setsockopt() in no_handshake_limit.cpp.
-/// A node detects that its key was rejected only through the timeout, so do not use this class in such tests.
+/// Disables the connect and handshake timeouts (normally one second each) for sockets that are opened while this object
+/// exists; see no_handshake_limit.cpp. Do not use it in tests of rejected keys, because a node detects a rejection only
+/// through the timeout.
 struct NoHandshakeLimit {
     NoHandshakeLimit() { is_active = true; }
     NoHandshakeLimit(const NoHandshakeLimit&) = delete;

@@ -10,7 +10,7 @@ using namespace std::chrono_literals;
 
 BOOST_AUTO_TEST_SUITE(own_host)
 
-BOOST_AUTO_TEST_CASE(a_new_address_of_the_same_kind_is_adopted) {
+BOOST_AUTO_TEST_CASE(a_node_adopts_a_new_ip_address_for_its_host_name) {
     OwnHost host{"node", "10.0.0.1"};
     host.found("10.0.0.2");
     BOOST_TEST(host.numeric() == "10.0.0.2");
@@ -19,7 +19,7 @@ BOOST_AUTO_TEST_CASE(a_new_address_of_the_same_kind_is_adopted) {
     BOOST_TEST(ipv6.numeric() == "fd00::2");
 }
 
-BOOST_AUTO_TEST_CASE(an_unreachable_address_is_not_adopted) {
+BOOST_AUTO_TEST_CASE(a_node_does_not_adopt_an_unreachable_address) {
     OwnHost host{"node", "10.0.0.1"};
     for (const auto* other : {"", "127.0.0.1", "::1", "fd00::1"}) {
         host.found(other);
@@ -30,7 +30,7 @@ BOOST_AUTO_TEST_CASE(an_unreachable_address_is_not_adopted) {
     BOOST_TEST(loopback.numeric() == "127.0.0.1");
 }
 
-BOOST_AUTO_TEST_CASE(a_completed_lookup_interrupts_the_wait_and_delivers_its_result) {
+BOOST_AUTO_TEST_CASE(a_completed_name_lookup_wakes_the_waiting_thread) {
     OwnHost host{"localhost", "127.0.0.9"};
     host.look_up(steady_now());
     BOOST_TEST(host.numeric() == "127.0.0.9");  // nothing waited for the answer

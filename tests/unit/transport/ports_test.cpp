@@ -186,7 +186,7 @@ BOOST_AUTO_TEST_CASE(a_slow_node_gets_more_time_after_a_handshake_has_timed_out)
 }
 
 // Here, a node with a different data folder has taken over the address of a known node.
-BOOST_AUTO_TEST_CASE(a_node_at_another_nodes_address_is_not_mistaken_for_it) {
+BOOST_AUTO_TEST_CASE(a_node_is_not_mistaken_for_another_that_used_its_address) {
     auto zero = make(0, 10);
     std::optional<TestNode> one{make(1, 11, free_port())};
     introduce(zero, *one);
@@ -299,7 +299,7 @@ BOOST_AUTO_TEST_CASE(dealer_and_req_sockets_both_get_replies) {
 
 // Regression: a client cannot reconnect with the same routing id while its dead connection appears to be alive. That
 // can last for minutes after a network failure or a crash.
-BOOST_AUTO_TEST_CASE(a_client_that_reconnects_with_the_same_routing_id_is_served_while_its_old_connection_is_open) {
+BOOST_AUTO_TEST_CASE(a_client_can_reconnect_with_its_routing_id_before_the_old_connection_closes) {
     auto zero = make(0, 10);
     const auto under_one_name = [&] {
         zmq::socket_t socket{context, zmq::socket_type::dealer};
@@ -349,7 +349,7 @@ BOOST_AUTO_TEST_CASE(a_frame_over_the_limit_disconnects_only_its_sender) {
 }
 
 // Regression: a client that has disconnected, or does not read, blocks the node.
-BOOST_AUTO_TEST_CASE(a_client_that_does_not_read_or_has_disconnected_only_loses_its_replies) {
+BOOST_AUTO_TEST_CASE(an_unresponsive_client_loses_its_replies_without_blocking_the_node) {
     auto zero = make(0, 10);
     {
         auto dealer = client(context, zmq::socket_type::dealer, zero.client_port);
@@ -375,7 +375,7 @@ BOOST_AUTO_TEST_CASE(a_client_that_does_not_read_or_has_disconnected_only_loses_
     BOOST_TEST(zero.transport->counters().clients.dropped == dropped + 2);
 }
 
-BOOST_AUTO_TEST_CASE(a_port_that_needs_keys_and_has_no_key_pair_is_closed_until_it_has_one) {
+BOOST_AUTO_TEST_CASE(a_port_that_requires_keys_stays_closed_until_it_has_a_key_pair) {
     auto zero = make(0, 10);
     const auto plain = client(context, zmq::socket_type::dealer, zero.client_port);
     BOOST_REQUIRE(until({&zero}, [&] { return zero.transport->counters().connections == 1; }));
@@ -394,7 +394,7 @@ BOOST_AUTO_TEST_CASE(a_port_that_needs_keys_and_has_no_key_pair_is_closed_until_
     BOOST_TEST(until({&zero}, [&] { return !zero.clients.empty(); }));
 }
 
-BOOST_AUTO_TEST_CASE(with_keys_a_client_that_sets_a_routing_id_is_ignored) {
+BOOST_AUTO_TEST_CASE(a_port_that_requires_keys_ignores_clients_with_custom_routing_ids) {
     auto zero = make(0, 10);
     const auto key = *new_key_pair();
     const ClientKeys keys{.needed = true, .clients = {{key.public_key, {"alice", {}}}}, .own = *new_key_pair()};
@@ -420,7 +420,7 @@ BOOST_AUTO_TEST_CASE(generated_routing_ids_differ_after_each_restart) {
     BOOST_TEST((first_id() != first_id()));
 }
 
-BOOST_AUTO_TEST_CASE(a_port_whose_keys_are_stale_accepts_only_status_requests) {
+BOOST_AUTO_TEST_CASE(a_port_accepts_only_status_requests_while_its_keys_are_stale) {
     auto zero = make(0, 10);
     BOOST_REQUIRE(zero.transport->clients_are({.clients = {}, .own = {}, .until = std::chrono::steady_clock::now()}));
     auto dealer = client(context, zmq::socket_type::dealer, zero.client_port);

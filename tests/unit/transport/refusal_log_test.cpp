@@ -28,7 +28,7 @@ struct LoggedRefusals {
 
 BOOST_FIXTURE_TEST_SUITE(refusal_log, LoggedRefusals)
 
-BOOST_AUTO_TEST_CASE(an_address_is_logged_once_a_minute_for_any_reason_but_every_refusal_is_counted) {
+BOOST_AUTO_TEST_CASE(a_refused_address_is_logged_at_most_once_a_minute) {
     BOOST_TEST(is_logged("192.0.2.1", 0s));
     BOOST_TEST(!is_logged("192.0.2.1", 1s, &RefusalCounters::no_node));
     BOOST_TEST(!is_logged("::ffff:192.0.2.1", 59s));  // as a socket for both IPv4 and IPv6 sees it

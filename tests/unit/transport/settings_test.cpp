@@ -59,7 +59,7 @@ BOOST_AUTO_TEST_CASE(sizes_and_durations_accept_human_readable_units) {
     BOOST_TEST(seconds_text(86'400) + seconds_text(5400) + seconds_text(61) == "1d90m61s");
 }
 
-BOOST_AUTO_TEST_CASE(a_node_warns_only_about_explicit_values_that_are_not_in_effect) {
+BOOST_AUTO_TEST_CASE(a_node_warns_only_about_explicit_settings_that_have_no_effect) {
     const auto stored = with_values({}, {"flag", {{"retention_bytes", "8G"}, {"retention_days", "30"}}}).value();
     const auto warnings = [&](Values values) {
         auto node = resolve_settings({{"flag", std::move(values)}}).value();
@@ -75,7 +75,7 @@ BOOST_AUTO_TEST_CASE(a_node_warns_only_about_explicit_values_that_are_not_in_eff
     BOOST_TEST(!with_values(stored, {"flag", {{"output_seconds", "1w"}}}));
 }
 
-BOOST_AUTO_TEST_CASE(the_error_for_an_invalid_value_names_the_setting_value_source_and_allowed_range) {
+BOOST_AUTO_TEST_CASE(the_error_for_an_invalid_setting_names_its_source_and_allowed_range) {
     for (const auto& setting : setting_table()) {
         const std::string bad = setting.name == "data" ? std::string(1, '\0') : "~no~";
         const auto text = error_of({{"flag", {{setting.name, bad}}}});
@@ -87,7 +87,7 @@ BOOST_AUTO_TEST_CASE(the_error_for_an_invalid_value_names_the_setting_value_sour
     }
 }
 
-BOOST_AUTO_TEST_CASE(a_node_advertises_one_name_or_address_without_a_port) {
+BOOST_AUTO_TEST_CASE(the_advertised_host_must_be_one_name_or_address_without_a_port) {
     const auto good = [](const char* host) { return error_of({{"flag", {{"advertise", host}}}}).empty(); };
     for (const auto* host : {"a", "host-a.net_x", "10.0.0.1", "::1"}) BOOST_TEST(good(host), host);
     for (const auto* host : {"", "a:1", "a b", "a,b", "[::1]", "*", "0.0.0.0", "::"}) BOOST_TEST(!good(host), host);

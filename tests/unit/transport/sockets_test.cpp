@@ -55,7 +55,7 @@ BOOST_AUTO_TEST_CASE(a_peer_that_reads_its_replies_promptly_loses_none) {
 }
 
 /// A client with a key whose message told neither its connection nor its key would be taken for a stranger.
-BOOST_AUTO_TEST_CASE(a_message_identifies_its_connection_even_if_the_socket_was_polled_before) {
+BOOST_AUTO_TEST_CASE(a_received_message_identifies_its_connection_even_after_a_poll) {
     zmq::context_t context;
     auto server = open_socket(context, SocketKind::client_port, 1000);
     server.raw().bind("tcp://127.0.0.1:*");
@@ -72,7 +72,7 @@ BOOST_AUTO_TEST_CASE(a_message_identifies_its_connection_even_if_the_socket_was_
 
 // Regression: heartbeats from a bound socket crash the node, which has happened with libzmq. The connecting side
 // therefore sends them, with a time to live after which the bound side may drop the connection.
-BOOST_AUTO_TEST_CASE(only_sockets_that_connect_send_heartbeats) {
+BOOST_AUTO_TEST_CASE(only_outgoing_connections_send_heartbeats) {
     zmq::context_t context;
     const Heartbeat heartbeat{.every = 1000ms, .timeout = 3000ms};
     const NodeKeys keys{*new_key_pair(), new_key_pair()->public_key};
@@ -100,7 +100,7 @@ BOOST_AUTO_TEST_CASE(a_heartbeats_time_to_live_never_overflows_at_the_receiver) 
     }
 }
 
-BOOST_AUTO_TEST_CASE(sockets_between_nodes_use_curve_and_cannot_be_opened_without_keys) {
+BOOST_AUTO_TEST_CASE(sockets_between_nodes_cannot_be_opened_without_encryption_keys) {
     zmq::context_t context;
     const NodeKeys keys{*new_key_pair(), new_key_pair()->public_key};
     for (const auto kind :
@@ -134,7 +134,7 @@ BOOST_AUTO_TEST_CASE(a_node_without_a_zap_handler_rejects_every_peer) {
     }
 }
 
-BOOST_AUTO_TEST_CASE(neither_a_port_nor_a_link_aborts_a_handshake_that_is_merely_slow) {
+BOOST_AUTO_TEST_CASE(a_slow_handshake_is_not_aborted) {
     zmq::context_t context;
     const auto key = *new_key_pair();
     for (const auto kind : {SocketKind::client_port, SocketKind::feed_port, SocketKind::control_port,

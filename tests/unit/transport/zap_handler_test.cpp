@@ -1,4 +1,4 @@
-// Which peers the ZAP handler authorizes. The test sends the same requests as libzmq.
+// Tests which peers the handler for ZAP (ZeroMQ's authentication protocol) authorizes. The test stands in for libzmq.
 #include <zmq.h>
 
 #include <boost/test/unit_test.hpp>
@@ -73,7 +73,7 @@ BOOST_AUTO_TEST_CASE(a_live_node_is_authorized_immediately) {
     BOOST_TEST(status() == "200");
 }
 
-BOOST_AUTO_TEST_CASE(a_node_that_has_just_started_waits_until_the_register_was_read) {
+BOOST_AUTO_TEST_CASE(a_new_peer_is_authorized_after_the_register_is_reread) {
     ask_for(key);
     take_turn();
     BOOST_REQUIRE(handler.waits_for_register());
@@ -81,7 +81,7 @@ BOOST_AUTO_TEST_CASE(a_node_that_has_just_started_waits_until_the_register_was_r
     BOOST_TEST(status() == "200");
 }
 
-BOOST_AUTO_TEST_CASE(the_key_of_an_incarnation_that_has_exited_is_rejected) {
+BOOST_AUTO_TEST_CASE(the_key_of_an_exited_node_process_is_rejected) {
     handler.nodes_are(registered(key));
     ask_for(key);
     take_turn();

@@ -1,4 +1,4 @@
-// Fuzzes keys, heads and proofs, which an auditor receives from untrusted parties.
+// Fuzzes keys, signed tree heads and proofs, which an auditor receives from untrusted parties.
 #include "ring/services/signing/proof.hpp"
 #include "tests/verification/fuzz/target.hpp"
 
