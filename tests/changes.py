@@ -57,7 +57,7 @@ AFFECTED = {
     "tests/compose/*": "compose.* package.*",
     "tests/engine/*": "engine.* compatibility.*",
     "tests/process/*": "*process.*",
-    "tests/bench/*": "bench.* process.stalls",
+    "tests/bench/*": "bench.* process.stalls dist.speed",
     **{f"{folder.relative_to(ROOT)}/*": f"{folder.name}.*"
        for group in ("integration", "verification") for folder in (ROOT / "tests" / group).iterdir() if folder.is_dir()},
 }

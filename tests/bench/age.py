@@ -1,4 +1,4 @@
-"""What routine work costs with 2,000 archives, against the same work with 100.
+"""What routine work costs in a ledger with 2,000 archives, compared with one that has 100.
 
 All figures are processor time. A flat cost gives a ratio of 1, and one that is linear in the number of files gives 20.
 """
@@ -7,21 +7,20 @@ import contextlib
 import glob
 import os
 import resource
-import statistics
 import time
 
 from tests.bench import measure, reading
-from tests.bench.common import Dealer, Ring
-from tests.bench.rows import Row
+from tests.bench.common import Ring
+from tests.bench.rows import Limit, Row
+from tests.support.ring import Dealer
 
 SEGMENT_BYTES = 65536
 # At first, each message gets a file of its own. The limits are never reached, but the node has to keep track of them.
 SETTINGS = {"ANEL_FORMAT": "jsonl", "ANEL_OUTPUT_BYTES": "1", "ANEL_OUTPUT_SECONDS_MIN": "0", "ANEL_SEGMENT_BYTES": str(SEGMENT_BYTES)}
 LATER_SETTINGS = ("--output-bytes", "1G", "--compress", "zstd", "--retention-days", "3650", "--retention-bytes", "100G")
 SETTLE_SECONDS = 3  # a node looks at a change within a second, and once more a second later
-MUSTS = {"checkpoint": 1.5, "rotation": 2, "start": 3, "update": 3}
-TITLES = {"checkpoint": "one checkpoint", "rotation": "one rotation", "start": "a start, until the node is quiet",
-          "update": "a backup update with nothing new"}
+LIMITS = [Limit("one checkpoint, times", "checkpoint", at_most=1.5), Limit("one rotation, times", "rotation", at_most=2),
+          Limit("a start, times", "start", at_most=3), Limit("a backup update with nothing new, times", "update", at_most=3)]
 
 
 def wait_for(condition, what):
@@ -91,27 +90,21 @@ class Ledger:
         return sum(resource.getrusage(resource.RUSAGE_CHILDREN)[:2]) - begun
 
 
-def compared(ledgers, turns):
-    """The young ledger and the old one take turns."""
-    seconds = {what: [] for what in MUSTS}
-    for _ in range(turns):
-        for what, pairs in seconds.items():
-            pairs.append([getattr(ledger, what)() for ledger in ledgers])
-    return {what: {"ratio": statistics.median(old / young for young, old in pairs),
-                   "old_ms": 1000 * statistics.median(old for _, old in pairs)} for what, pairs in seconds.items()}
+def ratio(ledgers, what):
+    young, old = (getattr(ledger, what)() for ledger in ledgers)
+    return old / young
 
 
-def measured(place, sizes, turns):
+def runs(place, turns, _):
+    sizes = (2, 40) if place.quick else (100, 2000)
     with contextlib.ExitStack() as stack:
         ledgers = [Ledger(place, stack.enter_context(Ring(place.binaries, 1, stack.enter_context(place.folder()), SETTINGS)))
                    for _ in sizes]
         for ledger, files in zip(ledgers, sizes):
             ledger.fill(files)
             ledger.compress()
-        return compared(ledgers, turns)
+        return [{limit.figure: ratio(ledgers, limit.figure) for limit in LIMITS} for _ in range(turns)]
 
 
-def rows(quick):
-    sizes = (2, 40) if quick else (100, 2000)
-    return [Row("age", "anel", f"routine work with {sizes[1]:,} archives, against {sizes[0]}",
-                lambda bench, *_: [measured(bench.place, sizes, 1 if quick else 3)])]
+def rows():
+    return [Row("age", "CPU time of routine work with 2,000 archives, against 100", runs, LIMITS)]

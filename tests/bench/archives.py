@@ -1,4 +1,4 @@
-"""How long `anel read` takes for one message in an archive, against the same message in the plain file.
+"""How long `anel read` takes to find one message in an archive, compared with the uncompressed file.
 
 A ring compresses its rotated file, and a backup from before keeps the plain one. Both are read in turn, from the page
 cache. A time includes the start of the process.
@@ -10,13 +10,11 @@ import time
 
 from tests.bench import measure, reading
 from tests.bench.common import Ring
-from tests.bench.rows import Row
-
-NAME = "read-archive"
+from tests.bench.rows import Limit, Row
 
 
 def compress(ring):
-    """Starts the ring again, with compression. @return the archive, and the seconds until the plain file is gone"""
+    """Starts the ring again, with compression. Returns once the uncompressed file is gone."""
     plain = os.path.join(ring.data, "output.000001.txt")
     ring.stop()
     ring.anel("settings", ring.data, "--compress", "zstd").check_returncode()
@@ -26,21 +24,20 @@ def compress(ring):
         if time.monotonic() - begun > reading.TIMEOUT:
             raise measure.Failed(f"{plain} is not compressed")
         time.sleep(0.01)
-    return plain + ".zst", time.monotonic() - begun
 
 
-def measured(place, gigabytes):
+def runs(place, *_):
     with place.folder() as folder, Ring(place.binaries, nodes=1, folder=folder) as ring:
         ring.wait_healthy()
         output = reading.Output(place, ring)
-        output.grow_to(gigabytes * 1e9)
-        size, copy = output.bytes, os.path.join(folder, "plain")
+        output.grow_to(reading.size_of(place))
+        copy = os.path.join(folder, "plain")
         sequence = output.messages - output.messages // 100
         row = json.loads(measure.run(output.read("--sequence", sequence, "--json"), reading.TIMEOUT))
         measure.run([output.anel, "rotate", "--nodes", ring.addresses()], reading.TIMEOUT)
         ring.stop()
         measure.run([output.anel, "backup", ring.data, copy], reading.TIMEOUT)
-        archive, took = compress(ring)
+        compress(ring)
         ring.stop()
         os.sync()
 
@@ -51,11 +48,9 @@ def measured(place, gigabytes):
         seconds = reading.in_turn(reading.LOOK_UPS, {
             f"{kind}_{way}": find(data, *options) for way, options in ways.items()
             for kind, data in (("plain", copy), ("archive", ring.data))})
-        return {"gigabytes": size / 1e9, "shrinks": size / os.path.getsize(archive), "compress_mb_s": size / took / 1e6,
-                "times_plain": max(seconds[f"archive_{way}"] / seconds[f"plain_{way}"] for way in ways),
-                **{f"{name}_ms": 1000 * value for name, value in seconds.items()}}
+        return [{"times_plain": max(seconds[f"archive_{way}"] / seconds[f"plain_{way}"] for way in ways)}]
 
 
-def rows(gigabytes):
-    return [Row(NAME, "anel", f"finding a message in an archive of {gigabytes:g} GB of text",
-                lambda bench, *_: [measured(bench.place, gigabytes)])]
+def rows():
+    return [Row("read-archive", "finding a message in an archive of 1 GB of text", runs,
+                [Limit("time, divided by that in the uncompressed file", "times_plain", at_most=5)])]

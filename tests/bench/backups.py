@@ -1,4 +1,4 @@
-"""What `anel backup --update` costs after one more day in a year, against the first backup.
+"""What `anel backup --update` costs after one more day in a year of data, compared with the first backup.
 
 The year is in 365 archives, or in one output.txt. Its messages are JSON that shrinks about as that of an audit log does.
 Bytes are those that the command passes to write calls.
@@ -13,7 +13,7 @@ import time
 
 from tests.bench import measure, reading
 from tests.bench.common import Ring
-from tests.bench.rows import Row
+from tests.bench.rows import Limit, Row
 
 SHAPES = {"backup-archives": "365 archives", "backup-one-file": "one file"}
 DAYS = 365
@@ -42,19 +42,18 @@ def cost_of_update(place, ring, target):
     with subprocess.Popen([place.program("anel"), "backup", "--update", ring.data, target], stdout=subprocess.DEVNULL) as backup:
         os.waitid(os.P_PID, backup.pid, os.WEXITED | os.WNOWAIT)
         took = time.monotonic() - begun
-        with open(f"/proc/{backup.pid}/io", encoding="ascii") as file:
-            written = next(int(line.split()[1]) for line in file if line.startswith("wchar:"))
+        written = measure.proc_field(backup.pid, "io", "wchar")
     if backup.returncode != 0:
         raise measure.Failed(f"anel backup --update: exit code {backup.returncode}")
     return took, written
 
 
-def measured(place, gigabytes, has_archives):
+def measured(place, has_archives):
     settings = {"ANEL_FORMAT": "jsonl", "ANEL_COMPRESS": "zstd" if has_archives else "off", "ANEL_OUTPUT_BYTES": "0",
                 "ANEL_OUTPUT_SECONDS_MIN": "0"}
     with place.folder() as folder, Ring(place.binaries, nodes=1, folder=folder, settings=settings) as ring:
         ring.wait_healthy()
-        target, day_bytes = os.path.join(folder, "backup"), gigabytes * 1e9 / DAYS
+        target, day_bytes = os.path.join(folder, "backup"), 2 * reading.size_of(place) / DAYS
         live(place, ring, DAYS, day_bytes, has_archives)
         first, later = cost_of_update(place, ring, target), []
         for _ in range(reading.TURNS):
@@ -62,11 +61,11 @@ def measured(place, gigabytes, has_archives):
             later.append(cost_of_update(place, ring, target))
         measure.run([place.program("anel"), "verify", target], reading.TIMEOUT)
         seconds, written = map(statistics.median, zip(*later))
-        return {"first_seconds": first[0], "first_bytes": first[1], "next_seconds": seconds, "next_bytes": written,
-                "time_vs_first": seconds / first[0], "bytes_vs_first": written / first[1]}
+        return {"time": seconds / first[0], "bytes": written / first[1]}
 
 
-def rows(gigabytes):
-    return [Row(name, "anel", f"updating the backup of {gigabytes:g} GB of text in {shape}",
-                lambda bench, *_, name=name: [measured(bench.place, gigabytes, name == "backup-archives")])
+def rows():
+    limits = [Limit("share of the first backup's time", "time", at_most=0.1), Limit("share of its bytes", "bytes", at_most=0.02)]
+    return [Row(name, f"updating the backup of 2 GB of text in {shape}",
+                lambda place, *_, name=name: [measured(place, name == "backup-archives")], limits)
             for name, shape in SHAPES.items()]

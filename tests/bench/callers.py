@@ -1,14 +1,14 @@
-"""Many callers that each wait for their ack, on three nodes: threads that share a client, and hundreds of processes."""
+"""Many callers that each wait for their ack: threads that share one client, and hundreds of processes. The ring has three nodes."""
 
 import contextlib
 import os
 import pathlib
 
-from tests.bench import measure, servers, steady
-from tests.bench.common import wait_until
-from tests.bench.rows import Row
-from tests.bench.waiting import Pair, script, warm_up
-from tests.bench.watching import ports_of
+from tests.bench import common, measure, servers, steady
+from tests.bench.common import ports_of
+from tests.bench.measure import script, warm_up
+from tests.bench.rows import Limit, Row, pair, repeated, side
+from tests.support.harness import wait_until
 
 CALLERS = 50
 OVERLOAD_SECONDS_MAX = 60
@@ -17,14 +17,14 @@ OVERLOAD_SECONDS_MAX = 60
 def round_size(name, what, send):
     """`send(place, ring, seconds)` loads the ring. The rounds are counted in its output."""
     def once(place, seconds):
-        with steady.three_nodes(place) as ring:
+        with common.shared(place, 3) as ring:
             send(place, ring, seconds)
             output = ring.output()
         if not output.rounds:
             raise measure.Failed(f"nothing became durable in {seconds} s")
         return {"messages_per_round": len(output.messages) / len(output.rounds)}
-    return Row(f"callers-round-{name}", "callers", f"messages in a round, {CALLERS} {what} on one client",
-               lambda bench, count, seconds: [once(bench.place, 2 * seconds) for _ in range(count)])
+    return Row(f"callers-round-{name}", f"{CALLERS} {what} on one client", repeated(once),
+               [Limit("messages per round", "messages_per_round", at_least=42)], seconds=2)
 
 
 def cpp(place, ring, seconds):
@@ -35,37 +35,32 @@ def python(kind):
     return lambda _, ring, seconds: script("python_callers.py", kind, ring.addresses(), CALLERS, seconds)
 
 
-def threads(count, slow=False):
+def threads(count, at_least, slow=False):
     load = {"clients": count, "warm_up": warm_up(1)}
 
-    def environment(bench):
-        return {"LD_PRELOAD": bench.place.program("slow_syncs.so")} if slow else {}
-
-    @contextlib.contextmanager
-    def ours(bench):
-        with steady.three_nodes(bench.place, environment(bench)) as ring:
-            yield lambda seconds: measure.load(bench.place, "threads", seconds, ports_of(ring), **load)
-
-    @contextlib.contextmanager
-    def theirs(bench):
-        with servers.Redis(bench.place.work, bench.unpacked, environment(bench)) as server:
-            yield lambda seconds: measure.load(bench.place, "hiredis", seconds, server.ports, **load, **server.load_options)
-    name, note = ("-slow", ", syncs of 2 ms") if slow else ("", "")
-    return Pair(f"callers-threads-{count}{name}", f"{count} threads on one client{note}", "hiredis", ours, theirs).row("callers")
+    def environment(place):
+        return {"LD_PRELOAD": place.program("slow_syncs.so")} if slow else {}
+    ours = side(lambda place: common.shared(place, 3, environment(place)),
+                lambda place, ring, seconds: measure.load(place, "threads", seconds, ports_of(ring), **load))
+    theirs = side(lambda place: servers.Redis(place, environment(place)),
+                  lambda place, server, seconds: measure.load(place, "hiredis", seconds, server.ports, **load, **server.load_options))
+    name, note = ("-slow", ", with syncs of 2 ms") if slow else ("", "")
+    return pair(f"callers-threads-{count}{name}", f"{count} threads on one client, against hiredis{note}", ours, theirs,
+                at_least=at_least, turns=3)
 
 
-def processes(count, divisor):
-    clients = count // divisor
-    seconds_to_settle = warm_up(2 * clients)  # on two cores, 1,000 processes need 9 s to start and reach the holder
+def scaled(place, clients):
+    return clients // 50 if place.quick else clients
 
-    def on(server):
-        @contextlib.contextmanager
-        def side(bench):
-            with server(bench.place) as (kind, ports, _):
-                yield lambda seconds: measure.load(bench.place, kind, 2 * seconds, ports, clients=clients, warm_up=seconds_to_settle)
-        return side
-    return Pair(f"callers-processes-{count}", f"{clients} waiting processes", "the floor",
-                on(steady.ring_of_three), on(steady.floor)).row("callers")
+
+def processes(count, at_least):
+    def once(place, server, seconds):
+        kind, ports, _ = server
+        clients = scaled(place, count)
+        # On two cores, 1,000 processes need 9 s to start and reach the holder.
+        return measure.load(place, kind, seconds, ports, clients=clients, warm_up=warm_up(2 * clients))
+    return pair(f"callers-processes-{count}", f"{count} waiting processes, against the floor",
+                side(steady.ring_of_three, once), side(steady.floor, once), at_least=at_least, turns=3, seconds=2)
 
 
 @contextlib.contextmanager
@@ -87,19 +82,18 @@ def third_of_a_core():
         yield members
 
 
-def overload(clients):
-    def runs(bench, *_):
-        with third_of_a_core() as members, steady.ring_of_three(bench.place) as (_, ports, pids):
-            for pid in pids:
-                members.write_text(str(pid), encoding="ascii")
-            load = measure.flags({"ports": ",".join(map(str, ports)), "clients": clients, "seconds": OVERLOAD_SECONDS_MAX})
-            return [measure.output_of(["sh", "-c", 'echo $$ >"$0" && exec "$@"', str(members),
-                                       bench.place.program("bench_load"), "first-acks", *load], 3 * OVERLOAD_SECONDS_MAX)]
-    return Row("callers-overload", "callers", f"{clients} clients and the ring on a third of a core", runs)
+def overload(place, *_):
+    with third_of_a_core() as members, steady.ring_of_three(place) as (_, ports, pids):
+        for pid in pids:
+            members.write_text(str(pid), encoding="ascii")
+        load = measure.flags({"ports": ",".join(map(str, ports)), "clients": scaled(place, 500), "seconds": OVERLOAD_SECONDS_MAX})
+        return [measure.output_of(["sh", "-c", 'echo $$ >"$0" && exec "$@"', str(members),
+                                   place.program("bench_load"), "first-acks", *load], 3 * OVERLOAD_SECONDS_MAX)]
 
 
-def rows(quick):
-    divisor = 50 if quick else 1
+def rows():
     return [round_size("cpp", "C++ threads", cpp), round_size("python", "Python threads", python("threads")),
-            round_size("asyncio", "asyncio tasks", python("tasks")), threads(8), threads(50), threads(16, slow=True),
-            processes(500, divisor), processes(1000, divisor), overload(500 // divisor)]
+            round_size("asyncio", "asyncio tasks", python("tasks")),
+            threads(8, 0.7), threads(50, 1.15), threads(16, 1.15, slow=True), processes(500, 0.55), processes(1000, 0.45),
+            Row("callers-overload", "500 clients and the ring on a third of a core (needs root)", overload,
+                [Limit("ms until every client has its first ack", "all_acked_ms", at_most=30_000)])]

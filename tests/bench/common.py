@@ -1,22 +1,74 @@
-"""What the bench shares with the tests: free ports, and rings of real nodes, from tests/integration/interop."""
+"""The rings that the benchmarks measure. Unlike those of the tests, they run with the default settings."""
+
+import contextlib
+import json
+
+from tests.bench import measure, servers
+from tests.engine.engine import EngineRing
+from tests.support import ring as support
+from tests.support.harness import wait_until
+from tests.support.ports import free_ports
 
 
-
-from tests.support import ring
-from tests.support.harness import BINARIES, REPOSITORY, TimedOut, check_memory, check_timing, wait_until  # noqa: F401
-from tests.support.ports import free_ports  # noqa: F401
-from tests.support.ring import Dealer  # noqa: F401
-
-
-def peak_mib(node):
-    """The most memory that a node has had (resident)."""
-    with open(f"/proc/{node.pid}/status", encoding="ascii") as file:
-        return next(int(line.split()[1]) for line in file if line.startswith("VmHWM")) / 1024
-
-
-class Ring(ring.Ring):
-    DEFAULTS = {}  # as people run it
-
-
-class HttpRing(ring.HttpRing):
+class Ring(support.Ring):
     DEFAULTS = {}
+
+
+class ReplicatedRing(EngineRing):
+    """`sync_delay_us` is added to every sync of the NATS servers."""
+
+    DEFAULTS = {}
+    sync_delay_us = 0
+
+    def make_engine(self):
+        cluster = super().make_engine()
+        # The servers are written in Go, so a preloaded library would not see their syncs.
+        for server in cluster.servers if self.sync_delay_us else []:
+            server.command[:0] = ["strace", "-D", "-f", "--seccomp-bpf", "-o", "/dev/null", "-e", "trace=fsync,fdatasync",
+                                  "-e", f"inject=fsync,fdatasync:delay_exit={self.sync_delay_us}"]
+        return cluster
+
+
+def add_feeds(ring):
+    for node, port in zip(ring.nodes, free_ports(len(ring.nodes))):
+        node.environment["ANEL_FEED_PORT"] = str(port)
+
+
+@contextlib.contextmanager
+def shared(place, nodes=5, settings=None, feeds=False):
+    """A healthy ring on one folder. Its output is verified at the end."""
+    with place.folder() as folder:
+        ring = Ring(place.binaries, nodes, folder, settings)
+        if feeds:
+            add_feeds(ring)
+        with ring:
+            ring.wait_healthy()
+            yield ring
+            ring.stop()
+            measure.run([place.program("anel"), "verify", ring.data], 600)
+
+
+@contextlib.contextmanager
+def replicated(place, sync_delay_us=0):
+    """Three nodes and three NATS servers on loopback. The servers also have a stream `bench` with three replicas."""
+    servers.Nats.program()
+    ring = ReplicatedRing(place.binaries)
+    ring.sync_delay_us = sync_delay_us
+    add_feeds(ring)
+    with ring:
+        ring.wait_healthy()
+        stream = json.dumps({"name": "bench", "subjects": ["bench"], "num_replicas": 3}).encode()
+        wait_until(lambda: "config" in ring.engine.request("$JS.API.STREAM.CREATE.bench", stream), "the stream exists")
+        yield ring
+
+
+def ports_of(ring):
+    return [node.port for node in ring.nodes]
+
+
+def pids_of(ring):
+    return [node.pid for node in ring.nodes]
+
+
+def feed_of(ring, node=0):
+    return "127.0.0.1:" + ring.nodes[node].environment["ANEL_FEED_PORT"]

@@ -7,7 +7,9 @@ import unittest
 
 import anel.aio
 from tests.bench import measure
-from tests.bench.common import BINARIES, Dealer, Ring, check_memory, check_timing, peak_mib
+from tests.bench.common import Ring, ports_of
+from tests.support.harness import BINARIES, check_memory, check_timing
+from tests.support.ring import Dealer
 
 
 def processor_seconds(node):
@@ -38,12 +40,12 @@ class Costs(unittest.TestCase):
     def test_a_node_under_load_stays_within_the_256_mib_that_it_is_given(self):
         with Ring(BINARIES, nodes=3, settings={"ANEL_MEMORY_BYTES": "256MiB"}) as ring:
             ring.wait_healthy()
-            place = measure.Place(BINARIES, ring.folder, settles=False)
+            place = measure.Place(BINARIES, ring.folder)
             for load in {"clients": 5}, {"clients": 100}, {"clients": 100, "size": 256 * 1024, "window": 32}:
-                rate = measure.on_ring(place, ring, 2, **load)["messages_per_second"]
+                rate = measure.load(place, "bulk", 2, ports_of(ring), **{"batch": 256, "window": 4096} | load)["messages_per_second"]
                 self.assertGreater(rate, 0)
                 check_memory(f"MiB at most, at {rate:.0f} messages a second of {load}",
-                             max(map(peak_mib, ring.nodes)), 256)
+                             max(measure.proc_field(node.pid, "status", "VmHWM") for node in ring.nodes) / 1024, 256)
 
     def test_waiting_pushes_are_cancelled_as_cheaply_from_the_end_as_from_the_front(self):
         async def cost(order):

@@ -1,6 +1,6 @@
-// Loaded in front of a program's libraries (LD_PRELOAD), counts what it allocates and copies within its own memory. The
-// sums of all threads stand in a page of the file $ANEL_COUNTING/<pid>, where anybody may read them at any time:
-// allocations, bytes copied, each 8 bytes. What the compiler copies without a call is not counted: it is short.
+// An LD_PRELOAD library that counts a program's allocations and the bytes that it copies in memory. The two totals
+// are 8-byte counters in the file $ANEL_COUNTING/<pid>, which can be read at any time. Short copies that the compiler
+// inlines are not counted.
 #include <fcntl.h>
 #include <sys/mman.h>
 #include <unistd.h>

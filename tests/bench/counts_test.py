@@ -1,5 +1,5 @@
-"""What a message costs, in counts: system calls, context switches, bytes written, allocations, and bytes copied within a
-node's own memory. Only the switches depend on how busy the machine is.
+"""Counts the system calls, context switches, allocations, and bytes written and copied for each message.
+Only the context switches depend on how busy the machine is.
 
 A guard against a change that quietly doubles the work. Bounds are about twice what was counted when they were set,
 which stands beside them: lower them when the ring gets better. System calls are counted by strace; where tracing is
@@ -15,7 +15,9 @@ import tempfile
 import time
 import unittest
 
-from tests.bench.common import BINARIES, Dealer, Ring, check_timing, wait_until
+from tests.bench.common import Ring
+from tests.support.harness import BINARIES, check_timing, wait_until
+from tests.support.ring import Dealer
 
 PAYLOAD = b"x" * 100
 BATCH = 256

@@ -1,4 +1,4 @@
-// `bench_events COUNT DAY`: prints a day of audit events as JSON lines, about 680 bytes and 117 quotation marks each.
+// `bench_events COUNT DAY` prints one day of audit events as JSON lines, each with about 680 bytes and 117 quotes.
 // A few of the 200,000 users cause most of them. The same arguments give the same events.
 #include <fmt/format.h>
 

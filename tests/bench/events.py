@@ -1,10 +1,9 @@
-"""An audit log as people have it: events of JSON in the format `jsonl`, a year of archives, and years of files.
+"""Searching, compressing and reading a realistic audit log: JSON events in the `jsonl` format, with one file per day.
 
 The events come from bench_events. All files are in the page cache, and a time includes the start of the process.
 """
 
 import collections
-import contextlib
 import glob
 import os
 import re
@@ -15,11 +14,11 @@ import subprocess
 import time
 
 import anel
-from tests.bench import measure, reading, servers
-from tests.bench.common import Ring, free_ports, wait_until
-from tests.bench.rows import Row
-from tests.bench.waiting import script
-from tests.bench.watching import feed_of, ports_of, processor_seconds
+from tests.bench import common, idle, measure, reading, servers
+from tests.bench.common import Ring, feed_of, ports_of
+from tests.bench.measure import script
+from tests.bench.rows import Limit, Row
+from tests.support.harness import wait_until
 
 SETTINGS = {"ANEL_FORMAT": "jsonl", "ANEL_OUTPUT_SECONDS_MIN": "0"}
 EVENTS_OF_A_DAY = 5_900  # 365 such days make 2 GB of text
@@ -64,7 +63,12 @@ def write_year(place, ring, days):
     return user.decode(), users[user]
 
 
-def disk_bytes(folder):
+def archive_bytes(ring):
+    return sum(map(os.path.getsize, glob.glob(os.path.join(ring.data, "*.zst"))))
+
+
+def index_bytes(ring):
+    folder = os.path.join(ring.data, ".anel", "words2")
     return int(measure.run(["du", "--summarize", "--block-size=1", folder], reading.TIMEOUT).split()[0])
 
 
@@ -76,6 +80,33 @@ def shell(line):
     return command("sh", "-c", line)
 
 
+def search(place, days, turns):
+    """The same events in one plain file and in archives. Each task has two commands: Anel's, and the usual tool."""
+    with common.shared(place, 1, SETTINGS) as ring, common.shared(place, 1, SETTINGS | {"ANEL_COMPRESS": "zstd"}) as packed:
+        for day in range(days):
+            send(place, ring, events_of(place, day), f"service-{day % 5}")
+        user, _ = write_year(place, packed, days)
+        os.sync()
+        read, output = (place.program("anel"), "read"), f"{ring.data}/output.txt"
+        unpack, near_end = f"zstdcat {shlex.quote(packed.data)}/*.zst", days * EVENTS_OF_A_DAY * 99 // 100
+        tasks = {"all": (command(*read, ring.data), command("cat", output)),
+                 "sequence": (command(*read, ring.data, "--sequence", str(near_end)),
+                              command("grep", "-m1", "-F", f'"sequence":{near_end},', output)),
+                 "field": (command(*read, ring.data, "--grep", '"outcome":"denied"'),
+                           command("rg", "-F", r'\"outcome\":\"denied\"', output)),
+                 "word": (command(*read, packed.data, "-w", "--grep", user), shell(f"{unpack} | grep -Fw {user}")),
+                 "part": (command(*read, packed.data, "--grep", user), shell(f"{unpack} | grep -F {user}"))}
+        sizes = {"events": days * EVENTS_OF_A_DAY, "text_bytes": os.path.getsize(output), "archive_bytes": archive_bytes(packed),
+                 "index_bytes": index_bytes(packed)}
+        sizes["compression"] = sizes["text_bytes"] / (sizes["archive_bytes"] + sizes["index_bytes"])
+
+        def turn():
+            ours, theirs = zip(*((one(), other()) for one, other in tasks.values()))
+            return sizes | {"ours": dict(zip(tasks, ours)), "theirs": dict(zip(tasks, theirs))}
+        turn()  # fills the page cache
+        return [turn() for _ in range(turns)]
+
+
 def searches(place, ring, user, events):
     read = [place.program("anel"), "read", ring.data, "--grep"]
     found = measure.run([*read, user, "-w"], reading.TIMEOUT)
@@ -84,11 +115,11 @@ def searches(place, ring, user, events):
     address, archives = re.search(r"10(\.\d+){3}", found)[0], f"zstdcat {shlex.quote(ring.data)}/*.zst"
     seconds = reading.in_turn(1, {"word": lambda: reading.seconds_of([*read, user, "-w"], len(found.encode())),
                                   "part": lambda: reading.seconds_of([*read, user], len(found.encode())),
-                                  "address": command(*read, address, "-w"), "bare_address": command(*read, address),
+                                  "address": command(*read, address, "-w"),
                                   "verify": command(place.program("anel"), "verify", ring.data), "unpack": shell(archives),
                                   "zstdcat": shell(f"{archives} | grep -F {user}")})
-    return {"word_ms": 1000 * seconds["word"], "verify": seconds["verify"] / seconds["unpack"],
-            **{name: seconds[name] / seconds["zstdcat"] for name in ("word", "part", "address", "bare_address")}}
+    return {"verify": seconds["verify"] / seconds["unpack"],
+            **{name: seconds[name] / seconds["zstdcat"] for name in ("word", "part", "address")}}
 
 
 def ack_beside_indexing(place, ring, days):
@@ -107,14 +138,9 @@ def year(place, days, count):
             Ring(place.binaries, nodes=1, folder=folder, settings=SETTINGS | {"ANEL_COMPRESS": "zstd"}) as ring:
         ring.wait_healthy()
         user, events = write_year(place, ring, days)
-        return measure_year(place, ring, days, count, user, events)
-
-
-def measure_year(place, ring, days, count, user, events):
-    words = disk_bytes(os.path.join(ring.data, ".anel", "words2"))
-    archives = sum(map(os.path.getsize, glob.glob(os.path.join(ring.data, "*.zst"))))
-    return [{**searches(place, ring, user, events), "disk": 1 + words / archives,
-             "ack": ack_beside_indexing(place, ring, days)} for _ in range(count)]
+        disk = 1 + index_bytes(ring) / archive_bytes(ring)
+        return [{**searches(place, ring, user, events), "disk": disk, "ack": ack_beside_indexing(place, ring, days)}
+                for _ in range(count)]
 
 
 def signing_seconds(place, ring):
@@ -153,15 +179,11 @@ def plain(place, days, count):
                 for _ in range(count)]
 
 
-def python(bench, days, count, one_by_one=False):
+def python(place, days, count, one_by_one=False):
     import redis
-    place = bench.place
     events = b"".join(events_of(place, day) for day in range(days))
     payloads = events.splitlines()
-    with place.folder() as folder, contextlib.ExitStack() as stack, servers.Redis(place.work, bench.unpacked) as server:
-        ring = Ring(place.binaries, nodes=3, folder=folder, settings=SETTINGS)
-        ring.nodes[0].environment["ANEL_FEED_PORT"] = str(free_ports(1)[0])
-        stack.enter_context(ring).wait_healthy()
+    with common.shared(place, 3, SETTINGS, feeds=True) as ring, servers.Redis(place) as server:
         if one_by_one:
             with anel.Client(ring.addresses(), "service") as client:
                 for payload in payloads:
@@ -175,11 +197,11 @@ def python(bench, days, count, one_by_one=False):
 
         def rate(system, address):
             return script("python_reading.py", system, address, len(payloads), sum(map(len, payloads)))["messages_per_second"]
-        rates = [(rate("anel", feed_of(ring)), rate("redis", f"127.0.0.1:{server.ports[0]}")) for _ in range(count)]
-        return [{"messages_per_second": ours, "ratio": ours / theirs} for ours, theirs in rates]
+        rates = [(rate("anel", feed_of(ring)), rate("redis", server.address)) for _ in range(count)]
+        return [{"ratio": ours / theirs} for ours, theirs in rates]
 
 
-def idle(place, files, count, seconds):
+def idle_with_archives(place, files, count, seconds):
     """Three nodes with both limits, which remove nothing. Each message fills a file."""
     settings = SETTINGS | {"ANEL_OUTPUT_BYTES": "65536"}
     with place.folder() as folder, Ring(place.binaries, nodes=3, folder=folder, settings=settings) as ring:
@@ -191,24 +213,36 @@ def idle(place, files, count, seconds):
                      "3650", "--compress", "zstd", "--yes"], reading.TIMEOUT)
         wait_for_indexes(ring, files)
         time.sleep(5)  # the last change is confirmed, and the token comes to rest
-        runs, pids = [], [node.pid for node in ring.nodes]
-        for _ in range(count):
-            before, begun = processor_seconds(pids), time.monotonic()
-            time.sleep(seconds)
-            runs.append({"percent_of_a_core": 100 * (processor_seconds(pids) - before) / (time.monotonic() - begun)})
-        return runs
+        return [idle.usage(common.pids_of(ring), seconds) for _ in range(count)]
 
 
-def rows(quick):
-    def few(full):
-        return max(2, full // 100) if quick else full
-    return [Row("events-year", "anel", "searching a year of JSON events",
-                lambda bench, count, _: year(bench.place, few(365), count)),
-            Row("events-plain", "anel", "filtering and signing JSON events in a plain file",
-                lambda bench, count, _: plain(bench.place, few(90), count)),
-            Row("events-python", "pair", "Python's reader with JSON events, beside redis-py",
-                lambda bench, count, _: python(bench, few(10), count)),
-            Row("events-python-singles", "pair", "the same with one event a round",
-                lambda bench, count, _: python(bench, few(5), count, one_by_one=True)),
-            Row("events-idle", "anel", "an idle ring with limits and seven years of files",
-                lambda bench, count, seconds: idle(bench.place, few(2555), count, seconds))]
+def days_of(place, days):
+    return max(2, days // 100) if place.quick else days
+
+
+def at_most(*limits):
+    return [Limit(what, key, at_most=most) for what, key, most in limits]
+
+
+def rows():
+    reader = [Limit("rate, against redis-py", "ratio", at_least=0.8)]
+    return [Row("search", "reading, searching and compressing 50 days of JSON events",
+                lambda place, turns, _: search(place, days_of(place, 50), turns), turns=5),
+            Row("events-year", "a year of JSON events in archives", lambda place, turns, _: year(place, days_of(place, 365), turns),
+                at_most(("one user with `-w`, against `zstdcat` and `grep`", "word", 0.05), ("the same without `-w`", "part", 1),
+                        ("an IPv4 address with `-w`, against the same", "address", 0.08),
+                        ("`anel verify`, against `zstdcat`", "verify", 1.4),
+                        ("size of the archives with their indexes, against without", "disk", 1.12),
+                        ("p50 of an ack during indexing, against afterwards", "ack", 1.15))),
+            Row("events-plain", "JSON events in a plain file", lambda place, turns, _: plain(place, days_of(place, 90), turns),
+                at_most(("`--client`, against `grep`", "client", 1.2), ("a JSON field, against ripgrep", "field", 1.4),
+                        ("a substring, against ripgrep", "part", 2.1), ("the same with `-i`", "any_case", 2.1),
+                        ("`--parse-json`, against `cat`", "parse_json", 7), ("`--raw`, against text without escapes", "raw", 1.4),
+                        ("writing, against the same", "write", 1.2), ("signing, against the same", "sign", 1.2))),
+            Row("events-python", "Python's reader with JSON events",
+                lambda place, turns, _: python(place, days_of(place, 10), turns), reader, turns=9),
+            Row("events-python-singles", "the same with one event per round",
+                lambda place, turns, _: python(place, days_of(place, 5), turns, one_by_one=True), reader, turns=9),
+            Row("events-idle", "an idle ring with retention limits and seven years of files",
+                lambda place, turns, seconds: idle_with_archives(place, days_of(place, 2555), turns, seconds),
+                at_most(("% of a core", "percent_of_a_core", 1)), seconds=10)]

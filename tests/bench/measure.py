@@ -1,14 +1,14 @@
-"""One measured run of each kind: a peer under the load generator, a ring under bench_ring, the plain pipeline."""
+"""Runs the load generator and other programs, and reads what processes have used."""
 
 import contextlib
+import glob
 import json
 import os
 import shutil
 import subprocess
+import sys
 import tempfile
 import time
-
-from tests.bench.common import free_ports
 
 
 class Failed(Exception):
@@ -34,13 +34,10 @@ def settle(path, timeout=30):
 
 
 class Place:
-    """Where the programs lie and where the files of a run may grow.
+    """Where the programs are, and where a run stores its data. A `quick` run uses small sizes, and never waits for the disk."""
 
-    `settles`: a run begins when the disk is done with the one before.
-    """
-
-    def __init__(self, binaries, work, settles):
-        self.settles = settles
+    def __init__(self, binaries, work, quick=False):
+        self.quick = quick
         self.binaries = os.path.abspath(binaries)
         self.work = os.path.abspath(work)
         os.makedirs(self.work, exist_ok=True)
@@ -55,7 +52,7 @@ class Place:
             yield path
         finally:
             shutil.rmtree(path, ignore_errors=True)
-            if self.settles:
+            if not self.quick:
                 settle(self.work)
 
 
@@ -89,41 +86,31 @@ def load(place, kind, seconds, ports=(), **options):
     return result
 
 
-def on_file(place, kind, seconds, **options):
-    """flock and disk: a fresh file each time."""
-    with place.folder() as folder:
-        return load(place, kind, seconds, path=os.path.join(folder, "log"), **options)
+def warm_up(clients):
+    """The seconds that the clients need to connect and to move to the holder."""
+    return 0.5 + clients / 200
 
 
-def verify(place, ring, timeout):
-    """Of a ring that was stopped."""
-    run([place.program("anel"), "verify", ring.data], timeout)
+def script(name, *arguments):
+    return output_of([sys.executable, os.path.join(os.path.dirname(__file__), name), *map(str, arguments)], 600)
 
 
-def bench_ring(place, kind, seconds, timeout, **options):
-    arguments = [place.program("bench_ring"), kind, "--json", *flags({"seconds": seconds, **options})]
-    return output_of(arguments, timeout)["result"]
+@contextlib.contextmanager
+def started(*command, **options):
+    with subprocess.Popen(list(map(str, command)), **options) as process:
+        try:
+            yield process
+        finally:
+            process.kill()
 
 
-def anel(place, kind, seconds, **options):
-    """One run of bench_ring, with a fresh ring. It verifies the file and fails if it is wrong."""
-    nodes = options.get("nodes", 5)
-    with place.folder() as folder:
-        return bench_ring(place, kind, seconds, 10 * seconds + 300, data=folder, base_port=free_ports(nodes)[0], **options)
+def cpu_seconds(pids):
+    def of_thread(path):
+        with open(path, encoding="ascii") as file:
+            return int(file.read().split()[0]) / 1e9
+    return sum(of_thread(path) for pid in pids for path in glob.glob(f"/proc/{pid}/task/*/schedstat"))
 
 
-def on_ring(place, ring, seconds, **options):
-    """The load of `bench_ring throughput` on a ring that runs; its file is verified by whoever ends it."""
-    return bench_ring(place, "throughput", seconds, 10 * seconds + 60, to=ring.addresses(), **options)
-
-
-def pipeline(place, kind, seconds, **options):
-    """The same load as anel(), on the plain pipeline. What it wrote is counted, as there is no ledger to verify."""
-    with place.folder() as folder:
-        with subprocess.Popen([place.program("bench_pipeline"), "--data", folder], stdout=subprocess.PIPE,
-                              text=True) as server:
-            try:
-                port = int(server.stdout.readline() or 0)
-                return bench_ring(place, kind, seconds, 10 * seconds + 60, to=f"127.0.0.1:{port}", **options)
-            finally:
-                server.kill()
+def proc_field(pid, file_name, name):
+    with open(f"/proc/{pid}/{file_name}", encoding="ascii") as file:
+        return next(int(line.split()[1]) for line in file if line.startswith(f"{name}:"))

@@ -1,33 +1,141 @@
-"""Pages with measured tables: what stands between two markers of one name is rewritten, everything else is people's."""
+"""Writes the figures of one run into docs/internals/PERFORMANCE.md and both READMEs, between their `bench:` markers.
 
+    python3 -m tests.bench.page build/bench/results.json
+
+does that again from a saved run, for example after a change to a table's layout.
+"""
+
+import json
+import pathlib
 import re
+import statistics
+import sys
 
-# Users do not need these tables, so they stand in the README of this folder. All others are in docs/internals/PERFORMANCE.md.
-NOTEBOOK = ("musts", "bare", "callers", "search")
+from tests.bench.rows import P50, P99, RATE, figure_at
+from tests.support.harness import REPOSITORY
+
+PAGES = ("docs/internals/PERFORMANCE.md", "README.md", "README.pt-BR.md")
+ROWS = ("equal-1-1", "equal-5-1", "equal-50-1", "equal-5-256", "python-one", "python-reader", "bulk-100", "bulk-events",
+        "replicated-1", "replicated-5", "replicated-50", "pause-kill", "pause-freeze", "pause-nats-leader", "idle", "idle-clients",
+        "watch-feed", "search")
+EQUAL = ("fast", "strict", "redis", "flock")
+REPLICATED = ("anel", "nats", "etcd")
 
 
-class NoMarkers(Exception):
-    """The page has no place for a table; the text names it."""
+def number(value):
+    """Rounds to three significant digits."""
+    rounded = float(f"{value:.3g}")
+    return f"{rounded:,.0f}" if rounded >= 100 else f"{rounded:g}"
 
 
-def split(tables):
-    """The tables of the page for users, and those of the notebook."""
-    return ({name: table for name, table in tables.items() if name not in NOTEBOOK},
-            {name: table for name, table in tables.items() if name in NOTEBOOK})
+class Results:
+    def __init__(self, saved):
+        self.saved = saved
+        self.machine = saved["machine"]
+
+    def values(self, row, path):
+        return [figure_at(run, path) for run in self.saved[row]]
+
+    def median(self, row, *path):
+        return statistics.median(self.values(row, path))
+
+    def cell(self, row, *path, scale=1):
+        """The median, with the lowest and the highest figure in parentheses."""
+        values = [value * scale for value in self.values(row, path)]
+        median, low, high = map(number, (statistics.median(values), min(values), max(values)))
+        return median if low == high else f"{median} ({low}–{high})"
+
+    def compared(self, row, sides, path=RATE, best=max, scale=1):
+        """One cell for each side, with the best median in bold."""
+        winner = best(sides, key=lambda side: self.median(row, side, *path))
+        return [re.sub(r"^\S+", r"**\g<0>**" if side == winner else r"\g<0>", self.cell(row, side, *path, scale=scale))
+                for side in sides]
+
+    def latencies(self, row, sides):
+        return [(f"{name}, ms", *self.compared(row, sides, path, min, 0.001)) for name, path in (("p50", P50), ("p99", P99))]
 
 
-def rewritten(text, tables):
-    for name, table in tables.items():
-        begin, end = f"<!-- bench:{name} -->", f"<!-- /bench:{name} -->"
-        place = re.compile(re.escape(begin) + r"\n.*?" + re.escape(end), re.DOTALL)
-        if not place.search(text):
-            raise NoMarkers(f"no place for the table '{name}': {begin} ... {end}")
-        text = place.sub(lambda _, table=table, begin=begin, end=end: f"{begin}\n{table}\n{end}", text)
+def table(head, *body):
+    return "\n".join(["| " + " | ".join(head) + " |", "|---" * len(head) + "|", *("| " + " | ".join(row) + " |" for row in body)])
+
+
+def workloads(batches):
+    return {"equal-1-1": "1", "equal-5-1": "5", "equal-50-1": "50", "equal-5-256": f"5, {batches} 256"}
+
+
+def performance(results):
+    """The blocks of PERFORMANCE.md, by the names in their markers."""
+    cell, compared = results.cell, results.compared
+    systems, replicated = ("Anel", "Anel, strict", "Redis", "flock"), ("Anel on NATS", "JetStream", "etcd")
+    searches = (("read everything", "all", "`cat`"), ("find a sequence number", "sequence", "`grep -m1`"),
+                ("find a JSON field's value", "field", "ripgrep"), ("archives: find one user with `-w`", "word", "`zstdcat`, `grep`"),
+                ("archives: find a substring", "part", "`zstdcat`, `grep`"))
+    return {
+        "machine": "\n".join(f"- **{name}:** {value}" for name, value in results.machine.items()),
+        "throughput": table(("clients", *systems),
+                            *((title, *compared(row, EQUAL)) for row, title in workloads("with batches of").items())),
+        "latency": table(("time to ack", *systems), *results.latencies("equal-1-1", EQUAL)),
+        "bulk": table(("load", "ring", "messages per second"),
+                      ("five C++ clients, 100-byte messages", "five nodes, one folder", cell("bulk-100", *RATE)),
+                      ("one `anel send`, JSON events", "three nodes, one folder", cell("bulk-events", "shared", *RATE)),
+                      ("one `anel send`, JSON events", "three nodes on NATS", cell("bulk-events", "replicated", *RATE))),
+        "python": table(("messages per second", "Anel", "redis-py"),
+                        ("send and wait for the ack", *compared("python-one", ("ours", "theirs"))),
+                        ("read stored messages", *compared("python-reader", ("ours", "theirs")))),
+        "pauses": table(("failure", "pause, ms"), ("the holder is killed", cell("pause-kill", "pause_ms")),
+                        ("the holder freezes", cell("pause-freeze", "pause_ms")),
+                        ("on NATS: the leading server is killed", cell("pause-nats-leader", "pause_ms"))),
+        "replicated": table(("clients", *replicated),
+                            *((str(clients), *compared(f"replicated-{clients}", REPLICATED)) for clients in (1, 5, 50))),
+        "replicated_latency": table(("time to ack", *replicated), *results.latencies("replicated-1", REPLICATED)),
+        "idle": table(("five idle nodes", "cost"), ("CPU, % of one core", cell("idle", "percent_of_a_core")),
+                      ("CPU including 500 connected clients, %", cell("idle-clients", "percent_of_a_core")),
+                      ("memory of the largest node, MiB", cell("idle", "largest_mib")),
+                      ("bytes written to disk", cell("idle", "written_bytes"))),
+        "readers": table(("time to reader", "`anel watch`", "Redis `XREAD BLOCK`"), *results.latencies("watch-feed", ("ours", "theirs"))),
+        "search": table(("task", "`anel read`, ms", "other tool, ms", "other tool"),
+                        *((task, *compared("search", ("ours", "theirs"), (key,), min, 1000), tool) for task, key, tool in searches)),
+        "compression": table(("the same events", "size"), ("number of events", cell("search", "events")),
+                             ("uncompressed, MB", cell("search", "text_bytes", scale=1e-6)),
+                             ("archives, MB", cell("search", "archive_bytes", scale=1e-6)),
+                             ("word indexes, MB", cell("search", "index_bytes", scale=1e-6)),
+                             ("compression ratio, including the indexes", cell("search", "compression"))),
+    }
+
+
+def readme(results, head, batches, pauses, localize=str):
+    rates = table(head, *((title, *(localize(number(results.median(row, side, *RATE))) for side in EQUAL))
+                          for row, title in workloads(batches).items()))
+    killed, frozen = (localize(number(results.median(row, "pause_ms"))) for row in ("pause-kill", "pause-freeze"))
+    return {"readme": f"\n{rates}\n\n{pauses.format(killed, frozen)}\n"}
+
+
+def blocks(results):
+    """{page: {marker: text}}"""
+    english = readme(results, ("clients", "Anel", "Anel, strict", "Redis, `appendfsync always`", "a plain file with `flock`"),
+                     "with batches of", "Acks pause for {} ms when the holder is killed, and for {} ms when it freezes (medians).")
+    portuguese = readme(results, ("clientes", "Anel", "Anel, strict", "Redis, `appendfsync always`", "um arquivo comum com `flock`"),
+                        "com lotes de", "Os acks param por {} ms quando o nó com o token cai, e por {} ms quando ele trava (medianas).",
+                        lambda figure: figure.translate(str.maketrans(",.", ".,")))
+    return dict(zip(PAGES, ({name: f"\n{text}\n" for name, text in performance(results).items()}, english, portuguese)))
+
+
+def rewritten(text, its_blocks):
+    for name, block in its_blocks.items():
+        begin, end = f"<!-- bench:{name} -->\n", f"<!-- /bench:{name} -->"
+        text, found = re.subn(f"{begin}.*?{end}", lambda _: f"{begin}{block}\n{end}", text, flags=re.DOTALL)
+        if found != 1:
+            raise ValueError(f"the page must have exactly one pair of markers for '{name}'")
     return text
 
 
-def rewrite(path, tables):
-    with open(path, encoding="utf-8") as file:
-        text = file.read()
-    with open(path, "w", encoding="utf-8") as file:
-        file.write(rewritten(text, tables))
+def write(results):
+    """Changes no page unless all of them can be rewritten."""
+    texts = {REPOSITORY / name: rewritten((REPOSITORY / name).read_text(encoding="utf-8"), its_blocks)
+             for name, its_blocks in blocks(results).items()}
+    for path, text in texts.items():
+        path.write_text(text, encoding="utf-8")
+
+
+if __name__ == "__main__":
+    write(Results(json.loads(pathlib.Path(sys.argv[1]).read_text(encoding="utf-8"))))

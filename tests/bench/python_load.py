@@ -1,4 +1,4 @@
-"""The load of a Python program: the package of client/python, or redis-py with hiredis.
+"""Sends messages from Python, with Anel's client or with redis-py and hiredis.
 
     python_load.py KIND ADDRESS SECONDS
 

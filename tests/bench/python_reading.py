@@ -1,4 +1,4 @@
-"""A Python program reads stored messages: with the package of client/python, or redis-py with hiredis.
+"""Reads stored messages from Python, with Anel's client or with redis-py and hiredis.
 
     python_reading.py anel|redis ADDRESS COUNT BYTES
 """

@@ -1,4 +1,4 @@
-"""How fast messages come back: `anel read` and `anel export` in turn with `grep -m1` and `cat`, on one large output.
+"""How fast `anel read` and `anel export` read one large output, compared with `grep -m1` and `cat`.
 
 All of them find the file in the page cache, and print into a pipe. A speed is in megabytes of the output a second,
 whatever the command prints, and a time includes the start of the process.
@@ -13,7 +13,7 @@ import time
 
 from tests.bench import measure
 from tests.bench.common import Ring
-from tests.bench.rows import Row
+from tests.bench.rows import Limit, Row
 
 FORMATS = ("classic", "jsonl")
 PAYLOAD = b"order %012d of a customer, with as many more words as make a message of one hundred bytes ..."
@@ -21,6 +21,26 @@ LINES_AT_ONCE = 10_000
 TIMEOUT = 1200
 LOOK_UPS = 15  # runs of a command that takes milliseconds
 TURNS = 3  # runs of one that reads everything
+
+
+def growth(key):
+    return lambda run: run[key] / run["tenth"][key]
+
+
+# These hold on any machine. The tenfold size leaves room for noise, and for reading the journal from its last checkpoint.
+RATIOS = [Limit("30 lookups by sequence, against `grep -m1`", lambda run: 30 * run["by_sequence_ms"] / run["grep_ms"], at_most=1),
+          Limit("30 lookups by time, against `grep -m1`", lambda run: 30 * run["by_time_ms"] / run["grep_ms"], at_most=1),
+          Limit("time to read everything, divided by that of `cat`", lambda run: run["cat_mb_s"] / run["text_mb_s"], at_most=2),
+          Limit("lookup by sequence, divided by that at a tenth of the size", growth("by_sequence_ms"), at_most=1.5),
+          Limit("lookup by time, divided by that at a tenth of the size", growth("by_time_ms"), at_most=1.5),
+          Limit("MiB more than at a tenth of the size", lambda run: max(0, run["reader_mib"] - run["tenth"]["reader_mib"]), at_most=8)]
+SPEEDS = [Limit("`--raw`, MB/s", "raw_mb_s", at_least=350), Limit("`--json`, MB/s", "json_mb_s", at_least=175),
+          Limit("CSV export, MB/s", "csv_mb_s", at_least=70)]
+
+
+def size_of(place):
+    """The bytes of a large output."""
+    return 2e7 if place.quick else 1e9
 
 
 class Output:
@@ -94,8 +114,7 @@ def reader_mib(output):
                 if not text:
                     raise measure.Failed(f"anel watch ended {left} messages early")
                 left -= text.count(b"\n")
-            with open(f"/proc/{watch.pid}/status", encoding="ascii") as file:
-                return next(int(line.split()[1]) for line in file if line.startswith("VmHWM:")) / 1024
+            return measure.proc_field(watch.pid, "status", "VmHWM") / 1024
         finally:
             watch.terminate()
 
@@ -118,19 +137,18 @@ def speeds(output):
     return {f"{name}_mb_s": size / took / 1e6 for name, took in seconds.items()}
 
 
-def measured(place, output_format, gigabytes):
+def measured(place, output_format, size):
     """All figures of one format. Those under `tenth` were taken when the output had a tenth of its size."""
     with place.folder() as folder, \
             Ring(place.binaries, nodes=1, folder=folder, settings={"ANEL_FORMAT": output_format}) as ring:
         ring.wait_healthy()
         output = Output(place, ring)
-        output.grow_to(gigabytes * 1e8)
+        output.grow_to(size / 10)
         tenth = {**finding(output), "reader_mib": reader_mib(output)}
-        output.grow_to(gigabytes * 1e9)
-        return {"gigabytes": output.bytes / 1e9, "tenth": tenth, **finding(output), "reader_mib": reader_mib(output),
-                **speeds(output)}
+        output.grow_to(size)
+        return {"tenth": tenth, **finding(output), "reader_mib": reader_mib(output), **speeds(output)}
 
 
-def rows(gigabytes):
-    return [Row(f"read-{name}", "anel", f"reading {gigabytes:g} GB of the format {name}",
-                lambda bench, *_, name=name: [measured(bench.place, name, gigabytes)]) for name in FORMATS]
+def rows():
+    return [Row(f"read-{name}", f"reading 1 GB in the {name} format",
+                lambda place, *_, name=name: [measured(place, name, size_of(place))], RATIOS + SPEEDS) for name in FORMATS]

@@ -1,11 +1,11 @@
-"""The limits of reading that hold on any machine. READ_GIGABYTES is the output's size."""
+"""The limits on reading that hold on any machine. READ_GIGABYTES sets the size of the output."""
 
 import os
 import tempfile
 import unittest
 
-from tests.bench import measure, musts, reading
-from tests.bench.common import BINARIES, check_timing
+from tests.bench import measure, reading
+from tests.support.harness import BINARIES, check_timing
 
 GIGABYTES = float(os.environ.get("READ_GIGABYTES", 1))
 
@@ -14,10 +14,10 @@ class Reading(unittest.TestCase):
     def test_a_reader_beats_grep_keeps_up_with_cat_and_does_not_grow_with_the_output(self):
         work = self.enterContext(tempfile.TemporaryDirectory(dir=os.path.dirname(BINARIES)))  # /tmp may be memory
         for name in reading.FORMATS:
-            figures = reading.measured(measure.Place(BINARIES, work, settles=False), name, GIGABYTES)
-            for what, value, limit in musts.reading_ratios(figures):
-                with self.subTest(what, format=name):
-                    check_timing(f"{name}, {what}", value, limit)
+            figures = reading.measured(measure.Place(BINARIES, work, quick=True), name, GIGABYTES * 1e9)
+            for limit in reading.RATIOS:
+                with self.subTest(limit.what, format=name):
+                    check_timing(f"{name}, {limit.what}", limit.value([figures]), limit.at_most)
 
 
 if __name__ == "__main__":

@@ -1,4 +1,4 @@
-"""Searching through a feed with a key, beside a search of the folder: 200 MB of JSON events in archives."""
+"""Searching through a feed, compared with searching the folder directly. The log is 200 MB of JSON events in archives."""
 
 import contextlib
 import os
@@ -7,9 +7,10 @@ import subprocess
 import threading
 
 from tests.bench import events, measure, reading
-from tests.bench.common import Ring, free_ports, wait_until
-from tests.bench.rows import Row
-from tests.bench.watching import feed_of, ports_of, processor_seconds
+from tests.bench.common import Ring, feed_of, ports_of
+from tests.bench.rows import Limit, Row
+from tests.support.harness import wait_until
+from tests.support.ports import free_ports
 from tests.support.distance import slow_link
 
 ROUND_TRIP = 0.02  # seconds
@@ -37,7 +38,7 @@ class Searched:
         """Of the node and the reader. @return also what was printed"""
         def used():
             children = resource.getrusage(resource.RUSAGE_CHILDREN)
-            return children.ru_utime + children.ru_stime + processor_seconds([self.ring.nodes[0].pid])
+            return children.ru_utime + children.ru_stime + measure.cpu_seconds([self.ring.nodes[0].pid])
         before = used()
         printed = measure.run(self.read(where, *options), reading.TIMEOUT)
         return used() - before, printed
@@ -61,7 +62,7 @@ class Searched:
         alone = latency()
         with self.continuous_searches():
             beside = latency()
-        return {name: beside[f"{name}_us"] / alone[f"{name}_us"] for name in ("p50", "p99")}
+        return {"p50": beside["p50_us"] / alone["p50_us"]}
 
     @contextlib.contextmanager
     def continuous_searches(self):
@@ -80,11 +81,11 @@ class Searched:
             raise measure.Failed("no search has succeeded beside the writer")
 
 
-def measured(place, days, count, seconds):
+def runs(place, count, seconds):
     settings = events.SETTINGS | {"ANEL_COMPRESS": "zstd", "ANEL_FEED_PORT": str(free_ports(1)[0])}
     with place.folder() as folder, Ring(place.binaries, nodes=1, folder=folder, settings=settings) as ring:
         ring.wait_healthy()
-        log = Searched(place, ring, days)
+        log = Searched(place, ring, 2 if place.quick else 36)
         # The load generator has no key, so the writer is measured first.
         acks = [log.ack_ratios(seconds) for _ in range(count)]
         log.create_key()
@@ -95,6 +96,10 @@ def measured(place, days, count, seconds):
                  "distant": took / download_seconds, **ack} for (took, sent), ack in zip(distant, acks)]
 
 
-def rows(quick):
-    return [Row("search-feed", "pair", "searching JSON events through a feed",
-                lambda bench, count, seconds: measured(bench.place, 2 if quick else 36, count, 3 * seconds))]
+def rows():
+    return [Row("search-feed", "searching JSON events through a feed", runs,
+                [Limit("CPU time to find one user, against a local search", "user_cpu", at_most=1.5),
+                 Limit("CPU time to find a JSON field, against a local search", "field_cpu", at_most=1.5),
+                 Limit("share of the log that is sent for one user", "bytes", at_most=0.001),
+                 Limit("time at a round trip of 20 ms, against downloading the log", "distant", at_most=0.08),
+                 Limit("a writer's p50 during searches, against that without", "p50", at_most=1.2)], turns=9, seconds=3)]

@@ -1,4 +1,4 @@
-"""What exactly once from the source costs: `anel send --resume` and `--follow` in turn with plain `anel send -`.
+"""What `anel send --resume` and `--follow` cost, compared with a plain `anel send -`.
 
 The source is in the page cache and on the disk. A time includes the start of the process.
 """
@@ -11,13 +11,13 @@ import subprocess
 import time
 
 from tests.bench import measure
-from tests.bench.common import Dealer, Ring, wait_until
-from tests.bench.reading import PAYLOAD, TURNS, in_turn, seconds_of
-from tests.bench.rows import Row
+from tests.bench.common import Ring
+from tests.bench.reading import PAYLOAD, TURNS, in_turn, seconds_of, size_of
+from tests.bench.rows import Limit, Row
+from tests.support.harness import wait_until
+from tests.support.ring import Dealer
 
 LONE_LINES = 100
-SHARE_OF_PLAIN = 80  # per cent, at least
-FOLLOWED_MS = 10  # at most
 
 
 class Senders:
@@ -81,17 +81,17 @@ class Senders:
         return 1000 * statistics.median(times)
 
 
-def measured(place, gigabytes):
+def measured(place):
     """The speeds are those of a tenth of the size."""
     with place.folder() as folder, Ring(place.binaries, nodes=3, folder=folder) as ring:
         ring.wait_healthy()
         senders = Senders(place, ring)
         figures = {"lone_line_ms": senders.lone_line_ms()}
-        senders.grow_to(gigabytes * 1e8)
+        senders.grow_to(size_of(place) / 10)
         seconds = in_turn(TURNS, {"plain": lambda: senders.piped("-"), "resume": lambda: senders.piped("--resume"),
                                   "follow": senders.followed})
         figures |= {f"{name}_lines_s": senders.lines / took for name, took in seconds.items()}
-        senders.grow_to(gigabytes * 1e9)
+        senders.grow_to(size_of(place))
         again = senders.command("--resume", "--file", senders.path, name="again")
         seconds_of(again)
         seconds_of(["cat", senders.path])
@@ -100,18 +100,9 @@ def measured(place, gigabytes):
         return figures | {f"{name}_ms": 1000 * took for name, took in seconds.items()}
 
 
-def judged(figures):
-    """[(what, its value, what it must be, whether it is)]"""
-    rows = [("`anel send -`, lines a second", figures["plain_lines_s"], "", None)]
-    for name in "resume", "follow":
-        share = 100 * figures[f"{name}_lines_s"] / figures["plain_lines_s"]
-        rows.append((f"`--{name}`, % of that", share, f"at least {SHARE_OF_PLAIN}", share >= SHARE_OF_PLAIN))
-    share = 100 * figures["resuming_ms"] / figures["sha256sum_ms"]
-    return rows + [("resuming in a large file, % of the time of `sha256sum`", share, "at most 100", share <= 100),
-                   ("a followed line is durable, median ms", figures["lone_line_ms"], f"at most {FOLLOWED_MS}",
-                    figures["lone_line_ms"] <= FOLLOWED_MS)]
-
-
-def rows(gigabytes):
-    return [Row("send-resume", "anel", f"--resume and --follow, with a source of {gigabytes:g} GB",
-                lambda bench, *_: [measured(bench.place, gigabytes)])]
+def rows():
+    limits = [Limit("rate of `--resume`, against `anel send -`", lambda run: run["resume_lines_s"] / run["plain_lines_s"], at_least=0.8),
+              Limit("rate of `--follow`, against `anel send -`", lambda run: run["follow_lines_s"] / run["plain_lines_s"], at_least=0.8),
+              Limit("time to resume, against `sha256sum`", lambda run: run["resuming_ms"] / run["sha256sum_ms"], at_most=1),
+              Limit("ms until a followed line is durable", "lone_line_ms", at_most=10)]
+    return [Row("send-resume", "`--resume` and `--follow` with a source of 1 GB", lambda place, *_: [measured(place)], limits)]

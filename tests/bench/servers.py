@@ -1,7 +1,7 @@
-"""The other systems, each in a folder of its own on ports that are free, started as processes and ended by pid.
+"""Starts and stops the systems that Anel is compared with, each in a temporary folder and on free ports.
 
-Redis 8 where micromamba can get it, or else Debian's, whose server is a second name of a program in redis-tools. NATS is
-the one of the engine's tests. etcd is Debian's, unpacked beside the build, because installing it would start a service.
+Redis is version 8 if micromamba could get it, or else Debian's, whose server is another name for a program in redis-tools.
+etcd is Debian's, unpacked into build/tools because installing it would start a service.
 """
 
 import json
@@ -10,22 +10,22 @@ import shutil
 import socket
 import subprocess
 import tempfile
-import time
 import urllib.request
 
-from tests.bench.common import free_ports, wait_until
+from tests.support.harness import REPOSITORY, wait_until
+from tests.support.ports import free_ports
 
-NODES = 5
+TOOLS = REPOSITORY / "build" / "tools"
 
 
 class NotHere(Exception):
     """A peer cannot be measured on this machine; the text says why."""
 
 
-def find_program(name, unpacked):
+def find_program(name):
     """A program of the unpacked packages, or of the system."""
     for folder in ("usr/bin", "usr/sbin"):
-        path = os.path.join(unpacked, folder, name)
+        path = os.path.join(TOOLS, folder, name)
         if os.path.exists(path):
             return path
     path = shutil.which(name)
@@ -37,9 +37,8 @@ def find_program(name, unpacked):
 class Servers:
     """Some processes of one peer. `with` starts them, waits until they serve, and ends them; the folder goes too."""
 
-    def __init__(self, place, unpacked):
-        self.folder = tempfile.mkdtemp(prefix="peer-", dir=place)
-        self.unpacked = unpacked
+    def __init__(self, place):
+        self.folder = tempfile.mkdtemp(prefix="peer-", dir=place.work)
         self.processes = []
         self.ports = []
         self.load_options = {}  # what bench_load has to know of them
@@ -85,31 +84,35 @@ class Servers:
 class Redis(Servers):
     """One server that syncs its file before it answers."""
 
-    def __init__(self, place, unpacked, environment=None):
-        super().__init__(place, unpacked)
+    def __init__(self, place, environment=None):
+        super().__init__(place)
         self.environment = os.environ | (environment or {})
 
     @staticmethod
-    def program(unpacked):
+    def program():
         """A recent one if `./dev bench` could get it, or else Debian's."""
-        for path in (os.path.join(unpacked, "redis", "bin", "redis-server"), "/usr/bin/redis-check-rdb"):
+        for path in (os.path.join(TOOLS, "redis", "bin", "redis-server"), "/usr/bin/redis-check-rdb"):
             if os.path.exists(path):
                 return path
         raise NotHere("redis-tools is not installed")
 
     @classmethod
-    def version(cls, unpacked):
-        return subprocess.run(["redis-server", "--version"], executable=cls.program(unpacked), capture_output=True,
+    def version(cls):
+        return subprocess.run(["redis-server", "--version"], executable=cls.program(), capture_output=True,
                               text=True, check=True).stdout.split("v=")[1].split()[0]
 
     def start(self):
-        if tuple(map(int, self.version(self.unpacked).split(".")[:2])) >= (8, 6):
+        if tuple(map(int, self.version().split(".")[:2])) >= (8, 6):
             self.load_options = {"idempotent": "true"}
         self.ports = free_ports(1)
         self.launch(["redis-server", "--port", str(self.ports[0]), "--bind", "127.0.0.1", "--dir", self.folder,
                      "--appendonly", "yes", "--appendfsync", "always", "--save", "",
-                     "--auto-aof-rewrite-percentage", "0"], executable=self.program(self.unpacked), env=self.environment)
+                     "--auto-aof-rewrite-percentage", "0"], executable=self.program(), env=self.environment)
         self.wait_serving(self.answers, "redis")
+
+    @property
+    def address(self):
+        return f"127.0.0.1:{self.ports[0]}"
 
     def answers(self):
         with socket.create_connection(("127.0.0.1", self.ports[0]), 1) as asking:
@@ -118,19 +121,23 @@ class Redis(Servers):
 
 
 class Etcd(Servers):
-    """Five members; each write is synced by a majority."""
+    """A cluster in which a majority syncs each write."""
+
+    def __init__(self, place, members):
+        super().__init__(place)
+        self.members = members
 
     @staticmethod
-    def version(unpacked):
-        return subprocess.run([find_program("etcd", unpacked), "--version"], capture_output=True, text=True,
+    def version():
+        return subprocess.run([find_program("etcd"), "--version"], capture_output=True, text=True,
                               check=True).stdout.split()[2]
 
     def start(self):
-        program = find_program("etcd", self.unpacked)
-        all_ports = free_ports(2 * NODES)
-        self.ports, peer_ports = all_ports[:NODES], all_ports[NODES:]
+        program = find_program("etcd")
+        all_ports = free_ports(2 * self.members)
+        self.ports, peer_ports = all_ports[:self.members], all_ports[self.members:]
         members = ",".join(f"m{node}=http://127.0.0.1:{port}" for node, port in enumerate(peer_ports))
-        for node in range(NODES):
+        for node in range(self.members):
             peer = f"http://127.0.0.1:{peer_ports[node]}"
             client = f"http://127.0.0.1:{self.ports[node]}"
             self.launch([program, "--name", f"m{node}", "--data-dir", os.path.join(self.folder, f"m{node}"),
@@ -148,8 +155,8 @@ class Etcd(Servers):
             return json.load(answer).get("health") == "true"
 
 
-class Nats(Servers):
-    """Five servers that sync each write, and a stream with five replicas."""
+class Nats:
+    """The server of the NATS tests. A replicated ring starts its own cluster."""
 
     @staticmethod
     def program():
@@ -160,45 +167,6 @@ class Nats(Servers):
         return found.stdout.strip()
 
     @classmethod
-    def version(cls, _):
+    def version(cls):
         return subprocess.run([cls.program(), "--version"], capture_output=True, text=True,
                               check=True).stdout.split()[1].lstrip("v")
-
-    def start(self):
-        program = self.program()
-        all_ports = free_ports(2 * NODES)
-        self.ports, cluster_ports = all_ports[:NODES], all_ports[NODES:]
-        routes = ", ".join(f'"nats://127.0.0.1:{port}"' for port in cluster_ports)
-        for node in range(NODES):
-            path = os.path.join(self.folder, f"n{node}.conf")
-            with open(path, "w", encoding="ascii") as file:
-                file.write(f'listen: "127.0.0.1:{self.ports[node]}"\nserver_name: "n{node}"\n'
-                           f'jetstream {{ store_dir: "{self.folder}/n{node}", max_file: 20GB, sync_interval: always }}\n'
-                           f'cluster {{ name: "bench", listen: "127.0.0.1:{cluster_ports[node]}", routes: [{routes}] }}\n')
-            self.launch([program, "-c", path])
-        self.wait_serving(self.make_stream, "nats with a stream of five replicas")
-
-    def make_stream(self):
-        wanted = json.dumps({"name": "bench", "subjects": ["bench"], "num_replicas": NODES, "storage": "file"})
-        answer = self.ask("$JS.API.STREAM.CREATE.bench", wanted)
-        return '"error"' not in answer and '"bench"' in answer
-
-    def ask(self, subject, payload):
-        """One request to the first server. OSError (also a timeout) when nothing comes."""
-        with socket.create_connection(("127.0.0.1", self.ports[0]), 2) as asking:
-            asking.sendall(f"CONNECT {{\"verbose\":false}}\r\nSUB _INBOX.run 1\r\n"
-                           f"PUB {subject} _INBOX.run {len(payload)}\r\n{payload}\r\n".encode())
-            seen = b""
-            deadline = time.monotonic() + 2
-            while time.monotonic() < deadline:
-                got = asking.recv(65536)
-                if not got:
-                    raise OSError("closed")
-                seen += got
-                at = seen.find(b"MSG _INBOX.run 1 ")
-                head_end = seen.find(b"\r\n", at)
-                if at >= 0 and head_end >= 0:
-                    length = int(seen[at:head_end].split()[-1])
-                    if len(seen) >= head_end + 2 + length:
-                        return seen[head_end + 2:head_end + 2 + length].decode()
-            raise OSError("no answer")

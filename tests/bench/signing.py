@@ -1,4 +1,4 @@
-"""How fast `anel sign` catches up with an output of messages of 100 bytes, on one core.
+"""How fast `anel sign` catches up with a log of 100-byte messages, on one core.
 
 The time is that of the clock, with the start of the process and the syncs of all heads. The output is in the page cache,
 as it is for a signer that tails a ring.
@@ -10,15 +10,15 @@ import time
 
 from tests.bench import measure, reading
 from tests.bench.common import Ring
-from tests.bench.rows import Row
+from tests.bench.rows import Limit, Row
 
 
-def measured(place, output_format, megabytes, count):
+def measured(place, output_format, count):
     with place.folder() as folder, \
             Ring(place.binaries, nodes=1, folder=folder, settings={"ANEL_FORMAT": output_format}) as ring:
         ring.wait_healthy()
         output = reading.Output(place, ring)
-        output.grow_to(megabytes * 1e6)
+        output.grow_to(reading.size_of(place) / 2)
         key = os.path.join(folder, "signing.key")
         measure.run([output.anel, "sign", "--new-key", "bench", "--signing-key", key], reading.TIMEOUT)
         one_core = ["taskset", "--cpu-list", str(min(os.sched_getaffinity(0)))]
@@ -35,7 +35,8 @@ def measured(place, output_format, megabytes, count):
         return runs
 
 
-def rows(quick):
-    return [Row(f"sign-{name}", "anel", f"signing messages of 100 B in the format {name}, on one core",
-                lambda bench, count, _, name=name: measured(bench.place, name, 20 if quick else 500, count))
+def rows():
+    return [Row(f"sign-{name}", f"signing messages of 100 bytes in the {name} format, on one core",
+                lambda place, turns, _, name=name: measured(place, name, turns),
+                [Limit("messages per second", "messages_per_second", at_least=1_000_000)])
             for name in reading.FORMATS]

@@ -1,5 +1,5 @@
-// With LD_PRELOAD, this makes each sync of a program take at least 2 ms, as on an ordinary disk. If
-// SYNC_SECONDS_FILE is set, that file has the time instead, and may change during a sync.
+// An LD_PRELOAD library that makes every sync take at least 2 ms, as on an ordinary disk. If SYNC_SECONDS_FILE is
+// set, the duration comes from that file instead, and may change during a sync.
 #define _GNU_SOURCE
 #include <errno.h>
 #include <stdio.h>

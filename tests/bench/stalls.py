@@ -1,26 +1,23 @@
-"""`./dev bench --stalls`: how long acks pause while every sync is slow, against the bounds in docs/DESIGN.md.
+"""How long acks pause while every sync is slow, checked against the bounds in docs/DESIGN.md.
 
-The disk turns slow abruptly, under traffic. Exit code 1: a bound was missed.
+The disk turns slow abruptly, under traffic. Delaying the syncs of NATS and etcd needs root.
 """
 
-import argparse
 import concurrent.futures
 import contextlib
 import itertools
 import json
 import logging
 import subprocess
-import sys
-import tempfile
 import threading
 import time
 import urllib.request
 
 import anel
-from tests.bench.common import BINARIES, REPOSITORY, Ring, wait_until
-from tests.bench.servers import Etcd, NotHere
-from tests.engine.engine import EngineRing
-from tests.support.harness import TIMEOUT, TimedOut
+from tests.bench.common import ReplicatedRing, Ring
+from tests.bench.rows import Limit, Row
+from tests.bench.servers import Etcd
+from tests.support.harness import BINARIES, TIMEOUT, wait_until
 from tests.support.slow_disk import SlowDisk
 
 PAUSE = 0.1  # seconds between an ack and the next message
@@ -63,6 +60,7 @@ def longest_gap(senders, disturb):
 
 @contextlib.contextmanager
 def clients_of(ring, count):
+    logging.getLogger("anel").setLevel(logging.CRITICAL)
     addresses = ring.addresses().split(",") * count
     with contextlib.ExitStack() as stack:
         clients = [stack.enter_context(anel.Client(addresses[first:][:len(ring.nodes)])) for first in range(count)]
@@ -107,12 +105,12 @@ def on_one_folder(nodes, seconds):
     return gaps
 
 
-def on_etcd(seconds):
+def on_etcd(place, seconds):
     """@return the longest gap when its leader is killed"""
     def ask(port, path, **body):
         with urllib.request.urlopen(f"http://127.0.0.1:{port}/v3/{path}", json.dumps(body).encode(), 4 * seconds) as answer:
             return json.load(answer)
-    with Etcd(tempfile.gettempdir(), REPOSITORY / "build/tools") as etcd:
+    with Etcd(place, 5) as etcd:
         states = [ask(port, "maintenance/status") for port in etcd.ports]
         leader = [state["header"]["member_id"] for state in states].index(states[0]["leader"])
         with slow_servers(etcd.processes, seconds), Sender(lambda: ask(etcd.ports[leader - 1], "kv/put", key="eA==")) as sender:
@@ -122,7 +120,7 @@ def on_etcd(seconds):
 
 def on_nats(nodes, seconds):
     """@return the acks of the slowest of five clients, divided by those of a direct publisher"""
-    with EngineRing(BINARIES, nodes, {"ANEL_SILENCE_MS": "0"}) as ring:
+    with ReplicatedRing(BINARIES, nodes) as ring:
         ring.wait_healthy()
         stream = json.dumps({"name": "direct", "num_replicas": 3}).encode()
         wait_until(lambda: "config" in ring.engine.request("$JS.API.STREAM.CREATE.direct", stream), "a second stream")
@@ -135,38 +133,20 @@ def on_nats(nodes, seconds):
             return min(len(sender.since(begun)) for sender in senders) / len(publisher.since(begun))
 
 
-def report(what, value, holds, bound):
-    print(f"{what:52} {value:6.2f}   {bound}{'' if holds else '   MISSED'}", flush=True)
-    return holds
+def folder_row(nodes, seconds):
+    bounds = dict.fromkeys(("kill", "join", "leave"), 1.5 + 8 * seconds) | dict.fromkeys(("rotation", "restart"), 2 + 16 * seconds)
+    limits = [Limit(f"{event}, pause in seconds", event, at_most=bound) for event, bound in bounds.items()]
+    if seconds == 1:
+        limits.append(Limit("kill, against etcd", lambda run: run["kill"] / run["etcd"], at_most=1.2))
+    return Row(f"stalls-{nodes}-{seconds}s", f"{nodes} nodes whose syncs take {seconds} s",
+               lambda place, *_: [on_one_folder(nodes, seconds) | ({"etcd": on_etcd(place, seconds)} if seconds == 1 else {})], limits)
 
 
-def main():
-    parser = argparse.ArgumentParser(prog="./dev bench --stalls", description=__doc__)
-    parser.add_argument("--syncs", type=float, nargs="+", default=[0.05, 0.5, 1, 2, 5], metavar="SECONDS")
-    parser.add_argument("--nodes", type=int, nargs="+", default=[3, 5], metavar="COUNT")
-    parser.add_argument("--only", choices=["folder", "nats"])
-    options = parser.parse_args()
-    logging.getLogger("anel").setLevel(logging.CRITICAL)
-    rows, verdicts = list(itertools.product(options.nodes, options.syncs)), []
-    if options.only != "nats":
-        with concurrent.futures.ProcessPoolExecutor(4) as pool:  # they mostly wait
-            for (nodes, seconds), gaps in zip(rows, pool.map(on_one_folder, *zip(*rows))):
-                title = f"{nodes} nodes, syncs of {seconds} s"
-                for event, gap in gaps.items():
-                    bound = 2 + 16 * seconds if event in ("rotation", "restart") else 1.5 + 8 * seconds
-                    verdicts.append(report(f"{title}: {event}, seconds", gap, gap <= bound, f"at most {bound:g}"))
-                try:
-                    if seconds == 1:
-                        ratio = gaps["kill"] / on_etcd(seconds)
-                        verdicts.append(report(f"{title}: kill, Anel / etcd", ratio, ratio <= 1.2, "at most 1.2"))
-                except (NotHere, TimedOut) as why:
-                    print(f"etcd was not measured: {why}")
-    for nodes, seconds in rows:
-        if options.only != "folder" and seconds <= 1:
-            ratio = on_nats(nodes, seconds)
-            verdicts.append(report(f"{nodes} nodes, syncs of {seconds} s: acks, Anel / NATS", ratio, ratio >= 0.35, "at least 0.35"))
-    return 0 if all(verdicts) else 1
+def nats_row(nodes, seconds):
+    return Row(f"stalls-nats-{nodes}-{seconds}s", f"{nodes} nodes on NATS servers whose syncs take {seconds} s",
+               lambda *_: [{"ratio": on_nats(nodes, seconds)}], [Limit("acks, against a direct publisher", "ratio", at_least=0.35)])
 
 
-if __name__ == "__main__":
-    sys.exit(main())
+def rows():
+    return [*itertools.starmap(folder_row, itertools.product((3, 5), (0.05, 0.5, 1, 2, 5))),
+            *itertools.starmap(nats_row, itertools.product((3, 5), (0.05, 0.5, 1)))]

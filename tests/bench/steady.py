@@ -1,5 +1,7 @@
-"""Steady, light traffic on three nodes, compared with the floor (load/floor.cpp). Each client is a process that pauses for
-random times between messages. The clients start out spread over the nodes."""
+"""Light traffic on three nodes, compared with a minimal ZeroMQ server (load/floor.cpp).
+
+Each client is a process that pauses for a random time between messages. The clients start out spread over the nodes.
+"""
 
 import contextlib
 import json
@@ -8,29 +10,18 @@ import statistics
 import subprocess
 import time
 
-from tests.bench import measure
-from tests.bench.common import Ring, free_ports
-from tests.bench.rows import Row
-from tests.bench.watching import ports_of, processor_seconds
+from tests.bench import common, measure
+from tests.bench.rows import Limit, Row, in_turn, side
+from tests.support.ports import free_ports
 
 WARM_UP = 2  # s
 
 
 @contextlib.contextmanager
-def three_nodes(place, settings=None):
-    """A healthy ring, whose output is verified at the end."""
-    with place.folder() as folder, Ring(place.binaries, nodes=3, folder=folder, settings=settings) as ring:
-        ring.wait_healthy()
-        yield ring
-        ring.stop()
-        measure.verify(place, ring, 600)
-
-
-@contextlib.contextmanager
 def ring_of_three(place):
     """Yields the kind of client, the ports, and the pids of the servers."""
-    with three_nodes(place) as ring:
-        yield "library", ports_of(ring), [node.pid for node in ring.nodes]
+    with common.shared(place, 3) as ring:
+        yield "library", common.ports_of(ring), common.pids_of(ring)
 
 
 @contextlib.contextmanager
@@ -44,17 +35,17 @@ def floor(place):
             server.kill()
 
 
-def once(place, side, clients, rate, seconds):
+def once(place, server, clients, rate, seconds):
     """The CPU time includes servers and clients."""
-    kind, ports, pids = side
+    kind, ports, pids = server
     command = [place.program("bench_load"), kind, "--ports", ",".join(map(str, ports)), "--clients=1", "--poisson=true",
                f"--rate={rate}", f"--warm-up={WARM_UP}", f"--seconds={seconds + 0.5}"]
     processes = [subprocess.Popen([*command, f"--first={number}"], stdout=subprocess.PIPE) for number in range(clients)]
     pids = [*pids, *(process.pid for process in processes)]
     time.sleep(WARM_UP)
-    before = processor_seconds(pids)
+    before = measure.cpu_seconds(pids)
     time.sleep(seconds)
-    cpu = processor_seconds(pids) - before
+    cpu = measure.cpu_seconds(pids) - before
     reports = [process.communicate()[0] for process in processes]
     if any(process.returncode for process in processes):
         raise measure.Failed(f"a client of the kind {kind} failed")
@@ -62,13 +53,14 @@ def once(place, side, clients, rate, seconds):
     return {"p50": percentiles[49], "p99": percentiles[98], "cpu": cpu}
 
 
-def row(clients, rate):
-    def runs(bench, count, seconds):
-        with ring_of_three(bench.place) as ours, floor(bench.place) as theirs:
-            pairs = [[once(bench.place, side, clients, rate, 2 * seconds) for side in (ours, theirs)] for _ in range(count)]
-        return [{"ours": one, "floor": other} | {name: one[name] / other[name] for name in one} for one, other in pairs]
-    return Row(f"steady-{clients}", "pair", f"{clients} clients at {rate} messages a second each, beside the floor", runs)
+def row(clients, rate, **at_most):
+    def run(place, server, seconds):
+        return once(place, server, clients, rate, seconds)
+    limits = [Limit(f"{key}, against the floor", lambda run, key=key: run["ring"][key] / run["floor"][key], at_most=most)
+              for key, most in at_most.items()]
+    return Row(f"steady-{clients}", f"{clients} clients at {rate} messages per second each",
+               in_turn({"ring": side(ring_of_three, run), "floor": side(floor, run)}), limits, turns=9, seconds=2)
 
 
 def rows():
-    return [row(20, 100), row(5, 20)]
+    return [row(20, 100, p50=2.6, p99=3), row(5, 20, cpu=3)]

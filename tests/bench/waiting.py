@@ -1,168 +1,92 @@
-"""Ordinary load: programs that each send one message and wait for its ack, beside peers with the same promise.
+"""Write throughput and latency on one machine, compared with Redis and with a plain file under flock."""
 
-Each client is a process. Each row is measured in pairs. Anel and the peer take turns to be first, and the figure is the median of the pairs' ratios,
-because the speed of a shared machine changes from one minute to the next.
-"""
-
-import contextlib
-import dataclasses
+import functools
 import os
-import sys
-from typing import Callable
 
-from tests.bench import measure, servers
-from tests.bench.common import Ring, free_ports
-from tests.bench.rows import AS_IT_COMES, Row
+from tests.bench import measure, common, servers
+from tests.bench.measure import script, warm_up
+from tests.bench.rows import P50, Limit, Row, in_turn, pair, repeated, side
 
-HERE = os.path.dirname(os.path.abspath(__file__))
-RATE = ("messages_per_second",)
-P50 = ("latency", "p50_us")
-P99 = ("latency", "p99_us")
-SCATTER = 0.1  # a ratio that misses its must by no more than this share of it cannot be told from one that meets it
+KIB = 1024
+LIBRARY_DEFAULTS = {"batch": 256, "window": 65536}
+EQUAL = ((1, 1), (5, 1), (50, 1), (5, 256))  # clients, and messages per request
 
 
-@dataclasses.dataclass
-class Pair:
-    """A side is a context manager of the bench. It starts what is needed, and yields a function that makes one run of
-    some seconds."""
-
-    name: str
-    load: str
-    peer: str
-    ours: Callable
-    theirs: Callable
-    must: float | None = None  # ours divided by theirs: the least for a rate, the most for a time
-    figure: tuple = RATE
-
-    def runs(self, bench, count, seconds):
-        runs = []
-        with self.ours(bench) as ours, self.theirs(bench) as theirs:
-            for turn in range(count):
-                sides = [("ours", ours), ("theirs", theirs)]
-                run = {name: self.taken(side(seconds)) for name, side in (sides[::-1] if turn % 2 else sides)}
-                runs.append({**run, "ratio": run["ours"] / max(run["theirs"], 1)})
-        return runs
-
-    def row(self, group="pair"):
-        return Row(self.name, group, f"{self.load}, beside {self.peer}", self.runs)
-
-    def taken(self, figures):
-        for key in self.figure:
-            figures = figures[key]
-        return figures
-
-    def verdict(self, ratio):
-        if self.must is None or ratio is None:
-            return ""
-        holds = ratio >= self.must * (1 - SCATTER) if self.figure == RATE else ratio <= self.must * (1 + SCATTER)
-        return "PASS" if holds else "FAIL"
+def processes(clients, **options):
+    return {"clients": clients, "processes": "true", "warm_up": warm_up(clients), **options}
 
 
-@contextlib.contextmanager
-def ring_of_five(place, feeds=False):
-    """A healthy ring, whose output is verified at the end."""
-    with place.folder() as folder:
-        ring = Ring(place.binaries, folder=folder)
-        for node, port in zip(ring.nodes, free_ports(len(ring.nodes)) if feeds else []):
-            node.environment["ANEL_FEED_PORT"] = str(port)
-        with ring:
-            ring.wait_healthy()
-            yield ring
-            ring.stop()
-            measure.verify(place, ring, 600)
+def anel(kind, clients, settings=None, **options):
+    """Clients of the library start out spread over the nodes. Plain sockets cannot move, so they all use one node."""
+    def once(place, ring, seconds):
+        ports = common.ports_of(ring)
+        return measure.load(place, kind, seconds, ports if kind == "library" else ports[:1], **processes(clients, **options))
+    return side(functools.partial(common.shared, settings=settings), once)
 
 
-def on_ring(once, feeds=False):
-    """The side of a ring of five. `once(place, ring, seconds)` makes a run."""
-    @contextlib.contextmanager
-    def side(bench):
-        with ring_of_five(bench.place, feeds) as ring:
-            yield lambda seconds: once(bench.place, ring, seconds)
-    return side
+def redis(clients, **options):
+    return side(servers.Redis, lambda place, server, seconds: measure.load(
+        place, "redis", seconds, server.ports, **processes(clients, **options), **server.load_options))
 
 
-def on_redis(once):
-    @contextlib.contextmanager
-    def side(bench):
-        with servers.Redis(bench.place.work, bench.unpacked) as server:
-            yield lambda seconds: once(bench.place, server, seconds)
-    return side
+def flock(clients, **options):
+    return side(measure.Place.folder, lambda place, folder, seconds: measure.load(
+        place, "flock", seconds, path=os.path.join(folder, "log"), **processes(clients, **options)))
 
 
-def fresh(once):
-    """A side whose runs have nothing in common."""
-    return lambda bench: contextlib.nullcontext(lambda seconds: once(bench.place, seconds))
+def equal(clients, batch):
+    kind = "library" if batch == 1 else "anel"  # the library would choose its own batch size
+    sides = {"fast": anel(kind, clients, batch=batch), "strict": anel(kind, clients, {"ANEL_MODE": "strict"}, batch=batch),
+             "redis": redis(clients, batch=batch), "flock": flock(clients, batch=batch)}
+    return Row(f"equal-{clients}-{batch}", f"{clients} x {batch} in flight: both modes, Redis and flock", in_turn(sides), turns=5)
 
 
-def warm_up(clients):
-    """Seconds in which all connect, and those of the library go to the holder."""
-    return 0.5 + clients / 200
+def bulk(nodes=5, **options):
+    """Each run has a ring of its own, because it writes gigabytes."""
+    def once(place, _, seconds):
+        with common.shared(place, nodes) as ring:
+            return measure.load(place, "bulk", seconds, common.ports_of(ring), **LIBRARY_DEFAULTS | options)
+    return side(measure.Place.folder, once)
 
 
-def anel(kind, clients, nodes):
-    """Clients of bench_load, which start at the first `nodes` nodes."""
-    return on_ring(lambda place, ring, seconds: measure.load(
-        place, kind, seconds, [node.port for node in ring.nodes[:nodes]], clients=clients, warm_up=warm_up(clients),
-        processes="true"))
-
-
-def redis(clients):
-    return on_redis(lambda place, server, seconds: measure.load(
-        place, "redis", seconds, server.ports, clients=clients, warm_up=warm_up(clients), processes="true",
-        **server.load_options))
-
-
-def script(name, *arguments):
-    return measure.output_of([sys.executable, os.path.join(HERE, name), *map(str, arguments)], 600)
-
-
-def sqlite(writers):
+def bulk_row(name, title, at_least, **options):
     def once(place, seconds):
-        with place.folder() as folder:
-            return script("sqlite_load.py", os.path.join(folder, "log.db"), writers, seconds)
-    return fresh(once)
+        with bulk(**options)(place) as run:
+            return run(seconds)
+    return Row(name, title, repeated(once), [Limit("messages per second", "messages_per_second", at_least)], seconds=3)
 
 
-def python(name, load, peer, must):
-    return Pair(f"wait-python-{name}", load, peer,
-                on_ring(lambda _, ring, seconds: script("python_load.py", f"anel-{name}", ring.addresses(), seconds)),
-                on_redis(lambda _, server, seconds: script("python_load.py", f"redis-{name}",
-                                                           f"127.0.0.1:{server.ports[0]}", seconds)), must)
+def disk_share(size):
+    """Anel writes each message twice, to the journal and to the output."""
+    def share(run):
+        return 2 * size * run["ring"]["messages_per_second"] / (KIB * KIB * run["disk"]["messages_per_second"])
+    return Row(f"bulk-{size // KIB}k-disk", f"messages of {size // KIB} KiB, against appending 1 MiB per sync",
+               in_turn({"ring": bulk(size=size), "disk": flock(1, size=KIB * KIB)}),
+               [Limit("share of the disk's bandwidth", share, at_least=0.5)], seconds=3)
 
 
-PAIRS = [
-    Pair("wait-lone", "a lone message of the library, p50 in us", "Redis", anel("library", 1, 5), redis(1), figure=P50),
-    *(Pair(f"wait-library-{clients}", f"{clients} clients of the library", "Redis", anel("library", clients, 5),
-           redis(clients), must) for clients, must in ((5, 0.8), (50, None), (500, None))),
-    *(Pair(f"wait-bare-{clients}", f"{clients} plain sockets at one node", "Redis", anel("anel", clients, 1),
-           redis(clients), must) for clients, must in ((5, 1.05), (50, 0.8), (500, None))),
-    *(Pair(f"wait-sqlite-{clients}", f"{clients} {'client' if clients == 1 else 'clients'} of the library", "SQLite",
-           anel("library", clients, 5), sqlite(clients)) for clients in (1, 5, 50)),
-    python("one", "Python, one at a time", "redis-py", 0.6),
-    python("many", "Python, many messages", "a redis-py pipeline", 3),
-    Pair("wait-batches", "5 clients of the library, in batches", "flock, 1,024 lines a lock",
-         fresh(lambda place, seconds: measure.anel(place, "throughput", 3 * seconds, **AS_IT_COMES)),
-         fresh(lambda place, seconds: measure.on_file(place, "flock", 3 * seconds, batch=1024)), 1.05),
-]
-
-
-def fixed_rate(earlier):
-    """The slowest acks of today's build and of an earlier one, both at half of the earlier one's peak.
-
-    Each ring has carried its peak just before. A ring that is seconds old has trimmed next to nothing of its journal, so it
-    is not the ring that users have.
-    """
-    def runs(bench, count, seconds):
-        peak = measure.anel(earlier.place, "throughput", 3 * seconds, **AS_IT_COMES)["messages_per_second"]
-
-        def once(place, length):
-            with ring_of_five(place) as ring:
-                measure.on_ring(place, ring, 2 * length, **AS_IT_COMES)
-                return measure.on_ring(place, ring, 4 * length, rate=peak // 2, **AS_IT_COMES)
-        pair = Pair("", "", "", fresh(once), lambda _: fresh(once)(earlier), figure=P99)
-        return pair.runs(bench, count, seconds)
-    return Row("before-fixed-rate", "pair", "p99 at half of the earlier build's peak", runs)
+def python(kind, title, at_least):
+    return pair(f"python-{kind}", title,
+                side(common.shared, lambda _, ring, seconds: script("python_load.py", f"anel-{kind}", ring.addresses(), seconds)),
+                side(servers.Redis, lambda _, server, seconds: script("python_load.py", f"redis-{kind}", server.address, seconds)),
+                at_least=at_least, turns=5)
 
 
 def rows():
-    return [pair.row() for pair in PAIRS]
+    lone = pair("wait-1", "one client, against Redis", anel("library", 1), redis(1), figure=P50, at_most=1.6)
+    lone.limits += [Limit("p50 in microseconds", lambda run: run["ours"]["latency"]["p50_us"], at_most=450),
+                    Limit("p99 in microseconds", lambda run: run["ours"]["latency"]["p99_us"], at_most=1000)]
+    return [*(equal(*workload) for workload in EQUAL), lone,
+            pair("wait-5", "5 clients, against Redis", anel("library", 5), redis(5), at_least=0.72),
+            pair("wait-500", "500 clients, against bare libzmq sockets", anel("library", 500), anel("dealer", 500), at_least=0.54),
+            pair("wait-sockets-5", "5 plain sockets, against Redis", anel("anel", 5), redis(5), at_least=0.945),
+            pair("wait-sockets-50", "50 plain sockets, against Redis", anel("anel", 50), redis(50), at_least=0.72),
+            python("one", "one Python client, against redis-py", 0.54),
+            python("many", "bulk load from Python, against a redis-py pipeline", 2.7),
+            bulk_row("bulk-100", "bulk load with messages of 100 bytes", 1_000_000),
+            bulk_row("bulk-1k", "bulk load with messages of 1 KiB", 150_000, size=KIB),
+            bulk_row("bulk-unbatched", "bulk load with one message per request", 300_000, batch=1, window=1024, stay="true"),
+            pair("bulk-flock", "bulk load, against flock with 1,024 lines per sync", bulk(), flock(5, batch=1024),
+                 at_least=0.945, seconds=3),
+            pair("bulk-nodes", "bulk load on 33 nodes, against 3", bulk(33), bulk(3), at_least=0.5, turns=3, seconds=3),
+            *(disk_share(size * KIB) for size in (4, 16, 64, 256, 1024))]

@@ -24,10 +24,6 @@ anel_test(distance TIER release PACKAGES iproute2)
 anel_test(upgrade TIER release)
 anel_test(operator TIER release)
 
-# Not a test: speed.py measures the engine with it.
-add_executable(engine_append EXCLUDE_FROM_ALL append.cpp)
-target_link_libraries(engine_append PRIVATE ring_replicated fmt::fmt)
-
 add_library(stepped_clock MODULE EXCLUDE_FROM_ALL stepped_clock.c)
 set_target_properties(stepped_clock PROPERTIES LIBRARY_OUTPUT_DIRECTORY ${CMAKE_RUNTIME_OUTPUT_DIRECTORY} PREFIX "" UNITY_BUILD OFF)
 

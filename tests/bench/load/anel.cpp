@@ -1,7 +1,6 @@
-// Anel from a plain socket: as many clients as wanted, each with a connection of its own, at the least cost. That is
-// how the peers' clients are, too.
+// An Anel client on a plain socket, which costs as little as the clients of the other systems.
 //
-// Speaks ZMTP 3.0 (rfc.zeromq.org/spec/23) with the NULL mechanism, as a DEALER.
+// It speaks ZMTP 3.0 (rfc.zeromq.org/spec/23) with the NULL mechanism, as a DEALER.
 #include <fmt/format.h>
 #include <unistd.h>
 

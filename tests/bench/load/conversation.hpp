@@ -1,5 +1,5 @@
-// A client of one of the peers: keeps a window of requests in flight on a plain socket and counts what is acked.
-// The peers' own protocols are spoken with the least work that is right, so that the generator is not what is measured.
+// A client on a plain socket that keeps a window of requests in flight and counts the acks.
+// Each protocol is implemented as cheaply as possible, so that the load generator is not the bottleneck.
 #pragma once
 
 #include <functional>

@@ -1,4 +1,4 @@
-// The end of a reader's pipe. Each line is a message that begins with the time at which it was sent.
+// Measures a reader's latency from its output. Each line on standard input starts with the time when it was sent.
 #include <iostream>
 #include <string>
 
@@ -6,7 +6,7 @@
 
 namespace anel::bench {
 
-void run_delays(const Load& load) {
+void run_reader_latency(const Load& load) {
     Meter meter{load};
     for (std::string line; !meter.over() && std::getline(std::cin, line);) {
         meter.acked(0, 1);

@@ -1,5 +1,5 @@
-// etcd: puts of fresh keys over gRPC, one a request or many in one transaction. The few frames of HTTP/2 that this
-// takes are written by hand: etcd's JSON gateway and a whole gRPC library would both cost more than the request itself.
+// An etcd client that puts a new key with each gRPC request. It writes the few HTTP/2 frames by hand, because both
+// etcd's JSON gateway and a gRPC library would cost more than the request itself.
 #include <fmt/format.h>
 #include <unistd.h>
 
@@ -55,13 +55,11 @@ std::string proto_field(unsigned number, std::string_view value) {
 class EtcdConversation : public Conversation {
 public:
     EtcdConversation(const Load& load, std::size_t client)
-        : batch_{load.batch},
-          key_prefix_{fmt::format("{}/{}/", ::getpid(), client)},
+        : key_prefix_{fmt::format("{}/{}/", ::getpid(), client)},
           value_(load.size, 'x'),
           headers_{header_field(":method", "POST") + header_field(":scheme", "http") +
-                   header_field(":path", load.batch > 1 ? "/etcdserverpb.KV/Txn" : "/etcdserverpb.KV/Put") +
-                   header_field(":authority", "localhost") + header_field("content-type", "application/grpc") +
-                   header_field("te", "trailers")} {}
+                   header_field(":path", "/etcdserverpb.KV/Put") + header_field(":authority", "localhost") +
+                   header_field("content-type", "application/grpc") + header_field("te", "trailers")} {}
 
     std::string greeting() override {
         std::string out = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n";
@@ -79,7 +77,7 @@ public:
         append_frame(out, headers, flag_end_headers, stream_, headers_);
         append_frame(out, data, flag_end_stream, stream_, put);
         stream_ += 2;
-        sequence_ += batch_;
+        ++sequence_;
         return true;
     }
 
@@ -124,18 +122,12 @@ private:
         return 0;  // a frame that a client may pass over
     }
 
-    /// PutRequest {key = 1, value = 2}; TxnRequest {success = 2 {request_put = 2}}. Each behind gRPC's five bytes.
+    /// PutRequest {key = 1, value = 2}, after gRPC's five-byte prefix.
     [[nodiscard]] std::string body() const {
-        std::string message;
-        for (std::size_t at = 0; at < batch_; ++at) {
-            const auto put =
-                proto_field(1, fmt::format("{}{:012}", key_prefix_, sequence_ + at)) + proto_field(2, value_);
-            message += batch_ > 1 ? proto_field(2, proto_field(2, put)) : put;
-        }
+        const auto message = proto_field(1, fmt::format("{}{:012}", key_prefix_, sequence_)) + proto_field(2, value_);
         return std::string(1, '\0') + big_endian(message.size(), 4) + message;
     }
 
-    std::size_t batch_;
     std::string key_prefix_;
     std::string value_;
     std::string headers_;

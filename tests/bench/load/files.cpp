@@ -1,4 +1,4 @@
-// What can be had without any server: a lock and a file, and the disk alone.
+// The baseline without a server: processes append to one file under flock, and sync it before they unlock.
 #include <fcntl.h>
 #include <sys/file.h>
 #include <unistd.h>
@@ -50,23 +50,14 @@ void run_flock(const Load& load) {
         AppendedFile file{load.path};
         const auto bytes = lines(load);
         while (!meter.over()) {
+            const auto begun = Clock::now();
             file.lock();
             file.append_durably(bytes);
             file.unlock();
             meter.acked(number, load.batch);
+            meter.took(number, Clock::now() - begun);
         }
     });
-}
-
-void run_disk(const Load& load) {
-    Meter meter{load};
-    AppendedFile file{load.path};
-    const auto bytes = lines(load);
-    while (!meter.over()) {
-        file.append_durably(bytes);
-        meter.acked(0, load.batch);
-    }
-    meter.report();
 }
 
 }  // namespace anel::bench

@@ -1,4 +1,4 @@
-// The floor: bare libzmq sockets at a server that only writes, syncs and answers. Nothing built on ZeroMQ can be faster.
+// The lower bound for anything built on ZeroMQ: a server that only writes, syncs and replies, and its clients.
 #include <fcntl.h>
 #include <unistd.h>
 

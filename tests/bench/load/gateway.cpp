@@ -1,4 +1,4 @@
-// Anel's gateway: each request posts the lines of one batch over a keep-alive connection.
+// A client of Anel's HTTP gateway that posts one batch of lines per request over a keep-alive connection.
 #include <fmt/format.h>
 
 #include <stdexcept>

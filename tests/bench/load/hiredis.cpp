@@ -1,4 +1,4 @@
-// Redis as a threaded program uses it: hiredis, with one connection for each thread.
+// A threaded Redis client that uses hiredis, with one connection per thread.
 #include <fmt/format.h>
 #include <unistd.h>
 

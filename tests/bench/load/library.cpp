@@ -1,4 +1,4 @@
-// Anel as programs use it: each is a process, sends one message and waits for its ack.
+// Anel clients that use the C++ library or a libzmq socket, and wait for each ack before they send again.
 #include <fmt/format.h>
 #include <unistd.h>
 
@@ -26,7 +26,7 @@ void ask(zmq::socket_t& socket, const Bytes& request) {
 
 client::Options options_of_process(const Load& load, std::size_t number) {
     client::Options options;
-    for (std::size_t node = 0; node < load.ports.size(); ++node) options.nodes.push_back(load.address(node));
+    options.nodes = load.addresses();
     options.first_node = (load.first + number) % load.ports.size();
     options.client_id = fmt::format("library-{}", ::getpid());
     return options;
@@ -67,7 +67,7 @@ void run_first_acks(const Load& load) {
 
 void run_threads(const Load& load) {
     client::Options options;
-    for (std::size_t node = 0; node < load.ports.size(); ++node) options.nodes.push_back(load.address(node));
+    options.nodes = load.addresses();
     client::Client shared{std::move(options)};
     const auto send = [&](const std::string& payload) {
         if (!std::holds_alternative<client::Durable>(shared.send(payload, std::chrono::minutes{1})))

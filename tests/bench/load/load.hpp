@@ -1,4 +1,4 @@
-// What every load generator of the bench is told, and what it tells: how many messages became durable, how fast.
+// The options of the load generator, and the meter that counts acks and records their latency.
 #pragma once
 
 #include <chrono>
@@ -24,6 +24,7 @@ struct Load {
     double seconds = 3;
     bool idempotent = false;  ///< Redis: each message has an id, so that a repeat is dropped; from Redis 8.6 on
     bool processes = false;   ///< each client on a plain socket is a process, as the others always are
+    bool stay = false;        ///< bulk clients do not move to the token holder
     unsigned rate = 0;        ///< messages a second of one client; 0: as many as it can
     bool poisson = false;  ///< with a rate: the pauses are random, as in an application, and every latency is reported
 
@@ -31,6 +32,11 @@ struct Load {
     [[nodiscard]] std::uint16_t port(std::size_t client) const { return ports[client % ports.size()]; }
     [[nodiscard]] std::string address(std::size_t client) const {
         return host(client) + ':' + std::to_string(port(client));
+    }
+    [[nodiscard]] std::vector<std::string> addresses() const {
+        std::vector<std::string> all;
+        for (std::size_t node = 0; node < ports.size(); ++node) all.push_back(address(node));
+        return all;
     }
     /// With a rate it begins with the time of `Clock`.
     [[nodiscard]] std::string payload() const;
@@ -41,6 +47,7 @@ class Meter {
 public:
     explicit Meter(const Load& load);
 
+    [[nodiscard]] bool is_warm() const { return Clock::now() >= begin_; }
     [[nodiscard]] bool over() const { return Clock::now() >= end_; }
     /// With a rate, waits until the next message is due.
     void pace();
@@ -87,9 +94,11 @@ void run_redis_reader(const Load& load);
 /// Serves run_floor() until it is killed.
 void run_floor_server(const Load& load);
 void run_floor(const Load& load);
-void run_delays(const Load& load);
+void run_reader_latency(const Load& load);
 void run_flock(const Load& load);
-void run_pair(const Load& load);
-void run_disk(const Load& load);
+/// Here `window` is in messages, and `batch` is an upper limit.
+void run_bulk(const Load& load);
+/// Like run_bulk(), but runs until standard input closes, and reports the longest time without an ack.
+void run_pause(const Load& load);
 
 }  // namespace anel::bench

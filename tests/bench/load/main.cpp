@@ -1,4 +1,4 @@
-// The load generator of the bench beside other systems: one kind of peer, one load, one line of JSON.
+// The load generator: it puts one kind of load on one system, and prints the result as a line of JSON.
 #include <CLI/CLI.hpp>
 #include <iostream>
 #include <map>
@@ -12,14 +12,14 @@ int main(int argc, char** argv) {
                                                              {"nats", run_nats},
                                                              {"etcd", run_etcd},
                                                              {"flock", run_flock},
-                                                             {"pair", run_pair},
-                                                             {"disk", run_disk},
+                                                             {"bulk", run_bulk},
+                                                             {"pause", run_pause},
                                                              {"anel", run_anel},
                                                              {"library", run_library},
                                                              {"first-acks", run_first_acks},
                                                              {"dealer", run_dealer},
                                                              {"redis-reader", run_redis_reader},
-                                                             {"delays", run_delays},
+                                                             {"reader-latency", run_reader_latency},
                                                              {"threads", run_threads},
                                                              {"gateway", run_gateway},
                                                              {"floor", run_floor},
@@ -31,7 +31,7 @@ int main(int argc, char** argv) {
     app.add_option("--hosts", load.hosts, "Addresses of the servers")->delimiter(',');
     app.add_option("--first", load.first, "The node at which the first client of the library begins");
     app.add_option("--ports", load.ports, "Ports of the servers")->delimiter(',');
-    app.add_option("--path", load.path, "The file, for flock and disk");
+    app.add_option("--path", load.path, "The file, for flock");
     app.add_option("--clients", load.clients, "How many clients")->check(CLI::Range(1, 20'000))->capture_default_str();
     app.add_option("--size", load.size, "Bytes of a message")->check(CLI::Range(1, 64 << 20))->capture_default_str();
     app.add_option("--window", load.window, "Requests in flight of a client")
@@ -44,9 +44,11 @@ int main(int argc, char** argv) {
     app.add_option("--processes", load.processes, "Whether each client on a plain socket is a process");
     app.add_option("--rate", load.rate, "Messages a second of one client, for library and redis");
     app.add_option("--poisson", load.poisson, "Whether the pauses of --rate are random; for one client");
+    app.add_option("--stay", load.stay,
+                   "Whether bulk clients stay at their first node instead of moving to the holder");
     CLI11_PARSE(app, argc, argv);
-    const bool on_file = kind == "flock" || kind == "disk";
-    if (on_file ? load.path.empty() : load.ports.empty() && kind != "pair" && kind != "delays") {
+    const bool on_file = kind == "flock";
+    if (on_file ? load.path.empty() : load.ports.empty() && kind != "reader-latency") {
         std::cerr << "bench_load: " << kind << " needs " << (on_file ? "--path" : "--ports") << '\n';
         return 2;
     }

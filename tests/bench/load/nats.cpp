@@ -1,5 +1,4 @@
-// NATS JetStream: publishes to the subject of a stream that exists already; the stream's leader acks each message to an
-// inbox of the client.
+// A NATS JetStream client that publishes to an existing stream, and receives the acks in its inbox.
 #include <fmt/format.h>
 #include <unistd.h>
 

@@ -1,4 +1,4 @@
-// Several processes that work beside each other and count.
+// Runs clients as separate processes or threads, and adds up their counts.
 #pragma once
 
 #include <atomic>

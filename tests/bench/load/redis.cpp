@@ -1,5 +1,5 @@
-// Redis: one stream, XADD with an id that the server gives. A batch is one entry, with a field for each message.
-// The server says when the command is in its synced file.
+// A Redis client that appends to one stream with XADD. A batch is one entry, with a field for each message.
+// The server replies after it has synced its append-only file.
 #include <fmt/format.h>
 #include <unistd.h>
 

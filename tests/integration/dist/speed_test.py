@@ -1,9 +1,7 @@
 """The programs of the archive are as fast as those of the ordinary build. The two take turns, and the median of the
 ratios counts."""
 
-import json
 import pathlib
-import shutil
 import statistics
 import subprocess
 import sys
@@ -11,17 +9,25 @@ import tempfile
 import time
 import unittest
 
+from tests.bench import measure
+from tests.bench.common import Ring, ports_of
 from tests.integration.dist.artefacts import NATIVE, extract_programs
 from tests.support.harness import BINARIES, check_timing
 
 PAIRS = 7
 LIMIT = 1.15
+FULL_LOAD = {"kind": "bulk", "batch": 256, "window": 4096}
+ONE_CLIENT = {"kind": "library", "clients": 1}
 
 
-def bench(programs, *arguments):
-    """bench_ring starts the nodes that lie beside it."""
-    command = [programs / "bench_ring", *arguments, "--seconds", "3", "--json"]
-    return json.loads(subprocess.check_output(command))["result"]
+def bench(programs, load, folder=None):
+    """Starts the nodes in `programs`, and loads them with the ordinary build's load generator."""
+    with Ring(programs, folder=folder) as ring:
+        ring.wait_healthy()
+        result = measure.load(measure.Place(BINARIES, ring.folder), seconds=3, ports=ports_of(ring), **load)
+        ring.stop()
+        ring.anel("verify", ring.data).check_returncode()
+    return result
 
 
 def seconds_of(*command):
@@ -35,7 +41,6 @@ class Speed(unittest.TestCase):
     def setUpClass(cls):
         cls.folder = pathlib.Path(cls.enterClassContext(tempfile.TemporaryDirectory()))
         cls.ordinary, cls.static = pathlib.Path(BINARIES), extract_programs(NATIVE, cls.folder)
-        shutil.copy(cls.ordinary / "bench_ring", cls.static)
 
     def compare(self, what, time_of):
         ratios = []
@@ -46,14 +51,14 @@ class Speed(unittest.TestCase):
         check_timing(f"{what}, static by ordinary", statistics.median(ratios), LIMIT)
 
     def test_a_ring_under_full_load(self):
-        self.compare("time for a message", lambda programs: 1 / bench(programs, "throughput")["messages_per_second"])
+        self.compare("time for a message", lambda programs: 1 / bench(programs, FULL_LOAD)["messages_per_second"])
 
     def test_one_message_at_a_time(self):
-        self.compare("time until an ack", lambda programs: bench(programs, "latency")["client_at_node_0"]["p50_us"])
+        self.compare("time until an ack", lambda programs: bench(programs, ONE_CLIENT)["latency"]["p50_us"])
 
     def test_verify(self):
         """It is mostly checksums, for which only the shared libxxhash picks the instructions of this processor."""
-        bench(self.ordinary, "throughput", "--data", self.folder / "ring")
+        bench(self.ordinary, FULL_LOAD, self.folder / "ring")
         data = self.folder / "ring" / "data"
         self.compare("time to verify", lambda programs: seconds_of(programs / "anel", "verify", data))
 

@@ -73,11 +73,15 @@ class Readme(unittest.TestCase):
         self.assertIn(re.search(r'send\("(.*)"', program)[1], stored.splitlines())
 
     def test_its_results_are_those_that_were_measured(self):
-        english, portuguese = (re.findall(r" ([\d.,]+) (?:µs|ms)", text(name)) for name in ("README.md", "README.pt-BR.md"))
-        measured = re.findall(r"\| ([\d,]+) ", text("docs/internals/PERFORMANCE.md"))
+        def figures(page, marker):
+            """The first number in each cell of a generated block, and those in its sentences."""
+            block = re.search(f"(?s)<!-- bench:{marker} -->(.*?)<!-- /bench", text(page))[1]
+            return re.findall(r"(?:\| \**|for |por )(\d(?:[\d.,]*\d)?)", block)
+        page = "docs/internals/PERFORMANCE.md"
+        english = figures("README.md", "readme")
         self.assertGreater(len(english), 5)
-        self.assertEqual(set(english) - set(measured), set())
-        self.assertEqual(english, [figure.replace(".", ",") for figure in portuguese])
+        self.assertEqual(english, figures(page, "throughput") + figures(page, "pauses")[:2])
+        self.assertEqual(english, [one.translate(str.maketrans(",.", ".,")) for one in figures("README.pt-BR.md", "readme")])
 
     def test_each_tier_of_the_tests_is_named_and_exists(self):
         self.assertIn(["./dev", "test"], list(commands("README.md")))

@@ -1,0 +1,45 @@
+"""A ring on three NATS servers, compared with publishing to the same servers directly, and with three members of etcd."""
+
+import contextlib
+import functools
+
+from tests.bench import common, events, measure, servers
+from tests.bench.rows import Limit, Row, in_turn, side
+
+CLIENTS = (1, 5, 50)
+
+
+def waiting_clients(clients, sync_delay_us=0):
+    # A client moves to the holder after 16 acks, which takes longer with slow syncs.
+    options = {"clients": clients, "warm_up": measure.warm_up(clients) + sync_delay_us / 2000, "processes": "true"}
+
+    def runs(place, turns, seconds):
+        with common.replicated(place, sync_delay_us) as ring:
+            def running(_):
+                return contextlib.nullcontext(ring)
+            sides = {"anel": side(running, lambda *_: measure.load(place, "library", seconds, common.ports_of(ring), **options)),
+                     "nats": side(running, lambda *_: measure.load(place, "nats", seconds, [4222],
+                                                                   hosts=",".join(ring.engine.hosts), **options))}
+            if not sync_delay_us:
+                sides["etcd"] = side(functools.partial(servers.Etcd, members=3),
+                                     lambda _, etcd, length: measure.load(place, "etcd", length, etcd.ports, **options))
+            return in_turn(sides)(place, turns, seconds)
+    limit = Limit("rate, divided by JetStream's", lambda run: run["anel"]["messages_per_second"] / run["nats"]["messages_per_second"], 0.81)
+    name, note = ("-slow", f"JetStream, with syncs delayed by {sync_delay_us / 1000:g} ms") if sync_delay_us else ("", "JetStream and etcd")
+    return Row(f"replicated-{clients}{name}", f"{clients} x 1 in flight on NATS, against {note}", runs,
+               [limit] if clients > 1 else [], turns=5)
+
+
+def bulk_events(place, turns, seconds):
+    """NATS compresses what it replicates, so this load consists of realistic events instead of one repeated letter."""
+    lines = b"".join(events.events_of(place, day) for day in range(1 if place.quick else 10))
+
+    def once(_, ring, __):
+        return {"messages_per_second": lines.count(b"\n") / events.send(place, ring, lines, "service")}
+    return in_turn({"shared": side(functools.partial(common.shared, nodes=3), once),
+                    "replicated": side(common.replicated, once)})(place, turns, seconds)
+
+
+def rows():
+    return [*map(waiting_clients, CLIENTS), waiting_clients(5, sync_delay_us=2000),
+            Row("bulk-events", "`anel send` with JSON events, on one folder and on NATS", bulk_events, turns=5)]
