@@ -5,8 +5,8 @@ endif()
 
 # The load generator, for Anel and for the systems that it is compared with.
 add_executable(bench_load EXCLUDE_FROM_ALL load/main.cpp load/meter.cpp load/conversation.cpp load/redis.cpp load/nats.cpp
-               load/etcd.cpp load/anel.cpp load/library.cpp load/processes.cpp load/files.cpp load/bulk.cpp
-               load/delays.cpp load/gateway.cpp load/floor.cpp load/hiredis.cpp)
+               load/etcd.cpp load/anel.cpp load/library.cpp load/processes.cpp load/flock.cpp load/bulk.cpp
+               load/reader_latency.cpp load/gateway.cpp load/floor.cpp load/hiredis.cpp)
 target_link_libraries(bench_load PRIVATE anel_client anel_common PkgConfig::zmq fmt::fmt CLI11::CLI11
                                          nlohmann_json::nlohmann_json Threads::Threads)
 find_library(HIREDIS_LIBRARY hiredis)
@@ -24,7 +24,7 @@ add_dependencies(bench_load slow_syncs)
 
 # Counts a node's allocations and copies. It implements the copying itself, so it only builds on x86.
 if(CMAKE_SYSTEM_PROCESSOR STREQUAL x86_64)
-  add_library(bench_counting MODULE EXCLUDE_FROM_ALL counting.cpp)
+  add_library(bench_counting MODULE EXCLUDE_FROM_ALL count_allocations.cpp)
   set(counting bench_counting)
   target_link_libraries(bench_counting PRIVATE anel_flags)
   target_compile_options(bench_counting PRIVATE -fno-builtin)

@@ -12,7 +12,7 @@ import subprocess
 import time
 
 from tests.bench import measure, reading
-from tests.bench.common import Ring
+from tests.bench.rings import Ring
 from tests.bench.rows import Limit, Row
 
 SHAPES = {"backup-archives": "365 archives", "backup-one-file": "one file"}

@@ -8,12 +8,13 @@ import sys
 import tempfile
 import time
 
-from tests.bench import (age, archives, backups, callers, events, gateway, idle, machine, measure, page, pauses, reading,
-                         remote_search, replication, sending, servers, signing, stalls, steady, waiting, watching)
+from tests.bench import (archives, backups, callers, events, gateway, idle, light_traffic, live_readers, machine, measure,
+                         old_ledgers, page, pauses, peers, reading, remote_search, replication, resuming, signing, slow_disks,
+                         writing)
 from tests.support.harness import BINARIES, REPOSITORY, TimedOut
 
-MODULES = (waiting, replication, pauses, idle, watching, events, reading, archives, remote_search, callers, steady, gateway,
-           sending, signing, backups, age, stalls)
+MODULES = (writing, replication, pauses, idle, live_readers, events, reading, archives, remote_search, callers, light_traffic,
+           gateway, resuming, signing, backups, old_ledgers, slow_disks)
 RESULTS = REPOSITORY / "build" / "bench"
 
 
@@ -50,7 +51,7 @@ def measure_rows(rows, place):
         begun = time.monotonic()
         try:
             runs = row.runs(place, *((1, 0.5) if place.quick else (row.turns, row.seconds)))
-        except (measure.Failed, servers.NotHere, TimedOut) as why:
+        except (measure.Failed, peers.NotHere, TimedOut) as why:
             print(f"{row.name:24} FAILED: {why}", flush=True)
             runs = None
         else:

@@ -4,9 +4,9 @@ import contextlib
 import os
 import pathlib
 
-from tests.bench import common, measure, servers, steady
-from tests.bench.common import ports_of
+from tests.bench import light_traffic, measure, peers, rings
 from tests.bench.measure import script, warm_up
+from tests.bench.rings import ports_of
 from tests.bench.rows import Limit, Row, pair, repeated, side
 from tests.support.harness import wait_until
 
@@ -17,7 +17,7 @@ OVERLOAD_SECONDS_MAX = 60
 def round_size(name, what, send):
     """`send(place, ring, seconds)` loads the ring. The rounds are counted in its output."""
     def once(place, seconds):
-        with common.shared(place, 3) as ring:
+        with rings.shared(place, 3) as ring:
             send(place, ring, seconds)
             output = ring.output()
         if not output.rounds:
@@ -40,9 +40,9 @@ def threads(count, at_least, slow=False):
 
     def environment(place):
         return {"LD_PRELOAD": place.program("slow_syncs.so")} if slow else {}
-    ours = side(lambda place: common.shared(place, 3, environment(place)),
+    ours = side(lambda place: rings.shared(place, 3, environment(place)),
                 lambda place, ring, seconds: measure.load(place, "threads", seconds, ports_of(ring), **load))
-    theirs = side(lambda place: servers.Redis(place, environment(place)),
+    theirs = side(lambda place: peers.Redis(place, environment(place)),
                   lambda place, server, seconds: measure.load(place, "hiredis", seconds, server.ports, **load, **server.load_options))
     name, note = ("-slow", ", with syncs of 2 ms") if slow else ("", "")
     return pair(f"callers-threads-{count}{name}", f"{count} threads on one client, against hiredis{note}", ours, theirs,
@@ -60,7 +60,7 @@ def processes(count, at_least):
         # On two cores, 1,000 processes need 9 s to start and reach the holder.
         return measure.load(place, kind, seconds, ports, clients=clients, warm_up=warm_up(2 * clients))
     return pair(f"callers-processes-{count}", f"{count} waiting processes, against the floor",
-                side(steady.ring_of_three, once), side(steady.floor, once), at_least=at_least, turns=3, seconds=2)
+                side(light_traffic.ring_of_three, once), side(light_traffic.floor, once), at_least=at_least, turns=3, seconds=2)
 
 
 @contextlib.contextmanager
@@ -76,14 +76,14 @@ def third_of_a_core():
             with open(cgroup / quota, "r+", encoding="ascii") as file:
                 file.write("33333")  # us of the default period, 100 ms
         except OSError as error:
-            raise servers.NotHere(f"cannot create a cgroup with a CPU limit: {error}") from None
+            raise peers.NotHere(f"cannot create a cgroup with a CPU limit: {error}") from None
         members = cgroup / "cgroup.procs"
         stack.callback(wait_until, lambda: not members.read_text(encoding="ascii"), "the cgroup is empty")
         yield members
 
 
 def overload(place, *_):
-    with third_of_a_core() as members, steady.ring_of_three(place) as (_, ports, pids):
+    with third_of_a_core() as members, light_traffic.ring_of_three(place) as (_, ports, pids):
         for pid in pids:
             members.write_text(str(pid), encoding="ascii")
         load = measure.flags({"ports": ",".join(map(str, ports)), "clients": scaled(place, 500), "seconds": OVERLOAD_SECONDS_MAX})

@@ -7,7 +7,7 @@ import unittest
 
 import anel.aio
 from tests.bench import measure
-from tests.bench.common import Ring, ports_of
+from tests.bench.rings import Ring, ports_of
 from tests.support.harness import BINARIES, check_memory, check_timing
 from tests.support.ring import Dealer
 

@@ -15,7 +15,7 @@ import tempfile
 import time
 import unittest
 
-from tests.bench.common import Ring
+from tests.bench.rings import Ring
 from tests.support.harness import BINARIES, check_timing, wait_until
 from tests.support.ring import Dealer
 

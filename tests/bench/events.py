@@ -14,9 +14,9 @@ import subprocess
 import time
 
 import anel
-from tests.bench import common, idle, measure, reading, servers
-from tests.bench.common import Ring, feed_of, ports_of
+from tests.bench import idle, measure, peers, reading, rings
 from tests.bench.measure import script
+from tests.bench.rings import Ring, feed_of, ports_of
 from tests.bench.rows import Limit, Row
 from tests.support.harness import wait_until
 
@@ -82,7 +82,7 @@ def shell(line):
 
 def search(place, days, turns):
     """The same events in one plain file and in archives. Each task has two commands: Anel's, and the usual tool."""
-    with common.shared(place, 1, SETTINGS) as ring, common.shared(place, 1, SETTINGS | {"ANEL_COMPRESS": "zstd"}) as packed:
+    with rings.shared(place, 1, SETTINGS) as ring, rings.shared(place, 1, SETTINGS | {"ANEL_COMPRESS": "zstd"}) as packed:
         for day in range(days):
             send(place, ring, events_of(place, day), f"service-{day % 5}")
         user, _ = write_year(place, packed, days)
@@ -183,7 +183,7 @@ def python(place, days, count, one_by_one=False):
     import redis
     events = b"".join(events_of(place, day) for day in range(days))
     payloads = events.splitlines()
-    with common.shared(place, 3, SETTINGS, feeds=True) as ring, servers.Redis(place) as server:
+    with rings.shared(place, 3, SETTINGS, feeds=True) as ring, peers.Redis(place) as server:
         if one_by_one:
             with anel.Client(ring.addresses(), "service") as client:
                 for payload in payloads:
@@ -213,7 +213,7 @@ def idle_with_archives(place, files, count, seconds):
                      "3650", "--compress", "zstd", "--yes"], reading.TIMEOUT)
         wait_for_indexes(ring, files)
         time.sleep(5)  # the last change is confirmed, and the token comes to rest
-        return [idle.usage(common.pids_of(ring), seconds) for _ in range(count)]
+        return [idle.usage(rings.pids_of(ring), seconds) for _ in range(count)]
 
 
 def days_of(place, days):

@@ -3,7 +3,7 @@
 import subprocess
 import time
 
-from tests.bench import common, measure
+from tests.bench import measure, rings
 from tests.bench.rows import Limit, Row
 from tests.support.gateway import Gateway
 from tests.support.harness import wait_until
@@ -20,7 +20,7 @@ def send_rate(place, ring, lines):
 
 
 def runs(place, count, seconds):
-    with common.shared(place, 3, {"LD_PRELOAD": place.program("slow_syncs.so")}) as ring, Gateway(ring) as gateway:
+    with rings.shared(place, 3, {"LD_PRELOAD": place.program("slow_syncs.so")}) as ring, Gateway(ring) as gateway:
         def rate(kind, ports, **options):
             return measure.load(place, kind, seconds, ports, **options)["messages_per_second"]
         wait_until(lambda: gateway.request("GET", "/readyz").status == 200, "the gateway is ready")

@@ -4,7 +4,7 @@ import contextlib
 import subprocess
 import time
 
-from tests.bench import common, measure
+from tests.bench import measure, rings
 from tests.bench.rows import Limit, Row
 from tests.support.harness import wait_until
 
@@ -22,17 +22,17 @@ def usage(pids, seconds):
 
 
 def alone(place, turns, seconds):
-    with common.shared(place) as ring:
+    with rings.shared(place) as ring:
         ring.anel("send", "one message").check_returncode()
         time.sleep(2)  # for the sync and the laps that follow a message
-        return [usage(common.pids_of(ring), seconds) for _ in range(turns)]
+        return [usage(rings.pids_of(ring), seconds) for _ in range(turns)]
 
 
 def with_clients(place, turns, seconds):
     """Each client is an `anel send -` that has sent one line, and whose input stays open."""
     count = 10 if place.quick else CLIENTS
-    with common.shared(place) as ring, contextlib.ExitStack() as clients:
-        pids = common.pids_of(ring)
+    with rings.shared(place) as ring, contextlib.ExitStack() as clients:
+        pids = rings.pids_of(ring)
         for number in range(count):
             client = clients.enter_context(measure.started(
                 place.program("anel"), "send", "--nodes", ring.addresses(), "--first-node", number % 5, "-",

@@ -8,7 +8,7 @@ import platform
 import re
 import subprocess
 
-from tests.bench import servers
+from tests.bench import peers
 from tests.support.harness import REPOSITORY
 
 
@@ -60,5 +60,5 @@ def described(place):
                    f"{memory_kib / 2**20:.0f} GiB of memory",
         "System": f"{platform.freedesktop_os_release()['PRETTY_NAME']}, Linux {platform.release().split('-')[0]}",
         "File system": file_system(place.work),
-        "Peers": f"Redis {servers.Redis.version()}, NATS {servers.Nats.version()}, etcd {servers.Etcd.version()}",
+        "Peers": f"Redis {peers.Redis.version()}, NATS {peers.Nats.version()}, etcd {peers.Etcd.version()}",
     }

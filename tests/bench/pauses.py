@@ -5,13 +5,13 @@ import signal
 import subprocess
 import time
 
-from tests.bench import common, measure
+from tests.bench import measure, rings
 from tests.bench.rows import Limit, Row, repeated
 from tests.support.harness import wait_until
 
 
 def pause(place, ring, fault):
-    options = measure.flags({"ports": ",".join(map(str, common.ports_of(ring))), "batch": 256, "window": 4096, "warm_up": 1})
+    options = measure.flags({"ports": ",".join(map(str, rings.ports_of(ring))), "batch": 256, "window": 4096, "warm_up": 1})
     with measure.started(place.program("bench_load"), "pause", *options, stdin=subprocess.PIPE, stdout=subprocess.PIPE) as load:
         time.sleep(1.5)
         fault(ring)
@@ -45,7 +45,7 @@ def join(ring):
     ring.wait_healthy()
 
 
-def row(name, title, fault, limits=(), start=common.shared, prepare=lambda _: None, turns=5):
+def row(name, title, fault, limits=(), start=rings.shared, prepare=lambda _: None, turns=5):
     def once(place, _):
         with start(place) as ring:
             prepare(ring)
@@ -68,4 +68,4 @@ def rows():
             row("join", "a node joins", join, [longest(250)], prepare=leave_out_first),
             row("all-but-one", "four of five nodes are killed at once", kill_all_but_one, [median(1000)]),
             row("nats-leader", "the NATS leader is killed", lambda ring: ring.engine.wait_leader("ANEL_orders").kill(),
-                start=common.replicated, turns=3)]
+                start=rings.replicated, turns=3)]

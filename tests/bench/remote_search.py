@@ -7,11 +7,11 @@ import subprocess
 import threading
 
 from tests.bench import events, measure, reading
-from tests.bench.common import Ring, feed_of, ports_of
+from tests.bench.rings import Ring, feed_of, ports_of
 from tests.bench.rows import Limit, Row
+from tests.support.distance import slow_link
 from tests.support.harness import wait_until
 from tests.support.ports import free_ports
-from tests.support.distance import slow_link
 
 ROUND_TRIP = 0.02  # seconds
 FIELD = ("--grep", '"outcome":"denied"')

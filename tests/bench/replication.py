@@ -3,7 +3,7 @@
 import contextlib
 import functools
 
-from tests.bench import common, events, measure, servers
+from tests.bench import events, measure, peers, rings
 from tests.bench.rows import Limit, Row, in_turn, side
 
 CLIENTS = (1, 5, 50)
@@ -14,14 +14,14 @@ def waiting_clients(clients, sync_delay_us=0):
     options = {"clients": clients, "warm_up": measure.warm_up(clients) + sync_delay_us / 2000, "processes": "true"}
 
     def runs(place, turns, seconds):
-        with common.replicated(place, sync_delay_us) as ring:
+        with rings.replicated(place, sync_delay_us) as ring:
             def running(_):
                 return contextlib.nullcontext(ring)
-            sides = {"anel": side(running, lambda *_: measure.load(place, "library", seconds, common.ports_of(ring), **options)),
+            sides = {"anel": side(running, lambda *_: measure.load(place, "library", seconds, rings.ports_of(ring), **options)),
                      "nats": side(running, lambda *_: measure.load(place, "nats", seconds, [4222],
                                                                    hosts=",".join(ring.engine.hosts), **options))}
             if not sync_delay_us:
-                sides["etcd"] = side(functools.partial(servers.Etcd, members=3),
+                sides["etcd"] = side(functools.partial(peers.Etcd, members=3),
                                      lambda _, etcd, length: measure.load(place, "etcd", length, etcd.ports, **options))
             return in_turn(sides)(place, turns, seconds)
     limit = Limit("rate, divided by JetStream's", lambda run: run["anel"]["messages_per_second"] / run["nats"]["messages_per_second"], 0.81)
@@ -36,8 +36,8 @@ def bulk_events(place, turns, seconds):
 
     def once(_, ring, __):
         return {"messages_per_second": lines.count(b"\n") / events.send(place, ring, lines, "service")}
-    return in_turn({"shared": side(functools.partial(common.shared, nodes=3), once),
-                    "replicated": side(common.replicated, once)})(place, turns, seconds)
+    return in_turn({"shared": side(functools.partial(rings.shared, nodes=3), once),
+                    "replicated": side(rings.replicated, once)})(place, turns, seconds)
 
 
 def rows():

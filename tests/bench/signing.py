@@ -9,7 +9,7 @@ import os
 import time
 
 from tests.bench import measure, reading
-from tests.bench.common import Ring
+from tests.bench.rings import Ring
 from tests.bench.rows import Limit, Row
 
 

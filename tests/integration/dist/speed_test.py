@@ -10,7 +10,7 @@ import time
 import unittest
 
 from tests.bench import measure
-from tests.bench.common import Ring, ports_of
+from tests.bench.rings import Ring, ports_of
 from tests.integration.dist.artefacts import NATIVE, extract_programs
 from tests.support.harness import BINARIES, check_timing
 

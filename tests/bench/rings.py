@@ -3,7 +3,7 @@
 import contextlib
 import json
 
-from tests.bench import measure, servers
+from tests.bench import measure, peers
 from tests.engine.engine import EngineRing
 from tests.support import ring as support
 from tests.support.harness import wait_until
@@ -51,7 +51,7 @@ def shared(place, nodes=5, settings=None, feeds=False):
 @contextlib.contextmanager
 def replicated(place, sync_delay_us=0):
     """Three nodes and three NATS servers on loopback. The servers also have a stream `bench` with three replicas."""
-    servers.Nats.program()
+    peers.Nats.program()
     ring = ReplicatedRing(place.binaries)
     ring.sync_delay_us = sync_delay_us
     add_feeds(ring)

@@ -11,8 +11,8 @@ import subprocess
 import time
 
 from tests.bench import measure
-from tests.bench.common import Ring
 from tests.bench.reading import PAYLOAD, TURNS, in_turn, seconds_of, size_of
+from tests.bench.rings import Ring
 from tests.bench.rows import Limit, Row
 from tests.support.harness import wait_until
 from tests.support.ring import Dealer

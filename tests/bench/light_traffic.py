@@ -10,7 +10,7 @@ import statistics
 import subprocess
 import time
 
-from tests.bench import common, measure
+from tests.bench import measure, rings
 from tests.bench.rows import Limit, Row, in_turn, side
 from tests.support.ports import free_ports
 
@@ -20,8 +20,8 @@ WARM_UP = 2  # s
 @contextlib.contextmanager
 def ring_of_three(place):
     """Yields the kind of client, the ports, and the pids of the servers."""
-    with common.shared(place, 3) as ring:
-        yield "library", common.ports_of(ring), common.pids_of(ring)
+    with rings.shared(place, 3) as ring:
+        yield "library", rings.ports_of(ring), rings.pids_of(ring)
 
 
 @contextlib.contextmanager

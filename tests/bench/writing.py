@@ -3,7 +3,7 @@
 import functools
 import os
 
-from tests.bench import measure, common, servers
+from tests.bench import measure, peers, rings
 from tests.bench.measure import script, warm_up
 from tests.bench.rows import P50, Limit, Row, in_turn, pair, repeated, side
 
@@ -19,13 +19,13 @@ def processes(clients, **options):
 def anel(kind, clients, settings=None, **options):
     """Clients of the library start out spread over the nodes. Plain sockets cannot move, so they all use one node."""
     def once(place, ring, seconds):
-        ports = common.ports_of(ring)
+        ports = rings.ports_of(ring)
         return measure.load(place, kind, seconds, ports if kind == "library" else ports[:1], **processes(clients, **options))
-    return side(functools.partial(common.shared, settings=settings), once)
+    return side(functools.partial(rings.shared, settings=settings), once)
 
 
 def redis(clients, **options):
-    return side(servers.Redis, lambda place, server, seconds: measure.load(
+    return side(peers.Redis, lambda place, server, seconds: measure.load(
         place, "redis", seconds, server.ports, **processes(clients, **options), **server.load_options))
 
 
@@ -44,8 +44,8 @@ def equal(clients, batch):
 def bulk(nodes=5, **options):
     """Each run has a ring of its own, because it writes gigabytes."""
     def once(place, _, seconds):
-        with common.shared(place, nodes) as ring:
-            return measure.load(place, "bulk", seconds, common.ports_of(ring), **LIBRARY_DEFAULTS | options)
+        with rings.shared(place, nodes) as ring:
+            return measure.load(place, "bulk", seconds, rings.ports_of(ring), **LIBRARY_DEFAULTS | options)
     return side(measure.Place.folder, once)
 
 
@@ -67,8 +67,8 @@ def disk_share(size):
 
 def python(kind, title, at_least):
     return pair(f"python-{kind}", title,
-                side(common.shared, lambda _, ring, seconds: script("python_load.py", f"anel-{kind}", ring.addresses(), seconds)),
-                side(servers.Redis, lambda _, server, seconds: script("python_load.py", f"redis-{kind}", server.address, seconds)),
+                side(rings.shared, lambda _, ring, seconds: script("python_load.py", f"anel-{kind}", ring.addresses(), seconds)),
+                side(peers.Redis, lambda _, server, seconds: script("python_load.py", f"redis-{kind}", server.address, seconds)),
                 at_least=at_least, turns=5)
 
 

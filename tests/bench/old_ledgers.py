@@ -10,7 +10,7 @@ import resource
 import time
 
 from tests.bench import measure, reading
-from tests.bench.common import Ring
+from tests.bench.rings import Ring
 from tests.bench.rows import Limit, Row
 from tests.support.ring import Dealer
 

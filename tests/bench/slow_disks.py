@@ -14,9 +14,9 @@ import time
 import urllib.request
 
 import anel
-from tests.bench.common import ReplicatedRing, Ring
+from tests.bench.peers import Etcd
+from tests.bench.rings import ReplicatedRing, Ring
 from tests.bench.rows import Limit, Row
-from tests.bench.servers import Etcd
 from tests.support.harness import BINARIES, TIMEOUT, wait_until
 from tests.support.slow_disk import SlowDisk
 

@@ -4,13 +4,13 @@ import functools
 import json
 import subprocess
 
-from tests.bench import measure, common, servers
-from tests.bench.common import feed_of, ports_of
+from tests.bench import measure, peers, rings
 from tests.bench.measure import script, started, warm_up
+from tests.bench.rings import feed_of, ports_of
 from tests.bench.rows import P50, Limit, Row, pair, side
 
 STORED_MESSAGES = 200_000  # how many the Python readers read
-with_feeds = functools.partial(common.shared, feeds=True)
+with_feeds = functools.partial(rings.shared, feeds=True)
 
 
 def latency(place, reader, seconds, kind, ports, **options):
@@ -38,7 +38,7 @@ def redis_latency(place, server, seconds):
 
 
 def replicated_latency(place, turns, seconds):
-    with common.replicated(place) as ring:
+    with rings.replicated(place) as ring:
         return [latency(place, watch(place, feed_of(ring, 1)), seconds, "library", ports_of(ring)) for _ in range(turns)]
 
 
@@ -71,7 +71,7 @@ def fill_redis(place, server):
 
 
 def rows():
-    redis = side(servers.Redis, redis_latency)
+    redis = side(peers.Redis, redis_latency)
     return [pair("watch-folder", "from send to `anel watch`, against Redis XREAD", anel_latency(lambda ring: ring.data), redis,
                  figure=P50, at_most=2.2),
             pair("watch-feed", "the same through a feed", anel_latency(feed_of), redis, figure=P50, at_most=2.2, turns=5),
@@ -79,6 +79,6 @@ def rows():
                 [Limit("p50, divided by that of the ack", lambda run: run["latency"]["p50_us"] / run["ack"]["p50_us"], at_most=1.65)],
                 turns=9),
             pair("watch-writers", "5 clients with a reader, against 5 without", side(with_feeds, writers_and_reader),
-                 side(common.shared, writers), at_least=0.72),
+                 side(rings.shared, writers), at_least=0.72),
             pair("python-reader", "Python's reader, against redis-py XREAD", python_reader("anel", with_feeds, feed_of, fill_ring),
-                 python_reader("redis", servers.Redis, lambda server: server.address, fill_redis), at_least=0.72, turns=5)]
+                 python_reader("redis", peers.Redis, lambda server: server.address, fill_redis), at_least=0.72, turns=5)]
