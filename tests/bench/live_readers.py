@@ -29,7 +29,8 @@ def watch(place, source):
 
 def anel_latency(source):
     """`source(ring)` is the folder or the feed that `anel watch` reads."""
-    return side(with_feeds, lambda place, ring, seconds: latency(place, watch(place, source(ring)), seconds, "library", ports_of(ring)))
+    return side(with_feeds,
+                lambda place, ring, seconds: latency(place, watch(place, source(ring)), seconds, "library", ports_of(ring)))
 
 
 def redis_latency(place, server, seconds):

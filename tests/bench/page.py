@@ -92,7 +92,8 @@ def performance(results):
                       ("CPU including 500 connected clients, %", cell("idle-clients", "percent_of_a_core")),
                       ("memory of the largest node, MiB", cell("idle", "largest_mib")),
                       ("bytes written to disk", cell("idle", "written_bytes"))),
-        "readers": table(("time to reader", "`anel watch`", "Redis `XREAD BLOCK`"), *results.latencies("watch-feed", ("ours", "theirs"))),
+        "readers": table(("time to reader", "`anel watch`", "Redis `XREAD BLOCK`"),
+                         *results.latencies("watch-feed", ("ours", "theirs"))),
         "search": table(("task", "`anel read`, ms", "other tool, ms", "other tool"),
                         *((task, *compared("search", ("ours", "theirs"), (key,), min, 1000), tool) for task, key, tool in searches)),
         "compression": table(("the same events", "size"), ("number of events", cell("search", "events")),
@@ -115,7 +116,8 @@ def blocks(results):
     english = readme(results, ("clients", "Anel", "Anel, strict", "Redis, `appendfsync always`", "a plain file with `flock`"),
                      "with batches of", "Acks pause for {} ms when the holder is killed, and for {} ms when it freezes (medians).")
     portuguese = readme(results, ("clientes", "Anel", "Anel, strict", "Redis, `appendfsync always`", "um arquivo comum com `flock`"),
-                        "com lotes de", "Os acks param por {} ms quando o nó com o token cai, e por {} ms quando ele trava (medianas).",
+                        "com lotes de",
+                        "Os acks param por {} ms quando o nó com o token cai, e por {} ms quando ele trava (medianas).",
                         lambda figure: figure.translate(str.maketrans(",.", ".,")))
     return dict(zip(PAGES, ({name: f"\n{text}\n" for name, text in performance(results).items()}, english, portuguese)))
 

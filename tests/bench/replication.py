@@ -24,9 +24,10 @@ def waiting_clients(clients, sync_delay_us=0):
                 sides["etcd"] = side(functools.partial(peers.Etcd, members=3),
                                      lambda _, etcd, length: measure.load(place, "etcd", length, etcd.ports, **options))
             return in_turn(sides)(place, turns, seconds)
-    limit = Limit("rate, divided by JetStream's", lambda run: run["anel"]["messages_per_second"] / run["nats"]["messages_per_second"], 0.81)
-    name, note = ("-slow", f"JetStream, with syncs delayed by {sync_delay_us / 1000:g} ms") if sync_delay_us else ("", "JetStream and etcd")
-    return Row(f"replicated-{clients}{name}", f"{clients} x 1 in flight on NATS, against {note}", runs,
+    limit = Limit("rate, against JetStream", lambda run: run["anel"]["messages_per_second"] / run["nats"]["messages_per_second"],
+                  at_least=0.81)
+    name, note = ("-slow", f", with syncs delayed by {sync_delay_us / 1000:g} ms") if sync_delay_us else ("", " and etcd")
+    return Row(f"replicated-{clients}{name}", f"{clients} x 1 in flight on NATS, against JetStream{note}", runs,
                [limit] if clients > 1 else [], turns=5)
 
 

@@ -101,8 +101,10 @@ def measured(place):
 
 
 def rows():
-    limits = [Limit("rate of `--resume`, against `anel send -`", lambda run: run["resume_lines_s"] / run["plain_lines_s"], at_least=0.8),
-              Limit("rate of `--follow`, against `anel send -`", lambda run: run["follow_lines_s"] / run["plain_lines_s"], at_least=0.8),
+    limits = [Limit("rate of `--resume`, against `anel send -`", lambda run: run["resume_lines_s"] / run["plain_lines_s"],
+                    at_least=0.8),
+              Limit("rate of `--follow`, against `anel send -`", lambda run: run["follow_lines_s"] / run["plain_lines_s"],
+                    at_least=0.8),
               Limit("time to resume, against `sha256sum`", lambda run: run["resuming_ms"] / run["sha256sum_ms"], at_most=1),
               Limit("ms until a followed line is durable", "lone_line_ms", at_most=10)]
     return [Row("send-resume", "`--resume` and `--follow` with a source of 1 GB", lambda place, *_: [measured(place)], limits)]

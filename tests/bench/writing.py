@@ -1,5 +1,6 @@
 """Write throughput and latency on one machine, compared with Redis and with a plain file under flock."""
 
+import contextlib
 import functools
 import os
 
@@ -46,7 +47,7 @@ def bulk(nodes=5, **options):
     def once(place, _, seconds):
         with rings.shared(place, nodes) as ring:
             return measure.load(place, "bulk", seconds, rings.ports_of(ring), **LIBRARY_DEFAULTS | options)
-    return side(measure.Place.folder, once)
+    return side(contextlib.nullcontext, once)
 
 
 def bulk_row(name, title, at_least, **options):
