@@ -10,7 +10,7 @@
 namespace anel {
 
 /// The hint for an entry that the servers returned corrupted.
-inline constexpr auto check_servers = "restart this node; if the error recurs, check the disks of the NATS servers";
+inline constexpr auto corrupt_log_hint = "restart this node; if the error recurs, check the disks of the NATS servers";
 
 /// The layout version. All entries in a log have the same version.
 inline constexpr std::uint8_t entry_format = 5;

@@ -138,7 +138,7 @@ Result<void> LogLedger::take(const ReplicatedLog::Entry& entry) {
     const auto decoded = decode_log_entry(entry.bytes.bytes());
     if (!decoded) {
         return failure(ErrorCode::ledger_damaged,
-                       fmt::format("entry {} of the replicated log cannot be read", entry.position), check_servers);
+                       fmt::format("entry {} of the replicated log cannot be read", entry.position), corrupt_log_hint);
     }
     position_ = entry.position;
     // Skip invalid entries, such as a part whose predecessor was rejected, or an entry from an out-of-date node.

@@ -40,7 +40,7 @@ Result<ReplicatedLog::Range> LogSearch::range() {
 
 MaybeFound LogSearch::decode_at(std::uint64_t position, std::optional<ReplicatedLog::Entry> read) {
     const auto unreadable = [&](ErrorCode code) {
-        return failure(code, fmt::format("entry {} of the replicated log cannot be read", position), check_servers);
+        return failure(code, fmt::format("entry {} of the replicated log cannot be read", position), corrupt_log_hint);
     };
     for (int tries = 0; !read || read->position != position; ++tries) {
         const auto there = ANEL_TRY(range());
