@@ -3,14 +3,12 @@
 import contextlib
 import os
 import random
-import socket
 import threading
 import time
 
 import msgpack
-import zmq
 
-from tests.support.zmtp import GREETING, MORE, Raw
+from tests.support.zmtp import MORE, Raw
 
 MIB = 1024 * 1024
 # Seconds between two chunks of an endless stream. The delay limits how much data arrives between two memory checks,
@@ -28,9 +26,8 @@ def resident(node):
 class Attack:
     """Runs each function in its own thread until the `with` block ends. Most attack `port`; HTTP attacks use `http_port`."""
 
-    def __init__(self, port, *functions, http_port=None, server_key=None):
+    def __init__(self, port, *functions, http_port=None):
         self.port = port
-        self.server_key = server_key
         self.http_port = http_port
         self.ending = False
         self.disconnects = 0
@@ -108,82 +105,12 @@ def ignores_busy(attack, pace=PACE):
             time.sleep(pace)
 
 
-def floods_own_socket(attack):
-    """Sends the same traffic as ignores_busy() at full speed to a local socket, to measure the load that the sender itself
-    causes."""
-    with socket.create_server(("127.0.0.1", 0)) as server, Raw(server.getsockname()[1]) as client, server.accept()[0] as sink:
-        def discard(buffer=bytearray(4 * MIB)):
-            while sink.recv_into(buffer, 0, socket.MSG_TRUNC):  # MSG_TRUNC avoids copying the data
-                pass
-        reader = threading.Thread(target=discard, daemon=True)
-        reader.start()
-        while not attack.ending:
-            client.send(msgpack.packb([1, "push", "nobody", 1, 1, LARGE_BATCH]))
-        client.close()
-        reader.join()
-
-
 def never_reads(attack):
     many = b"".join(b"\0" + bytes([len(one)]) + one for one in [msgpack.packb([1, "status"])] * 1000)
     with Raw(attack.port, receive_buffer=4096) as client:
         client.read_greeting()
         while not attack.ending:
             client.socket.sendall(many)
-
-
-def slow_handshakes(attack, connections=200):
-    """Opens many connections and sends their greetings one byte at a time, so that the node's handshake timeout expires."""
-    clients = [Raw(attack.port, greet=False) for _ in range(connections)]
-    try:
-        for byte in GREETING[:-1]:
-            for client in clients:
-                client.socket.sendall(bytes([byte]))
-            time.sleep(0.5)
-            if attack.ending:
-                return
-    finally:
-        for client in clients:
-            client.close()
-
-
-def connection_churn(attack):
-    with Raw(attack.port) as client:
-        client.read_greeting()
-    time.sleep(PACE / 10)
-
-
-def silent_connections(attack):
-    """Opens about 400 connections per second and sends nothing. Only the newest 300 stay open."""
-    clients = []
-    try:
-        while not attack.ending:
-            clients.append(Raw(attack.port, greet=False))
-            if len(clients) > 300:
-                clients.pop(0).close()
-            time.sleep(PACE / 10)
-    finally:
-        for client in clients:
-            client.close()
-
-
-def unknown_keys(attack):
-    """Attempts 50 CURVE handshakes per second with unauthorized keys. Without the ring's public key, they fail at an
-    earlier step."""
-    with zmq.Context.instance().socket(zmq.DEALER) as client:
-        client.linger = 0
-        client.curve_publickey, client.curve_secretkey = zmq.curve_keypair()
-        client.curve_serverkey = attack.server_key or zmq.curve_keypair()[0]
-        client.connect(f"tcp://127.0.0.1:{attack.port}")
-        time.sleep(PACE)
-
-
-def new_sessions(attack):
-    """Sends `hello` with a new client id each time."""
-    with Raw(attack.port) as client:
-        client.read_greeting()
-        while not attack.ending:
-            client.send(msgpack.packb([1, "hello", f"new {random.getrandbits(60):x}", 1, 0]))
-            client.read_frame()
 
 
 def endless_request(attack):
