@@ -31,11 +31,10 @@ inline constexpr std::array<char, 8> ledger_magic{'A', 'N', 'E', 'L', 'L', 'E', 
 [[nodiscard]] inline Result<void> check_version(std::uint32_t found, std::string_view what) {
     if (found == folder_version) return {};
     if (found > folder_version) return newer_format(what, found, folder_version);
-    return failure(
-        ErrorCode::unsupported,
-        fmt::format("{} is older than the first release (it has format version {}, and this program reads {})", what,
-                    found, folder_version),
-        "use the build that wrote it, or another data folder");
+    return failure(ErrorCode::unsupported,
+                   fmt::format("{} is older than Anel 1.0 (it has format version {}, and this program reads {})", what,
+                               found, folder_version),
+                   "use the build that wrote it, or another data folder");
 }
 
 /// Reads the header at `offset` without validating it. If the file is too short, the returned `magic` is empty. Files
