@@ -170,7 +170,8 @@ Result<ClientRights> rights_of(const Certificate& certificate, std::string_view 
         if (family.empty() && slash != std::string::npos) family = id.substr(0, slash + 1);
         if (!family.empty() && id.starts_with(family)) continue;
         return malformed(
-            fmt::format("ids '{}': these could use up all sessions of the ring. A * is allowed only after a /, as in "
+            fmt::format("ids '{}': this wildcard is too broad, so one key could use up all sessions. A * is allowed "
+                        "only after a /, as in "
                         "'{}/*', and all ids with a * must share the prefix before the first /",
                         id, name));
     }

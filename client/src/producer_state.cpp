@@ -32,7 +32,8 @@ std::string to_text(const ProducerState& state) {
 
 tl::expected<ProducerState, ClientError> parse_producer_state(std::string_view text) {
     if (text.empty()) return ProducerState{};
-    const tl::unexpected damaged{ClientError{Code::state_damaged, "the state is damaged, or is not a producer state"}};
+    const tl::unexpected damaged{
+        ClientError{Code::state_damaged, "the saved state is damaged, or was not written by a Producer"}};
     auto rest = text.substr(0, text.rfind(' '));
     if (with_crc(rest) != text) return damaged;
     std::vector<std::uint64_t> numbers;

@@ -98,7 +98,8 @@ Result<void> FileLedger::write_record(SegmentNumber number, RoundRecord&& record
     auto fill = fill_at(segment, before);
     fill.own_us = own_us_;
     if (rotation().begins_file(fill, record)) {
-        return failure(ErrorCode::output_full, fmt::format("round {} begins a new output.txt", record.round.value));
+        return failure(ErrorCode::output_full,
+                       fmt::format("output.txt must be rotated before round {}", record.round.value));
     }
     head_.clear();
     written_.header = encode_record(record, before, head_);

@@ -31,7 +31,7 @@ Result<Grant> FileLedger::grant(Epoch highest_named) {
     ANEL_TRY(go_to_newest());
     if (newest() != nullptr && newest()->epoch() > highest_named) {
         return failure(ErrorCode::newer_epoch,
-                       fmt::format("the ledger has epoch {}, but the highest reported epoch was {}",
+                       fmt::format("another node has already started epoch {}, but this node knew only of epoch {}",
                                    newest()->epoch().value, highest_named.value));
     }
     // Do not extend the journal if its newest segment has been deleted.

@@ -221,7 +221,7 @@ void Observer::saw(const TransportCounters& counters, Instant now) {
     const auto cut = guard.cut - logged_.guard.cut;
     if (refused + cut > 0 && guard_log_.may_log(now)) {
         if (refused > 0)
-            log_warning("too many connections on a port: closed {}; {} connected", refused,
+            log_warning("too many connections on a port, so this node closed {} of them; it now has {}", refused,
                         plural(connections, "client"));
         if (cut > 0) log_warning("memory limit reached: closed all client and reader connections ({})", cut);
         logged_.guard = guard;

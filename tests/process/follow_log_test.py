@@ -59,7 +59,7 @@ class Follow(ResumeTest):
             self.rotate(keep=2)
             self.write(20)
             self.wait_for_all()
-        self.assertIn("skipping 1 file rotated before this first run", self.stop())
+        self.assertIn("skipping 1 file that had already been rotated", self.stop())
 
     def test_files_rotated_while_the_sender_was_down_are_sent_in_order(self):
         self.follow()

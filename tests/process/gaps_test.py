@@ -161,7 +161,7 @@ class Histories(ReadingTest):
         for command in "read", "watch":
             self.assert_fails(self.run_on_sources(ring, "--cursor", cursor, command=command), 1, f"{why}.*To continue")
 
-    def test_cursors_and_exports_from_another_ledger_are_refused_despite_equal_messages(self):
+    def test_cursors_and_exports_from_another_ledger_are_refused_even_if_the_messages_are_identical(self):
         ring, other = self.filled(1), self.filled(2)
         self.assert_refused(other, self.cursor_of(ring), "sequence 8 of ledger .*another ring")
         self.run_ok("export", ring.data, ring.rows)

@@ -450,7 +450,7 @@ class Access(GatewayTest):
                 (["--tls-cert", certificate, "--tls-key", make_certificate(self.ring.folder, "two")[1]], "", 2, "is not the"),
                 (["--tokens", "missing"], "", 2, "cannot read missing"), (["--port", gateway.port], "", 1, "in use"),
                 *((["--tokens", self.tokens], text, 2, pattern) for text, pattern in [
-                    ("# none\n", "has no token"), ("a short\n", "line 1: a token needs"), (f"a/b {ALICE}", "line 1: a name must"),
+                    ("# none\n", "has no access token"), ("a short\n", "line 1: a token needs"), (f"a/b {ALICE}", "line 1: a name must"),
                     (f"a {ALICE}\nb {ALICE}\n", "line 2: an earlier line")])]:
             self.tokens.write_text(text)
             done = self.ring.anel("gateway", *map(str, options))

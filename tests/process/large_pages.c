@@ -1,5 +1,4 @@
-// Loaded in front of the C library (LD_PRELOAD), makes a program see a kernel whose pages have PAGE_BYTES, a variable of the
-// environment. Such a kernel maps a file only from a multiple of that on.
+// A library for LD_PRELOAD that simulates a kernel with large pages. The environment variable PAGE_BYTES sets their size.
 #define _GNU_SOURCE
 #include <dlfcn.h>
 #include <errno.h>

@@ -414,7 +414,7 @@ class FollowedLog(AsRoot):
 
     def is_sent(self, pattern="logs/*.log"):
         code, said = self.run_command(f"send --dry-run --follow {pattern}")
-        self.assertEqual(code != 0, "is not sent: uid" in said, said)
+        self.assertEqual(code != 0, "is skipped: uid" in said, said)
         return "from line 1, byte 0" in said
 
     def test_a_link_is_followed_only_if_its_owner_could_read_the_file(self):

@@ -61,7 +61,7 @@ class ReaderLocks(unittest.TestCase):
             self.write_locked_file()
 
         def is_named():
-            return any("keeps removed files" in line for line in self.ring.status(0)["warnings"])
+            return any("is holding deleted files" in line for line in self.ring.status(0)["warnings"])
         wait_until(is_named, "the status has a warning", 0.1)
 
 

@@ -125,7 +125,7 @@ class Heads(SigningTest):
         prove = ["prove", ring.data, "--heads", self.heads, "--from"]
         self.assertIn(b"sequence 7 continues the one that ends with 2", verify(second, self.run_ok(*prove, second))[1])
         self.assert_fails(run(*prove, held), 1, "different histories")
-        self.assert_fails(verify(held, self.run_ok(*prove, 4)), 1, "does not prove that its head extends")
+        self.assert_fails(verify(held, self.run_ok(*prove, 4)), 1, "does not prove that the newer signed head")
         self.assert_fails(run(*prove, 8), 1, "that has 8")
         ring.file(1).unlink()
         self.assertEqual(verify(self.head_file(6), self.run_ok(*prove, self.head_file(6)))[0], 0)

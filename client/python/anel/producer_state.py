@@ -50,7 +50,7 @@ def parse_state(text: str) -> ProducerState:
     body = text.rpartition(" ")[0]
     try:
         if _with_crc(body) != text:
-            raise ValueError("a wrong checksum")
+            raise ValueError("the checksum is wrong")
         version, *fields = body.split(" ")
         if int(version) > VERSION:
             why = f"the state is newer than this library (it has version {version}, and this one reads up to {VERSION})"
@@ -58,7 +58,7 @@ def parse_state(text: str) -> ProducerState:
             raise ResumeError("state_newer", why)
         durable, last, instance, session_epoch, is_reset, ledger, sequence, digest, tried, *rest = map(int, fields)
     except ValueError:
-        raise ResumeError("state_damaged", "the state is damaged, or is not a producer state") from None
+        raise ResumeError("state_damaged", "the saved state is damaged, or was not written by a Producer") from None
     cursor = ClientCursor(ledger, sequence, f"{digest:016x}" if digest else "")
     return ProducerState(durable, last, instance, session_epoch, bool(is_reset), cursor, tuple(rest[:tried]),
                          frozenset(rest[tried:]))

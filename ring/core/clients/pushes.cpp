@@ -85,9 +85,9 @@ bool Pushes::refuse_by_session(NodeClient& client, ClientSequence first) {
         // messages were written. A regular client can find out what was written by sending a new hello. A plain text
         // sender cannot, so we must tell it that the outcome is unknown.
         const bool own = client.connection == own_connection();
-        answers_.reject(client, first, own ? RejectCode::unknown : RejectCode::hello_first,
-                        "the session of this client id ended, and this node does not know the client's last written "
-                        "message");
+        answers_.reject(
+            client, first, own ? RejectCode::unknown : RejectCode::hello_first,
+            "the session of this client id has ended, so this node cannot tell which of its messages were written");
         return true;
     }
     if (first.value != 0 && first <= session->inherited) {

@@ -132,12 +132,13 @@ Result<BackupReport> make_first(FileSystem& files, const fs::path& folder, const
 // --- later runs ----------------------------------------------------------------------------------
 
 tl::unexpected<Error> other_history(const Folders& source, const DurableRounds& old) {
-    return failure(ErrorCode::bad_configuration,
-                   fmt::format("{} holds a different history: {} does not have its round {} (sequence {}), so one of "
-                               "them was restored or rolled back",
-                               old.ledger().folders.path.string(), source.path.string(), old.last_round().value,
-                               old.last_sequence().value),
-                   new_target);
+    return failure(
+        ErrorCode::bad_configuration,
+        fmt::format("{} holds a different history: {} does not contain its round {} (sequence {}), so one of "
+                    "them was restored or rolled back",
+                    old.ledger().folders.path.string(), source.path.string(), old.last_round().value,
+                    old.last_sequence().value),
+        new_target);
 }
 
 /// Checks that retention has not deleted any rounds that the backup still needs.
@@ -148,7 +149,7 @@ Result<void> check_no_gap(const Original& original, const DurableRounds& old) {
     if (oldest.number <= file.number) return {};
     if (oldest.number == file.number + 1 && oldest.base_round <= old.last_round().value) return {};
     return modified_externally(
-        fmt::format("{} ends with sequence {}, and {} has already deleted the following messages, up to {}",
+        fmt::format("{} ends with sequence {}, and {} has already deleted the messages after that, up to {}",
                     old.ledger().folders.path.string(), old.last_sequence().value, source.folders.path.string(),
                     rotated_name(oldest.number - 1)),
         new_target);

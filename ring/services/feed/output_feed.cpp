@@ -80,7 +80,7 @@ private:
             start_search();
             options_.metrics.waiting = readers_.waiting();
         }
-        refuse(readers_.refuse_all({ReadFault::shutting_down, "this node is leaving: read from another one"}));
+        refuse(readers_.refuse_all({ReadFault::shutting_down, "this node is shutting down: read from another one"}));
         port_.finish(close_linger);
     }
 

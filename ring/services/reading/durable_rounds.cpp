@@ -107,8 +107,9 @@ Result<void> DurableRounds::tail_journal(Evidence evidence) {
         }
         // A version 1.0 node may discard a record that we have already read, if the counter did not show it as decided.
         if (last_.round > next->base_round()) {
-            return modified_externally(fmt::format("the ring has continued without round {}", last_.round.value),
-                                       "read again");
+            return modified_externally(
+                fmt::format("round {} was discarded by a recovery while it was being read", last_.round.value),
+                "read again");
         }
         segment.set_final_slots(next->header().previous_slots);
         ANEL_TRY(take_slots(segment, next->header().previous_slots));

@@ -38,7 +38,7 @@ ReadResult<void> ExcerptSource::survey() {
         ANEL_TRY(open_file(file));
         if (message_) files_.emplace(message_->first, file);
     }
-    if (files_.empty()) return read_failure(ReadFault::damaged, "the files of this excerpt have no messages");
+    if (files_.empty()) return read_failure(ReadFault::damaged, "the exported files contain no messages");
     ANEL_TRY(open_file(files_.rbegin()->second));
     Sequence last;
     while (message_) {
@@ -51,7 +51,8 @@ ReadResult<void> ExcerptSource::survey() {
 
 ReadResult<std::optional<Bounds>> ExcerptSource::find(const Search& search, std::chrono::milliseconds) {
     if (search.offset != 0)
-        return read_failure(ReadFault::malformed, "an excerpt has no output offsets; select by sequence or time");
+        return read_failure(ReadFault::malformed,
+                            "byte offsets cannot be used with exported files; select messages by sequence or time");
     ANEL_TRY(survey());
     const Sequence oldest = files_.begin()->first;
     Bounds bounds{
@@ -121,7 +122,7 @@ ReadResult<std::optional<ReadBatch>> ExcerptSource::read(const Cursor& cursor, s
 
 ReadResult<std::optional<CommittedCursor>> ExcerptSource::commit_cursor(const CommitCursor&,
                                                                         std::chrono::milliseconds) {
-    return read_failure(ReadFault::name_refused, "an excerpt has no named readers; omit --reader");
+    return read_failure(ReadFault::name_refused, "named readers cannot be used with exported files; omit --reader");
 }
 
 }  // namespace anel

@@ -19,16 +19,14 @@ tl::unexpected<ReadError> refuse_name(const std::string& name, std::string_view 
 /// Both hints keep the reader's position. A reader that is merely removed would deliver the whole log again.
 tl::unexpected<ReadError> refuse_other_key(const ReaderName& reader) {
     if (reader.key.empty()) {
-        return refuse_name(
-            reader.name,
-            fmt::format("was created without a key: choose another name, or run anel reader remove {0} and "
-                        "restart it at sequence {1} (--sequence {1}.. for anel read and watch)",
-                        reader.name, reader.committed_to.next().value));
+        return refuse_name(reader.name,
+                           fmt::format("was created without a key, so a key cannot use it: choose another name, or run "
+                                       "anel reader remove {0} and then read from sequence {1}",
+                                       reader.name, reader.committed_to.next().value));
     }
-    return refuse_name(reader.name,
-                       fmt::format("belongs to the key {0}: choose another name, or use a key that has {0} among its "
-                                   "ids (anel key new NAME --ids {0})",
-                                   reader.key));
+    return refuse_name(reader.name, fmt::format("belongs to the key {0}: choose another name, or use a key that may "
+                                                "use the client id {0} (anel key new NAME --ids {0})",
+                                                reader.key));
 }
 
 /// Limits the number of named readers, because each one can keep retention from deleting files. The limit is lower for

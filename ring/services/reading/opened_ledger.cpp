@@ -21,8 +21,8 @@ Result<OpenedLedger> open_to_read(FileSystem& files, const std::filesystem::path
         if (ANEL_TRY(is_named(folders.data.get(), mirror_state_name))) {
             return unusable(
                 fmt::format("there is no ledger in {}, only the text that anel mirror has copied", folder.string()),
-                "specify the data folder instead (with Compose: docker compose exec cluster_sync_1 anel ..., and no "
-                "folder)");
+                "specify the data folder instead (with Compose: docker compose exec cluster_sync_1 anel ..., which "
+                "needs no folder argument)");
         }
         return unusable(fmt::format("there is no ledger in {}", folder.string()),
                         folder == "." ? "specify the data folder" : "");

@@ -355,7 +355,7 @@ ReadResult<std::uint32_t> make_word_index(FolderReader& reader, std::uint64_t fi
         if (!should_continue()) return read_failure(ReadFault::shutting_down, "cancelled by shutdown");
         const auto batch = ANEL_TRY(reader.read(cursor, word_block_bytes));
         if (batch.rounds.empty())
-            return read_failure(ReadFault::unreadable, "the ledger ends in the middle of an archive");
+            return read_failure(ReadFault::unreadable, "a compressed file has more text than the ledger accounts for");
         for (const auto& round : batch.rounds) {
             ANEL_TRY(add_round(filter, round));
             text_bytes += round.text.size();

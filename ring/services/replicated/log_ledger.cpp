@@ -159,9 +159,11 @@ Result<void> LogLedger::take_grant(const LogEntry& grant) {
     granted_ = position_;
     writer_ = grant.writer;
     if (grant.round == replica_.end().round && grant.hash == replica_.end().hash) return {};
-    return unusable(fmt::format("this node's folder ends at round {}, but the replicated log continues after round {}",
-                                replica_.end().round.value, grant.round.value),
-                    start_again);
+    return unusable(
+        fmt::format(
+            "this node's folder ends at round {}, but the next entry of the replicated log must follow round {}",
+            replica_.end().round.value, grant.round.value),
+        start_again);
 }
 
 Result<void> LogLedger::take_part(const LogEntry& part) {

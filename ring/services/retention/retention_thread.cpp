@@ -118,10 +118,11 @@ Result<void> RetentionThread::inspect(Seen& seen) {
     // only if much more space than that is in use.
     const auto held = files_.bytes_held(Clock::now() - closed_within);
     if (settings_.retention.bytes != 0 && held > settings_.retention.bytes / 2) {
-        seen.warnings.push_back(fmt::format(
-            "a program keeps removed files of {} open, and they use more than half of the retention limit: find the "
-            "program with lsof +L1, and stop it",
-            folder_.string()));
+        seen.warnings.push_back(
+            fmt::format("a program is holding deleted files of {} open, and they use more than half of the retention "
+                        "limit: find the "
+                        "program with lsof +L1, and stop it",
+                        folder_.string()));
     }
     if (seen.disk.is_low()) {
         seen.warnings.push_back(fmt::format(

@@ -68,12 +68,15 @@ Result<ConsistencyProof> open_consistency(std::string_view text, const Head& old
     if (proof.text() != text) return failure(ErrorCode::malformed, "it is not a proof from anel prove --from");
     proof.head = ANEL_TRY(open_head(rest, key));
     if (proof.old_size != old.size) {
-        return failure(ErrorCode::malformed,
-                       fmt::format("the proof starts after {}, but the signed head in --from covers {}",
-                                   plural(proof.old_size, "message"), old.size));
+        return failure(
+            ErrorCode::malformed,
+            fmt::format(
+                "the proof and the --from file do not belong together: the proof expects {}, but the file has {}",
+                plural(proof.old_size, "message"), old.size));
     }
     if (!proof.holds_for(old))
-        return failure(ErrorCode::malformed, "it does not prove that its head extends the older one");
+        return failure(ErrorCode::malformed,
+                       "it does not prove that the newer signed head still includes all messages of the older one");
     return proof;
 }
 

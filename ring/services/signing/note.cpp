@@ -116,7 +116,7 @@ std::string PublicKey::text_with(const std::string& bytes) const {
 }
 
 Result<std::string_view> PublicKey::open(std::string_view note) const {
-    const auto no_note = failure(ErrorCode::malformed, "it is not a signed note");
+    const auto no_note = failure(ErrorCode::malformed, "it is not in the format that anel sign writes");
     const auto signed_text = note_text(note);
     if (!signed_text) return no_note;
     bool is_signed = false;

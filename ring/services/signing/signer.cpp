@@ -76,7 +76,7 @@ Result<Signer> Signer::open(FileSystem& files, const std::filesystem::path& fold
 Result<void> Signer::load() {
     const auto refuse = [&](const std::string& why) {
         return refuse_heads(folder_,
-                            why + "; restore the correct file, or specify an empty folder to start a new tree");
+                            why + "; restore the correct file, or specify an empty folder to start a new Merkle tree");
     };
     if (ANEL_TRY(is_named(locked_.get(), signer_state_name))) {
         const auto text = ANEL_TRY(read_whole(folder_ / signer_state_name));
@@ -92,7 +92,8 @@ Result<void> Signer::load() {
     // Refuse to resume if any head is newer than the saved state, because we could sign a tree that conflicts with it.
     const auto paths = ANEL_TRY(list_heads(folder_));
     for (const auto& path : paths) {
-        if (!newest_) return refuse(fmt::format("it has {}, but no {}", path.string(), signer_state_name));
+        if (!newest_)
+            return refuse(fmt::format("the folder contains {}, but {} is missing", path.string(), signer_state_name));
         auto last = last_by_name(path);
         if (!last) last = read_head(path, &key_.public_key()).map(&Head::last).value_or(Sequence{});
         if (*last > newest_->last()) {

@@ -49,7 +49,7 @@ Result<void> check_named_file(int data, const std::string& name, const OutputRea
     // can contain data that readers skip.
     if (is_plain && name == output.name_of(file)) return {};
     if (ANEL_TRY(has_text_of(data, name, output, file))) return {};
-    return modified_externally(fmt::format("{} differs from the text that readers get", name),
+    return modified_externally(fmt::format("{} differs from the other copy of this file, which Anel uses", name),
                                "if zstd is still processing it, try again");
 }
 

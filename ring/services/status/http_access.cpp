@@ -57,7 +57,8 @@ HttpResponse store_in_cookie(const HttpRequest& request, const std::string& toke
     const auto cookie =
         fmt::format("{}{:08x}={}; Path=/; HttpOnly; SameSite=Lax{}", cookie_prefix, crc32c(as_bytes(token)), token,
                     request.header("X-Forwarded-Proto") == "https" ? "; Secure" : "");
-    return plain_answer(303, "the token has been stored in a cookie", {{"Set-Cookie", cookie}, {"Location", location}});
+    return plain_answer(303, "the access token has been stored in a cookie",
+                        {{"Set-Cookie", cookie}, {"Location", location}});
 }
 
 }  // namespace
@@ -79,7 +80,7 @@ std::optional<HttpResponse> check_access(const HttpRequest& request, const std::
     if (may_see_page && !(is_search && search.is_required)) return std::nullopt;
     refusals.add(&RefusalCounters::http_without_token, request.address, "the status page requires a token");
     return plain_answer(401,
-                        fmt::format("a token is required: run anel status {} to get a link that includes it",
+                        fmt::format("an access token is required: run anel status {} to get a link that includes it",
                                     is_search ? "--search" : "--page"),
                         {{"WWW-Authenticate", "Bearer"}});
 }

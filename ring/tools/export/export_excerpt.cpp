@@ -35,7 +35,7 @@ ReadResult<CoveringFiles> choose_files(FolderReader& reader, const ExcerptReques
     if (bounds.format == OutputFormat::classic) {
         return read_failure(ReadFault::malformed,
                             "--heads: this output uses the classic format, whose lines have no sequence numbers, so "
-                            "its files cannot be audited without the ledger; an excerpt requires jsonl");
+                            "exported files could not be audited; this option requires jsonl");
     }
     const auto& manifest = reader.manifest();
     const Sequence first = std::max(bounds.first, bounds.oldest);

@@ -109,7 +109,7 @@ int run_gateway(GatewayArguments given) {
     log_info("listening on {}://{}{}", has_tls ? "https" : "http", address,
              sockets.empty() ? "" : ", from systemd's socket unit; --bind and --port are ignored");
     if (!has_tls && !given.tokens.empty() && listens_on_network(given.bind))
-        log_warning("tokens and messages cross the network unencrypted; add --tls-cert and --tls-key");
+        log_warning("access tokens and messages cross the network unencrypted; add --tls-cert and --tls-key");
     notify_ready();
     gateway.run();
     finish_log();

@@ -15,7 +15,7 @@ Result<Tokens> Tokens::load(const std::string& file, std::size_t name_bytes_max)
     Tokens tokens{file, name_bytes_max};
     if (const auto errors = tokens.reload(); !errors.empty()) return failure(ErrorCode::bad_configuration, errors[0]);
     if (tokens.entries_.empty())
-        return failure(ErrorCode::bad_configuration, file + " has no token", "add a line NAME TOKEN");
+        return failure(ErrorCode::bad_configuration, file + " has no access token", "add a line NAME TOKEN");
     return tokens;
 }
 

@@ -83,8 +83,9 @@ int verify_excerpt(const VerifyFlags& flags, const Excerpt& excerpt, const std::
     if (!key) {
         return fail(
             "verify",
-            fmt::format("there is no ledger in {}, only an excerpt; to check it, specify --heads and --public-key",
-                        flags.folder),
+            fmt::format(
+                "there is no ledger in {}, only exported files; to check them, specify --heads and --public-key",
+                flags.folder),
             exit_usage);
     }
     const auto report = signing::audit_excerpt(excerpt, flags.heads, &*key, ProgressLine{"verify"}.callback());

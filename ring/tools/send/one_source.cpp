@@ -52,8 +52,8 @@ public:
 
 private:
     [[nodiscard]] tl::unexpected<Error> differs(std::uint64_t lines) const {
-        return refuse_to_guess(fmt::format("{} does not begin with the data that was read before ({} stored). Either "
-                                           "this input or the earlier one may be wrong",
+        return refuse_to_guess(fmt::format("{} does not begin with the data that was read before ({} stored). The "
+                                           "input has changed since the last run",
                                            reader_.name(), plural(lines, "line")),
                                "provide the same input again, from its first line",
                                fmt::format("--restart-at 1 treats the input as new and sends all of it; --restart-at "

@@ -86,12 +86,13 @@ int prove_consistency(ProveFlags flags) {
     }
     signing::ConsistencyProof proof{.old_size = old ? old->size : *parse_number(flags.from), .path = {}, .head = *head};
     const auto refuse = [&](const std::string& why) {
-        return fail(
-            "prove",
-            fmt::format("the head of {} does not extend --from {}: {}", plural(head->size, "message"), flags.from, why),
-            exit_incomplete);
+        return fail("prove",
+                    fmt::format("cannot prove that the signed head for {} follows --from {}: {}",
+                                plural(head->size, "message"), flags.from, why),
+                    exit_incomplete);
     };
-    if (old && old->origin != head->origin) return refuse("the heads belong to different trees");
+    if (old && old->origin != head->origin)
+        return refuse("the two signed heads were written by different signers, or the signer started over");
     if (proof.old_size > head->size) return refuse(fmt::format("that has {}", proof.old_size));
     if (proof.old_size > 0 && proof.old_size < head->size) {
         const auto chosen = open_source(flags.where, flags.key_file);

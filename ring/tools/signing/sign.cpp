@@ -76,8 +76,9 @@ Result<signing::Signer> open_signer(FileSystem& files, const SignFlags& flags) {
     auto signer = ANEL_TRY(signing::Signer::open(files, flags.heads, *key));
     const auto& newest = signer.newest();
     if (newest && flags.first && static_cast<std::uint64_t>(*flags.first) != newest->origin.first.value) {
-        return refuse(fmt::format("--first {}: the tree in {} begins with {}; specify an empty folder for a new tree",
-                                  *flags.first, flags.heads, newest->origin.first.value));
+        return refuse(fmt::format(
+            "--first {}: the signatures in {} start at sequence {}; specify an empty folder to start a new Merkle tree",
+            *flags.first, flags.heads, newest->origin.first.value));
     }
     return signer;
 }

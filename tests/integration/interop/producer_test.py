@@ -163,7 +163,7 @@ class Rows(unittest.TestCase):
         self.store(true)
         self.send(1)
 
-    def test_a_restored_database_is_an_error_until_the_user_chooses_where_to_resume(self):
+    def test_a_restored_database_causes_an_error_until_the_user_chooses_where_to_resume(self):
         self.insert(3)
         self.sql("CREATE TABLE anel(name TEXT PRIMARY KEY, state TEXT)")
         with anel.Producer(self.ring.addresses(), "tea", state=None, save_state=lambda _: None) as producer:

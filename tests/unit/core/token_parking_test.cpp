@@ -116,7 +116,7 @@ BOOST_AUTO_TEST_CASE(later_messages_do_not_extend_the_linger) {
     fixture.token_handler.check_invariants();
 }
 
-BOOST_AUTO_TEST_CASE(a_held_token_also_waits_for_the_linger_without_waking_early) {
+BOOST_AUTO_TEST_CASE(the_holder_waits_for_the_whole_linger_time_before_it_starts_a_round) {
     auto config = three_node_config(1);
     config.linger = 10ms;
     TokenFixture fixture{config};

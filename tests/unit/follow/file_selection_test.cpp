@@ -30,7 +30,7 @@ BOOST_AUTO_TEST_CASE(files_rotated_before_the_senders_first_run_are_never_sent) 
     append("app.log.4.gz", read("app.log.3.gz"));
     remove("app.log.3.gz");
     end();
-    BOOST_TEST(count_warnings("skipping 2 files rotated before this first run") == 1U);
+    BOOST_TEST(count_warnings("skipping 2 files that had already been rotated") == 1U);
 }
 
 BOOST_AUTO_TEST_CASE(an_unmatched_log_in_the_folder_is_mentioned_once_but_not_read) {

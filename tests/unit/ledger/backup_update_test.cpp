@@ -290,8 +290,8 @@ BOOST_AUTO_TEST_CASE(a_first_backup_is_refused_if_the_text_is_damaged) {
 }
 
 BOOST_AUTO_TEST_CASE(an_update_is_refused_if_the_backup_would_miss_some_messages) {
-    Case{"aca|aracp"}.check_refusal("has already deleted the following messages");
-    Case{"aca|raracp"}.check_refusal("has already deleted the following messages");
+    Case{"aca|aracp"}.check_refusal("has already deleted the messages after that");
+    Case{"aca|raracp"}.check_refusal("has already deleted the messages after that");
 }
 
 BOOST_AUTO_TEST_CASE(an_update_rejects_a_different_ledger) {

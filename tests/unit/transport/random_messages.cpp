@@ -30,7 +30,7 @@ void RandomMessages::add_bytes(Bytes& bytes, std::size_t count) {
     bytes.insert(bytes.end(), made.begin(), made.end());
 }
 
-/// Fills every field of a message, as far as it may be anything.
+/// Fills every field of a message with a random valid value.
 struct Filler {
     RandomMessages& random;
 

@@ -60,8 +60,9 @@ Result<void> try_new_stream(NatsConnection& connection, const EngineAddress& add
     const auto account = connection.ask("INFO");
     const auto free_bytes = account ? free_space_of_account(*account, replicas_for(address)) : std::nullopt;
     if (!free_bytes || *free_bytes >= nats_log_bytes) return {};
-    return failure(ErrorCode::unreachable, fmt::format("the account has storage left for {} MiB on each server; {}",
-                                                       *free_bytes / 1024 / 1024, how_to_free_space));
+    return failure(ErrorCode::unreachable,
+                   fmt::format("the NATS account has only {} MiB of storage left on each server; {}",
+                               *free_bytes / 1024 / 1024, how_to_free_space));
 }
 
 }  // namespace

@@ -186,7 +186,8 @@ void LogFiles::scan_first() {
     auto old = folders_.list(Role::rotated).files;
     std::erase_if(old, [](const LogFile& file) { return file.role != Role::rotated; });
     if (!old.empty())
-        context_.warn(fmt::format("skipping {} rotated before this first run", plural(old.size(), "file")));
+        context_.warn(fmt::format("skipping {} that had already been rotated when this log was first followed",
+                                  plural(old.size(), "file")));
     for (const auto& file : old) {
         auto& entry = state_.files.change(add_entry(file));
         entry.closed = file.stamp;
@@ -463,7 +464,7 @@ void LogFiles::update_listing_errors() {
         // Do not report a loss if the deleted path was a symbolic link that we refused to follow or that formed a loop.
         const int number = one.second.error.error_number;
         if (std::error_code error; number != 0 && number != ELOOP && !std::filesystem::exists(path, error) && !error)
-            report_loss(path + " was inaccessible and does not exist now, so it may have been deleted or moved");
+            report_loss(path + " could not be read earlier and no longer exists, so it may have been deleted or moved");
         return true;
     });
 }

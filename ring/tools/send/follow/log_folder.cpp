@@ -47,7 +47,7 @@ Result<Descriptor> open_source_file(const std::filesystem::path& path, int flags
         return failure(
             ErrorCode::io_failed,
             fmt::format(
-                "{} is not sent: uid {} owns a symbolic link in its path{} but has no permission to read the file",
+                "{} is skipped: uid {} owns a symbolic link in its path{} but has no permission to read the file",
                 path.string(), walk.link_owners().front().uid, way),
             "remove the link, or make root its owner with chown -h");
     }
