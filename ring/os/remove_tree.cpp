@@ -32,7 +32,7 @@ Result<void> remove_entry(int parent, const std::filesystem::path& path, Removal
         for (const auto& one : names) ANEL_TRY(remove_entry(folder.get(), path / one, removal));
     } else if (removal == Removal::empty_folders) {
         return tl::unexpected{Error{ErrorCode::io_failed,
-                                    path.string() + " is unexpected, because its folder holds no ledger",
+                                    path.string() + " was not removed, because it is not part of a ledger",
                                     "inspect it, then move or remove it yourself", ENOTEMPTY}};
     }
     if (::unlinkat(parent, name.c_str(), folder.valid() ? AT_REMOVEDIR : 0) == 0 || errno == ENOENT) return {};

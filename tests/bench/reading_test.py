@@ -1,4 +1,4 @@
-"""The limits on reading that hold on any machine. READ_GIGABYTES sets the size of the output."""
+"""Checks those performance limits for reading that do not depend on the machine. READ_GIGABYTES sets the size of the output."""
 
 import os
 import tempfile

@@ -182,7 +182,7 @@ class Feeds(unittest.TestCase):
                 reader.close()
             push_text(ring, 0, "still here")
 
-    def test_stalled_readers_from_one_address_cannot_use_up_the_feed(self):
+    def test_stalled_readers_from_one_address_cannot_block_other_readers(self):
         with Ring(BINARIES, 1, feeds=True) as ring, contextlib.ExitStack() as sockets:
             ring.wait_healthy()
             for _ in range(30):

@@ -1,4 +1,4 @@
-"""Simulates a slow disk by delaying a node's sync calls. Register the test with NEEDS slow_syncs."""
+"""Simulates a slow disk by delaying a node's sync calls. In CMakeLists.txt, add `NEEDS slow_syncs` to the test."""
 
 import os
 import pathlib

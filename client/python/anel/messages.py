@@ -68,7 +68,7 @@ class RoundText(NamedTuple):
                 raise ValueError("no message")
             at = found.end()
         if self.text[at:] not in (b"", _SEPARATOR):
-            raise ValueError("text after the last message")
+            raise ValueError("there is unexpected text after the last message")
 
 
 def _value(base64_suffix: bytes | None, text: bytes) -> bytes:

@@ -31,8 +31,9 @@ ReadResult<void> FolderSearch::prepare(const FilterOptions& filter) {
                             "client requires jsonl");
     }
     if (needs_unicode(filter) && !knows_unicode()) {
-        return read_failure(ReadFault::malformed,
-                            "this node lacks the locale C.UTF-8, so it recognizes only ASCII letters and their case");
+        return read_failure(
+            ReadFault::malformed,
+            "this node lacks the locale C.UTF-8, so it cannot match whole words or ignore case outside ASCII");
     }
     return {};
 }

@@ -37,8 +37,8 @@ int run(const RotateOptions& options) {
     const auto why = to_text(error);
     if (error.code == client::Code::wrong_name || (error.code == client::Code::handshake && options.key_file.empty())) {
         return fail("rotate",
-                    fmt::format("{}. Rotation requires a key for the client ids {}*; create one with anel key new "
-                                "rotate, and pass it with --key",
+                    fmt::format("{}. Rotation requires a key for the client ids {}*; create one with 'anel key new "
+                                "rotate', and pass it with --key",
                                 why, rotate_prefix),
                     exit_incomplete);
     }

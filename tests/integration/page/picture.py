@@ -15,7 +15,7 @@ SHOWN_AFTER_S = 55  # the charts show one minute, and are almost full by then
 
 
 def clients(ring):
-    """As the compose file has them: a message a second each, at a node of its own."""
+    """Starts the clients of the demo. Each sends one message per second to its own node."""
     return [subprocess.Popen([os.path.join(BINARIES, "anel"), "demo", "--client", str(number), "--nodes", ring.addresses(),
                               "--first-node", str(number), "--together", "5"],
                              stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
@@ -34,7 +34,7 @@ def take(ring):
 
 
 if __name__ == "__main__":
-    with Ring(BINARIES, 5, settings={"ANEL_LINGER_MS": "800"}, http=True) as ring:
+    with Ring(BINARIES, 5, settings={"ANEL_LINGER_MS": "800", "ANEL_MODE": "strict"}, http=True) as ring:
         ring.wait_healthy()
         people = clients(ring)
         try:

@@ -69,8 +69,8 @@ void Judge::check_refusal(const std::string& payload) const {
 }
 
 void Judge::bye_confirmed(const std::string& client_id, Instance instance) const {
-    // Check that the session was ended, rather than that none exists: a delayed hello from the same instance may have
-    // recreated it since.
+    // The session must have been ended at some point. It may exist again now, because a delayed hello from the same
+    // instance can recreate it.
     const auto at = retired_.find({client_id, instance});
     if (at != retired_.end() && at->second <= durable_) return;
     throw Violation{fmt::format("S6: the bye of client {} was confirmed before it was durable", client_id)};

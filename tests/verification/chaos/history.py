@@ -1,4 +1,4 @@
-"""Checks the events of an operator campaign against the safety guarantees S1 to S7. It shares no code with Anel.
+"""Checks the events of a chaos run with restores and rollbacks against the safety guarantees S1 to S7. It shares no code with Anel.
 
 A run is a list of the events below, in their order. Each `WentBack` begins a new era. The history of an era is the
 longest output that was seen in it, in the format jsonl. Each message is a client's name and a number: "till 7".
