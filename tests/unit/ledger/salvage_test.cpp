@@ -131,7 +131,7 @@ BOOST_AUTO_TEST_CASE(a_salvage_never_overwrites_text_with_a_record_outside_the_h
 BOOST_AUTO_TEST_CASE(a_salvage_saves_any_text_that_it_overwrites) {
     const Damaged ledger;
     overwrite(ledger.folder.path() / "output.txt", 4 * text_of(1).size(), "a note");
-    overwrite(ledger.folder.path() / ".anel/ledger", 4096 + 20, "!");
+    overwrite(ledger.folder.path() / ".anel/ledger", 4096 + 16, "not this");  // the random id
     BOOST_TEST(ledger.salvage().has(FindingKind::discarded));
     BOOST_TEST((ledger.readable() == from_to(1, 5)));
     BOOST_TEST(
