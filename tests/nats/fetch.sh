@@ -8,7 +8,7 @@ package=${1:-nats-server}
 case $package in
 nats-server) version=2.15.1 server=$folder/root/usr/sbin/nats-server ;;
 torchwood) version=0.9.0 server=$folder/root/usr/bin/litewitness ;;
-*) echo "fetch.sh: $package: allowed: nats-server or torchwood" >&2; exit 2 ;;
+*) echo "fetch.sh: invalid package '$package': must be nats-server or torchwood" >&2; exit 2 ;;
 esac
 
 skip() { echo "skipped: $*" >&2; exit 77; }

@@ -162,7 +162,7 @@ class Configuration(unittest.TestCase):
         with open(os.path.join(self.folder.name, "output.txt"), "w", encoding="ascii") as file:
             file.write('{"sequence":1}\n')
         self.assertIn("format classic", self.repair("--adopt", "--dry-run", ANEL_FORMAT="classic"))
-        self.assertIn('format = "xml"', self.repair("--adopt", expected=2, ANEL_FORMAT="xml"))
+        self.assertIn("invalid format 'xml'", self.repair("--adopt", expected=2, ANEL_FORMAT="xml"))
         self.assertIn("format jsonl", self.repair("--adopt"))
 
     # --- ports and ids ------------------------------------------------------------------------------

@@ -310,7 +310,7 @@ class ExternalChanges(unittest.TestCase):
     def test_a_node_refuses_to_start_after_ledger_files_were_changed(self):
         deeds = [
             ("output.txt", os.remove, 12, "output.txt is missing", "--adopt"),
-            ("output.txt", cut(3), 12, "output.txt has 3 bytes", "anel repair /"),
+            ("output.txt", cut(3), 12, "output.txt was shortened to 3 bytes", "anel repair /"),
             ("output.txt", edit_start, 12, "output.txt was changed somewhere in the", "anel repair /"),
             ("output.txt", replace, 12, "output.txt was replaced by another file", "--adopt"),
             (".anel", shutil.rmtree, 12, "and the folder has no ledger", "the new ring will have no keys"),

@@ -103,8 +103,8 @@ class Settings(ReadingTest):
         self.assertEqual(rotation("--output-seconds", "0", "--retention-bytes", "8M"), (2**20, 0, 0))
         self.assertEqual(rotation("--output-bytes", "500", "--retention-days", "30d"), (500, 86400, 0))
         self.assert_fails(run("settings", ring.data, "--output-seconds", "25h"), 2, "needs a new file each day")
-        self.assert_fails(run("settings", ring.data, "--retention-days", "6m"), 2, "retention_days.*allowed")
-        self.assert_fails(run("settings", ring.data, "--output-seconds", "1M"), 2, "output_seconds.*allowed")
+        self.assert_fails(run("settings", ring.data, "--retention-days", "6m"), 2, "invalid retention_days.*must be")
+        self.assert_fails(run("settings", ring.data, "--output-seconds", "1M"), 2, "invalid output_seconds.*must be")
         self.assertEqual(rotation("--retention-bytes", "0", "--retention-days", "0"), (500, 0, 10))
 
     def test_a_new_retention_limit_counts_the_unrotated_output(self):

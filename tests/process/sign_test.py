@@ -158,8 +158,8 @@ class Heads(SigningTest):
         self.assertRegex(head_in(self.heads / "checkpoint")[0], "/from/5$")
         self.assert_passes(ring.data, vouched=[(5, 14)], unvouched=[(1, 4)])
         self.assertIn(b"message 5\n", self.proved(5, ring.data))
-        self.assert_fails(run("prove", 4, ring.data, "--heads", self.heads), 1, "never signed.*begins with 5")
-        self.assert_fails(run(*self.signing(ring.data), "--first", 1), 2, "begins with 5")
+        self.assert_fails(run("prove", 4, ring.data, "--heads", self.heads), 1, "never signed.*start at sequence 5")
+        self.assert_fails(run(*self.signing(ring.data), "--first", 1), 2, "start at sequence 5")
         ring.file(1).unlink()
         self.assertEqual(json.loads(self.sign(ring.feed(0), "--json", heads=self.workdir / "late"))["first_sequence"], 7)
 

@@ -21,7 +21,8 @@ tl::unexpected<ReadError> refuse_other_key(const ReaderName& reader) {
     if (reader.key.empty()) {
         return refuse_name(reader.name,
                            fmt::format("was created without a key, so a key cannot use it: choose another name, or run "
-                                       "anel reader remove {0} and then read from sequence {1}",
+                                       "anel reader remove {0} and then resume at sequence {1} (--sequence {1}.. with "
+                                       "anel read or anel watch)",
                                        reader.name, reader.committed_to.next().value));
     }
     return refuse_name(reader.name, fmt::format("belongs to the key {0}: choose another name, or use a key that may "

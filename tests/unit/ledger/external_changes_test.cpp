@@ -70,7 +70,7 @@ BOOST_AUTO_TEST_CASE(a_node_refuses_to_start_on_a_folder_that_another_program_ch
         {"output.txt removed", remove("output.txt"), ErrorCode::modified_externally, "/output.txt is missing",
          "--adopt"},
         {"output.txt emptied", [](const fs::path& at) { fs::resize_file(at / "output.txt", 0); },
-         ErrorCode::modified_externally, "has 0 bytes", "anel repair /"},
+         ErrorCode::modified_externally, "was shortened to 0 bytes", "anel repair /"},
         {"output.txt another file",
          [](const fs::path& at) {
              fs::copy_file(at / "output.txt", at / "other");
