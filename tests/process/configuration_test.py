@@ -174,7 +174,7 @@ class Configuration(unittest.TestCase):
                 other.listen()
                 ports = dict(zip(names, map(str, free_ports(len(names)))))
                 ports[taken] = str(other.getsockname()[1])
-                self.assert_refused(self.run_aneld(ANEL_DATA=self.folder.name, **ports), 13, ports[taken])
+                self.assert_refused(self.run_aneld(ANEL_DATA=self.folder.name, **ports), 13, ports[taken], "choose another port")
 
     def test_a_node_refuses_to_start_with_a_duplicate_id(self):
         with Ring(BINARIES, nodes=3) as ring:

@@ -33,9 +33,9 @@ class DiskErrors(unittest.TestCase):
     def test_clients_get_disk_full_errors_until_space_is_available(self):
         self.no_space_for("record.reserve")
 
-    def failing(self, points, code, message):
-        """Node 0 of three meets the failure under load: it ends with `code` and `message`, nobody else does, and it
-        can come back."""
+    def failing(self, points, code, message, hint):
+        """Injects the failure into node 0 of three, under load. That node alone must exit, with `code`, `message` and `hint`,
+        and it must rejoin when it is restarted as the hint says."""
         with Ring(BINARIES, nodes=3) as ring, Load(ring) as load:
             ring.wait_healthy()
             ring.nodes[0].kill()
@@ -45,7 +45,9 @@ class DiskErrors(unittest.TestCase):
             wait_until(lambda: not node.running or ring.is_healthy(), "node 0 joins")
             load.start_everywhere([0, 1, 2])
             self.assertEqual(node.process.wait(TIMEOUT), code)
-            self.assertIn(message, ring.log_tail(0).splitlines()[-1])
+            self.assertRegex(ring.log_tail(0).splitlines()[-1], f"{message}.*{hint}")
+            if "anel doctor" in hint:
+                self.assertIn(ring.data, ring.anel("doctor", ring.data).stdout)
             load.wait_acks()
             ring.wait_healthy([1, 2])
             arm(ring, 0, "")
@@ -55,10 +57,11 @@ class DiskErrors(unittest.TestCase):
             check(self, ring, load)
 
     def test_a_node_exits_if_it_cannot_write_the_output(self):
-        self.failing("output.write=error:EIO", 12, "aneld: cannot write output.txt: Input/output error")
+        self.failing("output.write=error:EIO", 12, "aneld: cannot write output.txt: Input/output error",
+                     "Check the data folder with anel doctor, and restart the node")
 
     def test_a_node_exits_if_it_cannot_sync_the_journal(self):
-        self.failing("segment.sync=error:EIO", 10, "aneld: cannot sync .anel/journal/")
+        self.failing("segment.sync=error:EIO", 10, "aneld: cannot sync .anel/journal/", "before you restart the node")
 
     def written_without_its_client(self, points, code):
         """Node 0 decides a round and fails; nobody sends its message again."""
