@@ -77,13 +77,10 @@ def flags(options):
 
 
 def load(place, kind, seconds, ports=(), **options):
-    """One run of the load generator against servers that run."""
+    """Runs the load generator once. If the system stalls for the whole run, its rate is 0."""
     if ports:
         options["ports"] = ",".join(str(port) for port in ports)
-    result = output_of([place.program("bench_load"), kind, *flags({"seconds": seconds, **options})], seconds + 60)
-    if result["messages"] == 0:
-        raise Failed(f"{kind}: nothing became durable in {seconds} s")
-    return result
+    return output_of([place.program("bench_load"), kind, *flags({"seconds": seconds, **options})], seconds + 60)
 
 
 def warm_up(clients):

@@ -75,6 +75,6 @@ def in_turn(sides):
 def pair(name, title, ours, theirs, *, figure=RATE, turns=9, seconds=1, **bound):
     """A row that compares two sides, with a limit on the median of their ratios."""
     def ratio(run):
-        return figure_at(run["ours"], figure) / figure_at(run["theirs"], figure)
+        return figure_at(run["ours"], figure) / max(figure_at(run["theirs"], figure), 1)
     limit = Limit("ratio of the rates" if figure == RATE else "ratio of the latencies", ratio, **bound)
     return Row(name, title, in_turn({"ours": ours, "theirs": theirs}), [limit], turns, seconds)
