@@ -1,5 +1,5 @@
 # The program `anel`: a folder for each command or group of commands, and cli/ for what they share. The two libraries
-# let tests and the bench link parts of it.
+# let tests link parts of it.
 
 add_library(anel_tools STATIC
   cli/command_line.cpp cli/commands.cpp cli/files_of_root.cpp cli/listening.cpp cli/this_machine.cpp

@@ -1,4 +1,4 @@
-// Runs a ring of `aneld` processes on localhost, for `anel up` and the benchmarks (tests/bench/ring).
+// Runs a ring of `aneld` processes on localhost, for `anel up`.
 #pragma once
 
 #include <chrono>
