@@ -20,8 +20,10 @@ VARYING = {"nodes": [3], "ack": [5, 7], "welcome": [5]}
 
 
 def as_far_as(old, new):
-    """`new` without the members of objects that `old` has not."""
+    """Returns `new` without the members that `old` lacks, and with the old wording of each finding, which may change."""
     if isinstance(old, dict) and isinstance(new, dict):
+        if "kind" in old and isinstance(new.get("text"), str):
+            new = new | {"text": old.get("text")}
         return {name: as_far_as(old[name], value) for name, value in new.items() if name in old}
     if isinstance(old, list) and isinstance(new, list) and len(old) == len(new):
         return list(map(as_far_as, old, new))
