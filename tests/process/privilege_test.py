@@ -319,7 +319,7 @@ class DataFolder(AsRoot):
         give(self.data, 0)
         os.chown(self.data, OWNER, OWNER)
         note = self.moved_in(".anel.old-7", 0)
-        self.assertIn("holds no ledger", self.run_ok("reset data --yes", 1))
+        self.assertIn("is not part of a ledger", self.run_ok("reset data --yes", 1))
         self.assertEqual(below(self.data), [self.data, note.parent, note])
         note.unlink()
         self.run_ok("reset data --yes")
@@ -341,7 +341,7 @@ class DataFolder(AsRoot):
         note.touch()
         (self.out / "a/.unfinished").touch()
         os.chown(self.out / "a", OWNER, OWNER)
-        self.assertIn("holds no ledger", self.run_command("migrate data out/a out/b")[1])
+        self.assertIn("is not part of a ledger", self.run_command("migrate data out/a out/b")[1])
         self.assertTrue(note.exists())
 
     def test_repair_does_not_chown_a_folder_that_is_named_like_an_output_file(self):

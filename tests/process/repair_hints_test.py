@@ -327,7 +327,7 @@ class EveryFile(WithHistory):
                 shutil.copytree(self.top / "backup", backup)
                 self.damage(backup / name, damaged)
                 done = self.anel("restore", backup, self.data)
-                if "needs anel repair --adopt instead" in done.stderr:
+                if "use anel repair --adopt instead" in done.stderr:
                     shutil.copytree(backup, self.data, dirs_exist_ok=True)
                     self.run_ok("repair", "--adopt", self.data)
                 elif done.returncode != 0:

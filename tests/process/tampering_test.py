@@ -129,12 +129,12 @@ class Tampering(SigningTest):
             path.unlink()
         for text in true + FORGED, true.replace(b"message 3", b"pay 90000"):
             archive.write_bytes(packed(text))
-            self.assert_only_heads_find(ring, "output.000001.txt.zst differs from the text")
+            self.assert_only_heads_find(ring, "output.000001.txt.zst differs from the other copy")
         archive.write_bytes(packed(true))
         ring.file(3).hardlink_to(pathlib.Path(ring.data, "output.txt"))  # as in the middle of a rotation
         self.assert_passes(ring.data, vouched=[(1, 14)])
         ring.file(1).write_bytes(true.replace(b"message 3", b"pay 900"))  # readers prefer the archive to a short file
-        self.assert_only_heads_find(ring, "output.000001.txt differs from the text")
+        self.assert_only_heads_find(ring, "output.000001.txt differs from the other copy")
 
     def test_a_manifest_that_makes_readers_skip_a_file_is_detected(self):
         ring = self.signed_ring()

@@ -123,7 +123,8 @@ BOOST_AUTO_TEST_CASE(the_cursor_of_a_hello_is_read_even_if_options_follow_it) {
                5U);
     const auto large = "\x81" + str("x") + "\xda\x10\x01" + std::string(4097, 'x');
     for (const auto& wrong : {std::string{"\x90"}, std::string{"\x81\x01"}, options + "\x01", large}) {
-        BOOST_TEST(refusal(with("", wrong)) == "the options must be a map of at most 4096 bytes, and end the request");
+        BOOST_TEST(refusal(with("", wrong)) ==
+                   "the options must be a map of at most 4096 bytes, and must be the last field");
     }
 }
 

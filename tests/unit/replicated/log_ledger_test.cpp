@@ -208,7 +208,7 @@ BOOST_AUTO_TEST_CASE(a_round_with_a_flipped_bit_or_from_another_history_stops_th
         BOOST_REQUIRE(ring.server.append(Blob::of(std::move(entry))).has_value());
         const auto error = error_text(ring.two.ledger->read({}));
         BOOST_TEST(error.find("round 1 of the replicated log is corrupt") != std::string::npos, error);
-        BOOST_TEST(error.find(flipped ? "checksum" : "before") != std::string::npos, error);
+        BOOST_TEST(error.find(flipped ? "checksum" : "previous record") != std::string::npos, error);
         BOOST_TEST(ring.two.folder.output().empty());
     }
 }

@@ -197,7 +197,7 @@ BOOST_FIXTURE_TEST_CASE(the_signer_refuses_an_unusable_state_file, SignerFixture
     key = SigningKey::make("test").value();
     BOOST_TEST(is_refused(good, "not signed with this key"));
     std::filesystem::remove(path);
-    BOOST_TEST(refusal().find("but no signer.state") != std::string::npos);
+    BOOST_TEST(refusal().find("but signer.state is missing") != std::string::npos);
 }
 
 BOOST_AUTO_TEST_SUITE_END()
