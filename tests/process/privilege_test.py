@@ -442,7 +442,7 @@ class FollowedLog(AsRoot):
         self.link("app.log", self.other / "next.log", STRANGER)
         self.file.chmod(0o600)
         self.file.rename(self.other / "next.log.1")
-        self.assertIn("next.log.1 is not sent", self.run_ok("send --dry-run --follow logs/app.log", 1))
+        self.assertIn("next.log.1 is skipped", self.run_ok("send --dry-run --follow logs/app.log", 1))
 
     def test_a_refused_link_does_not_block_sending_its_target_directly(self):
         self.file.chmod(0o600)
