@@ -11,7 +11,8 @@ import time
 
 REPOSITORY = pathlib.Path(__file__).resolve().parents[2]
 BINARIES = os.path.abspath(os.environ.get("ANEL_BIN", REPOSITORY / "build" / "release" / "bin"))
-SEED = int(os.environ.get("ANEL_SEED", "1"))
+GIVEN_SEED = os.environ.pop("ANEL_SEED", None)  # if `anel` inherited it, it would warn about a misspelled ANEL_FEEDS
+SEED = int(GIVEN_SEED or 1)
 # How long a test waits for an expected event, in seconds. It is generous, because it only has to catch hangs.
 TIMEOUT = 120
 
@@ -102,4 +103,4 @@ def enter_namespaces(*flags):
     if trial.returncode != 0:
         skip_file("only root can make namespaces" if os.geteuid() != 0 else "this machine lets nobody make namespaces")
     os.environ["ANEL_TEST_IN_NAMESPACES"] = "1"
-    os.execvp("unshare", ["unshare", *flags, *sys.orig_argv])
+    os.execvpe("unshare", ["unshare", *flags, *sys.orig_argv], dict(os.environ, ANEL_SEED=GIVEN_SEED or ""))

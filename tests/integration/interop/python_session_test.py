@@ -15,7 +15,7 @@ from anel.redirect import HolderRedirect
 from tests.integration.interop.reader_traces import ReaderPlayer
 from tests.integration.interop.session_traces import Player, played
 from tests.integration.interop.session_fixture import FakeRing, World  # before the package: it says where that is
-from tests.support.harness import REPOSITORY
+from tests.support.harness import GIVEN_SEED, REPOSITORY
 
 
 class Traces(unittest.TestCase):
@@ -129,7 +129,7 @@ class DirectSend(unittest.TestCase):
 
 class Property(unittest.TestCase):
     def test_each_message_is_written_once_and_in_order_under_random_faults(self):
-        seeds = [int(os.environ["ANEL_SEED"])] if "ANEL_SEED" in os.environ else range(1, 101)
+        seeds = [int(GIVEN_SEED)] if GIVEN_SEED else range(1, 101)
         for seed in seeds:
             with self.subTest(f"replay with ANEL_SEED={seed}"):
                 chance = random.Random(seed)
