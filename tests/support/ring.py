@@ -26,7 +26,7 @@ import msgpack
 import zmq
 import zmq.auth
 
-from tests.support.harness import TIMEOUT, TimedOut, try_until, wait_until
+from tests.support.harness import TIMEOUT, TimedOut, sanitizer, try_until, wait_until
 from tests.support.ports import free_ports
 from tests.support.watched_process import Watched, check_exits, reap
 from tests.support.zmtp import speaks_curve
@@ -140,15 +140,17 @@ class Node:
 
     def thread_names(self):
         """Returns the names of the node's background threads, as `top -H` shows them."""
-        names = set()
+        names = []
         for task in set(os.listdir(f"/proc/{self.pid}/task")) - {str(self.pid)}:
             with contextlib.suppress(FileNotFoundError, ProcessLookupError):  # the thread has just ended
-                names.add(file_bytes(f"/proc/{self.pid}/task/{task}/comm").decode().strip())
+                names.append(file_bytes(f"/proc/{self.pid}/task/{task}/comm").decode().strip())
         return names
 
     def wait_threads_named(self, *expected):
         """Waits until threads with these names exist, and every background thread has been given its own name."""
-        wait_until(lambda: set(expected) <= (names := self.thread_names()) and "aneld" not in names, "all threads have names")
+        unnamed = 1 if sanitizer() == "tsan" else 0  # the thread sanitizer has a thread of its own
+        wait_until(lambda: set(expected) <= set(names := self.thread_names()) and names.count("aneld") == unnamed,
+                   "all threads have names")
 
     def start(self):
         assert not self.running, f"node {self.id} runs already"
