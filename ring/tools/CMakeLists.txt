@@ -2,6 +2,7 @@
 # let tests link parts of it.
 
 add_library(anel_tools STATIC
+  cli/command.cpp cli/console.cpp
   cli/command_line.cpp cli/commands.cpp cli/files_of_root.cpp cli/listening.cpp cli/this_machine.cpp
   doctor/clock.cpp doctor/keys.cpp doctor/network.cpp doctor/running.cpp doctor/volume.cpp
   send/state.cpp send/state_file.cpp

@@ -6,19 +6,22 @@
 
 #include "ring/os/privilege.hpp"
 #include "ring/tools/cli/commands.hpp"
+#include "ring/tools/gateway/command.hpp"
+#include "ring/tools/send/command.hpp"
 
 std::vector<anel::command::Command> anel::command::all_commands() {
     std::vector<Command> all;
-    const auto add = [&all](const char* group, std::initializer_list<Command (*)()> commands) {
-        for (const auto make : commands) all.emplace_back(make()).group = group;
+    const auto add = [&all](const char* group, std::initializer_list<Command> commands) {
+        for (const auto& command : commands) all.emplace_back(command).group = group;
     };
-    add("Messaging",
-        {send_command, gateway_command, read_command, watch_command, export_command, mirror_command, reader_command});
-    add("Ring", {up_command, demo_command, status_command, doctor_command, key_command});
-    add("Storage", {settings_command, rotate_command, prune_command, backup_command, restore_command, repair_command,
-                    migrate_command, reset_command});
-    add("Audit", {verify_command, sign_command, prove_command});
-    add("Other", {completion_command, help_command});
+    const FindNodes find_nodes = [](const std::string& option) { return nodes_of(option); };
+    add("Messaging", {send_command(find_nodes), gateway_command(find_nodes), read_command(), watch_command(),
+                      export_command(), mirror_command(), reader_command()});
+    add("Ring", {up_command(), demo_command(), status_command(), doctor_command(), key_command()});
+    add("Storage", {settings_command(), rotate_command(), prune_command(), backup_command(), restore_command(),
+                    repair_command(), migrate_command(), reset_command()});
+    add("Audit", {verify_command(), sign_command(), prove_command()});
+    add("Other", {completion_command(), help_command()});
     return all;
 }
 

@@ -37,6 +37,13 @@ std::optional<Endpoint> parse_endpoint(std::string_view text) {
     return Endpoint{std::string{host}, port};
 }
 
+std::string peer_address(int descriptor) {
+    sockaddr_storage at{};
+    socklen_t length = sizeof at;
+    auto* address = reinterpret_cast<sockaddr*>(&at);
+    return getpeername(descriptor, address, &length) == 0 ? numeric_host_of(address) : unknown_address;
+}
+
 std::string address_in_network() {
     ifaddrs* list = nullptr;
     if (getifaddrs(&list) != 0) return "127.0.0.1";

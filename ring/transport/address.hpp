@@ -18,6 +18,8 @@ namespace anel {
 inline constexpr auto unknown_address = "-";
 /// Formats an IPv4 or IPv6 address without its port. Returns `unknown_address` for other families.
 [[nodiscard]] std::string numeric_host_of(const sockaddr* address);
+/// The numeric host at the other end of a TCP connection; `unknown_address` if it has just closed.
+[[nodiscard]] std::string peer_address(int descriptor);
 /// Converts ::ffff:192.0.2.1, as reported by a dual-stack socket, to 192.0.2.1.
 [[nodiscard]] inline std::string_view without_ipv4_mapping(std::string_view numeric_host) {
     constexpr std::string_view prefix = "::ffff:";

@@ -202,13 +202,6 @@ std::optional<Traffic> traffic_of(int descriptor) {
     return Traffic{info.tcpi_bytes_received, info.tcpi_bytes_acked};
 }
 
-std::string peer_address(int descriptor) {
-    sockaddr_storage at{};
-    socklen_t length = sizeof at;
-    auto* address = reinterpret_cast<sockaddr*>(&at);
-    return getpeername(descriptor, address, &length) == 0 ? numeric_host_of(address) : unknown_address;
-}
-
 std::uint16_t bound_port(const zmq::socket_t& socket) {
     const auto bound = socket.get(zmq::sockopt::last_endpoint);
     const auto endpoint = parse_endpoint(std::string_view{bound}.substr(bound.find("//") + 2));

@@ -133,8 +133,6 @@ struct Traffic {
 };
 /// Returns nullopt if the connection has closed.
 [[nodiscard]] std::optional<Traffic> traffic_of(int descriptor);
-/// The numeric host at the other end of a TCP connection; `unknown_address` if it has just closed.
-[[nodiscard]] std::string peer_address(int descriptor);
 
 /// An event on one of a socket's connections.
 enum class ConnectionEvent {

@@ -11,7 +11,6 @@
 
 #include "common/lines.hpp"
 #include "ring/transport/address.hpp"
-#include "ring/transport/sockets.hpp"
 
 namespace anel::web {
 namespace {

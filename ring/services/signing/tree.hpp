@@ -3,20 +3,18 @@
 
 #include <array>
 #include <cstdint>
-#include <initializer_list>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "common/reading/source.hpp"
+#include "ring/services/signing/sha256.hpp"
 
 namespace anel::signing {
 
-using Hash = std::array<unsigned char, 32>;
+using Hash = Sha256;
 
-/// Hashes the concatenation of the parts.
-[[nodiscard]] Hash sha256(std::initializer_list<std::string_view> parts);
 [[nodiscard]] Hash leaf_hash(std::string_view leaf);
 [[nodiscard]] Hash node_hash(const Hash& left, const Hash& right);
 

@@ -1,4 +1,5 @@
-// `anel gateway`: stores the bodies of HTTP requests as messages.
+#include "ring/tools/gateway/command.hpp"
+
 #include <fmt/format.h>
 #include <netinet/in.h>
 #include <sys/socket.h>
@@ -11,7 +12,7 @@
 #include "ring/node/settings/quantity.hpp"
 #include "ring/os/log.hpp"
 #include "ring/os/systemd.hpp"
-#include "ring/tools/cli/commands.hpp"
+#include "ring/tools/cli/console.hpp"
 #include "ring/tools/gateway/gateway.hpp"
 #include "ring/transport/address.hpp"
 
@@ -27,6 +28,7 @@ struct GatewayArguments {
     std::string tls_key;
     std::string body_bytes = "64MiB";
     std::string nodes;
+    FindNodes find_nodes = nullptr;
     std::string key_file;
 };
 
@@ -85,7 +87,7 @@ Result<GatewayOptions> gateway_options(const GatewayArguments& given) {
                            .certificate_file = given.tls_cert,
                            .private_key_file = given.tls_key,
                            .body_bytes = body_bytes};
-    options.client.nodes = ANEL_TRY(nodes_of(given.nodes));
+    options.client.nodes = ANEL_TRY(given.find_nodes(given.nodes));
     options.client.client_id = ANEL_TRY(client_id_prefix(given.key_file));
     options.client.ephemeral = true;
     if (!given.key_file.empty()) options.client.key_file = given.key_file;
@@ -118,8 +120,9 @@ int run_gateway(GatewayArguments given) {
 
 }  // namespace
 
-Command gateway_command() {
+Command gateway_command(FindNodes find_nodes) {
     auto given = std::make_shared<GatewayArguments>();
+    given->find_nodes = find_nodes;
     Command command{"gateway", "Accept messages over HTTP and respond with 200 once they are durable",
                     [given] { return run_gateway(*given); }};
     command.add("--bind", &given->bind, "Address to listen on: localhost, an IP address, or * for all", "ADDRESS")

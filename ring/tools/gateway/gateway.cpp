@@ -13,7 +13,7 @@
 #include "common/plural.hpp"
 #include "common/try.hpp"
 #include "ring/os/log.hpp"
-#include "ring/tools/cli/commands.hpp"
+#include "ring/tools/cli/console.hpp"
 #include "ring/tools/gateway/request.hpp"
 #include "ring/transport/address.hpp"
 

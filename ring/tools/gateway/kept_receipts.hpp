@@ -8,7 +8,7 @@
 #include <list>
 
 #include "anel/ids.hpp"
-#include "ring/services/signing/tree.hpp"
+#include "ring/services/signing/sha256.hpp"
 #include "ring/tools/gateway/receipt.hpp"
 
 namespace anel::command {
@@ -23,7 +23,7 @@ public:
         /// The session and the ledger in which the messages were stored. If either has changed, they may be lost.
         std::pair<Instance, LedgerId> origin;
         std::size_t request_bytes = 0;
-        signing::Hash digest{};  ///< of everything that a retry must repeat
+        Sha256 digest{};  ///< of everything that a retry must repeat
         Receipt receipt;
         Body::Irregular irregular;
         std::chrono::steady_clock::time_point since = std::chrono::steady_clock::now();

@@ -32,10 +32,10 @@ std::optional<client::ClientError> outage_of(const client::Client& client) {
 
 }  // namespace
 
-const signing::Hash& Outbox::Held::get_digest() {
+const Sha256& Outbox::Held::get_digest() {
     if (!digest) {
         const auto [details, text] = request.body.identity();
-        digest = signing::sha256({request.head, details, text});
+        digest = sha256({request.head, details, text});
     }
     return *digest;
 }

@@ -62,13 +62,13 @@ private:
         PostedRequest request;
         std::size_t bytes = 0;  ///< counted in `held_bytes_`
         std::chrono::steady_clock::time_point since = std::chrono::steady_clock::now();
-        client::Ordinal first{};                ///< the ordinal of the first message; the rest are consecutive
-        std::uint64_t pushed = 0;               ///< the number of messages pushed
-        Receipt receipt{};                      ///< the outcomes received so far
-        std::string error{};                    ///< set if any message is not known to be durable
-        std::optional<signing::Hash> digest{};  ///< computed on demand
+        client::Ordinal first{};         ///< the ordinal of the first message; the rest are consecutive
+        std::uint64_t pushed = 0;        ///< the number of messages pushed
+        Receipt receipt{};               ///< the outcomes received so far
+        std::string error{};             ///< set if any message is not known to be durable
+        std::optional<Sha256> digest{};  ///< computed on demand
 
-        [[nodiscard]] const signing::Hash& get_digest();
+        [[nodiscard]] const Sha256& get_digest();
     };
     using HeldList = std::list<Held>;
     struct Sender {

@@ -7,7 +7,7 @@
 #include "common/escape.hpp"
 #include "common/lines.hpp"
 #include "common/text_scan.hpp"
-#include "ring/tools/cli/commands.hpp"
+#include "ring/tools/cli/console.hpp"
 
 namespace anel::command {
 namespace {

@@ -1,4 +1,5 @@
-// `anel send`: pushes messages and waits until they are durable.
+#include "ring/tools/send/command.hpp"
+
 #include <cmath>
 #include <memory>
 #include <string>
@@ -6,7 +7,7 @@
 #include <vector>
 
 #include "common/try.hpp"
-#include "ring/tools/cli/commands.hpp"
+#include "ring/tools/cli/console.hpp"
 #include "ring/tools/send/options.hpp"
 
 namespace anel::command {
@@ -71,7 +72,7 @@ void add_resume_options(Command& command, SendOptions& options) {
 }  // namespace
 
 Result<client::Options> client_options(const SendOptions& options) {
-    client::Options wanted{.nodes = ANEL_TRY(nodes_of(options.nodes)), .client_id = options.id};
+    client::Options wanted{.nodes = ANEL_TRY(options.find_nodes(options.nodes)), .client_id = options.id};
     if (options.resume || !options.follow.empty())
         wanted.on_warning = [](const std::string&) {};  // these modes print their own warnings
     wanted.first_node = options.first_node;
@@ -83,8 +84,9 @@ Result<client::Options> client_options(const SendOptions& options) {
     return wanted;
 }
 
-Command send_command() {
+Command send_command(FindNodes find_nodes) {
     auto options = std::make_shared<SendOptions>();
+    options->find_nodes = find_nodes;
     auto timeout = std::make_shared<double>(NAN);  // the parser accepts only finite numbers
     Command command{"send", "Send messages and wait until they are durable", [options, timeout] {
                         options->has_timeout = !std::isnan(*timeout);

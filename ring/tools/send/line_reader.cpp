@@ -12,7 +12,7 @@
 
 #include "common/assert.hpp"
 #include "ring/core/xxh3.hpp"
-#include "ring/tools/cli/commands.hpp"
+#include "ring/tools/cli/console.hpp"
 #include "ring/tools/send/pieces.hpp"
 
 namespace anel::command {

@@ -8,6 +8,7 @@
 
 #include "anel/options.hpp"
 #include "common/result.hpp"
+#include "ring/tools/cli/command.hpp"
 
 namespace anel::command {
 
@@ -21,6 +22,7 @@ struct SendOptions {
     std::string id;
     std::optional<Timestamp> timestamp;
     std::string nodes;
+    FindNodes find_nodes = nullptr;
     std::string key_file;
     std::size_t first_node = 0;
     double timeout_s = 30;

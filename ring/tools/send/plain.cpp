@@ -14,7 +14,7 @@
 #include "common/lines.hpp"
 #include "common/try.hpp"
 #include "ring/os/clock.hpp"
-#include "ring/tools/cli/commands.hpp"
+#include "ring/tools/cli/console.hpp"
 #include "ring/tools/send/ack_timeout.hpp"
 #include "ring/tools/send/decompressor.hpp"
 #include "ring/tools/send/options.hpp"

@@ -15,7 +15,7 @@
 #include "common/lines.hpp"
 #include "common/plural.hpp"
 #include "ring/os/clock.hpp"
-#include "ring/tools/cli/commands.hpp"
+#include "ring/tools/cli/console.hpp"
 #include "ring/tools/send/ack_timeout.hpp"
 #include "ring/tools/send/follow/follower.hpp"
 #include "ring/tools/send/resume_errors.hpp"

@@ -7,7 +7,7 @@
 #include "common/base64.hpp"
 #include "common/escape.hpp"
 #include "common/plural.hpp"
-#include "ring/tools/cli/commands.hpp"
+#include "ring/tools/cli/console.hpp"
 #include "ring/tools/cli/print_json.hpp"
 
 namespace anel::command {

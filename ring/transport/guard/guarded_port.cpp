@@ -1,5 +1,7 @@
 #include "ring/transport/guard/guarded_port.hpp"
 
+#include "ring/transport/address.hpp"
+
 namespace anel {
 namespace {
 

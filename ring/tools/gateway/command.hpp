@@ -1,0 +1,10 @@
+// `anel gateway`: stores the bodies of HTTP requests as messages.
+#pragma once
+
+#include "ring/tools/cli/command.hpp"
+
+namespace anel::command {
+
+[[nodiscard]] Command gateway_command(FindNodes find_nodes);
+
+}  // namespace anel::command

@@ -1,0 +1,10 @@
+// `anel send`: pushes messages and waits until they are durable.
+#pragma once
+
+#include "ring/tools/cli/command.hpp"
+
+namespace anel::command {
+
+[[nodiscard]] Command send_command(FindNodes find_nodes);
+
+}  // namespace anel::command
