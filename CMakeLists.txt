@@ -89,13 +89,29 @@ else()
 endif()
 target_include_directories(anel_flags INTERFACE ${PROJECT_SOURCE_DIR})
 
+# The client library needs none of these.
+if(ANEL_PROGRAMS)
+  find_package(nlohmann_json REQUIRED)
+  find_package(Boost CONFIG REQUIRED)  # for Beast, which is header-only
+  find_package(OpenSSL 3 REQUIRED)  # TLS, SHA-256 and Ed25519
+  find_package(prometheus-cpp CONFIG REQUIRED COMPONENTS core)
+  pkg_check_modules(xxhash REQUIRED IMPORTED_TARGET GLOBAL libxxhash)
+  pkg_check_modules(zstd REQUIRED IMPORTED_TARGET GLOBAL libzstd)
+  include(CheckSymbolExists)
+  block()
+    set(CMAKE_REQUIRED_LIBRARIES PkgConfig::xxhash)
+    check_symbol_exists(XXH3_64bits_dispatch xxh_x86dispatch.h XXH3_HAS_DISPATCH)
+  endblock()
+  target_compile_definitions(PkgConfig::xxhash INTERFACE $<$<BOOL:${XXH3_HAS_DISPATCH}>:ANEL_XXH3_DISPATCH>)
+  include(common/compile.cmake)
+endif()
+
 add_subdirectory(common)
 add_subdirectory(client)
 if(NOT ANEL_PROGRAMS)
   return()
 endif()
 
-find_package(nlohmann_json REQUIRED)
 add_subdirectory(ring)
 if(ANEL_PACKAGING)
   add_subdirectory(docs/manual)

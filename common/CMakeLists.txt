@@ -5,3 +5,29 @@ add_library(anel_common STATIC
   reading/cursor.cpp reading/named_reader.cpp reading/round_text.cpp reading/source.cpp reading/tailer.cpp)
 target_link_libraries(anel_common PUBLIC anel_flags fmt::fmt tl::expected PRIVATE msgpack::cxx)
 target_include_directories(anel_common PUBLIC include)
+
+# The other folders are shared by the programs, and are not part of the client library.
+if(NOT ANEL_PROGRAMS)
+  return()
+endif()
+
+add_library(common_system STATIC
+  cli/arguments.cpp cli/command.cpp cli/console.cpp cli/quantity.cpp
+  files/durable_file.cpp files/env.cpp files/file_lock.cpp files/files.cpp files/folder.cpp files/folder_errors.cpp
+  files/folder_lock.cpp files/mapped_page.cpp files/path_walk.cpp files/power_cut_risk.cpp files/privilege.cpp
+  files/remove_tree.cpp
+  hash/crc32c.cpp hash/sha256.cpp
+  os/address.cpp os/cgroup.cpp os/log.cpp os/log_writer.cpp os/systemd.cpp os/worker.cpp)
+target_link_libraries(common_system PUBLIC anel_common Threads::Threads PRIVATE OpenSSL::Crypto)
+
+add_library(common_json STATIC json/json_payload.cpp json/json_scanner.cpp)
+target_link_libraries(common_json PUBLIC anel_common)
+
+# HTTP and TLS, for the status page, the gateway and the monitoring pages of NATS. Only this folder includes Boost.Asio and
+# Boost.Beast, because their templates take half a minute to compile.
+add_library(common_http STATIC
+  http/client.cpp http/connection.cpp http/reloaded_file.cpp http/server.cpp http/server_certificate.cpp)
+target_link_libraries(common_http PUBLIC common_system PRIVATE Boost::headers OpenSSL::SSL)
+
+anel_compile(hot common_json)
+anel_compile(cold common_system common_http)

@@ -41,7 +41,7 @@ AFFECTED = {
     "ring/ledger/*thread*": f"{HOSTILE} {STORAGE} tsan:unit.ledger*",
     "ring/ledger/read.*": f"{HOSTILE} {STORAGE} {ARCHIVES}",
     "ring/ledger/*": f"{HOSTILE} {STORAGE}",
-    "ring/os/*": f"asan:* tsan:* {STORAGE} process.* package.*",
+    "common/files/*": f"asan:* tsan:* {STORAGE} process.* package.*",
     "ring/services/replicated/*": "asan:* nats.* simulation.* compatibility.* compose.three_machines tsan:unit.replicated",
     "ring/services/status/*": "asan:* page.* process.page_search nats.probes tsan:unit.status",
     "ring/services/*": "asan:* tsan:* unit.* simulation.* process.* nats.* chaos.operator page.proxy interop.reader",

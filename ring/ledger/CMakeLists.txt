@@ -33,4 +33,4 @@ add_library(ring_ledger STATIC
   output_settings.cpp
   read.cpp)
 target_link_libraries(ring_ledger PRIVATE PkgConfig::xxhash PkgConfig::zstd)
-target_link_libraries(ring_ledger PUBLIC ring_os)
+target_link_libraries(ring_ledger PUBLIC common_system)

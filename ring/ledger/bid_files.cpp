@@ -4,7 +4,7 @@
 
 #include <algorithm>
 #include <array>
-#include "ring/os/privilege.hpp"
+#include "common/files/privilege.hpp"
 
 namespace anel {
 

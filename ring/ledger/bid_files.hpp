@@ -2,8 +2,8 @@
 // and overwrites it with each new bid.
 #pragma once
 
+#include "common/files/folder.hpp"
 #include "ring/core/token/shortcuts/spilled_bids.hpp"
-#include "ring/os/folder.hpp"
 
 namespace anel {
 

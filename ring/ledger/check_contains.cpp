@@ -8,9 +8,9 @@
 
 #include <cerrno>
 
+#include "common/files/errors.hpp"
 #include "ring/ledger/file_ledger.hpp"
 #include "ring/ledger/output/manifest_file.hpp"
-#include "ring/os/errors.hpp"
 
 namespace anel {
 namespace {

@@ -4,10 +4,10 @@
 
 #include <algorithm>
 
+#include "common/files/errors.hpp"
 #include "common/plural.hpp"
 #include "ring/ledger/journal/checkpoint_file.hpp"
 #include "ring/ledger/markers.hpp"
-#include "ring/os/errors.hpp"
 
 namespace anel {
 namespace {

@@ -2,12 +2,12 @@
 
 #include <algorithm>
 
+#include "common/files/errors.hpp"
+#include "common/hash/crc32c.hpp"
 #include "common/thread_name.hpp"
 #include "ring/ledger/journal/spares.hpp"
 #include "ring/ledger/last_block.hpp"
 #include "ring/ledger/output/unreadable.hpp"
-#include "ring/os/crc32c.hpp"
-#include "ring/os/errors.hpp"
 
 namespace anel {
 

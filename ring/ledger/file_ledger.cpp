@@ -7,10 +7,10 @@
 #include <cstring>
 
 #include "common/assert.hpp"
+#include "common/files/errors.hpp"
+#include "common/files/fail_points.hpp"
 #include "common/plural.hpp"
 #include "ring/ledger/journal/spares.hpp"
-#include "ring/os/errors.hpp"
-#include "ring/os/fail_points.hpp"
 
 namespace anel {
 namespace {

@@ -9,6 +9,7 @@
 #include <mutex>
 #include <optional>
 
+#include "common/files/durable_file.hpp"
 #include "ring/core/config.hpp"
 #include "ring/core/ledger.hpp"
 #include "ring/ledger/checkpoint_thread.hpp"
@@ -18,7 +19,6 @@
 #include "ring/ledger/output_handover.hpp"
 #include "ring/ledger/output_recovery.hpp"
 #include "ring/ledger/output_settings.hpp"
-#include "ring/os/durable_file.hpp"
 
 namespace anel {
 

@@ -17,12 +17,12 @@
 #include <cerrno>
 
 #include "common/assert.hpp"
+#include "common/files/errors.hpp"
+#include "common/files/fail_points.hpp"
 #include "common/plural.hpp"
 #include "ring/ledger/file_ledger.hpp"
 #include "ring/ledger/journal/spares.hpp"
 #include "ring/ledger/output/discarded_text.hpp"
-#include "ring/os/errors.hpp"
-#include "ring/os/fail_points.hpp"
 
 namespace anel {
 

@@ -3,8 +3,8 @@
 #include <fcntl.h>
 #include <fmt/format.h>
 
+#include "common/files/durable_file.hpp"
 #include "common/lines.hpp"
-#include "ring/os/durable_file.hpp"
 
 namespace anel {
 

@@ -5,7 +5,7 @@
 #include <chrono>
 #include <optional>
 
-#include "ring/os/folder.hpp"
+#include "common/files/folder.hpp"
 
 namespace anel {
 

@@ -7,10 +7,10 @@
 #include <algorithm>
 #include <cerrno>
 
-#include "ring/core/xxh3.hpp"
+#include "common/files/durable_file.hpp"
+#include "common/hash/xxh3.hpp"
 #include "ring/ledger/output/text_state.hpp"
 #include "ring/ledger/output/unreadable.hpp"
-#include "ring/os/durable_file.hpp"
 
 namespace anel {
 namespace {

@@ -5,7 +5,7 @@
 
 #include <cerrno>
 
-#include "ring/os/durable_file.hpp"
+#include "common/files/durable_file.hpp"
 
 namespace anel {
 namespace {

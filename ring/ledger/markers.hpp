@@ -9,7 +9,7 @@
 #include <string>
 #include <string_view>
 
-#include "ring/os/folder.hpp"
+#include "common/files/folder.hpp"
 
 namespace anel {
 

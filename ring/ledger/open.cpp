@@ -1,14 +1,14 @@
 // Opens or creates the ledger in a data folder, and validates it.
 #include <fmt/format.h>
 
+#include "common/files/errors.hpp"
+#include "common/files/folder_errors.hpp"
+#include "common/files/folder_lock.hpp"
 #include "common/plural.hpp"
 #include "ring/ledger/check_start.hpp"
 #include "ring/ledger/file_ledger.hpp"
 #include "ring/ledger/last_block.hpp"
 #include "ring/ledger/markers.hpp"
-#include "ring/os/errors.hpp"
-#include "ring/os/folder_errors.hpp"
-#include "ring/os/folder_lock.hpp"
 
 namespace anel {
 namespace {

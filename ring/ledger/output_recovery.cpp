@@ -2,9 +2,9 @@
 
 #include <algorithm>
 
+#include "common/files/errors.hpp"
 #include "ring/ledger/last_block.hpp"
 #include "ring/ledger/output/unreadable.hpp"
-#include "ring/os/errors.hpp"
 
 namespace anel {
 

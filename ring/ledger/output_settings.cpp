@@ -4,11 +4,11 @@
 
 #include <array>
 
-#include "ring/os/durable_file.hpp"
-#include "ring/os/errors.hpp"
-#include "ring/os/file_header.hpp"
-#include "ring/os/file_lock.hpp"
-#include "ring/os/privilege.hpp"
+#include "common/files/durable_file.hpp"
+#include "common/files/errors.hpp"
+#include "common/files/file_header.hpp"
+#include "common/files/file_lock.hpp"
+#include "common/files/privilege.hpp"
 
 namespace anel {
 namespace {

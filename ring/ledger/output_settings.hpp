@@ -4,8 +4,8 @@
 
 #include <cstdint>
 
+#include "common/files/folder.hpp"
 #include "ring/core/output_rotation.hpp"
-#include "ring/os/folder.hpp"
 
 namespace anel {
 

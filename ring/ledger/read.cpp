@@ -4,8 +4,8 @@
 #include <algorithm>
 
 #include "common/assert.hpp"
+#include "common/files/errors.hpp"
 #include "ring/ledger/file_ledger.hpp"
-#include "ring/os/errors.hpp"
 
 namespace anel {
 

@@ -13,13 +13,13 @@
 #include <cstring>
 #include <map>
 
+#include "common/files/durable_file.hpp"
+#include "common/files/errors.hpp"
+#include "common/files/file_lock.hpp"
+#include "common/files/files.hpp"
+#include "common/files/privilege.hpp"
 #include "common/lines.hpp"
 #include "common/reading/cursor.hpp"
-#include "ring/os/durable_file.hpp"
-#include "ring/os/errors.hpp"
-#include "ring/os/file_lock.hpp"
-#include "ring/os/files.hpp"
-#include "ring/os/privilege.hpp"
 
 namespace anel {
 namespace {

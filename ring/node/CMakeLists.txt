@@ -8,7 +8,7 @@ if(NOT toml_FOUND)
   set(toml_library tomlplusplus::tomlplusplus)
 endif()
 add_library(ring_settings STATIC
-  settings/command_line.cpp settings/ledger_settings.cpp settings/memory.cpp settings/own_address.cpp settings/quantity.cpp
+  settings/command_line.cpp settings/ledger_settings.cpp settings/memory.cpp settings/own_address.cpp
   settings/setting_table.cpp settings/settings.cpp settings/variables.cpp)
 target_link_libraries(ring_settings PUBLIC anel_common ring_core ring_keys ring_ledger ring_transport
                       PRIVATE ring_engines fmt::fmt ${toml_library})

@@ -14,9 +14,9 @@
 #include <variant>
 #include <vector>
 
+#include "common/os/worker.hpp"
 #include "ring/core/io.hpp"
 #include "ring/node/ledger_queue.hpp"
-#include "ring/os/worker.hpp"
 #include "ring/services/reading/folder_reader.hpp"
 #include "ring/transport/mailbox.hpp"
 

@@ -2,9 +2,9 @@
 
 #include <algorithm>
 
+#include "common/os/clock.hpp"
+#include "common/os/log.hpp"
 #include "ring/core/version.hpp"
-#include "ring/os/clock.hpp"
-#include "ring/os/log.hpp"
 #include "ring/services/reading/folder_reader.hpp"
 
 namespace anel {

@@ -10,7 +10,7 @@
 #include <mutex>
 #include <optional>
 
-#include "ring/os/env.hpp"
+#include "common/files/env.hpp"
 
 namespace anel {
 

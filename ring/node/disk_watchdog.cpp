@@ -3,8 +3,8 @@
 #include <condition_variable>
 #include <cstdlib>
 
+#include "common/os/log.hpp"
 #include "common/thread_name.hpp"
-#include "ring/os/log.hpp"
 
 namespace anel {
 

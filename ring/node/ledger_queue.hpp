@@ -4,8 +4,8 @@
 #include <atomic>
 #include <functional>
 
+#include "common/os/worker.hpp"
 #include "ring/node/ledger_calls.hpp"
-#include "ring/os/worker.hpp"
 
 namespace anel {
 

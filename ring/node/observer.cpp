@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
+#include "common/os/log.hpp"
 #include "common/plural.hpp"
-#include "ring/os/log.hpp"
 
 namespace anel {
 namespace {

@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "ring/os/log.hpp"
+#include "common/os/log.hpp"
 
 namespace anel {
 

@@ -17,8 +17,8 @@
 
 #include "common/assert.hpp"
 #include "common/descriptor.hpp"
+#include "common/os/log.hpp"
 #include "common/thread_name.hpp"
-#include "ring/os/log.hpp"
 #include "ring/transport/mailbox.hpp"
 
 namespace anel {

@@ -5,9 +5,9 @@
 
 #include <cerrno>
 
+#include "common/files/durable_file.hpp"
+#include "common/files/privilege.hpp"
 #include "ring/ledger/journal/spares.hpp"
-#include "ring/os/durable_file.hpp"
-#include "ring/os/privilege.hpp"
 
 namespace anel {
 

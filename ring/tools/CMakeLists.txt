@@ -2,7 +2,6 @@
 # let tests link parts of it.
 
 add_library(anel_tools STATIC
-  cli/command.cpp cli/console.cpp
   cli/command_line.cpp cli/commands.cpp cli/files_of_root.cpp cli/listening.cpp cli/this_machine.cpp
   doctor/clock.cpp doctor/keys.cpp doctor/network.cpp doctor/running.cpp doctor/volume.cpp
   send/state.cpp send/state_file.cpp
@@ -15,16 +14,15 @@ target_link_libraries(anel_tools
 # The per-message code of the send and read commands. Input logs may be compressed with gzip or zstd.
 find_package(ZLIB REQUIRED)
 add_library(anel_streams STATIC
-  cli/json_scanner.cpp
   export/export_folder.cpp
   gateway/body.cpp gateway/receipt.cpp gateway/request.cpp
-  read/cursor_file.cpp read/filtered_source.cpp read/forwarder.cpp read/json_payload.cpp read/searcher.cpp
+  read/cursor_file.cpp read/filtered_source.cpp read/forwarder.cpp read/searcher.cpp
   read/context.cpp read/rows.cpp read/short_rows.cpp read/time_text.cpp
   send/decompressor.cpp send/line_reader.cpp send/one_source.cpp
   send/follow/endings.cpp send/follow/first_scan.cpp send/follow/follower.cpp send/follow/log_files.cpp
   send/follow/log_folder.cpp send/follow/log_names.cpp send/follow/origin.cpp send/follow/unread_files.cpp
   send/follow/identity.cpp send/follow/verdict.cpp)
-target_link_libraries(anel_streams PUBLIC anel_tools PRIVATE ZLIB::ZLIB PkgConfig::zmq PkgConfig::zstd)
+target_link_libraries(anel_streams PUBLIC anel_tools common_json PRIVATE ZLIB::ZLIB PkgConfig::zmq PkgConfig::zstd)
 
 add_executable(anel
   main.cpp cli/completion.cpp cli/help.cpp
@@ -40,5 +38,5 @@ add_executable(anel
   signing/prove.cpp signing/sign.cpp signing/verify_signed.cpp
   status/status.cpp
   up/demo.cpp up/up.cpp)
-target_link_libraries(anel PRIVATE anel_streams ring_healing ring_http ring_replicated ring_retention ring_signing
+target_link_libraries(anel PRIVATE anel_streams ring_healing common_http ring_replicated ring_retention ring_signing
                                    PkgConfig::zmq prometheus-cpp::core)

@@ -4,7 +4,7 @@
 #include <cstdio>
 #include <system_error>
 
-#include "ring/os/privilege.hpp"
+#include "common/files/privilege.hpp"
 #include "ring/tools/cli/commands.hpp"
 #include "ring/tools/gateway/command.hpp"
 #include "ring/tools/send/command.hpp"

@@ -4,7 +4,7 @@
 #include <sys/socket.h>
 
 #include "common/descriptor.hpp"
-#include "ring/transport/address.hpp"
+#include "common/os/address.hpp"
 
 namespace anel {
 

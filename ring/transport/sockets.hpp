@@ -12,7 +12,7 @@
 #include <vector>
 #include <zmq.hpp>
 
-#include "ring/transport/address.hpp"
+#include "common/os/address.hpp"
 #include "ring/transport/key_pair.hpp"
 
 namespace anel {

@@ -7,8 +7,8 @@
 #include <string>
 #include <vector>
 
+#include "common/os/address.hpp"
 #include "ring/core/io.hpp"
-#include "ring/transport/address.hpp"
 #include "ring/transport/client_port.hpp"
 #include "ring/transport/control_port.hpp"
 #include "ring/transport/links.hpp"

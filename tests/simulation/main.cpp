@@ -9,7 +9,7 @@
 #include <sstream>
 #include <thread>
 
-#include "ring/os/log.hpp"
+#include "common/os/log.hpp"
 #include "tests/simulation/simulation.hpp"
 #include "tests/simulation/stories.hpp"
 #include "tests/simulation/workers.hpp"

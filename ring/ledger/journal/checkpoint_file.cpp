@@ -6,13 +6,13 @@
 #include <array>
 #include <cerrno>
 
+#include "common/files/bytes.hpp"
+#include "common/files/durable_file.hpp"
+#include "common/files/errors.hpp"
+#include "common/files/fail_points.hpp"
+#include "common/files/file_header.hpp"
+#include "common/hash/crc32c.hpp"
 #include "ring/ledger/journal/spares.hpp"
-#include "ring/os/bytes.hpp"
-#include "ring/os/crc32c.hpp"
-#include "ring/os/durable_file.hpp"
-#include "ring/os/errors.hpp"
-#include "ring/os/fail_points.hpp"
-#include "ring/os/file_header.hpp"
 
 namespace anel {
 namespace {

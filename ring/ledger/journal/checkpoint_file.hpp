@@ -2,9 +2,9 @@
 // and the output. Startup needs nothing older, so earlier segments can be deleted.
 #pragma once
 
+#include "common/files/folder.hpp"
 #include "ring/core/ledger.hpp"
 #include "ring/ledger/journal/text_sums.hpp"
-#include "ring/os/folder.hpp"
 
 namespace anel {
 

@@ -6,9 +6,9 @@
 
 #include <array>
 
-#include "ring/os/durable_file.hpp"
-#include "ring/os/errors.hpp"
-#include "ring/os/file_header.hpp"
+#include "common/files/durable_file.hpp"
+#include "common/files/errors.hpp"
+#include "common/files/file_header.hpp"
 
 namespace anel {
 namespace {

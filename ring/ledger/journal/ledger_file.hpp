@@ -5,9 +5,9 @@
 #include <array>
 #include <optional>
 
+#include "common/files/folder.hpp"
+#include "common/files/mapped_page.hpp"
 #include "ring/core/config.hpp"
-#include "ring/os/folder.hpp"
-#include "ring/os/mapped_page.hpp"
 
 namespace anel {
 

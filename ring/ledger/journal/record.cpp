@@ -7,10 +7,10 @@
 #include <cstring>
 
 #include "common/assert.hpp"
+#include "common/files/bytes.hpp"
+#include "common/hash/crc32c.hpp"
+#include "common/hash/xxh3.hpp"
 #include "common/limits.hpp"
-#include "ring/core/xxh3.hpp"
-#include "ring/os/bytes.hpp"
-#include "ring/os/crc32c.hpp"
 
 namespace anel {
 namespace {

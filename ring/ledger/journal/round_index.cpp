@@ -5,11 +5,11 @@
 #include <algorithm>
 #include <cerrno>
 
+#include "common/files/bytes.hpp"
+#include "common/files/durable_file.hpp"
+#include "common/files/privilege.hpp"
+#include "common/hash/crc32c.hpp"
 #include "common/lines.hpp"
-#include "ring/os/bytes.hpp"
-#include "ring/os/crc32c.hpp"
-#include "ring/os/durable_file.hpp"
-#include "ring/os/privilege.hpp"
 
 namespace anel {
 namespace {

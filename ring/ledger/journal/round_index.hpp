@@ -9,9 +9,9 @@
 // also records that retention deleted the output file. If that file had no messages, the `.last` file is empty.
 #pragma once
 
+#include "common/files/folder.hpp"
 #include "ring/ledger/journal/record.hpp"
 #include "ring/ledger/output/manifest_file.hpp"
-#include "ring/os/folder.hpp"
 
 namespace anel {
 

@@ -8,12 +8,12 @@
 #include <cerrno>
 
 #include "common/assert.hpp"
-#include "ring/os/bytes.hpp"
-#include "ring/os/crc32c.hpp"
-#include "ring/os/errors.hpp"
-#include "ring/os/fail_points.hpp"
-#include "ring/os/file_header.hpp"
-#include "ring/os/file_lock.hpp"
+#include "common/files/bytes.hpp"
+#include "common/files/errors.hpp"
+#include "common/files/fail_points.hpp"
+#include "common/files/file_header.hpp"
+#include "common/files/file_lock.hpp"
+#include "common/hash/crc32c.hpp"
 
 namespace anel {
 namespace {

@@ -16,10 +16,10 @@
 #include <array>
 #include <memory>
 
+#include "common/files/files.hpp"
+#include "common/files/mapped_page.hpp"
 #include "ring/ledger/journal/record.hpp"
 #include "ring/ledger/output/output_file.hpp"
-#include "ring/os/files.hpp"
-#include "ring/os/mapped_page.hpp"
 
 namespace anel {
 

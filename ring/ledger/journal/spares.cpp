@@ -8,10 +8,10 @@
 #include <string>
 #include <vector>
 
+#include "common/files/env.hpp"
+#include "common/files/fail_points.hpp"
+#include "common/files/file_header.hpp"
 #include "ring/ledger/journal/segment.hpp"
-#include "ring/os/env.hpp"
-#include "ring/os/fail_points.hpp"
-#include "ring/os/file_header.hpp"
 
 namespace anel {
 namespace {

@@ -9,7 +9,7 @@
 #include <optional>
 
 #include "anel/ids.hpp"
-#include "ring/os/folder.hpp"
+#include "common/files/folder.hpp"
 
 namespace anel {
 

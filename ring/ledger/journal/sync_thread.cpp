@@ -6,10 +6,10 @@
 #include <cerrno>
 
 #include "common/assert.hpp"
+#include "common/files/errors.hpp"
+#include "common/files/fail_points.hpp"
 #include "common/slow_sync.hpp"
 #include "common/thread_name.hpp"
-#include "ring/os/errors.hpp"
-#include "ring/os/fail_points.hpp"
 
 namespace anel {
 namespace {

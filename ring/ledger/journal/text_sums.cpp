@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "ring/os/crc32c.hpp"
+#include "common/hash/crc32c.hpp"
 
 namespace anel {
 namespace {

@@ -3,8 +3,8 @@
 // text accepted by `anel repair --adopt`.
 #pragma once
 
+#include "common/files/byte_range.hpp"
 #include "ring/ledger/journal/round_index.hpp"
-#include "ring/os/byte_range.hpp"
 
 namespace anel {
 

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "ring/os/errors.hpp"
+#include "common/files/errors.hpp"
 
 namespace anel {
 

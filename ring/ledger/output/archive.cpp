@@ -8,7 +8,7 @@
 #include <iterator>
 
 #include "common/assert.hpp"
-#include "ring/os/bytes.hpp"
+#include "common/files/bytes.hpp"
 
 namespace anel {
 namespace {

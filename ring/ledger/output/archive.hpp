@@ -10,7 +10,7 @@
 #include <string>
 #include <vector>
 
-#include "ring/os/files.hpp"
+#include "common/files/files.hpp"
 
 struct ZSTD_CCtx_s;
 struct ZSTD_DCtx_s;

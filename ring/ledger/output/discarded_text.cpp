@@ -4,9 +4,9 @@
 
 #include <cerrno>
 
+#include "common/files/durable_file.hpp"
+#include "common/hash/crc32c.hpp"
 #include "common/lines.hpp"
-#include "ring/os/crc32c.hpp"
-#include "ring/os/durable_file.hpp"
 
 namespace anel {
 namespace {

@@ -6,10 +6,10 @@
 #include <utility>
 
 #include "common/assert.hpp"
+#include "common/files/bytes.hpp"
+#include "common/files/errors.hpp"
+#include "common/hash/crc32c.hpp"
 #include "common/lines.hpp"
-#include "ring/os/bytes.hpp"
-#include "ring/os/crc32c.hpp"
-#include "ring/os/errors.hpp"
 
 namespace anel {
 namespace {

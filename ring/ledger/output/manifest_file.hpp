@@ -12,8 +12,8 @@
 #include <filesystem>
 #include <vector>
 
+#include "common/files/files.hpp"
 #include "ring/ledger/output/output_file.hpp"
-#include "ring/os/files.hpp"
 
 namespace anel {
 

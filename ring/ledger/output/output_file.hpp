@@ -7,9 +7,9 @@
 
 #include <fmt/format.h>
 
+#include "common/files/files.hpp"
+#include "common/files/folder.hpp"
 #include "ring/core/ledger.hpp"
-#include "ring/os/files.hpp"
-#include "ring/os/folder.hpp"
 
 namespace anel {
 

@@ -10,11 +10,11 @@
 #include <cerrno>
 #include <cstdio>
 
+#include "common/files/durable_file.hpp"
+#include "common/files/errors.hpp"
+#include "common/files/fail_points.hpp"
 #include "common/lines.hpp"
 #include "ring/ledger/output/output_writer.hpp"
-#include "ring/os/durable_file.hpp"
-#include "ring/os/errors.hpp"
-#include "ring/os/fail_points.hpp"
 
 namespace anel {
 

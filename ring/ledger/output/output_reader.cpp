@@ -5,9 +5,9 @@
 #include <algorithm>
 #include <array>
 
-#include "ring/core/xxh3.hpp"
+#include "common/files/errors.hpp"
+#include "common/hash/xxh3.hpp"
 #include "ring/ledger/output/text_state.hpp"
-#include "ring/os/errors.hpp"
 
 namespace anel {
 

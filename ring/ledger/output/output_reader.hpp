@@ -4,12 +4,12 @@
 #include <limits>
 #include <map>
 
+#include "common/files/byte_range.hpp"
+#include "common/files/folder.hpp"
 #include "ring/core/config.hpp"
 #include "ring/ledger/output/archive.hpp"
 #include "ring/ledger/output/manifest_file.hpp"
 #include "ring/ledger/output/output_file.hpp"
-#include "ring/os/byte_range.hpp"
-#include "ring/os/folder.hpp"
 
 namespace anel {
 

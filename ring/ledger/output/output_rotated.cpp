@@ -8,9 +8,9 @@
 #include <algorithm>
 #include <cerrno>
 
+#include "common/files/errors.hpp"
 #include "common/lines.hpp"
 #include "ring/ledger/output/output_reader.hpp"
-#include "ring/os/errors.hpp"
 
 namespace anel {
 

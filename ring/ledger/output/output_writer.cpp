@@ -6,10 +6,10 @@
 #include <algorithm>
 #include <cerrno>
 
+#include "common/files/errors.hpp"
+#include "common/files/fail_points.hpp"
 #include "common/plural.hpp"
 #include "ring/ledger/output/unreadable.hpp"
-#include "ring/os/errors.hpp"
-#include "ring/os/fail_points.hpp"
 
 namespace anel {
 

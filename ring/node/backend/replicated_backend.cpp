@@ -5,13 +5,13 @@
 #include <future>
 
 #include "common/endpoint.hpp"
+#include "common/os/log.hpp"
+#include "common/os/worker.hpp"
 #include "common/try.hpp"
 #include "ring/ledger/register_files.hpp"
 #include "ring/node/backend/backends.hpp"
 #include "ring/node/backend/slow_start.hpp"
 #include "ring/node/settings/own_address.hpp"
-#include "ring/os/log.hpp"
-#include "ring/os/worker.hpp"
 #include "ring/services/replicated/engine.hpp"
 #include "ring/services/replicated/key_sync.hpp"
 #include "ring/services/replicated/log_ledger.hpp"

@@ -7,8 +7,8 @@
 #include <mutex>
 #include <thread>
 
+#include "common/os/log.hpp"
 #include "common/thread_name.hpp"
-#include "ring/os/log.hpp"
 
 namespace anel {
 

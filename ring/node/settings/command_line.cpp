@@ -2,10 +2,10 @@
 
 #include <fmt/format.h>
 
+#include "common/cli/arguments.hpp"
+#include "common/os/cgroup.hpp"
 #include "common/try.hpp"
 #include "ring/core/version.hpp"
-#include "ring/os/arguments.hpp"
-#include "ring/os/cgroup.hpp"
 #include "ring/services/replicated/engine_address.hpp"
 
 namespace anel {

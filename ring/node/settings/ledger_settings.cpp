@@ -3,8 +3,8 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "common/cli/quantity.hpp"
 #include "common/try.hpp"
-#include "ring/node/settings/quantity.hpp"
 
 namespace anel {
 namespace {

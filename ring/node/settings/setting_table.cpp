@@ -3,8 +3,8 @@
 
 #include <algorithm>
 
+#include "common/cli/quantity.hpp"
 #include "common/lines.hpp"
-#include "ring/node/settings/quantity.hpp"
 #include "ring/node/settings/settings.hpp"
 #include "ring/services/replicated/engine.hpp"
 

@@ -10,11 +10,11 @@
 #include <string_view>
 #include <vector>
 
+#include "common/os/address.hpp"
 #include "common/result.hpp"
 #include "ring/core/config.hpp"
 #include "ring/ledger/output_settings.hpp"
 #include "ring/node/settings/variables.hpp"
-#include "ring/transport/address.hpp"
 #include "ring/transport/links.hpp"
 
 namespace anel {

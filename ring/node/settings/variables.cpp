@@ -5,9 +5,9 @@
 
 #include <algorithm>
 
+#include "common/cli/edit_distance.hpp"
 #include "common/lines.hpp"
 #include "ring/node/settings/settings.hpp"
-#include "ring/os/edit_distance.hpp"
 
 namespace anel {
 namespace {

@@ -8,11 +8,11 @@
 #include <cerrno>
 
 #include "common/descriptor_limit.hpp"
+#include "common/files/durable_file.hpp"
+#include "common/files/errors.hpp"
+#include "common/files/file_lock.hpp"
+#include "common/files/privilege.hpp"
 #include "ring/ledger/markers.hpp"
-#include "ring/os/durable_file.hpp"
-#include "ring/os/errors.hpp"
-#include "ring/os/file_lock.hpp"
-#include "ring/os/privilege.hpp"
 #include "ring/services/backup/backup_steps.hpp"
 #include "ring/services/inspect/ledger_files.hpp"
 

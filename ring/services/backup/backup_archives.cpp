@@ -6,9 +6,9 @@
 #include <cerrno>
 #include <string>
 
+#include "common/files/durable_file.hpp"
+#include "common/files/privilege.hpp"
 #include "ring/ledger/output/archive.hpp"
-#include "ring/os/durable_file.hpp"
-#include "ring/os/privilege.hpp"
 #include "ring/services/backup/backup_steps.hpp"
 
 namespace anel {

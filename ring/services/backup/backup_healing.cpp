@@ -5,8 +5,8 @@
 #include <algorithm>
 #include <set>
 
-#include "ring/os/durable_file.hpp"
-#include "ring/os/privilege.hpp"
+#include "common/files/durable_file.hpp"
+#include "common/files/privilege.hpp"
 #include "ring/services/backup/backup_steps.hpp"
 #include "ring/services/inspect/ledger_files.hpp"
 

@@ -8,10 +8,10 @@
 #include <cerrno>
 #include <cstring>
 
+#include "common/files/durable_file.hpp"
+#include "common/files/errors.hpp"
+#include "common/files/privilege.hpp"
 #include "ring/ledger/output_settings.hpp"
-#include "ring/os/durable_file.hpp"
-#include "ring/os/errors.hpp"
-#include "ring/os/privilege.hpp"
 #include "ring/services/backup/backup_steps.hpp"
 #include "ring/services/inspect/backup_commit.hpp"
 #include "ring/services/keys/key_files.hpp"

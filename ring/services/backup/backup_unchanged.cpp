@@ -6,9 +6,9 @@
 #include <cstddef>
 #include <initializer_list>
 
+#include "common/files/privilege.hpp"
 #include "ring/ledger/check_start.hpp"
 #include "ring/ledger/last_backup.hpp"
-#include "ring/os/privilege.hpp"
 #include "ring/services/backup/backup_steps.hpp"
 #include "ring/services/inspect/ledger_files.hpp"
 

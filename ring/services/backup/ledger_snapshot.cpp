@@ -5,10 +5,10 @@
 #include <algorithm>
 #include <cerrno>
 
+#include "common/files/durable_file.hpp"
+#include "common/files/privilege.hpp"
 #include "ring/ledger/output/output_writer.hpp"
 #include "ring/ledger/output/text_state.hpp"
-#include "ring/os/durable_file.hpp"
-#include "ring/os/privilege.hpp"
 #include "ring/services/inspect/ledger_files.hpp"
 
 namespace anel {

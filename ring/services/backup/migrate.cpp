@@ -2,11 +2,11 @@
 
 #include <fmt/format.h>
 
+#include "common/files/durable_file.hpp"
+#include "common/files/folder_lock.hpp"
+#include "common/files/privilege.hpp"
+#include "common/files/remove_tree.hpp"
 #include "ring/ledger/markers.hpp"
-#include "ring/os/durable_file.hpp"
-#include "ring/os/folder_lock.hpp"
-#include "ring/os/privilege.hpp"
-#include "ring/os/remove_tree.hpp"
 #include "ring/services/inspect/ledger_files.hpp"
 #include "ring/services/reading/opened_ledger.hpp"
 #include "ring/services/reading/reader_names.hpp"

@@ -7,14 +7,14 @@
 #include <algorithm>
 #include <cerrno>
 
+#include "common/files/durable_file.hpp"
+#include "common/files/file_lock.hpp"
+#include "common/files/folder_lock.hpp"
+#include "common/files/privilege.hpp"
+#include "common/files/remove_tree.hpp"
 #include "common/lines.hpp"
 #include "common/reading/source.hpp"
 #include "ring/ledger/markers.hpp"
-#include "ring/os/durable_file.hpp"
-#include "ring/os/file_lock.hpp"
-#include "ring/os/folder_lock.hpp"
-#include "ring/os/privilege.hpp"
-#include "ring/os/remove_tree.hpp"
 #include "ring/services/backup/backup_steps.hpp"
 #include "ring/services/backup/restore_limit.hpp"
 #include "ring/services/inspect/backup_commit.hpp"

@@ -4,7 +4,7 @@
 #include <cstdint>
 #include <map>
 
-#include "ring/os/folder.hpp"
+#include "common/files/folder.hpp"
 
 namespace anel {
 

@@ -2,7 +2,7 @@
 // must keep serving its other readers meanwhile.
 #pragma once
 
-#include "ring/os/worker.hpp"
+#include "common/os/worker.hpp"
 #include "ring/services/feed/output_feed.hpp"
 #include "ring/services/reading/folder_reader.hpp"
 #include "ring/transport/mailbox.hpp"

@@ -5,10 +5,10 @@
 #include <algorithm>
 #include <thread>
 
+#include "common/os/clock.hpp"
+#include "common/os/log.hpp"
 #include "common/thread_name.hpp"
 #include "common/try.hpp"
-#include "ring/os/clock.hpp"
-#include "ring/os/log.hpp"
 #include "ring/services/feed/bytes_in_flight.hpp"
 #include "ring/services/feed/commit_thread.hpp"
 #include "ring/services/feed/waiting_readers.hpp"

@@ -14,10 +14,10 @@
 #include <zmq.hpp>
 
 #include "common/instant.hpp"
+#include "common/os/address.hpp"
 #include "common/reading/source.hpp"
 #include "ring/services/feed/cursors_ahead.hpp"
 #include "ring/services/feed/feed_metrics.hpp"
-#include "ring/transport/address.hpp"
 #include "ring/transport/client_keys.hpp"
 #include "ring/transport/guard/guard.hpp"
 

@@ -2,9 +2,9 @@
 
 #include <fmt/format.h>
 
+#include "common/files/folder_lock.hpp"
 #include "common/reading/cursor.hpp"
 #include "ring/ledger/output/output_writer.hpp"
-#include "ring/os/folder_lock.hpp"
 #include "ring/services/healing/heal_steps.hpp"
 #include "ring/services/inspect/audit_output.hpp"
 #include "ring/services/reading/word_index.hpp"

@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "ring/os/files.hpp"
+#include "common/files/files.hpp"
 #include "ring/services/inspect/progress.hpp"
 
 namespace anel {

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "ring/os/privilege.hpp"
+#include "common/files/privilege.hpp"
 
 namespace anel {
 

@@ -7,11 +7,11 @@
 #include <cerrno>
 #include <cstdio>
 
+#include "common/files/durable_file.hpp"
+#include "common/files/errors.hpp"
 #include "common/reading/source.hpp"
 #include "ring/ledger/output/output_writer.hpp"
 #include "ring/ledger/output_settings.hpp"
-#include "ring/os/durable_file.hpp"
-#include "ring/os/errors.hpp"
 #include "ring/services/healing/heal_steps.hpp"
 #include "ring/services/retention/disk_space.hpp"
 

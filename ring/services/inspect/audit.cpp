@@ -4,12 +4,12 @@
 
 #include <algorithm>
 
+#include "common/files/errors.hpp"
 #include "common/plural.hpp"
 #include "ring/ledger/check_start.hpp"
 #include "ring/ledger/markers.hpp"
 #include "ring/ledger/output/output_writer.hpp"
 #include "ring/ledger/output/text_state.hpp"
-#include "ring/os/errors.hpp"
 #include "ring/services/inspect/audit_output.hpp"
 #include "ring/services/inspect/audit_sessions.hpp"
 #include "ring/services/inspect/backup_contents.hpp"

@@ -8,8 +8,8 @@
 #include <filesystem>
 #include <optional>
 
+#include "common/files/byte_range.hpp"
 #include "ring/core/ledger.hpp"
-#include "ring/os/byte_range.hpp"
 #include "ring/services/inspect/progress.hpp"
 #include "ring/services/reading/opened_ledger.hpp"
 

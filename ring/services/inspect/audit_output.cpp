@@ -4,10 +4,10 @@
 
 #include <algorithm>
 
+#include "common/files/errors.hpp"
 #include "common/plural.hpp"
 #include "common/reading/source.hpp"
 #include "ring/ledger/output/discarded_text.hpp"
-#include "ring/os/errors.hpp"
 #include "ring/services/inspect/backup_contents.hpp"
 #include "ring/services/reading/word_index.hpp"
 

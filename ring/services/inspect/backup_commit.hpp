@@ -10,7 +10,7 @@
 // contains either the new backup or the old one, possibly with extra text at the end.
 #pragma once
 
-#include "ring/os/folder.hpp"
+#include "common/files/folder.hpp"
 
 namespace anel {
 

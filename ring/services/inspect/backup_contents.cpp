@@ -10,10 +10,10 @@
 #include <sstream>
 
 #include "common/certificate.hpp"
+#include "common/files/errors.hpp"
+#include "common/hash/crc32c.hpp"
 #include "common/reading/source.hpp"
 #include "ring/ledger/markers.hpp"
-#include "ring/os/crc32c.hpp"
-#include "ring/os/errors.hpp"
 #include "ring/services/keys/shared_key_files.hpp"
 #include "ring/transport/key_pair.hpp"
 

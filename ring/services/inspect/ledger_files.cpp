@@ -4,11 +4,11 @@
 
 #include <fcntl.h>
 
+#include "common/files/privilege.hpp"
 #include "ring/ledger/check_start.hpp"
 #include "ring/ledger/last_backup.hpp"
 #include "ring/ledger/markers.hpp"
 #include "ring/ledger/output_settings.hpp"
-#include "ring/os/privilege.hpp"
 #include "ring/services/inspect/backup_contents.hpp"
 #include "ring/services/keys/shared_key_files.hpp"
 #include "ring/services/reading/reader_names.hpp"

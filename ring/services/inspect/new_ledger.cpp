@@ -4,10 +4,10 @@
 
 #include <algorithm>
 
-#include "ring/os/durable_file.hpp"
-#include "ring/os/errors.hpp"
-#include "ring/os/privilege.hpp"
-#include "ring/os/remove_tree.hpp"
+#include "common/files/durable_file.hpp"
+#include "common/files/errors.hpp"
+#include "common/files/privilege.hpp"
+#include "common/files/remove_tree.hpp"
 #include "ring/services/inspect/ledger_files.hpp"
 
 namespace anel {

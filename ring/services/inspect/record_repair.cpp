@@ -4,8 +4,8 @@
 
 #include <cstring>
 
+#include "common/files/bytes.hpp"
 #include "ring/ledger/output/text_state.hpp"
-#include "ring/os/bytes.hpp"
 
 namespace anel {
 namespace {

@@ -4,6 +4,8 @@
 
 #include <algorithm>
 
+#include "common/files/errors.hpp"
+#include "common/files/folder_lock.hpp"
 #include "common/reading/cursor.hpp"
 #include "ring/core/sessions.hpp"
 #include "ring/ledger/check_start.hpp"
@@ -11,8 +13,6 @@
 #include "ring/ledger/last_block.hpp"
 #include "ring/ledger/markers.hpp"
 #include "ring/ledger/output/discarded_text.hpp"
-#include "ring/os/errors.hpp"
-#include "ring/os/folder_lock.hpp"
 #include "ring/services/inspect/audit_output.hpp"
 #include "ring/services/inspect/backup_commit.hpp"
 #include "ring/services/inspect/backup_contents.hpp"

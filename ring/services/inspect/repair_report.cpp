@@ -1,9 +1,9 @@
 #include <fmt/format.h>
 
+#include "common/files/errors.hpp"
 #include "common/plural.hpp"
 #include "common/reading/source.hpp"
 #include "ring/ledger/markers.hpp"
-#include "ring/os/errors.hpp"
 #include "ring/services/inspect/audit_output.hpp"
 #include "ring/services/inspect/repair.hpp"
 

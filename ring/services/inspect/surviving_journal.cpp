@@ -4,8 +4,8 @@
 
 #include <algorithm>
 
+#include "common/files/file_header.hpp"
 #include "common/reading/cursor.hpp"
-#include "ring/os/file_header.hpp"
 
 namespace anel {
 namespace {

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <cerrno>
 
-#include "ring/os/durable_file.hpp"
+#include "common/files/durable_file.hpp"
 #include "ring/services/reading/word_index.hpp"
 
 namespace anel {

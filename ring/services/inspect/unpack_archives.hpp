@@ -4,8 +4,8 @@
 #include <string>
 #include <vector>
 
+#include "common/files/byte_range.hpp"
 #include "ring/ledger/output/output_reader.hpp"
-#include "ring/os/byte_range.hpp"
 
 namespace anel {
 

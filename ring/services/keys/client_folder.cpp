@@ -6,9 +6,9 @@
 #include <algorithm>
 #include <cerrno>
 
+#include "common/files/privilege.hpp"
+#include "common/os/log.hpp"
 #include "common/try.hpp"
-#include "ring/os/log.hpp"
-#include "ring/os/privilege.hpp"
 #include "ring/services/keys/key_files.hpp"
 
 namespace anel {

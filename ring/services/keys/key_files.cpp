@@ -9,8 +9,8 @@
 #include <cerrno>
 #include <span>
 
+#include "common/files/privilege.hpp"
 #include "common/random_number.hpp"
-#include "ring/os/privilege.hpp"
 
 namespace anel {
 namespace {

@@ -5,8 +5,8 @@
 #include <filesystem>
 
 #include "common/certificate.hpp"
-#include "ring/os/durable_file.hpp"
-#include "ring/os/folder.hpp"
+#include "common/files/durable_file.hpp"
+#include "common/files/folder.hpp"
 
 namespace anel {
 

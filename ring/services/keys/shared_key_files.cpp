@@ -6,8 +6,8 @@
 #include <cerrno>
 #include <chrono>
 
+#include "common/files/privilege.hpp"
 #include "common/random_number.hpp"
-#include "ring/os/privilege.hpp"
 
 namespace anel {
 namespace {

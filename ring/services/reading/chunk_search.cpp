@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "ring/os/clock.hpp"
+#include "common/os/clock.hpp"
 
 namespace anel {
 namespace {

@@ -5,9 +5,9 @@
 #include <algorithm>
 #include <cerrno>
 
+#include "common/files/errors.hpp"
 #include "ring/ledger/check_start.hpp"
 #include "ring/ledger/output/text_state.hpp"
-#include "ring/os/errors.hpp"
 
 namespace anel {
 

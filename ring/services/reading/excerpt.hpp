@@ -11,9 +11,9 @@
 #include <string_view>
 #include <vector>
 
+#include "common/files/folder.hpp"
 #include "common/reading/round_text.hpp"
 #include "ring/ledger/output/archive.hpp"
-#include "ring/os/folder.hpp"
 
 namespace anel {
 

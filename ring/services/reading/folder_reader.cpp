@@ -4,9 +4,9 @@
 
 #include <algorithm>
 
+#include "common/hash/crc32c.hpp"
 #include "common/plural.hpp"
 #include "ring/ledger/check_start.hpp"
-#include "ring/os/crc32c.hpp"
 #include "ring/services/reading/repair_hint.hpp"
 #include "ring/services/reading/search.hpp"
 

@@ -2,9 +2,9 @@
 
 #include <algorithm>
 
-#include "ring/os/clock.hpp"
-#include "ring/os/log.hpp"
-#include "ring/os/priority.hpp"
+#include "common/os/clock.hpp"
+#include "common/os/log.hpp"
+#include "common/os/priority.hpp"
 
 namespace anel {
 namespace {

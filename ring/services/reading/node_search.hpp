@@ -6,7 +6,7 @@
 
 #include <map>
 
-#include "ring/os/worker.hpp"
+#include "common/os/worker.hpp"
 #include "ring/services/reading/chunk_search.hpp"
 #include "ring/services/reading/folder_reader.hpp"
 

@@ -11,9 +11,9 @@
 #include <cstring>
 
 #include "common/certificate.hpp"
-#include "ring/os/durable_file.hpp"
-#include "ring/os/mapped_page.hpp"
-#include "ring/os/privilege.hpp"
+#include "common/files/durable_file.hpp"
+#include "common/files/mapped_page.hpp"
+#include "common/files/privilege.hpp"
 
 namespace anel {
 namespace {

@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "anel/ids.hpp"
-#include "ring/os/folder.hpp"
+#include "common/files/folder.hpp"
 
 namespace anel {
 

@@ -5,8 +5,8 @@
 
 #include <thread>
 
-#include "ring/os/folder.hpp"
-#include "ring/os/privilege.hpp"
+#include "common/files/folder.hpp"
+#include "common/files/privilege.hpp"
 
 namespace anel {
 

@@ -9,10 +9,10 @@
 #include <cerrno>
 #include <cstring>
 
+#include "common/files/bytes.hpp"
+#include "common/hash/crc32c.hpp"
+#include "common/hash/xxh3.hpp"
 #include "common/text_scan.hpp"
-#include "ring/core/xxh3.hpp"
-#include "ring/os/bytes.hpp"
-#include "ring/os/crc32c.hpp"
 #include "ring/services/reading/search_text.hpp"
 
 namespace anel {

@@ -7,11 +7,11 @@
 #include <functional>
 #include <utility>
 
+#include "common/os/log.hpp"
 #include "common/random_number.hpp"
 #include "common/thread_name.hpp"
 #include "common/try.hpp"
 #include "ring/ledger/journal/segment.hpp"
-#include "ring/os/log.hpp"
 
 namespace anel {
 namespace {

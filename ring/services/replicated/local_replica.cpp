@@ -2,11 +2,11 @@
 
 #include <fmt/format.h>
 
+#include "common/files/errors.hpp"
+#include "common/files/privilege.hpp"
+#include "common/files/remove_tree.hpp"
 #include "common/try.hpp"
 #include "ring/ledger/check_start.hpp"
-#include "ring/os/errors.hpp"
-#include "ring/os/privilege.hpp"
-#include "ring/os/remove_tree.hpp"
 #include "ring/services/inspect/backup_commit.hpp"
 #include "ring/services/inspect/repair.hpp"
 #include "ring/services/reading/opened_ledger.hpp"

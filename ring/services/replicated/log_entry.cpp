@@ -2,9 +2,9 @@
 
 #include <algorithm>
 
-#include "ring/core/xxh3.hpp"
-#include "ring/os/bytes.hpp"
-#include "ring/os/crc32c.hpp"
+#include "common/files/bytes.hpp"
+#include "common/hash/crc32c.hpp"
+#include "common/hash/xxh3.hpp"
 
 namespace anel {
 namespace {

@@ -6,10 +6,10 @@
 #include <utility>
 #include <vector>
 
+#include "common/files/errors.hpp"
 #include "common/thread_name.hpp"
 #include "common/try.hpp"
 #include "ring/ledger/markers.hpp"
-#include "ring/os/errors.hpp"
 #include "ring/services/replicated/log_search.hpp"
 
 namespace anel {

@@ -2,8 +2,8 @@
 
 #include <fmt/format.h>
 
+#include "common/files/env.hpp"
 #include "common/try.hpp"
-#include "ring/os/env.hpp"
 
 namespace anel {
 namespace {

@@ -2,9 +2,9 @@
 
 #include <fmt/format.h>
 
+#include "common/os/log.hpp"
 #include "common/random_number.hpp"
 #include "common/try.hpp"
-#include "ring/os/log.hpp"
 
 namespace anel {
 

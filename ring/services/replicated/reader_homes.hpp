@@ -10,8 +10,8 @@
 #include <mutex>
 #include <thread>
 
+#include "common/files/folder.hpp"
 #include "common/reading/source.hpp"
-#include "ring/os/folder.hpp"
 #include "ring/services/replicated/shared_value.hpp"
 
 namespace anel {

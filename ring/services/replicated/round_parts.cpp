@@ -5,7 +5,7 @@
 
 #include <algorithm>
 
-#include "ring/os/env.hpp"
+#include "common/files/env.hpp"
 
 namespace anel {
 namespace {

@@ -8,14 +8,14 @@
 #include <chrono>
 #include <set>
 
+#include "common/files/durable_file.hpp"
+#include "common/files/errors.hpp"
+#include "common/files/fail_points.hpp"
+#include "common/files/file_lock.hpp"
 #include "common/plural.hpp"
 #include "ring/ledger/journal/text_sums.hpp"
 #include "ring/ledger/output/archive.hpp"
 #include "ring/ledger/output/output_writer.hpp"
-#include "ring/os/durable_file.hpp"
-#include "ring/os/errors.hpp"
-#include "ring/os/fail_points.hpp"
-#include "ring/os/file_lock.hpp"
 #include "ring/services/reading/opened_ledger.hpp"
 #include "ring/services/retention/disk_space.hpp"
 #include "ring/services/retention/free_in_steps.hpp"

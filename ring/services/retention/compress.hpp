@@ -7,7 +7,7 @@
 #include <map>
 #include <vector>
 
-#include "ring/os/files.hpp"
+#include "common/files/files.hpp"
 
 namespace anel {
 

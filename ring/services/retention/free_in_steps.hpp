@@ -5,7 +5,7 @@
 #include <cstdint>
 #include <functional>
 
-#include "ring/os/files.hpp"
+#include "common/files/files.hpp"
 
 namespace anel {
 

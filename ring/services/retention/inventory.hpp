@@ -14,8 +14,8 @@
 #include <set>
 #include <utility>
 
+#include "common/files/folder.hpp"
 #include "ring/ledger/output/manifest_file.hpp"
-#include "ring/os/folder.hpp"
 
 namespace anel {
 

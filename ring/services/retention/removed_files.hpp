@@ -6,7 +6,7 @@
 #include <optional>
 
 #include "common/file_watch.hpp"
-#include "ring/os/files.hpp"
+#include "common/files/files.hpp"
 
 namespace anel {
 

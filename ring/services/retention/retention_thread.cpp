@@ -7,10 +7,10 @@
 #include <functional>
 #include <utility>
 
+#include "common/os/log.hpp"
+#include "common/os/priority.hpp"
 #include "common/thread_name.hpp"
 #include "ring/ledger/last_backup.hpp"
-#include "ring/os/log.hpp"
-#include "ring/os/priority.hpp"
 #include "ring/services/reading/word_index.hpp"
 
 namespace anel {

@@ -6,10 +6,10 @@
 #include <chrono>
 #include <utility>
 
-#include "ring/os/bytes.hpp"
-#include "ring/os/durable_file.hpp"
-#include "ring/os/file_lock.hpp"
-#include "ring/os/log.hpp"
+#include "common/files/bytes.hpp"
+#include "common/files/durable_file.hpp"
+#include "common/files/file_lock.hpp"
+#include "common/os/log.hpp"
 #include "ring/services/reading/word_index.hpp"
 #include "ring/services/retention/disk_space.hpp"
 

@@ -2,5 +2,5 @@
 # library.
 add_library(ring_signing STATIC
     audited_heads.cpp consistency.cpp excerpt_audit.cpp head.cpp heads_audit.cpp heads_folder.cpp note.cpp proof.cpp
-    sha256.cpp signer.cpp stray_text.cpp tree.cpp)
+    signer.cpp stray_text.cpp tree.cpp)
 target_link_libraries(ring_signing PUBLIC ring_reading PRIVATE OpenSSL::Crypto)

@@ -8,9 +8,9 @@
 #include <utility>
 #include <vector>
 
+#include "common/files/privilege.hpp"
 #include "common/plural.hpp"
 #include "common/utc_time.hpp"
-#include "ring/os/privilege.hpp"
 #include "ring/services/signing/audited_heads.hpp"
 #include "ring/services/signing/heads_folder.hpp"
 

@@ -6,10 +6,10 @@
 #include <chrono>
 #include <functional>
 
+#include "common/files/env.hpp"
+#include "common/files/privilege.hpp"
 #include "common/plural.hpp"
 #include "common/utc_time.hpp"
-#include "ring/os/env.hpp"
-#include "ring/os/privilege.hpp"
 #include "ring/services/reading/folder_reader.hpp"
 #include "ring/services/reading/repair_hint.hpp"
 #include "ring/services/signing/audited_heads.hpp"

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "ring/os/durable_file.hpp"
+#include "common/files/durable_file.hpp"
 #include "ring/services/signing/head.hpp"
 
 namespace anel::signing {

@@ -8,12 +8,12 @@
 #include <utility>
 
 #include "common/assert.hpp"
+#include "common/files/file_lock.hpp"
+#include "common/files/privilege.hpp"
 #include "common/format_version.hpp"
 #include "common/lines.hpp"
 #include "common/random_number.hpp"
 #include "common/utc_time.hpp"
-#include "ring/os/file_lock.hpp"
-#include "ring/os/privilege.hpp"
 
 namespace anel::signing {
 namespace {

@@ -7,7 +7,7 @@
 #include <algorithm>
 #include <optional>
 
-#include "ring/os/errors.hpp"
+#include "common/files/errors.hpp"
 
 namespace anel::signing {
 namespace {

@@ -8,8 +8,8 @@
 #include <string_view>
 #include <vector>
 
+#include "common/hash/sha256.hpp"
 #include "common/reading/source.hpp"
-#include "ring/services/signing/sha256.hpp"
 
 namespace anel::signing {
 

@@ -10,5 +10,5 @@ add_library(ring_status STATIC
   http_access.cpp page_server.cpp metrics_json.cpp health_monitor.cpp metrics_text.cpp cluster_health.cpp output_tail.cpp
   last_round.cpp report_text.cpp ring_picture.cpp search_results.cpp search_view.cpp status_page.cpp ${page_source})
 target_link_libraries(ring_status
-  PUBLIC anel_common ring_daemon ring_http ring_reading ring_retention nlohmann_json::nlohmann_json
+  PUBLIC anel_common ring_daemon common_http ring_reading ring_retention nlohmann_json::nlohmann_json
   PRIVATE ring_ledger fmt::fmt prometheus-cpp::core Threads::Threads)

@@ -4,9 +4,9 @@
 #include <chrono>
 #include <future>
 
+#include "common/os/log.hpp"
 #include "common/thread_name.hpp"
 #include "ring/core/version.hpp"
-#include "ring/os/log.hpp"
 #include "ring/transport/metrics_asker.hpp"
 
 namespace anel {

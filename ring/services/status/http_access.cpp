@@ -3,9 +3,9 @@
 #include <fmt/format.h>
 
 #include "common/endpoint.hpp"
+#include "common/hash/crc32c.hpp"
 #include "common/lines.hpp"
-#include "ring/os/crc32c.hpp"
-#include "ring/transport/address.hpp"
+#include "common/os/address.hpp"
 
 namespace anel {
 namespace {

@@ -5,7 +5,7 @@
 #include <string>
 #include <string_view>
 
-#include "ring/services/http/message.hpp"
+#include "common/http/message.hpp"
 #include "ring/transport/guard/refusal_log.hpp"
 
 namespace anel {

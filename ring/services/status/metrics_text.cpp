@@ -3,8 +3,8 @@
 #include <limits>
 #include <vector>
 
+#include "common/os/clock.hpp"
 #include "ring/core/version.hpp"
-#include "ring/os/clock.hpp"
 #include "ring/services/status/report_text.hpp"
 
 namespace anel {

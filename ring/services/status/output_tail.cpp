@@ -5,8 +5,8 @@
 #include <algorithm>
 #include <span>
 
-#include "ring/os/files.hpp"
-#include "ring/os/privilege.hpp"
+#include "common/files/files.hpp"
+#include "common/files/privilege.hpp"
 
 namespace anel {
 namespace {

@@ -3,8 +3,8 @@
 
 #include <thread>
 
-#include "ring/os/worker.hpp"
-#include "ring/services/http/server.hpp"
+#include "common/http/server.hpp"
+#include "common/os/worker.hpp"
 #include "ring/services/status/search_view.hpp"
 
 namespace anel {

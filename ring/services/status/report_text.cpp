@@ -4,8 +4,8 @@
 
 #include <algorithm>
 
+#include "common/os/clock.hpp"
 #include "ring/core/version.hpp"
-#include "ring/os/clock.hpp"
 #include "ring/services/status/settings_json.hpp"
 
 namespace anel {

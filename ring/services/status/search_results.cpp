@@ -7,8 +7,8 @@
 #include "common/escape.hpp"
 #include "common/feed_protocol.hpp"
 #include "common/lines.hpp"
+#include "common/os/clock.hpp"
 #include "common/utc_time.hpp"
-#include "ring/os/clock.hpp"
 
 namespace anel {
 namespace {

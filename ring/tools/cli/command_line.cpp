@@ -4,10 +4,10 @@
 
 #include <algorithm>
 
+#include "common/cli/edit_distance.hpp"
 #include "common/lines.hpp"
 #include "ring/core/version.hpp"
 #include "ring/node/settings/variables.hpp"
-#include "ring/os/edit_distance.hpp"
 #include "ring/tools/cli/commands.hpp"
 
 namespace anel::command {

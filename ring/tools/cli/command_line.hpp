@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "ring/tools/cli/command.hpp"
+#include "common/cli/command.hpp"
 
 namespace anel::command {
 

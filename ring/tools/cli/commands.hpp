@@ -5,9 +5,9 @@
 #include <memory>
 #include <string>
 
+#include "common/cli/console.hpp"
 #include "common/result.hpp"
 #include "ring/tools/cli/command_line.hpp"
-#include "ring/tools/cli/console.hpp"
 #include "ring/tools/cli/this_machine.hpp"
 
 namespace anel::command {

@@ -8,9 +8,9 @@
 #include <fstream>
 #include <functional>
 
-#include "ring/os/folder.hpp"
-#include "ring/os/path_walk.hpp"
-#include "ring/os/privilege.hpp"
+#include "common/files/folder.hpp"
+#include "common/files/path_walk.hpp"
+#include "common/files/privilege.hpp"
 #include "ring/tools/cli/this_machine.hpp"
 
 namespace anel::command {

@@ -6,8 +6,8 @@
 #include <filesystem>
 #include <string>
 
+#include "common/files/privilege.hpp"
 #include "ring/ledger/markers.hpp"
-#include "ring/os/privilege.hpp"
 
 namespace anel::command {
 

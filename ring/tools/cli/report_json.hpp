@@ -5,8 +5,8 @@
 #include <optional>
 
 #include "anel/ids.hpp"
+#include "common/cli/print_json.hpp"
 #include "ring/services/inspect/audit.hpp"
-#include "ring/tools/cli/print_json.hpp"
 
 namespace anel::command {
 

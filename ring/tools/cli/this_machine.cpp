@@ -8,13 +8,13 @@
 #include <fstream>
 
 #include "common/endpoint.hpp"
+#include "common/files/folder.hpp"
+#include "common/files/privilege.hpp"
 #include "common/lines.hpp"
+#include "common/os/address.hpp"
 #include "ring/ledger/output/output_file.hpp"
 #include "ring/ledger/register_files.hpp"
-#include "ring/os/folder.hpp"
-#include "ring/os/privilege.hpp"
 #include "ring/tools/cli/commands.hpp"
-#include "ring/transport/address.hpp"
 
 namespace anel::command {
 namespace {

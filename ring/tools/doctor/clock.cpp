@@ -4,7 +4,7 @@
 
 #include <cstdlib>
 
-#include "ring/os/privilege.hpp"
+#include "common/files/privilege.hpp"
 #include "ring/tools/doctor/checks.hpp"
 
 namespace anel::command::doctor {

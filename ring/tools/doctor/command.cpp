@@ -7,15 +7,15 @@
 #include <set>
 
 #include "anel/options.hpp"
+#include "common/cli/print_json.hpp"
+#include "common/files/folder.hpp"
+#include "common/files/privilege.hpp"
+#include "common/os/clock.hpp"
 #include "common/plural.hpp"
 #include "common/try.hpp"
 #include "ring/node/settings/command_line.hpp"
-#include "ring/os/clock.hpp"
-#include "ring/os/folder.hpp"
-#include "ring/os/privilege.hpp"
 #include "ring/tools/cli/commands.hpp"
 #include "ring/tools/cli/files_of_root.hpp"
-#include "ring/tools/cli/print_json.hpp"
 #include "ring/tools/doctor/checks.hpp"
 
 namespace anel::command {

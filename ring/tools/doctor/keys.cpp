@@ -1,8 +1,8 @@
 #include <fmt/format.h>
 #include <sys/stat.h>
 
+#include "common/files/privilege.hpp"
 #include "common/plural.hpp"
-#include "ring/os/privilege.hpp"
 #include "ring/services/keys/shared_key_files.hpp"
 #include "ring/tools/doctor/checks.hpp"
 

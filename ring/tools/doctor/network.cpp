@@ -10,19 +10,19 @@
 #include <cstring>
 
 #include "common/descriptor.hpp"
+#include "common/files/privilege.hpp"
 #include "common/lines.hpp"
+#include "common/os/address.hpp"
 #include "ring/core/version.hpp"
 #include "ring/ledger/journal/ledger_file.hpp"
 #include "ring/ledger/markers.hpp"
 #include "ring/node/settings/own_address.hpp"
-#include "ring/os/privilege.hpp"
 #include "ring/services/keys/key_files.hpp"
 #include "ring/services/replicated/own_log.hpp"
 #include "ring/tools/cli/listening.hpp"
 #include "ring/tools/doctor/checks.hpp"
 #include "ring/tools/doctor/running.hpp"
 #include "ring/tools/status/ask_nodes.hpp"
-#include "ring/transport/address.hpp"
 
 namespace anel::command::doctor {
 namespace {

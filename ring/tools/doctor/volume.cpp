@@ -7,12 +7,12 @@
 #include <cerrno>
 #include <cstring>
 
+#include "common/files/durable_file.hpp"
+#include "common/files/folder_errors.hpp"
+#include "common/files/power_cut_risk.hpp"
 #include "common/plural.hpp"
 #include "ring/ledger/check_start.hpp"
 #include "ring/ledger/register_files.hpp"
-#include "ring/os/durable_file.hpp"
-#include "ring/os/folder_errors.hpp"
-#include "ring/os/power_cut_risk.hpp"
 #include "ring/services/inspect/audit.hpp"
 #include "ring/services/reading/opened_ledger.hpp"
 #include "ring/services/replicated/local_replica.hpp"

@@ -11,16 +11,16 @@
 #include <tuple>
 #include <utility>
 
+#include "common/cli/print_json.hpp"
 #include "common/file_watch.hpp"
+#include "common/files/privilege.hpp"
+#include "common/os/clock.hpp"
 #include "common/plural.hpp"
 #include "common/reading/named_reader.hpp"
-#include "ring/os/clock.hpp"
-#include "ring/os/privilege.hpp"
 #include "ring/services/reading/folder_reader.hpp"
 #include "ring/services/retention/change_gate.hpp"
 #include "ring/tools/cli/commands.hpp"
 #include "ring/tools/cli/moved_folder.hpp"
-#include "ring/tools/cli/print_json.hpp"
 #include "ring/tools/cli/progress_line.hpp"
 #include "ring/tools/export/export_excerpt.hpp"
 #include "ring/tools/export/export_folder.hpp"

@@ -7,8 +7,8 @@
 #include <string>
 #include <vector>
 
-#include "ring/os/durable_file.hpp"
-#include "ring/os/privilege.hpp"
+#include "common/files/durable_file.hpp"
+#include "common/files/privilege.hpp"
 #include "ring/services/backup/backup_steps.hpp"
 #include "ring/services/reading/folder_reader.hpp"
 #include "ring/services/signing/audited_heads.hpp"

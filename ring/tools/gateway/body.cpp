@@ -4,12 +4,12 @@
 
 #include "common/base64.hpp"
 #include "common/escape.hpp"
+#include "common/json/json_payload.hpp"
+#include "common/json/json_scanner.hpp"
 #include "common/lines.hpp"
 #include "common/plural.hpp"
 #include "common/random_number.hpp"
 #include "common/try.hpp"
-#include "ring/tools/cli/json_scanner.hpp"
-#include "ring/tools/read/json_payload.hpp"
 
 namespace anel::command {
 namespace {

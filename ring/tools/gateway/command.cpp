@@ -7,14 +7,14 @@
 #include <csignal>
 
 #include "client/src/key.hpp"
+#include "common/cli/console.hpp"
+#include "common/cli/quantity.hpp"
 #include "common/lines.hpp"
+#include "common/os/address.hpp"
+#include "common/os/log.hpp"
+#include "common/os/systemd.hpp"
 #include "common/try.hpp"
-#include "ring/node/settings/quantity.hpp"
-#include "ring/os/log.hpp"
-#include "ring/os/systemd.hpp"
-#include "ring/tools/cli/console.hpp"
 #include "ring/tools/gateway/gateway.hpp"
-#include "ring/transport/address.hpp"
 
 namespace anel::command {
 namespace {

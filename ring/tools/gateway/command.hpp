@@ -1,7 +1,7 @@
 // `anel gateway`: stores the bodies of HTTP requests as messages.
 #pragma once
 
-#include "ring/tools/cli/command.hpp"
+#include "common/cli/command.hpp"
 
 namespace anel::command {
 

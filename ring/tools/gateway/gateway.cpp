@@ -8,14 +8,14 @@
 
 #include <csignal>
 
+#include "common/cli/console.hpp"
 #include "common/descriptor_limit.hpp"
 #include "common/lines.hpp"
+#include "common/os/address.hpp"
+#include "common/os/log.hpp"
 #include "common/plural.hpp"
 #include "common/try.hpp"
-#include "ring/os/log.hpp"
-#include "ring/tools/cli/console.hpp"
 #include "ring/tools/gateway/request.hpp"
-#include "ring/transport/address.hpp"
 
 namespace anel::command {
 namespace {

@@ -8,7 +8,7 @@
 #include <list>
 
 #include "anel/ids.hpp"
-#include "ring/services/signing/sha256.hpp"
+#include "common/hash/sha256.hpp"
 #include "ring/tools/gateway/receipt.hpp"
 
 namespace anel::command {

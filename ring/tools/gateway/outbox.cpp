@@ -5,9 +5,9 @@
 #include <algorithm>
 
 #include "common/limits.hpp"
+#include "common/os/log.hpp"
 #include "common/random_number.hpp"
 #include "common/try.hpp"
-#include "ring/os/log.hpp"
 
 namespace anel::command {
 namespace {

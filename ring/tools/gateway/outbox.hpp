@@ -10,7 +10,7 @@
 #include <map>
 
 #include "anel/client.hpp"
-#include "ring/services/http/server.hpp"
+#include "common/http/server.hpp"
 #include "ring/tools/gateway/kept_receipts.hpp"
 #include "ring/tools/gateway/receipt.hpp"
 

@@ -4,7 +4,7 @@
 #include <vector>
 
 #include "anel/ids.hpp"
-#include "ring/services/http/message.hpp"
+#include "common/http/message.hpp"
 #include "ring/tools/gateway/body.hpp"
 
 namespace anel::command {

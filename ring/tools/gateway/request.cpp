@@ -4,10 +4,10 @@
 #include <set>
 
 #include "common/base64.hpp"
+#include "common/cli/console.hpp"
 #include "common/escape.hpp"
 #include "common/lines.hpp"
 #include "common/text_scan.hpp"
-#include "ring/tools/cli/console.hpp"
 
 namespace anel::command {
 namespace {

@@ -1,7 +1,7 @@
 // Interprets a request's URL and headers.
 #pragma once
 
-#include "ring/services/http/message.hpp"
+#include "common/http/message.hpp"
 #include "ring/tools/gateway/body.hpp"
 
 namespace anel::command {

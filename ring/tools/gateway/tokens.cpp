@@ -5,9 +5,9 @@
 #include <algorithm>
 
 #include "common/certificate.hpp"
+#include "common/http/message.hpp"
 #include "common/lines.hpp"
-#include "ring/os/log.hpp"
-#include "ring/services/http/message.hpp"
+#include "common/os/log.hpp"
 
 namespace anel::command {
 

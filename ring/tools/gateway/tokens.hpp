@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "ring/services/http/reloaded_file.hpp"
+#include "common/http/reloaded_file.hpp"
 
 namespace anel::command {
 

@@ -11,16 +11,16 @@
 #include <optional>
 #include <set>
 
+#include "common/cli/print_json.hpp"
+#include "common/files/durable_file.hpp"
+#include "common/files/privilege.hpp"
 #include "common/plural.hpp"
 #include "common/try.hpp"
 #include "ring/ledger/check_start.hpp"
-#include "ring/os/durable_file.hpp"
-#include "ring/os/privilege.hpp"
 #include "ring/services/reading/folder_reader.hpp"
 #include "ring/services/reading/read_only_backup.hpp"
 #include "ring/services/reading/reader_names.hpp"
 #include "ring/tools/cli/commands.hpp"
-#include "ring/tools/cli/print_json.hpp"
 #include "ring/tools/key/key.hpp"
 
 namespace anel::command {

@@ -4,10 +4,10 @@
 #include <fmt/ranges.h>
 
 #include "common/lines.hpp"
+#include "common/os/clock.hpp"
 #include "common/plural.hpp"
 #include "ring/ledger/last_backup.hpp"
 #include "ring/ledger/markers.hpp"
-#include "ring/os/clock.hpp"
 #include "ring/services/backup/backup.hpp"
 #include "ring/services/backup/migrate.hpp"
 #include "ring/tools/cli/commands.hpp"

@@ -5,16 +5,16 @@
 
 #include <chrono>
 
+#include "common/cli/print_json.hpp"
+#include "common/files/file_lock.hpp"
+#include "common/files/folder_lock.hpp"
+#include "common/os/clock.hpp"
 #include "common/plural.hpp"
 #include "common/reading/source.hpp"
 #include "ring/ledger/markers.hpp"
 #include "ring/node/settings/ledger_settings.hpp"
-#include "ring/os/clock.hpp"
-#include "ring/os/file_lock.hpp"
-#include "ring/os/folder_lock.hpp"
 #include "ring/services/reading/folder_reader.hpp"
 #include "ring/tools/cli/commands.hpp"
-#include "ring/tools/cli/print_json.hpp"
 #include "ring/tools/maintenance/servers_copy.hpp"
 
 namespace anel::command {

@@ -5,11 +5,11 @@
 
 #include <algorithm>
 
+#include "common/cli/print_json.hpp"
 #include "common/reading/named_reader.hpp"
 #include "ring/services/reading/durable_rounds.hpp"
 #include "ring/services/reading/read_only_backup.hpp"
 #include "ring/tools/cli/commands.hpp"
-#include "ring/tools/cli/print_json.hpp"
 
 namespace anel::command {
 namespace {

@@ -1,9 +1,9 @@
 // `anel repair` fixes a data folder that was modified externally, or accepts the folder as it is.
 #include <fmt/format.h>
 
+#include "common/files/privilege.hpp"
 #include "common/plural.hpp"
 #include "ring/node/settings/settings.hpp"
-#include "ring/os/privilege.hpp"
 #include "ring/services/healing/heal.hpp"
 #include "ring/services/inspect/backup_commit.hpp"
 #include "ring/services/inspect/repair.hpp"

@@ -4,10 +4,10 @@
 #include <algorithm>
 #include <functional>
 
+#include "common/files/errors.hpp"
+#include "common/files/folder_lock.hpp"
+#include "common/files/remove_tree.hpp"
 #include "ring/ledger/markers.hpp"
-#include "ring/os/errors.hpp"
-#include "ring/os/folder_lock.hpp"
-#include "ring/os/remove_tree.hpp"
 #include "ring/services/reading/folder_reader.hpp"
 #include "ring/tools/cli/commands.hpp"
 

@@ -1,19 +1,19 @@
 // `anel settings`: shows and changes how a ledger rotates, retains and compresses its output.
 #include <fmt/format.h>
 
+#include "common/cli/print_json.hpp"
+#include "common/files/folder_lock.hpp"
+#include "common/os/clock.hpp"
 #include "common/plural.hpp"
 #include "ring/ledger/check_start.hpp"
 #include "ring/ledger/markers.hpp"
 #include "ring/ledger/register_files.hpp"
 #include "ring/node/settings/ledger_settings.hpp"
-#include "ring/os/clock.hpp"
-#include "ring/os/folder_lock.hpp"
 #include "ring/services/reading/opened_ledger.hpp"
 #include "ring/services/reading/read_only_backup.hpp"
 #include "ring/services/retention/prune.hpp"
 #include "ring/services/status/settings_json.hpp"
 #include "ring/tools/cli/commands.hpp"
-#include "ring/tools/cli/print_json.hpp"
 #include "ring/tools/maintenance/servers_copy.hpp"
 
 namespace anel::command {

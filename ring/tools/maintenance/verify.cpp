@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <filesystem>
 
-#include "ring/os/privilege.hpp"
+#include "common/files/privilege.hpp"
 #include "ring/services/inspect/audit.hpp"
 #include "ring/services/signing/excerpt_audit.hpp"
 #include "ring/tools/cli/commands.hpp"

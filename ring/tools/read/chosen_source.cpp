@@ -5,7 +5,7 @@
 
 #include "anel/options.hpp"
 #include "client/src/feed_source.hpp"
-#include "ring/os/privilege.hpp"
+#include "common/files/privilege.hpp"
 #include "ring/services/reading/excerpt_source.hpp"
 #include "ring/services/reading/folder_source.hpp"
 #include "ring/tools/cli/commands.hpp"

@@ -7,10 +7,10 @@
 #include <array>
 #include <cerrno>
 
+#include "common/files/durable_file.hpp"
+#include "common/files/file_lock.hpp"
+#include "common/files/privilege.hpp"
 #include "common/lines.hpp"
-#include "ring/os/durable_file.hpp"
-#include "ring/os/file_lock.hpp"
-#include "ring/os/privilege.hpp"
 
 namespace anel::command {
 namespace {

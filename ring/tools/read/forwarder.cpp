@@ -13,10 +13,10 @@
 #include <cstdlib>
 #include <thread>
 
+#include "common/files/files.hpp"
+#include "common/files/privilege.hpp"
+#include "common/os/clock.hpp"
 #include "common/reading/source.hpp"
-#include "ring/os/clock.hpp"
-#include "ring/os/files.hpp"
-#include "ring/os/privilege.hpp"
 #include "ring/tools/cli/commands.hpp"
 #include "ring/tools/read/rows.hpp"
 

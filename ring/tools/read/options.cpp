@@ -5,9 +5,9 @@
 
 #include "anel/options.hpp"
 #include "common/lines.hpp"
+#include "common/os/clock.hpp"
 #include "common/reading/named_reader.hpp"
 #include "common/try.hpp"
-#include "ring/os/clock.hpp"
 #include "ring/tools/cli/commands.hpp"
 #include "ring/tools/read/chosen_source.hpp"
 #include "ring/tools/read/time_text.hpp"

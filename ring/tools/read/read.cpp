@@ -4,13 +4,13 @@
 #include <csignal>
 #include <deque>
 
+#include "common/cli/print_json.hpp"
+#include "common/os/clock.hpp"
 #include "common/plural.hpp"
 #include "common/reading/named_reader.hpp"
 #include "common/try.hpp"
-#include "ring/os/clock.hpp"
 #include "ring/tools/cli/commands.hpp"
 #include "ring/tools/cli/moved_folder.hpp"
-#include "ring/tools/cli/print_json.hpp"
 #include "ring/tools/cli/progress_line.hpp"
 #include "ring/tools/read/filtered_source.hpp"
 #include "ring/tools/read/options.hpp"

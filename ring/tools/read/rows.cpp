@@ -4,8 +4,8 @@
 
 #include "common/base64.hpp"
 #include "common/escape.hpp"
+#include "common/json/json_payload.hpp"
 #include "common/utc_time.hpp"
-#include "ring/tools/read/json_payload.hpp"
 
 namespace anel::command {
 namespace {

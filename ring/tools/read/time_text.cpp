@@ -5,8 +5,8 @@
 #include <ctime>
 #include <string>
 
+#include "common/cli/quantity.hpp"
 #include "common/lines.hpp"
-#include "ring/node/settings/quantity.hpp"
 
 namespace anel::command {
 namespace {

@@ -6,8 +6,8 @@
 #include <utility>
 #include <vector>
 
+#include "common/cli/console.hpp"
 #include "common/try.hpp"
-#include "ring/tools/cli/console.hpp"
 #include "ring/tools/send/options.hpp"
 
 namespace anel::command {

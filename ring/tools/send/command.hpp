@@ -1,7 +1,7 @@
 // `anel send`: pushes messages and waits until they are durable.
 #pragma once
 
-#include "ring/tools/cli/command.hpp"
+#include "common/cli/command.hpp"
 
 namespace anel::command {
 

@@ -8,8 +8,8 @@
 #include <array>
 
 #include "common/assert.hpp"
+#include "common/files/files.hpp"
 #include "common/try.hpp"
-#include "ring/os/files.hpp"
 
 namespace anel::command {
 namespace {

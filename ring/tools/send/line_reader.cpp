@@ -11,8 +11,8 @@
 #include <cstring>
 
 #include "common/assert.hpp"
-#include "ring/core/xxh3.hpp"
-#include "ring/tools/cli/console.hpp"
+#include "common/cli/console.hpp"
+#include "common/hash/xxh3.hpp"
 #include "ring/tools/send/pieces.hpp"
 
 namespace anel::command {

@@ -7,8 +7,8 @@
 #include <vector>
 
 #include "anel/options.hpp"
+#include "common/cli/command.hpp"
 #include "common/result.hpp"
-#include "ring/tools/cli/command.hpp"
 
 namespace anel::command {
 

@@ -9,12 +9,12 @@
 #include <cstring>
 
 #include "anel/client.hpp"
+#include "common/cli/console.hpp"
 #include "common/descriptor.hpp"
 #include "common/limits.hpp"
 #include "common/lines.hpp"
+#include "common/os/clock.hpp"
 #include "common/try.hpp"
-#include "ring/os/clock.hpp"
-#include "ring/tools/cli/console.hpp"
 #include "ring/tools/send/ack_timeout.hpp"
 #include "ring/tools/send/decompressor.hpp"
 #include "ring/tools/send/options.hpp"

@@ -8,8 +8,8 @@
 #include "common/assert.hpp"
 #include "common/escape.hpp"
 #include "common/format_version.hpp"
+#include "common/hash/xxh3.hpp"
 #include "common/lines.hpp"
-#include "ring/core/xxh3.hpp"
 
 namespace anel {
 

@@ -13,8 +13,8 @@
 #include <vector>
 
 #include "anel/ids.hpp"
+#include "common/files/files.hpp"
 #include "common/result.hpp"
-#include "ring/os/files.hpp"
 
 namespace anel::command {
 

@@ -5,10 +5,10 @@
 #include <algorithm>
 
 #include "common/base64.hpp"
+#include "common/cli/console.hpp"
+#include "common/cli/print_json.hpp"
 #include "common/escape.hpp"
 #include "common/plural.hpp"
-#include "ring/tools/cli/console.hpp"
-#include "ring/tools/cli/print_json.hpp"
 
 namespace anel::command {
 namespace {

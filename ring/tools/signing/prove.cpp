@@ -1,15 +1,15 @@
 // `anel prove`: prints the proof that one message is in a signed tree, or that a head extends an older one.
 #include <fmt/format.h>
 
+#include "common/cli/print_json.hpp"
+#include "common/files/privilege.hpp"
 #include "common/lines.hpp"
 #include "common/plural.hpp"
 #include "common/reading/tailer.hpp"
 #include "common/try.hpp"
-#include "ring/os/privilege.hpp"
 #include "ring/services/signing/consistency.hpp"
 #include "ring/services/signing/heads_folder.hpp"
 #include "ring/tools/cli/commands.hpp"
-#include "ring/tools/cli/print_json.hpp"
 #include "ring/tools/read/chosen_source.hpp"
 #include "ring/tools/signing/read_exit_code.hpp"
 

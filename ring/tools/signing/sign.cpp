@@ -4,16 +4,16 @@
 
 #include <cerrno>
 
+#include "common/cli/print_json.hpp"
+#include "common/files/durable_file.hpp"
+#include "common/files/privilege.hpp"
+#include "common/os/clock.hpp"
+#include "common/os/systemd.hpp"
 #include "common/reading/named_reader.hpp"
-#include "ring/os/clock.hpp"
-#include "ring/os/durable_file.hpp"
-#include "ring/os/privilege.hpp"
-#include "ring/os/systemd.hpp"
 #include "ring/services/reading/reader_names.hpp"
 #include "ring/services/signing/signer.hpp"
 #include "ring/tools/cli/commands.hpp"
 #include "ring/tools/cli/moved_folder.hpp"
-#include "ring/tools/cli/print_json.hpp"
 #include "ring/tools/read/chosen_source.hpp"
 #include "ring/tools/signing/read_exit_code.hpp"
 

@@ -9,10 +9,10 @@
 #include "client/src/dealer.hpp"
 #include "client/src/resolver.hpp"
 #include "common/client_protocol.hpp"
+#include "common/files/privilege.hpp"
 #include "common/lines.hpp"
+#include "common/os/clock.hpp"
 #include "common/thread_name.hpp"
-#include "ring/os/clock.hpp"
-#include "ring/os/privilege.hpp"
 #include "ring/services/keys/key_files.hpp"
 
 namespace anel::command {

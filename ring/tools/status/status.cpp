@@ -9,13 +9,13 @@
 #include <chrono>
 #include <utility>
 
+#include "common/cli/print_json.hpp"
+#include "common/files/privilege.hpp"
 #include "common/limits.hpp"
 #include "common/lines.hpp"
 #include "common/try.hpp"
-#include "ring/os/privilege.hpp"
 #include "ring/services/keys/shared_key_files.hpp"
 #include "ring/tools/cli/commands.hpp"
-#include "ring/tools/cli/print_json.hpp"
 #include "ring/tools/status/ask_nodes.hpp"
 
 namespace anel::command {

@@ -11,7 +11,7 @@
 #include <cstring>
 #include <thread>
 
-#include "ring/os/privilege.hpp"
+#include "common/files/privilege.hpp"
 
 namespace anel::command {
 namespace {

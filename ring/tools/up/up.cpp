@@ -9,14 +9,14 @@
 #include <filesystem>
 #include <optional>
 
+#include "common/cli/print_json.hpp"
+#include "common/files/durable_file.hpp"
+#include "common/files/privilege.hpp"
 #include "common/plural.hpp"
 #include "common/reading/tailer.hpp"
-#include "ring/os/durable_file.hpp"
-#include "ring/os/privilege.hpp"
 #include "ring/services/reading/folder_source.hpp"
 #include "ring/services/reading/opened_ledger.hpp"
 #include "ring/tools/cli/commands.hpp"
-#include "ring/tools/cli/print_json.hpp"
 #include "ring/tools/up/children.hpp"
 #include "ring/tools/up/demo_step.hpp"
 #include "ring/tools/up/local_ring.hpp"

@@ -1,6 +1,6 @@
 #include "ring/transport/guard/guarded_port.hpp"
 
-#include "ring/transport/address.hpp"
+#include "common/os/address.hpp"
 
 namespace anel {
 namespace {

@@ -4,8 +4,8 @@
 
 #include <utility>
 
+#include "common/os/address.hpp"
 #include "common/plural.hpp"
-#include "ring/transport/address.hpp"
 
 namespace anel {
 namespace {

@@ -14,9 +14,9 @@
 #include "common/assert.hpp"
 #include "common/client_protocol.hpp"
 #include "common/feed_protocol.hpp"
+#include "common/os/log.hpp"
 #include "common/try.hpp"
 #include "ring/core/version.hpp"
-#include "ring/os/log.hpp"
 #include "ring/transport/wire/codec.hpp"
 
 namespace anel {

@@ -11,7 +11,7 @@
 #include <unordered_map>
 #include <vector>
 
-#include "ring/os/env.hpp"
+#include "common/files/env.hpp"
 
 namespace anel::simulation {
 

@@ -10,7 +10,7 @@
 #include <mutex>
 #include <optional>
 
-#include "ring/os/fail_points.hpp"
+#include "common/files/fail_points.hpp"
 
 namespace anel::fail_points {
 namespace {

@@ -1,4 +1,4 @@
-// Triggers faults at the ledger's named fail points (ring/os/fail_points.hpp). This code is linked only into the tests
+// Triggers faults at the ledger's named fail points (common/files/fail_points.hpp). This code is linked only into the tests
 // and `failing_aneld`, never into production binaries.
 //
 // ANEL_FAIL_POINTS="name=action[@N][,...]": triggers the action the Nth time that the point is reached (default 1)

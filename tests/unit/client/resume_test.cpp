@@ -6,7 +6,7 @@
 #include <fstream>
 
 #include "client/src/producer_state.hpp"
-#include "ring/core/xxh3.hpp"
+#include "common/hash/xxh3.hpp"
 #include "ring/tools/send/state_file.hpp"
 #include "tests/unit/client/sync_hooks.hpp"
 

@@ -5,7 +5,7 @@
 #include <csignal>
 #include <fstream>
 
-#include "ring/os/env.hpp"
+#include "common/files/env.hpp"
 #include "ring/services/inspect/audit.hpp"
 #include "tests/support/fail_points/fail_points.hpp"
 #include "tests/unit/error_text.hpp"

@@ -7,10 +7,10 @@
 #include <boost/test/unit_test.hpp>
 #include <random>
 
+#include "common/files/fail_points.hpp"
+#include "common/files/file_header.hpp"
+#include "common/hash/crc32c.hpp"
 #include "ring/ledger/journal/record.hpp"
-#include "ring/os/crc32c.hpp"
-#include "ring/os/fail_points.hpp"
-#include "ring/os/file_header.hpp"
 #include "tests/support/fail_points/fail_points.hpp"
 #include "tests/unit/ledger/fixtures/ledger_helpers.hpp"
 

@@ -1,5 +1,5 @@
 // New files are created atomically, and leftover temporary files are cleaned up.
-#include "ring/os/durable_file.hpp"
+#include "common/files/durable_file.hpp"
 
 #include <signal.h>
 

@@ -7,7 +7,7 @@
 #include <fstream>
 #include <thread>
 
-#include "ring/os/env.hpp"
+#include "common/files/env.hpp"
 #include "tests/unit/ledger/fixtures/ledger_helpers.hpp"
 #include "tests/unit/wait_until.hpp"
 

@@ -6,8 +6,8 @@
 #include <boost/test/unit_test.hpp>
 #include <fstream>
 
+#include "common/files/folder_lock.hpp"
 #include "ring/core/sessions.hpp"
-#include "ring/os/folder_lock.hpp"
 #include "ring/services/backup/backup.hpp"
 #include "ring/services/inspect/audit.hpp"
 #include "ring/services/inspect/repair.hpp"

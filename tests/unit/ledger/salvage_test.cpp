@@ -2,7 +2,7 @@
 #include <boost/test/unit_test.hpp>
 #include <numeric>
 
-#include "ring/os/bytes.hpp"
+#include "common/files/bytes.hpp"
 #include "ring/services/inspect/repair.hpp"
 #include "ring/services/reading/folder_reader.hpp"
 #include "ring/services/retention/prune.hpp"

@@ -13,7 +13,7 @@
 #include <set>
 #include <thread>
 
-#include "ring/os/env.hpp"
+#include "common/files/env.hpp"
 #include "ring/services/inspect/audit.hpp"
 #include "ring/services/reading/opened_ledger.hpp"
 #include "tests/unit/error_text.hpp"

@@ -1,5 +1,5 @@
 // Reading a container's memory limit from its cgroup files.
-#include "ring/os/cgroup.hpp"
+#include "common/os/cgroup.hpp"
 
 #include <boost/test/unit_test.hpp>
 #include <fstream>

@@ -1,5 +1,5 @@
 // A Worker runs jobs in order on a named thread, reports when it is idle, and starts no job after it is stopped.
-#include "ring/os/worker.hpp"
+#include "common/os/worker.hpp"
 
 #include <pthread.h>
 

@@ -11,7 +11,7 @@
 #include <thread>
 
 #include "common/descriptor.hpp"
-#include "ring/transport/address.hpp"
+#include "common/os/address.hpp"
 #include "ring/transport/links.hpp"
 #include "ring/transport/wire/codec.hpp"
 #include "ring/transport/zap_handler.hpp"

@@ -1,7 +1,7 @@
 // Which address a node adopts as its own when it resolves its host name again.
 #include <boost/test/unit_test.hpp>
 
-#include "ring/os/clock.hpp"
+#include "common/os/clock.hpp"
 #include "ring/transport/own_host.hpp"
 #include "tests/unit/wait_until.hpp"
 

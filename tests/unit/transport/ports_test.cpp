@@ -12,7 +12,7 @@
 #include <thread>
 
 #include "common/descriptor.hpp"
-#include "ring/os/clock.hpp"
+#include "common/os/clock.hpp"
 #include "ring/transport/transport.hpp"
 #include "tests/unit/error_text.hpp"
 #include "tests/unit/transport/no_handshake_limit.hpp"

@@ -1,9 +1,9 @@
 // The node's settings: the precedence of their sources, and the errors for invalid values.
 #include <boost/test/unit_test.hpp>
 
+#include "common/cli/quantity.hpp"
 #include "ring/node/settings/command_line.hpp"
 #include "ring/node/settings/ledger_settings.hpp"
-#include "ring/node/settings/quantity.hpp"
 #include "tests/unit/error_text.hpp"
 
 using namespace anel;

@@ -12,5 +12,5 @@ add_executable(fuzz main.cpp no_checksums.cpp ../../unit/transport/random_messag
 target_link_libraries(fuzz PRIVATE fuzzed_parsers)
 target_link_options(fuzz PRIVATE -fsanitize=fuzzer)
 # no_checksums.cpp replaces it, so it has to stay a piece of its own in the library.
-set_source_files_properties(${PROJECT_SOURCE_DIR}/ring/os/crc32c.cpp
-  DIRECTORY ${PROJECT_SOURCE_DIR}/ring/os PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
+set_source_files_properties(${PROJECT_SOURCE_DIR}/common/hash/crc32c.cpp
+  DIRECTORY ${PROJECT_SOURCE_DIR}/common PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)

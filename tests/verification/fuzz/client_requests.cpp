@@ -1,9 +1,9 @@
 // Fuzzes sequences of client requests to a node, and the permission checks on them.
 #include <fmt/format.h>
 
+#include "common/files/bytes.hpp"
 #include "ring/core/clients/clients.hpp"
 #include "ring/core/token/round_builder.hpp"
-#include "ring/os/bytes.hpp"
 #include "ring/services/feed/waiting_readers.hpp"
 #include "ring/transport/client_keys.hpp"
 #include "ring/transport/frames.hpp"

@@ -9,6 +9,7 @@
 
 #include "client/src/producer_state.hpp"
 #include "common/certificate.hpp"
+#include "common/files/bytes.hpp"
 #include "ring/core/output_format.hpp"
 #include "ring/ledger/journal/checkpoint_file.hpp"
 #include "ring/ledger/journal/ledger_file.hpp"
@@ -17,7 +18,6 @@
 #include "ring/ledger/output/manifest_file.hpp"
 #include "ring/ledger/register_files.hpp"
 #include "ring/node/settings/settings.hpp"
-#include "ring/os/bytes.hpp"
 #include "ring/services/keys/key_set.hpp"
 #include "ring/tools/read/rows.hpp"
 #include "tests/verification/fuzz/target.hpp"

@@ -118,7 +118,7 @@ class Selecting(unittest.TestCase):
         self.assertNotEqual(lint.code_in('int a;\n// NOLINTNEXTLINE\nf("tcp://b");\n'), old)
 
     def test_lint_checks_a_header_that_is_included_only_indirectly(self):
-        header, user, other = ROOT / "common/include/anel/strong.hpp", ROOT / "ring/core/node.cpp", ROOT / "ring/os/systemd.cpp"
+        header, user, other = ROOT / "common/include/anel/strong.hpp", ROOT / "ring/core/node.cpp", ROOT / "common/os/systemd.cpp"
         self.assertEqual(lint.cover([other, user], {header}), {user})
         self.assertEqual(lint.units_to_compile([other, user], {header}, set()), set())
         self.assertEqual(lint.units_to_compile([other, user], {header}, {header}), {user})

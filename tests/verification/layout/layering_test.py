@@ -10,26 +10,32 @@ import unittest
 
 from tests.support.harness import BINARIES, REPOSITORY
 
-RING = ["ring/core", "ring/os", "ring/ledger"]
-HTTP, KEYS, READING, INSPECT, RETENTION = (f"ring/services/{name}"
-                                           for name in ("http", "keys", "reading", "inspect", "retention"))
+# These folders of `common` are for the programs. The rest of it is also part of the client library.
+CLI, FILES, HASH, HTTP, JSON, OS = FOR_PROGRAMS = [f"common/{name}" for name in ("cli", "files", "hash", "http", "json", "os")]
+SYSTEM = [FILES, HASH, OS]
+RING = ["ring/core", *SYSTEM, "ring/ledger"]
+KEYS, READING, INSPECT, RETENTION = (f"ring/services/{name}" for name in ("keys", "reading", "inspect", "retention"))
 # The transport defines the key types, and KEYS reads them from files.
 KEY_TYPES = ["ring/transport/key_pair.hpp", "ring/transport/client_keys.hpp"]
 # The status service sees a node's report and settings, but not its main loop or backend.
 REPORT = ["ring/node/settings", *(f"ring/node/{name}.hpp" for name in ("report", "observer", "ack_timer", "histogram"))]
-# What each module may include beside itself and `common`. A file is in the module with the longest path that it begins
-# with.
+# What each module may include beside itself and the library's part of `common`. A file is in the module with the longest
+# path that it begins with.
 ALLOWED_INCLUDES = {
     "common": [],
     "common/include": [],
-    "ring/core": [],
-    "ring/os": [],
-    "ring/ledger/output": ["ring/core", "ring/os"],
-    "ring/ledger/journal": ["ring/core", "ring/os", "ring/ledger/output"],
-    "ring/ledger": ["ring/core", "ring/os"],
-    "ring/transport": ["ring/core"],
-    HTTP: ["ring/core", "ring/os", "ring/transport"],
-    KEYS: ["ring/core", "ring/os", *KEY_TYPES],
+    CLI: [],
+    FILES: [HASH],
+    HASH: [],
+    HTTP: SYSTEM,
+    JSON: [],
+    OS: [FILES],
+    "ring/core": [HASH],
+    "ring/ledger/output": ["ring/core", *SYSTEM],
+    "ring/ledger/journal": ["ring/core", *SYSTEM, "ring/ledger/output"],
+    "ring/ledger": ["ring/core", *SYSTEM],
+    "ring/transport": ["ring/core", "common/os/address.hpp"],
+    KEYS: ["ring/core", *SYSTEM, *KEY_TYPES],
     READING: [*RING, KEYS],
     RETENTION: [*RING, KEYS, READING],
     INSPECT: [*RING, KEYS, *KEY_TYPES, READING],
@@ -38,15 +44,15 @@ ALLOWED_INCLUDES = {
     "ring/services/signing": [*RING, READING, INSPECT],
     "ring/services/feed": [*RING, KEYS, READING, "ring/transport"],
     "ring/services/replicated": [*RING, HTTP, KEYS, READING, INSPECT, "ring/transport"],
-    "ring/node/settings": [*RING, "ring/transport", "ring/services/replicated"],
+    "ring/node/settings": [*RING, CLI, "ring/transport", "ring/services/replicated"],
     "ring/node": [*RING, READING, "ring/transport"],
     "ring/services/status": [*RING, HTTP, KEYS, READING, RETENTION, "ring/transport", *REPORT, "ring/services/feed",
                              "ring/services/replicated"],
     "ring/node/backend": [*RING, "ring/transport", "ring/node", "ring/services"],
-    "ring/node/main.cpp": [*RING, "ring/transport", "ring/node", "ring/services"],
+    "ring/node/main.cpp": [*RING, HTTP, "ring/transport", "ring/node", "ring/services"],
     "client": [],  # the library, which people build into their programs
     "client/include": [],
-    "ring/tools": ["client", "ring"],
+    "ring/tools": [*FOR_PROGRAMS, "client", "ring"],
 }
 # Headers and symbols of sockets, files, clocks, threads, loggers, the environment and chance.
 IMPURE_HEADERS = ["zmq*", "fstream", "iostream", "filesystem", "thread", "mutex", "atomic", "future",
@@ -58,6 +64,13 @@ FILE_SYMBOLS = ["fopen*", "open", "open64", "openat*", "read", "write", "socket"
 
 def is_in(path, folder):
     return path == folder or path.startswith(folder + "/")
+
+
+def allows(folder, header):
+    """Code for the programs must be allowed by its own folder's name, so that none of it gets into the library."""
+    if folder in ("common", "client") and any(is_in(header, one) for one in [*FOR_PROGRAMS, "client/tools"]):
+        return False
+    return is_in(header, folder)
 
 
 def matching(names, patterns):
@@ -81,7 +94,7 @@ def wrong_arrows(root):
         ours = [header for header in headers if (root / header).exists()]
         # Only the folders called `include` are installed.
         allowed = ["common/include" if room.endswith("/include") else "common", room, *ALLOWED_INCLUDES[room]]
-        refused = [one for one in ours if ".." in one or not any(is_in(one, folder) for folder in allowed)]
+        refused = [one for one in ours if ".." in one or not any(allows(folder, one) for folder in allowed)]
         if room == "ring/core":
             refused += matching(headers, IMPURE_HEADERS)
         if room == "common":
@@ -117,7 +130,8 @@ class Layering(unittest.TestCase):
         root = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
         wrong = [("ring/core", "zmq.hpp"), ("ring/core", "thread"), ("ring/core", "common/random_number.hpp"),
                  ("ring/core", "ring/ledger/a.hpp"), ("common", "ring/core/a.hpp"), ("common", "mutex"),
-                 ("ring/ledger", "ring/transport/a.hpp"), ("ring/os", "ring/ledger/a.hpp"),
+                 ("ring/ledger", "ring/transport/a.hpp"), (FILES, "ring/ledger/a.hpp"),
+                 ("client", "common/files/a.hpp"), ("ring/core", "common/os/a.hpp"),
                  ("ring/node", "ring/services/status/a.hpp"), ("client", "ring/core/a.hpp"),
                  ("ring/services/status", "ring/tools/a.hpp"), ("client/include", "common/a.hpp"), ("ring/node", "client/a.hpp"),
                  ("ring/tools", "tests/a.hpp"), ("ring/core", "ring/core/../ledger/a.hpp")]

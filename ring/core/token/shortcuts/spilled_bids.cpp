@@ -3,7 +3,7 @@
 #include <memory>
 
 #include "common/assert.hpp"
-#include "ring/core/xxh3.hpp"
+#include "common/hash/xxh3.hpp"
 
 namespace anel {
 namespace {

@@ -9,11 +9,11 @@
 #include <map>
 #include <set>
 
+#include "common/os/address.hpp"
 #include "common/thread_name.hpp"
 #include "common/try.hpp"
 #include "ring/services/replicated/nats/nats.hpp"
 #include "ring/services/replicated/nats/nats_login.hpp"
-#include "ring/transport/address.hpp"
 
 namespace anel {
 namespace {

@@ -5,8 +5,8 @@
 #include <thread>
 #include <utility>
 
+#include "common/os/log.hpp"
 #include "common/try.hpp"
-#include "ring/os/log.hpp"
 #include "ring/services/replicated/nats/nats.hpp"
 #include "ring/services/replicated/nats/nats_check.hpp"
 #include "ring/services/replicated/nats/nats_log.hpp"

@@ -7,8 +7,8 @@
 #include <vector>
 
 #include "common/endpoint.hpp"
+#include "common/http/client.hpp"
 #include "common/result.hpp"
-#include "ring/services/http/client.hpp"
 #include "ring/services/replicated/nats/nats_text.hpp"
 
 namespace anel {

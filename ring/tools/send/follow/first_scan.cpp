@@ -5,7 +5,7 @@
 
 #include <algorithm>
 
-#include "ring/tools/cli/console.hpp"
+#include "common/cli/console.hpp"
 #include "ring/tools/send/follow/identity.hpp"
 
 namespace anel::command {

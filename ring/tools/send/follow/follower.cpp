@@ -8,7 +8,7 @@
 #include <ranges>
 #include <thread>
 
-#include "ring/tools/cli/console.hpp"
+#include "common/cli/console.hpp"
 #include "ring/tools/send/follow/endings.hpp"
 #include "ring/tools/send/follow/first_scan.hpp"
 #include "ring/tools/send/follow/origin.hpp"

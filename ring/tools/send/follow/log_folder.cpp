@@ -15,7 +15,7 @@
 #include <tuple>
 
 #include "client/src/target_of_links.hpp"
-#include "ring/os/path_walk.hpp"
+#include "common/files/path_walk.hpp"
 #include "ring/tools/send/follow/log_names.hpp"
 
 namespace anel::command {

@@ -1,0 +1,186 @@
+#include "common/cli/arguments.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <charconv>
+#include <cmath>
+#include <cstdlib>
+#include <map>
+
+#include "common/lines.hpp"
+#include "common/try.hpp"
+
+namespace anel {
+namespace {
+
+using GivenValues = std::map<std::string, std::vector<std::string>>;  // keyed by option name
+
+bool is_positional(const Option& option) { return !option.name.starts_with('-'); }
+bool is_flag(const Option& option) { return std::holds_alternative<bool*>(option.destination); }
+bool is_list(const Option& option) { return std::holds_alternative<std::vector<std::string>*>(option.destination); }
+tl::unexpected<Error> usage_error(std::string cause) { return failure(ErrorCode::bad_configuration, std::move(cause)); }
+
+std::string choices_of(const Option& option) {
+    std::string list;
+    for (const auto& choice : option.one_of) list += (list.empty() ? "" : ",") + choice;
+    return "{" + list + "}";
+}
+
+/// Assigns each argument to its option.
+Result<GivenValues> split_arguments(std::span<const Option> options, std::span<const std::string> arguments) {
+    GivenValues given;
+    const auto is_short_flag = [&](char letter) {
+        const auto option = std::ranges::find(options, std::string{'-', letter}, &Option::name);
+        return option != options.end() && is_flag(*option);
+    };
+    bool after_dashes = false;
+    for (auto argument = arguments.begin(); argument != arguments.end(); ++argument) {
+        const std::string& text = *argument;
+        if (after_dashes || text.size() < 2 || text[0] != '-' || (text[1] >= '0' && text[1] <= '9')) {
+            const auto next = std::ranges::find_if(options, [&](const Option& option) {
+                return is_positional(option) && (is_list(option) || !given.contains(option.name));
+            });
+            if (next == options.end()) return usage_error("unexpected argument: " + text);
+            given[next->name].push_back(text);
+        } else if (text == "--") {
+            after_dashes = true;
+        } else if (text == "-h" || text == "--help") {
+            given["--help"];
+        } else if (std::all_of(text.begin() + 1, text.end(), is_short_flag)) {  // combined short flags, such as -iw
+            for (const char letter : text.substr(1)) given[{'-', letter}] = {""};
+        } else {
+            const bool is_long = text[1] == '-';
+            const auto name = text.substr(0, is_long ? text.find('=') : 2);  // --id=a, or -n10
+            const auto option = std::ranges::find(options, name, &Option::name);
+            if (option == options.end() || (is_flag(*option) && name != text)) {
+                const bool has_positionals = std::ranges::any_of(options, is_positional);
+                return usage_error(text + " is not an option" +
+                                   (has_positionals ? " (put -- before arguments that begin with a dash)" : ""));
+            }
+            if (is_flag(*option)) given[name] = {""};
+            else if (name != text) given[name].push_back(text.substr(name.size() + (is_long ? 1 : 0)));
+            else if (++argument != arguments.end()) given[name].push_back(*argument);
+            else return usage_error(name + " needs a value");
+        }
+    }
+    return given;
+}
+
+Result<void> store_value(const Option& option, const std::string& text) {
+    if (!option.one_of.empty() && std::ranges::count(option.one_of, text) == 0)
+        return invalid_value(option.name, text, fmt::format("one of {}", fmt::join(option.one_of, ", ")));
+    std::string_view expected;  // set if the text is invalid
+    const auto integer = [&]<class Number>(Number, auto& destination) {
+        if (const auto number = parse_number<Number>(text)) destination = *number;
+        else expected = std::is_signed_v<Number> ? "a whole number" : "a whole number, 0 or more";
+    };
+    const auto fraction = [&](double* value) {
+        const auto [end, code] = std::from_chars(text.data(), text.data() + text.size(), *value);
+        if (code != std::errc{} || end != text.data() + text.size() || !std::isfinite(*value))
+            expected = "a number such as 2 or 0.5";
+    };
+    std::visit(Overloaded{[](bool* flag) { *flag = true; }, fraction,
+                          [&]<std::integral Number>(Number* value) { integer(Number{}, *value); },
+                          [&]<class Number>(std::optional<Number>* value) { integer(Number{}, *value); },
+                          [&](std::string* value) { *value = text; },
+                          [&](std::vector<std::string>* values) { values->push_back(text); },
+                          [&](const std::function<void(const std::string&)>& take) { take(text); }},
+               option.destination);
+    if (!expected.empty()) return invalid_value(option.name, text, expected);
+    return {};
+}
+
+Result<void> check_combination(const Option& option, const GivenValues& given) {
+    if (!given.contains(option.name))
+        return option.required ? usage_error(option.name + " is required") : Result<void>{};
+    if (!option.needs.empty() && !given.contains(option.needs))
+        return usage_error(option.name + " requires " + option.needs);
+    for (const auto& other : option.excludes) {
+        if (given.contains(other)) return usage_error(other + " cannot be used with " + option.name);
+    }
+    return {};
+}
+
+std::string value_name_of(const Option& option) {
+    if (!option.value_name.empty() || is_flag(option)) return option.value_name;
+    return std::visit(
+        Overloaded{[](int*) { return "INT"; }, [](std::optional<std::int64_t>*) { return "INT"; },
+                   [](std::uint64_t*) { return "UINT"; }, [](std::optional<std::uint64_t>*) { return "UINT"; },
+                   [](double*) { return "FLOAT"; }, [](const auto&) { return "TEXT"; }},
+        option.destination);
+}
+
+std::string default_of(const Option& option) {
+    return std::visit(
+        Overloaded{[](std::string* value) { return *value; }, [](double* value) { return fmt::format("{}", *value); },
+                   []<std::integral Number>(Number* value) { return std::to_string(*value); },
+                   [](const auto&) { return std::string{}; }},
+        option.destination);
+}
+
+/// The left column of an option's row.
+std::string synopsis_of(const Option& option) {
+    auto text = option.name;
+    // Omit the value placeholder for aneld's settings, because the next line describes their values.
+    if (!option.one_of.empty()) text += " " + choices_of(option);
+    else if (!is_flag(option) && option.heading == "Options") text += " " + value_name_of(option);
+    return is_list(option) ? text + " ..." : text;
+}
+
+/// The right column: the help text, followed by the option's default and constraints.
+std::string description_of(const Option& option, std::span<const Option> all) {
+    auto text = option.help;
+    if (option.required) text += " [required]";
+    if (option.show_default && !default_of(option).empty()) text += " [default: " + default_of(option) + "]";
+    if (!option.variable.empty()) text += " [env: " + option.variable + "]";
+    if (!option.needs.empty()) text += " [requires: " + option.needs + "]";
+    std::string excluded;
+    for (const auto& other : all) {
+        if (std::ranges::count(option.excludes, other.name) + std::ranges::count(other.excludes, option.name) > 0)
+            excluded += " " + other.name;
+    }
+    return excluded.empty() ? text : text + " [conflicts with:" + excluded + "]";
+}
+
+}  // namespace
+
+Result<Request> parse_arguments(std::span<const Option> options, std::span<const std::string> arguments) {
+    auto given = ANEL_TRY(split_arguments(options, arguments));
+    if (given.contains("--help")) return Request::help;
+    for (const auto& option : options) {
+        const char* variable = option.variable.empty() ? nullptr : std::getenv(option.variable.c_str());
+        if (variable != nullptr && *variable != '\0') given.try_emplace(option.name, 1, variable);
+        const auto values = given.find(option.name);
+        if (values == given.end()) continue;
+        if (values->second.size() > 1 && !is_list(option)) return usage_error(option.name + " may be given only once");
+        for (const auto& value : values->second) ANEL_TRY(store_value(option, value));
+    }
+    for (const auto& option : options) ANEL_TRY(check_combination(option, given));
+    return Request::run;
+}
+
+std::string help_row(const std::string& left, const std::string& help) {
+    constexpr std::size_t width = 28;
+    return left.size() < width ? fmt::format("  {:<{}}{}\n", left, width, help)
+                               : fmt::format("  {}\n  {:<{}}{}\n", left, "", width, help);
+}
+
+std::string options_help(const std::string& program, std::span<const Option> options, const std::string& operand) {
+    auto usage = "Usage: " + program + " [OPTIONS]";
+    std::string positionals;
+    std::map<std::string, std::string> rows{{"Options", help_row("-h,--help", "Print this help message and exit")}};
+    for (const auto& option : options) {
+        (is_positional(option) ? positionals : rows[option.heading]) +=
+            help_row(synopsis_of(option), description_of(option, options)) +
+            (option.values.empty() ? "" : help_row("", "Values: " + option.values));
+        const auto shown = is_list(option) ? option.name + "..." : option.name;
+        if (is_positional(option)) usage += option.required ? " " + shown : " [" + shown + "]";
+    }
+    auto text = usage + (operand.empty() ? "" : " " + operand) + "\n";
+    if (!positionals.empty()) text += "\nPositionals:\n" + positionals;
+    for (const auto& [heading, lines] : rows) text += fmt::format("\n{}:\n{}", heading, lines);
+    return text;
+}
+
+}  // namespace anel

@@ -1,0 +1,23 @@
+#include "common/cli/command.hpp"
+
+namespace anel::command {
+
+void add_nodes_option(Command& command, std::string& nodes) {
+    constexpr auto help = "Comma-separated host:port list; host:5000..5004 is a port range (default: the local nodes)";
+    command.add("--nodes", &nodes, help, "LIST").variable = "ANEL_NODES";
+}
+
+void add_key_option(Command& command, std::string& key_file) {
+    command.add("--key", &key_file, "Client key file, created by anel key new", "FILE").variable = "ANEL_KEY";
+}
+
+void add_timeout_option(Command& command, double& seconds, const std::string& help) {
+    command.add("--timeout", &seconds, help, "SECONDS").show_default = true;
+}
+
+Result<int> timeout_ms_of(double seconds) {
+    if (seconds >= 0.001 && seconds <= 86400) return static_cast<int>(seconds * 1000);
+    return invalid_value("--timeout", seconds, "between 0.001 and 86400 seconds");
+}
+
+}  // namespace anel::command

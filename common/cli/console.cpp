@@ -1,0 +1,90 @@
+#include "common/cli/console.hpp"
+
+#include <fmt/format.h>
+#include <signal.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <csignal>
+#include <cstdlib>
+#include <thread>
+
+#include "common/escape.hpp"
+
+namespace anel::command {
+namespace {
+
+volatile std::sig_atomic_t signal_seen = 0;
+
+void remember(int) { signal_seen = 1; }
+
+void set_handler(int flags) {
+    struct sigaction action{};
+    action.sa_handler = remember;
+    action.sa_flags = flags;
+    sigemptyset(&action.sa_mask);
+    sigaction(SIGINT, &action, nullptr);
+    sigaction(SIGTERM, &action, nullptr);
+}
+
+}  // namespace
+
+std::string variable(const char* name) {
+    const char* value = std::getenv(name);
+    return value == nullptr ? "" : value;
+}
+
+bool output_is_terminal() { return ::isatty(STDOUT_FILENO) == 1 && variable("TERM") != "dumb"; }
+
+bool output_has_colors() { return output_is_terminal() && variable("NO_COLOR").empty(); }
+
+std::string printable(std::string_view text) {
+    std::string line;
+    // Keep backslashes, because parts of the text may already be escaped.
+    for (auto at = text.find('\\'); at != text.npos; at = text.find('\\')) {
+        append_escaped(line, text.substr(0, at));
+        line += '\\';
+        text.remove_prefix(at + 1);
+    }
+    append_escaped(line, text);
+    return line;
+}
+
+int fail(const char* command, const std::string& text, int exit_code) {
+    fmt::print(stderr, "anel {}: {}\n", command, printable(text));
+    return exit_code;
+}
+
+int fail(const char* command, const Error& error, int exit_code) {
+    if (!error.hint.has_own_line) return fail(command, error.message(), exit_code);
+    fail(command, error.cause, exit_code);
+    fmt::print(stderr, "what to do: {}\n", printable(error.hint.text));
+    return exit_code;
+}
+
+int fail(const char* command, const Error& error) {
+    const bool usage = error.code == ErrorCode::bad_configuration || error.code == ErrorCode::folder_unusable;
+    return fail(command, error, usage ? exit_usage : exit_incomplete);
+}
+
+bool signalled() { return signal_seen != 0; }
+
+void catch_signals() { set_handler(0); }
+
+void catch_hangup() {
+    if (std::signal(SIGHUP, remember) == SIG_IGN) std::signal(SIGHUP, SIG_IGN);
+}
+
+void catch_signals_while_printing() { set_handler(::isatty(STDOUT_FILENO) == 1 ? SA_RESTART : 0); }
+
+void sleep_for(std::chrono::duration<double> time) {
+    using std::chrono::steady_clock;
+    // Sleep in short intervals, because signals do not interrupt std::this_thread::sleep_for().
+    constexpr std::chrono::duration<double> slice = std::chrono::milliseconds{50};
+    const auto until = steady_clock::now() + time;
+    for (auto left = time; left.count() > 0 && !signalled(); left = until - steady_clock::now()) {
+        std::this_thread::sleep_for(std::min(left, slice));
+    }
+}
+
+}  // namespace anel::command

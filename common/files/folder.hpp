@@ -1,0 +1,67 @@
+// Opens the data folder, and checks that it is accessible and on a supported file system.
+#pragma once
+
+#include <filesystem>
+#include <optional>
+
+#include "common/files/files.hpp"
+
+namespace anel {
+
+/// The ledger's folder inside the data folder.
+inline constexpr const char* ledger_folder = ".anel";
+/// The folder in which a repair builds the replacement ledger.
+inline constexpr const char* unfinished_ledger = ".anel.new";
+
+/// The file that marks a folder as the target of `anel mirror`.
+inline constexpr const char* mirror_state_name = ".anel-mirror";
+
+/// Descriptors of the folders of one ledger.
+struct Folders {
+    std::filesystem::path path;
+    Descriptor data;
+    Descriptor anel;
+    Descriptor journal;
+    Descriptor checkpoint;
+};
+
+/// Builds a `folder_unusable` error.
+[[nodiscard]] tl::unexpected<Error> unusable(std::string cause, Hint hint = {});
+
+/// Whether a file or folder is a mount point, including a bind mount from the same disk. Always false before Linux 5.8.
+[[nodiscard]] bool is_mount(int folder, const std::string& name);
+
+/// Whether the path is on a network or VM share, where cached data may be stale because another machine can write to
+/// it. 9p is not detected, because it reports the host's file system type.
+[[nodiscard]] bool is_on_share(const std::filesystem::path& path);
+
+/// Fails with `unsupported` if a later release wrote this folder. Call this before modifying a folder.
+/// LedgerFile::open() reports any other problem with the ledger file.
+[[nodiscard]] Result<void> check_not_newer(const Folders& folders);
+
+/// Opens the data folder. Fails with `folder_unusable` or an error from check_not_newer().
+/// @param magic  for tests: the file system type to assume instead of what statfs reports
+[[nodiscard]] Result<Folders> open_data_folder(const std::filesystem::path& path, std::optional<long> magic);
+
+/// Opens `.anel` and its subfolders, durably creating any that are missing.
+/// @param name  the folder to use instead of `.anel`
+[[nodiscard]] Result<void> make_inner_folders(FileSystem& files, Folders& folders, const char* name = ledger_folder);
+
+/// Opens the data folder for reading only.
+[[nodiscard]] Result<Folders> open_folder_to_read(const std::filesystem::path& path);
+
+/// Opens a subfolder, creating it durably if it is missing.
+[[nodiscard]] Result<Descriptor> make_folder(FileSystem& files, const Folders& folders, int parent, const char* name);
+
+/// Opens `.anel` and its existing subfolders. Returns false if `.anel` does not exist.
+[[nodiscard]] Result<bool> open_inner_folders(Folders& folders);
+
+/// Invalidates the partial ledger left by an interrupted repair, by durably deleting `.anel.new/ledger`. A node calls
+/// this before writing to the old ledger again, so that the partial ledger is never mistaken for the current one.
+[[nodiscard]] Result<void> void_unfinished_ledger(FileSystem& files, const Folders& folders);
+
+/// Tests the features that the ledger needs: hard links, shared mappings, preallocation and fsync. If the disk is too
+/// full to run the tests, returns success.
+[[nodiscard]] Result<void> try_file_system(FileSystem& files, const Folders& folders);
+
+}  // namespace anel

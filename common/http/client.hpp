@@ -1,0 +1,31 @@
+// Fetches small pages over HTTP or HTTPS.
+#pragma once
+
+#include <chrono>
+#include <memory>
+
+#include "common/endpoint.hpp"
+#include "common/http/message.hpp"
+
+namespace anel {
+
+enum class HttpScheme { http, https };
+
+class HttpClient {
+public:
+    /// @param ca  an optional CA file to trust in addition to the system's CAs
+    explicit HttpClient(std::string ca);
+    ~HttpClient();
+
+    /// Performs a blocking GET request. Thread-safe. Fails with `unreachable`, whose message does not include the
+    /// server's name.
+    /// @param timeout  covers everything except the DNS lookup
+    [[nodiscard]] Result<HttpResponse> get(HttpScheme scheme, const Endpoint& server, std::string_view path,
+                                           std::chrono::microseconds timeout);
+
+private:
+    class Authorities;
+    std::unique_ptr<Authorities> authorities_;
+};
+
+}  // namespace anel

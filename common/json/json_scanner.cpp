@@ -1,0 +1,156 @@
+#include "common/json/json_scanner.hpp"
+
+#include <algorithm>
+#include <bit>
+#include <charconv>
+#include <cstdint>
+#include <cstring>
+#include <string>
+
+namespace anel::command {
+namespace {
+
+/// Returns the number of bytes before the first control character, quotation mark or backslash. It tests eight bytes at
+/// a time (Hacker's Delight, section 6-1).
+inline std::size_t literal_length(std::string_view text) {
+    static_assert(std::endian::native == std::endian::little);
+    constexpr std::uint64_t each = 0x0101010101010101;
+    std::size_t length = 0;
+    for (std::uint64_t chunk = 0; length + sizeof chunk <= text.size(); length += sizeof chunk) {
+        std::memcpy(&chunk, text.data() + length, sizeof chunk);
+        const auto borrows = (chunk - each * ' ') | ((chunk ^ each * '"') - each) | ((chunk ^ each * '\\') - each);
+        if (const auto found = borrows & ~chunk & each * 0x80)
+            return length + static_cast<std::size_t>(std::countr_zero(found)) / 8;
+    }
+    const auto is_literal = [](unsigned char byte) { return byte >= ' ' && byte != '"' && byte != '\\'; };
+    while (length < text.size() && is_literal(static_cast<unsigned char>(text[length]))) ++length;
+    return length;
+}
+
+}  // namespace
+
+inline bool JsonScanner::take(char byte) {
+    if (!text_.starts_with(byte)) return false;
+    text_.remove_prefix(1);
+    return true;
+}
+
+inline bool JsonScanner::take(std::string_view literal) {
+    if (!text_.starts_with(literal)) return false;
+    text_.remove_prefix(literal.size());
+    return true;
+}
+
+inline bool JsonScanner::take_one_of(std::string_view bytes) {
+    if (text_.empty() || bytes.find(text_.front()) == bytes.npos) return false;
+    text_.remove_prefix(1);
+    return true;
+}
+
+bool JsonScanner::take_while(const auto& fits) {
+    const auto size = static_cast<std::size_t>(std::ranges::find_if_not(text_, fits) - text_.begin());
+    text_.remove_prefix(size);
+    return size > 0;
+}
+
+inline void JsonScanner::skip_whitespace() {
+    if (text_.empty() || text_.front() > ' ') return;
+    take_while([](char byte) { return byte == ' ' || byte == '\t' || byte == '\n' || byte == '\r'; });
+}
+
+bool JsonScanner::take_mark(char mark) {
+    skip_whitespace();
+    return take(mark);
+}
+
+bool JsonScanner::is_at_end() {
+    skip_whitespace();
+    return text_.empty();
+}
+
+bool JsonScanner::take_digits() {
+    return take_while([](char byte) { return byte >= '0' && byte <= '9'; });
+}
+
+bool JsonScanner::take_number() {
+    take('-');
+    if (rules_.is_lenient && (take("NaN") || take("Infinity"))) return true;
+    if (!take('0') && !take_digits()) return false;
+    if (take('.') && !take_digits()) return false;
+    if (!take_one_of("eE")) return true;
+    take_one_of("+-");
+    return take_digits();
+}
+
+bool JsonScanner::take_code_unit(unsigned& unit) {
+    if (!take('u') || text_.size() < 4) return false;
+    if (std::from_chars(text_.data(), text_.data() + 4, unit, 16).ptr != text_.data() + 4) return false;
+    text_.remove_prefix(4);
+    return true;
+}
+
+/// Call this after consuming the backslash.
+bool JsonScanner::take_escape() {
+    if (take_one_of(R"("\/bfnrt)")) return true;
+    unsigned unit = 0;
+    if (!take_code_unit(unit)) return false;
+    if (rules_.is_lenient) return true;
+    const auto is_surrogate_from = [&](unsigned first) { return unit >= first && unit < first + 0x400; };
+    if (is_surrogate_from(0xdc00)) return false;
+    return !is_surrogate_from(0xd800) || (take('\\') && take_code_unit(unit) && is_surrogate_from(0xdc00));
+}
+
+inline bool JsonScanner::take_string() {
+    if (!take('"')) return false;
+    while (true) {
+        text_.remove_prefix(literal_length(text_));
+        if (take('"')) return true;
+        if (take('\\')) {
+            if (!take_escape()) return false;
+        } else {
+            if (!rules_.is_lenient || text_.empty() || text_.front() == '\n') return false;
+            text_.remove_prefix(1);
+        }
+    }
+}
+
+std::optional<std::string_view> JsonScanner::take_key() {
+    skip_whitespace();
+    const auto begin = offset();
+    if (!take_string()) return std::nullopt;
+    const auto name = all_.substr(begin + 1, offset() - begin - 2);
+    return take_mark(':') ? std::optional{name} : std::nullopt;
+}
+
+inline bool JsonScanner::take_scalar() {
+    if (text_.starts_with('"')) return take_string();
+    return take("true") || take("false") || take("null") || take_number();
+}
+
+/// Uses a loop instead of recursion, because the sender controls the nesting depth.
+[[gnu::flatten]] bool JsonScanner::take_nested() {
+    std::string unclosed;  // a stack of expected closing brackets
+    do {
+        if (unclosed.ends_with('}') && !take_key()) return false;
+        skip_whitespace();
+        const char closing = take('{') ? '}' : take('[') ? ']' : '\0';
+        if (closing == '\0' ? !take_scalar() : std::ssize(unclosed) >= rules_.depth_max) return false;
+        if (closing != '\0' && !take_mark(closing)) {
+            unclosed += closing;
+            continue;
+        }
+        for (; !unclosed.empty() && !take_mark(','); unclosed.pop_back()) {
+            if (!take_mark(unclosed.back())) return false;
+        }
+    } while (!unclosed.empty());
+    return true;
+}
+
+std::optional<std::string_view> JsonScanner::take_value() {
+    skip_whitespace();
+    const auto begin = offset();
+    if (!take_nested()) return std::nullopt;
+    return all_.substr(begin, offset() - begin);
+}
+
+}  // namespace anel::command
