@@ -112,6 +112,7 @@ if(NOT ANEL_PROGRAMS)
   return()
 endif()
 
+add_subdirectory(client/tools)
 add_subdirectory(ring)
 if(ANEL_PACKAGING)
   add_subdirectory(docs/manual)

@@ -46,6 +46,7 @@ AFFECTED = {
     "ring/services/status/*": "asan:* page.* process.page_search nats.probes tsan:unit.status",
     "ring/services/*": "asan:* tsan:* unit.* simulation.* process.* nats.* chaos.operator page.proxy interop.reader",
     "ring/tools/*": "asan:* process.* docs.recipe_* chaos.* install.manual compose.demo",
+    "client/tools/*": "asan:* unit.follow* process.* docs.recipe_* chaos.* install.manual compose.demo",
     "client/python/*": f"{CLIENTS} docs.recipe_logging docs.outbox_*",
     "client/example/*": "interop.* install.client",
     "client/*": f"asan:* {CLIENTS} tsan:unit.client",

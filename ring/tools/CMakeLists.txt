@@ -4,39 +4,30 @@
 add_library(anel_tools STATIC
   cli/command_line.cpp cli/commands.cpp cli/files_of_root.cpp cli/listening.cpp cli/this_machine.cpp
   doctor/clock.cpp doctor/keys.cpp doctor/network.cpp doctor/running.cpp doctor/volume.cpp
-  send/state.cpp send/state_file.cpp
   status/ask_nodes.cpp status/status_view.cpp
   up/children.cpp up/local_ring.cpp)
 target_link_libraries(anel_tools
   PUBLIC anel_client ring_backup ring_settings ring_version nlohmann_json::nlohmann_json PkgConfig::xxhash
   PRIVATE ring_replicated PkgConfig::zmq)
 
-# The per-message code of the send and read commands. Input logs may be compressed with gzip or zstd.
-find_package(ZLIB REQUIRED)
+# The per-message code of the commands that read.
 add_library(anel_streams STATIC
   export/export_folder.cpp
-  gateway/body.cpp gateway/receipt.cpp gateway/request.cpp
   read/cursor_file.cpp read/filtered_source.cpp read/forwarder.cpp read/searcher.cpp
-  read/context.cpp read/rows.cpp read/short_rows.cpp read/time_text.cpp
-  send/decompressor.cpp send/line_reader.cpp send/one_source.cpp
-  send/follow/endings.cpp send/follow/first_scan.cpp send/follow/follower.cpp send/follow/log_files.cpp
-  send/follow/log_folder.cpp send/follow/log_names.cpp send/follow/origin.cpp send/follow/unread_files.cpp
-  send/follow/identity.cpp send/follow/verdict.cpp)
-target_link_libraries(anel_streams PUBLIC anel_tools common_json PRIVATE ZLIB::ZLIB PkgConfig::zmq PkgConfig::zstd)
+  read/context.cpp read/rows.cpp read/short_rows.cpp read/time_text.cpp)
+target_link_libraries(anel_streams PUBLIC anel_tools common_json PRIVATE PkgConfig::zmq)
 
 add_executable(anel
   main.cpp cli/completion.cpp cli/help.cpp
   doctor/command.cpp
   export/export.cpp export/export_excerpt.cpp
-  gateway/command.cpp gateway/gateway.cpp gateway/outbox.cpp gateway/tokens.cpp
   key/key.cpp key/key_change.cpp
   maintenance/backup.cpp maintenance/prune.cpp maintenance/reader_names.cpp maintenance/repair.cpp maintenance/reset.cpp
   maintenance/restore.cpp maintenance/rotate.cpp maintenance/settings.cpp maintenance/verify.cpp
   mirror/command.cpp mirror/mirror.cpp
   read/chosen_source.cpp read/options.cpp read/read.cpp read/report.cpp
-  send/command.cpp send/plain.cpp send/resume_errors.cpp send/resuming.cpp send/summary.cpp
   signing/prove.cpp signing/sign.cpp signing/verify_signed.cpp
   status/status.cpp
   up/demo.cpp up/up.cpp)
-target_link_libraries(anel PRIVATE anel_streams ring_healing common_http ring_replicated ring_retention ring_signing
-                                   PkgConfig::zmq prometheus-cpp::core)
+target_link_libraries(anel PRIVATE anel_streams client_commands ring_healing ring_replicated ring_retention ring_signing
+                                   PkgConfig::zmq)

@@ -4,10 +4,10 @@
 #include <cstdio>
 #include <system_error>
 
+#include "client/tools/gateway/command.hpp"
+#include "client/tools/send/command.hpp"
 #include "common/files/privilege.hpp"
 #include "ring/tools/cli/commands.hpp"
-#include "ring/tools/gateway/command.hpp"
-#include "ring/tools/send/command.hpp"
 
 std::vector<anel::command::Command> anel::command::all_commands() {
     std::vector<Command> all;

@@ -1,5 +1,5 @@
 // The output of `anel send --sequences`.
-#include "ring/tools/send/sequence_lines.hpp"
+#include "client/tools/send/sequence_lines.hpp"
 
 #include <boost/test/unit_test.hpp>
 

@@ -14,8 +14,8 @@
 #include <functional>
 #include <thread>
 
+#include "client/tools/send/follow/follower.hpp"
 #include "common/lines.hpp"
-#include "ring/tools/send/follow/follower.hpp"
 #include "tests/unit/error_text.hpp"
 #include "tests/unit/temporary_folder.hpp"
 

@@ -1,5 +1,5 @@
 // Lines that exceed the message size limit are sent in marked pieces.
-#include "ring/tools/send/pieces.hpp"
+#include "client/tools/send/pieces.hpp"
 
 #include <map>
 

@@ -1,5 +1,5 @@
 // Checks classify() against the table in docs/reference/sending.md, row by row.
-#include "ring/tools/send/follow/verdict.hpp"
+#include "client/tools/send/follow/verdict.hpp"
 
 #include <fmt/format.h>
 

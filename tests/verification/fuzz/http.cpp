@@ -6,10 +6,10 @@
 #include <atomic>
 #include <nlohmann/json.hpp>
 
+#include "client/tools/gateway/body.hpp"
 #include "common/descriptor.hpp"
 #include "common/escape.hpp"
 #include "ring/services/status/page_server.hpp"
-#include "ring/tools/gateway/body.hpp"
 #include "tests/verification/fuzz/target.hpp"
 
 namespace anel::fuzz {

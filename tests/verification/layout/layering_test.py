@@ -52,7 +52,8 @@ ALLOWED_INCLUDES = {
     "ring/node/main.cpp": [*RING, HTTP, "ring/transport", "ring/node", "ring/services"],
     "client": [],  # the library, which people build into their programs
     "client/include": [],
-    "ring/tools": [*FOR_PROGRAMS, "client", "ring"],
+    "client/tools": [*FOR_PROGRAMS, "client"],
+    "ring/tools": [*FOR_PROGRAMS, "client", "client/tools", "ring"],
 }
 # Headers and symbols of sockets, files, clocks, threads, loggers, the environment and chance.
 IMPURE_HEADERS = ["zmq*", "fstream", "iostream", "filesystem", "thread", "mutex", "atomic", "future",
@@ -132,6 +133,7 @@ class Layering(unittest.TestCase):
                  ("ring/core", "ring/ledger/a.hpp"), ("common", "ring/core/a.hpp"), ("common", "mutex"),
                  ("ring/ledger", "ring/transport/a.hpp"), (FILES, "ring/ledger/a.hpp"),
                  ("client", "common/files/a.hpp"), ("ring/core", "common/os/a.hpp"),
+                 ("client", "client/tools/a.hpp"), ("client/tools", "ring/core/a.hpp"),
                  ("ring/node", "ring/services/status/a.hpp"), ("client", "ring/core/a.hpp"),
                  ("ring/services/status", "ring/tools/a.hpp"), ("client/include", "common/a.hpp"), ("ring/node", "client/a.hpp"),
                  ("ring/tools", "tests/a.hpp"), ("ring/core", "ring/core/../ledger/a.hpp")]

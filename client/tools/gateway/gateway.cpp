@@ -1,0 +1,219 @@
+#include "client/tools/gateway/gateway.hpp"
+
+#include <fmt/format.h>
+#include <malloc.h>
+#include <prometheus/metric_family.h>
+#include <prometheus/text_serializer.h>
+#include <unistd.h>
+
+#include <csignal>
+
+#include "client/tools/gateway/request.hpp"
+#include "common/cli/console.hpp"
+#include "common/descriptor_limit.hpp"
+#include "common/lines.hpp"
+#include "common/os/address.hpp"
+#include "common/os/log.hpp"
+#include "common/plural.hpp"
+#include "common/try.hpp"
+
+namespace anel::command {
+namespace {
+
+/// This exceeds the 90 s idle timeout of Go's HTTP client, so that the client closes idle connections first. If we
+/// closed one just as a POST was being sent, the request would fail, and Go would not retry it.
+constexpr std::chrono::seconds peer_timeout{120};
+constexpr std::size_t gateway_connections_max = 1280;
+constexpr std::size_t uploads_bytes_min = std::size_t{128} << 20U;
+/// The sender name used in logs and metrics for a POST without a valid token. No token can have this name.
+constexpr const char* unknown_sender = "(unknown)";
+
+}  // namespace
+
+Result<void> Gateway::start(GatewayOptions options) {
+    allow_all_descriptors();
+    // Boost.Beast allocates the full Content-Length before the body arrives. Make glibc use mmap for large allocations,
+    // so that pages consume no memory until they are written.
+    ::mallopt(M_MMAP_THRESHOLD, 128 * 1024);
+    // Leave half of the descriptors for the ring clients, which must be able to reconnect.
+    const auto connections = std::min(gateway_connections_max, static_cast<std::size_t>(::sysconf(_SC_OPEN_MAX)) / 2);
+    body_bytes_ = options.body_bytes;
+    uploads_bytes_ = std::max(uploads_bytes_min, 4 * body_bytes_);
+    HttpOptions http{.connections_max = connections,
+                     .timeout = peer_timeout,
+                     .body_bytes_max = options.body_bytes,
+                     .uploads_bytes_max = uploads_bytes_,
+                     .accepts_upload = std::bind_front(&Gateway::accepts_upload, this),
+                     .sockets = options.sockets,
+                     .keep_alive = true,
+                     .certificate_file = options.certificate_file,
+                     .private_key_file = options.private_key_file,
+                     .on_answer = std::bind_front(&Gateway::count_answer, this),
+                     .on_failed_handshake = std::bind_front(&Gateway::count_failed_handshake, this)};
+    tokens_ = std::move(options.tokens);
+    server_ = ANEL_TRY(HttpServer::listen(listening_hosts(options.bind), options.port, std::move(http),
+                                          std::bind_front(&Gateway::route, this)));
+    // Reserve 20% of the connections for health checks and retries.
+    outbox_.emplace(
+        *server_, std::move(options.client),
+        Outbox::Limits{
+            .requests = connections * 4 / 5, .bytes = uploads_bytes_ * 3 / 2, .small_bytes = uploads_bytes_ / 4},
+        std::bind_front(&Gateway::count_stored, this));
+    return {};
+}
+
+void Gateway::run() {
+    (void)outbox_->probe(anonymous_sender);  // connect now, so that an unreachable ring is logged at startup
+    server_->post([this] { tick(); });
+    server_->run();
+    outbox_->close();
+}
+
+void Gateway::tick() {
+    if (signalled()) {
+        for (const int number : {SIGINT, SIGTERM}) std::signal(number, SIG_DFL);
+        if (const auto held = outbox_->held_requests(); held > 0)
+            log_info("shutting down once the pending requests ({}) are durable; a second signal abandons them", held);
+        return server_->drain();
+    }
+    outbox_->drop_senders([&](const std::string& name) { return name == anonymous_sender || tokens_->has_name(name); });
+    server_->post_after(std::chrono::milliseconds{100}, [this] { tick(); });
+}
+
+HttpRoute Gateway::route(const HttpRequest& request) {
+    if (request.path == "/healthz" || request.path == "/readyz" || request.path == "/metrics") return {page(request)};
+    const auto sender = sender_of(request);
+    const auto name = request.method == "GET" || request.method == "HEAD" ? "" : sender.value_or(unknown_sender);
+    auto format = body_format_of(request);
+    if (!format) return {format.error(), name};
+    if (!sender) return {sender.error(), name};
+    if (parse_number(request.header("Content-Length").value_or("")) > small_body_bytes && !accepts_upload(name))
+        return {retry_later("too many requests are waiting for the ring"), name};
+    return {handler_of(request, std::move(*format), name), name};
+}
+
+HttpResponse Gateway::page(const HttpRequest& request) {
+    if (request.method != "GET" && request.method != "HEAD")
+        return plain_answer(405, "this URL accepts only GET and HEAD", {{"Allow", "GET, HEAD"}});
+    if (request.path == "/healthz") return plain_answer(200, "ok");
+    if (request.path == "/readyz") return readiness();
+    const auto sender = sender_of(request);
+    return sender ? metrics() : sender.error();
+}
+
+HttpHandler Gateway::handler_of(const HttpRequest& request, BodyFormat format, std::string sender) {
+    return [this, sender = std::move(sender), format = std::move(format), wants_all = wants_all_sequences(request),
+            head = fmt::format("{}\n{}?{}", token_of(request), request.path, request.query)](
+               std::string text, std::shared_ptr<HttpExchange> exchange) {
+        auto body = Body::parse(std::move(text), format, body_bytes_);
+        if (body) return outbox_->submit({sender, head, std::move(*body), wants_all, std::move(exchange)});
+        exchange->answer(plain_answer(body.error().code == ErrorCode::too_large ? 413 : 400, body.error().message()));
+    };
+}
+
+/// Returns whether to start receiving a large body. We stop well before the outbox is full, to leave room for uploads
+/// in progress and for small requests.
+bool Gateway::accepts_upload(const std::string& sender) const {
+    return outbox_->held_bytes() + body_bytes_ <= uploads_bytes_ / 2 || outbox_->expects_retry(sender);
+}
+
+/// Returns the name of the request's token, or an error response.
+tl::expected<std::string, HttpResponse> Gateway::sender_of(const HttpRequest& request) {
+    if (!tokens_) return anonymous_sender;
+    const auto token = token_of(request);
+    const auto name = tokens_->name_of(token);
+    // An unreadable token file is a server problem. Avoid 401, which makes some senders drop their events.
+    if (!name) return tl::unexpected{retry_later("the gateway cannot read its tokens")};
+    if (*name) return **name;
+    const auto* why = token.empty() ? "a token is required; send Authorization: Bearer TOKEN, or use it as the password"
+                                    : "unknown token";
+    // Offer Basic authentication too. Given a URL with a password, some clients send it only after this challenge.
+    return tl::unexpected{
+        plain_answer(401, why, {{"WWW-Authenticate", R"(Basic realm="anel")"}, {"WWW-Authenticate", "Bearer"}})};
+}
+
+/// Handles /readyz. The reason for a failure appears only in the log, because it may contain node addresses and this
+/// endpoint is unauthenticated.
+HttpResponse Gateway::readiness() {
+    return outbox_->probe(anonymous_sender) ? plain_answer(503, "the ring is not reachable")
+                                            : plain_answer(200, "ready");
+}
+
+HttpResponse Gateway::metrics() {
+    using prometheus::MetricType;
+    std::vector<prometheus::MetricFamily> families;
+    const auto family = [&](const std::string& name, MetricType type, const char* help) {
+        families.push_back({"anel_gateway_" + name, help, type, {}});
+    };
+    const auto sample = [&](std::uint64_t value, std::vector<prometheus::ClientMetric::Label> labels = {}) {
+        auto& metric = families.back().metric.emplace_back();
+        metric.counter.value = metric.gauge.value = static_cast<double>(value);
+        metric.label = std::move(labels);
+    };
+    family("responses_total", MetricType::Counter, "Responses, by HTTP status code");
+    for (const auto& [status, count] : answers_) sample(count, {{"code", std::to_string(status)}});
+    family("messages_total", MetricType::Counter, "Messages that became durable, by the name of their token");
+    for (const auto& [sender, counters] : senders_) sample(counters.messages, {{"sender", sender}});
+    family("oversized_events_total", MetricType::Counter, "Lines and elements that were stored in pieces");
+    for (const auto& [sender, counters] : senders_) sample(counters.irregular.oversized, {{"sender", sender}});
+    family("invalid_utf8_events_total", MetricType::Counter, "Elements that were stored although they are not UTF-8");
+    for (const auto& [sender, counters] : senders_) sample(counters.irregular.invalid_utf8, {{"sender", sender}});
+    family("refused_requests_total", MetricType::Counter, "Requests to store messages that did not get a 200");
+    for (const auto& [sender, counters] : senders_) {
+        for (const auto& [status, count] : counters.refused)
+            sample(count, {{"sender", sender}, {"code", std::to_string(status)}});
+    }
+    family("failed_handshakes_total", MetricType::Counter, "TLS handshakes that failed");
+    sample(failed_handshakes_);
+    family("joined_requests_total", MetricType::Counter,
+           "Retries that were matched to an earlier request instead of being stored again");
+    sample(outbox_->joined_requests());
+    family("held_requests", MetricType::Gauge, "Requests that are waiting for the ring");
+    sample(outbox_->held_requests());
+    family("held_seconds", MetricType::Gauge, "How long the oldest of them has waited");
+    sample(static_cast<std::uint64_t>(outbox_->longest_wait().count()));
+    family("held_bytes", MetricType::Gauge, "Memory that those requests use");
+    sample(outbox_->held_bytes());
+    family("connections", MetricType::Gauge, "Open HTTP connections");
+    sample(server_->connections());
+    family("ring_up", MetricType::Gauge, "1 if the ring serves this gateway");
+    sample(outbox_->probe(anonymous_sender) ? 0 : 1);
+    return {200, prometheus_content_type, prometheus::TextSerializer{}.Serialize(families)};
+}
+
+/// Many senders silently drop rejected requests, so report them to the operator here.
+void Gateway::count_answer(const std::string& address, const std::string& sender, const HttpResponse& answer) {
+    ++answers_[answer.status];
+    if (answer.status == 200) return;
+    if (!sender.empty()) ++senders_[sender].refused[answer.status];
+    const auto topic = fmt::format("answered {} to {}", answer.status, sender.empty() ? "" : sender + " at ");
+    warn(topic, fmt::format("{}{}: {}", topic, address, printable(answer.body.substr(0, answer.body.size() - 1))));
+}
+
+void Gateway::count_stored(const PostedRequest& request, std::uint64_t messages) {
+    const auto count = [&](std::uint64_t& total, std::uint64_t events, const char* what) {
+        total += events;
+        if (events > 0)
+            warn(request.sender + what, fmt::format("{} sent {} {}", request.sender, plural(events, "event"), what));
+    };
+    auto& counters = senders_[request.sender];
+    counters.messages += messages;
+    const auto& irregular = request.body.irregular();
+    count(counters.irregular.oversized, irregular.oversized, "longer than ANEL_MESSAGE_BYTES; stored in pieces");
+    count(counters.irregular.invalid_utf8, irregular.invalid_utf8, "with invalid UTF-8; stored unchanged");
+}
+
+void Gateway::count_failed_handshake(const std::string& address, const std::string& why) {
+    ++failed_handshakes_;
+    warn("TLS", fmt::format("the TLS handshake with {} failed: {}", address, why));
+}
+
+void Gateway::warn(const std::string& topic, const std::string& line) {
+    const auto now = std::chrono::steady_clock::now();
+    const auto [last, is_first] = logged_at_.try_emplace(topic, now);
+    if (!is_first && now - last->second < std::chrono::seconds{10}) return;
+    last->second = now;
+    log_warning("{}", line);
+}
+
+}  // namespace anel::command

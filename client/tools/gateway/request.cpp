@@ -1,0 +1,106 @@
+#include "client/tools/gateway/request.hpp"
+
+#include <array>
+#include <set>
+
+#include "common/base64.hpp"
+#include "common/cli/console.hpp"
+#include "common/escape.hpp"
+#include "common/lines.hpp"
+#include "common/text_scan.hpp"
+
+namespace anel::command {
+namespace {
+
+constexpr const char* opentelemetry_hint =
+    "for OpenTelemetry, put Fluent Bit in front of the gateway: see docs/guides/SHIPPERS.md#opentelemetry";
+
+/// The comma-separated values of all query parameters with this name, in lower case.
+std::set<std::string> query_values(const HttpRequest& request, std::string_view name) {
+    auto query = ascii_lower(request.query);
+    for (std::size_t at = 0; (at = query.find("%2c", at)) != query.npos;) query.replace(at, 3, 1, ',');
+    std::set<std::string> values;
+    for (std::string_view rest = query; !rest.empty();) {
+        auto parameter = take_until('&', rest);
+        if (take_until('=', parameter) != name) continue;
+        while (!parameter.empty()) values.emplace(take_until(',', parameter));
+    }
+    return values;
+}
+
+bool names_credential(std::string_view header) {
+    // These headers identify an event or its actor. Those that begin with "ce-" are attributes of CloudEvents.
+    constexpr std::array harmless{"x-event-key", "ce-authid", "ce-authtype", "ce-partitionkey"};
+    if (std::ranges::count(harmless, header) > 0 || header.ends_with("idempotency-key")) return false;
+    constexpr std::array words{"auth", "cookie", "token", "secret", "passw", "credential", "jwt", "key"};
+    return std::ranges::any_of(words, [&](const char* word) { return header.find(word) != header.npos; });
+}
+
+/// Returns a JSON object with the request headers listed in the URL's `headers` parameter, or an empty string if none
+/// are listed.
+std::string headers_to_store(const HttpRequest& request) {
+    const auto names = query_values(request, "headers");
+    if (names.empty()) return {};
+    const auto token = token_of(request);
+    std::string json = "{";
+    for (const auto& name : names) {
+        const auto value = request.header(name.c_str());
+        if (!value) continue;
+        const bool is_secret = names_credential(name) || value == request.header("Authorization") ||
+                               (!token.empty() && value->find(token) != value->npos);
+        if (json.size() > 1) json += ',';
+        append_json_member(json, name, is_secret ? "(redacted)" : *value);
+    }
+    return json + "}";
+}
+
+std::optional<BodyFormat> format_of_path(std::string_view path) {
+    using enum BodyFormat::Split;
+    if (path == "/message") return BodyFormat{message};
+    if (path == "/lines") return BodyFormat{lines};
+    if (path == "/array") return BodyFormat{array};
+    constexpr std::string_view with_key = "/array/";
+    if (!path.starts_with(with_key) || path == with_key) return std::nullopt;
+    return BodyFormat{array, printable(path.substr(with_key.size()))};
+}
+
+}  // namespace
+
+std::string token_of(const HttpRequest& request) {
+    auto credentials = request.header("Authorization").value_or("");
+    const auto scheme = ascii_lower(take_until(' ', credentials));
+    if (scheme == "bearer") return std::string{trimmed(credentials)};
+    std::string decoded;
+    if (scheme != "basic" || !append_from_base64(decoded, trimmed(credentials))) return {};
+    const auto colon = decoded.find(':');
+    return colon == decoded.npos ? "" : decoded.substr(colon + 1);
+}
+
+tl::expected<BodyFormat, HttpResponse> body_format_of(const HttpRequest& request) {
+    const auto refusal = [](int status, std::string_view why, HttpHeaders headers = {}) {
+        return tl::unexpected{plain_answer(status, why, std::move(headers))};
+    };
+    auto format = format_of_path(request.path);
+    if (request.path == "/v1/logs") return refusal(404, std::string{"OTLP is not supported; "} + opentelemetry_hint);
+    if (!format) return refusal(404, "not found; post to /message, /lines, /array or /array/KEY");
+    if (request.method != "POST") return refusal(405, "this URL accepts only POST", {{"Allow", "POST"}});
+    // Reject requests from browsers, so that a malicious web page cannot post messages. Browsers add these headers to
+    // every POST, even in a DNS rebinding attack.
+    if (request.header("Origin") || request.header("Sec-Fetch-Site"))
+        return refusal(403, "requests from web pages are refused");
+    const auto type = ascii_lower(request.header("Content-Type").value_or(""));
+    if (format->split != BodyFormat::Split::message &&
+        (type.find("protobuf") != type.npos || type.starts_with("application/grpc")))
+        return refusal(415, std::string{"Protobuf bodies cannot be split into messages; "} + opentelemetry_hint);
+    const auto encoding = ascii_lower(request.header("Content-Encoding").value_or(""));
+    if (encoding == "gzip" || encoding == "x-gzip") format->compression = Compression::gzip;
+    else if (encoding == "zstd") format->compression = Compression::zstd;
+    else if (!encoding.empty() && encoding != "identity")
+        return refusal(415, "Content-Encoding must be gzip or zstd", {{"Accept-Encoding", "gzip, zstd"}});
+    format->headers = headers_to_store(request);
+    return std::move(*format);
+}
+
+bool wants_all_sequences(const HttpRequest& request) { return query_values(request, "sequences").contains("all"); }
+
+}  // namespace anel::command

@@ -1,0 +1,266 @@
+// Implements `anel send` without --resume or --follow. This mode keeps no state, and always sends the entire input.
+#include <fcntl.h>
+#include <fmt/format.h>
+#include <poll.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <cstring>
+
+#include "anel/client.hpp"
+#include "client/tools/send/ack_timeout.hpp"
+#include "client/tools/send/decompressor.hpp"
+#include "client/tools/send/options.hpp"
+#include "client/tools/send/sequence_lines.hpp"
+#include "client/tools/send/summary.hpp"
+#include "client/tools/send/tally.hpp"
+#include "common/cli/console.hpp"
+#include "common/descriptor.hpp"
+#include "common/limits.hpp"
+#include "common/lines.hpp"
+#include "common/os/clock.hpp"
+#include "common/try.hpp"
+
+namespace anel::command {
+namespace {
+
+using namespace std::chrono_literals;
+using client::Client;
+using client::Code;
+
+using std::chrono::steady_clock;
+
+class PlainSender {
+public:
+    /// @param lines  null without --sequences
+    PlainSender(const SendOptions& options, Client& client, Tally& tally, SequenceLines* lines, AckTimeout timeout)
+        : options_{options},
+          client_{client},
+          tally_{tally},
+          lines_{lines},
+          timeout_{timeout},
+          terminal_{isatty(STDERR_FILENO) == 1 && !options.json && !options.sequences} {}
+
+    /// Returns false if the sender gave up.
+    bool push(std::span<const std::string_view> messages) {
+        while (!messages.empty()) {
+            tally_.pushing(messages);
+            const auto taken = client_.post(messages, options_.timestamp.value_or(moment_now().wall_us));
+            const auto count = taken ? taken->count() : 0;
+            tally_.take_back(messages.size() - count);
+            messages = messages.subspan(count);
+            if (taken) {
+                if (lines_) lines_->taken(*taken);
+                last_push_ = steady_clock::now();
+                continue;
+            }
+            if (taken.error().code == Code::would_block) {
+                if (wait_for_capacity()) continue;
+                for (const auto message : messages) not_taken(message, {Code::closed, "not sent"});
+                return false;
+            }
+            not_taken(messages.front(), taken.error());
+            if (taken.error().code != Code::too_large) return false;
+            messages = messages.subspan(1);
+        }
+        show_progress();
+        return true;
+    }
+
+    /// Returns false if the sender gave up.
+    bool wait_for_capacity() {
+        while (!client_.wait_for_capacity(100ms)) {
+            if (given_up()) return false;
+            show_progress();
+        }
+        return true;
+    }
+
+    /// Waits for a node to report the message size limit. Returns nothing if the sender gave up.
+    std::optional<std::size_t> message_limit() {
+        last_push_ = steady_clock::now();
+        while (client_.max_message_bytes() == SIZE_MAX) {
+            if (given_up() || client_.ended()) return std::nullopt;
+            sleep_for(10ms);
+        }
+        return client_.max_message_bytes();
+    }
+    /// Records an oversized message, given its first bytes and its total size.
+    void refuse_as_too_large(std::string_view beginning, std::uint64_t bytes, std::size_t limit) {
+        not_taken(beginning, {Code::too_large, fmt::format("the message has {} bytes; the limit is {}", bytes, limit)});
+    }
+
+    [[nodiscard]] bool has_ended() const { return signalled() || client_.ended(); }
+
+    /// Prints any --sequences output that is ready.
+    void print_sequences() {
+        const auto text = lines_ ? lines_->take() : std::string{};
+        if (text.empty()) return;
+        std::fputs(text.c_str(), stdout);
+        std::fflush(stdout);
+    }
+    /// Returns how long to wait for input. The wait is short while --sequences output is pending, because the calling
+    /// program may be waiting for that output before it writes more input. With nothing in flight, the timeout only
+    /// serves to catch a signal that arrived just before the wait.
+    [[nodiscard]] int poll_ms() const { return lines_ && lines_->waits() ? 5 : client_.unsettled() > 0 ? 250 : 2000; }
+
+    void finish() {
+        // The timeout runs from the last push or the last outcome, whichever is later.
+        while (!client_.flush(100ms) && !given_up()) show_progress();
+        if (last_shown_ > begun_) fmt::print(stderr, "\r\x1b[K");
+    }
+
+private:
+    void not_taken(std::string_view message, const Refused& refused) {
+        tally_.not_taken(message, refused);
+        if (lines_) lines_->not_taken();
+    }
+    bool given_up() { return signalled() || timeout_.has_expired(std::max(tally_.last_progress(), last_push_)); }
+    void show_progress() {
+        print_sequences();
+        const auto now = steady_clock::now();
+        if (!terminal_ || now - begun_ < 500ms || now - last_shown_ < 100ms) return;
+        last_shown_ = now;
+        const auto error = client_.last_error();
+        fmt::print(stderr, "\r\x1b[K{} stored, {} in flight{}{}", tally_.durable(), client_.unsettled(),
+                   error ? ": " : "", error ? to_text(*error) : "");
+        std::fflush(stderr);
+    }
+
+    const SendOptions& options_;
+    Client& client_;
+    Tally& tally_;
+    SequenceLines* lines_;
+    AckTimeout timeout_;
+    bool terminal_;
+    steady_clock::time_point begun_ = steady_clock::now();
+    steady_clock::time_point last_push_ = begun_;
+    steady_clock::time_point last_shown_ = begun_;
+};
+
+/// Pushes the complete lines from each read immediately, without waiting for more input.
+/// @param separator  the line terminator. All other bytes are part of the message.
+/// @return false if the sender gave up, or an error if the file could not be read
+Result<bool> push_lines(int file, const std::string& name, char separator, PlainSender& sender) {
+    const auto archive = ANEL_TRY(Decompressor::of_input(file, name));
+    constexpr std::size_t read_bytes_max = 64 * 1024;
+    std::vector<char> chunk(read_bytes_max);
+    std::string text;  // data that has been read but not pushed
+    std::vector<std::string_view> lines;
+    std::optional<std::size_t> limit;  // the ring's size limit, fetched when a long line appears
+    std::uint64_t dropped = 0;         // bytes of the current line beyond the limit
+    while (sender.wait_for_capacity() && !sender.has_ended()) {
+        pollfd readable{file, POLLIN, 0};
+        const int ready = ::poll(&readable, 1, sender.poll_ms());
+        sender.print_sequences();
+        if (ready <= 0) continue;
+        const auto got =
+            archive ? static_cast<ssize_t>(ANEL_TRY(archive->read(chunk))) : ::read(file, chunk.data(), chunk.size());
+        if (got < 0 && (errno == EINTR || errno == EAGAIN)) continue;
+        if (got < 0) {
+            return failure(ErrorCode::io_failed,
+                           fmt::format("{}: cannot be read to its end: {}", name, std::strerror(errno)));
+        }
+        if (got == 0 && archive && !archive->is_complete()) return truncated_archive(name);
+        if (got == 0 && text.empty()) return !sender.has_ended();
+        // The end of the file also ends its last line.
+        auto fresh =
+            got == 0 ? std::string_view{&separator, 1} : std::string_view{chunk.data(), static_cast<std::size_t>(got)};
+        const auto more = std::min(fresh.find(separator), fresh.size());
+        const auto line_bytes = text.size() + dropped + more;
+        if (!limit && line_bytes > limits::ClientLimits{}.message_bytes) {
+            limit = sender.message_limit();
+            if (!limit) return false;
+        }
+        if (limit && line_bytes > *limit) {
+            text += fresh.substr(0, more);
+            text.resize(*limit);
+            dropped = line_bytes - *limit;
+            if (more == fresh.size()) continue;
+            sender.refuse_as_too_large(text, line_bytes, *limit);
+            text.clear();
+            dropped = 0;
+            fresh.remove_prefix(more + 1);
+        }
+        text += fresh;
+        if (fresh.find(separator) == fresh.npos) continue;
+        const auto whole_bytes = text.rfind(separator) + 1;
+        lines.clear();
+        for (std::string_view rest{text.data(), whole_bytes}; !rest.empty();)
+            lines.push_back(take_until(separator, rest));
+        if (!sender.push(lines)) return false;
+        text.erase(0, whole_bytes);
+    }
+    return false;
+}
+
+Result<void> push_all(const SendOptions& options, const Descriptor& file, PlainSender& sender) {
+    const auto stopped = failure(ErrorCode::io_failed, "stopped before the end of the input; the rest was not sent");
+    const char separator = options.separator();
+    for (std::uint64_t turn = 0; turn < options.repeat; ++turn) {
+        for (const std::string_view message : options.messages) {
+            if (signalled()) return stopped;
+            const auto going = message == "-" ? push_lines(STDIN_FILENO, "standard input", separator, sender)
+                                              : sender.push({&message, 1});
+            if (!ANEL_TRY(going)) return stopped;
+        }
+        if (file.valid()) {
+            ::lseek(file.get(), 0, SEEK_SET);
+            if (!ANEL_TRY(push_lines(file.get(), "--file " + options.file, separator, sender))) return stopped;
+        }
+    }
+    return {};
+}
+
+}  // namespace
+
+int send_plainly(const SendOptions& options) {
+    if (options.messages.empty() && options.file.empty()) {
+        return fail("send", "nothing to send; pass messages as arguments, - for lines of standard input, or --file",
+                    exit_usage);
+    }
+    const Descriptor file{options.file.empty() ? -1 : ::open(options.file.c_str(), O_RDONLY | O_CLOEXEC)};
+    if (!options.file.empty() && !file.valid()) {
+        return fail("send", fmt::format("--file {}: cannot be read", options.file), exit_usage);
+    }
+    const bool reads_stdin = std::ranges::count(options.messages, "-") > 0;
+    const bool read_once = reads_stdin || (file.valid() && ::lseek(file.get(), 0, SEEK_SET) < 0);
+    if (options.repeat > 1 && read_once) {
+        return fail("send", "--repeat: standard input or a pipe can be read only once; pass a regular file with --file",
+                    exit_usage);
+    }
+    auto common = client_options(options);
+    if (!common) return fail("send", common.error());
+    auto& wanted = *common;
+    Tally tally;
+    const auto lines = options.sequences ? std::make_unique<SequenceLines>() : nullptr;
+    wanted.on_settled = [&](const Settled& settled) {
+        tally.settled(settled);
+        if (lines) lines->settled(settled);
+    };
+    wanted.on_lost = [&](const client::Lost& lost) {
+        tally.lost(lost);
+        // Report the loss immediately, because the input may never end.
+        std::fputs(fmt::format("lost: {}\n", lost.text).c_str(), stderr);
+    };
+    catch_signals();
+    const auto begun = steady_clock::now();
+    auto started = Client::start(std::move(wanted));
+    if (!started) return fail("send", started.error().text, exit_usage);
+    auto& client = **started;
+
+    PlainSender sender{options, client, tally, lines.get(), {options, reads_stdin ? STDIN_FILENO : file.get()}};
+    const auto pushed = push_all(options, file, sender);
+    sender.finish();
+    const std::chrono::duration<double> took = steady_clock::now() - begun;
+    // A random client id is never reused, so ask the ring to drop its session. It is harmless if this request times
+    // out.
+    const bool leave = options.id.empty() && client.unsettled() == 0 && !signalled();
+    (void)client.close(leave ? 2s : 0s, leave ? client::OnClose::end_session : client::OnClose::keep_session);
+    sender.print_sequences();
+    const int exit_code = print_send_summary(options, client, tally.result(), took.count());
+    return pushed ? exit_code : fail("send", pushed.error(), std::max(exit_code, exit_send_refused));
+}
+
+}  // namespace anel::command
