@@ -45,7 +45,7 @@ AFFECTED = {
     "ring/services/replicated/*": "asan:* nats.* simulation.* compatibility.* compose.three_machines tsan:unit.replicated",
     "ring/services/status/*": "asan:* page.* process.page_search nats.probes tsan:unit.status",
     "ring/services/*": "asan:* tsan:* unit.* simulation.* process.* nats.* chaos.operator page.proxy interop.reader",
-    "ring/tools/*": "asan:* process.* docs.recipe_* chaos.* install.manual compose.demo",
+    "ring/tools/*": "asan:* unit.* simulation.* nats.* process.* docs.recipe_* chaos.* install.manual compose.demo",
     "client/tools/*": "asan:* unit.follow* process.* docs.recipe_* chaos.* install.manual compose.demo",
     "client/python/*": f"{CLIENTS} docs.recipe_logging docs.outbox_*",
     "client/example/*": "interop.* install.client",

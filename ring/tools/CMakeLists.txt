@@ -1,5 +1,9 @@
-# The program `anel`: a folder for each command or group of commands, and cli/ for what they share. The two libraries
+# The program `anel`: a folder for each command or group of commands, and cli/ for what they share. The libraries
 # let tests link parts of it.
+
+add_subdirectory(backup)
+add_subdirectory(healing)
+add_subdirectory(signing)
 
 add_library(anel_tools STATIC
   cli/command_line.cpp cli/commands.cpp cli/files_of_root.cpp cli/listening.cpp cli/this_machine.cpp
@@ -26,7 +30,7 @@ add_executable(anel
   maintenance/restore.cpp maintenance/rotate.cpp maintenance/settings.cpp maintenance/verify.cpp
   mirror/command.cpp mirror/mirror.cpp
   read/chosen_source.cpp read/options.cpp read/read.cpp read/report.cpp
-  signing/prove.cpp signing/sign.cpp signing/verify_signed.cpp
+  audit/prove.cpp audit/sign.cpp audit/verify_signed.cpp
   status/status.cpp
   up/demo.cpp up/up.cpp)
 target_link_libraries(anel PRIVATE anel_streams client_commands ring_healing ring_replicated ring_retention ring_signing

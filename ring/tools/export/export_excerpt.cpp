@@ -9,14 +9,14 @@
 
 #include "common/files/durable_file.hpp"
 #include "common/files/privilege.hpp"
-#include "ring/services/backup/backup_steps.hpp"
 #include "ring/services/reading/folder_reader.hpp"
-#include "ring/services/signing/audited_heads.hpp"
-#include "ring/services/signing/excerpt_audit.hpp"
-#include "ring/services/signing/heads_folder.hpp"
+#include "ring/tools/audit/read_exit_code.hpp"
+#include "ring/tools/backup/backup_steps.hpp"
 #include "ring/tools/cli/commands.hpp"
 #include "ring/tools/cli/progress_line.hpp"
-#include "ring/tools/signing/read_exit_code.hpp"
+#include "ring/tools/signing/audited_heads.hpp"
+#include "ring/tools/signing/excerpt_audit.hpp"
+#include "ring/tools/signing/heads_folder.hpp"
 
 namespace anel::command {
 namespace {

@@ -4,13 +4,13 @@
 #include "common/files/privilege.hpp"
 #include "common/plural.hpp"
 #include "ring/node/settings/settings.hpp"
-#include "ring/services/healing/heal.hpp"
 #include "ring/services/inspect/backup_commit.hpp"
 #include "ring/services/inspect/repair.hpp"
 #include "ring/tools/cli/commands.hpp"
 #include "ring/tools/cli/files_of_root.hpp"
 #include "ring/tools/cli/progress_line.hpp"
 #include "ring/tools/cli/report_json.hpp"
+#include "ring/tools/healing/heal.hpp"
 #include "ring/tools/key/key.hpp"
 
 namespace anel::command {

@@ -1,5 +1,5 @@
 // `anel restore`: turns a backup into a data folder.
-#include "ring/services/backup/restore.hpp"
+#include "ring/tools/backup/restore.hpp"
 
 #include <fmt/format.h>
 #include <sys/stat.h>

@@ -6,12 +6,12 @@
 
 #include "common/files/privilege.hpp"
 #include "ring/services/inspect/audit.hpp"
-#include "ring/services/signing/excerpt_audit.hpp"
+#include "ring/tools/audit/verify_signed.hpp"
 #include "ring/tools/cli/commands.hpp"
 #include "ring/tools/cli/moved_folder.hpp"
 #include "ring/tools/cli/progress_line.hpp"
 #include "ring/tools/cli/report_json.hpp"
-#include "ring/tools/signing/verify_signed.hpp"
+#include "ring/tools/signing/excerpt_audit.hpp"
 
 namespace anel::command {
 namespace {

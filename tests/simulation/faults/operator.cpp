@@ -3,10 +3,10 @@
 #include <fmt/format.h>
 
 #include "ring/ledger/file_ledger.hpp"
-#include "ring/services/backup/backup.hpp"
 #include "ring/services/inspect/audit.hpp"
 #include "ring/services/retention/compress.hpp"
 #include "ring/services/retention/prune.hpp"
+#include "ring/tools/backup/backup.hpp"
 
 namespace anel::simulation {
 

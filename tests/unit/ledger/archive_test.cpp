@@ -7,12 +7,12 @@
 #include <fstream>
 #include <set>
 
-#include "ring/services/backup/backup.hpp"
-#include "ring/services/healing/heal.hpp"
 #include "ring/services/inspect/audit.hpp"
 #include "ring/services/reading/word_index.hpp"
 #include "ring/services/retention/compress.hpp"
 #include "ring/services/retention/prune.hpp"
+#include "ring/tools/backup/backup.hpp"
+#include "ring/tools/healing/heal.hpp"
 #include "tests/unit/common/seed.hpp"
 #include "tests/unit/error_text.hpp"
 #include "tests/unit/ledger/fixtures/crashing_files.hpp"

@@ -14,7 +14,7 @@
 #include <iostream>
 #include <thread>
 
-#include "ring/services/backup/backup.hpp"
+#include "ring/tools/backup/backup.hpp"
 #include "tests/unit/ledger/fixtures/ledger_helpers.hpp"
 
 using namespace anel;

@@ -4,9 +4,9 @@
 #include <boost/test/data/test_case.hpp>
 #include <boost/test/unit_test.hpp>
 
-#include "ring/services/backup/backup.hpp"
 #include "ring/services/inspect/audit.hpp"
 #include "ring/services/inspect/repair.hpp"
+#include "ring/tools/backup/backup.hpp"
 #include "tests/unit/ledger/fixtures/ledger_helpers.hpp"
 #include "tests/unit/ledger/fixtures/read_messages.hpp"
 

@@ -7,11 +7,11 @@
 #include <set>
 #include <thread>
 
-#include "ring/services/backup/backup.hpp"
 #include "ring/services/inspect/audit.hpp"
 #include "ring/services/inspect/repair.hpp"
 #include "ring/services/retention/disk_space.hpp"
 #include "ring/services/retention/prune.hpp"
+#include "ring/tools/backup/backup.hpp"
 #include "tests/unit/common/seed.hpp"
 #include "tests/unit/error_text.hpp"
 #include "tests/unit/ledger/fixtures/hooked_files.hpp"

@@ -4,8 +4,8 @@
 #include <functional>
 
 #include "ring/ledger/output/output_reader.hpp"
-#include "ring/services/backup/backup.hpp"
 #include "ring/services/inspect/audit.hpp"
+#include "ring/tools/backup/backup.hpp"
 #include "tests/unit/error_text.hpp"
 #include "tests/unit/ledger/fixtures/ledger_helpers.hpp"
 

@@ -3,7 +3,7 @@
 #include <functional>
 #include <thread>
 
-#include "ring/services/backup/backup.hpp"
+#include "ring/tools/backup/backup.hpp"
 #include "tests/unit/replicated/machine.hpp"
 #include "tests/unit/wait_until.hpp"
 

@@ -1,0 +1,134 @@
+#include "ring/tools/backup/migrate.hpp"
+
+#include <fmt/format.h>
+
+#include "common/files/durable_file.hpp"
+#include "common/files/folder_lock.hpp"
+#include "common/files/privilege.hpp"
+#include "common/files/remove_tree.hpp"
+#include "ring/ledger/markers.hpp"
+#include "ring/services/inspect/ledger_files.hpp"
+#include "ring/services/reading/opened_ledger.hpp"
+#include "ring/services/reading/reader_names.hpp"
+
+namespace anel {
+namespace {
+
+/// Deletes the files left by an interrupted migration. No node has used them, so no data is lost.
+Result<void> remove_unfinished_copy(FileSystem& files, const std::filesystem::path& target) {
+    const PermissionsFor writing{target};
+    const auto folders = open_folder_to_read(target);
+    if (!folders) return {};
+    // An earlier attempt may have died while creating its marker.
+    remove_abandoned(files, folders->data.get(), "marker");
+    if (!ANEL_TRY(has_marker(*folders, Marker::unfinished))) return {};
+    const auto names = ANEL_TRY(list_names(folders->data.get(), "the copy"));
+    for (const auto& name : names) {
+        const bool is_hidden = name.starts_with(ledger_folder) || is_hidden_name(name);
+        if (!is_hidden && !is_text_name(name)) continue;
+        ANEL_TRY(remove_tree(target, name));
+    }
+    ANEL_TRY(fsync_folder(files, folders->data.get(), "the copy"));
+    return remove_marker(files, *folders, Marker::unfinished);
+}
+
+/// Ensures that each target is empty, and marks it as unfinished so that nodes cannot use it.
+Result<std::vector<Folders>> prepare_targets(FileSystem& files, const std::filesystem::path& folder,
+                                             const std::vector<std::filesystem::path>& targets) {
+    for (const auto& target : targets) {
+        ANEL_TRY(remove_unfinished_copy(files, target));
+        ANEL_TRY(make_empty_folder(files, target, folder));
+    }
+    std::vector<Folders> prepared;
+    for (const auto& target : targets) {
+        const PermissionsFor writing{target};
+        auto folders = ANEL_TRY(open_folder_to_read(target));
+        if (ANEL_TRY(has_marker(folders, Marker::unfinished))) {
+            return failure(ErrorCode::bad_configuration,
+                           fmt::format("{} is specified twice: each machine needs its own copy", target.string()));
+        }
+        ANEL_TRY(put_marker(files, folders, Marker::unfinished));
+        prepared.push_back(std::move(folders));
+    }
+    return prepared;
+}
+
+Result<void> adopt_copy(const std::filesystem::path& copy, const Progress& progress) {
+    RepairOptions options;
+    options.folder = copy;
+    options.mode = RepairMode::adopt;
+    options.progress = progress;
+    const auto report = ANEL_TRY(repair(options));
+    if (report.old_ledger) (void)remove_tree(copy, *report.old_ledger);  // the source still has the old ledger
+    return {};
+}
+
+/// Returns the contents of the `moved` marker: the file identity of each target's ledger. The ledger id would be
+/// ambiguous, because copies from an earlier attempt share it.
+Result<std::string> names_of_copies(FileSystem& files, const std::vector<std::filesystem::path>& targets) {
+    std::string names;
+    for (const auto& target : targets) {
+        const PermissionsFor reading{target};
+        const auto copy = ANEL_TRY(open_to_read(files, target));
+        names += fmt::format("{} {}\n", copy.file.present().inode, copy.file.present().created_ns);
+    }
+    return names;
+}
+
+/// Clears the `unfinished` markers of the targets that `source` was moved to. Returns false if `source` was moved
+/// elsewhere, or if no target had the marker.
+Result<bool> open_copies(FileSystem& files, const Folders& source, const std::vector<std::filesystem::path>& targets) {
+    const auto names = names_of_copies(files, targets);
+    if (!names || !ANEL_TRY(marker_says(files, source, Marker::moved, *names))) return false;
+    bool was_unfinished = false;
+    for (const auto& target : targets) {
+        const PermissionsFor writing{target};
+        const auto copy = ANEL_TRY(open_folder_to_read(target));
+        if (ANEL_TRY(has_marker(copy, Marker::unfinished))) was_unfinished = true;
+        ANEL_TRY(remove_marker(files, copy, Marker::unfinished));
+    }
+    return was_unfinished;
+}
+
+}  // namespace
+
+Result<MigrationReport> migrate(const std::filesystem::path& folder, const std::vector<std::filesystem::path>& targets,
+                                const Progress& progress) {
+    FileSystem files;
+    const auto locked = ANEL_TRY(open_folder_to_read(folder));
+    ANEL_TRY(take_folder_lock_alone(locked.data.get(), locked));
+    ANEL_TRY(check_not_closed(locked));
+    const auto source = ANEL_TRY(open_to_read(files, folder));
+    for (const auto& target : targets) ANEL_TRY(add_target_folder(target));
+    MigrationReport report;
+    report.was_copied_before = ANEL_TRY(open_copies(files, source.folders, targets));
+    if (report.was_copied_before) return report;
+    ANEL_TRY(check_not_closed(source.folders));
+    const bool was_replica = ANEL_TRY(has_marker(source.folders, Marker::replica));
+    report.is_adopted = was_replica || !same_file(source.file.present(), source.file.identity().file);
+
+    auto copies = ANEL_TRY(prepare_targets(files, folder, targets));
+    for (auto& copy : copies) {
+        const bool is_first = &copy == &copies.front();
+        report.copy = ANEL_TRY(copy_ledger(is_first ? folder : targets.front(), copy.path, progress));
+        if (!report.copy.sound()) return unsound_copy_of(folder);
+        const PermissionsFor writing{copy.path};
+        if (is_first && report.is_adopted) ANEL_TRY(adopt_copy(copy.path, progress));
+        ANEL_TRY(open_inner_folders(copy));
+        if (is_first && was_replica) {
+            const AsOwner reading;
+            ANEL_TRY(copy_readers(files, source.folders, copy, report.copy.last_sequence));
+        }
+        ANEL_TRY(put_marker(files, copy, Marker::replica));
+        ANEL_TRY(put_marker(files, copy, Marker::newcomer));
+        if (is_first) ANEL_TRY(put_marker(files, copy, Marker::founder));
+    }
+    // Mark the source as moved before enabling the targets, so that they are never writable at the same time.
+    const auto names = ANEL_TRY(names_of_copies(files, targets));
+    ANEL_TRY(put_marker(files, source.folders, Marker::moved, names));
+    const AsCaller writing;
+    for (const auto& copy : copies) ANEL_TRY(remove_marker(files, copy, Marker::unfinished));
+    return report;
+}
+
+}  // namespace anel

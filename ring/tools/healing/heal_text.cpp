@@ -1,0 +1,226 @@
+// Takes each round from the folder if it is intact there, and otherwise from the source. The two may therefore both be
+// damaged, and a backup may be older than the end of the file.
+#include <fcntl.h>
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <cstdio>
+
+#include "common/files/durable_file.hpp"
+#include "common/files/errors.hpp"
+#include "common/reading/source.hpp"
+#include "ring/ledger/output/output_writer.hpp"
+#include "ring/ledger/output_settings.hpp"
+#include "ring/services/retention/disk_space.hpp"
+#include "ring/tools/healing/heal_steps.hpp"
+
+namespace anel {
+namespace {
+
+Result<void> for_each_part(const Healing& healing, const OutputFile& file,
+                           const std::function<Result<void>(const TextPart&)>& visit) {
+    auto index = ANEL_TRY(IndexReader::open(healing.view.files, healing.view.folders, file));
+    const auto ignore = [](Round) { return Result<void>{}; };  // such a round's text is visited without a checksum
+    return walk_index(index, file, healing.end_of(file), healing.mark.gaps, {visit, ignore});
+}
+
+void report_lack(const Healing& healing, const std::string& name, const OutputFile& file, const TextPart& part) {
+    const auto what = part.entry && part.entry->count > 0
+                          ? sequences_text(part.entry->first, part.entry->last())
+                          : fmt::format("bytes {} to {}", part.bytes.begin - file.base, part.bytes.end - file.base);
+    healing.report.left.push_back(
+        part.crc ? fmt::format("{}: {} has no intact copy of {}", name, healing.source.path().string(), what)
+                 : fmt::format("{}: the index has no checksum for {}", name, what));
+}
+
+/// Builds an intact copy of one rotated file, and puts it in place.
+class RotatedHealer {
+public:
+    RotatedHealer(const Healing& healing, const OutputFile& file) : healing_{healing}, file_{file} {}
+
+    Result<void> run() {
+        if (is_missing_) {
+            const auto settings = read_settings(files_, healing_.view.folders).value_or(OutputSettings{});
+            if (settings.compress != Compress::off) name_ = archive_name(file_.number);
+        }
+        ANEL_TRY(find_damage());
+        if (damage_.empty() && !is_missing_ && has_clean_end()) return {};
+        if (lack_) {
+            if (!ANEL_TRY(is_gone())) report_lack(healing_, name_, file_, *lack_);
+            return {};
+        }
+        const auto healed = healing_.options.dry_run ? true : replace();
+        if (!healed && ANEL_TRY(is_gone())) return {};
+        if (ANEL_TRY(healed)) healing_.report.healed.push_back(name_);
+        return {};
+    }
+
+private:
+    [[nodiscard]] bool is_archive() const { return name_ == archive_name(file_.number); }
+    /// Whether retention has deleted the file since we started.
+    [[nodiscard]] Result<bool> is_gone() const { return ANEL_TRY(output_.oldest()).number > file_.number; }
+    [[nodiscard]] bool has_clean_end() const {
+        const auto end = output_.archive_end(file_).value_or(std::nullopt).value_or(ArchiveEnd{});
+        return !is_archive() || (end.is_clean && end.text_bytes == bytes_);
+    }
+    /// Stops at the end of the file. Reading on would close it, and compression might replace it before it is reopened.
+    [[nodiscard]] ReadAt own_text() const {
+        return [this](std::span<std::byte> into, std::uint64_t at) {
+            return output_.read(into.first(std::min<std::uint64_t>(into.size(), file_.base + bytes_ - at)), at);
+        };
+    }
+
+    Result<void> find_damage() {
+        TextCheck own{own_text()};
+        TextCheck theirs{healing_.source.text()};
+        return for_each_part(healing_, file_, [&](const TextPart& part) {
+            healing_.options.progress("comparing", part.bytes.end, healing_.mark.output_end);
+            if (lack_ || own.has(part)) return Result<void>{};
+            if (!part.crc && healing_.options.dry_run && !is_missing_) return Result<void>{};  // the index comes first
+            if (!theirs.has(part)) lack_ = part;
+            if (damage_.empty() || damage_.back().end != part.bytes.begin) damage_.push_back(part.bytes);
+            damage_.back().end = part.bytes.end;
+            return Result<void>{};
+        });
+    }
+
+    Result<bool> replace() {
+        auto model = open_existing(files_, data_, name_, O_RDONLY | O_NONBLOCK);
+        if (!model || !model->valid()) model = open_existing(files_, data_, output_name, O_RDONLY);
+        const auto permissions = ANEL_TRY(std::move(model));
+        auto copy =
+            ANEL_TRY(NewFile::create_like(permissions.get(), files_, data_, {.kind = "archive", .what = name_}));
+        ANEL_TRY(write_text(copy));
+        ANEL_TRY(check_copy(copy.fd()));
+        return is_missing_ ? fill_gap(copy) : exchange(copy);
+    }
+
+    Result<void> read_intact(std::span<std::byte> into, std::uint64_t at) const {
+        while (!into.empty()) {
+            const auto next = std::ranges::upper_bound(damage_, at, {}, &ByteRange::end);
+            const bool is_damaged = next != damage_.end() && next->begin <= at;
+            const auto end = next == damage_.end() ? UINT64_MAX : is_damaged ? next->end : next->begin;
+            const auto piece = into.first(std::min<std::uint64_t>(into.size(), end - at));
+            ANEL_TRY(is_damaged ? healing_.source.text()(piece, at) : output_.read(piece, at));
+            into = into.subspan(piece.size());
+            at += piece.size();
+        }
+        return {};
+    }
+
+    Result<void> write_text(NewFile& copy) const {
+        ArchiveEncoder encoder;
+        Bytes text;
+        std::uint64_t written = 0;
+        for (std::uint64_t at = 0; at < bytes_; at += text.size()) {
+            healing_.options.progress("healing", at, bytes_);
+            text.resize(std::min<std::uint64_t>(archive_frame_bytes, bytes_ - at));
+            ANEL_TRY(read_intact(text, file_.base + at));
+            const BytesView stored = is_archive() ? ANEL_TRY(encoder.frame(text)) : BytesView{text};
+            // Like compression, leave space for the ring, and avoid one large sync that would stall the journal's.
+            if (written + 2 * stored.size() > disk_space_at(data_).available)
+                return failure(ErrorCode::disk_full, "a copy of it would take more than half of the free space");
+            ANEL_TRY(copy.append({stored}));
+            files_.start_write_back(copy.fd(), static_cast<off_t>(written), static_cast<off_t>(stored.size()));
+            written += stored.size();
+        }
+        return is_archive() ? copy.append({encoder.table()}) : Result<void>{};
+    }
+
+    /// The text was read a second time for the copy, and may have changed in between.
+    Result<void> check_copy(int fd) const {
+        std::optional<ArchiveReader> archive;
+        if (is_archive()) archive = ANEL_TRY(ArchiveReader::open(fd, name_, bytes_));
+        TextCheck copy{[&](std::span<std::byte> into, std::uint64_t at) {
+            return archive ? archive->read(fd, into, at - file_.base) : read_at(fd, into, at - file_.base, name_);
+        }};
+        return for_each_part(healing_, file_, [&](const TextPart& part) -> Result<void> {
+            if (copy.has(part)) return {};
+            return modified_externally("the text changed while it was being copied", "try again");
+        });
+    }
+
+    /// Unlike a rename, an exchange fails if retention has deleted the file. The hidden name is one that the next
+    /// compression cleans up if we are killed.
+    Result<bool> exchange(NewFile& copy) const {
+        const auto hidden = fmt::format(".archive.{:016x}.new", env().random());
+        ANEL_TRY(copy.publish(hidden));
+        const int error = ::renameat2(data_, hidden.c_str(), data_, name_.c_str(), RENAME_EXCHANGE) == 0 ? 0 : errno;
+        files_.unlink(data_, hidden.c_str());
+        if (error != 0 && error != ENOENT) return io_failure("replace " + name_, error);
+        ANEL_TRY(fsync_folder(files_, data_, "the data folder"));
+        return error == 0;
+    }
+
+    /// Retention deletes files in order. If an older file still exists once the copy has its name, retention has yet to
+    /// get here. Otherwise, it may have passed, so we delete the copy in its place.
+    Result<bool> fill_gap(NewFile& copy) const {
+        if (!ANEL_TRY(copy.publish(name_))) return false;
+        if (ANEL_TRY(output_.oldest()).number < file_.number) return true;
+        for (const auto& name :
+             {rotated_name(file_.number), temporary_archive_name(file_.number), archive_name(file_.number)})
+            files_.unlink(data_, name.c_str());
+        ANEL_TRY(fsync_folder(files_, data_, "the data folder"));
+        return false;
+    }
+
+    const Healing& healing_;
+    const OutputFile& file_;
+    FileSystem& files_ = healing_.view.files;
+    const OutputReader& output_ = healing_.output;
+    int data_ = healing_.view.folders.data.get();
+    std::uint64_t bytes_ = output_.end_of(file_.number) - file_.base;
+    std::string name_ = output_.name_of(file_);
+    bool is_missing_ = output_.is_removed(file_).value_or(false);
+    std::vector<ByteRange> damage_;  ///< what must come from the source, in ascending order
+    std::optional<TextPart> lack_;   ///< the first damaged part that the source cannot supply
+};
+
+Result<void> copy_in_place(const HealSource& source, const ByteRange& bytes, OutputWriter& writer) {
+    Bytes text;
+    for (auto at = bytes.begin; at < bytes.end; at += archive_frame_bytes) {
+        text.resize(std::min<std::uint64_t>(archive_frame_bytes, bytes.end - at));
+        text.resize(ANEL_TRY(source.text()(text, at)));
+        ANEL_TRY(writer.write(as_text(text), at));
+    }
+    return {};
+}
+
+}  // namespace
+
+Result<void> heal_rotated(const Healing& healing, const OutputFile& file) { return RotatedHealer{healing, file}.run(); }
+
+Result<void> heal_in_place(const Healing& healing, const OutputFile& file) {
+    const auto name = healing.output.name_of(file);
+    const bool is_newest = file == healing.output.newest();
+    const auto size =
+        is_newest ? ANEL_TRY(healing.output.size()) - file.base : ANEL_TRY(healing.output.size_of(file)).value_or(0);
+    std::uint64_t end = file.base + size;
+    TextCheck own{healing.own_text()};
+    TextCheck theirs{healing.source.text()};
+    std::optional<OutputWriter> writer;
+    std::optional<TextPart> lack;
+    bool has_healed = false;
+    const auto heal_part = [&](const TextPart& part) -> Result<void> {
+        healing.options.progress("comparing", part.bytes.end, healing.mark.output_end);
+        if (own.has(part) || (!part.crc && healing.options.dry_run)) return {};
+        // Never write past missing text. The hole would hide the loss from later checks.
+        if (part.bytes.begin > end || !theirs.has(part)) {
+            if (!lack) lack = part;
+            return {};
+        }
+        end = std::max(end, part.bytes.end);
+        has_healed = true;
+        if (healing.options.dry_run) return {};
+        if (!writer) writer.emplace(ANEL_TRY(OutputWriter::reopen(healing.view.files, healing.view.folders)));
+        return copy_in_place(healing.source, part.bytes, *writer);
+    };
+    ANEL_TRY(for_each_part(healing, file, heal_part));
+    if (writer) ANEL_TRY(writer->make_durable(file.base));
+    if (has_healed) healing.report.healed.push_back(name);
+    if (lack && !ANEL_TRY(healing.output.is_removed(file))) report_lack(healing, name, file, *lack);
+    return {};
+}
+
+}  // namespace anel
