@@ -73,7 +73,7 @@ class Installed(unittest.TestCase):
                 reader.kill()
             self.assertEqual(line, b"2 coffee\n")
 
-    def with_cmake(self, folder, version="1.0"):
+    def with_cmake(self, folder, version="2.0"):
         text = (EXAMPLE / "CMakeLists.txt").read_text(encoding="utf-8")
         wanted = re.sub(r"find_package\(anel [\d.]+ ", f"find_package(anel {version} ", text)
         self.assertIn(f"anel {version} ", wanted)
