@@ -60,7 +60,8 @@ find_package(Threads REQUIRED)
 find_path(MSGPACK_INCLUDE_DIR msgpack.hpp REQUIRED)
 add_library(msgpack::cxx INTERFACE IMPORTED)
 target_include_directories(msgpack::cxx INTERFACE ${MSGPACK_INCLUDE_DIR})
-target_compile_definitions(msgpack::cxx INTERFACE MSGPACK_NO_BOOST)
+# We parse one value at a time, so the parser need not allocate a stack of open arrays in advance.
+target_compile_definitions(msgpack::cxx INTERFACE MSGPACK_NO_BOOST MSGPACK_EMBED_STACK_SIZE=0)
 
 # The flags of every target of ours, in one place.
 add_library(anel_flags INTERFACE)

@@ -6,7 +6,6 @@
 #include <array>
 
 #include "common/assert.hpp"
-#include "common/msgpack/later_fields.hpp"
 #include "common/msgpack/msgpack_writer.hpp"
 #include "common/try.hpp"
 #include "common/wrong_port.hpp"
@@ -118,15 +117,14 @@ private:
     }
 
     /// Ignores unknown options and values, which a newer client may send.
-    Result<void> read_options(HelloRequest& hello) const {
-        MsgpackReader options{reader_.rest()};
-        if (options.rest().size() > hello_options_bytes_max || !are_whole_values(options.rest(), 1) || !options.map()) {
+    Result<void> read_options(HelloRequest& hello) {
+        auto options = reader_;
+        if (options.rest().size() > hello_options_bytes_max || !reader_.skip(1) || !reader_.done() || !options.map()) {
             return bad(fmt::format("the options must be a map of at most {} bytes, and must be the last field",
                                    hello_options_bytes_max));
         }
-        for (auto rest = options.rest(); !rest.empty(); rest = skip_values(rest, 2).value_or(BytesView{})) {
-            if (MsgpackReader option{rest}; option.text() == "ephemeral")
-                hello.ephemeral = option.unsigned_integer() == 1U;
+        for (; !options.rest().empty(); options.skip(2)) {
+            if (auto option = options; option.text() == "ephemeral") hello.ephemeral = option.number() == 1U;
         }
         return {};
     }
@@ -166,7 +164,7 @@ private:
             if (!reader_.array(2, 2))
                 return reader_.wrong(fmt::format("message {}", index), "an array [timestamp, payload]");
             if (!reader_.timestamp()) return reader_.wrong(of_message("timestamp"), "a 64-bit number");
-            const auto payload = reader_.payload();
+            const auto payload = reader_.text();
             if (!payload) return reader_.wrong(of_message("payload"), "str or bin");
             if (payload->size() > limits_->message_bytes) return too_large(*payload, index);
         }
@@ -190,7 +188,7 @@ private:
 class ReplyReader {
 public:
     /// @param later  the number of trailing fields that this release does not recognize
-    ReplyReader(MsgpackReader reader, std::uint32_t later) : reader_{reader}, later_{later} {}
+    ReplyReader(FieldReader reader, std::uint32_t later) : reader_{reader}, later_{later} {}
 
     template <class Reply, class... Fields>
     Result<std::optional<ClientReply>> read(Fields Reply::*... fields) {
@@ -206,7 +204,7 @@ public:
         const auto entries = reader_.map();
         for (std::uint32_t index = 0; entries && index < *entries; ++index) {
             const auto key = reader_.text();
-            const auto value = reader_.unsigned_integer();
+            const auto value = reader_.number();
             if (!key || !value) break;
             if (*key == "max_message_bytes") reply.limits.message_bytes = *value;
             if (*key == "max_batch_bytes") reply.limits.batch_bytes = *value;
@@ -254,7 +252,7 @@ private:
         if (const auto read = reader_.text()) text = std::string{*read};
     }
     void take(std::uint64_t& number) {
-        if (const auto read = reader_.unsigned_integer()) number = *read;
+        if (const auto read = reader_.number()) number = *read;
     }
     template <class Tag>
     void take(Strong<Tag>& number) {
@@ -266,11 +264,11 @@ private:
     }
     template <class Reply>
     Result<std::optional<ClientReply>> finish(Reply reply) {
-        if (!reader_.ok() || !are_whole_values(reader_.rest(), later_))
+        if (!reader_.skip(later_) || !reader_.done())
             return failure(ErrorCode::malformed, "the node sent a malformed reply");
         return std::optional<ClientReply>{std::move(reply)};
     }
-    MsgpackReader reader_;
+    FieldReader reader_;
     std::uint32_t later_;
 };
 
@@ -291,7 +289,7 @@ Message MessageReader::next() {
     constexpr std::size_t ahead = 1024;
     if (reader_.rest().size() > ahead) __builtin_prefetch(&reader_.rest()[ahead]);
     const auto timestamp = reader_.array(2, 2) ? reader_.timestamp() : std::nullopt;
-    const auto payload = timestamp ? reader_.payload() : std::nullopt;
+    const auto payload = timestamp ? reader_.text() : std::nullopt;
     if (!payload) return std::nullopt;
     return Message{*timestamp, *payload};
 }
@@ -316,7 +314,7 @@ std::optional<ClientRequest> decode_taken(BytesView frame) {
 
 std::optional<HelloRequest> decode_hello_with_cursor(BytesView frame) {
     // Check the field count first, to avoid decoding requests that have too few fields to contain a cursor.
-    if (is_plain_text(frame) || MsgpackReader{frame}.array() < 2 + hello_cursor_field) return std::nullopt;
+    if (is_plain_text(frame) || FieldReader{frame}.array() < 2 + hello_cursor_field) return std::nullopt;
     auto request = decode_taken(frame);
     auto* hello = request ? std::get_if<HelloRequest>(&*request) : nullptr;
     if (hello == nullptr || hello->cursor.ledger == LedgerId{}) return std::nullopt;
@@ -410,9 +408,9 @@ Bytes encode(const ClientReply& reply) {
 }
 
 Result<std::optional<ClientReply>> decode_reply(BytesView frame) {
-    MsgpackReader reader{frame};
+    FieldReader reader{frame};
     const auto elements = reader.array();
-    const auto version = reader.unsigned_integer();
+    const auto version = reader.number();
     const auto kind = reader.text();
     if (!elements || !version || !kind) return failure(ErrorCode::malformed, "the node sent a malformed reply");
     if (*version != client_protocol_version) {

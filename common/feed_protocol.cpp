@@ -7,7 +7,6 @@
 #include "common/escape.hpp"
 #include "common/feed_search.hpp"
 #include "common/msgpack/field_reader.hpp"
-#include "common/msgpack/later_fields.hpp"
 #include "common/msgpack/msgpack_writer.hpp"
 #include "common/try.hpp"
 #include "common/wrong_port.hpp"
@@ -106,7 +105,7 @@ std::optional<RoundText> read_round(FieldReader& reader) {
     const auto time = reader.timestamp();
     const auto hash = parse_hash(reader.text().value_or("none"));
     if (!time || !hash || !read_numbers(reader, round.first.value, round.count)) return std::nullopt;
-    const auto text = reader.payload();
+    const auto text = reader.text();
     if (!text || round.count == 0 || round.count > text->size()) return std::nullopt;
     round.wall_us = *time;
     round.hash = *hash;
@@ -324,7 +323,7 @@ Result<FeedAnswer> decode_feed_answer(BytesView frame) {
     else if (is("matches", 3)) answer = read_matches(reader);
     else if (is("committed", 2)) answer = read_committed(reader);
     else if (is("reject", 3)) answer = read_reject(reader);
-    if (!answer || !are_whole_values(reader.rest(), later))
+    if (!answer || !reader.skip(later) || !reader.done())
         return bad_frame("invalid feed response; is this the node's ANEL_FEED_PORT?");
     return std::move(*answer);
 }

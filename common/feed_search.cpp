@@ -21,7 +21,7 @@ Result<std::vector<std::string>> read_patterns(FieldReader& reader, std::string_
     if (!count) return reader.wrong(field, fmt::format("an array of up to {} strings", limits::filter_patterns_max));
     std::vector<std::string> patterns;
     while (patterns.size() < *count) {
-        const auto pattern = reader.payload();
+        const auto pattern = reader.text();
         if (!pattern) return reader.wrong(fmt::format("an element of {}", field), "a string");
         patterns.emplace_back(*pattern);
     }

@@ -2,7 +2,7 @@
 // encoders of those protocols.
 #pragma once
 
-#include <msgpack.hpp>
+#include <msgpack/pack.hpp>
 #include <string_view>
 #include <utility>
 #include <vector>
@@ -30,12 +30,17 @@ struct Binary {
 struct Signed {
     std::int64_t value;
 };
+/// The start of an array whose elements are written separately.
+struct ArrayHeader {
+    std::uint32_t elements;
+};
 /// Encoded as a msgpack map, with the entries in order.
 using NamedNumbers = std::vector<std::pair<std::string_view, std::uint64_t>>;
 
 // There is one put() overload for each field type.
 inline void put(Packer& packer, std::uint64_t number) { packer.pack_uint64(number); }
 inline void put(Packer& packer, Signed number) { packer.pack_int64(number.value); }
+inline void put(Packer& packer, ArrayHeader array) { packer.pack_array(array.elements); }
 template <class Tag>
 void put(Packer& packer, Strong<Tag> number) {
     packer.pack_uint64(number.value);
@@ -72,6 +77,7 @@ void put_message(Packer& packer, std::uint64_t version, std::string_view kind, c
 template <class... Fields>
 Bytes message(std::uint64_t version, std::string_view kind, const Fields&... fields) {
     ByteSink sink;
+    sink.bytes.reserve(128);
     Packer packer{sink};
     put_message(packer, version, kind, fields...);
     return std::move(sink.bytes);

@@ -9,8 +9,8 @@
 
 namespace anel::client {
 
-/// A `push` request under construction. Its header has a fixed length, because integers use their longest msgpack
-/// encoding. This allows the instance, first client sequence and count to be filled in when the batch is sent.
+/// A `push` request under construction. Room is reserved in front of the messages, so that the instance, first client
+/// sequence and count can be filled in when the batch is sent.
 class Batch {
 public:
     explicit Batch(std::string_view client_id, std::size_t expected_bytes = 0);
@@ -20,6 +20,7 @@ public:
 
     [[nodiscard]] std::uint32_t count() const { return count_; }
     [[nodiscard]] bool empty() const { return count_ == 0; }
+    /// Returns an upper bound on the size of the frame.
     [[nodiscard]] std::size_t frame_bytes() const { return bytes_->size(); }
     /// Returns the encoded size of the messages, excluding the header.
     [[nodiscard]] std::size_t messages_bytes() const { return bytes_->size() - head_bytes_; }
@@ -45,7 +46,8 @@ public:
     }
 
 private:
-    std::size_t head_bytes_ = 0;
+    std::string client_id_;
+    std::size_t head_bytes_;
     std::uint32_t count_ = 0;
     bool given_out_ = false;  ///< libzmq may still be sending bytes_
     std::shared_ptr<Bytes> bytes_;

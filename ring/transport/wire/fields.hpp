@@ -1,88 +1,85 @@
-// Defines the wire name and field count of each ring message.
-//
-// All fields are sent in declaration order. Adding a field without updating its count here is a compile error. Changing
-// the count or the order requires a new ring_protocol_version.
+// Lists the wire name and the fields of each ring message. Changing a list requires a new ring_protocol_version.
 #pragma once
 
 #include <cstdint>
 #include <string_view>
+#include <tuple>
 #include <type_traits>
 
 #include "ring/transport/wire/codec.hpp"
 
 namespace anel::wire {
 
+template <class... Members>
 struct Shape {
-    std::uint32_t fields = 0;
-    std::string_view kind;  ///< empty for types that are only nested in other messages
+    std::string_view kind;
+    std::tuple<Members...> members;
 };
+template <class Message, class... Fields>
+constexpr Shape<Fields Message::*...> shape(std::string_view kind, Fields Message::*... members) {
+    static_assert(!requires { Message{Fields{}..., {}}; }, "a field is missing from the list");
+    return {kind, {members...}};
+}
+inline constexpr std::string_view nested;  ///< the kind of a type that occurs only inside other messages
+
 // clang-format off
-template <class Message> inline constexpr Shape shape_of{};
-template <> inline constexpr Shape shape_of<Call>{3, "call"};
-template <> inline constexpr Shape shape_of<Answer>{3, "answer"};
-template <> inline constexpr Shape shape_of<RingWorks>{2, "ring_works"};
-template <> inline constexpr Shape shape_of<Join>{1, "join"};
-template <> inline constexpr Shape shape_of<NewView>{1, "view"};
-template <> inline constexpr Shape shape_of<Ready>{1, "ready"};
-template <> inline constexpr Shape shape_of<Suspect>{3, "suspect"};
-template <> inline constexpr Shape shape_of<Wake>{4, "wake"};
-template <> inline constexpr Shape shape_of<WakeAck>{1, "wake_ack"};
-template <> inline constexpr Shape shape_of<DurableNotice>{3, "durable"};
-template <> inline constexpr Shape shape_of<Waiting>{2, "waiting"};
-template <> inline constexpr Shape shape_of<AskMetrics>{1, "ask_metrics"};
-template <> inline constexpr Shape shape_of<Metrics>{3, "metrics"};
-template <> inline constexpr Shape shape_of<LinkHello>{3, "hello"};
-template <> inline constexpr Shape shape_of<LinkWelcome>{3, "welcome"};
-template <> inline constexpr Shape shape_of<HopAck>{2, "hop_ack"};
-template <> inline constexpr Shape shape_of<Token>{4, "token"};
-template <> inline constexpr Shape shape_of<View>{4, {}};
-template <> inline constexpr Shape shape_of<Member>{3, {}};
-template <> inline constexpr Shape shape_of<BidEntry>{2, {}};
-template <> inline constexpr Shape shape_of<SpilledBytes>{2, {}};
-template <> inline constexpr Shape shape_of<OpenRound>{5, {}};
-template <> inline constexpr Shape shape_of<ClosedRound>{6, {}};
-template <> inline constexpr Shape shape_of<RoundResult>{8, {}};
-template <> inline constexpr Shape shape_of<SessionChange>{3, {}};
-template <> inline constexpr Shape shape_of<SessionEntry>{8, {}};
-template <> inline constexpr Shape shape_of<SequenceRun>{2, {}};
+template <class Message> inline constexpr auto shape_of = Shape<>{};
+template <> inline constexpr auto shape_of<Call> = shape("call", &Call::call, &Call::highest, &Call::disk_full);
+template <> inline constexpr auto shape_of<Answer> = shape("answer", &Answer::call, &Answer::highest,
+    &Answer::link_address);
+template <> inline constexpr auto shape_of<RingWorks> = shape("ring_works", &RingWorks::epoch, &RingWorks::coordinator);
+template <> inline constexpr auto shape_of<Join> = shape("join", &Join::highest);
+template <> inline constexpr auto shape_of<NewView> = shape("view", &NewView::view);
+template <> inline constexpr auto shape_of<Ready> = shape("ready", &Ready::epoch);
+template <> inline constexpr auto shape_of<Suspect> = shape("suspect", &Suspect::epoch, &Suspect::reason,
+    &Suspect::about);
+template <> inline constexpr auto shape_of<Wake> = shape("wake", &Wake::epoch, &Wake::entries, &Wake::frames,
+    &Wake::all);
+template <> inline constexpr auto shape_of<WakeAck> = shape("wake_ack", &WakeAck::epoch);
+template <> inline constexpr auto shape_of<DurableNotice> = shape("durable", &DurableNotice::round,
+    &DurableNotice::epoch, &DurableNotice::results);
+template <> inline constexpr auto shape_of<Waiting> = shape("waiting", &Waiting::epoch, &Waiting::ledger_away);
+template <> inline constexpr auto shape_of<AskMetrics> = shape("ask_metrics", &AskMetrics::nonce);
+template <> inline constexpr auto shape_of<Metrics> = shape("metrics", &Metrics::nonce, &Metrics::id, &Metrics::json);
+template <> inline constexpr auto shape_of<LinkHello> = shape("hello", &LinkHello::epoch, &LinkHello::from,
+    &LinkHello::incarnation);
+template <> inline constexpr auto shape_of<LinkWelcome> = shape("welcome", &LinkWelcome::epoch, &LinkWelcome::from,
+    &LinkWelcome::incarnation);
+template <> inline constexpr auto shape_of<HopAck> = shape("hop_ack", &HopAck::epoch, &HopAck::hop);
+template <> inline constexpr auto shape_of<Token> = shape("token", &Token::epoch, &Token::hop, &Token::open,
+    &Token::closed);
+template <> inline constexpr auto shape_of<View> = shape(nested, &View::epoch, &View::coordinator, &View::segment,
+    &View::members);
+template <> inline constexpr auto shape_of<Member> = shape(nested, &Member::id, &Member::incarnation,
+    &Member::link_address);
+template <> inline constexpr auto shape_of<BidEntry> = shape(nested, &BidEntry::session_epoch, &BidEntry::bytes);
+template <> inline constexpr auto shape_of<SpilledBytes> = shape(nested, &SpilledBytes::bytes, &SpilledBytes::hash);
+template <> inline constexpr auto shape_of<OpenRound> = shape(nested, &OpenRound::opened, &OpenRound::opener,
+    &OpenRound::votes, &OpenRound::full, &OpenRound::bids);
+template <> inline constexpr auto shape_of<ClosedRound> = shape(nested, &ClosedRound::opened, &ClosedRound::writer,
+    &ClosedRound::segment, &ClosedRound::disk_full, &ClosedRound::result, &ClosedRound::checkpoint);
+template <> inline constexpr auto shape_of<RoundResult> = shape(nested, &RoundResult::segment, &RoundResult::round,
+    &RoundResult::first, &RoundResult::count, &RoundResult::wall_us, &RoundResult::output_bytes, &RoundResult::changes,
+    &RoundResult::rounds);
+template <> inline constexpr auto shape_of<SessionChange> = shape(nested, &SessionChange::client_id,
+    &SessionChange::session, &SessionChange::runs);
+template <> inline constexpr auto shape_of<SessionEntry> = shape(nested, &SessionEntry::instance,
+    &SessionEntry::session_epoch, &SessionEntry::last, &SessionEntry::sequence, &SessionEntry::round,
+    &SessionEntry::wall_us, &SessionEntry::inherited, &SessionEntry::hash);
+template <> inline constexpr auto shape_of<SequenceRun> = shape(nested, &SequenceRun::first, &SequenceRun::count);
 // clang-format on
 
-template <class M>
-inline constexpr std::uint32_t field_count = shape_of<std::remove_const_t<M>>.fields;
-template <class M>
-concept HasShape = (field_count<M> > 0);
+template <class Message>
+inline constexpr std::uint32_t field_count =
+    std::tuple_size_v<decltype(shape_of<std::remove_const_t<Message>>.members)>;
+template <class Message>
+concept HasShape = (field_count<Message> > 0);
 
 /// Passes each field of the message, in order, to `archive`, which is a Reader or a Writer.
-template <class Archive, HasShape M>
-void fields(Archive& archive, M& message) {
-    const auto each = [&archive](auto&... field) { (archive(field), ...); };
-    constexpr auto count = field_count<M>;
-    static_assert(count <= 8);
-    if constexpr (count == 1) {
-        auto& [f1] = message;
-        each(f1);
-    } else if constexpr (count == 2) {
-        auto& [f1, f2] = message;
-        each(f1, f2);
-    } else if constexpr (count == 3) {
-        auto& [f1, f2, f3] = message;
-        each(f1, f2, f3);
-    } else if constexpr (count == 4) {
-        auto& [f1, f2, f3, f4] = message;
-        each(f1, f2, f3, f4);
-    } else if constexpr (count == 5) {
-        auto& [f1, f2, f3, f4, f5] = message;
-        each(f1, f2, f3, f4, f5);
-    } else if constexpr (count == 6) {
-        auto& [f1, f2, f3, f4, f5, f6] = message;
-        each(f1, f2, f3, f4, f5, f6);
-    } else if constexpr (count == 7) {
-        auto& [f1, f2, f3, f4, f5, f6, f7] = message;
-        each(f1, f2, f3, f4, f5, f6, f7);
-    } else {
-        auto& [f1, f2, f3, f4, f5, f6, f7, f8] = message;
-        each(f1, f2, f3, f4, f5, f6, f7, f8);
-    }
+template <HasShape Message>
+void fields(auto& archive, Message& message) {
+    std::apply([&](auto... member) { (archive(message.*member), ...); },
+               shape_of<std::remove_const_t<Message>>.members);
 }
 
 }  // namespace anel::wire

@@ -50,7 +50,7 @@ void Writer::put(const SequenceRuns& runs) {
 }
 
 void Reader::get(SequenceRuns& runs) {
-    auto packed = value_or_zero(reader_.binary());
+    auto packed = text();
     runs.reserve(packed.size() / 2);
     for (Sequence end; !packed.empty() && ok(); end = runs.back().end()) {
         auto& run = runs.emplace_back();
@@ -77,7 +77,7 @@ void Reader::get(Bid& bid) {
     require(array() == 4);
     get(bid.node);
     get(bid.spilled);
-    const auto frames = value_or_zero(reader_.binary());
+    const auto frames = text();
     const auto numbers = array();
     require(numbers % 2 == 0);
     if (!ok()) return;

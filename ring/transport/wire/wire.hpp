@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "common/msgpack/msgpack_reader.hpp"
+#include "common/msgpack/field_reader.hpp"
 #include "common/msgpack/msgpack_writer.hpp"
 #include "ring/transport/wire/codec.hpp"
 #include "ring/transport/wire/fields.hpp"
@@ -20,10 +20,8 @@ public:
     void operator()(const auto& field) { put(field); }
 
     void array(std::size_t elements) { packer_.pack_array(static_cast<std::uint32_t>(elements)); }
-    void put(std::uint64_t number) { packer_.pack_uint64(number); }
+    void put(std::unsigned_integral auto number) { packer_.pack_uint64(number); }
     void put(std::int64_t number) { packer_.pack_int64(number); }
-    void put(std::uint32_t number) { packer_.pack_uint32(number); }
-    void put(bool truth) { truth ? packer_.pack_true() : packer_.pack_false(); }
     void put(std::string_view text) { anel::put(packer_, text); }
     void put(const Blob& blob) { anel::put(packer_, Binary{blob.text()}); }
     void put(SuspectReason reason) { put(static_cast<std::uint64_t>(reason)); }
@@ -69,28 +67,21 @@ public:
     [[nodiscard]] bool ok() const { return ok_ && reader_.ok(); }
     [[nodiscard]] bool done() const { return ok() && reader_.done(); }
 
-    std::uint32_t array() { return value_or_zero(reader_.array()); }
-    std::string_view text() { return value_or_zero(reader_.text()); }
+    std::uint32_t array() { return reader_.array().value_or(0); }
+    std::string_view text() { return reader_.text().value_or(""); }
 
-    void get(std::uint64_t& number) { number = value_or_zero(reader_.unsigned_integer()); }
-    void get(std::uint32_t& number) {
-        const auto read = value_or_zero(reader_.unsigned_integer());
-        require(read <= std::numeric_limits<std::uint32_t>::max());
-        number = static_cast<std::uint32_t>(read);
+    /// Also reads a bool, which is sent as 0 or 1.
+    template <std::unsigned_integral Number>
+    void get(Number& number) {
+        const auto read = reader_.number().value_or(0);
+        require(read <= std::numeric_limits<Number>::max());
+        number = static_cast<Number>(read);
     }
-    void get(std::int64_t& number) { number = value_or_zero(reader_.integer()); }
-    void get(bool& truth) { truth = value_or_zero(reader_.boolean()); }
-    void get(std::string& text_out) {
-        const auto read = text();
-        require(read.size() <= limits::address_bytes_max);
-        if (ok()) text_out = std::string{read};
-    }
-    void get(Blob& blob) {
-        const auto read = value_or_zero(reader_.binary());
-        if (ok()) blob = Blob::copy(read);
-    }
+    void get(std::int64_t& number) { number = reader_.timestamp().value_or(0); }
+    void get(std::string& name) { name = reader_.text(0, limits::address_bytes_max).value_or(""); }
+    void get(Blob& blob) { blob = Blob::copy(text()); }
     void get(SuspectReason& reason) {
-        const auto number = value_or_zero(reader_.unsigned_integer());
+        const auto number = reader_.number().value_or(0);
         require(number <= static_cast<std::uint64_t>(suspect_reason_last));
         if (ok()) reason = static_cast<SuspectReason>(number);
     }
@@ -137,13 +128,8 @@ private:
     bool sound(const Wake& wake);
     bool sound(const SessionChange& change);
 
-    template <class Value>
-    Value value_or_zero(std::optional<Value> read) {
-        return read.value_or(Value{});
-    }
-
     Blob frame_;
-    MsgpackReader reader_;
+    FieldReader reader_;
     bool ok_ = true;
 };
 

@@ -1,5 +1,4 @@
-// Compares our strict parser with the msgpack-c library. Whenever ours accepts an input, both must decode it
-// identically.
+// Compares our decoders, which read one value at a time, with the tree that msgpack-c builds from the whole frame.
 #include <bit>
 #include <boost/test/unit_test.hpp>
 #include <cmath>
