@@ -96,6 +96,8 @@ if(ANEL_PROGRAMS)
   find_package(Boost CONFIG REQUIRED)  # for Beast, which is header-only
   find_package(OpenSSL 3 REQUIRED)  # TLS, SHA-256 and Ed25519
   find_package(prometheus-cpp CONFIG REQUIRED COMPONENTS core)
+  find_path(ISAL_INCLUDE_DIR isa-l/crc.h REQUIRED)  # CRC32C
+  find_library(ISAL_LIBRARY isal REQUIRED)
   pkg_check_modules(xxhash REQUIRED IMPORTED_TARGET GLOBAL libxxhash)
   pkg_check_modules(zstd REQUIRED IMPORTED_TARGET GLOBAL libzstd)
   include(CheckSymbolExists)

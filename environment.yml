@@ -23,6 +23,7 @@ dependencies:
   - fmt
   - cpp-expected
   - nlohmann_json
+  - isa-l
   - xxhash
   - openssl
   - zstd

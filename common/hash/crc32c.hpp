@@ -7,10 +7,7 @@
 
 namespace anel {
 
-/// Extends the checksum `before` (initially 0) with `bytes`. Uses the CPU's CRC instruction if available.
+/// Extends the checksum `before` (initially 0) with `bytes`.
 [[nodiscard]] std::uint32_t crc32c(BytesView bytes, std::uint32_t before = 0);
-
-/// The table-driven fallback for CPUs without the instruction.
-[[nodiscard]] std::uint32_t crc32c_by_table(BytesView bytes, std::uint32_t before = 0);
 
 }  // namespace anel

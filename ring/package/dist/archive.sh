@@ -9,8 +9,8 @@ prefix=$sysroot/usr/local
 packaged=(libc6-dev libssl-dev libsodium-dev libzstd-dev zlib1g-dev libxxhash-dev
     libboost-dev libmsgpack-cxx-dev libexpected-dev nlohmann-json3-dev)
 # The other libraries are built from Debian 13's source packages, in this order. Debian's static libzmq needs Kerberos,
-# which has no static build.
-compiled=(zeromq3 cppzmq fmtlib prometheus-cpp tomlplusplus nats.c)
+# which has no static build, and Debian has no static ISA-L.
+compiled=(zeromq3 cppzmq fmtlib prometheus-cpp tomlplusplus nats.c libisal)
 
 options_of() {
     case "$1" in
@@ -33,8 +33,27 @@ export PKG_CONFIG_SYSROOT_DIR=$sysroot
 export PKG_CONFIG_LIBDIR=$prefix/lib/pkgconfig:$sysroot/usr/lib/$triplet/pkgconfig:$sysroot/usr/share/pkgconfig
 export CMAKE_BUILD_PARALLEL_LEVEL=${CMAKE_BUILD_PARALLEL_LEVEL:-$(nproc)}
 
+flags="-O2 -fstack-protector-strong -D_FORTIFY_SOURCE=2 -ffile-prefix-map=$build/="
+
+build_with_cmake() {
+    local name=$1
+    # shellcheck disable=SC2046  # options hold no spaces
+    quietly cmake -S "$build/$name" -B "$build/$name/objects" "${cross[@]}" -DCMAKE_BUILD_TYPE=Release \
+        -DCMAKE_{C,CXX}_FLAGS_RELEASE="$flags" -DCMAKE_EXE_LINKER_FLAGS="$link_flags" \
+        -DCMAKE_INSTALL_PREFIX=/usr/local -DCMAKE_INSTALL_LIBDIR=lib $(options_of "$name")
+    DESTDIR=$sysroot quietly cmake --build "$build/$name/objects" --target install
+}
+
+# Builds only the checksums.
+build_isal() {
+    quietly make -C "$build/libisal" -f Makefile.unx lib units=crc host_cpu="${triplet%%-*}" arch="${triplet%%-*}" \
+        CC="$triplet-gcc --sysroot=$sysroot $flags" AR="$triplet-ar" DEBUG=
+    install -D "$build/libisal/bin/isa-l.a" "$prefix/lib/libisal.a"
+    install -D -t "$prefix/include/isa-l" "$build/libisal/include/crc.h"
+}
+
 build_libraries() {
-    local name flags="-O2 -fstack-protector-strong -D_FORTIFY_SOURCE=2 -ffile-prefix-map=$build/="
+    local name
     unpack "$sysroot" "$release/$processor" --with-needs "${packaged[@]}"
     unpack "$work/library-sources" trixie --sources "${compiled[@]}"
     rm -f "$sysroot/usr/lib/$triplet"/lib*.so # so that CMake finds the archives
@@ -43,11 +62,7 @@ build_libraries() {
         say "building $name for $processor"
         rm -rf "${build:?}/$name"
         quietly dpkg-source --no-copy --extract "$work/library-sources/$name"_*.dsc "$build/$name"
-        # shellcheck disable=SC2046  # options hold no spaces
-        quietly cmake -S "$build/$name" -B "$build/$name/objects" "${cross[@]}" -DCMAKE_BUILD_TYPE=Release \
-            -DCMAKE_{C,CXX}_FLAGS_RELEASE="$flags" -DCMAKE_EXE_LINKER_FLAGS="$link_flags" \
-            -DCMAKE_INSTALL_PREFIX=/usr/local -DCMAKE_INSTALL_LIBDIR=lib $(options_of "$name")
-        DESTDIR=$sysroot quietly cmake --build "$build/$name/objects" --target install
+        if [ "$name" = libisal ]; then build_isal; else build_with_cmake "$name"; fi
         touch "$build/$name.installed"
     done
 }

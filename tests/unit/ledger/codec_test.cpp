@@ -39,12 +39,11 @@ BOOST_AUTO_TEST_CASE(checksums_agree_with_rfc_3720) {
                                                        {falling, 0x113fdb5cU}};
     for (const auto& [bytes, expected] : vectors) {
         BOOST_TEST(crc32c(bytes) == expected);
-        BOOST_TEST(crc32c_by_table(bytes) == expected);
     }
     BOOST_TEST(crc32c(as_bytes("123456789")) == 0xe3069283U);
 }
 
-BOOST_AUTO_TEST_CASE(all_checksum_implementations_give_the_same_result) {
+BOOST_AUTO_TEST_CASE(a_checksum_can_be_computed_in_pieces) {
     std::mt19937_64 random{1};
     for (int turn = 0; turn < 200; ++turn) {
         const auto bytes = random_bytes(random, random() % (turn % 4 == 0 ? 150'000 : 5000));
@@ -52,7 +51,6 @@ BOOST_AUTO_TEST_CASE(all_checksum_implementations_give_the_same_result) {
         const auto left = BytesView{bytes}.first(cut);
         const auto right = BytesView{bytes}.subspan(cut);
         const auto whole = crc32c(bytes);
-        BOOST_TEST(crc32c_by_table(bytes) == whole);
         BOOST_TEST(crc32c(right, crc32c(left)) == whole);
     }
 }

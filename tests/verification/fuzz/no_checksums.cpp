@@ -9,6 +9,5 @@ extern "C" XXH64_hash_t XXH3_64bits_withSeed(const void*, std::size_t, XXH64_has
 namespace anel {
 
 std::uint32_t crc32c(BytesView, std::uint32_t) { return 0; }
-std::uint32_t crc32c_by_table(BytesView, std::uint32_t) { return 0; }
 
 }  // namespace anel
