@@ -28,7 +28,6 @@ dependencies:
   - openssl
   - zstd
   - zlib
-  - tomlplusplus
   # The tests
   - cli11
   - python >=3.11

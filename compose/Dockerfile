@@ -15,7 +15,7 @@ FROM base AS runtime-base
 # These are patterns, because each release of Debian has other versions of the libraries.
 RUN apt-get update \
     && apt-get install -y --no-install-recommends libzmq5 '^libfmt[0-9]+$' \
-        '^libprometheus-cpp-core1[.][0-9]+$' '^libnats3[.][0-9]+' libzstd1 libxxhash0 libisal2 '^libtomlplusplus3(t64)?$' \
+        '^libprometheus-cpp-core1[.][0-9]+$' '^libnats3[.][0-9]+' libzstd1 libxxhash0 libisal2 \
         '^libssl3(t64)?$' zlib1g \
     && rm -rf /var/lib/apt/lists/*
 ARG UID=1000
@@ -45,7 +45,7 @@ RUN apt-get update \
     && apt-get install -y --no-install-recommends g++ cmake ninja-build pkg-config libzmq3-dev cppzmq-dev \
         libmsgpack-cxx-dev libboost-dev libfmt-dev libexpected-dev \
         nlohmann-json3-dev libxxhash-dev prometheus-cpp-dev libnats-dev libssl-dev libzstd-dev \
-        zlib1g-dev libisal-dev libtomlplusplus-dev \
+        zlib1g-dev libisal-dev \
     && rm -rf /var/lib/apt/lists/*
 WORKDIR /src
 COPY LICENSE CMakeLists.txt CMakePresets.json ./

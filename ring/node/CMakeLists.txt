@@ -1,17 +1,10 @@
 # The settings, and the main loop that connects the core, the ledger and the sockets. The settings are a separate
 # library because `anel doctor` needs them without the rest of the node.
-# Some builds of toml++ ship only a pkg-config file, and others only a CMake package.
-pkg_check_modules(toml IMPORTED_TARGET tomlplusplus)
-set(toml_library PkgConfig::toml)
-if(NOT toml_FOUND)
-  find_package(tomlplusplus CONFIG REQUIRED)
-  set(toml_library tomlplusplus::tomlplusplus)
-endif()
 add_library(ring_settings STATIC
   settings/command_line.cpp settings/ledger_settings.cpp settings/memory.cpp settings/own_address.cpp
   settings/setting_table.cpp settings/settings.cpp settings/variables.cpp)
 target_link_libraries(ring_settings PUBLIC anel_common ring_core ring_keys ring_ledger ring_transport
-                      PRIVATE ring_engines fmt::fmt ${toml_library})
+                      PRIVATE ring_engines fmt::fmt)
 
 add_library(ring_daemon STATIC ack_timer.cpp daemon.cpp ledger_calls.cpp ledger_queue.cpp observer.cpp
                                cursor_checks.cpp disk_watch.cpp disk_watchdog.cpp progress_watch.cpp slow_acks.cpp

@@ -2,6 +2,7 @@
 valid values."""
 
 import os
+import re
 import signal
 import socket
 import subprocess
@@ -30,13 +31,9 @@ class Configuration(unittest.TestCase):
             self.assertIn(word, lines[0])
 
     def keys(self):
-        """(key, variable) of each line that --print-config prints."""
-        result = self.run_aneld("--print-config")
-        self.assertEqual(result.returncode, 0, result.stderr)
-        keys = []
-        for line in result.stdout.splitlines():
-            name = line.removeprefix("# ").split(" = ")[0]
-            keys.append((name, line.rsplit(" ", 1)[1]))
+        """(key, variable) of each setting that --help lists."""
+        rows = re.findall(r"^  --(\S+)\s+.*\((\w+)\)$", self.run_aneld("--help").stdout, re.MULTILINE)
+        keys = [(flag.replace("-", "_"), variable) for flag, variable in rows]
         self.assertGreater(len(keys), 20)
         return keys
 
@@ -47,10 +44,6 @@ class Configuration(unittest.TestCase):
             self.assert_refused(self.run_aneld(**{variable: "~wrong~"}), 2, key, "~wrong~", "environment", "must be")
             flag = "--" + key.replace("_", "-")
             self.assert_refused(self.run_aneld(flag, "~wrong~"), 2, key, "~wrong~", "flag", "must be")
-            path = os.path.join(self.folder.name, "aneld.toml")
-            with open(path, "w", encoding="ascii") as file:
-                file.write(f'{key} = "~wrong~"\n')
-            self.assert_refused(self.run_aneld("--config", path), 2, key, "~wrong~", path, "must be")
 
     def test_a_node_exits_cleanly_if_it_is_stopped_while_resolving_its_host_name(self):
         def told_to_stop():
@@ -66,49 +59,31 @@ class Configuration(unittest.TestCase):
             self.assert_refused(self.run_aneld("--data", self.folder.name, "--advertise", advertise, "--bind", bind), 2,
                                 advertise, bind, "ANEL_BIND", "use the same address")
 
-    def test_flags_override_environment_variables_which_override_the_file(self):
-        path = os.path.join(self.folder.name, "aneld.toml")
-        with open(path, "w", encoding="ascii") as file:
-            file.write("port = 5003\nlinger_ms = 3\nsessions = 3\n")
-        result = self.run_aneld("--config", path, "--port", "5001", "--print-config", PORT="5002", ANEL_LINGER_MS="2")
-        for line in ("port = 5001 ", "linger_ms = 2 ", "sessions = 3 "):
+    def test_flags_override_environment_variables(self):
+        result = self.run_aneld("--port", "5001", "--print-config", PORT="5002", ANEL_SESSIONS="3")
+        for line in ("\nPORT=5001\n", "\nANEL_SESSIONS=3\n"):
             self.assertIn(line, result.stdout)
 
     def test_kubernetes_service_variables_are_not_mistaken_for_settings(self):
-        path = os.path.join(self.folder.name, "aneld.toml")
-        with open(path, "w", encoding="ascii") as file:
-            file.write("http_port = 8081\n")
-        expected = self.run_aneld("--config", path, "--print-config").stdout
+        expected = self.run_aneld("--print-config").stdout
         variables = [variable for _, variable in self.keys() if variable.endswith("_PORT")]
         self.assertIn("ANEL_HTTP_PORT", variables)
         for address in ("tcp://10.96.0.8:8080", "udp://10.96.0.8:53", "sctp://[fd00::8]:80"):
-            result = self.run_aneld("--config", path, "--print-config", **dict.fromkeys(variables, address))
+            result = self.run_aneld("--print-config", **dict.fromkeys(variables, address))
             self.assertEqual(result.stdout, expected, result.stderr)
         # No Service makes this variable, so somebody has meant it.
         self.assert_refused(self.run_aneld(PORT="tcp://10.96.0.8:8080"), 2, "port", "must be")
 
-    def test_unknown_settings_and_missing_configuration_files_are_refused(self):
-        path = os.path.join(self.folder.name, "aneld.toml")
-        with open(path, "w", encoding="ascii") as file:
-            file.write("tokn_timeout_ms = 3\n")
-        self.assert_refused(self.run_aneld("--config", path), 2, path + ":1", "tokn_timeout_ms", "token_timeout_ms")
+    def test_unknown_settings_are_refused(self):
         self.assert_refused(self.run_aneld("--tokn-timeout-ms", "3"), 2, "--tokn-timeout-ms")
-        self.assert_refused(self.run_aneld("--config", "/nowhere"), 2, "/nowhere", "cannot open")
-        self.assert_refused(self.run_aneld("--config", "/"), 2, "cannot read the configuration file /")
 
     def test_a_password_in_the_ledger_url_is_never_shown(self):
         for servers, shown in (("a:1,b:2", "a:1,b:2"), ("me:secret@a:1,secret@b:2,c:3", "***@a:1,***@b:2,c:3"),
                                ("me:secret@secret/secret@a:1", "***@a:1"), ("me:secret,secret@a:1", "***,***@a:1")):
             result = self.run_aneld("--print-config", ANEL_LEDGER=f"nats://{servers}/orders")
-            self.assertIn(f'ledger = "nats://{shown}/orders"', result.stdout)
+            self.assertIn(f"ANEL_LEDGER=nats://{shown}/orders\n", result.stdout)
 
     def test_a_password_in_a_mistyped_ledger_url_is_never_shown(self):
-        path = os.path.join(self.folder.name, "aneld.toml")
-        with open(path, "w", encoding="ascii") as file:
-            file.write("ledger = nats://me:secret@a:1/orders\n")
-        result = self.run_aneld("--config", path)
-        self.assertNotIn("secret", result.stderr)
-        self.assert_refused(result, 2, path + ":1", 'key = "text"')
         for arguments in (("--ledger", "nats://me:secret@a:1"), ("--ledger", "secret@a:1/orders"),
                           ("--leger=nats://me:secret@a:1/orders",)):
             with self.subTest(arguments):

@@ -150,8 +150,7 @@ class Doctor(unittest.TestCase):
         self.assertEqual(done.returncode, done.stdout.count("warn  power cut"), done.stdout + done.stderr)
         for line in done.stdout.splitlines():
             self.assertRegex(line, r"^(ok  |warn|fail)  [a-z0-9 ]+ \S.*: .+$")
-        for wrong, words in ((["--port", "x"], "must be "), (["--nodes", "x"], "host:port"), (["--timeout", "0"], "must be"),
-                             (["--config", "/gone.toml"], "/gone.toml")):
+        for wrong, words in ((["--port", "x"], "must be "), (["--nodes", "x"], "host:port"), (["--timeout", "0"], "must be")):
             done = subprocess.run([ANEL, "doctor", *wrong], capture_output=True, text=True, timeout=60, check=False)
             self.assertEqual(done.returncode, 2, wrong)
             self.assertIn(words, done.stderr)

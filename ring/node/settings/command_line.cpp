@@ -14,9 +14,8 @@ namespace {
 constexpr const char* description =
     "aneld runs one node of the ring: it accepts messages from clients and takes turns appending them to output.txt.";
 constexpr const char* footer =
-    R"(Each setting can also be given in the configuration file (--token-timeout-ms becomes token_timeout_ms) or by the
-environment variable in parentheses. --print-config shows the defaults. An existing ledger keeps its own settings;
-use anel settings to show or change them.
+    R"(Each setting can also be given by the environment variable in parentheses. --print-config shows the defaults.
+An existing ledger keeps its own settings; use anel settings to show or change them.
 
 To run three nodes on one machine, create the folder and run this in three terminals:
   aneld --data shared_data
@@ -39,12 +38,11 @@ Settings defaults_here() {
 }  // namespace
 
 Result<CommandLine> read_command_line(const std::vector<std::string>& arguments, const Variables& variables) {
-    std::string file;
     bool version = false;
     bool print_config = false;
-    std::vector<Option> options{{"--version", &version, "Print the version and exit"},
-                                {"--config", &file, "TOML configuration file (ANEL_CONFIG)", "FILE"},
-                                {"--print-config", &print_config, "Print all settings as TOML and exit"}};
+    std::vector<Option> options{
+        {"--version", &version, "Print the version and exit"},
+        {"--print-config", &print_config, "Print all settings as environment variables and exit"}};
     Values flags;
     for (const auto& setting : setting_table()) {
         const auto store = [&flags, &setting](const std::string& value) { flags[setting.name] = value; };
@@ -65,14 +63,9 @@ Result<CommandLine> read_command_line(const std::vector<std::string>& arguments,
         return CommandLine{{}, fmt::format("{}\n{}\n{}\n", description, options_help("aneld", options), footer)};
     if (version) return CommandLine{{}, "aneld " + version_text() + "\n"};
 
-    std::vector<Source> sources{{"flag", std::move(flags)}, {"environment", values_of(variables)}};
-    if (file.empty() && variables.contains("ANEL_CONFIG")) file = variables.at("ANEL_CONFIG");
-    if (!file.empty()) {
-        auto values = ANEL_TRY(values_of_file(file));
-        sources.push_back({"file " + file, std::move(values)});
-    }
+    const std::vector<Source> sources{{"flag", std::move(flags)}, {"environment", values_of(variables)}};
     auto settings = ANEL_TRY(resolve_settings(sources, defaults_here()));
-    auto print = print_config ? as_toml(settings) : std::string{};
+    auto print = print_config ? as_variables(settings) : std::string{};
     return CommandLine{std::move(settings), std::move(print)};
 }
 

@@ -1,4 +1,4 @@
-// The command line of `aneld`. Flags override environment variables, which override the configuration file.
+// The command line of `aneld`. Flags override environment variables.
 #pragma once
 
 #include <string>

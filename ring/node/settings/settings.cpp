@@ -1,16 +1,9 @@
 #include "ring/node/settings/settings.hpp"
 
 #include <fmt/format.h>
-#include <toml++/toml.h>
 
 #include <algorithm>
-#include <cerrno>
-#include <cstdlib>
-#include <cstring>
-#include <fstream>
-#include <sstream>
 
-#include "common/lines.hpp"
 #include "common/try.hpp"
 #include "ring/node/settings/memory.hpp"
 #include "ring/services/replicated/engine_address.hpp"
@@ -64,34 +57,9 @@ Result<void> check_ports(const Settings& settings) {
     return {};
 }
 
-/// Formats a value as TOML.
-std::string to_toml(const std::string& value) {
-    if (const auto number = parse_number<std::int64_t>(value); number && std::to_string(*number) == value) return value;
-    std::ostringstream text;
-    text << toml::toml_formatter{toml::value{value}, toml::format_flags::allow_unicode_strings};
-    return text.str();
-}
-
 /// Redacts an invalid value so that it is safe to print in an error message.
 std::string to_show(const Setting& setting, std::string_view value) {
     return setting.name == "ledger" ? hide_passwords(value) : std::string{value};
-}
-
-constexpr auto lines_allowed = "each line must have the form key = 123 or key = \"text\"";
-
-/// Rejects tables and arrays before parsing. No setting uses them, and toml++ 3.3 aborts on some malformed ones.
-Result<toml::table> parse_flat_toml(std::string_view text, const std::string& name) try {
-    auto rest = text;
-    for (std::size_t number = 1; !rest.empty(); ++number) {
-        auto line = take_until('\n', rest);
-        line = take_until('#', line);
-        const auto setting = take_until('=', line);
-        if (setting.find('[') != setting.npos || trimmed(line).find_first_of("[{") == 0)
-            return wrong(fmt::format("{}:{}: tables and lists are not supported; {}", name, number, lines_allowed));
-    }
-    return toml::parse(text);
-} catch (const toml::parse_error& error) {
-    return wrong(fmt::format("{}:{}: {}; {}", name, error.source().begin.line, error.description(), lines_allowed));
 }
 
 }  // namespace
@@ -131,49 +99,13 @@ Values values_of(const Variables& variables) {
     return values;
 }
 
-Result<Values> values_of_toml(std::string_view text, const std::string& name) {
-    const auto table = ANEL_TRY(parse_flat_toml(text, name));
-    const auto& known = setting_table();
-    Values values;
-    for (const auto& [written, value] : table) {
-        const auto where = fmt::format("{}:{}", name, written.source().begin.line);
-        const auto setting = std::ranges::find(known, written.str(), &Setting::name);
-        if (setting == known.end()) {
-            std::string names;
-            for (const auto& one : known) names += (names.empty() ? "" : ", ") + one.name;
-            return wrong(fmt::format("{}: {} is not a setting; the settings are {}", where, written.str(), names));
-        }
-        if (const auto* number = value.as_integer()) values[setting->name] = std::to_string(number->get());
-        else if (const auto* string = value.as_string()) values[setting->name] = string->get();
-        else
-            return wrong(fmt::format("{}: {} is neither a whole number nor a string; it must be {}", where,
-                                     setting->name, setting->allowed));
-    }
-    return values;
-}
-
-Result<Values> values_of_file(const std::string& path) {
-    std::ifstream file{path, std::ios::binary};
-    if (!file) {
-        return wrong(fmt::format("cannot open the configuration file {}: {}", path, std::strerror(errno)));
-    }
-    constexpr std::size_t bytes_max = 64 * 1024;
-    std::string text(bytes_max + 1, '\0');
-    file.read(text.data(), static_cast<std::streamsize>(text.size()));
-    if (file.bad()) return wrong(fmt::format("cannot read the configuration file {}", path));
-    text.resize(static_cast<std::size_t>(file.gcount()));
-    if (text.size() > bytes_max)
-        return wrong(fmt::format("the configuration file {} is too large; the limit is {} bytes", path, bytes_max));
-    return values_of_toml(text, path);
-}
-
-std::string as_toml(const Settings& settings) {
+std::string as_variables(const Settings& settings) {
     std::string text;
     for (const auto& setting : setting_table()) {
         const auto value = setting.show(settings);
         const bool is_left_to_ledger = setting.scope != Setting::Scope::node && !settings.given.contains(setting.name);
-        text += fmt::format("{}{} = {}  # {}; {}, {}\n", value.empty() || is_left_to_ledger ? "# " : "", setting.name,
-                            to_toml(value), setting.help, setting.allowed, setting.environment);
+        text += fmt::format("# {}; {}\n{}{}={}\n", setting.help, setting.allowed,
+                            value.empty() || is_left_to_ledger ? "#" : "", setting.environment, value);
     }
     return text;
 }

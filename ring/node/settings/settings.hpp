@@ -63,7 +63,7 @@ struct Settings {
 
 /// The definition of one setting.
 struct Setting {
-    std::string name;  ///< the key in the file; the flag uses dashes instead of underscores
+    std::string name;  ///< for messages; the flag uses dashes instead of underscores
     std::string environment;
     std::string allowed;  ///< a description of the allowed values
     std::string help;
@@ -85,7 +85,7 @@ struct Setting {
 using Values = std::map<std::string, std::string>;
 /// A source of values.
 struct Source {
-    std::string name;  ///< for messages: "flag", "environment", "file /etc/anel.toml"
+    std::string name;  ///< for messages: "flag" or "environment"
     Values values;
 };
 
@@ -95,11 +95,8 @@ struct Source {
 
 /// Extracts the settings from environment variables.
 [[nodiscard]] Values values_of(const Variables& variables);
-/// Reads a flat TOML file of strings and integers. Unknown keys are rejected.
-[[nodiscard]] Result<Values> values_of_file(const std::string& path);
-[[nodiscard]] Result<Values> values_of_toml(std::string_view text, const std::string& name);
 
-/// Formats all settings as TOML. Ledger settings are commented out unless they were set explicitly.
-[[nodiscard]] std::string as_toml(const Settings& settings);
+/// Formats all settings as environment variables. Ledger settings are commented out unless they were given.
+[[nodiscard]] std::string as_variables(const Settings& settings);
 
 }  // namespace anel

@@ -34,7 +34,7 @@ Variables own_variables() {
 }
 
 std::vector<std::string> unknown_variables(const Variables& variables, bool near_only) {
-    const std::vector<std::string> of_commands{"ANEL_CONFIG", "ANEL_DATA", "ANEL_FEEDS", "ANEL_KEY", "ANEL_NODES"};
+    const std::vector<std::string> of_commands{"ANEL_DATA", "ANEL_FEEDS", "ANEL_KEY", "ANEL_NODES"};
     auto known = of_commands;
     for (const auto& setting : setting_table()) known.push_back(setting.environment);
     std::vector<std::string> lines;

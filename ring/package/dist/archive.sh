@@ -10,7 +10,7 @@ packaged=(libc6-dev libssl-dev libsodium-dev libzstd-dev zlib1g-dev libxxhash-de
     libboost-dev libmsgpack-cxx-dev libexpected-dev nlohmann-json3-dev)
 # The other libraries are built from Debian 13's source packages, in this order. Debian's static libzmq needs Kerberos,
 # which has no static build, and Debian has no static ISA-L.
-compiled=(zeromq3 cppzmq fmtlib prometheus-cpp tomlplusplus nats.c libisal)
+compiled=(zeromq3 cppzmq fmtlib prometheus-cpp nats.c libisal)
 
 options_of() {
     case "$1" in

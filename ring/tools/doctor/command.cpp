@@ -35,7 +35,6 @@ struct DoctorOptions {
 /// process's environment.
 std::vector<Variables> variables_of(const DoctorOptions& options) {
     auto own = own_variables();
-    if (options.passed_on.contains("--config") || own.contains("ANEL_CONFIG")) return {own};
     const auto folder = options.folder.empty() ? default_data_folder() : options.folder;
     auto nodes = package_nodes_of(folder);
     if (const auto id = options.passed_on.find("--id"); id != options.passed_on.end())
@@ -44,7 +43,7 @@ std::vector<Variables> variables_of(const DoctorOptions& options) {
     return nodes.empty() ? std::vector{own} : nodes;
 }
 
-/// Resolves each node's settings. Flags take precedence over environment variables, followed by the configuration file.
+/// Resolves each node's settings. Flags take precedence over environment variables.
 Result<std::vector<Settings>> settings_of(const DoctorOptions& options, const std::vector<Variables>& nodes) {
     std::vector<std::string> arguments;
     for (const auto& [flag, value] : options.passed_on) arguments.insert(arguments.end(), {flag, value});
@@ -157,7 +156,6 @@ Command doctor_command() {
             flag, [options, flag](const std::string& value) { options->passed_on[flag] = value; }, help, value_name);
     };
     add_folder_argument(command, options->folder);
-    pass_on("--config", "The node's settings file (ANEL_CONFIG)", "FILE");
     pass_on("--id", "The node's id (ID)", "N");
     pass_on("--port", "The node's client port (PORT)", "PORT");
     pass_on("--cluster-port", "The node's cluster port (CLUSTER_PORT)", "PORT");
@@ -173,12 +171,12 @@ Command doctor_command() {
     command.add("--file-system", &options->file_system, "Check only whether the folder can hold a ledger");
     command.add("--json", &options->json, "Print the findings as JSON");
     command.footer =
-        "Uses the same settings as aneld: flags, environment and configuration file, or /etc/anel for the package's\n"
+        "Uses the same settings as aneld: flags and environment variables, or /etc/anel for the package's\n"
         "nodes. It changes nothing, apart from briefly creating a test file and binding each free port.\n"
         "Each line shows ok, warn or fail, what was checked, where, and what to do.\n"
         "Exit codes: 0 all checks passed, 1 warnings, 2 usage error, 3 a check failed.\n\n"
         "Examples:\n"
-        "  anel doctor --config /etc/anel/0.toml\n"
+        "  anel doctor --id 0\n"
         "  PORT=5000 anel doctor shared_data";
     return command;
 }

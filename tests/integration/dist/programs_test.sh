@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Runs the tests that exercise third-party libraries against the binaries in the release archive: ZeroMQ, NATS, OpenSSL,
-# zstd, toml++ and prometheus-cpp.
+# zstd, ISA-L and prometheus-cpp.
 set -euo pipefail
 tests=$(readlink -f "$(dirname "${BASH_SOURCE[0]}")/../..")
 folder=$(mktemp -d)

@@ -59,14 +59,13 @@ def commands():
 
 
 def settings():
-    line = r'^(?:# )?(\w+) = "?(.*?)"?  # (.*); (.*), (\w+)$'
-    known = {name.replace("_", "-"): rest for name, *rest in
-             re.findall(line, printed("aneld", "--data", "FOLDER", "--print-config"), re.MULTILINE)}
+    known = {variable: (default, meaning, allowed) for meaning, allowed, variable, default in
+             re.findall(r"# (.*); (.*)\n#?(\w+)=(.*)", printed("aneld", "--data", "FOLDER", "--print-config"))}
     parts = []
     for heading, lines in re.findall(r"^(Settings.*):\n((?:  .*\n)+)", printed("aneld", "--help"), re.MULTILINE):
         rows = []
-        for flag in re.findall(r"^  --(\S+)", lines, re.MULTILINE):
-            default, meaning, allowed, variable = known[flag]
+        for flag, variable in re.findall(r"^  --(\S+)\s+.*\((\w+)\)$", lines, re.MULTILINE):
+            default, meaning, allowed = known[variable]
             rows.append([f"`--{flag}`, `{variable}`", default.replace("FOLDER", ""), escaped(meaning), escaped(allowed)])
         parts.append(f"## {heading}\n\n" + table(["flag, variable", "default", "meaning", "values"], rows))
     return "\n".join(parts)

@@ -2,6 +2,7 @@
 #include <boost/test/unit_test.hpp>
 
 #include "common/cli/quantity.hpp"
+#include "common/lines.hpp"
 #include "ring/node/settings/command_line.hpp"
 #include "ring/node/settings/ledger_settings.hpp"
 #include "tests/unit/error_text.hpp"
@@ -185,35 +186,6 @@ BOOST_AUTO_TEST_CASE(nonsensical_timeouts_are_rejected) {
     BOOST_TEST(text({{"linger_ms", "60000"}, {"token_timeout_ms", "60"}}).empty());
 }
 
-BOOST_AUTO_TEST_CASE(a_file_may_contain_only_known_top_level_keys) {
-    const auto values = values_of_toml("id = 3\nformat = \"jsonl\"\n", "x");
-    BOOST_REQUIRE(values);
-    BOOST_TEST((*values == Values{{"id", "3"}, {"format", "jsonl"}}));
-    const auto refused = [](const char* text, const char* word) {
-        const auto read = values_of_toml(text, "x");
-        return !read && read.error().message().find(word) != std::string::npos;
-    };
-    BOOST_TEST(refused("id = 3\ntoken_timeout = 5\n", "x:2: token_timeout is not a setting"));
-    BOOST_TEST(refused("id = [1]\n", "x:1: tables and lists are not supported; each line must have the form"));
-    BOOST_TEST(refused("id = 3\n\n [ring]\nport = 1\n", "x:3: tables and lists are not supported"));
-    BOOST_TEST(
-        refused("id = 1.5\n", "x:1: id is neither a whole number nor a string; it must be an integer from 0 to 63"));
-    for (const std::string line :
-         {"port = ", "port = 3 !", "data = \"/data", "data = \"/\\data\"", "data = /data", "id = 4"}) {
-        const auto text = "id = 3\n" + line + "\n";
-        BOOST_TEST(refused(text.c_str(), "x:2: "), line);
-        BOOST_TEST(refused(text.c_str(), "; each line must have the form"), line);
-    }
-    BOOST_TEST(values_of_toml("# [a note] = [1]\ndata = \"[a]\"  # [b]\n", "x").has_value());
-}
-
-BOOST_AUTO_TEST_CASE(values_in_a_file_use_toml_syntax) {
-    const auto values = values_of_toml(
-        "\xEF\xBB\xBFid = 3 # número\r\ndata = \"/\\\"é # ' \"\r\nmemory_bytes=2_000_000#\nbind='a\\b'", "x");
-    BOOST_REQUIRE_MESSAGE(values, error_text(values));
-    BOOST_TEST((*values == Values{{"id", "3"}, {"data", "/\"é # ' "}, {"memory_bytes", "2000000"}, {"bind", "a\\b"}}));
-}
-
 BOOST_AUTO_TEST_CASE(the_printed_configuration_can_be_loaded_again) {
     const auto settings = resolve_settings({{"flag",
                                              {{"advertise", "a"},
@@ -224,12 +196,16 @@ BOOST_AUTO_TEST_CASE(the_printed_configuration_can_be_loaded_again) {
                                               {"linger_ms", "7"},
                                               {"data", "/a \"b\"\\"}}}});
     BOOST_REQUIRE(settings);
-    const auto text = as_toml(*settings);
-    const auto values = values_of_toml(text, "x");
-    BOOST_REQUIRE_MESSAGE(values, error_text(values));
-    const auto again = resolve_settings({{"file", *values}});
+    const auto text = as_variables(*settings);
+    Variables variables;
+    for (std::string_view rest = text; !rest.empty();) {
+        auto line = take_until('\n', rest);
+        const auto name = take_until('=', line);
+        variables.emplace(name, line);
+    }
+    const auto again = resolve_settings({{"environment", values_of(variables)}});
     BOOST_REQUIRE(again);
-    BOOST_TEST(as_toml(*again) == text);
+    BOOST_TEST(as_variables(*again) == text);
 }
 
 BOOST_AUTO_TEST_CASE(unknown_flags_and_arguments_are_rejected) {

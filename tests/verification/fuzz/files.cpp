@@ -10,6 +10,7 @@
 #include "client/src/producer_state.hpp"
 #include "common/certificate.hpp"
 #include "common/files/bytes.hpp"
+#include "common/lines.hpp"
 #include "ring/core/output_format.hpp"
 #include "ring/ledger/journal/checkpoint_file.hpp"
 #include "ring/ledger/journal/ledger_file.hpp"
@@ -238,15 +239,18 @@ std::vector<Bytes> key_files() {
 }
 
 void read_settings(BytesView input) {
-    if (auto values = values_of_toml(as_text(input), "input"))
-        static_cast<void>(resolve_settings({{"input", std::move(*values)}}));
+    Variables variables;
+    for (auto rest = as_text(input); !rest.empty();) {
+        auto line = take_until('\n', rest);
+        const auto name = take_until('=', line);
+        variables.emplace(name, line);
+    }
+    static_cast<void>(resolve_settings({{"input", values_of(variables)}}));
 }
 std::vector<Bytes> settings() {
     const auto usual = resolve_settings({});
     require(usual.has_value(), "the defaults fit together");
-    return inputs({as_toml(*usual),
-                   "id = 1\nadvertise = \"::1\"\nport = 6000\nhttp_port = 6002\nledger = "
-                   "\"nats://a:4222/orders\"\n"});
+    return inputs({as_variables(*usual), "ID=1\nANEL_ADVERTISE=::1\nPORT=6000\nANEL_LEDGER=nats://a:4222/orders\n"});
 }
 
 }  // namespace
