@@ -29,7 +29,6 @@ dependencies:
   - zstd
   - zlib
   # The tests
-  - cli11
   - python >=3.11
   - pyzmq
   - msgpack-python

@@ -18,7 +18,8 @@ add_library(common_system STATIC
   files/remove_tree.cpp
   hash/crc32c.cpp hash/sha256.cpp
   os/address.cpp os/cgroup.cpp os/log.cpp os/log_writer.cpp os/systemd.cpp os/worker.cpp)
-target_link_libraries(common_system PUBLIC anel_common Threads::Threads PRIVATE OpenSSL::Crypto ${ISAL_LIBRARY})
+target_link_libraries(common_system PUBLIC anel_common Threads::Threads
+                      PRIVATE Boost::program_options OpenSSL::Crypto ${ISAL_LIBRARY})
 target_include_directories(common_system SYSTEM PRIVATE ${ISAL_INCLUDE_DIR})
 
 add_library(common_json STATIC json/json_payload.cpp json/json_scanner.cpp)

@@ -16,7 +16,7 @@ FROM base AS runtime-base
 RUN apt-get update \
     && apt-get install -y --no-install-recommends libzmq5 '^libfmt[0-9]+$' \
         '^libprometheus-cpp-core1[.][0-9]+$' '^libnats3[.][0-9]+' libzstd1 libxxhash0 libisal2 \
-        '^libssl3(t64)?$' zlib1g \
+        '^libssl3(t64)?$' zlib1g '^libboost-program-options1[.][0-9.]+$' \
     && rm -rf /var/lib/apt/lists/*
 ARG UID=1000
 ARG GID=1000
@@ -43,7 +43,7 @@ COPY LICENSE build/release/bin/anel* /opt/anel/
 FROM base AS build
 RUN apt-get update \
     && apt-get install -y --no-install-recommends g++ cmake ninja-build pkg-config libzmq3-dev cppzmq-dev \
-        libmsgpack-cxx-dev libboost-dev libfmt-dev libexpected-dev \
+        libmsgpack-cxx-dev libboost-dev libboost-program-options-dev libfmt-dev libexpected-dev \
         nlohmann-json3-dev libxxhash-dev prometheus-cpp-dev libnats-dev libssl-dev libzstd-dev \
         zlib1g-dev libisal-dev \
     && rm -rf /var/lib/apt/lists/*

@@ -9,11 +9,10 @@ endif()
 math(EXPR count "${last_tier} + 1")
 list(SUBLIST tiers 0 ${count} default_tiers)
 
-# The programs build without these. The simulator needs Boost.Context, and it and the bench need CLI11.
+# The programs build without these. The simulator needs Boost.Context.
 find_package(Boost CONFIG QUIET COMPONENTS unit_test_framework context)
-find_package(CLI11 QUIET)
-if(NOT TARGET Boost::unit_test_framework OR NOT TARGET Boost::context OR NOT CLI11_FOUND)
-  set(text "The tests need Boost.Test, Boost.Context and CLI11. Install them, and run CMake again.")
+if(NOT TARGET Boost::unit_test_framework OR NOT TARGET Boost::context)
+  set(text "The tests need Boost.Test and Boost.Context. Install them, and run CMake again.")
   message(STATUS ${text})
   add_test(NAME dependencies COMMAND sh -c "echo '${text}' && false")
   return()

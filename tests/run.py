@@ -143,7 +143,7 @@ def choose(options):
         dev("configure", preset)
     known = {test: labels for prefix in prefixes for test, labels in tests_of(prefix).items()}
     if not known:
-        sys.exit("dev test: the tests need Boost.Test, Boost.Context and CLI11, and CMake did not find them all")
+        sys.exit("dev test: the tests need Boost.Test and Boost.Context, and CMake did not find both")
     chosen = select(known, options.names, tiers, is_strict=options.rest)
     for name in options.names:
         if not any(is_chosen(test, [name]) for test in chosen):

@@ -3,6 +3,8 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <boost/program_options/options_description.hpp>
+#include <boost/program_options/parsers.hpp>
 #include <charconv>
 #include <cmath>
 #include <cstdlib>
@@ -14,9 +16,12 @@
 namespace anel {
 namespace {
 
+namespace po = boost::program_options;
+
 using GivenValues = std::map<std::string, std::vector<std::string>>;  // keyed by option name
 
 bool is_positional(const Option& option) { return !option.name.starts_with('-'); }
+bool is_long(const Option& option) { return option.name.starts_with("--"); }
 bool is_flag(const Option& option) { return std::holds_alternative<bool*>(option.destination); }
 bool is_list(const Option& option) { return std::holds_alternative<std::vector<std::string>*>(option.destination); }
 tl::unexpected<Error> usage_error(std::string cause) { return failure(ErrorCode::bad_configuration, std::move(cause)); }
@@ -27,44 +32,61 @@ std::string choices_of(const Option& option) {
     return "{" + list + "}";
 }
 
-/// Assigns each argument to its option.
-Result<GivenValues> split_arguments(std::span<const Option> options, std::span<const std::string> arguments) {
-    GivenValues given;
-    const auto is_short_flag = [&](char letter) {
-        const auto option = std::ranges::find(options, std::string{'-', letter}, &Option::name);
-        return option != options.end() && is_flag(*option);
+/// Consumes leading arguments that Boost would refuse: the operand -5, and the values in `--grep -i` and `--id=`.
+std::vector<po::option> take_verbatim(std::span<const Option> options, std::vector<std::string>& rest) {
+    const auto is_operand = [](const std::string& text) {
+        return text[0] != '-' || (text[1] >= '0' && text[1] <= '9');
     };
-    bool after_dashes = false;
-    for (auto argument = arguments.begin(); argument != arguments.end(); ++argument) {
-        const std::string& text = *argument;
-        if (after_dashes || text.size() < 2 || text[0] != '-' || (text[1] >= '0' && text[1] <= '9')) {
+    std::vector<po::option> taken;
+    auto end = rest.begin();
+    for (; end != rest.end() && is_operand(*end); ++end) taken.push_back({"", {*end}});
+    for (const auto& option : options) {
+        if (is_positional(option) || is_flag(option)) continue;
+        const bool is_empty = is_long(option) && rest[0] == option.name + "=";
+        if (!is_empty && (rest[0] != option.name || rest.size() < 2)) continue;
+        taken.push_back({option.name.substr(is_long(option) ? 2 : 0), {is_empty ? "" : rest[1]}});
+        end += is_empty ? 1 : 2;
+    }
+    rest.erase(rest.begin(), end);
+    return taken;
+}
+
+/// Assigns each argument to its option. Abbreviations are refused, so that a new option cannot break a script.
+Result<GivenValues> split_arguments(std::span<const Option> options, std::span<const std::string> arguments) try {
+    po::options_description known;
+    known.add_options()("help,h", "");
+    for (const auto& option : options) {
+        if (is_positional(option)) continue;
+        const auto name = is_long(option) ? option.name.substr(2) : std::string{',', option.name[1]};
+        known.add_options()(name.c_str(), new po::untyped_value{is_flag(option)});  // `known` owns it
+    }
+    po::command_line_parser parser{std::vector(arguments.begin(), arguments.end())};
+    parser.options(known).allow_unregistered();
+    parser.style(po::command_line_style::unix_style & ~po::command_line_style::allow_guessing);
+    parser.extra_style_parser([&](std::vector<std::string>& rest) { return take_verbatim(options, rest); });
+    GivenValues given;
+    for (const auto& found : parser.run().options) {
+        auto name = found.string_key.starts_with('-') ? found.string_key : "--" + found.string_key;
+        const auto& typed = found.original_tokens;
+        // Boost reports an option without a name, such as --=x, as the operand x.
+        if (found.unregistered || (found.string_key.empty() && !typed.empty() && typed != found.value)) {
+            const bool has_positionals = std::ranges::any_of(options, is_positional);
+            return usage_error((typed.empty() ? name : typed.front()) + " is not an option" +
+                               (has_positionals ? " (put -- before arguments that begin with a dash)" : ""));
+        }
+        if (found.string_key.empty()) {
             const auto next = std::ranges::find_if(options, [&](const Option& option) {
                 return is_positional(option) && (is_list(option) || !given.contains(option.name));
             });
-            if (next == options.end()) return usage_error("unexpected argument: " + text);
-            given[next->name].push_back(text);
-        } else if (text == "--") {
-            after_dashes = true;
-        } else if (text == "-h" || text == "--help") {
-            given["--help"];
-        } else if (std::all_of(text.begin() + 1, text.end(), is_short_flag)) {  // combined short flags, such as -iw
-            for (const char letter : text.substr(1)) given[{'-', letter}] = {""};
-        } else {
-            const bool is_long = text[1] == '-';
-            const auto name = text.substr(0, is_long ? text.find('=') : 2);  // --id=a, or -n10
-            const auto option = std::ranges::find(options, name, &Option::name);
-            if (option == options.end() || (is_flag(*option) && name != text)) {
-                const bool has_positionals = std::ranges::any_of(options, is_positional);
-                return usage_error(text + " is not an option" +
-                                   (has_positionals ? " (put -- before arguments that begin with a dash)" : ""));
-            }
-            if (is_flag(*option)) given[name] = {""};
-            else if (name != text) given[name].push_back(text.substr(name.size() + (is_long ? 1 : 0)));
-            else if (++argument != arguments.end()) given[name].push_back(*argument);
-            else return usage_error(name + " needs a value");
+            if (next == options.end()) return usage_error("unexpected argument: " + found.value.front());
+            name = next->name;
         }
+        if (found.value.empty()) given[name] = {""};
+        else given[name].push_back(found.value.front());
     }
     return given;
+} catch (const po::error& error) {
+    return usage_error(error.what());
 }
 
 Result<void> store_value(const Option& option, const std::string& text) {

@@ -1,9 +1,5 @@
-// Describes a command line as a table of options. The parser, --help and the completion scripts are all driven by this
-// table.
-//
-// We use our own parser because an argument can be an arbitrary message, which must not be altered. CLI11 gives special
-// meaning to values such as "[1,2]" and "++", and getopt_long mistakes "-5" for an option. getopt_long also accepts
-// abbreviations, so adding an option could break existing scripts.
+// Describes a command line as a table of options. The parser (Boost.Program_options), --help and the completion
+// scripts are all driven by this table. An argument can be an arbitrary message, so values are never altered.
 #pragma once
 
 #include <fmt/format.h>

@@ -7,7 +7,7 @@ endif()
 add_executable(bench_load EXCLUDE_FROM_ALL load/main.cpp load/meter.cpp load/conversation.cpp load/redis.cpp load/nats.cpp
                load/etcd.cpp load/anel.cpp load/library.cpp load/processes.cpp load/flock.cpp load/bulk.cpp
                load/reader_latency.cpp load/gateway.cpp load/floor.cpp load/hiredis.cpp)
-target_link_libraries(bench_load PRIVATE anel_client anel_common PkgConfig::zmq fmt::fmt CLI11::CLI11
+target_link_libraries(bench_load PRIVATE anel_client anel_common PkgConfig::zmq fmt::fmt Boost::program_options
                                          nlohmann_json::nlohmann_json Threads::Threads)
 find_library(HIREDIS_LIBRARY hiredis)
 if(HIREDIS_LIBRARY)

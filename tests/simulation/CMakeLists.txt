@@ -16,7 +16,7 @@ target_link_libraries(simulation PUBLIC anel_common ring_core ring_ledger simula
                                          PkgConfig::xxhash PkgConfig::zstd_of_judge)
 
 add_executable(simulate main.cpp)
-target_link_libraries(simulate PRIVATE simulation CLI11::CLI11)
+target_link_libraries(simulate PRIVATE simulation common_system)
 anel_compile(cold simulated_disk simulation simulate)
 
 # A world has one real thread, so the thread sanitizer has nothing to see.

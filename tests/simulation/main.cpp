@@ -3,12 +3,12 @@
 #include <fmt/ranges.h>
 #include <malloc.h>
 
-#include <CLI/CLI.hpp>
 #include <atomic>
 #include <optional>
 #include <sstream>
 #include <thread>
 
+#include "common/cli/arguments.hpp"
 #include "common/os/log.hpp"
 #include "tests/simulation/simulation.hpp"
 #include "tests/simulation/stories.hpp"
@@ -25,7 +25,7 @@ struct Options {
     std::optional<std::uint64_t> seed;
     std::string nodes = "1..7";
     std::string faults = "all";
-    unsigned jobs = std::thread::hardware_concurrency();
+    std::uint64_t jobs = std::thread::hardware_concurrency();
     std::uint64_t months = 0;
     std::string with;
     std::string story;
@@ -42,13 +42,13 @@ struct Options {
 PlanRange Options::range() const {
     PlanRange range;
     const auto level = fault_level_named(faults);
-    if (!level) throw CLI::ValidationError{"--faults", "none, slow, slow_disk, links, crash or all"};
+    if (!level) throw std::invalid_argument{"--faults must be none, slow, slow_disk, links, crash or all"};
     range.level = *level;
     const auto dots = nodes.find("..");
     range.nodes_min = std::stoul(nodes.substr(0, dots));
     range.nodes_max = dots == std::string::npos ? range.nodes_min : std::stoul(nodes.substr(dots + 2));
     if (range.nodes_min < 1 || range.nodes_max < range.nodes_min || range.nodes_max > anel::limits::nodes_max) {
-        throw CLI::ValidationError{"--nodes", "A..B, from 1 to 64"};
+        throw std::invalid_argument{"--nodes must be A..B, from 1 to 64"};
     }
     return range;
 }
@@ -152,7 +152,7 @@ int run_many(const Options& options) {
     const auto range = options.range();
     const auto until = std::chrono::steady_clock::now() + std::chrono::seconds{options.seconds};
     Report report{options};
-    const auto workers = run_workers(std::max(1U, options.jobs), [&](std::string& text) {
+    const auto workers = run_workers(std::max(1U, static_cast<unsigned>(options.jobs)), [&](std::string& text) {
         while (tally.broken < broken_max && !is_told_to_stop()) {
             const auto index = tally.taken++;
             if (options.seconds > 0 ? std::chrono::steady_clock::now() >= until : index >= options.seeds) break;
@@ -210,6 +210,11 @@ int tell_story(const Options& options) {
     return 1;
 }
 
+int refuse(const std::string& why) {
+    fmt::print(stderr, "simulate: {}\n", why);
+    return 2;
+}
+
 }  // namespace
 
 int main(int argc, char** argv) {
@@ -217,25 +222,31 @@ int main(int argc, char** argv) {
     mallopt(M_TRIM_THRESHOLD, 1 << 30);
     mallopt(M_MMAP_THRESHOLD, 1 << 30);
     Options options;
-    CLI::App app{"Simulates whole rings with faults, each from one seed."};
-    app.add_option("--seeds", options.seeds, "how many seeds");
-    app.add_option("--seconds", options.seconds, "one seed after the other for so long, instead of --seeds");
-    app.add_option("--from", options.from, "the first seed");
-    app.add_option("--seed", options.seed, "this seed alone");
-    app.add_option("--nodes", options.nodes, "A..B nodes");
-    app.add_option("--faults", options.faults, "none, slow, slow_disk, links, crash or all");
-    app.add_option("--with", options.with, "only the seeds whose line of --verbose has this word: named_reader");
-    app.add_option("--jobs", options.jobs, "processes");
-    app.add_option("--months", options.months, "one epoch of so many rounds: is all that is kept bounded?");
-    app.add_option("--story", options.story, "the trace of one thing that happens at an exact moment");
-    app.add_flag("--kinds", options.kinds, "names every kind of fault");
-    app.add_flag("--every-kind", options.every_kind, "each kind must happen; that takes a thousand seeds");
-    app.add_flag("--verbose", options.verbose, "a line for each seed");
-    app.add_flag("--trace", options.trace, "with --seed: every input and action");
-    app.add_option("--calls", options.calls,
-                   "as --trace, with the calls on files of this node: 2; or of 'reader 0', backup, all");
-    app.add_flag("--twice", options.twice, "each seed twice, with the same history");
-    CLI11_PARSE(app, argc, argv);
+    const std::vector<anel::Option> table{
+        {"--seeds", &options.seeds, "how many seeds"},
+        {"--seconds", &options.seconds, "one seed after the other for so long, instead of --seeds"},
+        {"--from", &options.from, "the first seed"},
+        {"--seed", &options.seed, "this seed alone"},
+        {"--nodes", &options.nodes, "A..B nodes"},
+        {"--faults", &options.faults, "none, slow, slow_disk, links, crash or all"},
+        {"--with", &options.with, "only the seeds whose line of --verbose has this word: named_reader"},
+        {"--jobs", &options.jobs, "processes"},
+        {"--months", &options.months, "one epoch of so many rounds: is all that is kept bounded?"},
+        {"--story", &options.story, "the trace of one thing that happens at an exact moment"},
+        {"--kinds", &options.kinds, "names every kind of fault"},
+        {"--every-kind", &options.every_kind, "each kind must happen; that takes a thousand seeds"},
+        {"--verbose", &options.verbose, "a line for each seed"},
+        {"--trace", &options.trace, "with --seed: every input and action"},
+        {"--calls", &options.calls,
+         "as --trace, with the calls on files of this node: 2; or of 'reader 0', backup, all"},
+        {"--twice", &options.twice, "each seed twice, with the same history"},
+    };
+    const auto request = anel::parse_arguments(table, std::vector<std::string>{argv + 1, argv + argc});
+    if (!request) return refuse(request.error().message());
+    if (*request == anel::Request::help) {
+        fmt::print("Simulates whole rings with faults, each from one seed.\n{}", anel::options_help("simulate", table));
+        return 0;
+    }
     anel::silence_log();
     try {
         if (options.kinds) return print_kinds();
@@ -246,7 +257,7 @@ int main(int argc, char** argv) {
                                                   : nullptr;
         if (alone == nullptr) return run_many(options);
         return run_workers(1, [&](std::string&) { return alone(options); }).front().exit_code;
-    } catch (const CLI::Error& error) {
-        return app.exit(error);
+    } catch (const std::invalid_argument& error) {
+        return refuse(error.what());
     }
 }

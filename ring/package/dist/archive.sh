@@ -7,7 +7,7 @@ prefix=$sysroot/usr/local
 
 # Libraries that Debian ships as static archives or headers. We use this machine's release to match its compiler.
 packaged=(libc6-dev libssl-dev libsodium-dev libzstd-dev zlib1g-dev libxxhash-dev
-    libboost-dev libmsgpack-cxx-dev libexpected-dev nlohmann-json3-dev)
+    libboost-dev libboost-program-options-dev libmsgpack-cxx-dev libexpected-dev nlohmann-json3-dev)
 # The other libraries are built from Debian 13's source packages, in this order. Debian's static libzmq needs Kerberos,
 # which has no static build, and Debian has no static ISA-L.
 compiled=(zeromq3 cppzmq fmtlib prometheus-cpp nats.c libisal)
@@ -73,7 +73,7 @@ build_programs() {
     # Static archives do not record their dependencies, so append those to every link line.
     quietly cmake -S "$root" --preset release -B "$build/anel" "${cross[@]}" -DANEL_TESTS=OFF -DANEL_PACKAGING=OFF \
         -DCMAKE_EXE_LINKER_FLAGS="$link_flags $build/lookups.o" -DNATS_LIBRARY="$prefix/lib/libnats_static.a" \
-        -DCMAKE_CXX_STANDARD_LIBRARIES="-lsodium -lssl -lcrypto -lzstd -lz"
+        -DBoost_USE_STATIC_LIBS=ON -DCMAKE_CXX_STANDARD_LIBRARIES="-lsodium -lssl -lcrypto -lzstd -lz"
     rm -f "$build"/anel/bin/* # Ninja does not know that they depend on lookups.o
     quietly cmake --build "$build/anel" --target aneld anel
 }

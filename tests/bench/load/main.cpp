@@ -1,9 +1,21 @@
 // The load generator: it puts one kind of load on one system, and prints the result as a line of JSON.
-#include <CLI/CLI.hpp>
+#include <boost/program_options.hpp>
 #include <iostream>
 #include <map>
 
+#include "common/lines.hpp"
 #include "tests/bench/load/load.hpp"
+
+namespace po = boost::program_options;
+
+/// An option whose value is a comma-separated list.
+template <class Item>
+static auto* list_of(std::vector<Item>& items) {
+    return po::value<std::string>()->notifier([&items](std::string_view rest) {
+        items.clear();
+        while (!rest.empty()) items.push_back(boost::lexical_cast<Item>(std::string{anel::take_until(',', rest)}));
+    });
+}
 
 int main(int argc, char** argv) {
     using namespace anel::bench;
@@ -24,29 +36,38 @@ int main(int argc, char** argv) {
                                                              {"gateway", run_gateway},
                                                              {"floor", run_floor},
                                                              {"floor-server", run_floor_server}};
-    CLI::App app{"Loads one of the systems that Anel is compared with, and prints what became durable as JSON."};
+    po::options_description known{"bench_load KIND: loads one system, and prints what became durable as JSON"};
     std::string kind;
     Load load;
-    app.add_option("kind", kind, "What is loaded")->required()->check(CLI::IsMember(kinds));
-    app.add_option("--hosts", load.hosts, "Addresses of the servers")->delimiter(',');
-    app.add_option("--first", load.first, "The node at which the first client of the library begins");
-    app.add_option("--ports", load.ports, "Ports of the servers")->delimiter(',');
-    app.add_option("--path", load.path, "The file, for flock");
-    app.add_option("--clients", load.clients, "How many clients")->check(CLI::Range(1, 20'000))->capture_default_str();
-    app.add_option("--size", load.size, "Bytes of a message")->check(CLI::Range(1, 64 << 20))->capture_default_str();
-    app.add_option("--window", load.window, "Requests in flight of a client")
-        ->check(CLI::Range(1, 1 << 20))
-        ->capture_default_str();
-    app.add_option("--batch", load.batch, "Messages of a request")->check(CLI::Range(1, 65535))->capture_default_str();
-    app.add_option("--warm-up", load.warm_up, "Seconds that do not count")->capture_default_str();
-    app.add_option("--seconds", load.seconds, "Seconds that count")->capture_default_str();
-    app.add_option("--idempotent", load.idempotent, "Whether Redis drops repeats")->capture_default_str();
-    app.add_option("--processes", load.processes, "Whether each client on a plain socket is a process");
-    app.add_option("--rate", load.rate, "Messages a second of one client, for library and redis");
-    app.add_option("--poisson", load.poisson, "Whether the pauses of --rate are random; for one client");
-    app.add_option("--stay", load.stay,
-                   "Whether bulk clients stay at their first node instead of moving to the holder");
-    CLI11_PARSE(app, argc, argv);
+    auto add = known.add_options();
+    add("kind", po::value(&kind)->required(), "What is loaded");
+    add("hosts", list_of(load.hosts), "Addresses of the servers");
+    add("first", po::value(&load.first), "The node at which the first client of the library begins");
+    add("ports", list_of(load.ports), "Ports of the servers");
+    add("path", po::value(&load.path), "The file, for flock");
+    add("clients", po::value(&load.clients), "How many clients");
+    add("size", po::value(&load.size), "Bytes of a message");
+    add("window", po::value(&load.window), "Requests in flight of a client");
+    add("batch", po::value(&load.batch), "Messages of a request");
+    add("warm-up", po::value(&load.warm_up), "Seconds that do not count");
+    add("seconds", po::value(&load.seconds), "Seconds that count");
+    add("idempotent", po::value(&load.idempotent), "Whether Redis drops repeats");
+    add("processes", po::value(&load.processes), "Whether each client on a plain socket is a process");
+    add("rate", po::value(&load.rate), "Messages a second of one client, for library and redis");
+    add("poisson", po::value(&load.poisson), "Whether the pauses of --rate are random; for one client");
+    add("stay", po::value(&load.stay), "Whether bulk clients stay at their first node instead of moving to the holder");
+    try {
+        po::positional_options_description operands;
+        po::variables_map given;
+        po::store(po::command_line_parser{argc, argv}.options(known).positional(operands.add("kind", 1)).run(), given);
+        po::notify(given);
+        if (!kinds.contains(kind)) throw po::error{kind + " is not a kind of load"};
+        if (std::min({load.clients, load.size, load.window, load.batch}) == 0)
+            throw po::error{"--clients, --size, --window and --batch must be at least 1"};
+    } catch (const std::exception& error) {
+        std::cerr << "bench_load: " << error.what() << '\n' << known;
+        return 2;
+    }
     const bool on_file = kind == "flock";
     if (on_file ? load.path.empty() : load.ports.empty() && kind != "reader-latency") {
         std::cerr << "bench_load: " << kind << " needs " << (on_file ? "--path" : "--ports") << '\n';

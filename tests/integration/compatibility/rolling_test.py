@@ -56,8 +56,8 @@ class Rolling:
         ring, odd = self.ring, self.ring.nodes[2]
         odd.environment["LATER_DROPS_TODAY"] = "1"
         self.replace(odd, LATER)
-        told = {0: "node 2 cannot be in a ring with this node: it runs Anel 1.99.0 with ring protocol 8, and this one runs",
-                2: "with ring protocol 7, and this one runs 1.99.0 with ring protocol 8"}
+        told = {0: "node 2 cannot be in a ring with this node: it runs Anel 1.99.0 with ring protocol 9, and this one runs",
+                2: "with ring protocol 8, and this one runs 1.99.0 with ring protocol 9"}
         for node, words in told.items():
             wait_until(lambda: words.encode() in file_bytes(ring.nodes[node].log), f"node {node} logs the cause")
             self.assertIn(words, ring.anel("status", "--timeout", str(TIMEOUT // 2)).stdout)

@@ -131,7 +131,7 @@ class Subproject(unittest.TestCase):
         examples = re.findall(r"```cpp\n(.*?)```\n\n```text\n(.*?)```", guide, re.DOTALL)
         self.assertEqual(len(examples), 3)
         hidden = [f"-DCMAKE_DISABLE_FIND_PACKAGE_{name}=ON"
-                  for name in ("Boost", "CLI11", "OpenSSL", "ZLIB", "nlohmann_json", "prometheus-cpp")]
+                  for name in ("Boost", "OpenSSL", "ZLIB", "nlohmann_json", "prometheus-cpp")]
         ways = {"subdirectory": f"add_subdirectory({REPOSITORY} anel)",
                 "fetched": f"include(FetchContent)\nFetchContent_Declare(anel SOURCE_DIR {REPOSITORY})\n"
                            "FetchContent_MakeAvailable(anel)"}

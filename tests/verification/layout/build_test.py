@@ -41,10 +41,10 @@ class Build(unittest.TestCase):
             self.assertEqual(built ^ wanted, set())
 
     def test_the_programs_build_without_the_test_libraries(self):
-        self.configure("-G", "Ninja", "-DCMAKE_DISABLE_FIND_PACKAGE_CLI11=ON")
+        self.configure("-G", "Ninja", "-DCMAKE_DISABLE_FIND_PACKAGE_boost_context=ON")
         done = subprocess.run(["ctest", "--test-dir", self.folder, "--output-on-failure"], capture_output=True, text=True, check=False)
         self.assertNotEqual(done.returncode, 0)
-        self.assertIn("CLI11", done.stdout)
+        self.assertIn("Boost.Context", done.stdout)
 
     def test_the_dev_preset_compiles_each_file_separately(self):
         self.assertEqual([command for command in self.configure("--preset", "dev") if "/Unity/" in command], [])

@@ -17,7 +17,7 @@ def dev(*words, **variables):
 
 class Dev(unittest.TestCase):
     def test_building_the_programs_needs_no_test_packages(self):
-        self.assertNotRegex(dev("packages", "build").stdout, "boost-test|boost-context|cli11|python")
+        self.assertNotRegex(dev("packages", "build").stdout, "boost-test|boost-context|python")
 
     def test_a_test_cannot_install_a_package(self):
         done = dev("install", "no-such-package", DEV_NO_INSTALL="1", CONDA_PREFIX="")
