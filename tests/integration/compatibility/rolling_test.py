@@ -28,7 +28,7 @@ class Rolling:
         line = f"versions: {own}: {', '.join(others)}; 1.99.0 (commit 1a7e4): {', '.join(f'node {one}' for one in later)}"
         lines = self.ring.anel("status", "--timeout", str(TIMEOUT // 2)).stdout.splitlines()
         self.assertEqual([one for one in lines if one.startswith("versions")], [line] if later else [])
-        wanted = [[7, 8] if node.id in later else [7] for node in self.ring.nodes]
+        wanted = [[8, 9] if node.id in later else [8] for node in self.ring.nodes]
         wait_until(lambda: [one["protocols"] for one in self.ring.status(0)["living"]] == wanted, "node 0 knows them, too")
 
     def heard(self, node):
@@ -45,7 +45,7 @@ class Rolling:
                     users.wait_progress()
                     self.check_who_runs_what()
                     later = [one for one in ring.nodes if one.command == [LATER]]
-                    version = 8 if later == ring.nodes else 7
+                    version = 9 if later == ring.nodes else 8
                     wait_until(lambda: all(self.heard(one) == version for one in later), f"the ring speaks {version}")
             users.finish(self)
             wait_until(lambda: ring.output().messages == users.read, "the output has what the readers got")
