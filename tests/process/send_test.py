@@ -106,7 +106,11 @@ class Command(unittest.TestCase):
         self.assertEqual(self.ring.anel("send", "--timeout", "1,5", "a").returncode, 2)
         self.assertEqual(self.ring.anel("send", "--id=", "a", "--", "--help").returncode, 0)
         self.assertEqual(self.ring.anel("send", "--id", "[1,2]", "b").returncode, 0)
-        self.assertEqual(self.ring.output().messages, [b"a", b"--help", b"b"])
+        self.assertEqual(self.ring.anel("send", "--id", "-z", "-5", "[[11]]").returncode, 0)
+        for mistake in ("--=c", "--qui", "--quiet=c", "-zc", "--id"):
+            sent = self.ring.anel("send", "c", mistake)
+            self.assertEqual((sent.returncode, len(sent.stderr.splitlines())), (2, 1), (mistake, sent.stderr))
+        self.assertEqual(self.ring.output().messages, [b"a", b"--help", b"b", b"-5", b"[[11]]"])
 
     def test_option_z_accepts_every_byte_except_nul_in_a_message(self):
         ring = self.ring
