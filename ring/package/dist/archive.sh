@@ -46,7 +46,7 @@ build_with_cmake() {
 
 # Builds only the checksums.
 build_isal() {
-    quietly make -C "$build/libisal" -f Makefile.unx lib units=crc host_cpu="${triplet%%-*}" arch="${triplet%%-*}" \
+    quietly make -C "$build/libisal" -f Makefile.unx lib units=crc host_cpu="${triplet%%-*}" \
         CC="$triplet-gcc --sysroot=$sysroot $flags" AR="$triplet-ar" DEBUG=
     install -D "$build/libisal/bin/isa-l.a" "$prefix/lib/libisal.a"
     install -D -t "$prefix/include/isa-l" "$build/libisal/include/crc.h"
