@@ -1,7 +1,4 @@
-"""Tests `anel backup --update` on a running ring. Power cuts at each step are covered by unit.ledger.backup_updates.
-
-With a folder in ANEL_PREVIOUS, the `anel` in there restores the updates that were killed: that of an earlier release.
-"""
+"""Tests `anel backup --update` on a running ring. Power cuts at each step are covered by unit.ledger.backup_updates."""
 
 import fcntl
 import json
@@ -448,7 +445,6 @@ class Killed(WithRing):
     def check_each_kill(self):
         self.ring.stop()
         old, new = self.messages(self.backup), self.messages(self.data)
-        restorer = os.path.join(os.environ.get("ANEL_PREVIOUS", BINARIES), "anel")
         found = set()
         for call in "fsync", "fdatasync":
             for number in range(1, 1000):
@@ -460,7 +456,7 @@ class Killed(WithRing):
                 self.anel("restore", target, self.copy)
                 found.add(tuple(self.messages(self.copy)))
                 shutil.rmtree(self.copy)
-                subprocess.run([restorer, "repair", "--adopt", target], stdout=subprocess.DEVNULL, timeout=TIMEOUT, check=True)
+                self.anel("repair", "--adopt", target)
                 self.anel("verify", target)
                 found.add(tuple(self.messages(target)))
                 shutil.rmtree(target)

@@ -1,6 +1,7 @@
 """Records and replays the client protocol of a release. An exchange is a list of [request, reply] pairs."""
 
 import contextlib
+import re
 
 import msgpack
 import zmq
@@ -12,12 +13,13 @@ from tests.support.process import TIMEOUT, TIMEOUT_MS
 
 def python_reader(_, address):
     with anel.Reader(address) as reader:
-        return reader.read(TIMEOUT).payload.decode()
+        reader.read(TIMEOUT)
 
 
 def python_writer(_, address):
     with anel.Client(address, "alice/python") as client:
-        return str(client.send("from Python", 1, timeout=TIMEOUT).sequence)
+        for payload in 'olá\n\t"\\\0\u2028', b"not UTF-8: \xff":
+            client.send(payload, 1, timeout=TIMEOUT)
 
 
 def plain_writer(_, address):
@@ -25,16 +27,18 @@ def plain_writer(_, address):
         socket.linger, socket.rcvtimeo = 0, TIMEOUT_MS
         socket.connect(f"tcp://{address}")
         socket.send(b"plain text")
-        return socket.recv_string()
+        socket.recv()
 
 
-# Each is given a workplace and an address, and returns what it has learnt. The readers come first, so that they get only
+# Each is given a workplace and an address. The readers come first, so that they get only
 # what is in the packed folder. `anel` uses the C++ library.
 CLIENTS = {
-    "C++ reader": lambda workplace, address: workplace.run(f"read {address} --sequence 1 --raw").stdout,
+    "C++ reader": lambda workplace, address: workplace.run(f"read {address} --sequence 1 --raw"),
     "Python reader": python_reader,
+    "searching reader": lambda workplace, address: workplace.run(f"read {address} --grep OLÁ -i"),
+    "named reader": lambda workplace, address: workplace.run(f"read {address} --reader billing --count 1"),
     "C++ writer": lambda workplace, address: workplace.run(
-        f"send --nodes {address} --stay --id alice/c++ --timestamp 1 --sequences from-C++").stdout,
+        f"send --nodes {address} --stay --id alice/c++ --timestamp 1 --sequences from-C++"),
     "Python writer": python_writer,
     "plain writer": plain_writer,
 }
@@ -43,6 +47,12 @@ CLIENTS = {
 def decoded(frame):
     """The fields of a message. Plain text is one field."""
     return msgpack.unpackb(frame) if 0x90 <= frame[0] <= 0x9f else [frame]
+
+
+def newest_output(workplace):
+    """The text of output.txt, without the times and the random id that the node chooses."""
+    return re.sub(r'(?<="time":")[^"]*|(?<="timestamp":)\d{9,}|:[0-9a-f]{16}"', lambda found: re.sub("[0-9a-f]", "0", found[0]),
+                  (workplace.path / "data/output.txt").read_bytes().decode())
 
 
 @contextlib.contextmanager

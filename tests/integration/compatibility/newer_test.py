@@ -10,7 +10,7 @@ import tempfile
 import unittest
 import zlib
 
-from tests.integration.compatibility.scenario import ANEL, RELEASES, Workplace
+from tests.integration.compatibility.scenario import ANEL, Workplace
 from tests.support.harness import anel_commands
 from tests.support.process import ANELD, TIMEOUT, free_ports
 
@@ -36,8 +36,7 @@ def xxh3(data):
 class Newer(unittest.TestCase):
     def setUp(self):
         self.workplace = Workplace(self.enterContext(tempfile.TemporaryDirectory()))
-        self.workplace.unpack(RELEASES[-1] / "jsonl.tar.gz")
-        self.workplace.pass_for_original(json.loads((RELEASES[-1] / "jsonl.json").read_text())["inodes"], "another boot")
+        self.workplace.unpack("jsonl")
         self.path = self.workplace.path
 
     def raise_version(self, file, header):

@@ -1,29 +1,18 @@
-"""Records this build's files and protocol messages as fixtures for releases_test.py. Run it once for each minor release,
-and add a program.cpp if the C++ library has new public names. Never change a recorded fixture.
+"""Records the files and protocol messages of the programs in $ANEL_BIN, for releases_test.py. Never change a recording.
 
-Usage: PYTHONPATH=$PWD:$PWD/client/python /usr/bin/python3 tests/integration/compatibility/record.py
+Usage: PYTHONPATH=$PWD:$PWD/client/python /usr/bin/python3 tests/integration/compatibility/record.py FOLDER
 """
 
 import json
-import re
-import subprocess
+import pathlib
 import sys
 import tarfile
 import tempfile
 
-from tests.integration.compatibility.exchanges import CLIENTS, asking
-from tests.integration.compatibility.scenario import FORMATS, HERE, RING_MESSAGES, Workplace, documents, interface
-from tests.support.process import REPOSITORY, wait_until
+from tests.integration.compatibility.exchanges import CLIENTS, asking, newest_output
+from tests.integration.compatibility.scenario import FORMATS, Workplace
+from tests.support.process import wait_until
 from tests.support.relay import fake_server
-
-# Their exit codes and their JSON are recorded, while no node runs.
-REPORTS = [
-    "read data --json", "read data --position --json", "read data --sequence 99 --json", "read data --sequence x",
-    "verify data --json", "verify data --heads heads --public-key signing.key.pub --json", "verify backup --json",
-    "verify --proof proof --public-key signing.key.pub --json", "verify missing", "prove 2 data --heads heads --json",
-    "repair data --dry-run --json", "settings data --json", "key list data --json",
-    "read data -w --grep lines --parse-json", "reader list data --json", "reset data", "status --nodes 127.0.0.1:1 --timeout 0.01", "send",
-]
 
 
 def fill(workplace, output_format):
@@ -59,10 +48,20 @@ def fill(workplace, output_format):
     run("backup --update data backup")
 
 
+def fill_nats(workplace):
+    with workplace.ring_on_nats(1) as ring:
+        ring.wait_healthy()
+        workplace.run(f"send --nodes {ring.addresses()} first")
+        workplace.run(f"rotate --nodes {ring.addresses()}")
+        workplace.run("key new alice data --out alice.key")
+        workplace.produce(ring, "row 1", "row 2")
+        ring.stop()
+
+
 def pack(workplace, archive):
     def anonymous(member):
         member.uid, member.gid, member.uname, member.gname = 0, 0, "", ""
-        return None if member.name.endswith(".log") else member
+        return None if member.name.endswith((".log", ".conf", "/data_0")) else member
     with tarfile.open(archive, "w:gz") as packed:
         packed.add(workplace.path, ".", filter=anonymous)
 
@@ -75,42 +74,32 @@ def exchange_of(workplace, ring, client):
             frames.append([request.hex(), answer.hex()])
             return answer
         with fake_server(passed_on) as address:
-            learnt = CLIENTS[client](workplace, address)
-    return {"learnt": learnt, "frames": frames}
+            CLIENTS[client](workplace, address)
+    return frames
 
 
-def report_of(workplace, command):
-    """Without the fields that docs/reference/JSON.md does not promise."""
-    page = (REPOSITORY / "docs" / "reference" / "JSON.md").read_text(encoding="utf-8")
-    left_out = {"summary", *re.findall(r"`(\w+)`", " ".join(re.findall(r"(?m)^\| (.*) \| internal \|", page)))}
-    done = workplace.run(command, exit_code=None)
-    if not command.endswith("json"):
-        return {"exit_code": done.returncode}
-    return {"exit_code": done.returncode,
-            "json": [{name: one[name] for name in one if name not in left_out} for one in documents(done.stdout)]}
-
-
-def record(release, output_format):
+def record(recording, name):
     with tempfile.TemporaryDirectory() as folder:
         workplace = Workplace(folder)
-        fill(workplace, output_format)
-        pack(workplace, release / f"{output_format}.tar.gz")
-        facts = {"inodes": workplace.inodes(), "reports": {command: report_of(workplace, command) for command in REPORTS}}
-        with workplace.node() as ring:
-            facts["exchanges"] = {client: exchange_of(workplace, ring, client) for client in CLIENTS}
-    (release / f"{output_format}.json").write_text(json.dumps(facts, indent=1) + "\n")
+        if name in FORMATS:
+            fill(workplace, name)
+        else:
+            fill_nats(workplace)
+        pack(workplace, recording / f"{name}.tar.gz")
+        rows = workplace.run("read data --json").stdout.splitlines()
+        facts = {"inodes": workplace.inodes(), "messages": [json.loads(row)["message"] + "\n" for row in rows]}
+        if name in FORMATS:
+            with workplace.node() as ring:
+                facts["exchanges"] = {client: exchange_of(workplace, ring, client) for client in CLIENTS}
+            facts["output"] = newest_output(workplace)
+    (recording / f"{name}.json").write_text(json.dumps(facts, indent=1) + "\n")
 
 
 def main():
-    version = Workplace(HERE).run("--version").stdout.split()[1]
-    release = HERE / version.rpartition(".")[0]
-    if (release / "interface.txt").exists():
-        sys.exit(f"record.py: {release} is recorded already")
-    release.mkdir(exist_ok=True)
-    for output_format in FORMATS:
-        record(release, output_format)
-    (release / "ring_messages.txt").write_bytes(subprocess.check_output([RING_MESSAGES]))
-    (release / "interface.txt").write_text("\n".join(interface()) + "\n")
+    recording = pathlib.Path(sys.argv[1])
+    recording.mkdir()
+    for name in *FORMATS, "nats":
+        record(recording, name)
 
 
 if __name__ == "__main__":

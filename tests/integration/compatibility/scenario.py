@@ -2,11 +2,9 @@
 unpack it."""
 
 import contextlib
-import inspect
 import json
 import os
 import pathlib
-import re
 import struct
 import subprocess
 import tarfile
@@ -14,15 +12,13 @@ import tarfile
 HERE = pathlib.Path(__file__).resolve().parent
 
 import anel
-import anel.aio
-import anel.logging
-from tests.support.harness import anel_commands, crc32c
-from tests.support.process import ANELD, BINARIES, REPOSITORY, TIMEOUT, Ring, wait_until
+from tests.nats.cluster import NatsRing
+from tests.support.harness import crc32c
+from tests.support.process import BINARIES, TIMEOUT, Ring, wait_until
 from tests.support.readers import ANEL
 
 FORMATS = ("classic", "jsonl")
-RING_MESSAGES = pathlib.Path(ANELD).with_name("ring_messages")
-RELEASES = sorted((path.parent for path in HERE.glob("*/jsonl.json")), key=lambda one: list(map(int, one.name.split("."))))
+RECORDING = HERE / "1.3"  # made with commit 31a2a23d
 
 
 class Workplace:
@@ -45,6 +41,14 @@ class Workplace:
         with Ring(BINARIES, 1, folder=str(self.path), settings=settings, feeds=True) as ring:
             ring.wait_healthy()
             yield ring
+
+    def ring_on_nats(self, nodes):
+        """Node 0 uses `data`. The other nodes start with empty folders."""
+        (self.path / "nats").mkdir(exist_ok=True)
+        (self.path / "data").mkdir(exist_ok=True)
+        ring = NatsRing(BINARIES, nodes, folder=str(self.path / "nats"), feeds=True)
+        ring.data = ring.nodes[0].environment["ANEL_DATA"] = str(self.path / "data")
+        return ring
 
     def append(self, name, *lines):
         with open(self.path / name, "a", encoding="utf-8") as file:
@@ -77,9 +81,13 @@ class Workplace:
     def inodes(self):
         return {name: (self.path / name).stat().st_ino for name in ("data/.anel/ledger", "data/output.txt")}
 
-    def unpack(self, archive):
-        with tarfile.open(archive) as packed:
+    def unpack(self, name, boot="another boot"):
+        """Unpacks a part of the recording, and returns the facts about it."""
+        with tarfile.open(RECORDING / f"{name}.tar.gz") as packed:
             packed.extractall(self.path, **({"filter": "tar"} if hasattr(tarfile, "tar_filter") else {}))
+        facts = json.loads((RECORDING / f"{name}.json").read_text())
+        self.pass_for_original(facts["inodes"], boot)
+        return facts
 
     def pass_for_original(self, inodes, boot):
         """A node refuses a copy of its folder, which it knows by the inodes of its files. This writes the new ones into
@@ -105,54 +113,3 @@ class Workplace:
             mend(segment, 4096, 216, [176], crc_at=12, boot_at=40)
         for entry in range(0, (ledger / "manifest.2").stat().st_size, 128):
             mend(ledger / "manifest.2", entry, 76, [40], crc_at=72)
-
-
-def documents(text):
-    """One JSON document, or one in each line."""
-    try:
-        return [json.loads(text)]
-    except ValueError:
-        return [json.loads(line) for line in text.splitlines()]
-
-
-def help_of(*command):
-    return subprocess.check_output([*command, "--help"], text=True)
-
-
-def options_in(text):
-    return re.findall(r"(?<![\w-])--?[a-z][\w-]*", "\n".join(re.findall(r"(?m)^ {2,6}(-\S+(?: --\S+)?)", text)))
-
-
-def python_names(name, thing):
-    """What a caller relies on: the name, how many arguments it needs, and the name and the place of each."""
-    yield name
-    if inspect.isclass(thing):
-        for member, value in inspect.getmembers(thing):
-            is_ours = any(member in vars(base) for base in thing.__mro__ if base.__module__.startswith("anel"))
-            if is_ours and (not member.startswith("_") or member in ("__init__", "__enter__", "__iter__", "__aenter__", "__aiter__")):
-                yield from python_names(f"{name}.{member}", value)
-    elif inspect.isfunction(thing):
-        parameters = inspect.signature(thing).parameters.values()
-        yield f"{name} needs {sum(one.default is one.empty and one.kind != one.VAR_KEYWORD for one in parameters)}"
-        for place, one in enumerate(parameters):
-            if one.name != "self":
-                yield f"{name}({one.name})" + (f" at {place}" if one.kind == one.POSITIONAL_OR_KEYWORD else "")
-
-
-def interface():
-    """One line for each command, option and variable of the programs, each field of their JSON, and each name of the Python
-    package. The fields are those of docs/reference/JSON.md, which another test compares with what is printed."""
-    lines = [f"aneld {option}" for option in options_in(help_of(ANELD))]
-    lines += [f"aneld ${variable}" for variable in re.findall(r"\b(?:ANEL_[A-Z_]*[A-Z]|CLUSTER_PORT|PORT|ID)\b", help_of(ANELD))]
-    for command in anel_commands():
-        text = help_of(ANEL, command)
-        lines += [f"anel {command} {option}" for option in options_in(text)]
-        lines += [f"anel {command} ${variable}" for variable in re.findall(r"[Ee]nv: ?(\w+)", text)]
-    page = (REPOSITORY / "docs" / "reference" / "JSON.md").read_text(encoding="utf-8")
-    for title, section in re.findall(r"(?m)^### (.*)\n((?s:.*?))(?=^##|\Z)", page):
-        for names, kind in re.findall(r"(?m)^\| (`.*`) \| (.*) \| .* \|$", section):
-            lines += [f"JSON: {title}: {name}: {kind}" for name in re.findall("`(.*?)`", names) if kind != "internal"]
-    for module, names in ((anel, anel.__all__), (anel.aio, ["Client", "Reader"]), (anel.logging, ["Handler"])):
-        for name in names:
-            lines += python_names(f"{module.__name__}.{name}", getattr(module, name))
-    return sorted(set(lines))

@@ -12,13 +12,12 @@ from tests.support.readers import ANEL, ReaderProcess
 class Users(contextlib.ExitStack):
     """A writer and a reader of each library, who are busy all the time. The command `anel` uses the one in C++."""
 
-    def __init__(self, ring, feeds, program=ANEL):
+    def __init__(self, ring, feeds):
         super().__init__()
-        self.ring, self.feeds, self.program = ring, ",".join(feeds), program
+        self.ring, self.feeds = ring, ",".join(feeds)
         self.log = pathlib.Path(ring.folder, "lines.log")
         self.sent = 0
         self.read = []  # by the reader in Python
-        self.watchers = []  # each continues where the one before it stopped
         self.is_writing = self.is_reading = True
 
     def __enter__(self):
@@ -32,23 +31,12 @@ class Users(contextlib.ExitStack):
         return self
 
     def start_commands(self):
-        self.follower = self.enter_context(ReaderProcess(
-            self.ring, "send", self.program, "send", "--nodes", self.ring.addresses(), "--id", "c++", "--follow", self.log,
-            "--state", self.log.with_name("state")))
-        self.watchers.append(self.enter_context(ReaderProcess(
-            self.ring, f"watch-{len(self.watchers)}", self.program, "watch", self.feeds, "--from", "start", "--raw",
-            "--cursor-file", self.log.with_name("cursor"))))
-
-    def replace_commands(self, program):
-        """Restarts the follower and the watcher as another build of `anel`, which continues from their state files."""
-        for command in (self.follower, self.watchers[-1]):
-            command.process.terminate()
-            assert command.process.wait(TIMEOUT) == 0, command.errors
-        self.program = program
-        self.start_commands()
+        self.enter_context(ReaderProcess(self.ring, "send", ANEL, "send", "--nodes", self.ring.addresses(), "--id", "c++",
+                                         "--follow", self.log, "--state", self.log.with_name("state")))
+        self.watcher = self.enter_context(ReaderProcess(self.ring, "watch", ANEL, "watch", self.feeds, "--from", "start", "--raw"))
 
     def watched(self):
-        return b"".join(watcher.bytes for watcher in self.watchers).splitlines()
+        return self.watcher.bytes.splitlines()
 
     def write(self):
         with anel.Client(self.ring.addresses(), "python") as client, self.log.open("ab", buffering=0) as log:

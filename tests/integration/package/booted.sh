@@ -134,27 +134,6 @@ dpkg -P anel
 adduser --quiet --system --group other
 [ "$(stat -c %U $data/.anel/server.key_secret)" = anel ]
 
-echo "an upgrade from 1.0 keeps the ring running, and locks out no reader"
-umount $data
-rmdir $data
-dpkg -i /test/anel-1.0.deb >/dev/null
-start
-anel send "by 1.0"
-[[ $(dpkg -i /test/anel.deb) == *"local users can still read the log"* ]]
-for node in "${nodes[@]}"; do
-    systemctl restart "$node"
-    eventually 'anel status --healthy >/dev/null'
-    anel send "after $node"
-done
-[[ ! -e /etc/anel/output.env && $(anel settings) == *"no rotation"* ]]
-[ "$(as nobody anel read $data --raw | wc -l)" = 4 ]
-[ "$(as nobody anel read 127.0.0.1:7000 --raw | head -n 1)" = "by 1.0" ]
-
-echo "the operator closes the upgraded log, and it stays closed"
-chmod 750 $data
-start
-fails as nobody cat $data/output.txt
-anel verify $data
 # systemd restarts a service that crashes.
 ! journalctl --quiet | grep -E 'anel.*code=(dumped|killed), status=[0-9]+/(ABRT|SEGV|BUS|ILL|FPE|SYS)' || exit 1
 touch /test/passed

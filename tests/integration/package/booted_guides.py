@@ -62,7 +62,7 @@ def main():
             for name in ORDER:
                 print(f"--- {name}.md")
                 if name == "UPGRADE":
-                    operator.check(INSTALL)  # booted.sh upgrades from 1.0
+                    operator.check(INSTALL)
                 operator.follow(name)
             check_that_everything_still_runs(operator)
         except AssertionError:

@@ -155,7 +155,7 @@ removed_and_purged() {
     say "purged, and the ledger stays"
 }
 
-# A purge of 1.0 removed the user, and somebody else has its number by now.
+# The operator has removed the user, and somebody else has its number by now.
 installed_again() {
     userdel anel
     adduser --quiet --system --group another

@@ -19,17 +19,15 @@ trap 'exit 143' TERM INT
 (cd "$build" && cpack -B "$stage/cpack") >"$stage/cpack.log" 2>&1 || { cat "$stage/cpack.log"; exit 1; }
 mkdir "$stage/test"
 cp "$stage"/cpack/anel_*.deb "$stage/test/anel.deb"
-earlier=$("$here/../compatibility/build_release.sh" 1.0)
-cp "$earlier"/package/anel_*.deb "$stage/test/anel-1.0.deb"
 
 root=${ANEL_BARE_ROOT:-$stage/root}
 # shellcheck source=/dev/null
 [ -d "$root" ] || "$here/../systems/bare_root.sh" "$(. /etc/os-release && echo "$VERSION_CODENAME")" "$root" systemd,ca-certificates
-cp "$stage"/test/anel{,-1.0}.deb "$root"
+cp "$stage"/test/anel.deb "$root"
 cp --remove-destination /etc/resolv.conf /etc/hosts "$root/etc"
 "$here/../systems/enter.sh" "$root" sh -c 'apt-get -qq update &&
     apt-get -qq satisfy -y --no-install-recommends dbus prometheus \
-        "$(dpkg-deb -f /anel.deb Depends)" "$(dpkg-deb -f /anel-1.0.deb Depends)"' >"$stage/apt.log" 2>&1 ||
+        "$(dpkg-deb -f /anel.deb Depends)"' >"$stage/apt.log" 2>&1 ||
     { tail "$stage/apt.log"; exit 1; }
 
 # boot PROGRAM: runs a program of this folder in a fresh copy of the root. It passes if it leaves the file /test/passed.

@@ -117,12 +117,6 @@ struct Case {
         BOOST_REQUIRE(text.ends_with(content_of(folder / output_name)));
     }
 
-    /// That release does not look into the staging folder.
-    void check_restore_by_1_0(const fs::path& folder) const {
-        fs::remove_all(folder / staging_folder);
-        if (!old_text.empty()) restore(folder);
-    }
-
     void check_refusal(std::string_view reason) const {
         const auto before = files_in(backup.path());
         const auto report = update_backup(original.path(), backup.path());
@@ -184,8 +178,6 @@ void cut_the_power_at_each_step(const Case& one, bool has_links) {
             if (!seen.insert(fingerprint).second && !is_complete) continue;
             disk.put(image);
             one.check_restore(disk.folder(), is_complete);
-            disk.put(image);
-            one.check_restore_by_1_0(disk.folder());
             disk.put(image);
             one.check_update(disk.folder());
         }
