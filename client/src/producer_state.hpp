@@ -22,8 +22,7 @@ struct ProducerState {
     std::set<LedgerId> former_ledgers{};
 
     /// Returns true if this state records a `state_stale` failure. The failure is stored as an otherwise impossible
-    /// combination: `count` is nonzero, but neither `instance` nor `is_reset` is set. Anel 1.0 does not know this
-    /// encoding, but still refuses to resume, and reports `conflict`.
+    /// combination: `count` is nonzero, but neither `instance` nor `is_reset` is set.
     [[nodiscard]] bool is_stale() const { return count > 0 && instance == Instance{} && !is_reset; }
 };
 

@@ -23,29 +23,21 @@ constexpr std::size_t tail_bytes_min = 256 * 1024;
 /// Every piece but the last is longer than this, even with the lowest message size limit and the longest prefix.
 constexpr std::size_t piece_bytes_min = 256;
 
-enum class Pieces { split, stop_before };
-
 struct CutText {
     std::vector<std::string_view> messages{};
     std::size_t bytes = 0;
-    std::uint64_t lines = 0;
 };
 
-/// Splits text into messages. The result depends only on the arguments, so a restarted sender splits the same way.
-/// @param pieces  `split` is needed only for batches that version 1.2 began, because each piece is now a batch of its own
-CutText cut_text(std::string_view text, char separator, std::size_t piece_bytes, std::uint64_t most,
-                 Pieces pieces = Pieces::split) {
+/// Returns the first `most` whole lines. It stops before a line that is too long, and before any but the first that
+/// imitates a piece.
+CutText cut_text(std::string_view text, char separator, std::size_t line_bytes, std::uint64_t most) {
     CutText cut;
     while (cut.messages.size() < most) {
-        const auto next = text.substr(cut.bytes, piece_bytes + 1);
+        const auto next = text.substr(cut.bytes, line_bytes + 1);
         const auto end = next.find(separator);
-        if (end == next.npos && next.size() <= piece_bytes) break;
-        if (pieces == Pieces::stop_before && (end == next.npos || imitates_piece(next))) break;
-        cut.messages.push_back(next.substr(0, std::min(end, piece_bytes)));
-        cut.bytes += cut.messages.back().size();
-        if (end == next.npos) continue;
-        ++cut.bytes;
-        ++cut.lines;
+        if (end == next.npos || (cut.bytes > 0 && imitates_piece(next))) break;
+        cut.messages.push_back(next.substr(0, end));
+        cut.bytes += end + 1;
     }
     return cut;
 }
@@ -276,10 +268,7 @@ Result<bool> LineReader::pass_begun(const SavedBatch& batch, std::uint64_t messa
     const auto bytes = batch.end.bytes - batch.begin;
     if (!ANEL_TRY(pass_bytes(batch.begin)) || !ANEL_TRY(need(bytes))) return false;
     if (hash_with(text_.substr(0, bytes)) != batch.end.hash) return false;
-    const auto cut = cut_text(text_.substr(0, bytes), wanted_.separator, batch.piece_bytes, messages);
-    ANEL_ASSERT(cut.messages.size() == messages);
-    consume(cut.bytes, cut.lines);
-    return true;
+    return pass_lines(position_.lines + messages);
 }
 
 Result<bool> LineReader::pass_counted(const FileEntry& file) {
@@ -304,7 +293,7 @@ Result<bool> LineReader::pass_lines(std::uint64_t lines) {
     while (position_.lines < lines) {
         if (!ANEL_TRY(need(1))) return false;
         const auto cut = cut_text(text_, wanted_.separator, text_.size(), lines - position_.lines);
-        consume(position_.lines + cut.lines == lines ? cut.bytes : text_.size(), cut.lines);
+        consume(cut.messages.empty() ? text_.size() : cut.bytes, cut.messages.size());
     }
     return true;
 }
@@ -326,8 +315,7 @@ Result<ReadLines> LineReader::give(ReadLines lines, std::size_t bytes, std::uint
     return lines;
 }
 
-/// Returns whether the position is inside a long line. It goes by the text alone, so it also holds after a restart, and for
-/// a line that version 1.2 began to send.
+/// Returns whether the position is inside a long line. It goes by the text alone, so it also holds after a restart.
 bool LineReader::is_after_piece() const {
     if (tail_.size() < piece_bytes_min) return false;
     const auto last = std::string_view{tail_}.substr(tail_.size() - piece_bytes_min);
@@ -360,7 +348,7 @@ Result<ReadLines> LineReader::give_piece(std::string_view piece, PieceEnd end, s
             fmt::format("{}: line {} exceeds the message size limit and is sent in pieces", name(), long_line_));
     }
     const std::size_t separators = end == PieceEnd::separator ? 1 : 0;
-    auto lines = ANEL_TRY(give({{.piece_bytes = piece.size()}, {piece}}, piece.size() + separators, separators));
+    auto lines = ANEL_TRY(give({{}, {piece}}, piece.size() + separators, separators));
     const auto after = end == PieceEnd::inside_line ? PieceLink{position_.hash} : std::nullopt;
     add_prefix(piece_mark(before, after).append(before ? "" : prefix), lines.messages);
     return lines;
@@ -372,17 +360,18 @@ Result<ReadLines> LineReader::take(std::size_t message_bytes, std::string_view p
     if (needs_mark(line_bytes)) {
         const auto piece_bytes = line_bytes - piece_mark_bytes_max;
         cut = cut_text(text_, wanted_.separator, piece_bytes, 1);
-        if (cut.lines == 1) return give_piece(cut.messages.front(), PieceEnd::separator, prefix);
-        if (cut.bytes > 0) return give_piece(next_piece(text_, piece_bytes), PieceEnd::inside_line, prefix);
+        if (!cut.messages.empty()) return give_piece(cut.messages.front(), PieceEnd::separator, prefix);
+        if (text_.size() > piece_bytes)
+            return give_piece(next_piece(text_, piece_bytes), PieceEnd::inside_line, prefix);
     } else {
-        cut =
-            cut_text(text_.substr(0, batch_bytes_max), wanted_.separator, line_bytes, UINT64_MAX, Pieces::stop_before);
+        cut = cut_text(text_.substr(0, batch_bytes_max), wanted_.separator, line_bytes, UINT64_MAX);
         // A line that is longer than a batch gets a batch of its own, and the buffer grows until it holds one message.
         if (cut.messages.empty()) cut = cut_text(text_, wanted_.separator, line_bytes, 1);
     }
     if (cut.messages.empty() && !at_end_ && text_.size() + hidden_bytes_ == fill_bytes_ && fill_bytes_ <= line_bytes)
         fill_bytes_ = std::min(2 * fill_bytes_, line_bytes + 1);
-    auto lines = ANEL_TRY(give({{.piece_bytes = line_bytes}, std::move(cut.messages)}, cut.bytes, cut.lines));
+    const auto count = cut.messages.size();
+    auto lines = ANEL_TRY(give({{}, std::move(cut.messages)}, cut.bytes, count));
     add_prefix(prefix, lines.messages);
     return lines;
 }
@@ -392,7 +381,7 @@ Result<ReadLines> LineReader::take_rest(std::size_t message_bytes, std::string_v
     ANEL_ASSERT(!text_.empty());
     ANEL_ASSERT(text_.size() <= line_bytes);
     if (needs_mark(line_bytes)) return give_piece(text_, PieceEnd::end_of_text, prefix);
-    auto lines = ANEL_TRY(give({{.piece_bytes = line_bytes}, {text_}}, text_.size(), 0));
+    auto lines = ANEL_TRY(give({{}, {text_}}, text_.size(), 0));
     add_prefix(prefix, lines.messages);
     return lines;
 }

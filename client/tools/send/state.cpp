@@ -19,7 +19,7 @@ namespace command {
 
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(Prefix, bytes, lines, hash)
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(Fingerprint, marks)
-NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(SavedBatch, file, begin, end, messages, piece_bytes)
+NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(SavedBatch, file, begin, end, messages)
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(FileStamp, bytes, written_ns)
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(FileEntry, first_batch, counted, begun, begun_messages, name, identity, fingerprint,
                                    started_ns, seen_bytes, successor, closed, finished, is_copy, is_archive, is_skipped,
@@ -96,12 +96,7 @@ bool SendState::has_batch_of(std::uint64_t key) const {
 std::uint64_t SendState::durable_lines(std::uint64_t key) const {
     const auto& file = files.at(key);
     const bool is_first = !batches.empty() && batches.front().file == key;
-    const auto& batch = is_first ? batches.front() : file.begun;
-    const auto begun = is_first ? durable - count : file.begun_messages;
-    if (begun == 0) return file.counted.lines;
-    // Long lines are split into several messages, so a batch may contain more messages than lines.
-    const auto pieces = batch.messages - (batch.end.lines - file.counted.lines);
-    return file.counted.lines + begun - std::min(begun, pieces);
+    return file.counted.lines + (is_first ? durable - count : file.begun_messages);
 }
 
 std::string escaped_for_state(std::string_view text) {
@@ -131,9 +126,6 @@ Result<bool> apply_line(std::string_view line, SendState& state) {
         for (const auto& [key, given] : json.at("files").items()) {
             auto fields = default_file();
             fields.merge_patch(given);
-            // In state files from release 1.0, these fields override `finished`.
-            if (given.contains("may_precede_lost_files") || given.contains("is_unreadable")) fields["finished"] = false;
-            if (given.contains("is_loss_settled")) fields["finished"] = true;
             if (given.is_null()) state.files.erase(parse_number(key).value_or(0));
             else state.files.change(parse_number(key).value_or(0)) = fields.get<FileEntry>();
         }

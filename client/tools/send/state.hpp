@@ -39,13 +39,12 @@ struct Fingerprint {
     friend bool operator==(const Fingerprint&, const Fingerprint&) = default;
 };
 
-/// A group of lines that were read together.
+/// A group of lines that were read together, or one piece of a long line.
 struct SavedBatch {
     std::uint64_t file = 0;   ///< the key of a FileEntry
     std::uint64_t begin = 0;  ///< the byte offset at which the batch starts, after any skipped zeros
     Prefix end{};
     std::uint64_t messages = 0;
-    std::uint64_t piece_bytes = 0;  ///< version 1.2 split longer lines within a batch, into messages of this size
     friend bool operator==(const SavedBatch&, const SavedBatch&) = default;
 };
 

@@ -17,12 +17,12 @@ BOOST_AUTO_TEST_SUITE(resume)
 
 namespace {
 
-/// Lines 1 to 500 are in the ledger. Two batches of 100 lines follow, and a line of the second is cut in three.
+/// Lines 1 to 500 are in the ledger. Two batches of 100 lines follow.
 command::SendState state_with_batches() {
     command::SendState state{.client_id = "tea",
                              .count = 500,
                              .durable = 500,
-                             .batches = {{7, 5000, {6000, 600, 2}, 100, 64}, {7, 6000, {7000, 700, 3}, 102, 64}}};
+                             .batches = {{7, 5000, {6000, 600, 2}, 100}, {7, 6000, {7000, 700, 3}, 100}}};
     state.files.change(7) = {.first_batch = {10, 1, 9}, .counted = {5000, 500, 1}};
     return state;
 }
@@ -54,7 +54,7 @@ BOOST_AUTO_TEST_CASE(a_state_file_is_refused_if_a_newer_version_has_appended_to_
 
 BOOST_AUTO_TEST_CASE(the_saved_state_counts_the_durable_messages_of_a_partly_stored_batch) {
     auto state = state_with_batches();
-    BOOST_TEST(state.saved_count() == 702U);
+    BOOST_TEST(state.saved_count() == 700U);
     state.settle(599);
     BOOST_TEST(state.durable_lines(7) == 599U);
     state.settle(630);
@@ -62,9 +62,9 @@ BOOST_AUTO_TEST_CASE(the_saved_state_counts_the_durable_messages_of_a_partly_sto
     auto next_run = state;
     next_run.drop_batches();
     BOOST_TEST(next_run.files.at(7).begun_messages == 30U);
-    BOOST_TEST(next_run.durable_lines(7) == 628U);
-    BOOST_TEST(state.durable_lines(7) == 628U);
-    state.settle(702);
+    BOOST_TEST(next_run.durable_lines(7) == 630U);
+    BOOST_TEST(state.durable_lines(7) == 630U);
+    state.settle(700);
     BOOST_TEST(state.batches.empty());
     BOOST_TEST(state.durable_lines(7) == 700U);
 }

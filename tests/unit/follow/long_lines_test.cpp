@@ -78,19 +78,4 @@ BOOST_AUTO_TEST_CASE(the_file_name_prefix_counts_toward_the_message_size_limit) 
     BOOST_TEST((joined_lines(ledger) == expected));
 }
 
-BOOST_AUTO_TEST_CASE(a_long_line_started_by_an_older_release_is_finished_with_a_marker) {
-    append("input", std::string(1024, 'x') + "rest\n");
-    const auto open = [&] {
-        return command::LineReader{std::make_shared<Descriptor>(::open(path("input").c_str(), O_RDONLY)), {"input"}};
-    };
-    auto whole = open();
-    BOOST_REQUIRE(whole.pass_lines(1).value());
-    auto reader = open();
-    const command::FileEntry saved{.begun = {.end = whole.position(), .messages = 2, .piece_bytes = 1024},
-                                   .begun_messages = 1};
-    BOOST_REQUIRE(reader.pass_counted(saved).value());
-    const auto message = reader.take(1024).value().messages.at(0);
-    BOOST_TEST((command::imitates_piece(message) && message.ends_with(">end] rest")), message);
-}
-
 BOOST_AUTO_TEST_SUITE_END()

@@ -19,9 +19,6 @@ namespace anel::command {
 namespace {
 
 constexpr std::size_t tails_max = 8;
-/// The initial value of FileEntry::closed, which matches no real file. It distinguishes new entries from those written
-/// by release 1.0, which stored zeros.
-constexpr FileStamp not_closed_yet{.written_ns = 1};
 
 /// Syncs the log's folder, so that the rename of the old log file is durable before we sync the new one. Otherwise,
 /// f2fs keeps only one of the two files after a power failure (seen with Linux 6.1 and 6.12). Errors are ignored,
@@ -152,8 +149,7 @@ void LogFiles::find_oldest_dated() {
 
 std::uint64_t LogFiles::add_entry(const LogFile& file) {
     const auto key = state_.files.next_key();
-    state_.files.change(key) = {
-        .name = escaped_for_state(file.path.native()), .identity = file.identity, .closed = not_closed_yet};
+    state_.files.change(key) = {.name = escaped_for_state(file.path.native()), .identity = file.identity};
     return key;
 }
 

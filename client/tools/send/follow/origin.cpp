@@ -235,7 +235,6 @@ MatchFacts Origins::gather_facts(const FollowedFile& file, Length length, bool i
         .original_is_continued = may_have_rest_of(file, key),
         .original_is_finished = original.finished || original.is_copy,
         .original_is_large = original.counted.bytes > banner_bytes_max,
-        .original_is_from_1_0 = saved_mtime == 0 && !files_.was_found(key),
     };
 }
 

@@ -16,10 +16,6 @@ Classification classify(const MatchFacts& facts) {
 
     // The contents match, but that alone proves nothing, because two runs of a job may print the same output.
     if (facts.has_same_path) {
-        // State files from release 1.0 have no mtime to compare. Keep that release's behavior, and assume that this is
-        // the same file, moved to another volume while the sender was stopped.
-        if (facts.original_is_from_1_0 && is_longer) return {continuation, MatchRule::grown_since_1_0};
-        if (facts.original_is_from_1_0) return {duplicate, MatchRule::moved_since_1_0};
         if (is_longer && facts.shares_many_lines) return {continuation, MatchRule::longer_replacement};
         if (!is_longer && (facts.has_same_mtime || facts.original_is_large)) return {duplicate, MatchRule::restored};
         return {new_file, MatchRule::rewritten};

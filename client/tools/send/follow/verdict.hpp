@@ -29,7 +29,6 @@ struct MatchFacts {
     bool original_is_finished = false;    ///< The original is finished, or is itself a duplicate.
     /// The original is so large that identical contents are unlikely to come from running the same job twice.
     bool original_is_large = false;
-    bool original_is_from_1_0 = false;  ///< Release 1.0 saved the original's entry, and this run never saw the file.
 };
 
 enum class Verdict {
@@ -47,8 +46,6 @@ enum class MatchRule {
     copy_in_progress,
     different_contents,
     already_continued,
-    grown_since_1_0,
-    moved_since_1_0,
     longer_replacement,
     restored,
     rewritten,
