@@ -149,19 +149,12 @@ class Update(WithRing):
         self.assertTrue((self.backup / ".anel/clients").is_dir())
         self.assertEqual([path for path in self.backup.rglob("*") if path.is_dir() and not os.listdir(path)], [])
 
-    def test_a_release_1_0_backup_can_be_restored_without_its_empty_folders(self):
+    def test_a_backup_can_be_restored_without_its_unused_folders(self):
         self.anel("send", "one")
         self.anel("backup", self.data, self.backup)
         shutil.rmtree(self.backup / ".anel/checkpoint")
         self.assertIn(f"mkdir {self.backup}/.anel/checkpoint", self.anel("verify", self.backup, code=1))
         self.anel("repair", "--adopt", self.backup)
-        self.assertEqual(self.messages(self.backup), ["one"])
-
-    def test_a_release_1_0_backup_can_be_updated_without_its_empty_folders(self):
-        self.anel("backup", self.data, self.backup)
-        shutil.rmtree(self.backup / ".anel/checkpoint")
-        self.anel("send", "one")
-        self.update()
         self.assertEqual(self.messages(self.backup), ["one"])
 
     def test_a_damaged_key_or_setting_does_not_overwrite_its_backup(self):

@@ -145,8 +145,7 @@ Result<void> rotate_old_backup(FileSystem& files, const std::filesystem::path& b
     return move_in(files, staged, output_name);
 }
 
-/// Updates the segment counters to include the appended records, because version 1.0 trusts the counters instead of
-/// scanning the records.
+/// Updates the segment counters to include the appended records, because the next update rolls back to these counters.
 Result<void> count_appended_records(FileSystem& files, const Folders& staged) {
     const auto ledger = ANEL_TRY(LedgerFile::open(files, staged, false));
     if (!ledger) return failure(ErrorCode::ledger_damaged, fmt::format("{}/ledger is missing", staging_folder));
@@ -184,8 +183,7 @@ Result<void> settle(FileSystem& files, const std::filesystem::path& backup, CutT
         ANEL_TRY(is_staged ? rename_durably(files, folders, staging_folder, unfinished_ledger)
                            : remove_ledger(files, folders, staging_folder));
     }
-    // `.anel` does not exist between the two renames below. `anel repair --adopt` swaps ledgers in the same way, so any
-    // version of `anel repair` can finish an interrupted swap.
+    // `.anel` does not exist between the two renames below. `anel repair --adopt` swaps ledgers in the same way.
     if (ANEL_TRY(is_committed(folders, unfinished_ledger))) {
         ANEL_TRY(fsync_folder(files, data, "the backup"));
         if (ANEL_TRY(is_committed(folders, ledger_folder))) {

@@ -5,9 +5,6 @@
 //
 // A file must not be open while it is renamed, replaced or deleted. SMB rejects the operation, and NFS and FUSE keep
 // the file under a hidden name, which prevents deleting its folder.
-//
-// Version 1.0 is unaware of updates but can still restore the backup. Wherever an update is interrupted, the folder
-// contains either the new backup or the old one, possibly with extra text at the end.
 #pragma once
 
 #include "common/files/folder.hpp"
@@ -29,8 +26,7 @@ inline constexpr const char* moving_output = ".output.update";
 [[nodiscard]] Result<void> settle_update(FileSystem& files, const std::filesystem::path& backup);
 
 /// Like settle_update(), for a backup that is about to become a data folder. This variant takes the lock itself and
-/// saves any truncated text (discarded_text.hpp). It also recreates empty folders, which a version 1.0 backup
-/// loses when it is kept in an object store.
+/// saves any truncated text (discarded_text.hpp). It also recreates any folders that the backup has lost.
 [[nodiscard]] Result<void> settle_restored_backup(FileSystem& files, const std::filesystem::path& backup);
 
 /// Whether this link() error means that hard links are unsupported, as on FAT and some network shares.

@@ -46,10 +46,9 @@ void parse_list(const std::string& text, BackupContents& into) {
         if (kind == "sequences") fields >> into.first.value >> into.end.sequence.value;
         if (kind == "series") fields >> std::hex >> into.series;
         if (kind == "end") fields >> into.end.round.value >> into.end.offset;
-        if (kind == "readers") into.readers.emplace();
         BackupContents::File file;
-        if (kind == "reader" && into.readers) {
-            auto& reader = into.readers->emplace_back();
+        if (kind == "reader") {
+            auto& reader = into.readers.emplace_back();
             fields >> file.bytes >> file.crc >> reader.name >> reader.committed_to.value >> reader.key;
             into.side_files[path_of(reader)] = file;
         }
@@ -67,8 +66,7 @@ std::set<std::string> mismatches(const BackupContents& contents, const BackupCon
         if (const auto found = present.find(name); found == present.end() || found->second != file) names.insert(name);
     }
     for (const auto& [name, file] : present) {
-        if (!contents.side_files.contains(name) && (contents.readers || !name.starts_with(readers_prefix)))
-            names.insert(name);
+        if (!contents.side_files.contains(name)) names.insert(name);
     }
     return names;
 }
@@ -133,7 +131,7 @@ Result<std::optional<BackupContents>> read_contents(FileSystem& files, const Fol
     if (!text) return std::nullopt;
     BackupContents contents;
     contents.is_of_replica = !text->starts_with(of_one_folder);
-    if (text->empty() || *text == of_one_folder) return contents;
+    if (text->empty()) return contents;
     if (with_checksum(text->substr(0, text->rfind("crc "))) != *text)
         return failure(ErrorCode::ledger_damaged, ".anel/backup, which lists what the backup contains, is damaged");
     parse_list(*text, contents);
@@ -157,9 +155,7 @@ Result<void> write_contents(FileSystem& files, const Folders& backup, int text, 
                             contents.end.offset);
     list += fmt::format("series {:016x}\n", contents.series != 0 ? contents.series : env().random());
     for (const auto& [name, file] : contents.text) list += fmt::format("text {} {} {}\n", file.bytes, file.crc, name);
-    // Readers have their own kind of line, because 1.2 would report a `side` file that it does not know as missing.
     const auto readers = ANEL_TRY(list_readers(files, backup));
-    list += fmt::format("readers {}\n", readers.size());
     for (const auto& reader : readers) {
         const auto file = contents.side_files[path_of(reader)];
         contents.side_files.erase(path_of(reader));
@@ -180,7 +176,7 @@ Result<void> distrust_unverified(FileSystem& files, const Folders& backup, const
     // A list that ends before the journal is itself the stale file, and cannot speak against newer keys.
     if (read && contents.end.sequence >= end) ANEL_TRY(leave_out_keys_and_settings(files, contents, names, copy));
 
-    auto readers = contents.readers.value_or(std::vector<ReaderName>{});
+    auto readers = contents.readers;
     const auto copied = ANEL_TRY(list_readers(files, copy));
     for (const auto& reader : copied) {
         if (!contents.side_files.contains(path_of(reader)))
@@ -238,8 +234,7 @@ Result<void> check_restorable(const AuditReport& report) {
     for (const auto& finding : report.findings) {
         using enum FindingKind;
         // Allow faults that the restore can repair without losing data. Output that differs from the journal is allowed
-        // only in older backups, which have no list of contents. Newer backups are written with complete output, so a
-        // difference means damage.
+        // only without a list of contents. A listed backup has its complete output, so a difference means damage.
         const bool is_repairable = finding.kind == index_differs || finding.kind == word_index ||
                                    (finding.kind == differs && !report.has_contents);
         if (finding.is_fault && !is_repairable) faults.push_back(finding.text);

@@ -2,8 +2,7 @@
 //
 // The list lets us detect lost files. Without it, we could not tell a lost output file from one that retention deleted,
 // or a lost key from a revoked one. The journal, checkpoint and index do not need entries. They are checked against
-// each other, and against the last round recorded in the list. Versions 1.0 and 1.1 write the marker without a list,
-// even when updating a backup that had one.
+// each other, and against the last round recorded in the list. Only `anel restore --replica` leaves an empty marker.
 #pragma once
 
 #include <map>
@@ -27,10 +26,9 @@ struct BackupContents {
     std::uint64_t series = 0;
     Sequence first;  ///< the first message in the backup, or 0 if there is no list
     TextEnd end;
-    Files text;        ///< the rotated files and archives
-    Files side_files;  ///< keys, settings and named readers, keyed by path relative to `.anel`
-    /// The contents of the readers' files. Unset if 1.2 or an earlier release wrote the list.
-    std::optional<std::vector<ReaderName>> readers;
+    Files text;                       ///< the rotated files and archives
+    Files side_files;                 ///< keys, settings and named readers, keyed by path relative to `.anel`
+    std::vector<ReaderName> readers;  ///< the contents of the readers' files
 
     [[nodiscard]] bool is_listed() const { return first.value != 0; }
     [[nodiscard]] bool has_file(std::uint64_t number) const {

@@ -81,7 +81,7 @@ Result<std::optional<BackupReport>> renew_if_unchanged(const LedgerSnapshot& sna
     const auto& backup = old.ledger();
     if (!ANEL_TRY(has_same_journal(snapshot, from.files, old))) return std::nullopt;
     const auto contents = ANEL_TRY(read_contents(from.files, backup.folders));
-    if (!contents || !contents->readers || contents->end.round != snapshot.end.round) return std::nullopt;
+    if (!contents || !contents->is_listed() || contents->end.round != snapshot.end.round) return std::nullopt;
     if (!ANEL_TRY(is_named(backup.folders.anel.get(), verified_marker)) ||
         !ANEL_TRY(has_same_side_files(from, backup.folders, *contents)) ||
         !is_as_private(from.folders, backup.folders) || !has_all_files(from.folders, backup, *contents)) {

@@ -284,12 +284,10 @@ Result<BackupReport> update(FileSystem& files, const fs::path& folder, const Fol
     return report;
 }
 
-/// Creates the files and folders needed to open a backup. A version 1.0 backup may have lost its empty folders if it
-/// was kept in an object store. A missing output.txt is created empty, and later repaired like any truncated file.
-Result<void> create_missing_names(FileSystem& files, const fs::path& target) {
+/// A missing output.txt is created empty, and later repaired like any truncated file.
+Result<void> create_missing_output(FileSystem& files, const fs::path& target) {
     auto folders = ANEL_TRY(open_folder_to_read(target));
     ANEL_TRY(open_inner_folders(folders));
-    if (!folders.journal.valid() || !folders.checkpoint.valid()) ANEL_TRY(make_inner_folders(files, folders));
     return ANEL_TRY(is_named(folders.data.get(), output_name)) ? Result<void>{} : OutputWriter::create(files, folders);
 }
 
@@ -313,7 +311,7 @@ Result<BackupReport> update_backup(const fs::path& folder, const fs::path& targe
     }
     ANEL_TRY(settle_update(files, target));
     if (!ANEL_TRY(is_backup(folders))) return make_first(files, folder, folders, progress);
-    ANEL_TRY(create_missing_names(files, target));
+    ANEL_TRY(create_missing_output(files, target));
     auto report = update(files, folder, folders, progress, verifies);
     const auto settled = settle_update(files, target);
     if (!report) return report;

@@ -204,7 +204,6 @@ private:
         const auto restored = ANEL_TRY(open_to_read(files_, options_.folder));
         report.first_sequence = ANEL_TRY(restored.output.oldest()).base_sequence.next();
         report.files_left_out = sizes_.count_up_to(left_out_);
-        report.has_unverified_readers = !lists_readers_ && !ANEL_TRY(list_readers(files_, restored.folders)).empty();
         return report;
     }
 
@@ -213,8 +212,6 @@ private:
         ANEL_TRY(settle_restored_backup(files_, options_.folder).map_error(explain));
         ANEL_TRY(open_inner_folders(folder_));
         ANEL_TRY(mark_left_out().map_error(explain));
-        const auto contents = read_contents(files_, folder_);
-        lists_readers_ = !contents || (*contents && (*contents)->readers);  // if it is damaged, all are rewound
         leave_data_folder();
         options_.copied();
         RepairOptions adoption;
@@ -254,7 +251,6 @@ private:
     Descriptor marker_;  ///< locked while this restore runs
     TextSizes sizes_;
     std::uint64_t left_out_ = 0;  ///< the files up to this number are not copied
-    bool lists_readers_ = false;
     std::uint64_t total_bytes_ = 0;
     std::uint64_t copied_bytes_ = 0;
 };

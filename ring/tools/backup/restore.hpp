@@ -29,9 +29,8 @@ struct RestoreOptions {
 struct RestoreReport : RepairReport {
     explicit RestoreReport(RepairReport adoption) : RepairReport{std::move(adoption)} {}
 
-    std::uint64_t files_left_out = 0;     ///< because of `retention_bytes`
-    Sequence first_sequence;              ///< the oldest message in the restored folder
-    bool has_unverified_readers = false;  ///< an earlier release wrote the backup, and did not list their cursors
+    std::uint64_t files_left_out = 0;  ///< because of `retention_bytes`
+    Sequence first_sequence;           ///< the oldest message in the restored folder
 };
 
 /// Returns the findings for the restored folder. Fails with `folder_unusable` if there is no backup, or if the folder

@@ -49,12 +49,6 @@ void print_reservations(const RestoreReport& report, const RestoreFlags& flags) 
             "not verified: keys and settings that differ from the backup's list are left out, and cursors that "
             "it does not confirm are rewound\n");
     }
-    if (report.has_unverified_readers) {
-        fmt::print(
-            "not verified: the cursors of named readers, because this backup has no checksums for them. Check "
-            "them with anel reader list {}\n",
-            flags.folder);
-    }
 }
 
 int run(const RestoreFlags& flags) {
@@ -91,11 +85,6 @@ int run(const RestoreFlags& flags) {
     if (flags.replica) return exit_success;
     if (report->is_of_replica)
         fmt::print("This is a standalone ring. To rejoin a ring on several machines, use --replica instead.\n");
-    if (!report->has_contents && report->removed_files > 0 && report->files_left_out == 0) {
-        fmt::print(
-            "The {} missing. Backups from earlier releases do not record whether files were deleted on purpose.\n",
-            report->removed_files == 1 ? "oldest file is" : fmt::format("{} oldest files are", report->removed_files));
-    }
     print_restored_keys(flags.folder);
     return exit_success;
 }

@@ -196,12 +196,12 @@ class Debian12(Machine):
         (self.backup / ".offsite").write_text(json.dumps(notes))
         self.assertIn("removed stale locks: 1", self.timer())
 
-    def test_signed_heads_and_snapshots_from_release_1_2_can_be_restored(self):
+    def test_signed_heads_can_be_restored(self):
         self.send(1)
         self.shell("anel backup --update $ANEL_DATA $BACKUP_TARGET; anel sign --new-key example.com/a --signing-key key")
         sign = "anel sign $ANEL_DATA --signing-key key --heads heads --until-end --unnamed"
         self.shell(f"{sign}; {re.search(r'(?m)^ExecStartPre=-(.*)', GUIDE)[1]}; anel backup --update $ANEL_DATA $BACKUP_TARGET")
-        self.shell("""restic backup --tag "$(grep '^series ' anel/.anel/backup)" $BACKUP_TARGET""")
+        self.timer()
         self.send(1)
         self.shell(sign)
         self.check_restore(self.sent[:1])
