@@ -32,8 +32,8 @@ inline constexpr std::array<char, 8> ledger_magic{'A', 'N', 'E', 'L', 'L', 'E', 
     if (found == folder_version) return {};
     if (found > folder_version) return newer_format(what, found, folder_version);
     return failure(ErrorCode::unsupported,
-                   fmt::format("{} is older than Anel 1.0 (it has format version {}, and this program reads {})", what,
-                               found, folder_version),
+                   fmt::format("{} is older than any release (it has format version {}, and this program reads {})",
+                               what, found, folder_version),
                    "use the build that wrote it, or another data folder");
 }
 

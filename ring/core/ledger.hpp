@@ -31,7 +31,7 @@ struct SessionEntry {
     ClientSequence last;  ///< the last client sequence written, or 0
     Sequence sequence;    ///< ledger sequence of `last`
     Round round;          ///< the last round that changed this session
-    /// The time of `round`, negated if the session is ephemeral. Version 1.2 takes such a session for a very old one.
+    /// The time of `round`, negated if the session is ephemeral.
     WallTime wall_us = 0;
     ClientSequence inherited;  ///< the last client sequence written by earlier instances of this client
     /// The hash of the record for `round`. A record cannot contain its own hash, so set_hash() fills this in later.

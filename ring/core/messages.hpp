@@ -128,7 +128,6 @@ struct Wake {
     Blob frames;       ///< the concatenated frames of `entries`
     bool all = false;  ///< all of the sender's requests are attached, so it does not need the token
     /// A ping reports no messages. The holder acks it, and if the ring lingers, also starts a session lap (linger.hpp).
-    /// Version 1.2 ignores it.
     [[nodiscard]] static Wake ping(Epoch epoch) { return {epoch, {}, {}, true}; }
     [[nodiscard]] bool is_ping() const { return all && entries.empty(); }
     friend bool operator==(const Wake&, const Wake&) = default;

@@ -105,7 +105,7 @@ Result<bool> LastBlock::is_stored() const {
 }
 
 Result<void> LastBlock::drop_output_cache() {
-    // The cached page may be the only good copy, if an earlier release wrote the checkpoint.
+    // The cached page may be the only good copy, if an adoption wrote the checkpoint.
     ANEL_TRY(save());
     const auto block = begin_ < end_ ? ANEL_TRY(load()) : std::nullopt;
     ANEL_TRY(output_.drop_cache_from(begin_));

@@ -6,7 +6,7 @@
 namespace anel {
 
 bool FileLedger::is_closed(const Segment& segment) const {
-    // The sealed bit alone is not enough, because version 1.0 does not sync it and it may have been lost.
+    // A later segment closes this one, whatever its own counters say.
     return segment.sealed() || segment.from_earlier_boot() || file_.named_segment() > segment.number();
 }
 

@@ -53,7 +53,7 @@ Result<void> restore_and_check(FileSystem& files, const Folders& folders, const 
     // Do not check the tail twice. Another node that is recovering may drop its page in between.
     if (ANEL_TRY(block.restore_if_lost(file.identity().format))) mark->tail_hash = 0;
     ANEL_TRY(check_start(folders, file, mark, output));
-    // An adoption or an earlier release has left no copy. A node must also be able to start on a full disk.
+    // An adoption leaves no copy. A node must also be able to start on a full disk.
     const auto saved = block.save();
     return !saved && saved.error().code == ErrorCode::disk_full ? Result<void>{} : saved;
 }

@@ -109,15 +109,6 @@ bool RegisterFiles::has_node(const std::filesystem::path& folder) {
     return false;
 }
 
-bool RegisterFiles::has_node_of_1_0(const std::filesystem::path& folder) {
-    return std::ranges::any_of(living_in(folder), [&](const auto& node) {
-        Bytes text(4096);
-        const auto file = open_entry(open_register(folder).get(), node.first);
-        text.resize(read_at(file.get(), text, 0, "the register").value_or(0));
-        return as_text(text).find("\nretention ") == std::string::npos;
-    });
-}
-
 Result<NodeId> RegisterFiles::take_id(std::optional<NodeId> wanted) {
     const auto until = env().now() + lock_wait_max;
     for (NodeId node = wanted.value_or(NodeId{0}); node.value < limits::nodes_max;) {
@@ -184,7 +175,7 @@ Result<void> RegisterFiles::register_node(const Registration& own) {
     }
     const int fd = files_[self_->value].get();
     const auto entry =
-        fmt::format("incarnation {:016x}\nnodes {}\nclients {}\nkey {}\nversion {}\nprotocols {}\nretention 2\nend\n",
+        fmt::format("incarnation {:016x}\nnodes {}\nclients {}\nkey {}\nversion {}\nprotocols {}\nend\n",
                     own.incarnation.value, own.nodes, own.clients, own.key, own.version, fmt::join(own.protocols, ","));
     // Skip the write only if the file still contains our entry. The folder may have been restored from a backup while
     // this node was paused.

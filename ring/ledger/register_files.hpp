@@ -10,9 +10,8 @@
 //     nodes 172.18.0.5:41873
 //     clients 172.18.0.5:5000
 //     key rq:rM>}U?@Lns47E1%kR.o@n%FcmmsL/@{H8]yf7
-//     version 1.0.0
+//     version 2.0.0
 //     protocols 7
-//     retention 2
 //     end
 //
 // The file is padded with blanks to 512 bytes and never grows, so a node that reuses an id can start on a full disk.
@@ -39,11 +38,6 @@ public:
     [[nodiscard]] static Registrations living_in(const std::filesystem::path& folder);
     /// Whether any process holds a node id in this folder, even if it has not registered yet.
     [[nodiscard]] static bool has_node(const std::filesystem::path& folder);
-
-    /// Whether a version 1.0 node is running. Version 1.0 does not write the `retention` line, so we look for an entry
-    /// without it. This matters because such a node reads the rotation policy only at startup, and deletes oversized
-    /// files. It may still be running after a package upgrade.
-    [[nodiscard]] static bool has_node_of_1_0(const std::filesystem::path& folder);
 
     [[nodiscard]] Result<NodeId> take_id(std::optional<NodeId> wanted) override;
     [[nodiscard]] Result<void> register_node(const Registration& own) override;

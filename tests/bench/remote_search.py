@@ -89,7 +89,7 @@ def runs(place, count, seconds):
         # The load generator has no key, so the writer is measured first.
         acks = [log.ack_ratios(seconds) for _ in range(count)]
         log.create_key()
-        # Up to 1.2, a search downloaded the whole log, as a count without a filter still does.
+        # A count without a filter downloads the whole log.
         download_seconds, log_bytes = log.at_a_distance(["-c"])
         distant = [log.at_a_distance(log.user) for _ in range(count)]
         return [{"user_cpu": log.cpu_ratio(log.user), "field_cpu": log.cpu_ratio(FIELD), "bytes": sent / log_bytes,

@@ -80,18 +80,6 @@ class Settings(ReadingTest):
         self.run_ok("settings", ring.data, "--retention-bytes", "99k", "--yes")
         wait_until(lambda: not ring.file(1).exists() and warnings(ring) == "", "the file is removed")
 
-    def test_setting_a_limit_needs_confirmation_while_a_release_1_0_node_runs(self):
-        ring = self.filled(0)
-        ring.nodes[0].pause()
-        entry = pathlib.Path(ring.data, ".anel", "nodes", "0")
-        entry.write_text(entry.read_text().replace("retention 2\n", ""))
-        code, _, said = run("settings", ring.data, "--retention-bytes", "1M")
-        self.assertEqual(code, 1)
-        self.assertRegex(said, "nothing was changed.*1.0.*--yes")
-        self.assertIn(b"restart the nodes", self.run_ok("settings", ring.data, "--retention-bytes", "1M", "--yes"))
-        self.run_ok("settings", ring.data, "--retention-bytes", "2M")
-        ring.nodes[0].resume()
-
     def test_a_retention_limit_enables_rotation(self):
         ring = self.filled(0)
 

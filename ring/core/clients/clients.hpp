@@ -152,7 +152,7 @@ private:
         none,
         bid,        ///< wait for the round that contains this node's bid
         empty_bid,  ///< like `bid`, but the bid was submitted only for this check
-        poll,       ///< poll the ledger instead, because the holder runs Anel 1.1, which ignores empty bids
+        poll,       ///< poll the ledger instead, because the round was not decided, for example for lack of space
     };
     [[nodiscard]] bool may_begin_proof() const { return context_.config.remote_ledger && proof_ == Proof::none; }
     [[nodiscard]] bool hellos_need_round() const { return may_begin_proof() && hellos_.any_waits(); }

@@ -91,8 +91,8 @@ void TokenWait::wake(NodeId member, bool is_retry) {
     if (needs_session_lap()) {
         has_asked_for_session_lap_ = true;
         context_.send(member, Wake::ping(view_.epoch));
-        // An ordinary wake would start the linger. Without messages, it is only a fallback for a holder that runs 1.2
-        // or does not linger.
+        // An ordinary wake would start the linger. Without messages, it is only a fallback for a holder that
+        // does not linger.
         const auto late_at = clients_.has_bid() ? last_heard_at_ + context_.overdue_after() / 2
                                                 : *since_ + context_.adapted(&Timing::wake_delay);
         if (clients_.pending_messages() == 0 && context_.now.steady < late_at) return;

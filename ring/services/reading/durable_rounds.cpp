@@ -105,7 +105,6 @@ Result<void> DurableRounds::tail_journal(Evidence evidence) {
             ANEL_TRY(take_slots(segment, slots));
             return opened_.output.open_up_to(segment.header().output);
         }
-        // A version 1.0 node may discard a record that we have already read, if the counter did not show it as decided.
         if (last_.round > next->base_round()) {
             return modified_externally(
                 fmt::format("round {} was discarded by a recovery while it was being read", last_.round.value),

@@ -17,8 +17,7 @@
 namespace anel {
 
 /// The default reader name for `anel sign`. Any reader whose name starts with this prefix is assumed to be a signer. A
-/// node warns when a reader with this prefix falls behind. docs/reference/audit.md documents the convention, which is
-/// stable throughout 1.x.
+/// node warns when a reader with this prefix falls behind. docs/reference/audit.md documents the convention.
 inline constexpr std::string_view signer_name_prefix = "signer";
 
 namespace limits {

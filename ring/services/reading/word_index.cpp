@@ -238,8 +238,8 @@ std::optional<bool> is_intact(const StoredIndex& index) {
 }
 
 /// Returns an invalid descriptor if the folder does not exist yet.
-Result<Descriptor> open_words_folder(FileSystem& files, const Folders& folders, const char* name = words_folder) {
-    return open_existing(files, folders.anel.get(), name, O_RDONLY | O_DIRECTORY);
+Result<Descriptor> open_words_folder(FileSystem& files, const Folders& folders) {
+    return open_existing(files, folders.anel.get(), words_folder, O_RDONLY | O_DIRECTORY);
 }
 
 }  // namespace
@@ -396,13 +396,10 @@ Result<std::vector<std::uint64_t>> list_word_indexes(FileSystem& files, const Fo
     return folder.valid() ? list_numbers(folder.get(), ".anel/words2") : std::vector<std::uint64_t>{};
 }
 
-Result<void> remove_word_index(FileSystem& files, const Folders& folders, std::uint64_t file,
-                               std::initializer_list<const char*> kinds) {
-    for (const char* kind : kinds) {
-        const auto folder = ANEL_TRY(open_words_folder(files, folders, kind));
-        if (folder.valid() && files.unlink(folder.get(), std::to_string(file).c_str()) != 0 && errno != ENOENT)
-            return io_failure(fmt::format("remove {}/{}/{}", ledger_folder, kind, file), errno);
-    }
+Result<void> remove_word_index(FileSystem& files, const Folders& folders, std::uint64_t file) {
+    const auto folder = ANEL_TRY(open_words_folder(files, folders));
+    if (folder.valid() && files.unlink(folder.get(), std::to_string(file).c_str()) != 0 && errno != ENOENT)
+        return io_failure("remove " + word_index_name(file), errno);
     return {};
 }
 

@@ -39,9 +39,6 @@ inline constexpr std::size_t word_index_part_bytes = std::size_t{8} << 20U;
 
 /// The subfolder of `.anel` that contains the word indexes.
 inline constexpr const char* words_folder = "words2";
-/// The folder that version 1.1 used. Its indexes do not support case-insensitive search or JSON escapes, so they are
-/// deleted without being read.
-inline constexpr const char* old_words_folder = "words";
 /// The path of a file's word index, relative to the data folder.
 [[nodiscard]] std::string word_index_name(std::uint64_t file);
 
@@ -101,9 +98,6 @@ using TakeIndexPart = std::function<ReadResult<void>(BytesView)>;
 /// Returns the numbers of the files that have a word index. May fail with `io_failed`.
 [[nodiscard]] Result<std::vector<std::uint64_t>> list_word_indexes(FileSystem& files, const Folders& folders);
 /// Deletes a file's word index, if any, without syncing. May fail with `io_failed`.
-/// @param kinds  the folders to delete it from
-[[nodiscard]] Result<void> remove_word_index(FileSystem& files, const Folders& folders, std::uint64_t file,
-                                             std::initializer_list<const char*> kinds = {words_folder,
-                                                                                         old_words_folder});
+[[nodiscard]] Result<void> remove_word_index(FileSystem& files, const Folders& folders, std::uint64_t file);
 
 }  // namespace anel

@@ -16,8 +16,8 @@
 
 namespace anel {
 
-/// Publishes this folder's named readers to the servers every few seconds. This adds readers that were created locally
-/// or by release 1.0, drops deleted readers, and rebuilds the list if the servers have lost it.
+/// Publishes this folder's named readers to the servers every few seconds. This adds readers that were created locally,
+/// drops deleted readers, and rebuilds the list if the servers have lost it.
 class ReaderHomes {
 public:
     /// @param list, folders  must outlive this object

@@ -105,7 +105,6 @@ ReadResult<bool> WordIndexer::index_one(FolderReader& reader, std::uint64_t file
     const auto crc = ANEL_TRY(make_word_index(reader, file, go_on, append));
     ANEL_TRY(write_all(files_, made.fd(), {bytes_of(crc)}, 0, "words.write", word_index_name(file)));
     ANEL_TRY(made.replace(std::to_string(file)));
-    ANEL_TRY(remove_word_index(files_, folders(), file, {old_words_folder}));
     return true;
 }
 

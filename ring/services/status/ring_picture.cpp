@@ -59,8 +59,7 @@ void RingPicture::draw_node(NodeId id, const Json& document, Sample& sample, Jso
         picture["token"] = token;
         picture["token"]["seen_by"] = id.value;
     }
-    // Nodes older than 1.2 do not report this range.
-    if (document.contains("written") && document.at("written").at(1) != 0) document.at("written").get_to(written_[id]);
+    if (document.at("written").at(1) != 0) document.at("written").get_to(written_[id]);
     keep_views(id, document.at("views"));
     picture["nodes"].push_back({{"id", id.value},
                                 {"answers", true},

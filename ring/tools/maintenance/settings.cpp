@@ -7,7 +7,6 @@
 #include "common/plural.hpp"
 #include "ring/ledger/check_start.hpp"
 #include "ring/ledger/markers.hpp"
-#include "ring/ledger/register_files.hpp"
 #include "ring/node/settings/ledger_settings.hpp"
 #include "ring/services/reading/opened_ledger.hpp"
 #include "ring/services/reading/read_only_backup.hpp"
@@ -32,11 +31,10 @@ struct SettingsChange {
     OutputSettings after{};  ///< equals `before` if nothing was stored
     DueText due{};           ///< the most data that lowered retention limits could delete now
     bool is_replica = false;
-    bool has_old_node = false;  ///< a 1.0 node is running on the folder
-    std::string needs_yes{};    ///< set if the change was not stored because it requires --yes
+    bool needs_yes = false;  ///< set if the change was not stored because it requires --yes
 
     [[nodiscard]] bool changes_rotation() const { return after.rotation_in_force() != before.rotation_in_force(); }
-    [[nodiscard]] bool needs_restart() const { return changes_rotation() && (is_replica || has_old_node); }
+    [[nodiscard]] bool needs_restart() const { return changes_rotation() && is_replica; }
 };
 
 bool is_lower(std::uint64_t limit, std::uint64_t before) { return limit != 0 && (before == 0 || limit < before); }
@@ -53,16 +51,6 @@ std::string text_of(const DueText& due) {
     return fmt::format("up to {}{}", plural(due.messages, "message"), due.unnumbered_bytes > 0 ? adopted : "");
 }
 
-/// Returns why a change requires --yes, or an empty string if it does not.
-std::string risk_of(const SettingsChange& change, const OutputSettings& wanted) {
-    if (change.due.any()) {
-        return fmt::format("these limits would remove {} now; to confirm, add --yes", text_of(change.due));
-    }
-    if (!change.has_old_node || !is_lower(wanted.retention.bytes, change.before.retention.bytes)) return {};
-    return "a node of release 1.0 is running, which may let output.txt outgrow this limit and then remove all of it. "
-           "Upgrade or stop that node first, or add --yes and restart the node immediately";
-}
-
 Result<SettingsChange> change_settings(const SettingsFlags& flags) {
     FileSystem files;
     const auto ledger = ANEL_TRY(open_to_read(files, flags.folder));
@@ -74,19 +62,18 @@ Result<SettingsChange> change_settings(const SettingsFlags& flags) {
         lock = ANEL_TRY(lock_settings(files, folders));
     }
     SettingsChange change{.format = ledger.file.identity().format, .is_replica = ANEL_TRY(is_replica(folders))};
-    change.has_old_node = RegisterFiles::has_node_of_1_0(flags.folder);
     change.after = change.before = ANEL_TRY(read_settings(files, folders));
     const auto wanted = ANEL_TRY(with_values(change.before, {"flag", flags.values}));
     if (retains_less(wanted, change.before)) {
         change.due = ANEL_TRY(count_due(files, flags.folder, wanted.retention, moment_now().wall_us));
     }
-    if (!flags.yes) change.needs_yes = risk_of(change, wanted);
-    if (wanted == change.before || !change.needs_yes.empty()) return change;
+    change.needs_yes = change.due.any() && !flags.yes;
+    if (wanted == change.before || change.needs_yes) return change;
     change.after = wanted;
     if (change.due.any() && wanted.retention.bytes != 0) {
         ANEL_TRY(allow_removal(files, folders, change.due.last_file, wanted.retention.bytes));
     }
-    if (change.is_replica && change.changes_rotation()) ANEL_TRY(put_marker(files, folders, Marker::new_rotation));
+    if (change.needs_restart()) ANEL_TRY(put_marker(files, folders, Marker::new_rotation));
     ANEL_TRY(replace_settings(files, folders, wanted));
     return change;
 }
@@ -103,8 +90,7 @@ void print_change(const SettingsChange& change) {
     }
     if (change.is_replica) fmt::print("retention and compression apply to this machine's folder only\n");
     if (!change.needs_restart()) return;
-    fmt::print("restart the nodes one by one, {}so that they use the new rotation\n",
-               change.is_replica ? "starting with this folder's node, " : "");
+    fmt::print("restart the nodes one by one, starting with this folder's node, so that they use the new rotation\n");
 }
 
 int run(const SettingsFlags& flags) {
@@ -122,8 +108,11 @@ int run(const SettingsFlags& flags) {
     }
     if (change->is_replica && (change->after.retention.any() || change->due.any()))
         fmt::print(flags.json ? stderr : stdout, "{}\n", servers_keep_a_copy);
-    if (change->needs_yes.empty()) return exit_success;
-    return fail("settings", "nothing was changed, because " + change->needs_yes, exit_incomplete);
+    if (!change->needs_yes) return exit_success;
+    return fail("settings",
+                fmt::format("nothing was changed, because these limits would remove {} now; to confirm, add --yes",
+                            text_of(change->due)),
+                exit_incomplete);
 }
 
 }  // namespace

@@ -202,7 +202,7 @@ static std::vector<std::string> settings_lines(const std::vector<NodeAnswer>& an
     return summaries.size() == 1 ? std::vector{"output: " + *summaries.begin()} : lines;
 }
 
-/// Returns an empty string if no node has answered. Nodes before 1.3 report no mode, and are fast.
+/// Returns an empty string if no node has answered.
 static std::string mode_line(const std::vector<NodeAnswer>& answers) {
     std::vector<std::string> strict;
     std::vector<std::string> fast;

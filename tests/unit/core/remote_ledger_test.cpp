@@ -160,7 +160,6 @@ BOOST_FIXTURE_TEST_CASE(a_decided_round_answers_earlier_hellos_without_a_ledger_
     BOOST_TEST(only_reply<Welcome>().client_id == "tea");
 }
 
-/// As with a holder of release 1.1.
 BOOST_FIXTURE_TEST_CASE(a_hello_still_needs_a_ledger_poll_if_the_round_is_not_decided, EmptyBid) {
     clients.judge_by_round(false);
     BOOST_TEST(has_no_replies());

@@ -14,6 +14,7 @@ Json document(std::uint64_t id) {
         {"status", {{"node", id}, {"incarnation", "a"}, {"sequence", 0}, {"pending_messages", 0}, {"members", {0, 1}}}},
         {"token", {{"epoch", 1}, {"hop", 0}, {"open", nullptr}}},
         {"views", Json::array()},
+        {"written", {1, 0}},
         {"acks", 0},
         {"rejects", 0},
         {"busys", 0},
@@ -162,7 +163,6 @@ BOOST_AUTO_TEST_CASE(the_writer_of_the_last_round_is_shown_only_if_it_is_known) 
     BOOST_TEST(draw()["last_round"] == by_one);
     one["written"] = {1, 0};  // after a restart
     BOOST_TEST(draw()["last_round"] == by_one);
-    one.erase("written");  // an older release writes the next round
     zero["status"]["sequence"] = 10;
     const auto drawn = draw();
     BOOST_TEST(drawn["last_round"] == (Json{{"first", 10}}));
