@@ -72,7 +72,7 @@ Result<FeedRequest> read_read(FieldReader& reader, std::string_view kind, std::u
     if (!text) return reader.wrong("the cursor", cursor_form);
     const auto cursor = parse_cursor(*text);
     if (!cursor) return bad_frame(fmt::format("invalid cursor: must be {}", cursor_form));
-    if (kind == "search") return ANEL_TRY(read_search(reader, *cursor));
+    if (kind == "search") return ANEL_TRY(read_search(reader, *cursor, fields == 11));
     const auto bytes = reader.number();
     if (!bytes) return reader.wrong("bytes", whole_number);
     const auto files = fields == 3 ? reader.number() : std::optional<std::uint64_t>{0};
@@ -282,11 +282,11 @@ Result<FeedRequest> decode_feed_request(BytesView frame) {
         return bad_frame(is_a_feed_port);
     if (kind != "find" && kind != "fetch" && kind != "read" && kind != "search" && kind != "commit")
         return bad_frame("unknown request kind; the feed accepts find, fetch, read, search and commit");
-    if (kind == "search" && fields != 9) {
-        return bad_frame(
-            fmt::format("search must have 9 fields (cursor, last, grep, exclude, client, exclude_client, ignore_case, "
-                        "whole_words, unicode_words), but has {}",
-                        fields));
+    if (kind == "search" && fields != 9 && fields != 11) {
+        return bad_frame(fmt::format(
+            "search must have 9 or 11 fields (cursor, last, grep, exclude, client, exclude_client, ignore_case, "
+            "whole_words, unicode_words, follow, rows), but has {}",
+            fields));
     }
     if (kind == "fetch" && fields != 2) {
         return bad_frame(fmt::format("fetch must have 2 fields (cursor, bytes), but has {}", fields));

@@ -49,6 +49,8 @@ struct FeedSearch {
     Cursor cursor;
     Sequence last;  ///< the search ends after this message, or at the end of the ledger
     FilterOptions filter;
+    bool follows = false;    ///< wait for new messages like a FeedRead, and filter one batch without queuing for a turn
+    bool asks_rows = false;  ///< respond with parsed messages, as to a `fetch`
     friend bool operator==(const FeedSearch&, const FeedSearch&) = default;
 };
 using FeedRequest = std::variant<Search, FeedRead, CommitCursor, FeedSearch>;

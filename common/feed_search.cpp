@@ -64,10 +64,11 @@ Bytes encode_search(const FeedSearch& search) {
     return message(feed_protocol_version, "search", to_text(search.cursor), search.last, as_binaries(filter.texts),
                    as_binaries(filter.excluded_texts), as_binaries(filter.clients),
                    as_binaries(filter.excluded_clients), std::uint64_t{filter.ignores_case},
-                   std::uint64_t{filter.whole_words}, std::uint64_t{filter.unicode_words});
+                   std::uint64_t{filter.whole_words}, std::uint64_t{filter.unicode_words},
+                   std::uint64_t{search.follows}, std::uint64_t{search.asks_rows});
 }
 
-Result<FeedSearch> read_search(FieldReader& reader, const Cursor& cursor) {
+Result<FeedSearch> read_search(FieldReader& reader, const Cursor& cursor, bool has_options) {
     const auto last = reader.number();
     if (!last) return reader.wrong("last", "a sequence number");
     FeedSearch search{cursor, {*last}, {}};
@@ -79,6 +80,10 @@ Result<FeedSearch> read_search(FieldReader& reader, const Cursor& cursor) {
     filter.ignores_case = ANEL_TRY(read_flag(reader, "ignore_case"));
     filter.whole_words = ANEL_TRY(read_flag(reader, "whole_words"));
     filter.unicode_words = ANEL_TRY(read_flag(reader, "unicode_words"));
+    if (has_options) {
+        search.follows = ANEL_TRY(read_flag(reader, "follow"));
+        search.asks_rows = ANEL_TRY(read_flag(reader, "rows"));
+    }
     ANEL_TRY(check_filter_limits(filter));
     return search;
 }

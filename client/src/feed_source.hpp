@@ -19,8 +19,8 @@ public:
     [[nodiscard]] ReadResult<std::optional<Bounds>> find(const Search& search, std::chrono::milliseconds wait) override;
     [[nodiscard]] ReadResult<std::optional<ReadBatch>> read(const Cursor& cursor, std::size_t bytes,
                                                             std::chrono::milliseconds wait) override;
-    /// Asks a node for the next step of a search. If the node is busy, the step may make no progress. Nodes before 1.3
-    /// fail with `malformed`. The text is valid until the next call.
+    /// Asks a node for the next step of a search. It may make no progress if the node is busy, or has nothing new.
+    /// The text is valid until the next call.
     [[nodiscard]] ReadResult<std::optional<Matches>> search(const FeedSearch& request, std::chrono::milliseconds wait);
     /// Commits use a separate connection. With a replicated ledger, they go only to the first feed, because the
     /// reader's cursor is stored in that node's data folder. A commit fails with `unreachable` after a minute, even if

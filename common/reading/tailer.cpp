@@ -39,7 +39,9 @@ ReadResult<bool> Tailer::check(const Cursor& cursor, std::chrono::milliseconds w
 void Tailer::seek_in(const Bounds& bounds) {
     const auto& search = selection_.search;
     last_ = selection_.last;
-    if (!selection_.follow) last_ = std::min(last_.value_or(bounds.last), bounds.last);
+    // A follower also stops there if the ledger has passed `until`, because a filter may hide the late rounds from take().
+    if (!selection_.follow || (search.until != 0 && bounds.last < bounds.end))
+        last_ = std::min(last_.value_or(bounds.last), bounds.last);
     const bool names_start = search.since != 0 || search.offset != 0;
     const auto before = [&](Sequence first) {
         return Cursor{bounds.ledger, {(names_start ? std::max(first, bounds.first) : first).value - 1}, 0};
@@ -82,6 +84,7 @@ ReadResult<std::span<const RoundText>> Tailer::next(std::chrono::milliseconds wa
 void Tailer::take(const ReadBatch& batch) {
     has_caught_up_ = batch.next.sequence >= batch.end;
     if (batch.rounds.empty()) cursor_ = batch.next;
+    if (cursor_.sequence > bounds_->end) wants_oldest_ = false;  // a filter has skipped new messages
     for (const auto& whole : batch.rounds) {
         const bool is_late = selection_.search.is_late(whole.wall_us);
         // Stop at a round whose time is after `until`, but only if it comes after the last match. If a clock was wrong,

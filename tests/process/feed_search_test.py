@@ -5,7 +5,7 @@ import os
 
 from tests.support.process import BINARIES, Ring, main, wait_until
 from tests.support.reading import ReadingTest, SingleNodeRing, blocked_open, lines, numbered, run
-from tests.support.relay import as_release_1_2, feed_client, proxied_feed
+from tests.support.relay import feed_client, proxied_feed
 
 ANSWER_BYTES = 256 * 1024
 
@@ -42,23 +42,30 @@ class Traffic(ReadingTest):
             self.assertEqual(self.run_ok("read", feed, "--raw", "--grep", "odd", "--rounds", 1), lines(messages[1::2]))
         self.assertLess(max(map(len, texts(exchanges))), ANSWER_BYTES + 10_100)
 
-    def test_a_search_fails_over_even_to_a_node_of_an_older_release(self):
+    def test_a_search_fails_over(self):
         def leaves_after_one_step(request):
             return "search" in kinds(first) and ["reject", "shutting_down", "this node is leaving", 0]
         ring = self.enterContext(SingleNodeRing())
         messages = [b"%s %d %s" % ((b"even", b"odd")[number % 2], number, b"." * 100_000) for number in range(14)]
         ring.write(messages)
-        for second_node, wanted in (lambda _: None, b"odd"), (as_release_1_2, b"even"):
-            with proxied_feed(ring.feed(0), leaves_after_one_step) as (one, first), \
-                    proxied_feed(ring.feed(0), second_node) as (other, second):
-                self.assertEqual(self.run_ok("read", one, other, "--raw", "--grep", "odd"), lines(messages[1::2]))
-            self.assertEqual([b"odd 1 " in b"".join(texts(exchanges)) for exchanges in (first, second)], [True, False])
-            self.assertIn(wanted, b"".join(texts(second)))
+        with proxied_feed(ring.feed(0), leaves_after_one_step) as (one, first), proxied_feed(ring.feed(0)) as (other, second):
+            self.assertEqual(self.run_ok("read", one, other, "--raw", "--grep", "odd"), lines(messages[1::2]))
+        self.assertEqual([b"odd 1 " in b"".join(texts(exchanges)) for exchanges in (first, second)], [True, False])
+        self.assertIn(b"odd", b"".join(texts(second)))
 
-    def test_a_search_falls_back_to_reading_when_the_replica_lags(self):
+    def test_a_search_leaves_a_replica_that_lags(self):
         ring = self.filled(1)
         with proxied_feed(ring.feed(0), lambda request: request[0] == "search" and ["matches", request[1], 0, []]) as (feed, _):
-            self.assertEqual(self.run_ok("read", feed, "--raw", "--grep", "e 7"), b"message 7\n")
+            self.assertEqual(self.run_ok("read", feed, ring.feed(0), "--raw", "--grep", "e 7"), b"message 7\n")
+
+    def test_a_follower_is_sent_only_matches_and_stops_at_its_last_sequence(self):
+        ring = self.filled(0)
+        with proxied_feed(ring.feed(0)) as (feed, exchanges):
+            watch = self.start("watch", feed, "--sequence", "2..5", "--grep", "message", "--raw")
+            self.assertEqual(watch.stdout.readline(), b"message 2\n")
+            ring.write([b"other", b"message 4", b"other", b"message 6"])
+            self.assertEqual((watch.stdout.read(), watch.wait()), (b"message 4\n", 0))
+        self.assertEqual(b"".join(texts(exchanges)).count(b"Mensagem"), 2)
 
     def test_a_search_response_that_moves_the_cursor_backward_is_an_error(self):
         ring = self.filled(1)
@@ -86,7 +93,7 @@ class Requests(ReadingTest):
                     (search(exclude=[7]), "an element of exclude .* a string"),
                     (search(client=["a\0b"]), r"a client pattern with a NUL byte; use \? to match"),
                     (search(client=["a"]), "filtering by client requires jsonl"),
-                    (search()[:-1], "search must have 9 fields .cursor, last, .* but has 8")):
+                    (search()[:-1], "search must have 9 or 11 fields .cursor, last, .* but has 8")):
                 kind, code, text, _ = ask(*request)
                 self.assertEqual((kind, code), ("reject", "malformed"))
                 self.assertRegex(text, why)

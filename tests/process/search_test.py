@@ -17,7 +17,6 @@ from tests.support.harness import SEED, crc32c
 from tests.support.process import TIMEOUT, main, wait_until
 from tests.support.readers import ANEL
 from tests.support.reading import FORMATS, ReadingTest, SingleNodeRing, json_rows, lines, numbered, run
-from tests.support.relay import as_release_1_2, proxied_feed
 
 ASCII = os.environ | {"LC_ALL": "C"}
 CLIENTS = ("orders/1", "orders/22", "orders", "billing-eu", 'a"b')
@@ -109,15 +108,14 @@ class Matches(Searching):
                 ring.rotate()
         wait_for_indexes(ring, 1, 2, 3, 4)
         globs = (*CLIENTS, "orders/*", "ord*", "*2", "[^o]*", r"order\s/?") * (output_format == "jsonl")
-        with proxied_feed(ring.feed(0), as_release_1_2) as (old_feed, _):
-            for number in range(120):
-                self.check_one_search(ring, sent, globs, dice, old_feed if number % 4 == 0 else None)
+        for _ in range(120):
+            self.check_one_search(ring, sent, globs, dice)
         ring.stop()
         words(ring, 2).unlink()
         for _ in range(80):
-            self.check_one_search(ring, sent, globs, dice, None)
+            self.check_one_search(ring, sent, globs, dice)
 
-    def check_one_search(self, ring, sent, globs, dice, old_feed):
+    def check_one_search(self, ring, sent, globs, dice):
         def part_of(source):
             source = dice.choice((source, unescaped(source)))
             edges = [edge.start() for edge in re.finditer(rb"\b|^|\Z", source)] if dice.random() < 0.7 else range(len(source) + 1)
@@ -144,7 +142,7 @@ class Matches(Searching):
         matches = {None: matches, "-n": matches[-2:], "--count": matches[:2]}[limit]
         counts = dice.random() < 0.1
         wanted = [message for at, (_, message) in enumerate(sent) if any(-before <= at - match <= after for match in matches)]
-        for where in filter(None, (*ring.sources(), old_feed)):
+        for where in ring.sources():
             if counts:
                 self.assertEqual(run("read", where, "-c", *options, env=ASCII), (int(not matches), b"%d\n" % len(matches), ""), options)
             self.assertEqual(self.run_ok("read", where, "--raw", "-B", before, "-A", after, *options, env=ASCII), lines(wanted),

@@ -125,10 +125,15 @@ std::optional<FeedAnswer> Asker::take_frame(LinkNumber link, BytesView frame, In
 
 /// Returns true if the node is behind or has had nothing new for a while. It may be partitioned from the others.
 bool Asker::stands_still(const FeedRequest& request, const FeedAnswer& answer) {
-    const auto* batch = std::get_if<ReadBatch>(&answer);
-    if (batch == nullptr) return false;
-    empty_answers_ = batch->rounds.empty() ? empty_answers_ + 1 : 0;
-    return batch->end < std::get<FeedRead>(request).cursor.sequence || empty_answers_ >= empty_answers_max;
+    const auto is_stuck = [&](const Cursor& cursor, const auto& reply) {
+        empty_answers_ = reply.next.sequence == cursor.sequence ? empty_answers_ + 1 : 0;
+        return reply.end < cursor.sequence || empty_answers_ >= empty_answers_max;
+    };
+    if (const auto* batch = std::get_if<ReadBatch>(&answer))
+        return is_stuck(std::get<FeedRead>(request).cursor, *batch);
+    const auto* search = std::get_if<FeedSearch>(&request);
+    const auto* matches = std::get_if<Matches>(&answer);
+    return search != nullptr && search->follows && matches != nullptr && is_stuck(search->cursor, *matches);
 }
 
 std::optional<ReadError> Asker::take_error() {

@@ -170,7 +170,7 @@ private:
         for (const auto& [sender, bytes] : in_flight_) used += in_flight[sender] = *bytes;
         const auto capacity = options_.bytes_under_way - std::min(used, options_.bytes_under_way);
         refuse(readers_.serve_due(end_, capacity, in_flight, options_.now(),
-                                  [this](const auto& one) { return serve(one); }));
+                                  [this](const auto& one) { return respond(one, answer_to(one)); }));
     }
 
     /// Fails if this node may be stale, because an empty response would wrongly tell the reader that there are no more
@@ -248,9 +248,33 @@ private:
         searching_.reset();
         if (!reader) return;
         const auto& found = results.front();
-        if (!found) return refuse_at(std::get<FeedSearch>(reader->request).cursor, *reader, found.error());
-        count_answer(found->parts);
-        send(reader->from, encode(FeedAnswer{Matches{found->parts, found->next, found->end}}), reader->sender);
+        const auto& search = std::get<FeedSearch>(reader->request);
+        respond(*reader, found.and_then([&](const Matches& matches) { return encode_matches(search, matches); }));
+    }
+
+    ReadResult<Bytes> encode_matches(const FeedSearch& search, const Matches& found) {
+        count_answer(found.parts);
+        if (search.asks_rows) return encode_rows({found.parts, found.next, found.end});
+        return encode(FeedAnswer{found});
+    }
+
+    /// Filters one batch on this thread, so that a follower never waits for the searches of others.
+    ReadResult<Bytes> follow(const WaitingReaders::Waiting& reader, const FeedSearch& search) {
+        const auto checked = ANEL_TRY(read_batch(search.cursor, 0));
+        ANEL_TRY(check_applicable(search.filter, reader_.identity().format));
+        if (search.cursor.sequence >= end_) ANEL_TRY(check_end_is_known(reader));
+        MessageFilter filter{search.filter};
+        MatchList found{checked.next, checked.end};
+        ANEL_TRY(scan_chunk(reader_, filter, {checked.next, {.sequence = std::min(search.last, end_)}}, found,
+                            {.bytes = limits::feed_answer_bytes_max, .deadline = {}}));
+        return encode_matches(search, found);
+    }
+
+    ReadResult<ReadBatch> read_batch(const Cursor& cursor, std::size_t bytes) {
+        auto batch = ANEL_TRY(reader_.read(cursor, bytes));
+        if (cursor.sequence > batch.end && ahead_.is_lost(cursor, reader_.last_round(), options_.now()))
+            return tl::unexpected{ends_before(cursor, batch.end)};
+        return batch;
     }
 
     void count_answer(const std::vector<RoundText>& parts) {
@@ -265,13 +289,12 @@ private:
             const auto bounds = ANEL_TRY(reader_.find(*search));
             return encode(FeedAnswer{bounds});
         }
-        if (const auto* unfinished = std::get_if<FeedSearch>(&reader.request))
-            return encode(FeedAnswer{Matches{.next = unfinished->cursor, .end = end_}});
-        const auto& [cursor, bytes, asks_files, asks_rows] = std::get<FeedRead>(reader.request);
-        auto batch = ANEL_TRY(reader_.read(cursor, bytes));
-        if (cursor.sequence > batch.end && ahead_.is_lost(cursor, reader_.last_round(), options_.now())) {
-            return tl::unexpected{ends_before(cursor, batch.end)};
+        if (const auto* search = std::get_if<FeedSearch>(&reader.request)) {
+            if (search->follows) return follow(reader, *search);
+            return encode_matches(*search, {.next = search->cursor, .end = end_});  // its step has not finished in time
         }
+        const auto& [cursor, bytes, asks_files, asks_rows] = std::get<FeedRead>(reader.request);
+        auto batch = ANEL_TRY(read_batch(cursor, bytes));
         if (batch.rounds.empty()) ANEL_TRY(check_end_is_known(reader));
         shorten(batch, bytes);
         if (!asks_files) batch.begins_file.reset();
@@ -280,19 +303,12 @@ private:
         return encode(FeedAnswer{std::move(batch)});
     }
 
-    std::size_t serve(const WaitingReaders::Waiting& reader) {
-        auto answer = answer_to(reader);
+    /// Sends a response or a rejection, and lets the node heal any damage at the reader's cursor.
+    std::size_t respond(const WaitingReaders::Waiting& reader, ReadResult<Bytes> answer) {
         if (answer) return send(reader.from, std::move(*answer), reader.sender);
-        const auto* read = std::get_if<FeedRead>(&reader.request);
-        if (read != nullptr) refuse_at(read->cursor, reader, answer.error());
-        else refuse({{reader.from, answer.error()}});
+        if (answer.error().fault == ReadFault::damaged) options_.found_damage(reader.cursor().sequence.next());
+        refuse({{reader.from, answer.error()}});
         return 0;
-    }
-
-    /// Rejects a reader that cannot continue from its cursor, and lets the node heal any damage there.
-    void refuse_at(const Cursor& cursor, const WaitingReaders::Waiting& reader, const ReadError& why) {
-        if (why.fault == ReadFault::damaged) options_.found_damage(cursor.sequence.next());
-        refuse({{reader.from, why}});
     }
 
     void refuse(const std::vector<Refusal>& refusals) {

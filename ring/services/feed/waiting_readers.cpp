@@ -7,6 +7,12 @@
 
 namespace anel {
 
+Cursor WaitingReaders::Waiting::cursor() const {
+    if (const auto* read = std::get_if<FeedRead>(&request)) return read->cursor;
+    if (const auto* search = std::get_if<FeedSearch>(&request)) return search->cursor;
+    return {};
+}
+
 std::optional<Refusal> WaitingReaders::add_request(const Connection& from, const Sender& sender, BytesView frame,
                                                    Instant now, Round known) {
     auto request = decode_feed_request(frame);
@@ -44,9 +50,12 @@ std::vector<Refusal> WaitingReaders::serve_due(Sequence end, std::uint64_t capac
     lacks_capacity_ = false;
     for (auto& one : std::exchange(waiting_, {})) {
         auto* read = std::get_if<FeedRead>(&one.request);
-        const bool is_search = std::holds_alternative<FeedSearch>(one.request);
-        const std::uint64_t bytes = is_search ? limits::feed_answer_bytes_max : read != nullptr ? read->bytes : 0;
-        const bool has_news = is_search || (bytes > 0 && read->cursor.sequence < end);
+        const auto* search = std::get_if<FeedSearch>(&one.request);
+        const bool is_search = search != nullptr && !search->follows;
+        const std::uint64_t bytes = search != nullptr ? limits::feed_answer_bytes_max
+                                    : read != nullptr ? read->bytes
+                                                      : 0;
+        const bool has_news = is_search || (bytes > 0 && one.cursor().sequence < end);
         const bool can_send = bytes == 0 || (has_news && bytes + in_flight[one.sender] <= capacity);
         one.may_search = is_search && can_send;
         if (one.is_commit() || (now < one.until && (one.may_search || is_folder_behind(one, now)))) {
@@ -64,7 +73,7 @@ std::vector<Refusal> WaitingReaders::serve_due(Sequence end, std::uint64_t capac
                                 "this node's send buffers are full because other readers are slow: read from another "
                                 "node"}});
         } else {
-            read->bytes = 0;  // send an empty response as a heartbeat
+            if (read != nullptr) read->bytes = 0;  // send an empty response as a heartbeat
             serve(one);
         }
     }

@@ -36,6 +36,8 @@ public:
         Round known{};            ///< the last round that the node had heard of when the request arrived
         bool may_search = false;  ///< this is a search, and the last serve_due() found capacity for its response
 
+        /// Where a read or a search starts.
+        [[nodiscard]] Cursor cursor() const;
         [[nodiscard]] bool is_commit() const { return std::holds_alternative<CommitCursor>(request); }
         [[nodiscard]] bool repeats(const Waiting& other) const {
             return request == other.request && sender == other.sender;
@@ -60,7 +62,8 @@ public:
     [[nodiscard]] bool is_folder_behind(Instant now) const;
 
     /// Serves the requests that are due, in order of arrival, and removes them. Commits stay in the queue.
-    /// A search is due only at its deadline, when the reader must be told to ask again.
+    /// A search is due only at its deadline, when the reader must be told to ask again. One that follows is due
+    /// like a read.
     /// @param end  the sequence number of the last durable message
     /// @param capacity  how many bytes may be sent now
     /// @param in_flight  the size of the earlier responses that are still buffered for each group of readers

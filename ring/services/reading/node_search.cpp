@@ -25,7 +25,11 @@ bool needs_unicode(const FilterOptions& filter) {
 
 ReadResult<void> FolderSearch::prepare(const FilterOptions& filter) {
     ANEL_TRY(reader_.refresh());
-    if (filter.names_clients() && reader_.identity().format == OutputFormat::classic) {
+    return check_applicable(filter, reader_.identity().format);
+}
+
+ReadResult<void> check_applicable(const FilterOptions& filter, OutputFormat format) {
+    if (filter.names_clients() && format == OutputFormat::classic) {
         return read_failure(ReadFault::malformed,
                             "this output uses the classic format, which does not record client ids; filtering by "
                             "client requires jsonl");

@@ -15,13 +15,16 @@ namespace anel {
 /// A step ends at the first opportunity after this time.
 inline constexpr std::chrono::milliseconds search_step_time{200};
 
+/// Fails with `malformed` if this node cannot apply the filter.
+[[nodiscard]] ReadResult<void> check_applicable(const FilterOptions& filter, OutputFormat format);
+
 /// Searches on the calling thread. Not thread-safe.
 class FolderSearch {
 public:
     FolderSearch(const std::filesystem::path& folder, const std::atomic<Round>& known_durable)
         : reader_{folder, known_durable} {}
 
-    /// Loads newly durable rounds. Fails with `malformed` if this node cannot apply the filter.
+    /// Loads newly durable rounds, and calls check_applicable().
     [[nodiscard]] ReadResult<void> prepare(const FilterOptions& filter);
     /// Searches the messages after `cursor`, up to `last` or the end of the ledger. Call prepare() first. Fails like
     /// FolderReader::read(), but only if the very next message is unreadable. Otherwise, it stops before that message.

@@ -25,7 +25,7 @@ ReadResult<std::optional<ReadBatch>> FilteredSource::read(const Cursor& cursor, 
     if (bytes == 0 || !searcher_) return source_.read(cursor, bytes, wait);
     if (const auto* step = step_after(cursor.sequence)) return batch_after(*step, cursor.sequence);
     drop_steps(cursor.sequence);
-    if (cursor.sequence >= last_) {
+    if (cursor.sequence >= last_ && !is_exact()) {
         // The search is complete. Close its files, because `anel watch` keeps running, and the disk space of a deleted
         // file is not freed while the file is open.
         searcher_->close();
@@ -33,7 +33,10 @@ ReadResult<std::optional<ReadBatch>> FilteredSource::read(const Cursor& cursor, 
     }
     auto found = ANEL_TRY(searcher_->search(cursor, last_, wait));
     if (!found) return std::nullopt;
-    if (found->next.sequence <= cursor.sequence) return source_.read(cursor, bytes, wait);
+    if (found->next.sequence <= cursor.sequence) {
+        if (is_exact()) return ReadBatch{{}, found->next, found->end};
+        return source_.read(cursor, bytes, wait);
+    }
     kept_bytes_ += found->bytes();
     return batch_after(steps_.emplace(cursor.sequence, std::move(*found)).first->second, cursor.sequence);
 }

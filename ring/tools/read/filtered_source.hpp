@@ -1,7 +1,7 @@
 // Speeds up a filtered read by skipping messages that do not match. Batches can have gaps, and an empty batch advances
 // the cursor past skipped messages.
 //
-// Whatever the searcher cannot search is read from the underlying source, so the caller must still apply the filter.
+// In a folder, whatever the searcher cannot search is read from the underlying source, so the caller must still filter.
 #pragma once
 
 #include <map>
@@ -20,12 +20,14 @@ public:
     FilteredSource(MessageSource& source, std::unique_ptr<Searcher> searcher)
         : source_{source}, searcher_{std::move(searcher)} {}
 
-    /// Enables the fast search for messages up to sequence `last`, which must be durable. All other reads are forwarded
-    /// to the source unchanged. The newest matches of previews are kept, so that the final pass need not search again.
+    /// Enables the fast search for messages up to sequence `last`, which must be durable.
+    /// The newest matches of previews are kept, so that the final pass need not search again.
     void search_up_to(Sequence last, Pass pass) {
         last_ = last;
         pass_ = pass;
     }
+    /// Whether batches contain only matches, apart from rounds that cannot be parsed.
+    [[nodiscard]] bool is_exact() const { return searcher_ && searcher_->is_remote(); }
 
     [[nodiscard]] ReadResult<std::optional<ReadBatch>> read(const Cursor& cursor, std::size_t bytes,
                                                             std::chrono::milliseconds wait) override;

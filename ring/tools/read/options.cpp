@@ -137,7 +137,7 @@ Result<void> choose_source(const ReadFlags& flags, ReadOptions& options) {
         where = {feeds};
     }
     auto chosen = ANEL_TRY(open_source(where, flags.key_file));
-    options.searcher = make_searcher(chosen, options.filter);
+    options.searcher = make_searcher(chosen, options.filter, options.selection.last);
     options.source = std::move(chosen.source);
     options.folder = std::move(chosen.folder);
     const auto before = flags.before.value_or(flags.around);

@@ -33,6 +33,12 @@ constexpr auto save_cursor_every = 200ms;
 constexpr auto command_backoff_min = 100ms;
 constexpr std::chrono::milliseconds command_backoff_max = 30s;
 
+bool can_be_parsed(const RoundText& round) {
+    MessageParser parser{round};
+    while (parser.next() != nullptr) continue;
+    return parser.is_whole();
+}
+
 class Reading {
 public:
     explicit Reading(ReadOptions options)
@@ -73,6 +79,7 @@ private:
     enum class Batches { due, all };
     enum class Losses { reported, ignored };
 
+    [[nodiscard]] bool passes(const ParsedMessage& message) { return source_.is_exact() || filter_.passes(message); }
     [[nodiscard]] bool must_stop() const { return signalled() || is_cut_ || has_lost_reader(); }
 
     /// Retries until there is a result. `anel watch` also waits for nodes to recover and for a new ring to start.
@@ -262,7 +269,7 @@ private:
             if (!rounds) break;
             for (const auto& round : *rounds) {
                 for (MessageParser parser{round}; const auto* message = parser.next();) {
-                    if (message->sequence <= last && filter_.passes(*message)) found.push_back(message->sequence);
+                    if (message->sequence <= last && passes(*message)) found.push_back(message->sequence);
                     if (found.size() > count) found.pop_front();
                 }
             }
@@ -394,9 +401,10 @@ private:
             messages_ += round.count;
             return examine(round.last());
         }
+        if (source_.is_exact() && !can_be_parsed(whole)) return tl::unexpected{not_messages(whole)};
         MessageParser parser{whole};
         while (const auto* message = parser.next()) {
-            if (!filter_.passes(*message)) continue;
+            if (!passes(*message)) continue;
             if (options_.context)
                 ANEL_TRY(options_.context->lead_to({examined_.ledger, message->sequence, whole.hash},
                                                    context_printer(writer)));

@@ -77,21 +77,18 @@ private:
 
 class FeedSearcher final : public Searcher {
 public:
-    FeedSearcher(client::FeedSource& feeds, FilterOptions filter) : feeds_{feeds}, filter_{std::move(filter)} {}
+    FeedSearcher(client::FeedSource& feeds, FilterOptions filter, Sequence stop_after)
+        : feeds_{feeds}, filter_{std::move(filter)}, stop_after_{stop_after} {}
+
+    [[nodiscard]] bool is_remote() const override { return true; }
 
     ReadResult<std::optional<MatchList>> search(const Cursor& cursor, Sequence last,
                                                 std::chrono::milliseconds wait) override {
-        if (cursor.sequence >= searchable_) return MatchList{cursor, {}};
-        auto answer = feeds_.search({cursor, last, filter_}, wait);
-        if (!answer && answer.error().fault == ReadFault::malformed) {  // the nodes are too old, or lack a locale
-            searchable_ = {};
-            return std::nullopt;
-        }
-        const auto matches = ANEL_TRY(std::move(answer));
+        const bool is_new = cursor.sequence >= last;
+        const FeedSearch request{cursor, is_new ? stop_after_ : last, filter_, is_new || is_at_end_};
+        const auto matches = ANEL_TRY(feeds_.search(request, wait));
         if (!matches) return std::nullopt;
-        // We may have failed over to a replica that is behind. Unlike a search, a read waits for it or moves on.
-        if (matches->end <= cursor.sequence) searchable_ = cursor.sequence;
-        if (matches->next.sequence == cursor.sequence) return std::nullopt;
+        is_at_end_ = matches->end <= cursor.sequence;
         MatchList found{matches->next, matches->end};
         for (const auto& part : matches->parts) found.add(part);
         return found;
@@ -100,16 +97,18 @@ public:
 private:
     client::FeedSource& feeds_;
     FilterOptions filter_;
-    Sequence searchable_{UINT64_MAX};  ///< the messages after this one must be read instead
+    Sequence stop_after_;
+    bool is_at_end_ = false;  ///< the node had nothing after the cursor, perhaps because its replica is behind
 };
 
 }  // namespace
 
-std::unique_ptr<Searcher> make_searcher(const ChosenSource& chosen, const FilterOptions& filter) {
+std::unique_ptr<Searcher> make_searcher(const ChosenSource& chosen, const FilterOptions& filter,
+                                        std::optional<Sequence> stop_after) {
     if (MessageFilter{filter}.passes_all()) return nullptr;
     if (chosen.folder) return std::make_unique<FolderSearcher>(*chosen.folder, filter);
     return chosen.feeds != nullptr && check_filter_limits(filter)
-               ? std::make_unique<FeedSearcher>(*chosen.feeds, filter)
+               ? std::make_unique<FeedSearcher>(*chosen.feeds, filter, stop_after.value_or(Sequence{INT64_MAX}))
                : nullptr;
 }
 

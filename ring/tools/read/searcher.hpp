@@ -19,6 +19,9 @@ public:
     /// means that the caller must read the next messages itself. Times out and fails like MessageSource::read().
     [[nodiscard]] virtual ReadResult<std::optional<MatchList>> search(const Cursor& cursor, Sequence last,
                                                                       std::chrono::milliseconds wait) = 0;
+    /// Whether nodes do the filtering. The caller then never reads for itself, and a search that starts at or after `last`
+    /// waits for new messages.
+    [[nodiscard]] virtual bool is_remote() const { return false; }
     /// Releases all files and threads until the next search.
     virtual void close() {}
 };
@@ -26,6 +29,8 @@ public:
 /// Returns a searcher that uses all cores for a folder, or that lets the nodes search. Returns null if all messages
 /// match, or if the filter is too large for nodes.
 /// @param chosen  its source must outlive the searcher
-[[nodiscard]] std::unique_ptr<Searcher> make_searcher(const ChosenSource& chosen, const FilterOptions& filter);
+/// @param stop_after  the last message that the caller wants, even if it has not been written yet
+[[nodiscard]] std::unique_ptr<Searcher> make_searcher(const ChosenSource& chosen, const FilterOptions& filter,
+                                                      std::optional<Sequence> stop_after);
 
 }  // namespace anel::command

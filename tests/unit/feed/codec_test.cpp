@@ -56,7 +56,7 @@ BOOST_AUTO_TEST_CASE(the_largest_search_request_and_its_response_round_trip) {
                                .excluded_texts = {std::string{"\0z", 2}},
                                .whole_words = true,
                                .unicode_words = true};
-    const FeedRequest request = FeedSearch{{{0xabc}, {7}, 5}, {largest}, filter};
+    const FeedRequest request = FeedSearch{{{0xabc}, {7}, 5}, {largest}, filter, true};
     BOOST_TEST((decode_feed_request(encode(request)).value() == request));
     const FeedAnswer answer = Matches{{{{3}, 99, 5, {9}, 1, "abc"}}, {{0xabc}, {20}, 6}, {30}};
     const auto frame = encode(answer);
