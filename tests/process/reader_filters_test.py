@@ -7,13 +7,13 @@ import random
 import anel
 import anel.aio
 from tests.support.process import SEED, TIMEOUT, main, wait_until
-from tests.support.reading import ReadingTest, SingleNodeRing, change, json_rows, lines, numbered, run
-from tests.support.relay import as_release_1_2, proxied_feed
+from tests.support.reading import ReadingTest, SingleNodeRing, blocked_open, change, json_rows, lines, numbered, run
+from tests.support.relay import proxied_feed
 
 UNICODE = os.environ | {"LC_ALL": "C.UTF-8"}
 WORDS = [*"alice Alice_ são SÃO ς Σ ß ẞ İ i µ 7 ٣ - \" \\ \\n \n \\u00e3 \\u00C3 \\ud83d\\ude00 \\ud83d 😀 \\/ / 10.0.0.7".split(" "), " ", " "]
 CLIENTS = ("orders/1", "orders/22", "billing", "a*b")
-GLOBS = (*CLIENTS, "orders/*", "*[12]", "[^o]*", "[!b]*", r"a\*b", r"billin\g", "orders/?")
+GLOBS = (*CLIENTS, "orders/*", "*[12]", "[^o]*", "[!b]*", r"a\*b", r"billin\g", "orders/?", "*[[:digit:]]")
 
 
 def until_idle(reader, end):
@@ -29,7 +29,7 @@ def until_idle(reader, end):
 
 
 class Python(ReadingTest):
-    def test_random_filters_match_anel_read_on_both_new_and_old_nodes(self):
+    def test_random_filters_match_anel_read(self):
         def text(most):
             return "".join(dice.choices(WORDS, k=dice.randint(1, most)))
 
@@ -39,7 +39,6 @@ class Python(ReadingTest):
         ring = self.enterContext(SingleNodeRing("jsonl"))
         for client in CLIENTS:
             ring.write([text(9).encode() + dice.choice((b"", b"", b"\xc3")) for _ in range(100)], client)
-        old_feed, _ = self.enterContext(proxied_feed(ring.feed(0), as_release_1_2))
         for _ in range(80):
             lists = {"grep": [dice.choice((str, str.swapcase))(text(1))], "exclude": some(lambda: text(2)),
                      "client": some(lambda: dice.choice(GLOBS)), "exclude_client": some(lambda: dice.choice(GLOBS))[:1]}
@@ -47,9 +46,25 @@ class Python(ReadingTest):
             options = [f"--{name.replace('_', '-')}={value}" for name, values in lists.items() for value in values]
             options += ["-i"] * flags["ignore_case"] + ["-w"] * flags["whole_words"]
             wanted = [row["sequence"] for row in json_rows(self.run_ok("read", ring.data, "--json", *options, env=UNICODE))]
-            for feed in ring.feed(0), old_feed:
-                with anel.Reader(feed, **lists, **flags) as reader:
-                    self.assertEqual(until_idle(reader, 400), wanted, (feed, options, SEED))
+            with anel.Reader(ring.feed(0), **lists, **flags) as reader:
+                self.assertEqual(until_idle(reader, 400), wanted, (options, SEED))
+
+    def test_a_vowel_sign_is_part_of_its_word_in_old_and_new_messages(self):
+        ring = self.enterContext(SingleNodeRing())
+        with anel.Reader(ring.feed(0), exclude=["कमल", "ด"], whole_words=True) as reader:
+            for end in 4, 8:
+                ring.write([word.encode() for word in ("कमल", "कमला", "ด", "ดี")])
+                self.assertEqual(until_idle(reader, end), [end - 2, end])
+
+    def test_a_follower_gets_its_match_while_a_search_is_stuck(self):
+        ring = self.filled(2)
+        with anel.Reader(ring.feed(0), start=14, grep="message") as reader:
+            self.assertEqual(reader.read(TIMEOUT).sequence, 14)
+            with blocked_open(ring.file(2)) as wait_until_opened:
+                self.start("read", ring.feed(0), "--grep", "message")
+                wait_until_opened()
+                ring.write([b"other" * 100_000, b"a new message"])
+                self.assertEqual(reader.read(TIMEOUT).payload, b"a new message")
 
     def test_a_filtered_reader_commits_its_cursor_past_non_matching_messages(self):
         ring = self.filled(2)
@@ -57,7 +72,7 @@ class Python(ReadingTest):
             self.assertEqual(reader.read(TIMEOUT).payload, b"message 3")
             ring.write([b"other", b"the 3rd", b"another"])
             self.assertEqual((reader.read(TIMEOUT).payload, reader.done(TIMEOUT)), (b"the 3rd", True))
-        self.assertEqual(sum(len(response[3]) for _, response in exchanges if response[0] in ("matches", "messages")), 1 + 3)
+        self.assertEqual(sum(len(response[3]) for _, response in exchanges if response[0] in ("matches", "messages")), 2)
         self.assertRegex(self.run_ok("reader", "list", ring.data), rb"alerts +17 +0")
 
     def test_a_filtered_reader_returns_earlier_matches_before_reporting_damage(self):
@@ -77,7 +92,6 @@ class Python(ReadingTest):
                                     ({"exclude": [3]}, TypeError, "exclude is .3.; it must be a str or bytes"),
                                     ({"grep": "x" * 4097}, ValueError, "the limit is 32 patterns and 4096 bytes"),
                                     ({"client": ["x"] * 33}, ValueError, "the limit is 32 patterns"),
-                                    ({"client": "[[:digit:]]"}, ValueError, r"sets such as \[0-9\]"),
                                     ({"client": "x", "ignore_case": True}, ValueError, "ignore_case requires grep or exclude")):
             self.assertRaisesRegex(error, why, anel.Reader, "127.0.0.1:1", **options)
         with anel.Reader(self.filled(0).feed(0), client="writer") as reader:

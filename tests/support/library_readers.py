@@ -15,14 +15,6 @@ EPOCH = datetime.fromtimestamp(0, timezone.utc)
 MICROSECOND = timedelta(microseconds=1)
 
 
-class TextReader(anel.Reader):
-    """A reader that parses the output text itself, as is necessary with nodes older than release 1.2."""
-
-    def __init__(self, feeds, **options):
-        super().__init__(feeds, **options)
-        self._tailer._connected = lambda _: None
-
-
 class AsyncioReader:
     def __init__(self, feeds, **options):
         self.reader = anel.aio.Reader(feeds, **options)

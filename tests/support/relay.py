@@ -58,8 +58,3 @@ def proxied_feed(feed, instead=lambda request: None):
         return msgpack.packb([1, *response])
     with feed_client(feed) as ask, fake_server(answer) as address:
         yield address, exchanges
-
-
-def as_release_1_2(request):
-    """Rejects searches, as a node of release 1.2 does. Pass it to proxied_feed() as `instead`."""
-    return request[0] == "search" and ["reject", "malformed", "unknown kind; the feed accepts find, fetch, read and commit", 0]

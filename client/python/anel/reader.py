@@ -12,7 +12,6 @@ from typing import Any, Iterable, Iterator
 import zmq
 
 from .events import Accepted, Disconnected, LookedUp
-from .filters import Filter, Patterns
 from .key import Key, KeyFile, read_key
 from .link import Links
 from .messages import Message
@@ -21,7 +20,7 @@ from .options import check_process, checked_timeout, parse_nodes
 from .outage import OutageWarning
 from .outcome import Error
 from .resolver import Resolver
-from .tailer import Asker, Start, Tailer
+from .tailer import Asker, Patterns, Start, Tailer, filter_fields
 
 LOOK_UP_PAUSE = 0.01  # s, between two checks whether a name has been looked up
 COMMIT_INTERVAL = 0.2  # s, between two commits of a named reader
@@ -127,9 +126,8 @@ class ReaderShell:
         Raises ValueError if a pattern is empty, or if there are more than 32 patterns or 4,096 bytes of them.
         """
         addresses = parse_nodes(feeds)
-        only = Filter(grep=grep, exclude=exclude, client=client, exclude_client=exclude_client, ignore_case=ignore_case,
-                      whole_words=whole_words)
-        self._tailer = Tailer(addresses, start, None if only.is_empty else only)
+        only = filter_fields(ignore_case, whole_words, grep=grep, exclude=exclude, client=client, exclude_client=exclude_client)
+        self._tailer = Tailer(addresses, start, only)
         self._name = None if name is None else Name(addresses, name)
         secret = None if key is None else read_key(key)
         self._reading = _Line(self._tailer, secret)

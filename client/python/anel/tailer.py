@@ -17,13 +17,13 @@ import msgpack
 from .adaptive_timeout import AdaptiveTimeout
 from .dialer import Dialer
 from .events import CloseLink, OpenLink, Send
-from .filters import Filter
-from .messages import Message, RoundText
+from .messages import Message
 from .options import Address, Timing
 from .outcome import Unreadable
 from .wire import unpack
 
 Start = Union[str, int, datetime]  # "oldest", "end", a cursor, a sequence number or a time
+Patterns = Union[str, bytes, Iterable[Union[str, bytes]]]  # one pattern, or several
 
 VERSION = 1
 HEARTBEAT = 1.0  # seconds; a live node responds within this time
@@ -31,9 +31,10 @@ TIMEOUT_MIN, TIMEOUT_MAX = 2 * HEARTBEAT, 60 * HEARTBEAT  # how long to wait bef
 UNREACHABLE_AFTER = 3 * HEARTBEAT  # a silent feed counts as unreachable after this, but its link stays open
 EMPTY_ANSWERS_MAX = 5  # each takes one heartbeat interval
 BATCH_BYTES = 256 * 1024
+PATTERNS_MAX, PATTERN_BYTES_MAX = 32, 4096
 FINAL = ("malformed", "other_ledger", "other_history", "name_refused", "removed", "damaged")
 
-_TEXT_EXCHANGES = (("read", "batch"), ("search", "matches"))  # the requests that are answered with parts
+_ENDLESS = 2**63 - 1  # the last sequence of a search
 _HEADER_BYTES = 128  # enough for the fields that precede the rows of a response
 _EPOCH = datetime.fromtimestamp(0, timezone.utc)
 _MICROSECOND = timedelta(microseconds=1)
@@ -62,14 +63,33 @@ class Cursor(NamedTuple):
         return f"{self.ledger}:{self.sequence}:{self.hash}"
 
 
+def filter_fields(ignore_case: bool, whole_words: bool, **lists: Patterns) -> list[Any] | None:
+    """Returns the filter of a `search` request, or None without patterns. Raises TypeError or ValueError if it is invalid."""
+    checked = {name: _patterns(name, given) for name, given in lists.items()}
+    sizes = [len(pattern) for one in checked.values() for pattern in one]
+    if len(sizes) > PATTERNS_MAX or sum(sizes) > PATTERN_BYTES_MAX:
+        raise ValueError(f"the filter is too large; the limit is {PATTERNS_MAX} patterns and {PATTERN_BYTES_MAX} bytes in total")
+    if (ignore_case or whole_words) and not checked["grep"] + checked["exclude"]:
+        raise ValueError(f"{'ignore_case' if ignore_case else 'whole_words'} requires grep or exclude")
+    return [*checked.values(), *(int(bool(flag)) for flag in (ignore_case, whole_words, whole_words))] if sizes else None
+
+
+def _patterns(name: str, given: Any) -> list[bytes]:
+    several: list[Any] = list(given) if isinstance(given, Iterable) and not isinstance(given, (str, bytes)) else [given]
+    if not all(isinstance(one, (str, bytes)) for one in several):
+        raise TypeError(f"{name} is {given!r}; it must be a str or bytes, or a list of them")
+    if not all(several):
+        raise ValueError(f"{name} must not contain an empty pattern")
+    return [one.encode(errors="surrogateescape") if isinstance(one, str) else one for one in several]
+
+
 class Position:
     """Tracks a reader's position. It looks up the starting cursor, has a node verify it, and reads from there."""
 
-    def __init__(self, start: Start, only: Filter | None = None) -> None:
+    def __init__(self, start: Start, only: list[Any] | None = None) -> None:
         """Raises ValueError or TypeError if `start` is invalid."""
-        self.can_fetch = False  # the current node sends decoded rows; nodes before 1.2 only send text
-        self.only = only
-        self._search_to: int | None = None  # nodes search up to this sequence; later messages are filtered here
+        self.only = only  # from filter_fields()
+        self._follows = False  # the reader has reached the end of the log once
         self._start = start
         self._since: datetime | None = None
         self._cursor: Cursor | None = None  # None until the start has been looked up
@@ -80,7 +100,6 @@ class Position:
         self._wants_oldest = start == "oldest"  # start at the oldest message; cleared once one arrives
         self._removed: Unreadable | None = None  # held back while we look up the new oldest message
         self.received: deque[Message] = deque()
-        self._broken: Unreadable | None = None  # the text after `received` cannot be parsed
         if isinstance(start, datetime):
             self._since = max(start.astimezone(timezone.utc), _EPOCH + _MICROSECOND)
         elif isinstance(start, str):
@@ -91,13 +110,11 @@ class Position:
             raise ValueError(f"start is {start}, but sequence numbers start at 1")
 
     def next(self) -> Message | None:
-        """Returns the next buffered message, or None if more must be fetched. May raise Unreadable."""
+        """Returns the next buffered message, or None if more must be fetched."""
         if self.received:
             message = self.received.popleft()
             self._last = message
             return message
-        if self._broken:
-            raise Unreadable(self._broken.code, self._broken.text, self._broken.resume)
         return None
 
     @property
@@ -107,53 +124,38 @@ class Position:
     @property
     def given(self) -> Cursor | None:
         """The position after the last message that was returned or filtered out, or None until the start has been verified."""
-        if self.only and self.begun and not self.received and not self._broken:
+        if self.only and self.begun and not self.received:
             return self._cursor
         return Cursor.parse(self._last.cursor) if self._last else self.begun
-
-    @property
-    def is_searching(self) -> bool:
-        return self._cursor is not None and self._cursor.sequence < (self._search_to or 0)
 
     def request(self) -> list[Any]:
         if not self._knows_format or self._removed:
             return [VERSION, "find", (self._since - _EPOCH) // _MICROSECOND if self._since else 0, 0, 0]
-        if self.only and self.begun and self.is_searching:
-            return [VERSION, "search", str(self._cursor), self._search_to, *self.only.fields]
-        return [VERSION, "fetch" if self.can_fetch else "read", str(self._cursor), BATCH_BYTES if self.begun else 0]
+        if self.only and self.begun:
+            return [VERSION, "search", str(self._cursor), _ENDLESS, *self.only, int(self._follows), 1]
+        return [VERSION, "fetch", str(self._cursor), BATCH_BYTES if self.begun else 0]
 
     def take(self, answer: Any) -> bool:
         """Handles the response to request().
 
         @return False if another node should be tried, because this one is behind or has had nothing new for a while.
         @raise ValueError, OverflowError: the response is invalid. The position is unchanged.
-        @raise Unreadable: the next messages have been removed, or the output has no client ids to filter by.
+        @raise Unreadable: the next messages have been removed.
         """
         asked = self.request()[1]
         match answer:
             case [1, "bounds", _, str(), *_] if answer[3] not in ("classic", "jsonl"):
                 raise NewerFormat
-            case [1, "bounds", _, "classic", *_] if self.only and self.only.names_clients:
-                raise Unreadable("malformed", "this output uses the classic format, which does not record client ids; "
-                                 "filtering by client requires jsonl")
             case [1, "bounds", str(ledger), _, int(oldest), int(end), int(first), _, _, _, *_] if asked == "find":
                 self._take_bounds(ledger, oldest, end, first)
                 return True
-            case [1, "messages", str(after), int(end), list(rows), *_] if asked == "fetch":
-                messages = _messages(rows)
-                return self._take_messages(Cursor.parse(after), end, list(map(itemgetter(0), rows)), messages)
-            case [1, _, str(after), int(end), list(parts), *_] if (asked, answer[1]) in _TEXT_EXCHANGES:
-                cursor, rounds = Cursor.parse(after), list(map(_round_text, parts))
-                sequences = [sequence for one in rounds for sequence in range(one.first, one.last + 1)]
-                parsed = (message for one in rounds for message in one.messages(cursor.ledger))
-                return self._take_messages(cursor, end, sequences, parsed)
+            case [1, "messages", str(after), int(end), list(rows), *_] if asked != "find":
+                return self._take_messages(Cursor.parse(after), end, _messages(rows))
         raise ValueError("the response does not match the request")
 
     def refused(self, error: Unreadable) -> None:
         """Called with a permanent error after all nodes have failed. Raises it unless the reader can recover."""
-        if error.code == "malformed" and self.request()[1] == "search":
-            self._search_to = 0  # the nodes are too old, or lack a locale
-        elif error.code == "removed" and self._wants_oldest and not self._removed:
+        if error.code == "removed" and self._wants_oldest and not self._removed:
             self._removed = error
         else:
             raise error
@@ -171,32 +173,23 @@ class Position:
                 raise removed  # older messages still exist, so this is a gap in the ledger
             self._cursor = Cursor(self._cursor.ledger, oldest - 1)
         self._knows_format = True
-        if self.only and self._search_to is None:
-            self._search_to = end
+        self._follows = self._cursor.sequence >= end
 
-    def _take_messages(self, after: Cursor, end: int, sequences: list[int], messages: Iterable[Message]) -> bool:
+    def _take_messages(self, after: Cursor, end: int, messages: list[Message]) -> bool:
         assert self._cursor is not None
+        sequences = list(map(itemgetter(0), messages))
         expected = range(self._cursor.sequence + 1, after.sequence + 1)
-        is_search = self.request()[1] == "search"
-        if is_search:
+        if self.only:
             has_gap = after.sequence < self._cursor.sequence or sequences != sorted({one for one in sequences if one in expected})
         else:
             has_gap = after.sequence - self._cursor.sequence != len(sequences) or sequences != list(expected)
         if has_gap or self._cursor.ledger not in ("", after.ledger):
             raise ValueError("the response does not start at the cursor")
-        if is_search and end <= self._cursor.sequence:
-            self._search_to = 0  # this replica is behind, and only a read can wait for it
-        if self.only:
-            messages = filter(self.only.passes, messages)
-        received: deque[Message] = deque()
-        broken = None
-        try:
-            received.extend(messages if self._since is None else (one for one in messages if one.time >= self._since))
-        except Unreadable as error:
-            broken = error
+        received = deque(messages if self._since is None else (one for one in messages if one.time >= self._since))
         # Update the cursor last, so that Ctrl-C during parsing cannot skip messages.
-        self._cursor, self.received, self._broken, self.begun = after, received, broken, self.begun or after
-        self._wants_oldest = self._wants_oldest and not sequences
+        self._cursor, self.received, self.begun = after, received, self.begun or after
+        self._wants_oldest = self._wants_oldest and not sequences and not (self._follows and expected)
+        self._follows = self._follows or after.sequence >= end
         self._empty_answers = 0 if expected else (self._empty_answers + 1) % EMPTY_ANSWERS_MAX
         return end >= after.sequence and bool(expected or self._empty_answers)
 
@@ -223,14 +216,6 @@ def _next_fetch(frame: bytes) -> list[Any] | None:
             case [1, "messages", str(after), int(end)] if Cursor.parse(after).sequence < end:
                 return [VERSION, "fetch", after, BATCH_BYTES]
     return None
-
-
-def _round_text(fields: Any) -> RoundText:
-    match fields:
-        case [int(number), int(wall_us), str(digest), int(first), int(count), bytes(text)]:
-            if 0 < count <= len(text):
-                return RoundText(number, _EPOCH + wall_us * _MICROSECOND, digest, first, first + count - 1, text)
-    raise ValueError("no round")
 
 
 class Questions(Protocol):
@@ -313,8 +298,6 @@ class Asker:
             self._dialer.failed(link, now)
             return False
         self._dialer.choose(link)
-        if is_new:
-            self._connected(frame)
         self._asked = None
         self._awaited.pop(link, None)
         if asked_at is None:
@@ -336,9 +319,6 @@ class Asker:
     def disconnect(self) -> None:
         """Closes all links. Any outstanding request is resent after reconnecting."""
         self._dialer.close_all()
-
-    def _connected(self, frame: bytes) -> None:
-        """Called with the answer to the `find` that opens each connection."""
 
     def _await_read_ahead(self, now: float) -> None:
         """The timeout starts only when the reader needs the response, so that a slow consumer is not blamed on the node."""
@@ -373,9 +353,7 @@ class Asker:
         try:
             match unpack(frame, "replace"):
                 case [1, "reject", str(code), str(text), int(resume), *_]:
-                    # libzmq may have reconnected to a node that was just rolled back to 1.1. A new link will detect that.
-                    lacks_fetch = code == "malformed" and self._questions.request()[1] == "fetch"
-                    if code in FINAL and not lacks_fetch and not self._refusal:
+                    if code in FINAL and not self._refusal:
                         self._refusal = Unreadable(code, text, resume or None)
                     return text
                 case [1, "reject", str(), int(), *_]:
@@ -409,7 +387,7 @@ class Asker:
 class Tailer(Asker):
     """Fetches messages from the feeds."""
 
-    def __init__(self, feeds: list[Address], start: Start, only: Filter | None = None) -> None:
+    def __init__(self, feeds: list[Address], start: Start, only: list[Any] | None = None) -> None:
         self.position = Position(start, only)
         super().__init__(feeds, self.position)
 
@@ -419,12 +397,5 @@ class Tailer(Asker):
             self._questions = self.position = Position(str(cursor), self.position.only)
 
     def read_ahead(self, link: int, frame: bytes, now: float) -> None:
-        if not self.position.is_searching:
+        if not self.position.only:
             super().read_ahead(link, frame, now)
-
-    def _connected(self, frame: bytes) -> None:
-        self.position.can_fetch = False
-        with suppress(ValueError, msgpack.UnpackException):
-            match unpack(frame, "replace"):
-                case [1, "bounds", _, _, _, _, _, _, _, _, 1, *_]:
-                    self.position.can_fetch = True

@@ -137,7 +137,7 @@ class Reading(Network):
         if kind == "find":
             return 0, ("bounds", LEDGER, "classic", 1, 9, 1, 9, 0, 0)
         last = len(self.served_at) + 1
-        return 0.2, ("batch", f"{LEDGER}:{last}:{HASH}", last, [[7, 1, HASH, last, 1, b"Container 0 \nMensagem: tea\n"]])
+        return 0.2, ("messages", f"{LEDGER}:{last}:{HASH}", last, [[last, 7, None, 0, b"tea", "", None, None, None]])
 
 
 class Outages(unittest.TestCase):

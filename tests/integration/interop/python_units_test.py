@@ -10,23 +10,21 @@ from anel.options import Address, parse_address, parse_nodes
 from anel.tailer import EMPTY_ANSWERS_MAX, TIMEOUT_MIN, UNREACHABLE_AFTER, Tailer
 
 LEDGER, HASH = "1" * 16, "2" * 16
-TEA = b"Container 0 \nMensagem: tea\n"
 
 
 def extent(oldest):
     return "bounds", LEDGER, "classic", oldest, 9, 1, 9, 0, 0
 
 
-def batch(last, *rounds, ledger=LEDGER, end=9):
-    """rounds: the first sequence, the count and the text of each."""
-    return "batch", f"{ledger}:{last}:{HASH}", end, [[7, 1, HASH, *one] for one in rounds]
+def batch(last, *sequences, ledger=LEDGER, end=9):
+    rows = [[one, 7, msgpack.Timestamp(1), 0, b"tea", f"{ledger}:{one}:{HASH}", None, None, None] for one in sequences]
+    return "messages", f"{ledger}:{last}:{HASH}", end, rows
 
 
 class Reading(unittest.TestCase):
     """What a reader makes of answers that real nodes give only in a race, or never. reader_test.py has the others."""
 
     now = 0
-    greeting = b""  # the answer to the `find` that opens a connection
 
     def begin(self, start=f"{LEDGER}:4:{HASH}", feeds="a:1"):
         self.tailer = Tailer(parse_nodes(feeds), start)
@@ -38,7 +36,7 @@ class Reading(unittest.TestCase):
         self.now += 1
         self.tailer.tick(self.now)
         if isinstance(opened := self.tailer.actions[-1], OpenLink):
-            self.tailer.answered(opened.link, self.greeting, self.now)
+            self.tailer.answered(opened.link, b"", self.now)
             self.tailer.tick(self.now)
         return self.tailer.actions[-1]
 
@@ -55,15 +53,15 @@ class Reading(unittest.TestCase):
             self.assertIn("newer than this reader", self.tailer.error_text)
         self.answer(*extent(5), {1: 2}, {(1, 2): None})
         self.answer(*batch(4), 0, {"x": None})
-        self.answer(*batch(5, (5, 1, TEA)), 0, {"x": None})
+        self.answer(*batch(5, 5), 0, {"x": None})
         self.assertEqual(self.tailer.position.next().sequence, 5)
         with self.assertRaisesRegex(Unreadable, "gone"):
             self.answer("reject", "removed", "gone", 8, {"x": None})
 
     def test_a_reply_that_does_not_continue_from_the_cursor_is_rejected(self):
-        for bad in (batch(6, (6, 1, TEA)), batch(4, (4, 1, TEA)), batch(6, (5, 1, TEA)), batch(5),
-                    batch(7, (5, 1, TEA), (7, 1, TEA)), batch(5, (5, 1, TEA), ledger=HASH), batch(4, (5, 0, b"")),
-                    batch(5, (5, 1, "tea")), extent(1), ("news",)):
+        for bad in (batch(6, 6), batch(4, 4), batch(6, 5), batch(5),
+                    batch(7, 5, 7), batch(5, 5, ledger=HASH), batch(6, 6, 5),
+                    (*batch(5)[:3], [[5]]), extent(1), ("news",)):
             with self.subTest(bad):
                 self.begin()
                 self.answer(*bad)
@@ -71,26 +69,8 @@ class Reading(unittest.TestCase):
                 self.assertIn("invalid feed response", self.tailer.error_text)
                 self.assertEqual(self.answer(*batch(4))[1], f"{LEDGER}:4:{HASH}")
 
-    def test_the_reader_fetches_rows_only_from_a_node_that_offers_them(self):
-        def messages(*sequences):
-            rows = [[one, 7, msgpack.Timestamp(1), 0, b"tea", f"{LEDGER}:{one}:{HASH}", None, None, None] for one in sequences]
-            return "messages", f"{LEDGER}:6:{HASH}", 9, rows
-        self.begin()
-        self.greeting = msgpack.packb([1, *extent(5), 1])
-        self.tailer.disconnect()
-        for bad in messages(6), messages(5), messages(6, 5), messages(4, 5, 6), (*messages()[:3], [[5], [6]]):
-            self.assertEqual(self.answer(*bad)[:2], ["fetch", f"{LEDGER}:4:{HASH}"])
-            self.assertIsNone(self.tailer.position.next())
-        self.answer(*messages(5, 6))
-        self.assertEqual([self.tailer.position.next().sequence for _ in range(2)], [5, 6])
-        self.greeting = msgpack.packb([1, *extent(5)])
-        self.answer("reject", "malformed", "unknown kind", 0)  # the node was rolled back
-        self.assertEqual(self.answer(*batch(6))[:2], ["read", f"{LEDGER}:6:{HASH}"])
-
     def test_the_reader_prefetches_the_next_batch_once(self):
         self.begin()
-        self.greeting = msgpack.packb([1, *extent(5), 1])
-        self.tailer.disconnect()
         link = self.ask().link
         for sequence in 5, 6, 7:
             cursor = f"{LEDGER}:{sequence}:{HASH}"
@@ -105,29 +85,11 @@ class Reading(unittest.TestCase):
                 self.tailer.tick(self.now)
             self.assertEqual([msgpack.unpackb(one.frame)[1:3] for one in self.tailer.actions], [["fetch", cursor]])
 
-    def test_invalid_output_text_raises_an_error_after_the_preceding_messages(self):
-        line = (b'{"sequence":6,"round":7,"time":"t","node":0,"client":"a","client_sequence":1,"timestamp":0,'
-                b'"message":"tea"}\n')
-        self.begin()
-        self.answer(*batch(6, (5, 2, TEA + line)))
-        self.assertEqual([self.tailer.position.next().payload for _ in range(2)], [b"tea"] * 2)
-        for bad in (b"", TEA[:-1], b"tea\n", *(TEA.replace(b"tea", one) for one in (b"\\", b"\\q", b"\\x4", b"\\u123")),
-                    line.replace(b":6", b":7"), line.replace(b'"message"', b'"message_base64"'),
-                    line.replace(b'"t"', b'"t\n"'), line.replace(b'"a"', b'"a\n"')):
-            with self.subTest(bad):
-                self.begin()
-                self.answer(*batch(7, (5, 2, TEA + bad), (7, 1, TEA)))
-                self.assertEqual(self.tailer.position.next().sequence, 5)
-                for _ in range(2):
-                    with self.assertRaisesRegex(Unreadable, "damaged: sequences 5 to 6") as raised:
-                        self.tailer.position.next()
-                    self.assertEqual(raised.exception.resume, 7)
-
     def test_a_reader_skips_removed_files_only_before_its_first_message(self):
         self.begin("oldest")
         self.answer("reject", "removed", "gone", 8)
         self.answer(*extent(8))
-        self.assertEqual(self.answer(*batch(8, (8, 1, TEA)))[1], f"{LEDGER}:7:")
+        self.assertEqual(self.answer(*batch(8, 8))[1], f"{LEDGER}:7:")
         with self.assertRaisesRegex(Unreadable, "removed"):
             self.answer("reject", "removed", "gone", 10)
 
@@ -140,7 +102,7 @@ class Reading(unittest.TestCase):
     def test_an_error_is_final_only_when_no_other_node_can_help(self):
         self.begin(feeds="a:1,b:1")
         self.answer("reject", "removed", "not at a", 8)
-        self.answer(*batch(5, (5, 1, TEA)))
+        self.answer(*batch(5, 5))
         self.assertEqual((self.tailer.position.next().sequence, self.tailer.address.host), (5, "b"))
         self.answer("reject", "damaged", "not at b", 8)
         with self.assertRaisesRegex(Unreadable, "not at b"):
@@ -155,7 +117,7 @@ class Reading(unittest.TestCase):
 
     def test_a_reader_leaves_a_node_that_has_had_no_new_messages_for_a_long_time(self):
         self.begin(feeds="a:1,b:1")
-        self.answer(*batch(5, (5, 1, TEA), end=5))
+        self.answer(*batch(5, 5, end=5))
         for _ in range(EMPTY_ANSWERS_MAX):
             self.assertEqual(self.tailer.address.host, "a")
             self.answer(*batch(5, end=5))
@@ -171,7 +133,7 @@ class Reading(unittest.TestCase):
         self.assertEqual(self.tailer.error_text, "")
         self.tailer.tick(self.now + UNREACHABLE_AFTER)
         self.assertIn("b:1: no response", self.tailer.error_text)
-        self.tailer.answered(asked.link, msgpack.packb([1, *batch(5, (5, 1, TEA))]), 100)
+        self.tailer.answered(asked.link, msgpack.packb([1, *batch(5, 5)]), 100)
         self.assertEqual((self.tailer.position.next().sequence, self.tailer.error_text), (5, ""))
 
     def test_the_timeout_doubles_when_a_reply_arrives_after_a_reconnect(self):

@@ -16,7 +16,7 @@ import msgpack
 import zmq
 
 from tests.support.harness import BINARIES, REPOSITORY, SEED, TIMEOUT, wait_until
-from tests.support.library_readers import MICROSECOND, READERS, TextReader, anel
+from tests.support.library_readers import MICROSECOND, READERS, anel
 from tests.support.ports import free_ports
 from tests.support.ring import FAST_FAILOVER, Dealer, Ring
 
@@ -80,9 +80,6 @@ class WithARing(unittest.TestCase):
 
 
 class Payloads(WithARing):
-    def readers(self, **options):
-        return [*super().readers(**options), self.enterContext(TextReader(self.feeds, **options))]
-
     def come_back(self, output_format):
         self.start(ANEL_FORMAT=output_format)
         chance = random.Random(SEED)
@@ -119,9 +116,8 @@ class Payloads(WithARing):
             for request in ["hello", "t\udce9a", 7, 0], ["push", "t\udce9a", 7, 1, [[0, b"tea"]]]:
                 socket.send(msgpack.packb([1, *request], unicode_errors="surrogateescape"))
                 socket.recv()
-        with anel.Reader(self.feeds) as rows, TextReader(self.feeds) as text:
-            self.assertEqual(self.expect([rows, text], b"tea")[0].client_id, "t\udce9a")
-            self.assertEqual([one._tailer.position.request()[1] for one in (rows, text)], ["fetch", "read"])
+        with anel.Reader(self.feeds) as reader:
+            self.assertEqual(self.expect([reader], b"tea")[0].client_id, "t\udce9a")
 
     def test_a_jsonl_message_includes_its_sender_node_round_and_time(self):
         self.start(2, ANEL_FORMAT="jsonl")
