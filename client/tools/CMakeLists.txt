@@ -13,7 +13,7 @@ target_link_libraries(client_streams PUBLIC anel_client common_json common_syste
 
 add_library(client_commands STATIC
   gateway/command.cpp gateway/gateway.cpp gateway/outbox.cpp gateway/tokens.cpp
-  send/command.cpp send/plain.cpp send/resume_errors.cpp send/resuming.cpp send/summary.cpp)
+  send/command.cpp send/plain.cpp send/pull.cpp send/resume_errors.cpp send/resuming.cpp send/summary.cpp)
 target_link_libraries(client_commands PUBLIC client_streams PRIVATE common_http PkgConfig::zmq prometheus-cpp::core)
 
 anel_compile(hot client_streams)

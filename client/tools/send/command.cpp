@@ -15,6 +15,13 @@ namespace {
 
 int run_send(const SendOptions& options) {
     const auto usage = [](const char* text) { return fail("send", text, exit_usage); };
+    if (!(options.grace_period_s >= 0.1 && options.grace_period_s <= 86400))
+        return usage("--grace-period must be between 0.1 and 86400 seconds");
+    if (!options.pull.empty())
+        return options.messages.empty() ? send_pulled(options)
+                                        : usage("--pull cannot be combined with message arguments");
+    if (options.follow.empty() && options.grace_period_s != SendOptions{}.grace_period_s)
+        return usage("--grace-period needs --follow or --pull");
     if (!options.resume && options.follow.empty()) {
         if (options.state.empty() && options.restart_at.empty()) return send_plainly(options);
         return usage("--state and --restart-at need --resume or --follow");
@@ -23,8 +30,6 @@ int run_send(const SendOptions& options) {
         return usage(
             "--follow takes one file name or pattern, and cannot be combined with message arguments; put a pattern in "
             "quotes, and repeat --follow for each additional log");
-    if (!(options.grace_period_s >= 0.1 && options.grace_period_s <= 86400))
-        return usage("--grace-period must be between 0.1 and 86400 seconds");
     if (options.dry_run) return print_dry_run(options);
     if (options.id.empty()) return usage("--resume and --follow need an --id that stays the same across runs");
     const bool is_stream = options.resume && options.file.empty() && options.messages == std::vector<std::string>{"-"};
@@ -59,10 +64,8 @@ void add_resume_options(Command& command, SendOptions& options) {
                 "N|acked");
     command.add("-H", &options.with_filename, "Prefix each message with its file's path and a colon, like grep -H")
         .needs = "--follow";
-    command
-        .add("--grace-period", &options.grace_period_s,
-             "Time allowed to send the rest of the log after SIGTERM or Ctrl-C (default: 4)", "SECONDS")
-        .needs = "--follow";
+    command.add("--grace-period", &options.grace_period_s,
+                "Time allowed for --follow or --pull to send the rest after SIGTERM or Ctrl-C (default: 4)", "SECONDS");
     auto& dry_run = command.add("--dry-run", &options.dry_run,
                                 "List the files that --follow would read, in order, with their starting lines");
     dry_run.needs = "--follow";
@@ -115,6 +118,12 @@ Command send_command(FindNodes find_nodes) {
              "code 0, 'unknown' means that the message was stored, but a retry lost its sequence")
         .excludes = {"--json", "--quiet"};
     add_resume_options(command, *options);
+    command
+        .add("--pull", &options->pull,
+             "Bind a ZeroMQ PULL socket to PORT on 127.0.0.1, or to HOST:PORT, and send what it receives until stopped",
+             "ADDRESS")
+        .excludes = {"--file",      "-z",       "--repeat", "--timeout", "--json",
+                     "--sequences", "--resume", "--follow", "--state",   "--restart-at"};
     command.footer =
         "Exit codes: 0 all messages stored, 1 some messages were rejected, or the input was interrupted, 2 usage\n"
         "error, or the position to resume from is unknown, 3 some messages may not have been stored, --follow may\n"
@@ -128,6 +137,7 @@ Command send_command(FindNodes find_nodes) {
         "  anel send \"hello, ring\"\n"
         "  n=$(anel send --sequences hello)\n"
         "  find . -print0 | anel send -z -\n"
+        "  anel send --pull 5555\n"
         "  anel send --id orders --resume --file orders.csv\n"
         "  anel send --id web --follow /var/log/nginx/access.log\n"
         "  anel send --id db --follow '/var/log/postgresql/*.log'";

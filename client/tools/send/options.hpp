@@ -18,6 +18,7 @@ inline constexpr int exit_send_unknown = 3;
 struct SendOptions {
     std::vector<std::string> messages;
     std::string file;
+    std::string pull;  ///< the address to bind
     std::uint64_t repeat = 1;
     std::string id;
     std::optional<Timestamp> timestamp;
@@ -49,6 +50,8 @@ struct SendOptions {
 
 /// Sends the entire input, and returns the exit status.
 [[nodiscard]] int send_plainly(const SendOptions& options);
+/// Implements `--pull`, which runs until a signal arrives. Returns the exit status.
+[[nodiscard]] int send_pulled(const SendOptions& options);
 /// Implements `--resume` and `--follow`, which skip the lines sent by earlier runs. Returns the exit status.
 [[nodiscard]] int send_resuming(const SendOptions& options);
 /// Prints what `--follow` would send, without saving state or contacting a node. Returns the exit status.

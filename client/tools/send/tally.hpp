@@ -9,6 +9,7 @@
 #include <span>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "anel/outcome.hpp"
@@ -82,6 +83,15 @@ public:
     Result result() {
         const std::lock_guard lock{mutex_};
         return result_;
+    }
+    /// Returns only the failures, and forgets them, so that they do not pile up in a sender that never ends.
+    Result take_failures() {
+        const std::lock_guard lock{mutex_};
+        return {0,
+                {},
+                std::exchange(result_.refused, {}),
+                std::exchange(result_.unknown, {}),
+                std::exchange(result_.lost, {})};
     }
     std::uint64_t durable() {
         const std::lock_guard lock{mutex_};
