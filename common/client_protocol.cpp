@@ -321,6 +321,12 @@ std::optional<HelloRequest> decode_hello_with_cursor(BytesView frame) {
     return std::move(*hello);
 }
 
+bool is_plain_text(BytesView frame) {
+    constexpr std::uint32_t elements_max = 0x7fff;  // the header of a longer array can be a valid UTF-8 character
+    FieldReader reader{frame};
+    return !reader.array(2, elements_max) || !reader.number() || !reader.text();
+}
+
 Bytes encode(const HelloRequest& request) {
     const auto& [client_id, instance, sent, session_epoch, cursor, ephemeral] = request;
     if (ephemeral) {

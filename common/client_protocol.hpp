@@ -115,15 +115,9 @@ struct BadRequest {
 [[nodiscard]] Bytes encode_push(std::string_view client_id, Instance instance, ClientSequence first,
                                 const std::vector<Message>& messages);
 
-/// Distinguishes plain text from msgpack. A msgpack array, map or string starts with either a UTF-8 continuation byte
-/// (0x80 to 0xbf), or a byte from 0xdc to 0xdf that is not followed by a continuation byte. Neither is valid UTF-8.
-[[nodiscard]] inline bool is_plain_text(BytesView frame) {
-    const auto continues = [&](std::size_t at) {
-        return at < frame.size() && (std::to_integer<unsigned>(frame[at]) & 0xc0U) == 0x80U;
-    };
-    const bool wide_head = !frame.empty() && frame.front() >= std::byte{0xdc} && frame.front() <= std::byte{0xdf};
-    return !continues(0) && (!wide_head || continues(1));
-}
+/// Whether a frame is handled, and answered, as text. That is every frame except one that starts like a request: with a
+/// msgpack array, a version and a kind. Valid UTF-8 never does.
+[[nodiscard]] bool is_plain_text(BytesView frame);
 /// This client id prefix is reserved for the internal client that each node uses to push plain text messages.
 inline constexpr std::string_view anonymous_prefix = "anon:";
 /// Starting a session whose client id has this prefix rotates the output file. This is how `anel rotate` works.

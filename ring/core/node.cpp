@@ -144,6 +144,7 @@ public:
         return fast_ && operational() ? fast_->holder_hint() : std::nullopt;
     }
 
+    [[nodiscard]] std::vector<Connection> unanswered_texts() const { return clients_.unanswered_texts(); }
     [[nodiscard]] Snapshot snapshot() const {
         const auto& entries = context_.sessions.by_idleness();
         return {context_.tip.round, context_.tip.sequence, context_.tip.wall_us, {entries.begin(), entries.end()}};
@@ -454,5 +455,6 @@ std::optional<Round> Node::durable_round() const { return body_->durable_round()
 std::optional<TokenSeen> Node::held_token() const { return body_->held_token(); }
 std::optional<NodeId> Node::holder_hint() const { return body_->holder_hint(); }
 Snapshot Node::snapshot() const { return body_->snapshot(); }
+std::vector<Connection> Node::unanswered_texts() const { return body_->unanswered_texts(); }
 
 }  // namespace anel

@@ -91,6 +91,8 @@ public:
     [[nodiscard]] std::optional<NodeId> holder_hint() const;
     /// Returns a snapshot of the session table, for use in a checkpoint.
     [[nodiscard]] Snapshot snapshot() const;
+    /// Returns the sender of each plain-text message that has not been answered.
+    [[nodiscard]] std::vector<Connection> unanswered_texts() const;
 
 private:
     class Body;

@@ -33,11 +33,14 @@ ExitStatus Daemon::run() {
     reload_keys();
     step(Ticked{});
     while (!exit_) run_cycle();
-    if (exit_->exit_code == 0) {
-        // Refresh the list of live nodes, so that we do not wait to deliver messages to nodes that have exited.
-        read_register();
-        parts_.transport.finish(close_linger);
-    }
+    // A REQ socket would wait forever. Clients with a session fail over by themselves.
+    const auto unanswered = parts_.node.unanswered_texts();
+    const TextError stopped{RejectCode::unknown,
+                            "the node has stopped, and its log says why; the message may or may not have been written"};
+    for (const auto& sender : unanswered) parts_.transport.perform(ReplyClient{sender, stopped});
+    // Refresh the list of live nodes, so that we do not wait to deliver messages to nodes that have exited.
+    if (exit_->exit_code == 0) read_register();
+    if (exit_->exit_code == 0 || !unanswered.empty()) parts_.transport.finish(close_linger);
     return *exit_;
 }
 

@@ -227,8 +227,15 @@ void Observer::saw(const TransportCounters& counters, Instant now) {
         logged_.guard = guard;
     }
     if (clients.malformed != logged_.clients.malformed && dropped_log_.may_log(now)) {
-        log_warning("dropped {} from clients: a request must be one frame, optionally preceded by an empty frame",
-                    plural(clients.malformed - std::exchange(logged_.clients.malformed, clients.malformed), "message"));
+        log_warning(
+            "a client's message was refused because it has several frames; {} since this was last logged",
+            plural(clients.malformed - std::exchange(logged_.clients.malformed, clients.malformed) - 1, "other"));
+    }
+    if (clients.dropped_text != logged_.clients.dropped_text && unread_log_.may_log(now)) {
+        logged_.clients.dropped_text = clients.dropped_text;
+        log_warning(
+            "a plain-text client did not read its answers, so some of its messages may be lost. Use REQ and read each "
+            "answer, or PUSH to anel send --pull (port 5555 in the demo)");
     }
 }
 

@@ -129,6 +129,7 @@ private:
     TransportCounters logged_;  ///< the value of each counter when it was last logged
     LogLimit guard_log_;
     LogLimit dropped_log_;
+    LogLimit unread_log_;
     LogLimit refused_log_;
     LogLimit slow_log_;
     std::string reason_;                        ///< the reason to log for the next view change

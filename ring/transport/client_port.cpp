@@ -31,6 +31,8 @@ std::optional<ClientArrived> ClientPort::next() {
 bool ClientPort::reply(const Connection& to, const ClientReply& reply) {
     const bool sent = send(to, Blob::of(encode(reply)));
     if (!sent) ++counters_.dropped;
+    if (!sent && (std::holds_alternative<TextOk>(reply) || std::holds_alternative<TextError>(reply)))
+        ++counters_.dropped_text;
     return sent;
 }
 

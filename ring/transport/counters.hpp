@@ -19,8 +19,9 @@ struct ControlCounters {
 };
 
 struct ClientCounters {
-    std::uint64_t dropped = 0;    ///< replies to clients that disconnected or stopped reading
-    std::uint64_t malformed = 0;  ///< messages with extra frames or an unterminated envelope
+    std::uint64_t dropped = 0;       ///< replies to clients that disconnected or stopped reading
+    std::uint64_t malformed = 0;     ///< messages with extra frames or an unterminated envelope
+    std::uint64_t dropped_text = 0;  ///< those of `dropped` that answered plain text
 };
 
 /// Totals for all ports.

@@ -2,6 +2,8 @@
 
 #include <zmq.h>
 
+#include <span>
+
 #include "common/lines.hpp"
 
 namespace anel {
@@ -43,6 +45,16 @@ zmq::message_t sharing_message(const Blob& blob) {
     return message;
 }
 
+/// Counts the frames after the routing id, up to and including the first empty one. Returns 0 if they are no envelope.
+std::size_t envelope_frames(const Frames& frames) {
+    for (std::size_t index = 1, bytes = 0; index < frames.size(); ++index) {
+        bytes += 1 + frames[index].size();
+        if (frames[index].size() > routing_id_bytes_max || bytes > envelope_bytes_max) break;
+        if (frames[index].empty()) return index;
+    }
+    return 0;
+}
+
 }  // namespace
 
 zmq::message_t to_message(BytesView bytes) { return zmq::message_t{bytes.data(), bytes.size()}; }
@@ -67,28 +79,24 @@ std::optional<Received> receive_frames(Socket& socket, std::size_t frames_max, s
         }
         bytes += message.size();
         received.overlong = received.overlong || received.frames.size() == frames_max || bytes > bytes_max;
-        if (received.overlong) {
-            received.frames.clear();
-        } else {
-            received.frames.push_back(to_blob(std::move(message)));
-        }
+        if (!received.overlong) received.frames.push_back(to_blob(std::move(message)));
     }
     return received;
 }
 
-std::optional<ClientArrived> request_of(Received&& received) {
-    auto& frames = received.frames;
-    if (received.overlong || frames.size() < 2) return std::nullopt;
-    std::string envelope;
-    for (std::size_t index = 1; index + 1 < frames.size(); ++index) {
-        const auto text = frames[index].text();
-        const bool is_last = index + 2 == frames.size();
-        if (text.size() > routing_id_bytes_max || text.empty() != is_last) return std::nullopt;
-        envelope += static_cast<char>(text.size());
-        envelope += text;
+Connection sender_of(const Received& received) {
+    Connection sender{std::string{received.frames.front().text()}, {}};
+    for (const auto& frame : std::span{received.frames}.subspan(1, envelope_frames(received.frames))) {
+        sender.envelope += static_cast<char>(frame.size());
+        sender.envelope += frame.text();
     }
-    if (envelope.size() > envelope_bytes_max) return std::nullopt;
-    return ClientArrived{Connection{std::string{frames.front().text()}, std::move(envelope)}, std::move(frames.back())};
+    return sender;
+}
+
+std::optional<ClientArrived> request_of(const Received& received) {
+    const auto& frames = received.frames;
+    if (received.overlong || frames.size() != envelope_frames(frames) + 2) return std::nullopt;
+    return ClientArrived{sender_of(received), frames.back()};
 }
 
 bool send_frames(Socket& socket, const Frames& frames) {

@@ -161,7 +161,7 @@ class Feeds(unittest.TestCase):
                 for bad in [good[:length] for length in range(1, len(good))] + [b"\x93" + b"x" * 1000]:
                     stranger.send(bad)
                     self.assertTrue(stranger.poll(20_000), bad)
-                    self.assertEqual(msgpack.unpackb(stranger.recv())[1:3], ["reject", "malformed"])
+                    self.assertRegex(stranger.recv(), b"reject.malformed" if b"read" in bad else b"^ERR malformed")
                 for _ in range(100):
                     stranger.send_multipart([b"x"] * dice.randrange(3, 20))
                 stranger.send(b"\x93" + b"x" * 100_000)  # far more than a request may have: cut off

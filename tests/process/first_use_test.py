@@ -239,11 +239,11 @@ class NoSilentFailures(WithRing):
     def test_a_node_logs_a_connection_from_a_zeromq_push_socket(self):
         self.start()
         push_text(self.ring, 0, "from the right socket")
-        self.assertNotIn("not PUSH", self.log())
+        self.assertNotIn("PUSH or PUB", self.log())
         with self.ring.context.socket(zmq.PUSH) as pusher:
             pusher.linger = 0
             pusher.connect(self.ring.address(0))
-            wait_until(lambda: "REQ or DEALER, not PUSH" in self.log(), "the node says what is wrong")
+            wait_until(lambda: "use REQ instead, or PUSH to anel send --pull" in self.log(), "the node says what is wrong")
 
     def test_clients_and_readers_report_when_no_node_is_reachable(self):
         nowhere = f"127.0.0.1:{free_ports(1)[0]}"

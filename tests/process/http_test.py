@@ -155,7 +155,7 @@ class Http(unittest.TestCase):
                 return msgpack.unpackb(reader.recv())
             _, _, cursor, _, [[last_round, *_, data]] = ask(msgpack.packb([1, "read", ":0:", 1000]))
             self.assertEqual(data, output)
-            self.assertEqual(ask(b"rubbish")[1:3], ["reject", "malformed"])
+            self.assertEqual(ask(msgpack.packb([1, "rubbish"]))[1:3], ["reject", "malformed"])
             counted = {"connections": 1, "answers_total": 1, "bytes_total": len(output), "refused_total": 1,
                        "round": last_round}
             wait_until(lambda: {name: figure(name) for name in counted} == counted, "all of it is counted")

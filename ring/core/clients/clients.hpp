@@ -144,6 +144,7 @@ public:
     }
 
     void check_invariants() const;
+    [[nodiscard]] std::vector<Connection> unanswered_texts() const { return own_client_.unanswered(); }
 
 private:
     /// How this node will confirm that its session table is up to date with a remote ledger. Only one check runs at a

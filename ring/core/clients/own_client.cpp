@@ -29,7 +29,11 @@ std::vector<Blob> OwnClient::text_arrived(const ClientArrived& arrived) {
         return refuse(RejectCode::too_large,
                       fmt::format("the message has {} bytes; the limit is {}", text.size(), limits.message_bytes));
     }
-    if (!is_utf8(text.text())) return refuse(RejectCode::malformed, "a plain text message must be valid UTF-8");
+    if (!is_utf8(text.text())) {
+        return refuse(RejectCode::malformed,
+                      "the message is neither UTF-8 text nor a msgpack request [1, kind, ...]. Send objects as JSON, "
+                      "not as pickle or msgpack");
+    }
     // To keep one sender from filling the queue, require at least as much free space as that sender already uses.
     const auto found = bytes_of_.find(sender);
     const auto has = found == bytes_of_.end() ? 0 : found->second;
@@ -132,6 +136,12 @@ void OwnClient::give_up(std::optional<ClientSequence> first_unbid, RejectCode co
     // Messages that we have already submitted may still be written, so we must not reuse their sequence numbers. The
     // next welcome will tell us where to resume numbering.
     greeting_ = Greeting::none;
+}
+
+std::vector<Connection> OwnClient::unanswered() const {
+    std::vector<Connection> senders;
+    for (const auto& waiting : waiting_) senders.push_back(waiting.connection);
+    return senders;
 }
 
 Blob OwnClient::hello() const {

@@ -43,6 +43,8 @@ public:
     /// no ring and cannot tell whether "hi" is in the ledger.
     /// @param first_unbid  the first message that was never submitted to a round, if any
     void give_up(std::optional<ClientSequence> first_unbid, RejectCode code, const std::string& why);
+    /// Returns the sender of each message that has not been answered.
+    [[nodiscard]] std::vector<Connection> unanswered() const;
 
 private:
     enum class Greeting {

@@ -5,10 +5,12 @@
 #include <algorithm>
 #include <thread>
 
+#include "common/client_protocol.hpp"
 #include "common/os/clock.hpp"
 #include "common/os/log.hpp"
 #include "common/thread_name.hpp"
 #include "common/try.hpp"
+#include "common/wrong_port.hpp"
 #include "ring/services/feed/bytes_in_flight.hpp"
 #include "ring/services/feed/commit_thread.hpp"
 #include "ring/services/feed/waiting_readers.hpp"
@@ -139,6 +141,11 @@ private:
             const auto& [request, client, address] = *message;
             if (!request) {
                 ++options_.metrics.malformed;
+                continue;
+            }
+            if (is_plain_text(request->frame.bytes())) {
+                ++options_.metrics.refused;
+                send(request->connection, encode(ClientReply{TextError{RejectCode::malformed, is_a_feed_port}}));
                 continue;
             }
             const auto reader = client != nullptr ? Sender::with_key(client->name) : Sender::at(address);

@@ -7,7 +7,7 @@ namespace {
 
 constexpr auto wrong_socket_hint =
     "a connection closed during the handshake, so no messages were received from it. This is normal for a port probe. "
-    "A client's ZeroMQ socket must be REQ or DEALER, not PUSH or PUB";
+    "If the client has a PUSH or PUB socket, use REQ instead, or PUSH to anel send --pull (port 5555 in the demo)";
 
 /// libzmq does not report which connection has authenticated, so we infer that from the bytes sent to it. An
 /// unauthenticated peer gets at most a greeting (64 bytes), a WELCOME (170) and an ERROR (12). An admitted peer gets a

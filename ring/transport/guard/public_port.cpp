@@ -3,6 +3,7 @@
 #include <cerrno>
 #include <thread>
 
+#include "common/client_protocol.hpp"
 #include "ring/transport/frames.hpp"
 
 namespace anel {
@@ -14,6 +15,8 @@ constexpr int reads_per_turn = 256;
 /// libzmq closes sockets asynchronously, usually within a millisecond. The address is in use until then.
 constexpr std::chrono::seconds closing_max{1};
 constexpr std::chrono::milliseconds closing_step{2};
+constexpr auto other_protocol_hint =
+    "this is a ZeroMQ port, but the peer sent something else, such as an HTTP request; nothing was stored";
 
 }  // namespace
 
@@ -96,8 +99,18 @@ std::optional<PublicPort::Message> PublicPort::receive() {
             continue;
         }
         if (keys_.needed) speakers_[descriptor] = received->key;
-        if (is_probe(*received) || bound_->socket.in_message()) continue;
-        return Message{request_of(std::move(*received)), client, std::move(address)};
+        if (is_other_protocol(*received)) {
+            refusals().add(&RefusalCounters::bad_handshakes, address, other_protocol_hint);
+            continue;
+        }
+        // There are no frames if this is the rest of an overlong message, which has already been answered.
+        if (is_probe(*received) || received->frames.empty()) continue;
+        auto request = request_of(*received);
+        if (!request) {
+            const TextError error{RejectCode::malformed, "the message has several frames; send it as one"};
+            (void)send(sender_of(*received), Blob::of(encode(ClientReply{error})));
+        }
+        return Message{std::move(request), client, std::move(address)};
     }
     readable_ = false;
     return std::nullopt;

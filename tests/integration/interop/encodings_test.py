@@ -59,8 +59,6 @@ class Encodings(SharedRing):
             asking.rcvtimeo = 20_000
             asking.connect(self.ring.address(0))
             for request, text in (
-                    ({"kind": "hello"}, "the request is a map; it must be an array [1, kind, ...]"),
-                    ("hello", "the request is a string of length 5; it must be an array [1, kind, ...]"),
                     ([1, "hello", "id", 1.5, 0], "the instance is a float with a fraction; it must be a nonzero integer"),
                     ([1, "push", "id", 7, 1, [[None, "x"]]], "timestamp of message 0 is nil; it must be a 64-bit number"),
                     ([1, "push", "id", 7, 1, [[1, "x"], [1, {}]]], "payload of message 1 is a map; it must be str or bin")):

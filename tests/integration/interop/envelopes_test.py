@@ -100,7 +100,7 @@ class Envelopes(SharedRing):
                 dealer.connect(address)
                 dealer.send_multipart([b"two frames", b"and none empty"])
                 wait_until(lambda: self.ring.metrics()[metric] == before + 1, f"{metric} grows")
-        self.assertIn(" from clients: a request must be one frame", self.ring.log_tail(0, 1000))
+        self.assertIn("refused because it has several frames", self.ring.log_tail(0, 1000))
 
 
 if __name__ == "__main__":

@@ -152,13 +152,8 @@ BOOST_AUTO_TEST_CASE(each_reject_code_has_a_unique_name) {
 // Regression: non-Latin text is mistaken for msgpack.
 BOOST_AUTO_TEST_CASE(plain_text_in_any_script_is_distinguished_from_msgpack) {
     BOOST_TEST(is_plain_text({}));
-    for (unsigned byte = 0; byte < 256; ++byte) {
-        const Bytes frame{static_cast<std::byte>(byte), std::byte{0x80}};
-        BOOST_TEST(is_plain_text(frame) == (byte < 0x80 || byte > 0xbf));
-        // The heads of wider arrays and maps begin Syriac and Arabic letters too; the next byte tells which it is.
-        const Bytes wide{static_cast<std::byte>(byte), std::byte{0}, std::byte{6}};
-        BOOST_TEST(is_plain_text(wide) == (byte < 0x80 || (byte > 0xbf && byte < 0xdc) || byte > 0xdf));
-    }
+    // This letter is also the start of a long array's header, and the bytes after it could be a version and a kind.
+    BOOST_TEST(is_plain_text(as_bytes("\u0700x\x01\u0640" + std::string(40'000, 'x'))));
     for (const std::string_view letter : {"\u0700", "\u07ff", "\u00e1", "\u4e2d", "\U0001f34b"}) {
         BOOST_TEST(is_plain_text(as_bytes(letter)));
     }

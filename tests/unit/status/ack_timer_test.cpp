@@ -74,7 +74,8 @@ BOOST_AUTO_TEST_CASE(plain_text_messages_are_timed_per_connection) {
 }
 
 BOOST_AUTO_TEST_CASE(requests_other_than_pushes_are_ignored) {
-    for (const std::string_view frame : {std::string_view{"\x96", 1}, std::string_view{"\x92\x01\xa6status", 9}}) {
+    for (const std::string_view frame :
+         {std::string_view{"\x92\x01\xa4push", 7}, std::string_view{"\x92\x01\xa6status", 9}}) {
         timer.arrived({{"c", {}}, Blob::copy(frame)}, at(0), batches);
     }
     BOOST_TEST(batches.count() == 0U);

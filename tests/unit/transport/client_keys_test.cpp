@@ -30,7 +30,7 @@ BOOST_AUTO_TEST_CASE(the_status_key_cannot_push_read_or_list_the_other_nodes) {
     BOOST_REQUIRE(asker != nullptr);
     BOOST_TEST(!refusal_of_name(*asker, encode(StatusRequest{})).has_value());
     for (const auto& request : {push_of("alice"), encode(HelloRequest{"bob", Instance{7}, {}}), encode(NodesRequest{}),
-                                Bytes{std::byte{0x93}}}) {
+                                Bytes{std::byte{0x92}, std::byte{1}, std::byte{0xa0}}}) {
         BOOST_TEST((reject_of(refusal_of_name(*asker, request)).code == RejectCode::wrong_name));
     }
     BOOST_TEST(std::holds_alternative<TextError>(refusal_of_name(*asker, text).value()));

@@ -96,14 +96,14 @@ BOOST_DATA_TEST_CASE(a_reply_carries_the_envelope_of_its_request, data::make(env
 BOOST_DATA_TEST_CASE(messages_that_are_not_requests_are_recognized, data::make(no_requests)) {
     auto received = take(sample.before);
     BOOST_TEST(!is_probe(received));
-    BOOST_TEST(!request_of(std::move(received)));
+    BOOST_TEST(!request_of(received));
 }
 
 BOOST_AUTO_TEST_CASE(an_empty_message_is_treated_as_a_connection_probe) {
     BOOST_TEST(is_probe(take({""})));
     auto received = take({"", ""});
     BOOST_TEST(!is_probe(received));
-    const auto request = request_of(std::move(received));
+    const auto request = request_of(received);
     BOOST_REQUIRE(request);
     BOOST_TEST(request->frame.empty());
 }

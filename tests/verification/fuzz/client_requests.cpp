@@ -220,7 +220,7 @@ void read_envelope(BytesView bytes) {
     Received received;
     for (ByteReader input{bytes}; input.ok() && input.left() > 0;)
         received.frames.push_back(Blob::copy(input.short_text()));
-    const auto arrived = request_of(std::move(received));
+    const auto arrived = request_of(received);
     if (!arrived) return;
     auto other = arrived->connection;
     require(other.envelope.size() <= envelope_bytes_max, "an envelope stays within its limit");

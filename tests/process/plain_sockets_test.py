@@ -1,0 +1,174 @@
+"""What a program gets that has only a ZeroMQ socket, or none: a node's answers, and `anel send --pull`."""
+
+import pathlib
+import pickle
+import socket
+import subprocess
+import unittest
+
+import msgpack
+import zmq
+
+from tests.support.process import BINARIES, TIMEOUT, TIMEOUT_MS, Ring, check_memory, free_ports, main, push_text, wait_until
+
+HTTP = b"POST /lines HTTP/1.1\r\nHost: example.org\r\n\r\n" + b"order 12 was paid by card\n" * 400
+
+
+class WithRing(unittest.TestCase):
+    def start(self, nodes=1):
+        self.ring = self.enterContext(Ring(BINARIES, nodes=nodes, feeds=True))
+        self.ring.wait_healthy()
+
+    def connect(self, kind, address):
+        peer = self.enterContext(self.ring.context.socket(kind))
+        peer.linger, peer.rcvtimeo, peer.sndtimeo = 0, TIMEOUT_MS, TIMEOUT_MS
+        peer.connect(address)
+        return peer
+
+    def send_bytes(self, port, data):
+        peer = self.enterContext(socket.create_connection(("127.0.0.1", port), TIMEOUT))
+        peer.sendall(data)
+
+    def stored(self):
+        return self.ring.output().messages
+
+
+class Node(WithRing):
+    def setUp(self):
+        self.start()
+
+    def test_what_is_neither_text_nor_a_request_gets_an_error_as_text(self):
+        objects = [pickle.dumps("a"), *map(msgpack.packb, ("a", {"a": 1}, [], [1, 2, 3], ["a", "b"], 1.5, None))]
+        for kind in zmq.REQ, zmq.DEALER:
+            for address, hint in (self.ring.address(0), "as JSON"), (self.ring.feed(0), "this is a feed port"):
+                peer = self.connect(kind, address)
+                for frames in [[b"topic"] * count for count in (2, 3, 20, 200)] + [[one] for one in objects]:
+                    peer.send_multipart(frames)
+                    self.assertRegex(peer.recv_string(), "^ERR malformed .*" + ("send it as one" if frames[1:] else hint))
+        self.assertEqual(self.stored(), [])
+
+    def test_msgpack_that_is_valid_utf8_is_text(self):
+        peer = self.connect(zmq.REQ, self.ring.address(0))
+        peer.send(msgpack.packb("x" * 160))
+        self.assertEqual(peer.recv(), b"OK 1")
+
+    def test_nothing_of_an_http_request_is_stored(self):
+        self.send_bytes(self.ring.nodes[0].port, HTTP)
+        self.send_bytes(self.ring.feed_port(0), HTTP)
+        wait_until(lambda: "such as an HTTP request" in self.ring.log_tail(0), "the node warns")
+        push_text(self.ring, 0, "after it")
+        self.assertEqual(self.stored(), [b"after it"])
+
+    def test_a_client_that_speaks_zmtp_2_can_write(self):
+        greeting_of_dealer = b"\xff" + bytes(7) + b"\x01\x7f\x01\x05\x00\x00"
+        self.send_bytes(self.ring.nodes[0].port, greeting_of_dealer + b"\x00\x03old")
+        wait_until(lambda: self.stored() == [b"old"], "its message is stored")
+
+    def test_a_sender_that_leaves_without_its_answers_causes_a_warning(self):
+        def warnings():
+            return self.ring.log_tail(0, 1000).count("did not read its answers")
+
+        def send_and_leave():
+            with zmq.Context() as context, context.socket(zmq.DEALER) as dealer:
+                dealer.connect(self.ring.address(0))
+                for _ in range(2000):
+                    dealer.send(b"never mind the answer")
+            return warnings()
+        push_text(self.ring, 0, "with REQ")
+        self.assertEqual(warnings(), 0)
+        self.assertLess(wait_until(send_and_leave, "the node warns"), 10)
+
+    def test_a_node_that_fails_answers_first(self):
+        push_text(self.ring, 0, "first")
+        self.ring.may_exit(12)
+        pathlib.Path(self.ring.data, "output.txt").write_bytes(b"")
+        peer = self.connect(zmq.REQ, self.ring.address(0))
+        peer.send(b"second")
+        self.assertRegex(peer.recv_string(), "^ERR unknown the node has stopped")
+
+
+class Pull(WithRing):
+    def pull(self, nodes=1, grace_period=TIMEOUT):
+        self.start(nodes)
+        self.port, = free_ports(1)
+        self.log = pathlib.Path(self.ring.folder, "pull.log")
+        with self.log.open("wb") as log:
+            self.puller = self.enterContext(subprocess.Popen(
+                [f"{BINARIES}/anel", "send", "--pull", str(self.port), "--nodes", self.ring.addresses(),
+                 "--grace-period", str(grace_period)], stdout=log, stderr=log))
+        self.addCleanup(self.puller.kill)
+        self.pusher = self.connect(zmq.PUSH, f"tcp://127.0.0.1:{self.port}")
+        self.pusher.send(b"first")
+        wait_until(self.stored, "the first message is stored")
+
+    def stop(self):
+        self.puller.terminate()
+        return self.puller.wait(TIMEOUT)
+
+    def wait_read(self):
+        """Waits until all that was pushed has been read, which the refusal of one more message shows."""
+        self.pusher.send_multipart([b"topic", b"text"])
+        wait_until(lambda: "'topic': malformed: the message has several frames" in self.log.read_text(), "it is named")
+
+    def test_messages_are_stored_once_and_in_order_through_failovers(self):
+        self.pull(nodes=3)
+        sent = [b"%d" % number for number in range(30_000)]
+        for number, message in enumerate(sent):
+            self.pusher.send(message)
+            if number % 10_000 == 5000:
+                wait_until(lambda: len(self.stored()) > number - 4000, "the ring is at work")
+                self.ring.nodes[number // 10_000].kill()
+                self.ring.nodes[number // 10_000].start()
+        wait_until(lambda: sent[-1] in self.stored(), "all are stored", 0.1)
+        self.assertEqual(self.stop(), 0, self.log.read_text())
+        self.assertEqual(self.stored(), [b"first", *sent])
+
+    def test_senders_wait_during_an_outage(self):
+        self.pull()
+        self.ring.stop()
+        sent = 0
+        while self.pusher.poll(1000, zmq.POLLOUT):
+            self.pusher.send(b"%010000d" % sent)
+            sent += 1
+            self.assertLess(sent, 10_000, "it never stops reading")
+        pages = int(pathlib.Path(f"/proc/{self.puller.pid}/statm").read_text().split()[1])
+        check_memory("anel send --pull in an outage, MiB", pages / 256, 64)
+        self.ring.start()
+        wait_until(lambda: len(self.stored()) > sent, "all are stored", 0.2)
+        self.assertEqual([int(message[-9:]) for message in self.stored()[1:]], list(range(sent)))
+
+    def test_what_was_read_is_stored_after_sigterm(self):
+        self.pull()
+        self.ring.stop()
+        self.pusher.send(b"last")
+        self.wait_read()
+        self.puller.terminate()
+        self.ring.start()
+        self.assertEqual(self.puller.wait(TIMEOUT), 1, "because of the refused message")
+        self.assertEqual(self.stored(), [b"first", b"last"])
+
+    def test_what_cannot_be_stored_is_named(self):
+        self.pull(grace_period=0.1)
+        self.pusher.send(b"large" * 300_000)
+        self.send_bytes(self.port, HTTP)
+        wait_until(lambda: "HTTP request" in self.log.read_text(), "the request is reported")
+        self.pusher.send(b"second")
+        wait_until(lambda: b"second" in self.stored(), "it goes on")
+        self.ring.stop()
+        self.pusher.send(b"too late")
+        self.wait_read()
+        self.assertNotEqual(self.stop(), 0)
+        self.assertRegex(self.log.read_text(), "(?s)'largelarge.*too_large.*'too late'")
+        self.assertEqual(self.stored(), [b"first", b"second"])
+
+    def test_it_binds_only_loopback_and_explains_a_bad_address(self):
+        self.pull()
+        self.assertRaises(ConnectionRefusedError, socket.create_connection, ("127.0.0.2", self.port))
+        for address, why in (f"tcp://*:{self.port}", "already in use"), ("x", "PORT or HOST:PORT"), ("0", "from 1 to 65535"):
+            done = self.ring.anel("send", "--pull", address)
+            self.assertEqual(done.returncode, 2)
+            self.assertRegex(done.stderr, f"^anel send: --pull .*{why}.*\n$")
+
+
+if __name__ == "__main__":
+    main()
