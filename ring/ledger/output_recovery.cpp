@@ -4,9 +4,22 @@
 
 #include "common/files/errors.hpp"
 #include "ring/ledger/last_block.hpp"
+#include "ring/ledger/output/discarded_text.hpp"
+#include "ring/ledger/output/text_state.hpp"
 #include "ring/ledger/output/unreadable.hpp"
 
 namespace anel {
+namespace {
+
+/// Whether the output has other text in the place of a round's. What padding replaces has been saved already.
+bool is_edited(const OutputReader& output, std::string_view text, std::uint64_t offset) {
+    if (text.find_first_not_of(" \n") == text.npos) return false;
+    Bytes found(text.size());
+    found.resize(output.read(found, offset).value_or(0));
+    return classify_text(found, text) == TextState::foreign;
+}
+
+}  // namespace
 
 Result<void> OutputRecovery::inspect(Segment& newest) {
     may_lack_text_ = newest.from_earlier_boot() || !ANEL_TRY(has_all_text(newest));
@@ -85,7 +98,18 @@ Result<void> OutputRecovery::recover_agreed_text(Segment& last, std::uint64_t ag
     if (may_lack_text_ || (slots == 0 && ANEL_TRY(output_.size()) < header.gap_begin)) {
         const auto certain = ANEL_TRY(checkpointed_bytes());
         ANEL_TRY(view_.unless_superseded(last, output_.check(certain)));
-        return rewrite_output(last.number(), {header.base_round + agreed});
+        const Round end{header.base_round + agreed};
+        if (!last.from_earlier_boot()) {
+            // Without a power cut, text that differs from the journal is probably somebody's edit, so keep a copy.
+            ByteRange edited{UINT64_MAX, 0};
+            ANEL_TRY(for_each_text(last.number(), end, [&](std::string_view text, std::uint64_t offset) {
+                if (is_edited(output_, text, offset)) edited = {std::min(edited.begin, offset), offset + text.size()};
+                return Result<void>{};
+            }));
+            if (edited.end != 0)
+                ANEL_TRY(if_unreadable(save_discarded_text(view_.files, view_.folders, output_, edited), {}));
+        }
+        return rewrite_output(last.number(), end);
     }
     const auto certain = slots > 0 ? ANEL_TRY(last.header_at(slots)).output_offset : header.gap_begin;
     ANEL_TRY(view_.unless_superseded(last, output_.check(certain)));

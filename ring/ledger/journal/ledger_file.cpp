@@ -20,6 +20,19 @@ struct LedgerHeader {
     LedgerIdentity identity;
 };
 
+Result<NewFile> new_ledger_file(FileSystem& files, const Folders& folders, const LedgerIdentity& identity) {
+    LedgerHeader header;
+    header.identity = identity;
+    auto file = ANEL_TRY(NewFile::create(files, folders.anel.get(), {.kind = "ledger", .what = ".anel/ledger"}));
+    write_in_place(file.fd());
+    header.identity.file = ANEL_TRY(identity_of(file.fd(), ".anel/ledger"));
+    header.crc = crc_of_header(header);
+    Bytes pages(2 * MappedPage::bytes);
+    std::memcpy(pages.data() + MappedPage::bytes, &header, sizeof header);
+    ANEL_TRY(file.append({pages}));
+    return file;
+}
+
 }  // namespace
 
 Result<std::optional<LedgerFile>> LedgerFile::open(FileSystem& files, const Folders& folders, bool writable) {
@@ -43,16 +56,11 @@ Result<std::optional<LedgerFile>> LedgerFile::open(FileSystem& files, const Fold
 }
 
 Result<bool> LedgerFile::create(FileSystem& files, const Folders& folders, const LedgerIdentity& identity) {
-    LedgerHeader header;
-    header.identity = identity;
-    auto file = ANEL_TRY(NewFile::create(files, folders.anel.get(), {.kind = "ledger", .what = ".anel/ledger"}));
-    write_in_place(file.fd());
-    header.identity.file = ANEL_TRY(identity_of(file.fd(), ".anel/ledger"));
-    header.crc = crc_of_header(header);
-    Bytes pages(2 * MappedPage::bytes);
-    std::memcpy(pages.data() + MappedPage::bytes, &header, sizeof header);
-    ANEL_TRY(file.append({pages}));
-    return file.publish("ledger");
+    return ANEL_TRY(new_ledger_file(files, folders, identity)).publish("ledger");
+}
+
+Result<void> LedgerFile::replace(FileSystem& files, const Folders& folders, const LedgerIdentity& identity) {
+    return ANEL_TRY(new_ledger_file(files, folders, identity)).replace("ledger");
 }
 
 Result<void> LedgerFile::check_name(const Folders& folders) const {

@@ -22,7 +22,7 @@ struct LedgerIdentity {
     LedgerId id;
     OutputFormat format = OutputFormat::classic;
     std::uint32_t unused = 0;
-    FileIdentity output;              ///< the identity that output.txt had when the ledger was created
+    FileIdentity output;              ///< identifies the first output file
     FileIdentity file;                ///< identifies `.anel/ledger` itself, so that a copy can be detected
     std::uint64_t adopted_bytes = 0;  ///< the size of output.txt when the ledger was created
     std::uint64_t base_offset = 0;    ///< the offset of the first round, on a new line after any existing text
@@ -49,6 +49,9 @@ public:
 
     /// Creates and syncs the file. Returns false if another node created it first.
     [[nodiscard]] static Result<bool> create(FileSystem& files, const Folders& folders, const LedgerIdentity& identity);
+    /// Like create(), but replaces the existing file. No node may be running.
+    [[nodiscard]] static Result<void> replace(FileSystem& files, const Folders& folders,
+                                              const LedgerIdentity& identity);
 
     /// Stands in for a damaged file. Only identity() may be called on the result.
     [[nodiscard]] static LedgerFile in_memory(const LedgerIdentity& identity) {

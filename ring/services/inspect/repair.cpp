@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <map>
 
 #include "common/files/errors.hpp"
 #include "common/files/folder_lock.hpp"
@@ -36,6 +37,7 @@ public:
             if (finding.kind == FindingKind::word_index)
                 ANEL_TRY(remove_word_index(view_.files, view_.folders, finding.file));
         }
+        ANEL_TRY(save_foreign_text());
         ANEL_TRY(unpack({}));
         const auto end = ANEL_TRY(write_journal());
         return report_.has(FindingKind::index_differs) ? end.index.write(view_.files, view_.folders) : Result<void>{};
@@ -48,6 +50,7 @@ public:
         std::vector<ByteRange> in_doubt;
         for (const auto kind : {lost, changed, unchecked})
             std::ranges::copy(report_.ranges(kind), back_inserter(in_doubt));
+        ANEL_TRY(save_foreign_text());
         ANEL_TRY(unpack(in_doubt));
         // Replace lost text with spaces, and sync them before writing anything further on. Otherwise, a power cut could
         // leave a range of zeros that a later repair would accept as text.
@@ -61,6 +64,20 @@ public:
     }
 
 private:
+    /// Saves the text that the journal's is about to replace, in one copy for each output file.
+    Result<void> save_foreign_text() {
+        std::map<std::uint64_t, ByteRange> spans;
+        for (const auto& finding : report_.findings) {
+            if (finding.kind != FindingKind::differs || ANEL_TRY(output_.is_blank(finding.bytes))) continue;
+            spans.try_emplace(finding.file, finding.bytes).first->second.end = finding.bytes.end;
+        }
+        for (const auto& [file, span] : spans) {
+            if (const auto copy = ANEL_TRY(save_discarded_text(view_.files, view_.folders, output_, span)))
+                report_.saved_text.push_back(copy->string());
+        }
+        return {};
+    }
+
     Result<void> unpack(const std::vector<ByteRange>& in_doubt) {
         report_.archives_put_aside = ANEL_TRY(
             unpack_archives(view_.files, view_.folders, output_, report_.ranges(FindingKind::differs), in_doubt));
@@ -113,11 +130,8 @@ private:
         return end;
     }
 
-    /// Like write_journal(), for the records that have survived. Nothing proves that the text which they replace is
-    /// worthless, so it is saved first.
+    /// Like write_journal(), for the records that have survived.
     Result<LedgerEnd> write_salvaged(const Salvage& salvage) {
-        for (const auto& range : report_.ranges(FindingKind::differs))
-            ANEL_TRY(save_discarded_text(view_.files, view_.folders, output_, range));
         for (const auto& [round, record] : salvage.journal.records) {
             if (record.whole) ANEL_TRY(output_.write(record.whole->text, record.header.output_offset));
         }

@@ -41,6 +41,7 @@ struct RepairReport : AuditReport {
     explicit RepairReport(AuditReport found) : AuditReport{std::move(found)} {}
 
     std::vector<std::string> archives_put_aside;  ///< the new names of damaged archives that were unpacked
+    std::vector<std::string> saved_text;          ///< the paths of the copies of text that was overwritten
     std::vector<Round> repaired_records;    ///< the rounds whose damaged journal records were rebuilt from the output
     bool is_bound_to_log = false;           ///< the folder is a replica, so it cannot be adopted
     bool adopted = false;                   ///< a new ledger was created (in a dry run: would be created)

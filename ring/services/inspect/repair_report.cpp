@@ -109,6 +109,7 @@ std::vector<std::string> describe(const RepairReport& report, const RepairOption
         lines.push_back(
             fmt::format("unpacked a damaged archive; the original is kept as {}, which you can delete", name));
     }
+    for (const auto& copy : report.saved_text) lines.push_back("the text that was replaced is saved in " + copy);
     lines.push_back(ending(report, options));
     return lines;
 }

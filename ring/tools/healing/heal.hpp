@@ -24,9 +24,10 @@ struct HealOptions {
 
 /// The names are relative to the data folder.
 struct HealReport {
-    std::vector<std::string> healed;   ///< the files that were healed (in a dry run: would be), wholly or in part
-    std::vector<std::string> deleted;  ///< damaged word indexes, which a node rebuilds
-    std::vector<std::string> left;     ///< a line for each file that is still damaged, with the reason
+    std::vector<std::string> healed;      ///< the files that were healed (in a dry run: would be), wholly or in part
+    std::vector<std::string> deleted;     ///< damaged word indexes, which a node rebuilds
+    std::vector<std::string> saved_text;  ///< the paths of the copies of text that was overwritten in place
+    std::vector<std::string> left;        ///< a line for each file that is still damaged, with the reason
 };
 
 /// Heals everything up to the newest checkpoint. A missing rotated file is restored only if an older one exists, because

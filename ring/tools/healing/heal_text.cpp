@@ -10,7 +10,9 @@
 #include "common/files/durable_file.hpp"
 #include "common/files/errors.hpp"
 #include "common/reading/source.hpp"
+#include "ring/ledger/output/discarded_text.hpp"
 #include "ring/ledger/output/output_writer.hpp"
+#include "ring/ledger/output/unreadable.hpp"
 #include "ring/ledger/output_settings.hpp"
 #include "ring/services/retention/disk_space.hpp"
 #include "ring/tools/healing/heal_steps.hpp"
@@ -199,10 +201,9 @@ Result<void> heal_in_place(const Healing& healing, const OutputFile& file) {
     std::uint64_t end = file.base + size;
     TextCheck own{healing.own_text()};
     TextCheck theirs{healing.source.text()};
-    std::optional<OutputWriter> writer;
+    std::vector<ByteRange> damage;
     std::optional<TextPart> lack;
-    bool has_healed = false;
-    const auto heal_part = [&](const TextPart& part) -> Result<void> {
+    const auto find_damage = [&](const TextPart& part) -> Result<void> {
         healing.options.progress("comparing", part.bytes.end, healing.mark.output_end);
         if (own.has(part) || (!part.crc && healing.options.dry_run)) return {};
         // Never write past missing text. The hole would hide the loss from later checks.
@@ -211,14 +212,22 @@ Result<void> heal_in_place(const Healing& healing, const OutputFile& file) {
             return {};
         }
         end = std::max(end, part.bytes.end);
-        has_healed = true;
-        if (healing.options.dry_run) return {};
-        if (!writer) writer.emplace(ANEL_TRY(OutputWriter::reopen(healing.view.files, healing.view.folders)));
-        return copy_in_place(healing.source, part.bytes, *writer);
+        if (damage.empty() || damage.back().end != part.bytes.begin) damage.push_back(part.bytes);
+        damage.back().end = part.bytes.end;
+        return {};
     };
-    ANEL_TRY(for_each_part(healing, file, heal_part));
-    if (writer) ANEL_TRY(writer->make_durable(file.base));
-    if (has_healed) healing.report.healed.push_back(name);
+    ANEL_TRY(for_each_part(healing, file, find_damage));
+    if (!damage.empty() && !healing.options.dry_run) {
+        const auto& view = healing.view;
+        auto writer = ANEL_TRY(OutputWriter::reopen(view.files, view.folders));
+        for (const auto& bytes : damage) {
+            const auto copy = ANEL_TRY(if_unreadable(save_discarded_text(view.files, view.folders, writer, bytes), {}));
+            if (copy) healing.report.saved_text.push_back(copy->string());
+            ANEL_TRY(copy_in_place(healing.source, bytes, writer));
+        }
+        ANEL_TRY(writer.make_durable(file.base));
+    }
+    if (!damage.empty()) healing.report.healed.push_back(name);
     if (lack && !ANEL_TRY(healing.output.is_removed(file))) report_lack(healing, name, file, *lack);
     return {};
 }

@@ -4,6 +4,7 @@
 #include "common/files/privilege.hpp"
 #include "common/plural.hpp"
 #include "ring/node/settings/settings.hpp"
+#include "ring/services/inspect/auto_repair.hpp"
 #include "ring/services/inspect/backup_commit.hpp"
 #include "ring/services/inspect/repair.hpp"
 #include "ring/tools/cli/commands.hpp"
@@ -21,6 +22,7 @@ constexpr int exit_cannot = 1;
 struct RepairFlags {
     std::string folder;
     std::string from;
+    bool automatic = false;
     bool adopt = false;
     bool accept_loss = false;
     bool dry_run = false;
@@ -30,6 +32,7 @@ struct RepairFlags {
 nlohmann::json report_as_json(const RepairReport& report) {
     return {{"findings", json_of(report.findings)},
             {"archives_put_aside", report.archives_put_aside},
+            {"saved_text", report.saved_text},
             {"exact_from", report.exact_from},
             {"output_bytes", report.output_bytes},
             {"last_round", report.last_round.value},
@@ -62,6 +65,11 @@ int fail_repair(const Error& error) {
 int run(const RepairFlags& flags) {
     RepairOptions options;
     options.folder = flags.folder.empty() ? default_data_folder() : flags.folder;
+    if (flags.automatic) {
+        const auto done = auto_repair(options.folder);
+        if (done && !done->empty()) fmt::print("{}\n", *done);
+        return done ? exit_success : fail("repair", done.error());
+    }
     if (flags.folder.empty() && flags.adopt && !flags.dry_run) {
         if (const auto safe = default_folder_to_change(); !safe) return fail("repair", safe.error());
     }
@@ -101,9 +109,10 @@ int run(const RepairFlags& flags) {
     const bool has_healed = !healed->healed.empty() || !healed->deleted.empty();
     // The check below would only list the same damage again.
     if (flags.dry_run && has_healed && !flags.json) return healed->left.empty() ? exit_success : exit_cannot;
-    const auto report = flags.from.empty() ? repair(options) : repair_rest(options);
+    auto report = flags.from.empty() ? repair(options) : repair_rest(options);
     progress.clear();
     if (!report) return fail_repair(report.error());
+    report->saved_text.insert(report->saved_text.begin(), healed->saved_text.begin(), healed->saved_text.end());
     const bool is_whole = !report->needs_adoption() && !report->needs_operator();
     if (flags.json) {
         auto json = report_as_json(*report);
@@ -137,8 +146,14 @@ Command repair_command() {
         .needs = {"--adopt"};
     command.add("--dry-run", &flags->dry_run, "Show what would be done; safe while nodes are running");
     command.add("--json", &flags->json, "Print the report as JSON");
+    command
+        .add("--auto", &flags->automatic,
+             "Repair or adopt as the demo does: only if no message is lost, and never a backup, or a folder with keys, "
+             "named readers or a recorded backup")
+        .excludes = {"--from", "--adopt", "--dry-run", "--json"};
     command.footer =
-        "Rewrites the parts of output.txt that differ from the journal. Stop all nodes first.\n"
+        "Rewrites the parts of output.txt that differ from the journal, and saves a copy of them. Stop all nodes "
+        "first.\n"
         "Older damage needs --from, which copies only what matches this ledger's checksums.\n"
         "If there is no ledger, --adopt creates one, in the format given by ANEL_FORMAT or found in the text.\n"
         "Exit codes: 0 repaired, adopted or nothing to do, 1 some damage cannot be repaired, 2 the folder has no\n"
