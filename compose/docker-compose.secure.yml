@@ -45,6 +45,9 @@ services:
           fi
         done
 
+  # A PULL port accepts messages from anybody, so it is not started, and gets no key.
+  pull: {profiles: [never]}
+
   client_1: {environment: {ANEL_KEY: /run/secrets/client_1}, secrets: [client_1]}
   client_2: {environment: {ANEL_KEY: /run/secrets/client_2}, secrets: [client_2]}
   client_3: {environment: {ANEL_KEY: /run/secrets/client_3}, secrets: [client_3]}

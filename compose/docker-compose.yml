@@ -7,7 +7,7 @@
 # ANEL_DEBIAN (the image's release of Debian; with prebuilt it must be the one on which the programs were built),
 # ANEL_HOST_PORT_1..5 (where the host reaches the nodes on 127.0.0.1: 5001 to 5005; 0: any free port),
 # ANEL_HOST_HTTP_PORT and ANEL_HOST_HTTP_PORT_2 (the status pages of the first two nodes: 8080, and the next port),
-# ANEL_HOST_FEED_PORT (the feed of the first node, 7001),
+# ANEL_HOST_FEED_PORT and ANEL_HOST_FEED_PORT_2..5 (the feeds, 7001 to 7005), ANEL_HOST_PULL_PORT (for PUSH sockets, 5555),
 # and for a new ledger ANEL_FORMAT (classic, or jsonl with sequence, time and sender; it cannot be changed later),
 # ANEL_OUTPUT_BYTES and ANEL_OUTPUT_SECONDS (when output.txt is rotated; by default never),
 # ANEL_OUTPUT_SECONDS_MIN (the least age at which ANEL_OUTPUT_BYTES rotates a file, 10),
@@ -50,6 +50,16 @@ x-node: &node
     setup: {condition: service_completed_successfully}
     # So the mirror is stopped after the nodes, and has their last messages.
     mirror: {condition: service_started}
+  # The shell only adds a line if the node exits because of its data folder.
+  command:
+    - sh
+    - -c
+    - |
+      trap 'kill $$!; wait $$!; exit $$?' TERM INT
+      aneld & wait $$!
+      code=$$?
+      [ $$code != 12 ] || echo "If output.txt was changed, run 'docker compose stop' and 'docker compose up': the demo repairs it, or says why not"
+      exit $$code
   # A node that is told to stop writes what it has accepted and leaves the ring, usually within a second or two.
   stop_grace_period: 10s
 
@@ -126,6 +136,15 @@ services:
           ln -sfn ledger /ring/shared_data
           echo "shared_data cannot hold a ledger here, so that lies on this project's volume 'ring', which 'down -v' removes; shared_data gets a live copy of output.txt"
         fi
+        # Undo accidents with output.txt. If that is refused, the nodes decide whether they can start.
+        chown -h --from=0 ${ANEL_UID:-1000}:${ANEL_GID:-1000} /ring/shared_data/output.txt 2>/dev/null || true
+        run="docker compose stop && docker compose run --rm --no-deps cluster_sync_1"
+        if ! repaired=$$(anel repair --auto "$$(readlink -f /ring/shared_data)"); then
+          echo "To run such a command: $$run anel ..."
+        elif [ -n "$$repaired" ]; then
+          echo "$$repaired"
+          echo "Only the ring may change output.txt. To start over: $$run anel reset --yes"
+        fi
 
   # Copies the output to the host's folder if the ledger is not there, and otherwise only waits.
   mirror:
@@ -165,18 +184,19 @@ services:
       - "127.0.0.1:${ANEL_HOST_PORT_2:-5002}:5002"
       # The status page goes on here when the first node is killed.
       - "127.0.0.1:${ANEL_HOST_HTTP_PORT_2:-8081}:8080"
+      - "127.0.0.1:${ANEL_HOST_FEED_PORT_2:-7002}:7000"
   cluster_sync_3:
     <<: *node
     environment: {<<: *node_environment, ID: 2, PORT: 5003, CLUSTER_PORT: 5102, ANEL_ADVERTISE: cluster_sync_3}
-    ports: ["127.0.0.1:${ANEL_HOST_PORT_3:-5003}:5003"]
+    ports: ["127.0.0.1:${ANEL_HOST_PORT_3:-5003}:5003", "127.0.0.1:${ANEL_HOST_FEED_PORT_3:-7003}:7000"]
   cluster_sync_4:
     <<: *node
     environment: {<<: *node_environment, ID: 3, PORT: 5004, CLUSTER_PORT: 5103, ANEL_ADVERTISE: cluster_sync_4}
-    ports: ["127.0.0.1:${ANEL_HOST_PORT_4:-5004}:5004"]
+    ports: ["127.0.0.1:${ANEL_HOST_PORT_4:-5004}:5004", "127.0.0.1:${ANEL_HOST_FEED_PORT_4:-7004}:7000"]
   cluster_sync_5:
     <<: *node
     environment: {<<: *node_environment, ID: 4, PORT: 5005, CLUSTER_PORT: 5104, ANEL_ADVERTISE: cluster_sync_5}
-    ports: ["127.0.0.1:${ANEL_HOST_PORT_5:-5005}:5005"]
+    ports: ["127.0.0.1:${ANEL_HOST_PORT_5:-5005}:5005", "127.0.0.1:${ANEL_HOST_FEED_PORT_5:-7005}:7000"]
 
   # Each client uses its own node first, and another one if that does not answer.
   client_1:
@@ -194,6 +214,12 @@ services:
   client_5:
     <<: *client
     command: [anel, demo, --together, "5", --client, "4", --nodes, "cluster_sync_5:5005,cluster_sync_1:5001,cluster_sync_2:5002,cluster_sync_3:5003,cluster_sync_4:5004"]
+
+  # Stores what PUSH sockets send.
+  pull:
+    <<: *client
+    command: [anel, send, --pull, "*:5555", --nodes, "cluster_sync_1:5001,cluster_sync_2:5002,cluster_sync_3:5003,cluster_sync_4:5004,cluster_sync_5:5005"]
+    ports: ["127.0.0.1:${ANEL_HOST_PULL_PORT:-5555}:5555"]
 
   # Other containers can reach it, so it needs tokens. Mounting their folder lets it see a file that was replaced.
   gateway:

@@ -1,6 +1,7 @@
 # On top of compose/docker-compose.yml for ./dev chaos --compose: small pieces, so that rotations, checkpoints and new
 # files of the output happen all the time, and no waiting for the demo's slow clients.
 x-chaos: &chaos
+  command: [aneld]  # so that every signal reaches the node
   environment:
     ANEL_LINGER_MS: 0
     ANEL_SEGMENT_BYTES: 262144

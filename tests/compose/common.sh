@@ -22,6 +22,7 @@ export ANEL_SHARED_DATA=$stage/shared_data ANEL_EXPORTS=$stage/exports
 # Several rings fit on one machine when none of them asks for a certain port.
 export ANEL_HOST_PORT_1=0 ANEL_HOST_PORT_2=0 ANEL_HOST_PORT_3=0 ANEL_HOST_PORT_4=0 ANEL_HOST_PORT_5=0
 export ANEL_HOST_HTTP_PORT=0 ANEL_HOST_HTTP_PORT_2=0 ANEL_HOST_FEED_PORT=0 ANEL_HOST_GATEWAY_PORT=0
+export ANEL_HOST_FEED_PORT_{2,3,4,5}=0 ANEL_HOST_PULL_PORT=0
 export COMPOSE_HTTP_TIMEOUT=180
 # Numbers that nobody has, to see that they are obeyed; who is not root can only clean up what is their own.
 if [ "$(id -u)" -eq 0 ]; then export ANEL_UID=${ANEL_TEST_USER:-12345} ANEL_GID=${ANEL_TEST_USER:-12346}; else

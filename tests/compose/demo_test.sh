@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # Starts, stops and restarts the Compose demo. The nodes must become healthy, write a correct output.txt with the right
-# owner, stop within seconds with exit code 0, and append to the same file after the restart.
+# owner, stop within seconds with exit code 0, and append to the same file after the restart. Then the
+# demo must survive accidents with that file.
 #
 #   demo_test.sh BIN_DIR               the programs of BIN_DIR put into the image (target `prebuilt`)
 #   demo_test.sh --from-sources        the image as people build it (target `runtime`)
@@ -42,7 +43,7 @@ stop() {
     ring stop >"$stage/stop.log" 2>&1 || { cat "$stage/stop.log"; fail "stop"; }
     spent=$(((${EPOCHREALTIME/[.,]/} - ${before/[.,]/}) / 1000))
     say "stopped in $spent ms"
-    wrong=$(state '{{.Name}} {{.State.ExitCode}} restarts={{.RestartCount}}' setup mirror "${nodes[@]}" "${clients[@]}" |
+    wrong=$(state '{{.Name}} {{.State.ExitCode}} restarts={{.RestartCount}}' setup mirror pull "${nodes[@]}" "${clients[@]}" |
         grep -v ' 0 restarts=0$' || true)
     [ -z "$wrong" ] || fail "exit codes: $wrong"
     # As check_timing() in tests/support/harness.py.
@@ -122,6 +123,43 @@ wait_until "$rounds_within" "less than $full_rounds full rounds after the second
 stop
 check_output --runs 2 --min-full-rounds "$full_rounds" --begins-with "$stage/first-run.txt"
 owner
+
+# ---- accidents ---------------------------------------------------------------------------------------------
+
+# pushes TEXT: through the PULL port.
+pushes() {
+    timeout 120 /usr/bin/python3 - "$(host_address pull 5555)" "$1" <<'END' || fail "the PULL port does not take a message"
+import sys, zmq
+with zmq.Context() as context, context.socket(zmq.PUSH) as socket:
+    socket.connect("tcp://" + sys.argv[1])
+    socket.send_string(sys.argv[2])
+END
+    wait_until "$rounds_within" "'$1' is not in output.txt" grep -qx "Mensagem: $1" "$output"
+}
+nodes_have_stopped() { [ "$(state '{{.State.Running}} {{.State.ExitCode}}' "${nodes[@]}" | sort -u)" = "false 12" ]; }
+# ends_with SERVICE WORDS: they are in the last two lines of its log.
+ends_with() { grep -q "$2" <(docker logs --tail 2 "$(containers "$1")" 2>&1) || fail "$1 does not say '$2'"; }
+
+# survives WORDS COMMAND...: the command stops the nodes, and the next `up` repairs the file and says WORDS.
+survives() {
+    cp "$output" "$stage/before.txt"
+    "${@:2}"
+    wait_until "$healthy_within" "the nodes go on although $1" nodes_have_stopped
+    ends_with cluster_sync_1 "the demo repairs it"
+    start
+    ends_with setup "$1.*no message was lost"
+    ends_with setup "To start over: .*anel reset --yes"
+    pushes "after $1"
+    cmp -n "$(stat -c %s "$stage/before.txt")" "$stage/before.txt" "$output" || fail "text is lost after $1"
+}
+
+may_exit=12
+start
+pushes "before the accidents"
+survives "output.txt was replaced" sed -i "1i my note" "$output"
+grep -rq "my note" "$ANEL_SHARED_DATA/.anel.discarded" || fail "the note is not saved"
+survives "output.txt was deleted" rm "$output"
+stop
 
 # By the program in the image: it runs as the owner of the files, and where no host can see them as well.
 docker run --rm -v "$ANEL_SHARED_DATA:/shared_data:ro" -u "$ANEL_UID:$ANEL_GID" "$ANEL_IMAGE" anel verify /shared_data ||
