@@ -63,6 +63,7 @@ class StrictMode(unittest.TestCase):
     def test_the_demo_runs_in_strict_mode(self):
         folder, port = self.enterContext(tempfile.TemporaryDirectory(dir="/dev/shm")), free_ports(2)[0]
         up = self.enterContext(subprocess.Popen([ANEL, "up", folder, "--nodes", "2", "--clients", "0", "--base-port", str(port),
+                                                 "--http-base-port", "0", "--pull-port", "0",
                                                  "--linger-ms", "60000", "--seconds", str(TIMEOUT)], stderr=subprocess.PIPE, text=True))
         self.addCleanup(up.terminate)
         self.assertTrue(any(line.startswith("anel up: warning: ") and "is in memory" in line for line in up.stderr))

@@ -135,7 +135,7 @@ class Scripts(unittest.TestCase):
         """Runs `anel up` with a client for each node, until condition(port of the last node) holds. @return its JSON"""
         ports = free_ports(nodes)
         with subprocess.Popen([ANEL, "up", "--json", "--nodes", str(nodes), "--clients", str(nodes), "--interval-ms", "50",
-                               "--linger-ms", "0", folder, "--base-port", str(ports[0])],
+                               "--linger-ms", "0", folder, "--base-port", str(ports[0]), "--http-base-port", "0", "--pull-port", "0"],
                               stdout=subprocess.PIPE, text=True) as up:
             try:
                 wait_until(lambda: up.poll() is not None or condition(ports[-1]), "the ring has written enough")
@@ -169,7 +169,7 @@ class Scripts(unittest.TestCase):
     def test_a_ring_started_by_anel_up_serves_its_status_page(self):
         with tempfile.TemporaryDirectory() as folder:
             clients, http = free_port_ranges(2, 2)
-            up = subprocess.Popen([ANEL, "up", "--nodes", "2", "--clients", "0", "--quiet", folder,
+            up = subprocess.Popen([ANEL, "up", "--nodes", "2", "--clients", "0", "--quiet", folder, "--pull-port", "0",
                                    "--base-port", str(clients), "--http-base-port", str(http)], stderr=subprocess.PIPE, text=True)
             self.addCleanup(up.wait)
             self.addCleanup(up.send_signal, signal.SIGINT)
@@ -187,12 +187,12 @@ class Scripts(unittest.TestCase):
         with tempfile.TemporaryDirectory() as folder, socket.socket() as taken:
             rows = free_port_ranges(2, 2)
             flags = ("--base-port", "--http-base-port")
-            taken.bind(("127.0.0.1", rows[1] + 1))
+            taken.bind(("127.0.0.1", rows[0] + 1))
             taken.listen()
-            overlapping = [rows[0], rows[0] + 1]
-            for ports, told in ((rows, rf"http-base-port {rows[1]}: node 1 cannot use port {rows[1] + 1}: Address already"),
-                                ([rows[0], 65535], "http-base-port 65535: 2 consecutive ports between 1 and 65535 are needed"),
-                                (overlapping, rf"http-base-port {rows[0] + 1}: its ports overlap those of --base-port {rows[0]}")):
+            overlapping = [rows[1], rows[1] + 1]
+            for ports, told in ((rows, rf"base-port {rows[0]}: node 1 cannot use port {rows[0] + 1}: Address already"),
+                                ([rows[1], 65535], "http-base-port 65535: 2 consecutive ports between 1 and 65535 are needed"),
+                                (overlapping, rf"http-base-port {rows[1] + 1}: its ports overlap those of --base-port {rows[1]}")):
                 arguments = [word for flag, port in zip(flags, ports) for word in (flag, str(port))]
                 done = subprocess.run([ANEL, "up", "--nodes", "2", f"{folder}/ring", *arguments],
                                       capture_output=True, text=True, timeout=60, check=False)

@@ -100,7 +100,7 @@ std::vector<std::string> default_nodes(const fs::path& folder) {
     for (auto& node : package_nodes_of(folder)) {
         if (node.contains("PORT")) nodes.push_back("127.0.0.1:" + node["PORT"]);
     }
-    return nodes.empty() ? std::vector<std::string>{"127.0.0.1:5000..5004"} : nodes;
+    return nodes.empty() ? std::vector<std::string>{"127.0.0.1:5001..5005"} : nodes;
 }
 
 std::string as_seen_from_here(const std::string& address) {

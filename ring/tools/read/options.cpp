@@ -2,6 +2,9 @@
 #include "ring/tools/read/options.hpp"
 
 #include <fmt/format.h>
+#include <unistd.h>
+
+#include <cerrno>
 
 #include "anel/options.hpp"
 #include "common/lines.hpp"
@@ -9,6 +12,7 @@
 #include "common/reading/named_reader.hpp"
 #include "common/try.hpp"
 #include "ring/tools/cli/commands.hpp"
+#include "ring/tools/cli/listening.hpp"
 #include "ring/tools/read/chosen_source.hpp"
 #include "ring/tools/read/time_text.hpp"
 
@@ -129,12 +133,23 @@ Result<void> choose_output(const ReadFlags& flags, ReadOptions& options) {
     return {};
 }
 
+/// Whether the default folder is only a guess and has no ledger, while one of the demo's first feed ports is in use.
+bool has_only_demo_feeds() {
+    if (!variable("ANEL_DATA").empty()) return false;
+    const bool has_no_ledger = ::access((default_data_folder() + "/.anel").c_str(), F_OK) != 0 && errno == ENOENT;
+    return has_no_ledger && !(listening_problem("127.0.0.1", 7001) + listening_problem("127.0.0.1", 7002)).empty();
+}
+
 Result<void> choose_source(const ReadFlags& flags, ReadOptions& options) {
     auto where = flags.where;
     if (const auto feeds = variable("ANEL_FEEDS"); where.empty() && !feeds.empty()) {
         if (!client::parse_nodes(feeds))
             return invalid_value("ANEL_FEEDS", feeds, "a comma-separated list of host:port addresses");
         where = {feeds};
+    }
+    if (where.empty() && options.selection.follow && has_only_demo_feeds()) {
+        where = {"127.0.0.1:7001..7005"};
+        fmt::print(stderr, "anel {}: there is no ledger here; reading from {}\n", options.command, where.front());
     }
     auto chosen = ANEL_TRY(open_source(where, flags.key_file));
     options.searcher = make_searcher(chosen, options.filter, options.selection.last);

@@ -9,6 +9,7 @@
 
 #include <cerrno>
 #include <cstring>
+#include <fstream>
 #include <thread>
 
 #include "common/files/privilege.hpp"
@@ -58,6 +59,7 @@ std::string Children::start(const Spec& spec) {
     }
     const int log = ::open(spec.log.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0644);
     if (log < 0) return fmt::format("{} cannot be written: {}", spec.log.string(), std::strerror(errno));
+    const auto log_offset = static_cast<std::uintmax_t>(::lseek(log, 0, SEEK_END));
     auto arguments = spec.arguments;
     auto environment = merged_environment(spec.environment);
     const auto argument_pointers = pointers(arguments);
@@ -67,7 +69,8 @@ std::string Children::start(const Spec& spec) {
     if (pid == 0) exec_child(argument_pointers.data(), environment_pointers.data(), log, parent);
     ::close(log);
     if (pid < 0) return fmt::format("cannot start {}: {}", spec.name, std::strerror(errno));
-    children_.push_back({spec.name, spec.log, pid});
+    std::erase_if(children_, [&](const Child& child) { return child.name == spec.name && !child.running; });
+    children_.push_back({.name = spec.name, .log = spec.log, .pid = pid, .log_offset = log_offset});
     return {};
 }
 
@@ -80,6 +83,15 @@ void Children::reap(const std::function<void(const Child&)>& each) {
         child.ending = WIFEXITED(status) ? fmt::format("exit code {}", WEXITSTATUS(status))
                                          : fmt::format("signal {}", WTERMSIG(status));
         each(child);
+    }
+}
+
+void Children::read_logs(const std::function<void(const Child&, const std::string&)>& each) {
+    const AsCaller caller;
+    for (auto& child : children_) {
+        std::ifstream log{child.log};
+        log.seekg(static_cast<std::streamoff>(child.log_offset));
+        for (std::string line; std::getline(log, line).good(); child.log_offset += line.size() + 1) each(child, line);
     }
 }
 

@@ -4,6 +4,7 @@
 #include <sys/types.h>
 
 #include <chrono>
+#include <cstdint>
 #include <filesystem>
 #include <functional>
 #include <map>
@@ -25,16 +26,19 @@ public:
         std::filesystem::path log;
         pid_t pid = 0;
         bool running = true;
-        std::string ending{};  ///< "exit code 0" or "signal 9", once the child has terminated
-        int exit_code = -1;    ///< -1 unless the child exited normally
+        std::string ending{};           ///< "exit code 0" or "signal 9", once the child has terminated
+        int exit_code = -1;             ///< -1 unless the child exited normally
+        std::uintmax_t log_offset = 0;  ///< where read_logs() continues
     };
 
     ~Children() { stop("", std::chrono::milliseconds{0}); }
 
-    /// Returns an error message, or an empty string on success.
+    /// Replaces an exited child of the same name. Returns an error message, or an empty string on success.
     [[nodiscard]] std::string start(const Spec& spec);
     /// Reaps the children that have exited, and calls `each` for every one.
     void reap(const std::function<void(const Child&)>& each);
+    /// Calls `each` for every complete line that a child has logged since the last call.
+    void read_logs(const std::function<void(const Child&, const std::string&)>& each);
     /// Sends SIGTERM to the children whose names have this prefix, and SIGKILL to those still running after `timeout`.
     void stop(const std::string& name_prefix, std::chrono::milliseconds timeout);
     [[nodiscard]] const std::vector<Child>& all() const { return children_; }

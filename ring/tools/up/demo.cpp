@@ -152,7 +152,7 @@ Command demo_command() {
         "Exit codes: 0 all messages were stored, or the client was stopped, 1 a message was rejected, 2 usage\n"
         "error, 3 the outcome of a message is unknown.\n\n"
         "Example:\n"
-        "  anel demo --client 2 --nodes 127.0.0.1:5000..5004 --count 10";
+        "  anel demo --client 2 --nodes 127.0.0.1:5001..5005 --count 10";
     return command;
 }
 

@@ -15,12 +15,13 @@
 namespace anel::command {
 namespace {
 
-/// Checks that `nodes` consecutive ports, starting at `first`, are free. Returns an error message or an empty string.
+/// Checks `nodes` consecutive ports, starting at `first`. Returns an error message or an empty string.
 std::string ports_problem(std::string_view flag, std::uint64_t first, std::uint64_t nodes) {
     constexpr std::uint64_t port_end = 65536;
     if (first == 0 || first > port_end - nodes) {
         return fmt::format("{} {}: {} consecutive ports between 1 and 65535 are needed", flag, first, nodes);
     }
+    if (flag == "--http-base-port") return {};  // a node can do without its page
     for (std::uint64_t node = 0; node < nodes; ++node) {
         const auto port = static_cast<std::uint16_t>(first + node);
         const auto problem = listening_problem("localhost", port);
@@ -57,6 +58,29 @@ std::string LocalRing::problem_of(const Options& options) {
     return {};
 }
 
+std::uint64_t port_if_free(std::uint64_t port, std::string_view otherwise, std::string_view flag) {
+    const auto problem = port == 0 ? "" : listening_problem("localhost", static_cast<std::uint16_t>(port));
+    if (problem.empty()) return port;
+    fmt::print(stderr, "anel up: warning: {}, because port {} cannot be used: {}; choose another with {}\n", otherwise,
+               port, problem, flag);
+    return 0;
+}
+
+LocalRing::LocalRing(Options options, Children& children)
+    : options_{std::move(options)}, children_{children}, page_ports_(options_.nodes) {
+    for (std::uint64_t node = 0; node < options_.nodes && options_.http_base_port != 0; ++node) {
+        page_ports_[node] = port_if_free(options_.http_base_port + node,
+                                         fmt::format("node {} has no status page", node), "--http-base-port");
+    }
+}
+
+std::string LocalRing::page() const {
+    for (const auto port : page_ports_) {
+        if (port != 0) return fmt::format("http://127.0.0.1:{}/", port);
+    }
+    return {};
+}
+
 std::string LocalRing::start() {
     for (std::uint64_t node = 0; node < options_.nodes; ++node) {
         if (auto problem = start_node(node); !problem.empty()) return problem;
@@ -72,7 +96,7 @@ std::string LocalRing::start_node(std::uint64_t node) {
         {"ANEL_ADVERTISE", ""},
         {"ANEL_NODES_EXPECTED", std::to_string(options_.nodes)},
         {"ANEL_DATA", options_.data.string()},
-        {"ANEL_HTTP_PORT", std::to_string(options_.http_base_port == 0 ? 0 : options_.http_base_port + node)},
+        {"ANEL_HTTP_PORT", std::to_string(page_ports_[node])},
         {"ANEL_FEED_PORT", std::to_string(options_.feed_base_port == 0 ? 0 : options_.feed_base_port + node)},
         {"ANEL_LINGER_MS", std::to_string(options_.linger_ms)}};
     if (!options_.format.empty()) environment["ANEL_FORMAT"] = options_.format;

@@ -3,23 +3,30 @@
 #include <fmt/ranges.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <cstdlib>
 #include <cstring>
 #include <filesystem>
 #include <optional>
+#include <utility>
+#include <vector>
 
 #include "common/cli/print_json.hpp"
 #include "common/files/durable_file.hpp"
 #include "common/files/privilege.hpp"
 #include "common/plural.hpp"
 #include "common/reading/tailer.hpp"
+#include "ring/ledger/output/discarded_text.hpp"
+#include "ring/services/inspect/auto_repair.hpp"
+#include "ring/services/keys/key_files.hpp"
 #include "ring/services/reading/folder_source.hpp"
 #include "ring/services/reading/opened_ledger.hpp"
 #include "ring/tools/cli/commands.hpp"
 #include "ring/tools/up/children.hpp"
 #include "ring/tools/up/demo_step.hpp"
 #include "ring/tools/up/local_ring.hpp"
+#include "ring/tools/up/notices.hpp"
 
 namespace anel::command {
 namespace {
@@ -34,6 +41,7 @@ struct UpOptions {
     double seconds = 0;
     std::optional<std::uint64_t> linger_ms;
     std::optional<std::uint64_t> feed_base_port;
+    std::uint64_t pull_port = 5555;
     std::uint64_t interval_ms = 1000;
     bool quiet = false;
     bool json = false;
@@ -42,6 +50,7 @@ struct UpOptions {
 constexpr auto client_stop_timeout = 3s;
 constexpr auto node_stop_timeout = 10s;
 constexpr auto form_timeout = 10s;
+constexpr int failed_starts_max = 3;  ///< after that, more repairs will not help
 constexpr auto warnings_interval = 5s;
 
 bool in_step(const UpOptions& options) { return options.clients > 0 && options.interval_ms > 0 && !options.linger_ms; }
@@ -66,9 +75,11 @@ std::string prepare(UpOptions& options) {
     ring.linger_ms = options.linger_ms.value_or(in_step(options) ? static_cast<std::uint64_t>(linger / 1ms) : 0);
     // A ring on the default ports also gets the default feed ports if they are free. Other rings have no feeds by
     // default.
-    ring.feed_base_port = options.feed_base_port.value_or(ring.base_port == LocalRing::Options{}.base_port ? 7000 : 0);
+    ring.feed_base_port = options.feed_base_port.value_or(ring.base_port == LocalRing::Options{}.base_port ? 7001 : 0);
     if (!options.feed_base_port && !LocalRing::problem_of(ring).empty()) ring.feed_base_port = 0;
     if (auto problem = LocalRing::problem_of(ring); !problem.empty()) return problem;
+    if (options.pull_port > UINT16_MAX)
+        return invalid_value("--pull-port", options.pull_port, "at most 65535").value().message();
     if (program_folder().empty()) return "cannot locate the anel executable";
     std::error_code error;
     ring.data = std::filesystem::absolute(options.data, error);
@@ -85,37 +96,33 @@ std::string prepare(UpOptions& options) {
     return {};
 }
 
-void report_end(const Children::Child& child) {
-    fmt::print(stderr, "anel up: {} ended with {}; continuing without it (log: {})\n", child.name, child.ending,
-               child.log.string());
-}
-
 class Ring {
 public:
     explicit Ring(const UpOptions& options) : options_{options} {}
 
     int run() {
         catch_signals_while_printing();
+        repair();
         // Show only new messages. If there is no ledger yet, all messages are new.
-        const auto before = source_.find({}, {});
-        const Sequence first = before && *before ? (*before)->end.next() : Sequence{1};
-        tailer_.emplace(source_, Selection{.start = first, .follow = true});
-        if (const auto problem = ring_.start(); !problem.empty()) return fail("up", problem, exit_incomplete);
-        // Wait for the nodes, so that each client connects to its assigned node. Ignore a timeout, because the ring can
-        // run without a node that is slow to start.
-        (void)ring_.wait_serving(form_timeout, report_end);
-        if (const auto problem = start_clients(); !problem.empty()) return fail("up", problem, exit_incomplete);
+        if (const auto before = source_->find({}, {}); before && *before) next_ = (*before)->end.next();
+        if (const auto problem = start_nodes(); !problem.empty()) return fail("up", problem, exit_incomplete);
+        check_children();
+        if (children_.any_running("node")) {
+            if (const auto problem = start_clients(); !problem.empty()) return fail("up", problem, exit_incomplete);
+        }
         while (!signalled() && (options_.seconds <= 0 || seconds() < options_.seconds) &&
                children_.any_running("node")) {
             show_warnings();
             show(100ms);
-            children_.reap(report_end);
+            check_children();
         }
         const double took = seconds();
         const bool all_died = !children_.any_running("node");
         if (all_died) fmt::print(stderr, "anel up: all nodes have exited\n");
         children_.stop("client", client_stop_timeout);
+        children_.stop("pull", node_stop_timeout);
         children_.stop("node", node_stop_timeout);
+        show_logs();
         while (show(0ms)) {
         }
         summary(took);
@@ -124,6 +131,76 @@ public:
 
 private:
     [[nodiscard]] double seconds() const { return std::chrono::duration<double>(steady_clock::now() - begun_).count(); }
+
+    std::string start_nodes() {
+        // A repair may have replaced the files or the ledger's id, so read them afresh.
+        tailer_.emplace(source_.emplace(options_.ring.data), Selection{.start = next_, .follow = true});
+        auto problem = ring_.start();
+        // Wait for the nodes, so that each client connects to its assigned node. Ignore a timeout, because the ring can
+        // run without a node that is slow to start.
+        const bool serves =
+            problem.empty() && ring_.wait_serving(form_timeout, [this](const auto& child) { ended_.push_back(child); });
+        failed_starts_ = serves ? 0 : failed_starts_ + 1;
+        return problem;
+    }
+
+    /// Undoes an accident with output.txt, or returns false and says why it does not. Our nodes must not be running.
+    /// @param otherwise  what to report if there is nothing left to repair
+    bool repair(const std::string& otherwise = {}) {
+        const auto done = auto_repair(options_.ring.data);
+        if (!done) notices_.show(done.error());
+        if (!done || (done->empty() && otherwise.empty())) return done.has_value();
+        fmt::print(stderr, "anel up: {}\n", printable(done->empty() ? otherwise : *done));
+        fmt::print(
+            stderr,
+            "anel up: only the ring may change output.txt. To start over, press Ctrl-C and run: {} reset --yes {}\n",
+            program_invocation_name, options_.data);
+        return true;
+    }
+
+    /// Restarts the nodes around a repair, if that is allowed. Returns whether it did.
+    bool restart_repaired() {
+        const auto allowed = needs_auto_repair(options_.ring.data);
+        if (!allowed) notices_.show(allowed.error());
+        if (!allowed || signalled() || failed_starts_ >= failed_starts_max) return false;
+        children_.stop("node", node_stop_timeout);
+        show_logs();
+        // The surviving nodes undo some accidents themselves, when they begin a new epoch.
+        if (!repair("output.txt was changed; it is intact again, and no message was lost. Any text that was removed is "
+                    "saved in " +
+                    (options_.ring.data / discarded_folder).string()))
+            return false;
+        if (const auto problem = start_nodes(); !problem.empty()) notices_.show(problem);
+        return true;
+    }
+
+    /// Says why children have exited, unless the cause is an accident that can be repaired.
+    void check_children() {
+        children_.reap([this](const auto& child) { ended_.push_back(child); });
+        const auto blames_output = [this](const auto& child) { return notices_.blames_output(child); };
+        for (show_logs(); !ended_.empty(); show_logs()) {
+            auto ended = std::exchange(ended_, {});
+            if (std::ranges::any_of(ended, blames_output) && restart_repaired()) std::erase_if(ended, blames_output);
+            for (const auto& child : ended) notices_.show_end(child);
+        }
+    }
+
+    void show_logs() {
+        children_.read_logs([this](const auto& child, const auto& line) { notices_.show_logged(child, line); });
+    }
+
+    /// A PULL port accepts messages from anybody, so it never gets a key, and a ring with keys has none.
+    std::string start_pull() {
+        if (open_key_folders(options_.ring.data).and_then(keys_are_needed).value_or(false)) return {};
+        const auto port = port_if_free(options_.pull_port, "there is no PULL port", "--pull-port");
+        if (port == 0) return {};
+        fmt::print(stderr, "anel up: connect ZeroMQ REQ sockets to a node, and PUSH sockets to 127.0.0.1:{}\n", port);
+        return children_.start({"pull",
+                                {(program_folder() / "anel").string(), "send", "--quiet", "--pull",
+                                 std::to_string(port), "--nodes", ring_.addresses()},
+                                {{"ANEL_KEY", ""}},
+                                options_.ring.logs / "pull.log"});
+    }
 
     std::string start_clients() {
         const auto& ring = options_.ring;
@@ -151,18 +228,14 @@ private:
                 "anel up: each round waits {} ms to collect a line from each client; --linger-ms 0 turns this off\n",
                 ring.linger_ms);
         }
-        if (ring.http_base_port != 0) {
-            fmt::print(stderr, "anel up: status page: http://127.0.0.1:{}/\n", ring.http_base_port);
-        }
-        return {};
+        if (!ring_.page().empty()) fmt::print(stderr, "anel up: status page: {}\n", ring_.page());
+        return start_pull();
     }
 
     /// Prints each warning of the nodes once.
     void show_warnings() {
         if (steady_clock::now() < check_warnings_at_) return;
-        for (const auto& line : ring_.warnings()) {
-            if (warned_.insert(line).second) fmt::print(stderr, "anel up: {}\n", line);
-        }
+        for (const auto& line : ring_.warnings()) notices_.show(line);
         check_warnings_at_ = steady_clock::now() + warnings_interval;
     }
 
@@ -171,7 +244,8 @@ private:
         const auto rounds = tailer_->next(wait);
         if (!rounds) {
             if (std::exchange(last_error_, rounds.error().text) != rounds.error().text) {
-                fmt::print(stderr, "anel up: {}\n", last_error_);
+                const bool is_accident = needs_auto_repair(options_.ring.data).value_or(false);
+                if (children_.any_running("node") && !(is_accident && restart_repaired())) notices_.show(last_error_);
             }
             sleep_for(wait);
             return false;
@@ -179,6 +253,7 @@ private:
         for (const auto& round : *rounds) {
             if (!options_.quiet && !options_.json) (void)std::fwrite(round.text.data(), 1, round.text.size(), stdout);
             messages_ += round.count;
+            next_ = round.last().next();
         }
         rounds_ += rounds->size();
         std::fflush(stdout);
@@ -215,10 +290,13 @@ private:
     steady_clock::time_point begun_ = steady_clock::now();
     Children children_;
     LocalRing ring_{options_.ring, children_};
-    FolderSource source_{options_.ring.data};
+    std::optional<FolderSource> source_{std::in_place, options_.ring.data};
+    Sequence next_{1};       ///< the first message that has not been shown
+    int failed_starts_ = 0;  ///< how often in a row the ring has not come up
     std::optional<Tailer> tailer_;
     std::string last_error_;  ///< the most recent error from reading the output
-    std::set<std::string> warned_;
+    Notices notices_;
+    std::vector<Children::Child> ended_;  ///< the exits that check_children() has yet to handle
     steady_clock::time_point check_warnings_at_{};
     std::uint64_t rounds_ = 0;
     std::uint64_t messages_ = 0;
@@ -243,8 +321,10 @@ Command up_command() {
         .show_default = true;
     command
         .add("--feed-base-port", &options->feed_base_port,
-             "First feed port, or 0 to disable feeds (default: 7000 if it is free and --base-port is 5000)")
+             "First feed port, or 0 to disable feeds (default: 7001 if it is free and --base-port is 5001)")
         .variable = "ANEL_FEED_PORT";
+    command.add("--pull-port", &options->pull_port, "Port for PUSH sockets, or 0 for none; a ring with keys has none")
+        .show_default = true;
     command
         .add("--format", &options->ring.format,
              "Format of a new output.txt, which cannot be changed later; jsonl adds sequence, time and sender "

@@ -22,7 +22,7 @@ ON_FOLDER = [
     "repair data --adopt", "reset data --yes", "backup data copied", "migrate data a b c", "settings data",
     "settings data --retention-days 1 --yes", "prune data --retention-days 1", "doctor data", "key list data",
     "key new carol data --out carol.key", "key remove alice data", "reader list data", "reader remove auditor data",
-    "up data --nodes 1 --clients 0 --base-port {port}", "restore data back",
+    "up data --nodes 1 --clients 0 --base-port {port} --http-base-port 0 --pull-port 0", "restore data back",
 ]
 WITHOUT_FOLDER = {"send", "gateway", "demo", "rotate", "completion", "help"}
 

@@ -14,12 +14,12 @@ BINARIES = pathlib.Path(harness.BINARIES)
 
 def need_default_ports():
     """The pages use the default ports. If a ring of somebody's runs there, a test must not write to it."""
-    for port in *range(5000, 5006), *range(8080, 8085):
+    for port in *range(5000, 5006), *range(8080, 8085), 5555:
         with socket.socket() as probe:
             if probe.connect_ex(("127.0.0.1", port)) == 0:
                 raise unittest.SkipTest(f"another program listens at port {port}")
 
 
-def wait_healthy(nodes="127.0.0.1:5000..5004"):
+def wait_healthy(nodes="127.0.0.1:5001..5005"):
     asking = [BINARIES / "anel", "status", "--healthy", "--nodes", nodes]
     wait_until(lambda: subprocess.run(asking, capture_output=True, check=False).returncode == 0, f"{nodes} are one ring")

@@ -201,7 +201,7 @@ class Printed(unittest.TestCase):
 
     def run_a_ring_of_the_format_classic(self):
         port = free_port_ranges(1, 2)[0]
-        ring = self.start("up", "classic", "--nodes", 1, "--clients", 0, "--base-port", port, "--http-base-port", 0)
+        ring = self.start("up", "classic", "--nodes", 1, "--clients", 0, "--base-port", port, "--http-base-port", 0, "--pull-port", 0)
         self.nodes = ("--nodes", f"127.0.0.1:{port}", "--timeout", TIMEOUT)
         self.send(*["x" * 1000] * 100, b"\xfe")
         self.run_ok("rotate", *self.nodes)

@@ -9,6 +9,9 @@ import subprocess
 import sys
 import tempfile
 import unittest
+import urllib.request
+
+import zmq
 
 from tests.integration.docs import tutorial
 from tests.integration.docs.common import BINARIES, REPOSITORY, TIMEOUT, need_default_ports, wait_until
@@ -54,6 +57,7 @@ class Readme(unittest.TestCase):
                 wait_until(lambda: up.poll() is not None or shown in without_numbers(screen.read_text()), "a round is shown")
                 for name in "README.md", "README.pt-BR.md":
                     self.check_the_client(block(name, "python"), folder)
+                self.check_the_default_ports(screen)
             finally:
                 up.send_signal(signal.SIGINT)
         self.assertEqual(up.returncode, 0, screen.read_text())
@@ -66,11 +70,29 @@ class Readme(unittest.TestCase):
 
     def check_the_client(self, program, folder):
         self.assertEqual(len(program.splitlines()), 5)
-        printed = subprocess.check_output([sys.executable, "-B", "-c", program], cwd=REPOSITORY, text=True, timeout=TIMEOUT,
-                                          env={"PYTHONPATH": "client/python"})
-        sequence = printed.split()[-1].replace("None", "1..")  # on a busy machine it is resent, and its number can get lost
+        printed = subprocess.check_output([sys.executable, "-I", "-c", program], text=True, timeout=TIMEOUT)
+        sequence = re.fullmatch(r"OK (\d+)\n", printed)[1]
         stored = subprocess.check_output([BINARIES / "anel", "read", folder, "--sequence", sequence, "--raw"], text=True)
-        self.assertIn(re.search(r'send\("(.*)"', program)[1], stored.splitlines())
+        self.assertEqual([re.search(r'send_string\("(.*)"', program)[1]], stored.splitlines())
+
+    def check_the_default_ports(self, screen):
+        """From a folder that has no ledger."""
+        def anel(*words):
+            return subprocess.check_output([BINARIES / "anel", *words], cwd=screen.parent, text=True, timeout=TIMEOUT)
+        anel("send", "from elsewhere")
+        self.assertEqual(anel("watch", "--from", "start", "--grep", "elsewhere", "--count", "1", "--raw"), "from elsewhere\n")
+        self.assertIn("127.0.0.1:5005", anel("status", "--healthy", "--timeout", "60"))
+        page = re.search(r"status page: (.*)", screen.read_text())[1]
+        self.assertIn(page, text("README.md"))
+        urllib.request.urlopen(page, timeout=TIMEOUT).close()
+        with zmq.Context() as context, context.socket(zmq.PUSH) as socket:
+            socket.linger = 0
+            socket.connect("tcp://127.0.0.1:" + re.search(r"PUSH socket.*?port (\d+)", text("README.md"))[1])
+            socket.send(b"pushed")
+            wait_until(lambda: "Mensagem: pushed" in screen.read_text(), "the pushed message is shown")
+
+    def test_the_client_guide_starts_with_the_client_of_the_readme(self):
+        self.assertEqual(block("docs/guides/CLIENTS.md", r"\w+"), block("README.md", "python"))
 
     def test_the_readme_shows_the_measured_results(self):
         def figures(page, marker):

@@ -29,8 +29,8 @@ def record(binaries):
     nodes = f"127.0.0.1:{clients}..{clients + 4}"
     environment = {**os.environ, "ANEL_NODES": nodes, "NO_COLOR": "1", "ANEL_SILENCE_MS": "600000"}
     with tempfile.TemporaryDirectory() as folder:
-        ring = subprocess.Popen([anel, "up", "shared_data", "--base-port", str(clients)], cwd=folder, text=True,
-                                stdout=subprocess.PIPE, stderr=subprocess.PIPE)
+        ring = subprocess.Popen([anel, "up", "shared_data", "--base-port", str(clients), "--http-base-port", "0", "--pull-port", "0"],
+                                cwd=folder, text=True, stdout=subprocess.PIPE, stderr=subprocess.PIPE)
 
         def typed(*words):
             done = subprocess.run([anel, *words], cwd=folder, env=environment, capture_output=True, text=True, timeout=60,
@@ -45,7 +45,7 @@ def record(binaries):
             summary = ring.communicate(timeout=30)[1]
         assert summary.count(": exit code 0") == 5, summary
     for port in range(5):  # the ports that people have
-        said = [(command, [line.replace(f"127.0.0.1:{clients + port}", f"127.0.0.1:{5000 + port}") for line in lines])
+        said = [(command, [line.replace(f"127.0.0.1:{clients + port}", f"127.0.0.1:{5001 + port}") for line in lines])
                 for command, lines in said]
     return said
 
