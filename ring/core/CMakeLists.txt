@@ -4,7 +4,7 @@ add_library(ring_core STATIC
   clients/pushes.cpp clients/request_queue.cpp
   membership/calling.cpp membership/membership.cpp node.cpp output_format.cpp sessions.cpp
   token/results.cpp token/round_builder.cpp token/round_writer.cpp token/token_handler.cpp token/waking.cpp
-  token/shortcuts/fast_token_handler.cpp token/shortcuts/gathering.cpp token/shortcuts/spilled_bids.cpp)
+  token/shortcuts/fast_token_handler.cpp token/shortcuts/gathering.cpp)
 # This is the code that people change and test most often, so it is compiled in smaller pieces.
 set_target_properties(ring_core PROPERTIES UNITY_BUILD_BATCH_SIZE 12)
 set_source_files_properties(token/token_handler.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)

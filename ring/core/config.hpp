@@ -41,7 +41,6 @@ struct Timing {
     Duration durable_recheck;    ///< how long to wait for a DurableNotice before checking the ledger directly
     Duration ledger_timeout;     ///< a sync or remote ledger call that takes longer than this is considered hung
     Duration check_free_space;   ///< how often a full disk is checked for free space
-    Duration bids_travel;        ///< how long to stop using bid files after one could not be read
     Duration asleep;             ///< if a timer fires this late, we assume that the process was paused
     Duration heartbeat;          ///< heartbeat interval on connections to a node
     Duration heartbeat_timeout;  ///< a connection that is silent for this long is closed
@@ -69,7 +68,6 @@ struct Timing {
             .durable_recheck = token_timeout / 3,
             .ledger_timeout = token_timeout * 30,
             .check_free_space = token_timeout * 3,
-            .bids_travel = token_timeout * 200,
             .asleep = token_timeout / 2,
             .heartbeat = token_timeout * 10 / 3,
             .heartbeat_timeout = std::max(token_timeout * 10, silence),
@@ -98,9 +96,6 @@ struct NodeConfig {
     /// Set if the ledger is stored on other machines. In that case, a round is durable as soon as it is decided. Nodes
     /// also avoid polling such a ledger, because a poll makes the holder's next append fail.
     bool remote_ledger = false;
-    /// Bids of at least this size are passed through a shared file instead of being sent with the token. A value of 0
-    /// disables this.
-    std::size_t spill_bids_from = 16 * 1024;
     /// The maximum total size of the requests that this node has accepted but that are not yet written.
     std::size_t pending_bytes = 64 * 1024 * 1024;
     std::size_t clients = 65'536;    ///< maximum number of clients that this node tracks

@@ -32,10 +32,6 @@ struct Context {
     Instant view_began_at{};
     WallTime before_view_us = 0;
 
-    /// Called when a bid could not be read from its shared file. For a while, all bids are sent with the token instead.
-    void bid_was_lost() { spill_bids_after = now.steady + config.timing.bids_travel; }
-    Instant spill_bids_after{};
-
     /// Records that the disk is full. The node then reports itself as not ready, but keeps trying to write. Only a free
     /// space check clears this state. A successful write is not enough, because a small round may fit into preallocated
     /// space.

@@ -154,8 +154,6 @@ struct CloseLink {
 struct SendLink {
     LinkId link;
     LinkMessage message;
-    /// If the message is a token, try to move this node's bid from the token to a shared file (spilled_bids.hpp).
-    bool spill_bid = false;
 };
 struct ReplyClient {
     Connection connection;

@@ -101,16 +101,7 @@ struct Ready {
 
 /// Why a node ends an epoch. `epoch_must_end` is the general reason, used for example when a result or a vote is
 /// missing from the token.
-enum class SuspectReason {
-    link_dropped,
-    token_overdue,
-    join,
-    leave,
-    epoch_must_end,
-    link_failed,
-    start_overdue,
-    bid_lost
-};
+enum class SuspectReason { link_dropped, token_overdue, join, leave, epoch_must_end, link_failed, start_overdue };
 
 /// Tells the other members that the epoch must end, and why.
 struct Suspect {
@@ -181,25 +172,13 @@ struct HopAck {
     friend bool operator==(const HopAck&, const HopAck&) = default;
 };
 
-/// The size and hash of a bid that was written ("spilled") to a shared file instead of being sent with the token.
-struct SpilledBytes {
-    std::uint64_t bytes = 0;
-    std::uint64_t hash = 0;  ///< XXH3 of those bytes
-    friend bool operator==(const SpilledBytes&, const SpilledBytes&) = default;
-};
-
 /// The client requests that one node contributes to the open round. Their frames are concatenated in `chunks`. A frame
-/// is never empty and never spans two chunks. If the bid was written to a shared file, `chunks` is empty until the
-/// member that closes the round loads that file (spilled_bids.hpp).
+/// is never empty and never spans two chunks.
 struct Bid {
     NodeId node;
     std::vector<BidEntry> entries;
     std::vector<Blob> chunks;
-    std::optional<SpilledBytes> spilled = std::nullopt;
-    /// Returns true if the frames were moved to a shared file and have not been loaded from it.
-    [[nodiscard]] bool is_away() const { return spilled && chunks.empty(); }
     [[nodiscard]] std::size_t bytes() const {
-        if (is_away()) return spilled->bytes;
         std::size_t sum = 0;
         for (const auto& chunk : chunks) sum += chunk.size();
         return sum;

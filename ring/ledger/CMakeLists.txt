@@ -17,7 +17,6 @@ add_library(ring_ledger STATIC
   journal/spares.cpp
   journal/sync_thread.cpp
   journal/text_sums.cpp
-  bid_files.cpp
   check_contains.cpp
   check_start.cpp
   checkpoint_thread.cpp

@@ -277,9 +277,6 @@ void Daemon::step(Input input) {
     while (!pending_.empty() && !exit_) {
         auto next = std::move(pending_.front());
         pending_.pop_front();
-        if (auto* arrived = std::get_if<LinkArrived>(&next); arrived != nullptr) {
-            if (auto* token = std::get_if<Token>(&arrived->message)) fetch_bids(*token, self_, parts_.bids);
-        }
         const auto now = moment_now();
         observer_.awake(now.steady);
         observer_.saw(next, now);
@@ -347,7 +344,6 @@ void Daemon::sync(bool is_idle) {
 
 void Daemon::perform(SendLink& action) {
     sync(false);  // start the sync now, so that it runs in the background while the token circulates
-    if (action.spill_bid) spill_bid(std::get<Token>(action.message), self_, parts_.bids);
     parts_.transport.perform(action);
 }
 /// Sends a reply. An ack may include the token holder's address, so that the client can switch to that node. Only

@@ -12,7 +12,6 @@
 #include "common/exit_status.hpp"
 #include "ring/core/node.hpp"
 #include "ring/core/node_register.hpp"
-#include "ring/core/token/shortcuts/spilled_bids.hpp"
 #include "ring/node/backend.hpp"
 #include "ring/node/cursor_checks.hpp"
 #include "ring/node/disk_watchdog.hpp"
@@ -42,7 +41,6 @@ public:
         Transport& transport;
         std::function<void(const ClientKeys&)> set_feed_keys;
         std::atomic<Round>& known_durable;  ///< see publish_durable_round()
-        BidStore& bids;
         Signals& signals;
         Mailbox<Result<Input>>& answers;  ///< asynchronous ledger results, such as BecameDurable
         Mailbox<ReportRequest>& report_requests;

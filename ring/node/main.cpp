@@ -17,7 +17,6 @@
 #include "common/random_number.hpp"
 #include "common/try.hpp"
 #include "ring/core/version.hpp"
-#include "ring/ledger/bid_files.hpp"
 #include "ring/node/backend.hpp"
 #include "ring/node/daemon.hpp"
 #include "ring/node/settings/command_line.hpp"
@@ -254,8 +253,6 @@ private:
 
     ExitStatus run_loop(const History& history) {
         const auto self = settings_.node.self;
-        FileSystem files;
-        BidFiles bids{files, settings_.data, self};
         Node node{settings_.node, process_->incarnation, history, std::mt19937_64{random_number()}, moment_now()};
         const auto at = transport_->registration();
         log_info("anel {} incarnation {:016x}: clients at {}, nodes at {}, ledger {} up to round {}", version_text(),
@@ -277,7 +274,6 @@ private:
                        .transport = *transport_,
                        .set_feed_keys = set_feed_keys,
                        .known_durable = known_durable_,
-                       .bids = bids,
                        .signals = signals_,
                        .answers = answers_,
                        .report_requests = report_requests_,

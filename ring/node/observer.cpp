@@ -31,8 +31,6 @@ std::string text_of(NodeId reporter, const Suspect& suspect) {
         case SuspectReason::epoch_must_end:
             return fmt::format("node {} can no longer write in the current epoch", about);
         case SuspectReason::link_failed: return fmt::format("the link to node {} did not come up", about);
-        case SuspectReason::bid_lost:
-            return fmt::format("node {}'s pending messages cannot be read from the shared volume", about);
         case SuspectReason::start_overdue: return fmt::format("the first token is overdue at node {}", about);
     }
     return "?";

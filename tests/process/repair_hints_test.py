@@ -28,7 +28,7 @@ NOT_DAMAGED = {
     "exists only while a command runs, or after one was interrupted":
         ".output.<number>.<random> .<kind>.<random>.new .anel/first-backup .anel.update .anel.replaced .output.update "
         ".anel.new .unfinished",
-    "is never read, or only by a reader that checks it": ".keep .anel.old-1 .anel-mirror .anel/bids/<node>",
+    "is never read, or only by a reader that checks it": ".keep .anel.old-1 .anel-mirror",
     "is written only by the off-site script, and holds no messages": ".anel/last-upload .offsite",
     "can only let retention delete a file that is due": ".anel/may-remove",
     "belongs to a ring on several machines": ".anel/replica .anel/new-rotation .anel/founder .anel/newcomer .anel/moved "

@@ -3,7 +3,6 @@
 import subprocess
 import tempfile
 import unittest
-from pathlib import Path
 
 from tests.support.ports import free_ports
 from tests.support.process import BINARIES, TIMEOUT, Dealer, Ring, is_stopped, main, wait_until
@@ -35,19 +34,6 @@ class StrictMode(unittest.TestCase):
     def test_a_frozen_member_stops_a_strict_ring(self):
         with Ring(BINARIES, nodes=3, settings=STRICT) as ring:
             check_frozen_member_stops_the_ring(self, ring)
-
-    def test_large_messages_bypass_the_token_only_in_the_fast_mode(self):
-        for mode in "strict", "fast":
-            with self.subTest(mode), Ring(BINARIES, nodes=3, settings={"ANEL_MODE": mode}) as ring:
-                ring.wait_healthy()
-                with Dealer(ring, 0, "tea", 7) as one, Dealer(ring, 1, "mate", 7) as other:
-                    one.hello()
-                    other.hello()
-                    for client in one, other:
-                        client.push(1, [[0, b"x" * 100_000]])
-                        client.receive_ack(1)
-                in_files = sum(path.stat().st_size for path in Path(ring.data, ".anel", "bids").glob("*"))
-                self.assertEqual(in_files > 0, mode == "fast")
 
     def test_the_status_shows_the_mode_while_nodes_switch_one_by_one(self):
         with Ring(BINARIES, nodes=2) as ring:

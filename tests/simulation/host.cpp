@@ -159,9 +159,6 @@ void Host::step(Input input) {
     for (outcomes_.push_back(std::move(input)); !outcomes_.empty();) {
         auto next = std::move(outcomes_.front());
         outcomes_.pop_front();
-        if (auto* arrived = std::get_if<LinkArrived>(&next); arrived != nullptr && !cluster_.has_log()) {
-            if (auto* token = std::get_if<Token>(&arrived->message)) fetch_bids(*token, node_id_, *this);
-        }
         if (is_ledger_answer(next)) note_answer(next);
         step_core(next);
     }

@@ -7,7 +7,6 @@
 #include <optional>
 
 #include "ring/core/node.hpp"
-#include "ring/core/token/shortcuts/spilled_bids.hpp"
 #include "ring/ledger/output_settings.hpp"
 #include "ring/node/ledger_calls.hpp"
 #include "tests/simulation/client_network.hpp"
@@ -17,12 +16,12 @@
 
 namespace anel::simulation {
 
-class Host : private BidStore {
+class Host {
 public:
     Host(Cluster& cluster, Process self, Network& network, ClientNetwork& client_network);
     Host(const Host&) = delete;
     Host& operator=(const Host&) = delete;
-    ~Host() override;
+    ~Host();
 
     void start();
     /// The process ends for good.
@@ -81,8 +80,6 @@ private:
     void perform(Action& action);
     void perform_send(const SendControl& send);
     void perform_link(SendLink& send);
-    [[nodiscard]] bool put(std::span<const Blob> chunks) override;
-    [[nodiscard]] Blob get(NodeId node, std::size_t bytes) override;
     [[nodiscard]] LivingNodes living_nodes() const;
 
     // host_ledger.cpp

@@ -50,7 +50,6 @@ void Host::perform_send(const SendControl& send) {
 void Host::perform_link(SendLink& send) {
     sync(false);
     if (auto* token = std::get_if<Token>(&send.message)) {
-        if (send.spill_bid) spill_bid(*token, node_id_, *this);
         if (is_judged()) judge_.token_sent(self_, *token);
         world_.count("tokens");
     }

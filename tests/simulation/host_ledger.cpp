@@ -1,6 +1,5 @@
 // Connects a simulated node to its ledger. This mirrors what Daemon and ring/node/backend do in a real node.
 #include "common/files/timed_files.hpp"
-#include "ring/ledger/bid_files.hpp"
 #include "ring/node/ledger_queue.hpp"
 #include "ring/services/replicated/log_ledger.hpp"
 #include "tests/simulation/host.hpp"
@@ -15,7 +14,6 @@ struct Host::OpenLedger {
     std::function<Result<void>()> check_path;
     std::optional<LedgerQueue> queue;
     FileSystem files;
-    std::optional<BidFiles> bids;
 };
 
 Host::Host(Cluster& cluster, Process self, Network& network, ClientNetwork& client_network)
@@ -39,7 +37,6 @@ Result<History> Host::open_ledger() {
         kernel_.check_alive();
         take(std::move(answer));
     });
-    if (!cluster_.has_log()) ledger_->bids.emplace(ledger_->files, station_->data(), node_id_);
     return history;
 }
 
@@ -160,24 +157,6 @@ void Host::note_answer(const Input& answer) {
                           },
                           [](const auto&) {}},
                answer);
-}
-
-bool Host::put(std::span<const Blob> chunks) {
-    std::vector<Blob> placed{chunks.begin(), chunks.end()};
-    if (world_.fault(world_.plan.bid_spoilt, Fault::bid_spoilt)) {
-        auto& chunk = world_.random.pick(placed);
-        chunk = chunk.slice(0, chunk.size() / 2);
-    }
-    const bool is_placed = ledger_->bids->put(placed);
-    kernel_.check_alive();
-    if (is_placed) world_.count("bids placed");
-    return is_placed;
-}
-
-Blob Host::get(NodeId node, std::size_t bytes) {
-    auto bid = ledger_->bids->get(node, bytes);
-    kernel_.check_alive();
-    return bid;
 }
 
 }  // namespace anel::simulation

@@ -52,18 +52,11 @@ Bid bid_of(const Term& term) {
     Bid bid{{term.number("node")}, {}, {}};
     Bytes frames;
     for (const auto& entry : term.items("entries")) {
-        if (entry.has("bytes")) {
-            bid.entries.push_back({{entry.number("session_epoch")}, static_cast<std::uint32_t>(entry.number("bytes"))});
-            continue;
-        }
         const auto frame = frame_of(entry.at("frame"));
         bid.entries.push_back({{entry.number("session_epoch")}, static_cast<std::uint32_t>(frame.size())});
         frames.insert(frames.end(), frame.begin(), frame.end());
     }
     if (!frames.empty()) bid.chunks.push_back(Blob::of(std::move(frames)));
-    if (term.has("placed")) {
-        bid.spilled = SpilledBytes{term.at("placed").number("bytes"), term.at("placed").number("hash")};
-    }
     return bid;
 }
 
@@ -109,9 +102,9 @@ Connection connection_of(std::string text) {
 }  // namespace
 
 SuspectReason reason_named(std::string_view name) {
-    for (const auto reason : {SuspectReason::link_dropped, SuspectReason::token_overdue, SuspectReason::join,
-                              SuspectReason::leave, SuspectReason::epoch_must_end, SuspectReason::link_failed,
-                              SuspectReason::start_overdue, SuspectReason::bid_lost}) {
+    for (const auto reason :
+         {SuspectReason::link_dropped, SuspectReason::token_overdue, SuspectReason::join, SuspectReason::leave,
+          SuspectReason::epoch_must_end, SuspectReason::link_failed, SuspectReason::start_overdue}) {
         if (name_of(reason) == name) return reason;
     }
     throw BadTrace{fmt::format("unknown reason: {}", name)};

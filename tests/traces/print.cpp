@@ -68,7 +68,7 @@ Term term_of(const Action& action) {
             [](const CloseLink& close) { return Term{"close"}("link", close.link); },
             [](const SendLink& send) {
                 Term term{"send_link"};
-                term("link", send.link)("message", term_of(send.message)).flag("spill_bid", send.spill_bid);
+                term("link", send.link)("message", term_of(send.message));
                 return term;
             },
             [](const ReplyClient& reply) {

@@ -43,10 +43,6 @@ Term term_of_entries(const Bid& bid) {
     std::size_t chunk = 0;
     std::size_t offset = 0;
     for (const auto& entry : bid.entries) {
-        if (bid.is_away()) {
-            entries.push_back(Term{}("session_epoch", entry.session_epoch)("bytes", std::uint64_t{entry.bytes}));
-            continue;
-        }
         while (chunk < bid.chunks.size() && offset >= bid.chunks[chunk].size()) {
             ++chunk;
             offset = 0;
@@ -64,7 +60,6 @@ Term term_of_entries(const Bid& bid) {
 Term term_of_bid(const Bid& bid) {
     Term term;
     term("node", bid.node)("entries", term_of_entries(bid));
-    if (bid.spilled) term("placed", Term{}("bytes", bid.spilled->bytes)("hash", bid.spilled->hash));
     return term;
 }
 
@@ -120,7 +115,6 @@ std::string_view name_of(SuspectReason reason) {
         case SuspectReason::epoch_must_end: return "fenced";
         case SuspectReason::link_failed: return "link_failed";
         case SuspectReason::start_overdue: return "start_overdue";
-        case SuspectReason::bid_lost: return "bid_lost";
     }
     return "?";
 }

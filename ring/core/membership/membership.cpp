@@ -380,7 +380,6 @@ void Membership::suspect_arrived(NodeId from, Incarnation incarnation, const Sus
 
 /// Remembers why the epoch ended, so that the next epoch can adjust its timeouts or exclude a node.
 void Membership::record(const Suspect& suspect) {
-    if (suspect.reason == SuspectReason::bid_lost) context_.bid_was_lost();
     // A link that does not come up in time also counts as a timeout.
     const bool link_failed = suspect.reason == SuspectReason::link_failed;
     ending_.link_failed |= link_failed;

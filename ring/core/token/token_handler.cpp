@@ -156,12 +156,7 @@ void TokenHandler::close_round() {
     is_resting_ = false;
     if (!elected()) return end_epoch();  // all bids are resubmitted in the next epoch
     std::uint64_t bidders = 0;
-    for (const auto& bid : held_->open->bids) {
-        bidders |= bit_of(bid.node);
-        if (!bid.is_away()) continue;
-        suspicion_ = Suspicion{SuspectReason::bid_lost, bid.node};  // the bid has arrived without its messages
-        return;
-    }
+    for (const auto& bid : held_->open->bids) bidders |= bit_of(bid.node);
     auto record = build_round(context_, view_, std::move(held_->open->bids));
     if (record) writer_.write(std::move(*record), bidders);
     else finish_round(closed_round());  // the bids contained nothing new

@@ -110,7 +110,6 @@ protected:
     void finish_round(ClosedRound closed);
     virtual void pass_on(OpenRound finished);
     virtual void forward();
-    virtual void send();
     void rest();
     virtual void stop_resting() { open_round(); }
     void linger();
@@ -133,22 +132,25 @@ protected:
     Context& context_;
     Clients& clients_;
     View view_;
-    std::optional<LinkId> outbound_;
 
     std::optional<Token> held_;
-    Hop last_hop_;
     std::optional<Hop> bid_in_;  ///< the open round that contains this node's bid
     RoundWriter writer_{context_, clients_};
-
-    std::optional<Token> sent_;  ///< the forwarded token, kept for resending until it is acked or returns
-    Instant sent_at_;
-    Instant resend_at_;
 
     bool is_resting_ = false;
     std::uint64_t woken_by_ = 0;  ///< a bit mask of the members that have asked for the token
     Linger linger_{context_};
     TokenWait wait_{context_, clients_, view_};
+
+private:
+    void send();
+
     std::optional<Suspicion> suspicion_;
+    std::optional<LinkId> outbound_;
+    Hop last_hop_;
+    std::optional<Token> sent_;  ///< the forwarded token, until it is acked or returns
+    Instant sent_at_;
+    Instant resend_at_;
 };
 
 }  // namespace anel

@@ -35,7 +35,6 @@ void compute(Settings& settings) {
 
     if (settings.ledger.empty()) return;
     node.remote_ledger = true;
-    node.spill_bids_from = 0;  // messages must travel on the token, because there is no shared folder
     if (settings.bind.empty()) settings.bind = "*";
 }
 

@@ -60,9 +60,8 @@ void Reader::get(SequenceRuns& runs) {
 }
 
 void Writer::put(const Bid& bid) {
-    array(4);
+    array(3);
     put(bid.node);
-    put(bid.spilled);
     std::size_t bytes = 0;
     for (const auto& chunk : bid.chunks) bytes += chunk.size();
     packer_.pack_bin(static_cast<std::uint32_t>(bytes));
@@ -74,9 +73,8 @@ void Writer::put(const Bid& bid) {
 }
 
 void Reader::get(Bid& bid) {
-    require(array() == 4);
+    require(array() == 3);
     get(bid.node);
-    get(bid.spilled);
     const auto frames = text();
     const auto numbers = array();
     require(numbers % 2 == 0);
@@ -87,8 +85,6 @@ void Reader::get(Bid& bid) {
     }
     bid.entries.reserve(numbers / 2);
     while (bid.entries.size() < numbers / 2 && ok()) fields(*this, bid.entries.emplace_back());
-    // A bid's data is either sent inline or stored in a file in the shared folder, but never both.
-    if (bid.spilled) require(bid.is_away() && bid.bytes() > 0);
     require(entries_fill(bid.entries, bid.bytes()));
 }
 

@@ -13,7 +13,7 @@
 
 namespace anel::wire {
 
-inline constexpr auto suspect_reason_last = SuspectReason::bid_lost;
+inline constexpr auto suspect_reason_last = SuspectReason::start_overdue;
 
 class Writer {
 public:

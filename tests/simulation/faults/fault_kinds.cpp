@@ -57,7 +57,6 @@ std::string_view name_of(Fault fault) {
         case Fault::output_goes_on: return "output goes on in a new file";
         case Fault::trimmed: return "trimmed";
         case Fault::overtaken_by_trimming: return "overtaken by trimming";
-        case Fault::bid_spoilt: return "bid spoilt";
         case Fault::segment_used_again: return "segment used again";
         case Fault::pruned: return "file pruned";
         case Fault::manifest_trimmed: return "series trimmed";

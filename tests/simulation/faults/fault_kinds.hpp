@@ -65,7 +65,6 @@ enum class Fault : std::size_t {
     output_goes_on,
     trimmed,
     overtaken_by_trimming,
-    bid_spoilt,
     segment_used_again,
     pruned,
     manifest_trimmed,

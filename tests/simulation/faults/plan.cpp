@@ -63,7 +63,6 @@ void draw_disk_faults(Plan& plan, Random& random) {
     if (random.chance(0.2)) plan.call_failure = 0.0005;
     if (random.chance(0.4)) plan.slow_call = random.chance(0.3) ? 0.02 : 0.003;
     if (random.chance(0.3)) plan.short_write = 0.1;
-    if (random.chance(0.2)) plan.bid_spoilt = 0.1;
     if (random.chance(0.5)) plan.log_loss = random.chance(0.3) ? 0.05 : 0.01;
     if (random.chance(0.3)) plan.log_silence = 0.02;
     if (random.chance(0.3)) plan.log_away_mean = random.between(500ms, 3000ms);
@@ -106,7 +105,6 @@ void draw_config(NodeConfig& config, Random& random) {
     if (random.chance(0.3)) config.checkpoint_bytes = random.between(500, 20'000);
     if (random.chance(0.3)) config.bid_bytes = random.between(100, 4000);
     if (random.chance(0.2)) config.token_bytes = random.between(2000, 8000);
-    if (random.chance(0.7)) config.spill_bids_from = random.between(1, 300);
     if (random.chance(0.2)) config.pending_bytes = random.between(2000, 8000);
     if (random.chance(0.2)) config.linger = random.between(Duration{100}, Duration{3000});
     if (random.chance(0.2)) config.client_limits.window_bytes = random.between(1000, 4000);
@@ -359,7 +357,6 @@ std::string describe(const Plan& plan) {
     part("call_failure", plan.call_failure);
     part("slow_call", plan.slow_call);
     part("short_write", plan.short_write);
-    part("bid_spoilt", plan.bid_spoilt);
     part("crash_in_call", plan.crash_in_call);
     part("log_loss", plan.log_loss);
     part("log_silence", plan.log_silence);

@@ -94,7 +94,6 @@ struct Plan {
     double call_failure = 0;
     double slow_call = 0;  ///< only this thread waits
     double short_write = 0;
-    double bid_spoilt = 0;  ///< other bytes stand where a bid was spilled
 
     // The replicated log.
     std::size_t entry_bytes_max = 4000;
@@ -133,10 +132,7 @@ struct Plan {
     bool is_mixed = false;  ///< each node changes its mode whenever it restarts
 
     /// From now on the ledger is a replicated log, and each node has a machine of its own.
-    void use_log() {
-        config.remote_ledger = true;
-        config.spill_bids_from = 0;
-    }
+    void use_log() { config.remote_ledger = true; }
 };
 
 struct PlanRange {

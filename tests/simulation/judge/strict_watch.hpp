@@ -42,7 +42,6 @@ private:
     void check(const SendLink& send, NodeId self) {
         const auto* token = std::get_if<Token>(&send.message);
         if (token == nullptr) return;
-        require(!send.spill_bid, "puts its bid in a file");
         require(!token->open || (token->open->votes & bit_of(self)) != 0, "skips its vote");
         token_ = *token;
         returned_.reset();

@@ -3,7 +3,6 @@ add_executable(unit_ledger
   archive_test.cpp
   audit_test.cpp
   backup_update_test.cpp
-  bid_files_test.cpp
   checkpoint_test.cpp
   codec_test.cpp
   crash_test.cpp

@@ -207,7 +207,7 @@ BOOST_AUTO_TEST_CASE(a_read_only_data_folder_is_refused) {
 
 // A compose file that names output.txt among its volumes, or a volume on a part of .anel.
 BOOST_AUTO_TEST_CASE(a_data_folder_that_contains_a_mount_point_is_refused) {
-    for (const std::string part : {"output.txt", ".anel", ".anel/journal", ".anel/checkpoint", ".anel/bids"}) {
+    for (const std::string part : {"output.txt", ".anel", ".anel/journal", ".anel/checkpoint", ".anel/nodes"}) {
         const Folder folder;
         static_cast<void>(must_open(options_for(folder)));
         const auto at = folder.path() / part;

@@ -88,21 +88,6 @@ BOOST_AUTO_TEST_CASE(a_bids_entries_must_add_up_to_its_size) {
     BOOST_TEST(!decodes({}, {3}));
 }
 
-BOOST_AUTO_TEST_CASE(a_spilled_bids_entries_must_add_up_to_its_size) {
-    const auto decodes = [](const std::vector<std::uint32_t>& entries, std::uint64_t spilled,
-                            std::vector<Blob> chunks = {}) {
-        Bid bid{NodeId{1}, {}, std::move(chunks), SpilledBytes{spilled, 7}};
-        for (const auto bytes : entries) bid.entries.push_back({Round{1}, bytes});
-        return decode_link(Blob::of(encode_link(token_with({bid})))).has_value();
-    };
-    BOOST_TEST(decodes({3, 4}, 7));
-    BOOST_TEST(!decodes({3, 4}, 8));
-    BOOST_TEST(!decodes({3, 4}, 6));
-    BOOST_TEST(!decodes({3, 0}, 3));
-    BOOST_TEST(!decodes({}, 0));
-    BOOST_TEST(!decodes({3}, 3, {Blob::copy("abc")}));  // here and away
-}
-
 BOOST_AUTO_TEST_CASE(a_token_with_two_bids_of_one_node_is_refused) {
     const Bid bid{NodeId{1}, {{Round{1}, 1}}, {Blob::copy("x")}};
     BOOST_TEST(!decode_link(Blob::of(encode_link(token_with({bid, bid})))));

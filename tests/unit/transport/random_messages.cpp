@@ -61,17 +61,8 @@ struct Filler {
         wire::fields(*this, message);
         tidy(message);
     }
-    /// Entries and chunks that fit each other, or entries and what was spilled.
+    /// Entries and chunks that fit each other.
     void operator()(Bid& bid) {
-        if (random.below(4) == 0) {
-            bid.spilled = SpilledBytes{0, random.number()};
-            for (auto entries = 1 + random.below(4); entries > 0; --entries) {
-                const auto length = static_cast<std::uint32_t>(1 + random.below(300));
-                bid.entries.push_back({Round{random.number()}, length});
-                bid.spilled->bytes += length;
-            }
-            return;
-        }
         for (auto chunks = random.below(6); chunks > 0; --chunks) {
             Bytes bytes;
             const bool large = random.below(10) == 0;
@@ -160,7 +151,6 @@ Token token_with(std::vector<Bid> bids) {
 }
 
 Bid merged(const Bid& bid) {
-    if (bid.spilled) return bid;
     Bid result{bid.node, bid.entries, {}};
     Bytes all;
     for (const auto& chunk : bid.chunks) all.insert(all.end(), chunk.bytes().begin(), chunk.bytes().end());

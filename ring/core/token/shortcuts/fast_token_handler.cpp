@@ -53,16 +53,6 @@ void FastTokenHandler::forward() {
     TokenHandler::forward();
 }
 
-/// Has a large bid of ours passed through a shared file instead of on the token (spilled_bids.hpp).
-void FastTokenHandler::send() {
-    TokenHandler::send();
-    const auto from = context_.config.spill_bids_from;
-    if (from == 0 || context_.now.steady < context_.spill_bids_after || !sent_->open || sent_->open->opener == self())
-        return;
-    std::get<SendLink>(context_.actions.back()).spill_bid = std::ranges::any_of(
-        sent_->open->bids, [&](const Bid& bid) { return bid.node == self() && bid.bytes() >= from; });
-}
-
 // --- the holder ------------------------------------------------------------------------------------
 
 /// If there is nothing to write, the token rests with the round still open, so that its votes can be used later.

@@ -42,7 +42,6 @@ private:
     void round_returned() override;
     void pass_on(OpenRound finished) override;
     void forward() override;
-    void send() override;
     void stop_resting() override;
     void notify(NodeId member, Round durable) override;
     [[nodiscard]] bool has_work() const override { return TokenHandler::has_work() || direct_.has_copies(); }
