@@ -27,6 +27,7 @@ small|ledger.power_cut|ledger|-DSEGS=2 -DCUTS=1 -DROTATE|
 small|ledger.power_cut_and_trimming|ledger|-DSEGS=2 -DCUTS=1 -DCKPTS=1|
 small|token.two|token|-DNODES=2 -DHOPS=10|
 small|token.three|token||
+small|token.election|token|-DSTAMPS=2 -DRESTARTS=0 -DKEEPS=0|
 small|sessions.instances|sessions|-DCUTS=1 -DROUNDS=3|
 small|sessions.bye|sessions|-DBYES=1 -DSEQS=1|
 small|sessions.epochs|sessions|-DNODES=1 -DBYES=1 -DSEQS=1 -DROUNDS=6|
@@ -51,6 +52,7 @@ breaks|restarted_member_taken|token|-DNO_INCARNATION -DHOLDERS_ALONE|held_by<=1
 breaks|result_off_too_early|token|-DEARLY_RESULT_OFF|decided==tip
 breaks|held_results_forgotten|token|-DKEEP_FORGETS|first[i]
 breaks|closed_without_votes|token|-DNO_VOTE_CHECK|voted==
+breaks|wrong_member_elected|token|-DSTAMPS=2 -DRESTARTS=0 -DKEEPS=0 -DLATEST_WINS|stamp[i]
 breaks|instance_acked_as_repeat|sessions|-DREPEAT_ACKED|written&
 breaks|no_session_epoch|sessions|-DBYES=1 -DSEQS=1 -DNO_SESSION_EPOCH|written&
 breaks|session_epoch_not_told|sessions|-DNODES=1 -DBYES=1 -DSEQS=1 -DROUNDS=6 -DEPOCH_NOT_TOLD|written&

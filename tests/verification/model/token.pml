@@ -1,17 +1,21 @@
 /* One epoch: the token between its members, as ring/core/token does it.
  *
  * A link loses, repeats, delays and reorders (more than a PAIR socket does). A hop is sent again until it is acked; the
- * ack may be lost. An open round gathers votes; its opener closes it at once or, while the token rests there, later;
+ * ack may be lost. An open round gathers votes; its candidate closes it at once or, while the token rests there, later;
  * decides it in the next slot, puts the result on the token, mostly with the next open round, and takes it off after one
  * lap. It may also hold the token and decide the next round with the same votes; then one lap tells both results. A member
  * may end and start again: the new incarnation is in no view.
+ *
+ * With STAMPS, the members are strict: each may bid once in a round, with a timestamp from 1 to STAMPS, and then stands
+ * against a later candidate unless the token is full. Without it, nobody stands, as in fast mode.
  *
  * Sizes:   NODES, HOPS (the epoch ends there), RESTARTS, KEEPS (how often a token is held); HOLDERS_ALONE checks only that there is one holder
  * Breaks:  NO_HOP_FILTER   a hop that was seen is taken again
  *          NO_INCARNATION  a restarted member takes what comes to its old link address
  *          EARLY_RESULT_OFF  the writer takes a result off before its lap is over
  *          KEEP_FORGETS    a token that was held tells only the last result
- *          NO_VOTE_CHECK   a holder that is not the opener closes the round as well
+ *          NO_VOTE_CHECK   a holder that is not the candidate closes the round as well
+ *          LATEST_WINS     a member stands against an earlier timestamp
  */
 #ifndef NODES
 #define NODES 3
@@ -33,9 +37,9 @@
 #define NOBODY 7
 #define VOTES ((1 << NODES) - 1)
 
-typedef Token { byte hop; byte opener; byte votes; byte result[NODES] }
+typedef Token { byte hop; byte candidate; byte votes; byte result[NODES] }
 
-chan link[NODES] = [2] of { byte, byte, byte, byte, byte, byte };   /* link[k] leads to k: hop, opener, votes, results */
+chan link[NODES] = [2] of { byte, byte, byte, byte, byte, byte };   /* link[k] leads to k: hop, candidate, votes, results */
 Token held[NODES], sent[NODES];   /* hop 0: none */
 byte last_hop[NODES];
 byte tip[NODES];                  /* rounds this node has applied */
@@ -44,6 +48,8 @@ byte restarts, keeps;
 byte first[NODES];                /* result[k] on the token tells the rounds from first[k] on */
 byte decided;                     /* the segment's word */
 byte voted;                       /* ghost: who really voted in the open round */
+byte stamp[NODES];                /* the bids of the open round, 0: none; kept here because there is only one token */
+bool no_room;                     /* the token is full */
 hidden byte i, held_by;
 
 #if NODES == 2
@@ -54,7 +60,7 @@ hidden byte i, held_by;
 #define SET_R2(t, value) t.result[2] = value
 #endif
 
-inline clear(t) { t.hop = 0; t.opener = 0; t.votes = 0; t.result[0] = 0; t.result[1] = 0; SET_R2(t, 0) }
+inline clear(t) { t.hop = 0; t.candidate = 0; t.votes = 0; t.result[0] = 0; t.result[1] = 0; SET_R2(t, 0) }
 
 inline one_holder() {
     i = 0; held_by = 0;
@@ -63,26 +69,60 @@ inline one_holder() {
 }
 
 inline forward(k) {
-    sent[k].hop = held[k].hop + 1; sent[k].opener = held[k].opener; sent[k].votes = held[k].votes;
+    sent[k].hop = held[k].hop + 1; sent[k].candidate = held[k].candidate; sent[k].votes = held[k].votes;
     sent[k].result[0] = held[k].result[0]; sent[k].result[1] = held[k].result[1];
     SET_R2(sent[k], R2(held[k]));
     clear(held[k])
 }
 
+#ifdef LATEST_WINS
+#define BEATS(k, c) (stamp[c] == 0 || stamp[k] > stamp[c])
+#else
+#define BEATS(k, c) (stamp[c] == 0 || stamp[k] < stamp[c] || (stamp[k] == stamp[c] && k < c))
+#endif
+
+inline vote(k) {
+#ifdef STAMPS
+    if
+    :: stamp[k] == 0 ->
+        stamp[k] = 1;
+        do :: stamp[k] < STAMPS -> stamp[k]++ :: break od
+    :: stamp[k] == 0 -> no_room = 1
+    :: true
+    fi;
+    if
+    :: !no_room && stamp[k] != 0 && BEATS(k, held[k].candidate) -> held[k].candidate = k; held[k].votes = 0; voted = 0
+    :: else
+    fi;
+#endif
+    held[k].votes = held[k].votes | (1 << k); voted = voted | (1 << k)
+}
+
+/* The writer's bid sorts first, unless the token was full. */
+inline check_winner(k) {
+    i = 0;
+    do
+    :: i < NODES -> CHECK(no_room || stamp[i] == 0 || (stamp[k] != 0 && stamp[k] * NODES + k <= stamp[i] * NODES + i)); i++
+    :: else -> break
+    od;
+    do :: i > 0 -> i--; stamp[i] = 0 :: else -> break od;
+    no_room = 0
+}
+
 proctype node(byte k) {
-    byte hop, opener, votes, r0, r1, r2;
+    byte hop, candidate, votes, r0, r1, r2;
     bool deciding;
     byte to = (k + 1) % NODES;
     do
     /* send, or send again */
     :: atomic { sent[k].hop != 0 && nfull(link[to]) && hop == 0 ->
-            link[to]!sent[k].hop, sent[k].opener, sent[k].votes, sent[k].result[0], sent[k].result[1], R2(sent[k]) }
+            link[to]!sent[k].hop, sent[k].candidate, sent[k].votes, sent[k].result[0], sent[k].result[1], R2(sent[k]) }
     /* the network loses, or brings any of those on their way */
     :: atomic { nempty(link[k]) && !deciding ->
             if
-            :: link[k]?hop, opener, votes, r0, r1, r2
-            :: len(link[k]) > 1 -> link[k]?hop, opener, votes, r0, r1, r2;
-               link[k]!hop, opener, votes, r0, r1, r2; link[k]?hop, opener, votes, r0, r1, r2
+            :: link[k]?hop, candidate, votes, r0, r1, r2
+            :: len(link[k]) > 1 -> link[k]?hop, candidate, votes, r0, r1, r2;
+               link[k]!hop, candidate, votes, r0, r1, r2; link[k]?hop, candidate, votes, r0, r1, r2
             fi;
             if
             :: true                                                 /* lost */
@@ -101,7 +141,7 @@ proctype node(byte k) {
 #endif
                     last_hop[k] = hop;
                     clear(sent[k]);
-                    held[k].hop = hop; held[k].opener = opener; held[k].votes = votes;
+                    held[k].hop = hop; held[k].candidate = candidate; held[k].votes = votes;
                     held[k].result[0] = r0; held[k].result[1] = r1; SET_R2(held[k], r2);
                     one_holder();                                   /* S1 within the epoch */
                     held[k].result[k] = 0;                          /* made its lap */
@@ -119,29 +159,30 @@ proctype node(byte k) {
                 :: else
                 fi
             fi;
-            hop = 0; opener = 0; votes = 0; r0 = 0; r1 = 0; r2 = 0 }
+            hop = 0; candidate = 0; votes = 0; r0 = 0; r1 = 0; r2 = 0 }
     /* serve */
     :: atomic { held[k].hop != 0 && held[k].hop < HOPS && !deciding ->
             if
-            :: held[k].opener == NOBODY ->
+            :: held[k].candidate == NOBODY ->
                 if
-                :: held[k].opener = k; voted = 0; forward(k)        /* open a round */
+                :: held[k].candidate = k; voted = 0; vote(k); forward(k)   /* open a round */
                 :: forward(k)
                 fi
 #ifdef NO_VOTE_CHECK
-            :: held[k].opener != NOBODY && held[k].opener != k ->
+            :: held[k].candidate != NOBODY && held[k].candidate != k ->
                 held[k].votes = held[k].votes | (1 << k); voted = voted | (1 << k); deciding = 1
 #endif
-            :: held[k].opener != NOBODY && held[k].opener != k ->
-                held[k].votes = held[k].votes | (1 << k); voted = voted | (1 << k);
+            :: held[k].candidate != NOBODY && held[k].candidate != k ->
+                vote(k);
                 forward(k)
-            :: held[k].opener == k ->
+            :: held[k].candidate == k ->
                 held[k].votes = held[k].votes | (1 << k); voted = voted | (1 << k);
                 deciding = 1
             fi }
     /* close the round: all members voted */
     :: atomic { deciding && held[k].hop != 0 ->
             CHECK(voted == VOTES && held[k].votes == VOTES);
+            check_winner(k);
             if
             :: CHECK(decided == tip[k]);                            /* nobody else used the slot */
                decided++;
@@ -159,8 +200,8 @@ proctype node(byte k) {
             :: true ->
                 held[k].votes = 0;
                 if
-                :: held[k].opener = NOBODY                          /* somebody found no capacity: another opens */
-                :: held[k].opener = k; voted = 0                    /* the lap of the result gathers the next votes */
+                :: held[k].candidate = NOBODY                          /* somebody found no capacity: another opens */
+                :: held[k].candidate = k; voted = 0                    /* the lap of the result gathers the next votes */
                 fi;
                 deciding = 0;
 #ifdef EARLY_RESULT_OFF
@@ -180,7 +221,7 @@ init {
     atomic {
         i = 0;
         do :: i < NODES -> member[i] = 1; i++ :: else -> break od;
-        held[0].hop = 1; held[0].opener = 0; last_hop[0] = 1; voted = 0;
+        held[0].hop = 1; held[0].candidate = 0; last_hop[0] = 1; voted = 0;
         forward(0);                                                 /* the first round may be empty */
         i = 0;
         do :: i < NODES -> run node(i); i++ :: else -> break od
