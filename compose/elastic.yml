@@ -10,8 +10,12 @@ services:
     image: ${ANEL_IMAGE:-localhost/anel:local}
     pull_policy: never
     build: {context: .., dockerfile: compose/Dockerfile, target: "${ANEL_BUILD_TARGET:-runtime}", args: [ANEL_DEBIAN]}
-    # Taken from your environment, if they are set there (docs/guides/RETENTION.md).
-    environment: {ANEL_RETENTION_BYTES: null, ANEL_RETENTION_DAYS: null, ANEL_COMPRESS: null}
+    environment:
+      ANEL_MODE: fast  # skips the election of each writer, for higher throughput
+      # Taken from your environment, if they are set there (docs/guides/RETENTION.md).
+      ANEL_RETENTION_BYTES:
+      ANEL_RETENTION_DAYS:
+      ANEL_COMPRESS:
     volumes: ["shared_data:/shared_data"]
     stop_grace_period: 10s
     read_only: true

@@ -7,11 +7,12 @@ data:
   ANEL_FORMAT: jsonl
   ANEL_HTTP_BIND: '*'
   ANEL_HTTP_PORT: "8080"
+  ANEL_MODE: fast
   ANEL_NODES_EXPECTED: "3"
   ANEL_RETENTION_BYTES: 7GiB
 kind: ConfigMap
 metadata:
-  name: anel-fd7889954g
+  name: anel-8cc74hmmgb
 ---
 apiVersion: v1
 data:
@@ -115,7 +116,7 @@ spec:
               fieldPath: metadata.labels['apps.kubernetes.io/pod-index']
         envFrom:
         - configMapRef:
-            name: anel-fd7889954g
+            name: anel-8cc74hmmgb
         image: localhost/anel:local
         livenessProbe:
           failureThreshold: 6

@@ -24,6 +24,7 @@ x-node: &node
 
 x-node-environment: &node_environment
   ANEL_NODES_EXPECTED: 3
+  ANEL_MODE: fast  # skips the election of each writer, for higher throughput
   # Taken from your environment, if they are set there (docs/guides/RETENTION.md).
   ANEL_RETENTION_BYTES:
   ANEL_RETENTION_DAYS:

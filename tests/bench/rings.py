@@ -1,4 +1,4 @@
-"""The rings that the benchmarks measure. Unlike those of the tests, they run with the default settings."""
+"""The rings that the benchmarks measure. Unlike those of the tests, they run with the default timeouts."""
 
 import contextlib
 import json

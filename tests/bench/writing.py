@@ -37,7 +37,8 @@ def flock(clients, **options):
 
 def equal(clients, batch):
     kind = "library" if batch == 1 else "anel"  # the library would choose its own batch size
-    sides = {"fast": anel(kind, clients, batch=batch), "strict": anel(kind, clients, {"ANEL_MODE": "strict"}, batch=batch),
+    sides = {"fast": anel(kind, clients, {"ANEL_MODE": "fast"}, batch=batch),
+             "strict": anel(kind, clients, {"ANEL_MODE": "strict"}, batch=batch),
              "redis": redis(clients, batch=batch), "flock": flock(clients, batch=batch)}
     return Row(f"equal-{clients}-{batch}", f"{clients} x {batch} in flight: both modes, Redis and flock", in_turn(sides), turns=5)
 

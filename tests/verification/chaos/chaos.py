@@ -26,7 +26,7 @@ from tests.verification.chaos.senders import Sender
 from tests.verification.chaos.tailer import Follower
 
 # Small pieces, so that rotations, checkpoints and trimming happen all the time.
-SETTINGS = FAST_FAILOVER | {"ANEL_SEGMENT_BYTES": "262144", "ANEL_LINGER_MS": "0"}
+SETTINGS = FAST_FAILOVER | {"ANEL_SEGMENT_BYTES": "262144"}
 # Of every two seeds one has an output that goes on in new files all the time; in containers each has (compose/chaos.yml).
 ROTATION = {"ANEL_OUTPUT_BYTES": "131072", "ANEL_OUTPUT_SECONDS_MIN": "0"}
 MESSAGES_PER_S = 40     # at least, of all clients
@@ -186,6 +186,7 @@ def parse(arguments):
     parser = argparse.ArgumentParser(prog="./dev chaos", description=__doc__.split("\n", maxsplit=1)[0])
     parser.add_argument("--seconds", type=int, default=60, help="of faults, at least (default 60)")
     parser.add_argument("--seed", type=int, default=None, help="of the schedule (default: a random one)")
+    parser.add_argument("--mode", choices=("fast", "strict"), default="fast", help="of local nodes (default: fast)")
     parser.add_argument("--operator", type=int, default=27, metavar="TURNS",
                         help="faults of an operator afterwards, such as snapshots that are put back (default 27)")
     # By tests/compose/demo_test.sh, which has started the ring.
@@ -202,13 +203,13 @@ def parse(arguments):
 def open_ring(options, rotates):
     if options.project:
         return ContainerRing(BINARIES, options.project, options.folder, NODES)
-    mode = {"ANEL_MODE": "strict" if options.seed % 4 >= 2 else "fast"}
+    mode = {"ANEL_MODE": options.mode}
     return Ring(BINARIES, nodes=NODES, settings=SETTINGS | mode | (ROTATION if rotates else {}))
 
 
 def main(arguments):
     options = parse(arguments)
-    print(f"chaos: --seconds {options.seconds} --seed {options.seed}", flush=True)
+    print(f"chaos: --seconds {options.seconds} --seed {options.seed} --mode {options.mode}", flush=True)
     kinds = CONTAINERS if options.project else PROCESSES
     rotates = bool(options.project) or options.seed % 2 == 1
     with open_ring(options, rotates) as ring:
