@@ -8,6 +8,7 @@
 # ANEL_HOST_PORT_1..5 (where the host reaches the nodes on 127.0.0.1: 5001 to 5005; 0: any free port),
 # ANEL_HOST_HTTP_PORT and ANEL_HOST_HTTP_PORT_2 (the status pages of the first two nodes: 8080, and the next port),
 # ANEL_HOST_FEED_PORT and ANEL_HOST_FEED_PORT_2..5 (the feeds, 7001 to 7005), ANEL_HOST_PULL_PORT (for PUSH sockets, 5555),
+# ANEL_DEMO_HOP_MS (70, at most 2000) and ANEL_DEMO_INTERVAL_MS (between a client's messages, 1000; allow 15 hops),
 # and for a new ledger ANEL_FORMAT (classic, or jsonl with sequence, time and sender; it cannot be changed later),
 # ANEL_OUTPUT_BYTES and ANEL_OUTPUT_SECONDS (when output.txt is rotated; by default never),
 # ANEL_OUTPUT_SECONDS_MIN (the least age at which ANEL_OUTPUT_BYTES rotates a file, 10),
@@ -66,11 +67,10 @@ x-node: &node
 x-node-environment: &node_environment
   ANEL_NODES_EXPECTED: 5
   ANEL_DATA: /ring/shared_data
-  # Every node votes in every round. Without this setting, the ring takes shortcuts.
-  ANEL_MODE: strict
-  # The ring waits this long after the first message. By then all five clients have sent theirs, so every round has a
-  # line of each.
-  ANEL_LINGER_MS: 800
+  # A token with messages waits this long at each hop, so you can watch the vote, and each round has a line of each client.
+  # In production, replace this with ANEL_MODE: fast.
+  ANEL_HOP_DELAY_MS: ${ANEL_DEMO_HOP_MS:-70}
+  ANEL_LOG:  # debug shows each hop
   # These seed a new ledger, if your environment sets them. Later anel settings changes them (docs/guides/RETENTION.md).
   ANEL_FORMAT:
   ANEL_OUTPUT_BYTES:
@@ -99,6 +99,12 @@ x-client: &client
     cluster_sync_4: {condition: service_started}
     cluster_sync_5: {condition: service_started}
   stop_grace_period: 10s
+
+# The demo clients share a scratch file, in which they agree on when message 0 is due.
+x-demo-client: &demo_client
+  <<: *client
+  entrypoint: [anel, demo, --together, "/var/tmp/start-${ANEL_UID:-1000}", --interval-ms, "${ANEL_DEMO_INTERVAL_MS:-1000}"]
+  volumes: ["demo:/var/tmp"]
 
 services:
   # Builds the image, and chooses where the ledger lies. A ledger that is in the host's folder stays there. It is root,
@@ -200,20 +206,20 @@ services:
 
   # Each client uses its own node first, and another one if that does not answer.
   client_1:
-    <<: *client
-    command: [anel, demo, --together, "5", --client, "0", --nodes, "cluster_sync_1:5001,cluster_sync_2:5002,cluster_sync_3:5003,cluster_sync_4:5004,cluster_sync_5:5005"]
+    <<: *demo_client
+    command: [--client, "0", --nodes, "cluster_sync_1:5001,cluster_sync_2:5002,cluster_sync_3:5003,cluster_sync_4:5004,cluster_sync_5:5005"]
   client_2:
-    <<: *client
-    command: [anel, demo, --together, "5", --client, "1", --nodes, "cluster_sync_2:5002,cluster_sync_3:5003,cluster_sync_4:5004,cluster_sync_5:5005,cluster_sync_1:5001"]
+    <<: *demo_client
+    command: [--client, "1", --nodes, "cluster_sync_2:5002,cluster_sync_3:5003,cluster_sync_4:5004,cluster_sync_5:5005,cluster_sync_1:5001"]
   client_3:
-    <<: *client
-    command: [anel, demo, --together, "5", --client, "2", --nodes, "cluster_sync_3:5003,cluster_sync_4:5004,cluster_sync_5:5005,cluster_sync_1:5001,cluster_sync_2:5002"]
+    <<: *demo_client
+    command: [--client, "2", --nodes, "cluster_sync_3:5003,cluster_sync_4:5004,cluster_sync_5:5005,cluster_sync_1:5001,cluster_sync_2:5002"]
   client_4:
-    <<: *client
-    command: [anel, demo, --together, "5", --client, "3", --nodes, "cluster_sync_4:5004,cluster_sync_5:5005,cluster_sync_1:5001,cluster_sync_2:5002,cluster_sync_3:5003"]
+    <<: *demo_client
+    command: [--client, "3", --nodes, "cluster_sync_4:5004,cluster_sync_5:5005,cluster_sync_1:5001,cluster_sync_2:5002,cluster_sync_3:5003"]
   client_5:
-    <<: *client
-    command: [anel, demo, --together, "5", --client, "4", --nodes, "cluster_sync_5:5005,cluster_sync_1:5001,cluster_sync_2:5002,cluster_sync_3:5003,cluster_sync_4:5004"]
+    <<: *demo_client
+    command: [--client, "4", --nodes, "cluster_sync_5:5005,cluster_sync_1:5001,cluster_sync_2:5002,cluster_sync_3:5003,cluster_sync_4:5004"]
 
   # Stores what PUSH sockets send.
   pull:
@@ -258,3 +264,4 @@ services:
 
 volumes:
   ring: {}
+  demo: {}

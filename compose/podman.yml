@@ -25,8 +25,7 @@ x-node: &node
 
 x-node-environment: &node_environment
   ANEL_NODES_EXPECTED: 5
-  ANEL_MODE: strict
-  ANEL_LINGER_MS: 800
+  ANEL_HOP_DELAY_MS: 70
   ANEL_HTTP_PORT: 8080
   ANEL_HTTP_BIND: "*"
   ANEL_FEED_PORT: 7000
@@ -38,13 +37,14 @@ x-node-environment: &node_environment
 # podman-compose cannot wait until the nodes are healthy, so each client does that itself.
 x-client: &client
   <<: *container
+  volumes: ["demo:/var/tmp"]
   command:
     - sh
     - -c
     - |
       trap exit TERM
       until anel status >/dev/null 2>&1; do sleep 1; done
-      exec anel demo --together 5 --client "$$CLIENT"
+      exec anel demo --together /var/tmp/start --client "$$CLIENT"
 
 services:
   cluster_sync_1:
@@ -94,3 +94,6 @@ services:
     environment:
       CLIENT: 4
       ANEL_NODES: cluster_sync_5:5005,cluster_sync_1:5001,cluster_sync_2:5002,cluster_sync_3:5003,cluster_sync_4:5004
+
+volumes:
+  demo: {}

@@ -56,6 +56,7 @@ Instance Client::instance() const { return shell_->instance(); }
 LedgerId Client::ledger() const { return shell_->ledger(); }
 std::size_t Client::unsettled() const { return shell_->unsettled(); }
 std::size_t Client::max_message_bytes() const { return shell_->session_state().message_bytes; }
+std::string Client::node() const { return shell_->node(); }
 bool Client::ended() const { return shell_->ended(); }
 std::optional<ClientError> Client::last_error() const { return shell_->last_error(); }
 

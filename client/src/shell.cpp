@@ -273,6 +273,11 @@ std::optional<ClientError> Shell::last_error() {
     return session_.last_error();
 }
 
+std::string Shell::node() {
+    const std::lock_guard lock{mutex_};
+    return session_.node();
+}
+
 SessionState Shell::session_state() {
     const std::lock_guard lock{mutex_};
     return session_.snapshot();

@@ -52,6 +52,7 @@ public:
     LedgerId ledger();
     std::size_t unsettled();
     bool ended();
+    std::string node();
     std::optional<ClientError> last_error();
     SessionState session_state();
 

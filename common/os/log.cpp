@@ -78,8 +78,10 @@ private:
 
 }  // namespace
 
+bool is_logged(LogLevel level) { return static_cast<std::size_t>(level) >= lowest_log_level; }
+
 void write_log(LogLevel level, fmt::string_view format, fmt::format_args arguments) {
-    if (static_cast<std::size_t>(level) < lowest_log_level) return;
+    if (!is_logged(level)) return;
     const auto text = fmt::vformat(format, arguments);
     if (is_log_started) StderrLog::get().write(level, text);
     else std::fputs((text + '\n').c_str(), stderr);

@@ -14,6 +14,8 @@ namespace anel {
 
 enum class LogLevel { debug, info, warning, error };
 
+[[nodiscard]] bool is_logged(LogLevel level);
+
 /// Formats and writes one line, unless its level is disabled. Thread-safe. If standard error is not being read, lines
 /// are queued, and are dropped once the queue is full (log_writer.hpp).
 void write_log(LogLevel level, fmt::string_view format, fmt::format_args arguments);

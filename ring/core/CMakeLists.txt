@@ -8,7 +8,6 @@ add_library(ring_core STATIC
 # This is the code that people change and test most often, so it is compiled in smaller pieces.
 set_target_properties(ring_core PROPERTIES UNITY_BUILD_BATCH_SIZE 12)
 set_source_files_properties(token/token_handler.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
-target_link_libraries(ring_core PRIVATE PkgConfig::xxhash)
 target_link_libraries(ring_core PUBLIC anel_common)
 
 # The version and the commit are known to one small file, so that a new commit compiles nothing else. ANEL_COMMIT is for

@@ -85,14 +85,15 @@ enum class Mode {
 struct NodeConfig {
     NodeId self;
     Timing timing = Timing::from(std::chrono::milliseconds{300});
-    Duration linger{0};  ///< how long an idle holder waits for more requests after the first one arrives
     OutputFormat format = OutputFormat::classic;
     OutputRotation rotation{.seconds_min = 10};
     limits::ClientLimits client_limits;
     std::size_t bid_bytes = 512 * 1024;  ///< maximum size of a bid, unless it is a single larger batch
-    /// The maximum total size of the bids on the token, not counting the bid of the node that opened the round. A
+    /// The maximum total size of the bids on the token. A
     /// single holder formats and writes the whole round, so larger rounds would delay the token.
     std::size_t token_bytes = 4 * 1024 * 1024;
+    /// A token with this many bytes of bids is acked at each hop and never resent, because a copy would clog its link.
+    std::size_t large_token_bytes = 128 * 1024;
     /// Set if the ledger is stored on other machines. In that case, a round is durable as soon as it is decided. Nodes
     /// also avoid polling such a ledger, because a poll makes the holder's next append fail.
     bool remote_ledger = false;
@@ -107,7 +108,7 @@ struct NodeConfig {
     std::uint64_t segment_bytes = 64 * 1024 * 1024;     ///< the size at which the journal starts a new segment
     std::uint64_t checkpoint_bytes = 32 * 1024 * 1024;  ///< journal bytes between checkpoints
     std::uint64_t checkpoint_rounds = 10'000;
-    Mode mode = Mode::fast;
+    Mode mode = Mode::strict;
 
     /// Returns the maximum bid size for the node that opens a round. With a remote ledger, this is the only bid that
     /// does not have to be encrypted and sent to another node. It therefore gets a higher limit, and busy members take

@@ -118,12 +118,12 @@ struct Wake {
     std::vector<BidEntry> entries;
     Blob frames;       ///< the concatenated frames of `entries`
     bool all = false;  ///< all of the sender's requests are attached, so it does not need the token
-    /// A ping reports no messages. The holder acks it, and if the ring lingers, also starts a session lap (linger.hpp).
+    /// A ping only asks for a WakeAck.
     [[nodiscard]] static Wake ping(Epoch epoch) { return {epoch, {}, {}, true}; }
     [[nodiscard]] bool is_ping() const { return all && entries.empty(); }
     friend bool operator==(const Wake&, const Wake&) = default;
 };
-/// Replies to a Wake, confirming that the holder is alive and will forward the token. If the Wake carried all of the
+/// Replies to a Wake, confirming that the sender has the token or is forwarding it. If the Wake carried all of the
 /// member's requests, the holder skips this reply and sends only a DurableNotice.
 struct WakeAck {
     Epoch epoch;
@@ -164,8 +164,8 @@ struct LinkWelcome {
     Incarnation incarnation;
     friend bool operator==(const LinkWelcome&, const LinkWelcome&) = default;
 };
-/// Tells the predecessor to stop resending the token. It is only sent if the token stays at the successor, or arrives
-/// twice.
+/// Tells the predecessor to stop resending the token. It is only sent if the token stays at the successor, is large,
+/// or arrives twice.
 struct HopAck {
     Epoch epoch;
     Hop hop;
@@ -178,6 +178,8 @@ struct Bid {
     NodeId node;
     std::vector<BidEntry> entries;
     std::vector<Blob> chunks;
+    /// The timestamp of the message that sorts first, or nullopt if the bid has only hellos and byes.
+    std::optional<Timestamp> earliest = std::nullopt;
     [[nodiscard]] std::size_t bytes() const {
         std::size_t sum = 0;
         for (const auto& chunk : chunks) sum += chunk.size();
@@ -190,10 +192,20 @@ struct Bid {
 /// was opened.
 struct OpenRound {
     Hop opened;
-    NodeId opener;
-    std::uint64_t votes = 0;  ///< a bit mask of the nodes that have voted; see bit_of()
-    bool full = false;        ///< some member's requests did not fit, so a different node opens the next round
+    NodeId candidate;         ///< writes the round if the token comes back to it; at first, the node that opened it
+    std::uint64_t votes = 0;  ///< a bit mask of the nodes that have voted for the candidate; see bit_of()
+    bool full = false;        ///< some member's requests did not fit, so the candidate can no longer change
     std::vector<Bid> bids;    ///< at most one for each member
+    [[nodiscard]] std::size_t bytes() const {
+        std::size_t sum = 0;
+        for (const auto& bid : bids) sum += bid.bytes();
+        return sum;
+    }
+    /// Returns Bid::earliest of a member's bid, or nullopt if the member has no messages in this round.
+    [[nodiscard]] std::optional<Timestamp> earliest_of(NodeId member) const {
+        const auto bid = std::ranges::find(bids, member, &Bid::node);
+        return bid == bids.end() ? std::nullopt : bid->earliest;
+    }
     friend bool operator==(const OpenRound&, const OpenRound&) = default;
 };
 

@@ -226,27 +226,27 @@ private:
                    arrived.message);
     }
     /// Handles an incoming token. Duplicates and tokens from another epoch or link are dropped, so resending is
-    /// harmless. We send an ack only for a duplicate, or if we keep the token. Otherwise, the token soon returns to the
+    /// harmless. We send an ack only for a duplicate or a large token, or if we keep the token. Otherwise, the token soon returns to the
     /// sender, which proves that it was delivered.
     void handle_token(LinkId link, const Token& token) {
         if (!membership_.is_inbound(link) || !membership_.may_take_token()) return;
         if (token.epoch != membership_.view()->epoch) return;
         const HopAck ack{token.epoch, token.hop};
-        if (token_handler_.has_seen(token.hop)) {
-            context_.act(SendLink{link, ack});
-            return;
-        }
+        const bool is_duplicate = token_handler_.has_seen(token.hop);
+        const bool is_large = token_handler_.is_large(token);
+        if (is_duplicate || is_large) context_.act(SendLink{link, ack});
+        if (is_duplicate) return;
         membership_.token_came();
         membership_.answer_callers();
         token_handler_.token_arrived(token);
-        if (token_handler_.stays_here()) context_.act(SendLink{link, ack});
+        if (!is_large && token_handler_.stays_here()) context_.act(SendLink{link, ack});
     }
     void handle(const ClientArrived& arrived) {
         clients_.arrived(arrived);
         if (fast_) fast_->request_arrived();
         work_waits_ = true;
     }
-    void handle(const LeaveAsked&) { leave_within(context_.config.linger + context_.config.timing.leave_timeout); }
+    void handle(const LeaveAsked&) { leave_within(context_.config.timing.leave_timeout); }
     void handle(const LeaveForced&) { leave_within({}); }
     void leave_within(Duration timeout) {
         const Instant deadline = context_.now.steady + timeout;

@@ -11,11 +11,12 @@ struct TokenSeen {
     struct Bidder {
         NodeId node;
         std::size_t frames = 0;
+        std::optional<Timestamp> earliest;
     };
     Epoch epoch;
     Hop hop;            ///< 0 if this node has not seen a token yet
     bool open = false;  ///< the token has an open round, which the fields below describe
-    NodeId opener;
+    NodeId candidate;
     std::uint64_t votes = 0;
     std::vector<Bidder> bids;
 
@@ -25,9 +26,9 @@ struct TokenSeen {
         open = token.open.has_value();
         bids.clear();
         if (!token.open) return;
-        opener = token.open->opener;
+        candidate = token.open->candidate;
         votes = token.open->votes;
-        for (const auto& bid : token.open->bids) bids.push_back({bid.node, bid.entries.size()});
+        for (const auto& bid : token.open->bids) bids.push_back({bid.node, bid.entries.size(), bid.earliest});
     }
 };
 

@@ -48,6 +48,7 @@ void Daemon::run_cycle() {
     auto until = std::min(parts_.node.next_wakeup().value_or(check_folder_at_), check_folder_at_);
     until = std::min<Instant>(until, steady_now() + Observer::stall / 2);
     if (reload_keys_at_) until = std::min(until, *reload_keys_at_);
+    until = std::min(until, parts_.hop_delay.due().value_or(until));
     parts_.transport.wait(until - steady_now(), {{parts_.signals.descriptor(), &ready_.signals},
                                                  {parts_.answers.descriptor(), &ready_.answers},
                                                  {parts_.cursor_checks.verdicts().descriptor(), &ready_.cursor_checks},
@@ -72,6 +73,7 @@ void Daemon::run_cycle() {
     }
     if (ready_.cursor_checks) take_verdicts();
     take_clients();
+    if (const auto token = parts_.hop_delay.take(steady_now())) parts_.transport.perform(*token);
     // Check timeouts last, because one of the inputs above may have cancelled them.
     if (const auto wakeup = parts_.node.next_wakeup(); wakeup && *wakeup <= steady_now()) step(Ticked{});
     if (unsynced_) {
@@ -305,6 +307,7 @@ void Daemon::end(const Error& error) {
 
 void Daemon::stop_asked(const std::string& signal) {
     log_info("stopping on {}{}", signal, pause_ ? "" : ": finishing the messages already accepted");
+    parts_.hop_delay.turn_off();
     if (pause_) exit_ = ExitStatus{};
     else if (!std::exchange(is_stopping_, true)) step(LeaveAsked{});
 }
@@ -344,7 +347,7 @@ void Daemon::sync(bool is_idle) {
 
 void Daemon::perform(SendLink& action) {
     sync(false);  // start the sync now, so that it runs in the background while the token circulates
-    parts_.transport.perform(action);
+    if (!parts_.hop_delay.holds_back(action, steady_now())) parts_.transport.perform(action);
 }
 /// Sends a reply. An ack may include the token holder's address, so that the client can switch to that node. Only
 /// clients that subscribe to the node list get this address, because the others cannot use it.

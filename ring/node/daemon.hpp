@@ -15,6 +15,7 @@
 #include "ring/node/backend.hpp"
 #include "ring/node/cursor_checks.hpp"
 #include "ring/node/disk_watchdog.hpp"
+#include "ring/node/hop_delay.hpp"
 #include "ring/node/ledger_queue.hpp"
 #include "ring/node/observer.hpp"
 #include "ring/node/progress_watch.hpp"
@@ -41,6 +42,7 @@ public:
         Transport& transport;
         std::function<void(const ClientKeys&)> set_feed_keys;
         std::atomic<Round>& known_durable;  ///< see publish_durable_round()
+        HopDelay& hop_delay;
         Signals& signals;
         Mailbox<Result<Input>>& answers;  ///< asynchronous ledger results, such as BecameDurable
         Mailbox<ReportRequest>& report_requests;

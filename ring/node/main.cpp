@@ -253,7 +253,9 @@ private:
 
     ExitStatus run_loop(const History& history) {
         const auto self = settings_.node.self;
-        Node node{settings_.node, process_->incarnation, history, std::mt19937_64{random_number()}, moment_now()};
+        HopDelay hop_delay{settings_.hop_delay};
+        Node node{hop_delay.allowed_in(settings_.node), process_->incarnation, history,
+                  std::mt19937_64{random_number()}, moment_now()};
         const auto at = transport_->registration();
         log_info("anel {} incarnation {:016x}: clients at {}, nodes at {}, ledger {} up to round {}", version_text(),
                  process_->incarnation.value, at.clients, at.nodes, settings_.data, history.tip.round.value);
@@ -264,7 +266,7 @@ private:
         };
         std::function<std::string()> slow_servers;
         if (remote_ledger() != nullptr) slow_servers = [this] { return health_.now().slow_leader_text(); };
-        ProgressWatch progress{node, settings_.node, slow_servers};
+        ProgressWatch progress{node, settings_.node, settings_.hop_delay, slow_servers};
         Daemon daemon{{.node = node,
                        .backend = *backend_,
                        .ledger = *ledger_queue_,
@@ -274,6 +276,7 @@ private:
                        .transport = *transport_,
                        .set_feed_keys = set_feed_keys,
                        .known_durable = known_durable_,
+                       .hop_delay = hop_delay,
                        .signals = signals_,
                        .answers = answers_,
                        .report_requests = report_requests_,

@@ -1,6 +1,7 @@
 #include "ring/node/observer.hpp"
 
 #include <algorithm>
+#include <bit>
 
 #include "common/os/log.hpp"
 #include "common/plural.hpp"
@@ -25,15 +26,40 @@ std::string text_of(NodeId reporter, const Suspect& suspect) {
     switch (suspect.reason) {
         case SuspectReason::link_dropped:
             return fmt::format("node {} lost its connection to node {}", reporter.value, about);
-        case SuspectReason::token_overdue: return fmt::format("the token is overdue at node {}", about);
+        case SuspectReason::token_overdue:
+            // A node that was only waiting does not know where the token is.
+            if (suspect.about == reporter) return fmt::format("node {} timed out waiting for the token", about);
+            return fmt::format("node {} did not acknowledge the token from node {}", about, reporter.value);
         case SuspectReason::join: return fmt::format("node {} asked to join", about);
         case SuspectReason::leave: return fmt::format("node {} is leaving", about);
         case SuspectReason::epoch_must_end:
             return fmt::format("node {} can no longer write in the current epoch", about);
         case SuspectReason::link_failed: return fmt::format("the link to node {} did not come up", about);
-        case SuspectReason::start_overdue: return fmt::format("the first token is overdue at node {}", about);
+        case SuspectReason::start_overdue: return fmt::format("node {} timed out waiting for the first token", about);
     }
     return "?";
+}
+
+/// Describes what a node did with the token that it is forwarding.
+std::string text_of(NodeId self, const Token& token) {
+    const auto* result = token.closed.empty() || !token.closed.back().result ? nullptr : &*token.closed.back().result;
+    if (!token.open) {
+        if (result == nullptr) return "passes the token on";
+        if (token.closed.back().writer != self)
+            return fmt::format("passes on the result of round {}", result->round.value);
+        return fmt::format("won the vote, and wrote {} as round {}", plural(result->count, "message"),
+                           result->round.value);
+    }
+    const auto& open = *token.open;
+    std::string bids;
+    for (const auto& bid : open.bids) {
+        bids += fmt::format("{}node {} ({})", bids.empty() ? "" : ", ", bid.node.value,
+                            bid.earliest ? fmt::format("time {}", *bid.earliest) : "no messages");
+    }
+    return fmt::format(
+        "{}; {}; bids: {}",
+        open.candidate == self ? "stands as the candidate" : fmt::format("votes for node {}", open.candidate.value),
+        plural(static_cast<std::uint64_t>(std::popcount(open.votes)), "vote"), bids.empty() ? "none" : bids);
 }
 
 /// Explains why a node is missing from a new view. The default reason is that it did not respond to the coordinator.
@@ -112,7 +138,6 @@ void Observer::saw(const Input& input, Moment now) {
                        if (const auto* suspect = std::get_if<Suspect>(&arrived.message)) {
                            suspected(arrived.from, *suspect);
                        }
-                       log_debug("control message {} from node {}", arrived.message.index(), arrived.from.value);
                    },
                    [&](const LinkArrived& arrived) {
                        if (const auto* token = std::get_if<Token>(&arrived.message)) token_came(*token, now.steady);
@@ -137,7 +162,9 @@ void Observer::saw(const Input& input, Moment now) {
                    [&](const RoundRefused& refused) {
                        const bool fenced = refused.why == DecideRefusal::epoch_must_end;
                        ++(fenced ? counters_.rounds_fenced : counters_.rounds_disk_full);
-                       if (fenced) reason_ = fmt::format("node {} was fenced while writing a round", self_.value);
+                       if (!fenced) return;
+                       reason_ = fmt::format("node {} was fenced while writing a round", self_.value);
+                       log_info("fenced: the ledger refused this node's round, because its epoch has ended");
                    },
                    [&](const RoundWritten&) {
                        if (resumed_at_ <= deciding_.since)
@@ -196,7 +223,8 @@ void Observer::client_refused(RejectCode code, const std::string& text, Instant 
 
 void Observer::token_came(const Token& token, Instant now) {
     ++counters_.tokens_received;
-    if (lap_began_ && token.epoch == token_.epoch && token.hop > token_.hop) {
+    if (token.epoch == token_.epoch && token.hop <= token_.hop) return;  // a retransmission
+    if (lap_began_ && token.epoch == token_.epoch) {
         histograms_.lap_us.observe(static_cast<std::uint64_t>((now - *lap_began_).count()));
     }
     lap_began_.reset();
@@ -206,10 +234,12 @@ void Observer::token_came(const Token& token, Instant now) {
 void Observer::token_goes(const Token& token, Instant now) {
     const bool is_resent = token.epoch == token_.epoch && token.hop == token_.hop;
     if (is_resent) return;
+    if (is_logged(LogLevel::debug))
+        log_debug("hop {}: node {} {}", token.hop.value, self_.value, text_of(self_, token));
     // Measure the lap time only if the token will circle the ring without stopping. That is guaranteed if this node
-    // opened the round, or if the round contains messages. Otherwise, the token may sit idle at another node, which
+    // is the candidate, or if the round contains messages. Otherwise, the token may sit idle at another node, which
     // would distort the measurement.
-    if (token.open && (token.open->opener == self_ || !token.open->bids.empty())) lap_began_ = now;
+    if (token.open && (token.open->candidate == self_ || !token.open->bids.empty())) lap_began_ = now;
     token_.observe(token);
 }
 

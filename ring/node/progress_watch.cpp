@@ -19,12 +19,15 @@ void ProgressWatch::update(Instant now) {
 
 void ProgressWatch::poll(const std::optional<ReplicaProgress>& replica) {
     const auto before = std::exchange(warnings_, {});
+    const auto status = node_.status();
+    // An election takes up to two laps, and its result may travel with the next one.
+    if (status.view) acks_.allow(3 * std::ssize(status.view->members) * hop_delay_);
     if (replica) check_lag(*replica);
     if (const auto cause = acks_.cause()) {
         warnings_.push_back(
             fmt::format("acks have been taking over {} ms, because {}", SlowAcks::slow_from.count(), explain(*cause)));
     }
-    if (5 * node_.status().resumable_sessions >= 4 * sessions_max_) {
+    if (5 * status.resumable_sessions >= 4 * sessions_max_) {
         warnings_.push_back(fmt::format(
             "resumable sessions take up 80% or more of the limit of {}, so new clients may soon be refused. Raise "
             "ANEL_SESSIONS on all nodes, and have short-lived clients end their sessions or declare them ephemeral",

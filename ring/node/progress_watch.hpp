@@ -15,11 +15,12 @@ namespace anel {
 class ProgressWatch {
 public:
     /// @param slow_servers  explains why appends are slow; empty unless the ledger is replicated
-    ProgressWatch(const Node& node, const NodeConfig& config, std::function<std::string()> slow_servers)
+    ProgressWatch(const Node& node, const NodeConfig& config, Duration hop_delay,
+                  std::function<std::string()> slow_servers)
         : node_{node},
           self_{config.self},
           sessions_max_{config.sessions},
-          acks_{config.linger},
+          hop_delay_{hop_delay},
           slow_servers_{std::move(slow_servers)} {}
 
     /// Call this after each step of the node, and in each cycle of the main loop.
@@ -37,6 +38,7 @@ private:
     const Node& node_;
     NodeId self_;
     std::size_t sessions_max_;
+    Duration hop_delay_;
     SlowAcks acks_;
     std::function<std::string()> slow_servers_;
     std::deque<Round> known_rounds_;  ///< the end of the log at each recent poll, oldest first

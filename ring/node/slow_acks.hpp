@@ -24,8 +24,8 @@ public:
         process,  ///< this node's main loop is not running
     };
 
-    /// @param linger  a deliberate delay, which does not count
-    explicit SlowAcks(Duration linger) : limit_{slow_from + linger} {}
+    /// Sets a deliberate delay, which does not count.
+    void allow(Duration delay) { limit_ = slow_from + delay; }
 
     /// Call this whenever an argument may have changed, and at least every 150 ms.
     /// @param waiting  what the node is waiting for from now on, or nullopt if it has no work
@@ -42,7 +42,7 @@ private:
         std::array<Duration, 3> spent{};  ///< by cause
     };
 
-    Duration limit_;
+    Duration limit_ = slow_from;
     Instant updated_{};
     Round durable_;
     std::optional<Cause> waiting_;

@@ -66,7 +66,7 @@ def workloads(batches):
 def performance(results):
     """The blocks of PERFORMANCE.md, by the names in their markers."""
     cell, compared = results.cell, results.compared
-    systems, replicated = ("Anel", "Anel, strict", "Redis", "flock"), ("Anel on NATS", "JetStream", "etcd")
+    systems, replicated = ("Anel, fast", "Anel, strict", "Redis", "flock"), ("Anel on NATS", "JetStream", "etcd")
     searches = (("read everything", "all", "`cat`"), ("find a sequence number", "sequence", "`grep -m1`"),
                 ("find a JSON field's value", "field", "ripgrep"), ("archives: find one user with `-w`", "word", "`zstdcat`, `grep`"),
                 ("archives: find a substring", "part", "`zstdcat`, `grep`"))
@@ -113,9 +113,9 @@ def readme(results, head, batches, pauses, localize=str):
 
 def blocks(results):
     """{page: {marker: text}}"""
-    english = readme(results, ("clients", "Anel", "Anel, strict", "Redis, `appendfsync always`", "a plain file with `flock`"),
+    english = readme(results, ("clients", "Anel, fast", "Anel, strict", "Redis, `appendfsync always`", "a plain file with `flock`"),
                      "with batches of", "Acks pause for {} ms when the holder is killed, and for {} ms when it freezes (medians).")
-    portuguese = readme(results, ("clientes", "Anel", "Anel, strict", "Redis, `appendfsync always`", "um arquivo comum com `flock`"),
+    portuguese = readme(results, ("clientes", "Anel, fast", "Anel, strict", "Redis, `appendfsync always`", "um arquivo comum com `flock`"),
                         "com lotes de",
                         "Os acks param por {} ms quando o nó com o token cai, e por {} ms quando ele trava (medianas).",
                         lambda figure: figure.translate(str.maketrans(",.", ".,")))

@@ -1,9 +1,10 @@
 # On top of compose/docker-compose.yml for ./dev chaos --compose: small pieces, so that rotations, checkpoints and new
-# files of the output happen all the time, and no waiting for the demo's slow clients.
+# files of the output happen all the time, and no hop delay.
 x-chaos: &chaos
   command: [aneld]  # so that every signal reaches the node
   environment:
-    ANEL_LINGER_MS: 0
+    ANEL_MODE: strict
+    ANEL_HOP_DELAY_MS: 0
     ANEL_SEGMENT_BYTES: 262144
     ANEL_OUTPUT_BYTES: 131072
     ANEL_OUTPUT_SECONDS_MIN: 0

@@ -51,16 +51,14 @@ def check_order(number, entries):
 
 
 def check_numbers(rounds, runs):
-    """Each client counts 0, 1, 2, ... without a gap or a repeat; a new run of the demo may begin again at 0."""
+    """Each client counts without a gap or a repeat. In each run of the demo, it begins at the others' current number."""
     expected, starts = {}, {}
     for number, entries in enumerate(rounds, 1):
         for _, client, _, count in entries:
-            if count == 0:
+            if count != expected.get(client):
                 starts[client] = starts.get(client, 0) + 1
                 if starts[client] > runs:
-                    yield f"round {number}: client {client} begins at 0 once more, {starts[client]} times in {runs} runs"
-            elif count != expected.get(client, 0):
-                yield f"round {number}: client {client} says {count} where {expected.get(client, 0)} is due"
+                    yield f"round {number}: client {client} says {count} where {expected[client]} is due"
             expected[client] = count + 1
 
 
@@ -70,7 +68,7 @@ def check(data, options):
     full, messages = 0, 0
     for number, entries in enumerate(rounds, 1):
         findings += check_order(number, entries)
-        full += sorted(client for _, client, _, _ in entries) == list(range(options.clients))
+        full += sorted((client, count) for _, client, _, count in entries) == [(k, entries[0][3]) for k in range(options.clients)]
         messages += len(entries)
         for container, client, _, _ in entries:
             if container >= options.nodes:

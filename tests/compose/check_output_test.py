@@ -31,7 +31,7 @@ class CheckOutput(unittest.TestCase):
 
     def test_a_second_run_of_the_demo_may_restart_or_continue_the_numbering(self):
         self.assertEqual(self.findings(full_round(0) + full_round(0), runs=2), [])
-        self.assert_found("2 times in 1 runs", full_round(0) + full_round(0))
+        self.assert_found("client 0 says 0 where 1", full_round(0) + full_round(0))
 
     def test_timestamps_that_wrap_at_a_full_second_are_not_an_ordering_error(self):
         late = entry(0, 999000, 1) + entry(0, 5, 2)
@@ -66,12 +66,13 @@ class CheckOutput(unittest.TestCase):
         torn = "".join(entry(k, 1, 0) + SEPARATOR for k in range(5))
         self.assert_found("0 of 5 rounds hold", torn)
         self.assertEqual(self.findings(torn + full_round(1)), [])
+        self.assert_found("0 of 1 rounds hold", full_round(0).replace("message: 0", "message: 1", 1))
         twice = entry(0, 1, 0) + entry(0, 2, 1) + "".join(entry(k, 1000 * k, 0) for k in range(1, 4)) + SEPARATOR
         self.assert_found("0 of 1 rounds hold", twice)
 
     def test_a_client_that_starts_late_or_moves_to_another_node_is_not_an_error(self):
         early = "".join(entry(k, 1000 * k, 0) for k in range(1, 5)) + SEPARATOR
-        late = entry(0, 1, 0, container=1) + "".join(entry(k, 1000 * k, 1) for k in range(1, 5)) + SEPARATOR
+        late = entry(0, 1, 1, container=1) + "".join(entry(k, 1000 * k, 1) for k in range(1, 5)) + SEPARATOR
         self.assertEqual(self.findings(early + late), [])
 
 

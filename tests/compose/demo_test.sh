@@ -22,11 +22,11 @@ clients=(client_1 client_2 client_3 client_4 client_5)
 
 output=$ANEL_SHARED_DATA/output.txt
 
-# Rounds with one message of each client. A busy machine may tear some rounds, and a client that it holds up at the start
-# has lower numbers than the others for good. So the numbers are compared in simulated time: unit/core/demo_test.cpp.
+# Rounds with the same message number from each client. A busy machine may split some rounds.
 count_full_rounds() {
-    awk -v clients=${#clients[@]} '/^Mensagem/ { messages++; speaks[$3] }
-        /^#+$/ { full += messages == clients && length(speaks) == clients; messages = 0; delete speaks }
+    awk -v clients=${#clients[@]} '/^Mensagem/ { messages++; speaks[$3]; numbers[$NF] }
+        /^#+$/ { full += messages == clients && length(speaks) == clients && length(numbers) == 1
+                 messages = 0; delete speaks; delete numbers }
         END { print full + 0 }' "$output" 2>/dev/null || true
 }
 has_full_rounds() { local now; now=$(count_full_rounds); [ "${now:-0}" -ge "$1" ]; }

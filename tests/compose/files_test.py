@@ -76,6 +76,11 @@ class Compose(unittest.TestCase):
             nodes = [service for key, service in documents(name)[0]["services"].items() if key.startswith(prefix)]
             self.assertEqual({node["environment"].get("ANEL_NODES_EXPECTED") for node in nodes}, {len(nodes)}, name)
 
+    def test_the_production_files_choose_fast_mode_and_the_demos_do_not(self):
+        for name, node, mode in (("docker-compose.yml", "cluster_sync_5", None), ("podman.yml", "cluster_sync_5", None),
+                                 ("elastic.yml", "node", "fast"), ("three-machines.yml", "node_3", "fast")):
+            self.assertEqual(documents(name)[0]["services"][node]["environment"].get("ANEL_MODE"), mode, name)
+
     def test_each_client_of_the_demo_tries_its_own_node_first(self):
         services = documents("docker-compose.yml")[0]["services"]
         for number in range(1, 6):

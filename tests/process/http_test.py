@@ -187,8 +187,8 @@ class Http(unittest.TestCase):
             self.assertIn("node 1 joined", str([view["why"] for view in seen["views"] if view["epoch"] > before]))
 
     def test_the_picture_endpoint_shows_the_open_round_with_its_votes_and_bids(self):
-        """With linger the message is gathered by a lap, whose last node is frozen."""
-        with Ring(BINARIES, 3, settings={"ANEL_LINGER_MS": "100"}, http=True) as ring:
+        """The token stops at a frozen node."""
+        with Ring(BINARIES, 3, settings={"ANEL_MODE": "strict"}, http=True) as ring:
             ring.wait_healthy()
             for node in range(3):
                 push_text(ring, node, "opens the node's session, which takes a lap of its own")
@@ -203,7 +203,8 @@ class Http(unittest.TestCase):
                 client.connect(ring.address(bidder))
                 client.send(b"on its way")
                 seen = until(lambda one: (one["token"]["open"] or {}).get("bids"), "a bid is on the token")
-                self.assertEqual(seen["token"]["open"], {"opener": opener, "votes": [bidder],
+                self.assertRegex(seen["token"]["open"]["bids"][0].pop("earliest"), r"^\d{16}$")
+                self.assertEqual(seen["token"]["open"], {"candidate": bidder, "votes": [bidder],
                                                          "bids": [{"node": bidder, "frames": 1}]})
                 self.assertNotIn("Mensagem: on its way", seen["output"]["lines"])
                 ring.nodes[last].resume()
@@ -212,8 +213,7 @@ class Http(unittest.TestCase):
 
             def rests(one):
                 holders = [node["id"] for node in one["nodes"] if node["answers"] and node["status"]["parked"]]
-                return holders and "Mensagem: on its way" in one["output"]["lines"] and one["token"]["open"] in (None, {
-                    "opener": holders[0], "votes": [node for node in range(3) if node != holders[0]], "bids": []})
+                return holders and "Mensagem: on its way" in one["output"]["lines"] and one["token"]["open"] is None
             until(rests, "the round is written, and the token rests with no bid")
 
     def test_health_checks_stay_fast_with_many_browsers_and_a_frozen_node(self):

@@ -43,19 +43,19 @@ class StrictMode(unittest.TestCase):
                 self.assertEqual(ring.anel("send", "--nodes", ring.addresses(), "hello").returncode, 0)
                 if node:
                     node.stop()
-                    node.environment["ANEL_MODE"] = "strict"
+                    del node.environment["ANEL_MODE"]  # the default is strict
                     node.start()
 
-    def test_the_demo_runs_in_strict_mode(self):
+    def test_the_demo_runs_in_strict_mode_and_has_no_hop_delay_without_clients(self):
         folder, port = self.enterContext(tempfile.TemporaryDirectory(dir="/dev/shm")), free_ports(2)[0]
         up = self.enterContext(subprocess.Popen([ANEL, "up", folder, "--nodes", "2", "--clients", "0", "--base-port", str(port),
                                                  "--http-base-port", "0", "--pull-port", "0",
-                                                 "--linger-ms", "60000", "--seconds", str(TIMEOUT)], stderr=subprocess.PIPE, text=True))
+                                                 "--seconds", str(TIMEOUT)], stderr=subprocess.PIPE, text=True))
         self.addCleanup(up.terminate)
         self.assertTrue(any(line.startswith("anel up: warning: ") and "is in memory" in line for line in up.stderr))
         nodes = ["--nodes", f"127.0.0.1:{port + 1}", "--timeout", "50"]
         self.assertIn("mode: strict", subprocess.run([ANEL, "status", *nodes], capture_output=True, text=True).stdout)
-        subprocess.run([ANEL, "rotate", *nodes], check=True)  # only opens and closes a session
+        self.assertRegex(subprocess.run([ANEL, "status", "--json", *nodes], capture_output=True, text=True).stdout, r'"hop_delay_ms": ?0\b')
 
 
 if __name__ == "__main__":

@@ -135,7 +135,7 @@ class Scripts(unittest.TestCase):
         """Runs `anel up` with a client for each node, until condition(port of the last node) holds. @return its JSON"""
         ports = free_ports(nodes)
         with subprocess.Popen([ANEL, "up", "--json", "--nodes", str(nodes), "--clients", str(nodes), "--interval-ms", "50",
-                               "--linger-ms", "0", folder, "--base-port", str(ports[0]), "--http-base-port", "0", "--pull-port", "0"],
+                               "--hop-delay-ms", "0", folder, "--base-port", str(ports[0]), "--http-base-port", "0", "--pull-port", "0"],
                               stdout=subprocess.PIPE, text=True) as up:
             try:
                 wait_until(lambda: up.poll() is not None or condition(ports[-1]), "the ring has written enough")

@@ -29,13 +29,13 @@ public:
     void tell(const std::function<void(Storyteller&)>& story) {
         for (auto& host : simulation_.hosts_) host->start();
         rest();
-        // The first node last: the token comes to rest there.
         for (std::size_t index = clients_.size(); index-- > 0;) {
             clients_[index]->meet(NodeId{index});
             rest();
         }
-        for (auto& client : clients_) {
-            client->say(fmt::format("good morning {}", greetings_++));
+        // The first node last: the token comes to rest there.
+        for (std::size_t index = clients_.size(); index-- > 0;) {
+            clients_[index]->say(fmt::format("good morning {}", greetings_++));
             rest();
         }
         world_.tell([] { return "--- the picture begins"; });
@@ -154,12 +154,12 @@ Plan plan_of_stories() {
     return plan;
 }
 
-/// Work at all three: a lap gathers the bids.
+/// All three nodes have a message, and the holder's successor has the earliest.
 void lap(Storyteller& teller) {
     auto& holder = teller.holder();
-    teller.say(holder, "first");
-    teller.say(teller.behind(holder), "second");
-    teller.say(teller.behind(holder, 2), "third");
+    teller.client_of(holder).say("time 30", 30);
+    teller.client_of(teller.behind(holder)).say("time 10", 10);
+    teller.client_of(teller.behind(holder, 2)).say("time 20", 20);
 }
 
 /// The ring rests and one message comes, at a node that does not hold the token.
@@ -168,9 +168,12 @@ void standing_votes(Storyteller& teller) { teller.say(teller.behind(teller.holde
 /// The holder dies: what it was given is decided, not written, and nobody was told.
 void killed_holder(Storyteller& teller) {
     auto& holder = teller.holder();
-    teller.say(teller.behind(holder), "hello");
+    auto& client = teller.client_of(holder);
+    client.say("hello");
     teller.until_told("-> write_output");
     holder.kill("kill -9");
+    teller.ring_rests();
+    client.meet(teller.behind(holder).node_id());
 }
 
 /// The holder freezes in front of a decide and wakes when the others have long gone on.
@@ -204,11 +207,10 @@ void power_cut(Storyteller& teller) {
 struct Story {
     std::string_view name;
     void (*tell)(Storyteller&);
-    Duration linger{0};
-    Mode mode = Mode::fast;
+    Mode mode = Mode::strict;
 };
-constexpr Story stories[] = {{"lap", lap, 2ms, Mode::strict},
-                             {"standing_votes", standing_votes},
+constexpr Story stories[] = {{"lap", lap},
+                             {"standing_votes", standing_votes, Mode::fast},
                              {"killed_holder", killed_holder},
                              {"fenced_sleeper", fenced_sleeper},
                              {"power_cut", power_cut}};
@@ -226,7 +228,6 @@ Verdict run_story(std::string_view name, std::optional<std::uint64_t> seed,
     for (const auto& story : stories) {
         if (story.name != name) continue;
         auto plan = plan_of_stories();
-        plan.config.linger = story.linger;
         plan.config.mode = story.mode;
         Storyteller teller{seed.value_or(1), plan, std::move(sink)};
         Verdict verdict;

@@ -37,8 +37,8 @@ def push_while_nodes_die(test, binaries, command, **options):
 
     command: a function that builds the command line from the nodes' addresses. options: passed to subprocess.Popen.
     """
-    # ANEL_LINGER_MS delays each round, so that a batch is almost always in flight when a node is killed.
-    with Ring(binaries, nodes=3, settings={"ANEL_LINGER_MS": "20"}) as ring:
+    # The hop delay slows each round, so that a batch is almost always in flight when a node is killed.
+    with Ring(binaries, nodes=3, settings={"ANEL_MODE": "strict", "ANEL_HOP_DELAY_MS": "5"}) as ring:
         ring.wait_healthy()
 
         def newest():

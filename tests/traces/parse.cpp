@@ -57,6 +57,7 @@ Bid bid_of(const Term& term) {
         frames.insert(frames.end(), frame.begin(), frame.end());
     }
     if (!frames.empty()) bid.chunks.push_back(Blob::of(std::move(frames)));
+    if (term.has("earliest")) bid.earliest = term.integer("earliest");
     return bid;
 }
 
@@ -64,7 +65,7 @@ Token token_of(const Term& term) {
     Token token{{term.number("epoch")}, {term.number("hop")}, std::nullopt, {}};
     if (term.has("open")) {
         const auto& open = term.at("open");
-        token.open = OpenRound{{open.number("opened")}, {open.number("opener")}, 0, open.has("full"), {}};
+        token.open = OpenRound{{open.number("opened")}, {open.number("candidate")}, 0, open.has("full"), {}};
         for (const auto& vote : open.items("votes")) token.open->votes |= std::uint64_t{1} << vote.as_number();
         for (const auto& bid : open.items("bids")) token.open->bids.push_back(bid_of(bid));
     }

@@ -60,6 +60,7 @@ Term term_of_entries(const Bid& bid) {
 Term term_of_bid(const Bid& bid) {
     Term term;
     term("node", bid.node)("entries", term_of_entries(bid));
+    if (bid.earliest) term("earliest", *bid.earliest);
     return term;
 }
 
@@ -76,7 +77,8 @@ Term term_of_token(const Token& token) {
     term("epoch", token.epoch)("hop", token.hop);
     if (token.open) {
         Term open;
-        open("opened", token.open->opened)("opener", token.open->opener)("votes", term_of_votes(token.open->votes));
+        open("opened", token.open->opened)("candidate", token.open->candidate)("votes",
+                                                                               term_of_votes(token.open->votes));
         open.flag("full", token.open->full);
         if (!token.open->bids.empty()) open("bids", list_of(token.open->bids, term_of_bid));
         term("open", std::move(open));

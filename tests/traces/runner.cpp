@@ -2,7 +2,7 @@
 //
 // A trace consists of blocks separated by blank lines. Comments begin with '#'. The first block configures the node,
 // and lists the live nodes that it finds in the register:
-//   node self=0 nodes=[0, 1, 2] incarnation=10 seed=1 linger_us=0
+//   node self=0 nodes=[0, 1, 2] incarnation=10 seed=1 mode="fast"
 // Each later block has lines of input, then `----`, and then the expected actions, one per line:
 //   tick | control from=1 incarnation=11 message={...} | ...   as the simulator prints them
 //   wait ms=300        time goes on; then the node is ticked as often as it asked for
@@ -30,7 +30,7 @@ public:
         NodeConfig config;
         config.self = {term.number("self")};
         for (const auto& id : term.items("nodes")) living_.nodes.insert({id.as_number()});
-        config.linger = Duration{term.integer("linger_us")};
+        config.mode = term.text("mode") == "fast" ? Mode::fast : Mode::strict;
         if (term.has("segment_bytes")) config.segment_bytes = term.number("segment_bytes");
         if (term.has("checkpoint_rounds")) config.checkpoint_rounds = term.number("checkpoint_rounds");
         config.remote_ledger = term.has("remote_ledger");

@@ -104,6 +104,8 @@ public:
 
     /// Returns the client id, which is generated if the options did not specify one.
     [[nodiscard]] const std::string& client_id() const;
+    /// Returns the address of the node that the client is using or trying.
+    [[nodiscard]] std::string node() const;
     /// Returns the current instance: a random number that changes with each new session.
     [[nodiscard]] Instance instance() const;
     /// Returns the id of the ring's ledger, or 0 until a node has responded. A restore or an adoption changes it.

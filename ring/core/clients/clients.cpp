@@ -41,11 +41,8 @@ void Clients::handle_request(const ClientArrived& arrived) {
 }
 
 std::optional<Bid> Clients::make_bid(std::size_t capacity, bool token_is_empty, bool is_opener) {
-    return with_proof(queue_.make_bid(capacity, token_is_empty, is_opener));
-}
-
-/// Lets this bid, or else an empty one, confirm that the session table is up to date (see judge_by_round).
-std::optional<Bid> Clients::with_proof(std::optional<Bid> bid) {
+    auto bid = queue_.make_bid(capacity, token_is_empty, is_opener);
+    // This bid, or else an empty one, also confirms that the session table is up to date (see judge_by_round).
     if (!bid && hellos_need_round()) bid = Bid{context_.config.self, {}, {}};
     if (bid && may_begin_proof()) {
         proof_ = bid->entries.empty() ? Proof::empty_bid : Proof::bid;

@@ -63,15 +63,6 @@ public:
     /// @return nullopt if there is no work or nothing fits, in which case the node votes without bidding.
     [[nodiscard]] std::optional<Bid> make_bid(std::size_t capacity, bool token_is_empty, bool is_opener = false);
 
-    /// Returns true if a hello or bye needs a round, and is not queued behind its own client's messages.
-    [[nodiscard]] bool has_session_requests() const {
-        return queue_.has_session_requests() || hellos_need_round() || proof_ == Proof::empty_bid;
-    }
-    /// Like make_bid(), but takes only those requests.
-    [[nodiscard]] std::optional<Bid> make_session_bid(std::size_t capacity) {
-        return with_proof(queue_.make_session_bid(capacity));
-    }
-
     /// Copies as many queued pushes as fit into a wake message, without dequeuing them.
     void add_copies(Wake& wake) const;
 
@@ -157,7 +148,6 @@ private:
     };
     [[nodiscard]] bool may_begin_proof() const { return context_.config.remote_ledger && proof_ == Proof::none; }
     [[nodiscard]] bool hellos_need_round() const { return may_begin_proof() && hellos_.any_waits(); }
-    [[nodiscard]] std::optional<Bid> with_proof(std::optional<Bid> bid);
     void handle_request(const ClientArrived& arrived);
     [[nodiscard]] bool answer_if_decided(const Pending& pending);
     [[nodiscard]] bool any_client_waits() const { return hellos_.any_waits() || answers_.owes_any(); }

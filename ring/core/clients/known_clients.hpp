@@ -47,6 +47,7 @@ struct NodeClient {
     bool bye_waits = false;             ///< its bye is in the queue or in a bid
     bool has_moved = false;             ///< the client has written through another node since its last request here
     std::uint64_t poll = 0;             ///< the number of the first ledger poll that starts after the hello arrived
+    std::uint64_t last_bid = 0;         ///< the number of the last bid that took one of its requests
     Round ack_owed_for;                 ///< the last round for which an ack was scheduled
     Round end_owed_for;                 ///< the last round for which an end-of-session rejection was scheduled
     std::size_t pending_bytes = 0;

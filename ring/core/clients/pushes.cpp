@@ -50,7 +50,8 @@ void Pushes::arrived(const ClientArrived& arrived, const PushRequest& push, cons
     if (refuse_as_busy(*client, push, arrived)) return;
     client->dropping = false;
     client->accepted = push.last();
-    queue_.add({client, Pending::Kind::push, client->session_epoch, push.first, push.last(), arrived.frame});
+    queue_.add({client, Pending::Kind::push, client->session_epoch, push.first, push.last(), arrived.frame,
+                MessageReader{push}.next().timestamp});
 }
 
 void Pushes::arrived(const Connection& connection, const ByeRequest& bye) {

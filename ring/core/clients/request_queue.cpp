@@ -1,6 +1,7 @@
 #include "ring/core/clients/request_queue.hpp"
 
 #include <algorithm>
+#include <utility>
 
 #include "common/assert.hpp"
 #include "ring/core/clients/own_client.hpp"
@@ -37,11 +38,6 @@ private:
     Bytes packed_;
 };
 
-/// Returns true for a hello or bye that can go first without overtaking a request of its own client.
-bool is_session_request(const Pending& pending) {
-    return pending.kind != Pending::Kind::push && pending.client->pending_bytes == pending.cost();
-}
-
 }  // namespace
 
 /// A sender may only queue more if the free space is at least as large as its current usage (dynamic thresholds,
@@ -60,7 +56,6 @@ void RequestQueue::add(Pending pending) {
     client.pending_bytes += pending.cost();
     if (pending.kind == Pending::Kind::bye) client.bye_waits = true;
     if (pending.kind == Pending::Kind::hello) ++hellos_;
-    if (pending.kind == Pending::Kind::push) ++pushes_;
     ++client.references;
     pending_bytes_ += pending.cost();
     pending_messages_ += pending.messages();
@@ -75,7 +70,6 @@ void RequestQueue::dequeued(const Pending& pending) {
     pending_messages_ -= pending.messages();
     if (pending.kind == Pending::Kind::bye) pending.client->bye_waits = false;
     if (pending.kind == Pending::Kind::hello) --hellos_;
-    if (pending.kind == Pending::Kind::push) --pushes_;
 }
 
 std::optional<Bid> RequestQueue::make_bid(std::size_t capacity, bool token_is_empty, bool is_opener) {
@@ -84,26 +78,12 @@ std::optional<Bid> RequestQueue::make_bid(std::size_t capacity, bool token_is_em
     const auto limit = is_opener ? config_.opener_bid_bytes() : config_.bid_bytes;
     const bool all_fit = pending_bytes_ <= std::min(capacity, limit) && pending_messages_ <= limits::bid_messages_max;
     if (!all_fit) order_by_turns();
-    return bid_front(queue_.size(), capacity, limit, token_is_empty);
-}
-
-bool RequestQueue::has_session_requests() const {
-    return pushes_ < queue_.size() && std::ranges::any_of(queue_, is_session_request);
-}
-
-std::optional<Bid> RequestQueue::make_session_bid(std::size_t capacity) {
-    ANEL_ASSERT(in_bid_ == 0);
-    const auto others = std::ranges::stable_partition(queue_, is_session_request);
-    return bid_front(queue_.size() - others.size(), capacity, config_.bid_bytes, false);
-}
-
-std::optional<Bid> RequestQueue::bid_front(std::size_t count, std::size_t capacity, std::size_t limit,
-                                           bool token_is_empty) {
+    ++bids_;
     Bid bid{config_.self, {}, {}};
     ChunkPacker packer{bid};
     std::size_t bytes = 0;
     std::size_t messages = 0;
-    while (in_bid_ < count) {
+    while (has_work()) {
         auto& pending = queue_[in_bid_];
         // Advance the fair queuing clock even if this request does not fit. Otherwise, newer small requests could keep
         // overtaking it.
@@ -113,9 +93,13 @@ std::optional<Bid> RequestQueue::bid_front(std::size_t count, std::size_t capaci
         messages += pending.messages();
         if (in_bid_ > 0 && messages > limits::bid_messages_max) break;
         if (after > capacity && !(token_is_empty && in_bid_ == 0)) break;
+        const bool is_clients_first = std::exchange(pending.client->last_bid, bids_) != bids_;
         // Do not put a client's bye in the same round as its push. The bye deletes the session, so we could not tell
         // afterwards whether the push was written.
-        if (pending.kind == Pending::Kind::bye && has_request_in_bid(*pending.client)) break;
+        if (pending.kind == Pending::Kind::bye && !is_clients_first) break;
+        // A client's later messages never sort before its first, whatever their timestamps.
+        if (pending.kind == Pending::Kind::push && is_clients_first)
+            bid.earliest = std::min(pending.timestamp, bid.earliest.value_or(pending.timestamp));
         packer.add(pending.frame, pending.session_epoch);
         pending.was_bid = true;
         bytes = after;
@@ -139,11 +123,6 @@ void RequestQueue::order_by_turns() {
     const auto newcomers = std::is_sorted_until(queue_.begin(), queue_.end(), earlier);
     std::stable_sort(newcomers, queue_.end(), earlier);
     std::inplace_merge(queue_.begin(), newcomers, queue_.end(), earlier);
-}
-
-bool RequestQueue::has_request_in_bid(const NodeClient& client) const {
-    return std::any_of(queue_.begin(), queue_.begin() + static_cast<std::ptrdiff_t>(in_bid_),
-                       [&](const Pending& pending) { return pending.client == &client; });
 }
 
 /// Only pushes are attached, because the Wake message may be delayed. A stale push is harmless: it is ignored if its

@@ -22,8 +22,9 @@ struct Pending {
     ClientSequence first;
     ClientSequence last;
     Blob frame;
-    std::uint64_t turn = 0;  ///< the fair queuing priority, lowest first; see order_by_turns()
-    bool was_bid = false;    ///< the request has been submitted, so another node may have committed it
+    Timestamp timestamp = 0;  ///< of a push's first message
+    std::uint64_t turn = 0;   ///< the fair queuing priority, lowest first; see order_by_turns()
+    bool was_bid = false;     ///< the request has been submitted, so another node may have committed it
     [[nodiscard]] std::size_t messages() const { return kind == Kind::push ? last.value - first.value + 1 : 0; }
     [[nodiscard]] std::size_t cost() const { return frame.size() + sizeof(Pending); }
 };
@@ -42,8 +43,6 @@ public:
 
     /// See Clients::make_bid().
     [[nodiscard]] std::optional<Bid> make_bid(std::size_t capacity, bool token_is_empty, bool is_opener);
-    [[nodiscard]] std::optional<Bid> make_session_bid(std::size_t capacity);
-    [[nodiscard]] bool has_session_requests() const;
     /// Copies as many queued pushes as fit into a wake message, without dequeuing them.
     void add_copies(Wake& wake) const;
     /// Dequeues the requests in the current bid, and appends them to `taken`.
@@ -73,10 +72,6 @@ public:
 
 private:
     void order_by_turns();
-    /// Builds a bid from at most `count` requests at the front of the queue.
-    [[nodiscard]] std::optional<Bid> bid_front(std::size_t count, std::size_t capacity, std::size_t limit,
-                                               bool token_is_empty);
-    [[nodiscard]] bool has_request_in_bid(const NodeClient& client) const;
     void take_front(std::size_t count, std::vector<Pending>& taken);
     void dequeued(const Pending& pending);
 
@@ -85,7 +80,7 @@ private:
     std::size_t in_bid_ = 0;  ///< the number of requests in the current bid
     std::uint64_t turn_ = 0;  ///< the virtual clock for fair queuing: the highest `turn` that a bid has reached
     std::size_t hellos_ = 0;  ///< the number of queued hellos
-    std::size_t pushes_ = 0;
+    std::uint64_t bids_ = 0;  ///< numbers the bids
     std::size_t pending_bytes_ = 0;
     std::size_t pending_messages_ = 0;
 };

@@ -1,5 +1,8 @@
 #include "ring/core/token/token_handler.hpp"
 
+#include <algorithm>
+#include <utility>
+
 #include "common/assert.hpp"
 #include "ring/core/token/round_builder.hpp"
 
@@ -22,7 +25,6 @@ void TokenHandler::end() {
     bid_in_.reset();
     is_resting_ = false;
     woken_by_ = 0;
-    linger_.reset();
     suspicion_.reset();
     writer_.end();
     wait_.end();
@@ -43,7 +45,8 @@ void TokenHandler::token_arrived(Token token) {
     if (has_seen(token.hop) || held_) return;  // the caller acks duplicate tokens
     last_hop_ = token.hop;
     held_ = std::move(token);
-    sent_.reset();  // the token has come back, so there is no need to resend it
+    sent_.reset();                              // the token has come back, so there is no need to resend it
+    if (wait_.left_with_bids()) woken_by_ = 0;  // that round's result gives every member a turn
     wait_.served();
     apply_closed_rounds();
     if (!suspicion_) serve();
@@ -82,11 +85,10 @@ void TokenHandler::settle_bid(const ClosedRound& round) {
 
 /// Decides what to do with the token.
 void TokenHandler::serve() {
-    if (held_->open && held_->open->opener == self()) {
-        if (linger_.is_in_session_lap()) session_lap_returned();
-        else round_returned();
+    if (held_->open && held_->open->candidate == self()) {
+        round_returned();
     } else if (held_->open) {
-        wait_.holder_is(held_->open->opener);
+        wait_.holder_is(held_->open->candidate);
         vote();
         forward();
     } else if (has_work()) {
@@ -107,24 +109,29 @@ void TokenHandler::open_round() {
 }
 
 void TokenHandler::put_round_on_token() {
-    held_->open = OpenRound{.opened = held_->hop, .opener = self(), .bids = {}};
+    held_->open = OpenRound{.opened = held_->hop, .candidate = self(), .bids = {}};
     woken_by_ = 0;
-    linger_.reset();
     wait_.holder_is(self());
 }
 
-/// Votes, and bids as many of our clients' requests as fit on the token.
+/// Bids as many of our clients' requests as fit on the token, and votes for the candidate or for this node. A member
+/// bids only once in a round, but votes whenever the token passes.
 void TokenHandler::vote() {
-    if ((held_->open->votes & bit_of(self())) != 0) return;
-    std::size_t used = 0;
-    for (const auto& bid : held_->open->bids) used += bid.bytes();
-    const auto capacity = context_.config.token_bytes - std::min(used, context_.config.token_bytes);
-    const bool is_first_bid = used == 0;  // which may exceed the capacity, so that any message can travel
-    vote_with(linger_.bars_messages(*held_->open) ? clients_.make_session_bid(capacity)
-                                                  : clients_.make_bid(capacity, is_first_bid));
+    auto& open = *held_->open;
+    // An epoch's first lap takes no bids. It must be quick, because the view change is waiting for it.
+    if (!bid_in_ && held_->hop.value > view_.members.size()) {
+        const auto used = open.bytes();
+        const auto capacity = context_.config.token_bytes - std::min(used, context_.config.token_bytes);
+        const bool is_first_bid = used == 0;  // which may exceed the capacity, so that any message can travel
+        add_bid(clients_.make_bid(capacity, is_first_bid));
+    }
+    // A full token takes no new candidate. Otherwise, a slow clock would always win, and the winner's successor could
+    // fill every token before it reached the member that is waiting for room.
+    if (!open.full && beats_candidate()) stand();
+    open.votes |= bit_of(self());
 }
 
-void TokenHandler::vote_with(std::optional<Bid> bid) {
+void TokenHandler::add_bid(std::optional<Bid> bid) {
     auto& open = *held_->open;
     if (bid) {
         open.bids.push_back(std::move(*bid));
@@ -132,7 +139,20 @@ void TokenHandler::vote_with(std::optional<Bid> bid) {
     } else if (clients_.has_work()) {
         open.full = true;  // we need a turn in a later round
     }
-    open.votes |= bit_of(self());
+}
+
+/// The earlier timestamp wins, and a tie goes to the lower id, just as when the messages are sorted.
+bool TokenHandler::beats_candidate() const {
+    const auto& open = *held_->open;
+    const auto ours = open.earliest_of(self());
+    const auto theirs = open.earliest_of(open.candidate);
+    return ours && (!theirs || std::pair{*ours, self()} < std::pair{*theirs, open.candidate});
+}
+
+void TokenHandler::stand() {
+    held_->open->candidate = self();
+    held_->open->votes = 0;
+    wait_.holder_is(self());
 }
 
 bool TokenHandler::elected() const {
@@ -143,7 +163,7 @@ bool TokenHandler::elected() const {
 
 // --- close and write -------------------------------------------------------------------------------
 
-/// Handles a round that this node opened, after it has completed its lap.
+/// Handles a round that has made a whole lap with this node as its candidate.
 void TokenHandler::round_returned() {
     if (!elected()) return end_epoch();
     if (!held_->open->bids.empty() || context_.round_is_due()) return close_round();
@@ -189,8 +209,7 @@ void TokenHandler::finish_round(ClosedRound closed) {
     wait_.holder_is(self());
     settle_bid(closed);
     held_->closed.push_back(std::move(closed));
-    if (linger_.is_in_session_lap()) open_session_lap();
-    else pass_on(*std::exchange(held_->open, std::nullopt));
+    pass_on(*std::exchange(held_->open, std::nullopt));
 }
 
 void TokenHandler::became_durable(Round round) {
@@ -212,7 +231,7 @@ void TokenHandler::pass_on(OpenRound) { forward(); }
 void TokenHandler::forward() {
     is_resting_ = false;
     // A round with messages will send its result around, so we need not ask for the token again.
-    wait_.token_left(held_->open && !held_->open->bids.empty() && !linger_.bars_messages(*held_->open));
+    wait_.token_left(held_->open && !held_->open->bids.empty());
     held_->hop = held_->hop.next();
     if (solo()) {  // the token returns immediately
         last_hop_ = held_->hop;
@@ -225,8 +244,12 @@ void TokenHandler::forward() {
 }
 
 void TokenHandler::send() {
-    resend_at_ = context_.after(&Timing::hop_resend);
+    resend_at_ = is_large(*sent_) ? std::nullopt : std::optional{context_.after(&Timing::hop_resend)};
     context_.act(SendLink{*outbound_, *sent_});
+}
+
+bool TokenHandler::is_on_slow_hop() const {
+    return sent_ && (is_large(*sent_) || context_.now.steady >= sent_at_ + context_.config.timing.wake_resend);
 }
 
 void TokenHandler::hop_acked(const HopAck& ack) {
@@ -235,13 +258,12 @@ void TokenHandler::hop_acked(const HopAck& ack) {
 
 void TokenHandler::ticked() {
     const auto now = context_.now.steady;
-    if (is_resting_ && linger_.is_over()) return open_round();
     if (sent_) {
         if (now >= sent_at_ + context_.overdue_after()) {
             suspicion_ = Suspicion{SuspectReason::token_overdue, view_.successor(self()).id};
             return;
         }
-        if (now >= resend_at_) send();
+        if (resend_at_ && now >= *resend_at_) send();
     }
     if (!held_ && !wait_.ticked()) suspicion_ = Suspicion{SuspectReason::token_overdue, self()};
 }
@@ -261,37 +283,13 @@ void TokenHandler::rest() {
 void TokenHandler::act_on_work() {
     if (suspicion_) return;  // the epoch is over
     if (!held_) return wait_.wait_if_needed();
-    if (is_resting_ && linger_.is_set()) linger();
-    else if (is_resting_ && has_work()) stop_resting();
+    if (is_resting_ && has_work()) stop_resting();
 }
 
-/// Makes messages wait, but not hellos and byes (linger.hpp).
-void TokenHandler::linger() {
-    if (linger_.is_hurried() || clients_.has_session_requests()) open_session_lap();
-    else if (has_work()) linger_.start();
-}
-
-void TokenHandler::open_session_lap() {
-    if (linger_.is_over()) return open_round();
-    // A member that does not linger bids messages even in a session lap, and could keep such laps going forever.
-    const bool took_messages =
-        !held_->closed.empty() && held_->closed.back().result && held_->closed.back().result->count > 0;
-    if (clients_.pending_messages() > 0 || woken_by_ != 0 || took_messages) linger_.start();
-    held_->open = linger_.begin_session_lap(held_->hop);
-    vote();
-    forward();
-}
-
-void TokenHandler::session_lap_returned() {
-    if (!held_->open->bids.empty()) return close_round();
-    held_->open.reset();
-    rest();
-}
-
+/// The sender of a slow hop answers for the token as a holder does, so the timeout applies to a hop and not to a lap.
 void TokenHandler::wake_arrived(NodeId from, const Wake& wake) {
-    if (wake.is_ping()) linger_.hurry();
-    else woken_by_ |= bit_of(from);
-    if (!held_ || context_.ledger_hangs()) return;
+    if (!wake.is_ping()) woken_by_ |= bit_of(from);
+    if ((!held_ && !is_on_slow_hop()) || context_.ledger_hangs()) return;
     context_.send(from, WakeAck{view_.epoch});
     if (context_.ledger_is_away()) context_.send(from, Waiting{view_.epoch, true});
 }
@@ -306,9 +304,12 @@ void TokenHandler::found_sealed() {
 }
 
 std::optional<Instant> TokenHandler::next_wakeup() const {
-    if (is_resting_) return linger_.until() ? linger_.until() : context_.check_file_at();
+    if (is_resting_) return context_.check_file_at();
     std::optional<Instant> soonest;
-    if (sent_) sooner(soonest, std::min(resend_at_, sent_at_ + context_.overdue_after()));
+    if (sent_) {
+        soonest = sent_at_ + context_.overdue_after();
+        sooner(soonest, resend_at_);
+    }
     if (!held_) sooner(soonest, wait_.next_wakeup());
     return soonest;
 }
@@ -316,8 +317,6 @@ std::optional<Instant> TokenHandler::next_wakeup() const {
 void TokenHandler::check_invariants() const {
     // The token cannot be both held and in flight to the successor.
     ANEL_ASSERT(!held_ || !sent_);
-    // The `linger` timer only runs while the token rests here, or is on a session lap.
-    ANEL_ASSERT(!linger_.until() || is_resting_ || linger_.is_in_session_lap());
     // A resting token is here, and carries no messages.
     ANEL_ASSERT(!is_resting_ || (held_ && (!held_->open || held_->open->bids.empty())));
 }

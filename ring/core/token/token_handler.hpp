@@ -1,9 +1,8 @@
-// The textbook token ring: receive, bid, vote, close, write, forward, retransmit.
+// The textbook token ring: receive, bid, vote, elect, write, forward, retransmit.
 #pragma once
 
 #include <optional>
 
-#include "ring/core/token/linger.hpp"
 #include "ring/core/token/round_writer.hpp"
 #include "ring/core/token/waking.hpp"
 
@@ -15,17 +14,17 @@ struct Suspicion {
     NodeId about;
 };
 
-/// Handles the current epoch's token on one member. A round with nodes 0, 1 and 2 works as follows:
-/// 1. Node 0 has the token, and a client's message is waiting. It opens a round, adds its pending messages (its *bid*)
-///    and its vote, and sends the token to node 1 (open_round, vote, forward).
-/// 2. Nodes 1 and 2 do the same in turn. A node without messages still votes (token_arrived, serve, vote, forward).
-/// 3. The token returns to node 0 with every vote. Node 0 sorts the messages and writes them (close_round).
-/// 4. Node 0 puts the result on the token and forwards it (round_written, finish_round). Each member applies the result,
-///    and the first one with new messages opens the next round. If there is none, the token rests at node 0 until a
-///    member wakes it (waking.hpp).
-/// 5. Once the round is on disk, node 0 tells the members that bid, and they ack their clients (became_durable).
-///
-/// Without the `linger` setting, all mentions of `linger_` and of session laps have no effect (linger.hpp).
+/// Handles the current epoch's token on one member. In each round, the members elect the one with the earliest message
+/// as the writer (Chang and Roberts, 1979). For example, nodes 0, 1 and 2 have messages stamped 30, 10 and 20:
+/// 1. Node 0 has the token. It opens a round with itself as the candidate, adds its messages (its *bid*) and its vote,
+///    and sends the token to node 1 (open_round, vote, forward).
+/// 2. Node 1 adds its bid, and replaces the candidate because 10 is earlier than 30 (token_arrived, serve, vote, stand).
+/// 3. Node 2 adds its bid and votes for node 1. Node 0 votes for it too, and so would a node without messages.
+/// 4. The token returns to node 1 with every vote. Node 1 sorts all the messages and writes them (close_round).
+/// 5. Node 1 puts the result on the token and forwards it (round_written, finish_round). Each member applies the
+///    result, and the first one with new messages opens the next round. If there is none, the token rests at node 1
+///    until a member wakes it (waking.hpp).
+/// 6. Once the round is on disk, node 1 tells the members that bid, and they ack their clients (became_durable).
 ///
 /// Three rules guarantee that an epoch has only one token, and safety depends on all of them (docs/DESIGN.md, section
 /// 3). First, the coordinator creates the token only once. Second, a member accepts a token only from its predecessor
@@ -33,7 +32,8 @@ struct Suspicion {
 ///
 /// For example, node 0 sends hop 7 to node 1, which forwards the token as hop 8. Node 1 does not ack, because the
 /// token's return to node 0 proves that it arrived. If it does not return within 50 ms (a sixth of the timeout), node 0
-/// resends hop 7. Node 1 then acks the duplicate and drops it.
+/// resends hop 7. Node 1 then acks the duplicate and drops it. A large token is acked at once and never resent. If it
+/// is lost, the epoch ends, and the members bid again in the next one.
 ///
 /// This class does not end the epoch itself. It records failures, such as an overdue token or a write that the ledger
 /// rejected, and the caller passes them to Membership (see take_suspicion).
@@ -88,10 +88,13 @@ public:
     /// Returns true if the token is resting or elsewhere, and all rounds that this node wrote are durable.
     [[nodiscard]] bool may_leave() const { return (!held_ || is_resting_) && writer_.is_all_durable(); }
     [[nodiscard]] bool has_seen(Hop hop) const { return hop <= last_hop_; }
+    [[nodiscard]] bool is_large(const Token& token) const {
+        return token.open && token.open->bytes() >= context_.config.large_token_bytes;
+    }
     /// Returns true if the token will stay here until there is work to do, or until a remote ledger responds.
     [[nodiscard]] bool stays_here() const { return context_.config.remote_ledger ? holds() : is_resting_; }
     /// Returns true if the token is resting here, and nobody is known to be waiting for it.
-    [[nodiscard]] bool parked() const { return is_resting_ && held_->closed.empty() && !linger_.until(); }
+    [[nodiscard]] bool parked() const { return is_resting_ && held_->closed.empty(); }
     [[nodiscard]] SegmentNumber segment() const { return writer_.segment(); }
     [[nodiscard]] virtual std::optional<Instant> next_wakeup() const;
     virtual void check_invariants() const;
@@ -104,7 +107,9 @@ protected:
     virtual void open_round();
     void put_round_on_token();
     virtual void vote();
-    void vote_with(std::optional<Bid> bid);
+    [[nodiscard]] virtual bool beats_candidate() const;
+    void stand();
+    void add_bid(std::optional<Bid> bid);
     virtual void round_returned();
     void close_round();
     void finish_round(ClosedRound closed);
@@ -112,16 +117,13 @@ protected:
     virtual void forward();
     void rest();
     virtual void stop_resting() { open_round(); }
-    void linger();
-    void open_session_lap();
-    void session_lap_returned();
     virtual void notify(NodeId member, Round durable);
 
     /// Returns true if a request is waiting here or at another member, or if a rotation or checkpoint needs a round.
     [[nodiscard]] virtual bool has_work() const {
         return clients_.has_work() || woken_by_ != 0 || context_.round_is_due();
     }
-    /// Returns true if every other member has voted in the open round.
+    /// Returns true if every other member has voted for the candidate.
     [[nodiscard]] bool elected() const;
     [[nodiscard]] ClosedRound closed_round() const;
     void settle_bid(const ClosedRound& round);
@@ -139,18 +141,18 @@ protected:
 
     bool is_resting_ = false;
     std::uint64_t woken_by_ = 0;  ///< a bit mask of the members that have asked for the token
-    Linger linger_{context_};
     TokenWait wait_{context_, clients_, view_};
 
 private:
     void send();
+    [[nodiscard]] bool is_on_slow_hop() const;
 
     std::optional<Suspicion> suspicion_;
     std::optional<LinkId> outbound_;
     Hop last_hop_;
     std::optional<Token> sent_;  ///< the forwarded token, until it is acked or returns
     Instant sent_at_;
-    Instant resend_at_;
+    std::optional<Instant> resend_at_;
 };
 
 }  // namespace anel

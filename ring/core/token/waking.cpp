@@ -17,15 +17,12 @@ void TokenWait::end() {
 }
 
 void TokenWait::wait_if_needed() {
-    if (since_ && !has_asked_for_session_lap_ && presumed_holder_ != context_.config.self && needs_session_lap())
-        wake(presumed_holder_, false);
     if (since_ || !needs_token()) return;
-    has_asked_for_session_lap_ = false;
     since_ = context_.now.steady;
     last_heard_at_ = std::exchange(pinged_at_, std::nullopt).value_or(*since_);
     if (left_with_bids_) {
         // The token is circulating and should return on its own. Only send a wake if it is late.
-        wake_at_ = context_.after(&Timing::wake_delay);
+        wake_at_ = last_heard_at_ + context_.adapted(&Timing::wake_delay);
         return;
     }
     wake_at_ = context_.after(&Timing::wake_resend);
@@ -54,7 +51,7 @@ void TokenWait::served() {
     auto began = std::exchange(voted_at_, std::nullopt);
     sooner(began, since_);
     if (began && context_.config.remote_ledger)
-        context_.ledger_wait.step_took(context_.now.steady - *began - context_.config.linger, context_.now.steady);
+        context_.ledger_wait.step_took(context_.now.steady - *began, context_.now.steady);
     heard();
     wake_at_.reset();
     since_.reset();
@@ -83,29 +80,15 @@ bool TokenWait::ticked() {
     return true;
 }
 
-bool TokenWait::needs_session_lap() const {
-    return context_.config.linger > Duration::zero() && (probing_ || clients_.has_session_requests());
-}
-
 void TokenWait::wake(NodeId member, bool is_retry) {
-    if (needs_session_lap()) {
-        has_asked_for_session_lap_ = true;
-        context_.send(member, Wake::ping(view_.epoch));
-        // An ordinary wake would start the linger. Without messages, it is only a fallback for a holder that
-        // does not linger.
-        const auto late_at = clients_.has_bid() ? last_heard_at_ + context_.overdue_after() / 2
-                                                : *since_ + context_.adapted(&Timing::wake_delay);
-        if (clients_.pending_messages() == 0 && context_.now.steady < late_at) return;
-    }
     Wake message{view_.epoch, {}, {}};
     if (fill_) fill_(message);
     if (is_retry) message.all = false;  // the holder's reply may have been lost, so ask it to send the token this time
     context_.send(member, std::move(message));
 }
 
-/// A ring that lingers sends no such pings, because each would start a lap.
 std::optional<Instant> TokenWait::ping_due() const {
-    if (since_ || last_heard_at_ >= in_use_until_ || context_.config.linger > Duration::zero()) return std::nullopt;
+    if (since_ || last_heard_at_ >= in_use_until_) return std::nullopt;
     if (presumed_holder_ != view_.predecessor(context_.config.self).id) return std::nullopt;
     if (pinged_at_) return *pinged_at_ + context_.adapted(&Timing::wake_delay);
     return last_heard_at_ + context_.adapted(&Timing::ping_holder);

@@ -37,6 +37,7 @@ public:
         left_with_bids_ = with_bids;
         if (with_bids) voted_at_ = context_.now.steady;
     }
+    [[nodiscard]] bool left_with_bids() const { return left_with_bids_; }
     /// Returns true if this node is waiting for the token in order to submit client requests.
     [[nodiscard]] bool is_for_clients() const { return since_ && !probing_; }
     /// Sets a function that may add to each wake before it is sent.
@@ -64,7 +65,6 @@ public:
 private:
     [[nodiscard]] bool needs_token() const { return clients_.has_work() || clients_.has_bid() || probing_; }
     void heard();
-    [[nodiscard]] bool needs_session_lap() const;
     /// Returns when to send a ping, or when the outstanding one is late.
     [[nodiscard]] std::optional<Instant> ping_due() const;
     void wake(NodeId member, bool is_retry);
@@ -78,9 +78,8 @@ private:
     std::optional<Instant> voted_at_;  ///< when the token left with bids, until it comes back
     std::optional<Instant> since_;
     bool probing_ = false;
-    bool has_asked_for_session_lap_ = false;  ///< during the current wait
-    Instant last_heard_at_;                   ///< when we last saw the token or heard from its holder
-    std::optional<Instant> wake_at_;          ///< when the next wake is due
+    Instant last_heard_at_;           ///< when we last saw the token or heard from its holder
+    std::optional<Instant> wake_at_;  ///< when the next wake is due
     Instant in_use_until_;
     std::optional<Instant> pinged_at_;  ///< when the outstanding ping was sent
 };

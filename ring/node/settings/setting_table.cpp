@@ -35,8 +35,8 @@ struct Range {
     [[nodiscard]] bool has(std::uint64_t value) const { return value >= least && value <= most; }
 };
 
-/// Returns an accessor for a nested member. For example, at(&Settings::node, &NodeConfig::linger) selects
-/// `settings.node.linger`.
+/// Returns an accessor for a nested member. For example, at(&Settings::node, &NodeConfig::mode) selects
+/// `settings.node.mode`.
 template <class... Members>
 auto at(Members... members) {
     return [members...](auto& settings) -> auto& { return (settings.*....*members); };  // settings.*first.*second ...
@@ -229,14 +229,14 @@ const std::vector<Setting>& setting_table() {
                            "If restricted, the feed always needs a key, and the status page always needs its token"),
         {"link_ports", "ANEL_LINK_PORTS", "a range such as 6100-6199, or 0 for any free port",
          "Port range for links between neighbouring nodes", set_link_ports, show_link_ports},
-        one_of<std::string>({"log", "ANEL_LOG"},
-                            {{"error", "error"}, {"warn", "warn"}, {"info", "info"}, {"debug", "debug"}},
-                            at(&S::log_level), "Minimum level of the messages logged to standard error"),
-        one_of<Mode>({"mode", "ANEL_MODE"}, {{"fast", Mode::fast}, {"strict", Mode::strict}},
+        one_of<std::string>(
+            {"log", "ANEL_LOG"}, {{"error", "error"}, {"warn", "warn"}, {"info", "info"}, {"debug", "debug"}},
+            at(&S::log_level), "Minimum level of the messages logged to standard error; debug shows each hop"),
+        one_of<Mode>({"mode", "ANEL_MODE"}, {{"strict", Mode::strict}, {"fast", Mode::fast}},
                      at(node, &NodeConfig::mode),
-                     "If strict, every message travels on the token, and every node votes in every round"),
-        milliseconds({"linger_ms", "ANEL_LINGER_MS"}, {0, 60'000}, at(node, &NodeConfig::linger),
-                     "How long an idle ring waits for more messages before it starts a round"),
+                     "In strict mode, the nodes elect each round's writer; fast mode skips that for speed"),
+        milliseconds({"hop_delay_ms", "ANEL_HOP_DELAY_MS"}, {0, 2000}, at(&S::hop_delay),
+                     "How long a token with messages waits at each hop, so that you can watch the vote"),
         milliseconds({"token_timeout_ms", "ANEL_TOKEN_TIMEOUT_MS"}, {60, 60'000},
                      at(node, &NodeConfig::timing, &Timing::token_timeout),
                      "Time after which the token is considered lost; other timeouts are derived from it"),

@@ -42,6 +42,7 @@ struct Settings {
     std::string ledger;  ///< the address of a replicated ledger (engine_address.hpp); empty for a local ledger
     std::string bind;    ///< defaults to localhost, or to all interfaces if `advertise` is not local
     PortRange link_ports;
+    Duration hop_delay{0};  ///< see hop_delay.hpp
     /// The next two settings apply only to a new ledger. An existing ledger keeps its stored values.
     OutputFormat format = OutputFormat::classic;
     OutputSettings output;

@@ -26,8 +26,12 @@ Json token_of(const TokenSeen& token) {
     Json json{{"epoch", token.epoch.value}, {"hop", token.hop.value}, {"open", nullptr}};
     if (!token.open) return json;
     auto bids = Json::array();
-    for (const auto& bid : token.bids) bids.push_back({{"node", bid.node.value}, {"frames", bid.frames}});
-    json["open"] = {{"opener", token.opener.value}, {"votes", ids_of_votes(token.votes)}, {"bids", bids}};
+    for (const auto& bid : token.bids) {
+        bids.push_back({{"node", bid.node.value}, {"frames", bid.frames}});
+        // The timestamp is sent as a string, because JavaScript rounds large integers.
+        if (bid.earliest) bids.back()["earliest"] = std::to_string(*bid.earliest);
+    }
+    json["open"] = {{"candidate", token.candidate.value}, {"votes", ids_of_votes(token.votes)}, {"bids", bids}};
     return json;
 }
 

@@ -143,7 +143,7 @@ nlohmann::ordered_json status_object(const Report& report, const ProcessInfo& pr
         {"uptime_ms", ms(steady_now() - process.started.steady)},
         {"token_timeout_ms", ms(config.timing.token_timeout)},
         {"mode", config.mode == Mode::strict ? "strict" : "fast"},
-        {"linger_ms", ms(config.linger)},
+        {"hop_delay_ms", ms(process.settings.hop_delay)},
         {"overdue_after_ms", ms(node.overdue_after)},
         {"timing", timing_json(config.timing)},
         {"format", name_of(config.format)},

@@ -1,22 +1,23 @@
 // `anel demo`: a demo client that behaves like the clients of the reference system.
+#include <fcntl.h>
 #include <fmt/format.h>
+#include <sys/file.h>
+#include <unistd.h>
 
-#include <random>
+#include <algorithm>
+#include <cerrno>
+#include <cstring>
 
 #include "anel/client.hpp"
-#include "client/src/checks.hpp"
-#include "common/endpoint.hpp"
+#include "common/descriptor.hpp"
 #include "common/os/clock.hpp"
 #include "common/random_number.hpp"
 #include "ring/tools/cli/commands.hpp"
-#include "ring/tools/status/ask_nodes.hpp"
-#include "ring/tools/up/demo_step.hpp"
 
 namespace anel::command {
 namespace {
 
 using namespace std::chrono_literals;
-using std::chrono::microseconds;
 
 struct DemoOptions {
     std::uint64_t client = 0;
@@ -26,10 +27,8 @@ struct DemoOptions {
     std::string id;
     std::uint64_t count = 0;
     std::uint64_t interval_ms = 1000;
-    std::uint64_t together = 0;
+    std::string together;
 };
-
-microseconds wall() { return microseconds{moment_now().wall_us}; }
 
 /// Waits indefinitely for the outcome. Returns nullopt if interrupted by a signal.
 std::optional<client::Outcome> wait_for(std::future<client::Outcome>& outcome) {
@@ -43,37 +42,15 @@ std::optional<client::Outcome> wait_for(std::future<client::Outcome>& outcome) {
     return outcome.get();
 }
 
-/// Resolves the addresses in advance where possible. DNS lookups are slow under Podman. Repeating them on every poll in
-/// wait_for_others() would make clients miss the synchronized start.
-std::vector<std::string> as_numbers(std::vector<std::string> nodes) {
-    for (auto& node : nodes) {
-        const auto address = *client::parse_address(node);
-        if (const auto host = resolve_host(address.host)) node = to_text(Endpoint{*host, address.port});
-    }
-    return nodes;
-}
-
-/// Waits until the nodes have `wanted` clients and have committed all of their `hello` messages.
-/// @return the last round at that point, or nullopt after 15 seconds.
-std::optional<Round> wait_for_others(const std::vector<std::string>& nodes, const StatusAccess& access,
-                                     std::uint64_t wanted) {
-    for (const auto until = steady_now() + 15s; !signalled() && steady_now() < until; sleep_for(50ms)) {
-        std::uint64_t clients = 0;
-        std::uint64_t pending = 0;
-        Round last;
-        for (const auto& answer : ask_all(nodes, 200, access)) {
-            if (!answer.status) continue;
-            const auto number = [&](const char* name) {
-                const auto found = answer.status->find(name);
-                return found != answer.status->end() && found->is_number_unsigned() ? found->get<std::uint64_t>() : 0;
-            };
-            clients += number("clients");
-            pending += number("pending_bytes");
-            last = std::max(last, Round{number("round")});
-        }
-        if (clients >= wanted && pending == 0) return last;
-    }
-    return std::nullopt;
+/// Agrees with the other clients on when message 0 is due. Every running client holds a shared lock on the file, so only
+/// the first one can write its proposal there.
+std::optional<Instant> agree_on_start(const Descriptor& file, Instant start) {
+    constexpr ssize_t size = sizeof start;
+    if (!file.valid()) return std::nullopt;
+    if (::flock(file.get(), LOCK_EX | LOCK_NB) == 0 && ::pwrite(file.get(), &start, size, 0) != size)
+        return std::nullopt;
+    if (::flock(file.get(), LOCK_SH) != 0 || ::pread(file.get(), &start, size, 0) != size) return std::nullopt;
+    return start;
 }
 
 int run(const DemoOptions& options) {
@@ -86,37 +63,42 @@ int run(const DemoOptions& options) {
     wanted.first_node = options.first_node;
     wanted.stay = true;         // so that the output shows each client on a different node
     wanted.batch_messages = 1;  // otherwise a second message would wait for the first one's ack
+    const Duration interval = std::chrono::milliseconds{options.interval_ms};
+    wanted.timing.answer_timeout = std::max(wanted.timing.answer_timeout, interval / 2);  // a slow lap is not a failure
     catch_signals_while_printing();
-    // Resolve the addresses first, because the other clients may start as soon as we send `hello`.
-    const auto asked = options.together > 0 ? as_numbers(*nodes) : *nodes;
-    auto started = client::Client::start(std::move(wanted));
-    if (!started) return fail("demo", started.error().text, exit_usage);
-    auto& client = **started;
 
-    std::mt19937_64 random{random_number()};
-    const microseconds interval = std::chrono::milliseconds{options.interval_ms};
-    std::uniform_int_distribution<std::int64_t> within{0, std::max<std::int64_t>(interval.count() - 1, 0)};
-    std::optional<DemoStep> step;
-    if (options.together > 0) {
-        const auto access = status_access({}, options.key_file);
-        if (!access) return fail("demo", access.error());
-        step.emplace(interval, wait_for_others(asked, *access, options.together));
-        sleep_for(interval / 2);  // give the other clients time to see that the ring is idle
+    std::optional<Instant> start = steady_now() + std::min<Duration>(interval, 1s);
+    Descriptor shared;
+    if (!options.together.empty()) {
+        shared = Descriptor{::open(options.together.c_str(), O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600)};
+        start = agree_on_start(shared, *start);
+        if (!start)
+            return fail("demo", fmt::format("--together {}: {}", options.together, std::strerror(errno)), exit_usage);
     }
-    const auto end = options.count == 0 ? UINT64_MAX : options.count;
-    for (std::uint64_t next = 0, due = 1; !signalled() && next < end;) {
-        if (step) {
-            sleep_for(DemoStep::pause(interval, random));
-        } else if (interval.count() > 0) {
-            // Wake at a random time in the next interval.
-            sleep_for(interval - wall() % interval + microseconds{within(random)});
+    const auto time_until = [&](std::uint64_t number) {
+        return *start + static_cast<std::int64_t>(number) * interval - steady_now();
+    };
+    const auto is_due = [&](std::uint64_t number) { return interval > 0s && time_until(number) <= 0s; };
+    std::uint64_t next = 0;
+    while (shared.valid() && is_due(next)) ++next;  // the other clients have started without us
+
+    std::unique_ptr<client::Client> client;
+    for (const auto end = options.count == 0 ? UINT64_MAX : next + options.count; next < end;) {
+        // After a failover, try our own node again now and then, because two clients at one node may split a round.
+        if (!client ||
+            (shared.valid() && next % 5 == 0 && client->node() != (*nodes)[options.first_node % nodes->size()])) {
+            auto started = client::Client::start(wanted);
+            if (!started) return fail("demo", started.error().text, exit_usage);
+            client = std::move(*started);
         }
+        sleep_for(time_until(next));
         if (signalled()) break;
-        const auto time = wall().count() % 1'000'000;
+        // The timestamp is random, so that any node can win. After an outage, several messages are due.
+        const auto time = static_cast<Timestamp>(random_number() % 1'000'000);
         std::future<client::Outcome> pushed;
-        for (const auto last = std::min(end, next + due); next < last; ++next) {
-            pushed = client.push(fmt::format("client {} time: {} - message: {}", options.client, time, next), time);
-        }
+        do {
+            pushed = client->push(fmt::format("client {} time: {} - message: {}", options.client, time, next), time);
+        } while (++next < end && is_due(next));
         const auto number = next - 1;
         const auto outcome = wait_for(pushed);
         if (!outcome) break;
@@ -126,7 +108,6 @@ int run(const DemoOptions& options) {
         if (const auto* unknown = std::get_if<client::Unknown>(&*outcome)) {
             return fail("demo", fmt::format("message {}: outcome unknown: {}", number, to_text(*unknown)), 3);
         }
-        if (step) due = step->acked(std::get<client::Durable>(*outcome).acked_round, steady_now());
     }
     return exit_success;
 }
@@ -147,7 +128,7 @@ Command demo_command() {
              "Time between messages; with 0, each is sent as soon as the previous one is durable", "MS")
         .show_default = true;
     command.add("--together", &options->together,
-                "Run in lockstep with N clients in total; set the nodes' --linger-ms to 80% of the interval", "N");
+                "Send in step with the other demo clients that use this scratch file, which is overwritten", "FILE");
     command.footer =
         "Exit codes: 0 all messages were stored, or the client was stopped, 1 a message was rejected, 2 usage\n"
         "error, 3 the outcome of a message is unknown.\n\n"

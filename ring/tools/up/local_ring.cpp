@@ -98,7 +98,7 @@ std::string LocalRing::start_node(std::uint64_t node) {
         {"ANEL_DATA", options_.data.string()},
         {"ANEL_HTTP_PORT", std::to_string(page_ports_[node])},
         {"ANEL_FEED_PORT", std::to_string(options_.feed_base_port == 0 ? 0 : options_.feed_base_port + node)},
-        {"ANEL_LINGER_MS", std::to_string(options_.linger_ms)}};
+        {"ANEL_HOP_DELAY_MS", std::to_string(options_.hop_delay_ms)}};
     if (!options_.format.empty()) environment["ANEL_FORMAT"] = options_.format;
     if (!options_.mode.empty()) environment["ANEL_MODE"] = options_.mode;
     if (options_.output_bytes != 0) environment["ANEL_OUTPUT_BYTES"] = std::to_string(options_.output_bytes);

@@ -30,7 +30,7 @@ public:
         std::string format{};                 ///< the format of a new ledger; if empty, taken from the environment
         std::filesystem::path data{};
         std::filesystem::path logs{};
-        std::uint64_t linger_ms = 0;
+        std::uint64_t hop_delay_ms = 0;
         std::uint64_t output_bytes = 0;  ///< the rotation size; if 0, taken from the environment
         std::string mode{};              ///< if empty, taken from the environment
     };

@@ -24,7 +24,6 @@
 #include "ring/services/reading/opened_ledger.hpp"
 #include "ring/tools/cli/commands.hpp"
 #include "ring/tools/up/children.hpp"
-#include "ring/tools/up/demo_step.hpp"
 #include "ring/tools/up/local_ring.hpp"
 #include "ring/tools/up/notices.hpp"
 
@@ -39,10 +38,10 @@ struct UpOptions {
     std::uint64_t clients = 5;
     std::string data = "shared_data";
     double seconds = 0;
-    std::optional<std::uint64_t> linger_ms;
+    std::optional<std::uint64_t> hop_delay_ms;
     std::optional<std::uint64_t> feed_base_port;
     std::uint64_t pull_port = 5555;
-    std::uint64_t interval_ms = 1000;
+    std::optional<std::uint64_t> interval_ms;
     bool quiet = false;
     bool json = false;
 };
@@ -53,7 +52,19 @@ constexpr auto form_timeout = 10s;
 constexpr int failed_starts_max = 3;  ///< after that, more repairs will not help
 constexpr auto warnings_interval = 5s;
 
-bool in_step(const UpOptions& options) { return options.clients > 0 && options.interval_ms > 0 && !options.linger_ms; }
+/// An election takes one to two laps, so with this ratio, it fills about half of the demo clients' interval.
+constexpr std::uint64_t lap_percent_of_interval = 35;
+constexpr std::uint64_t hop_delay_ms_max = 2000;
+
+/// Derives the hop delay from the demo clients' interval, or the other way around.
+void set_pace(UpOptions& options) {
+    const auto nodes = std::max<std::uint64_t>(options.ring.nodes, 1);
+    const auto lap_ms = nodes * options.hop_delay_ms.value_or(0);
+    options.interval_ms =
+        options.interval_ms.value_or(std::max<std::uint64_t>(1000, lap_ms * 100 / lap_percent_of_interval));
+    const auto fitting = std::min(*options.interval_ms * lap_percent_of_interval / 100 / nodes, hop_delay_ms_max);
+    options.ring.hop_delay_ms = options.hop_delay_ms.value_or(options.clients > 0 ? fitting : 0);
+}
 
 std::string format_problem(const UpOptions& options) {
     FileSystem files;
@@ -70,9 +81,10 @@ std::string format_problem(const UpOptions& options) {
 /// string.
 std::string prepare(UpOptions& options) {
     auto& ring = options.ring;
-    const auto linger =
-        DemoStep::linger(std::chrono::milliseconds{std::min<std::uint64_t>(options.interval_ms, 60'000)});
-    ring.linger_ms = options.linger_ms.value_or(in_step(options) ? static_cast<std::uint64_t>(linger / 1ms) : 0);
+    if (options.hop_delay_ms > hop_delay_ms_max)
+        return fmt::format("invalid --hop-delay-ms {}: must be between 0 and {}", *options.hop_delay_ms,
+                           hop_delay_ms_max);
+    set_pace(options);
     // A ring on the default ports also gets the default feed ports if they are free. Other rings have no feeds by
     // default.
     ring.feed_base_port = options.feed_base_port.value_or(ring.base_port == LocalRing::Options{}.base_port ? 7001 : 0);
@@ -207,13 +219,13 @@ private:
         const auto nodes = ring_.addresses();
         for (std::uint64_t client = 0; client < options_.clients; ++client) {
             const auto number = std::to_string(client);
-            const auto problem = children_.start(
-                {"client " + number,
-                 {(program_folder() / "anel").string(), "demo", "--client", number, "--nodes", nodes, "--first-node",
-                  std::to_string(client % ring.nodes), "--interval-ms", std::to_string(options_.interval_ms),
-                  "--together", std::to_string(in_step(options_) ? options_.clients : 0)},
-                 {},
-                 ring.logs / fmt::format("client_{}.log", client)});
+            const auto problem =
+                children_.start({"client " + number,
+                                 {(program_folder() / "anel").string(), "demo", "--client", number, "--nodes", nodes,
+                                  "--first-node", std::to_string(client % ring.nodes), "--interval-ms",
+                                  std::to_string(*options_.interval_ms), "--together", (ring.logs / "start").string()},
+                                 {},
+                                 ring.logs / fmt::format("client_{}.log", client)});
             if (!problem.empty()) return problem;
         }
         fmt::print(stderr, "anel up: {} on {}, {}, {}; logs in {}; press Ctrl-C to stop\n", plural(ring.nodes, "node"),
@@ -222,11 +234,11 @@ private:
             fmt::print(stderr, "anel up: feeds for readers on 127.0.0.1:{}..{}\n", ring.feed_base_port,
                        ring.feed_base_port + ring.nodes - 1);
         }
-        if (in_step(options_)) {
+        if (ring.hop_delay_ms > 0) {
             fmt::print(
                 stderr,
-                "anel up: each round waits {} ms to collect a line from each client; --linger-ms 0 turns this off\n",
-                ring.linger_ms);
+                "anel up: messages wait {} ms at each hop so that you can watch; --hop-delay-ms 0 turns this off\n",
+                ring.hop_delay_ms);
         }
         if (!ring_.page().empty()) fmt::print(stderr, "anel up: status page: {}\n", ring_.page());
         return start_pull();
@@ -332,13 +344,18 @@ Command up_command() {
         .one_of = {"classic", "jsonl"};
     auto& mode = command.add(
         "--mode", &options->ring.mode,
-        "In strict mode, every node votes in every round; fast mode skips steps for speed (default: strict)");
+        "In strict mode, the nodes elect each round's writer; fast mode skips that for speed (default: strict)");
     mode.one_of = {"strict", "fast"};
     mode.variable = "ANEL_MODE";
     command.add("--seconds", &options->seconds, "Stop after this many seconds", "S");
-    command.add("--linger-ms", &options->linger_ms,
-                "How long an idle ring waits for more messages (default: until each demo client has sent one)", "MS");
-    command.add("--interval-ms", &options->interval_ms, "Time between a demo client's messages").show_default = true;
+    command
+        .add("--hop-delay-ms", &options->hop_delay_ms,
+             "How long a token with messages waits at each hop, up to 2000 (default: 70 with five nodes, or 0 without "
+             "demo clients)",
+             "MS")
+        .variable = "ANEL_HOP_DELAY_MS";
+    command.add("--interval-ms", &options->interval_ms,
+                "Time between a demo client's messages (default: 1000, or about three laps if that is longer)", "MS");
     command.add("--quiet", &options->quiet, "Do not print output.txt");
     command.add("--json", &options->json, "Print a summary as one JSON object instead of output.txt");
     command.footer =

@@ -53,7 +53,7 @@ template <> inline constexpr auto shape_of<View> = shape(nested, &View::epoch, &
 template <> inline constexpr auto shape_of<Member> = shape(nested, &Member::id, &Member::incarnation,
     &Member::link_address);
 template <> inline constexpr auto shape_of<BidEntry> = shape(nested, &BidEntry::session_epoch, &BidEntry::bytes);
-template <> inline constexpr auto shape_of<OpenRound> = shape(nested, &OpenRound::opened, &OpenRound::opener,
+template <> inline constexpr auto shape_of<OpenRound> = shape(nested, &OpenRound::opened, &OpenRound::candidate,
     &OpenRound::votes, &OpenRound::full, &OpenRound::bids);
 template <> inline constexpr auto shape_of<ClosedRound> = shape(nested, &ClosedRound::opened, &ClosedRound::writer,
     &ClosedRound::segment, &ClosedRound::disk_full, &ClosedRound::result, &ClosedRound::checkpoint);

@@ -60,8 +60,9 @@ void Reader::get(SequenceRuns& runs) {
 }
 
 void Writer::put(const Bid& bid) {
-    array(3);
+    array(4);
     put(bid.node);
+    put(bid.earliest);
     std::size_t bytes = 0;
     for (const auto& chunk : bid.chunks) bytes += chunk.size();
     packer_.pack_bin(static_cast<std::uint32_t>(bytes));
@@ -73,8 +74,9 @@ void Writer::put(const Bid& bid) {
 }
 
 void Reader::get(Bid& bid) {
-    require(array() == 3);
+    require(array() == 4);
     get(bid.node);
+    get(bid.earliest);
     const auto frames = text();
     const auto numbers = array();
     require(numbers % 2 == 0);

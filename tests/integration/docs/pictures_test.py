@@ -14,12 +14,13 @@ AGAIN = "run ./dev pictures, look at the new picture, and see whether docs/inter
 
 # What the text says of each picture, in this order.
 POINTS = {
-    "lap": ["bids of 0, 1", "decides round", "writes round", "starts a sync", "token, hop .*: result of round", "is durable",
+    "lap": ["candidate 0, voted: 0,", "candidate 1, voted: 1, bids of 0, 1", "candidate 1, voted: 0, 1, 2", "1: decides round",
+            "writes round", "starts a sync", "token, hop .*: result of round", "is durable",
             "ack, round"],
     "standing_votes": ["push", "wake, with a copy of the push", "decides round", "writes round", "starts a sync",
                        "is durable", "with its result", "ack, round", "token, hop .*: result of round"],
     "killed_holder": ["decides round 7", "is about to write round 7", "dies: kill -9", "suspect: link dropped", "call", "answer", "is granted epoch 2",
-                      "view of epoch 2", "ready", "token, hop", "b: ack, round 7"],
+                      "view of epoch 2", "ready", "token, hop", "a: welcome"],
     "fenced_sleeper": ["is about to decide round 7", "is stopped", "suspect: token overdue", "is granted epoch 2", "ack, round", "goes on",
                        "FENCED: the segment is sealed", "join: let me in", "view of epoch 3"],
     "power_cut": ["writes round 7", "the power goes", "volume: round 6", "starts", "is granted epoch 2", "a: welcome", "a: push",

@@ -53,14 +53,15 @@ def describe_token(token):
         round_ = token["open"]
         votes = f"voted: {listed(round_['votes'])}" if round_["votes"] else "no votes yet"
         bids = [bid["node"] for bid in round_.get("bids", [])]
-        parts.append(f"open round, {votes}" + (f", bids of {listed(bids)}" if bids else ""))
+        parts.append(f"candidate {round_['candidate']}, {votes}" + (f", bids of {listed(bids)}" if bids else ""))
     return f"token, hop {token['hop']}: " + "; ".join(parts) if parts else f"token, hop {token['hop']}"
 
 
 def describe_control(message):
     return {"call": "call: who is there?", "answer": "answer, with a link address", "ring_works": "my ring works",
             "join": "join: let me in", "ready": "ready", "wake_ack": "wake ack",
-            "suspect": f"suspect: {str(message.get('reason', '')).replace('_', ' ')}, node {message.get('about')}",
+            "suspect": f"suspect: {str(message.get('reason', '')).replace('_', ' ')}"
+                       + f", node {message.get('about')}" * (message.get("reason") != "token_overdue"),
             "view": f"view of epoch {message.get('view', {}).get('epoch')}: nodes "
                     f"{listed(member['id'] for member in message.get('view', {}).get('members', []))}",
             "wake": "wake" + (", with a copy of the push" if "entries" in message else ", as a ping" * ("all" in message)),

@@ -84,7 +84,7 @@ class Page(unittest.TestCase):
         self.until("shown?.ring.parked && shown.ring.alive.length === 5 && (window.rest = shown)",
                    "a picture of the complete ring at rest")
         self.browser.ask("""document.getElementById('pause').click();
-            window.half_way = {opener: 2, votes: [3, 4, 0], bids: [{node: 3, frames: 7}, {node: 0, frames: 150}]};
+            window.half_way = {candidate: 2, votes: [3, 4, 0], bids: [{node: 3, frames: 7, earliest: "42"}, {node: 0, frames: 150}]};
             window.drawn = (open, silent, holder) => {
                 const nodes = rest.picture.nodes.map((node) => node.id === silent ? {id: node.id, answers: false} :
                     {...node, status: {...node.status, holder: node.id === holder, parked: node.id === holder}});
@@ -99,18 +99,21 @@ class Page(unittest.TestCase):
         seen = self.browser.ask("drawn(half_way)")
         self.assertEqual((seen["voted"], seen["ticks"]), ("0,3,4", "0,3,4"))
         self.assertEqual((seen["bid"], seen["texts"]), ("0,3", "99+,7"))
-        self.assertIn("Node 2 started this round. So far, 3 of 5 nodes have voted, and nodes 0 and 3 have added messages.",
+        self.assertIn("Node 2 is the candidate. So far, 3 of 5 nodes have voted for it, and nodes 0 and 3 have added messages.",
                       seen["round"])
         self.assertEqual(len({*seen["fills"], "rgb(0, 0, 0)"}), 3, "a vote and a bid have a colour each")
+        self.assertEqual(self.browser.ask("document.querySelector('.halo').parentNode.dataset.node"), "2")
+        self.assertEqual(self.browser.ask("[...at('ballots').rows].map((row) => [...row.cells].map((cell) => cell.textContent).join())"),
+                         ["0,150,–,for node 2", "1,–,–,–", "2,–,–,candidate", "3,7,42,for node 2", "4,–,–,for node 2"])
         self.look("open")
         # Who is gone has neither, whatever the token says of it; nor has anybody once the round is closed.
         seen = self.browser.ask("drawn(half_way, 3)")
         self.assertEqual((seen["voted"], seen["bid"], seen["texts"]), ("0,4", "0", "99+"))
         seen = self.browser.ask("drawn(null)")
         self.assertEqual((seen["voted"], seen["bid"]), ("", ""))
-        self.assertNotIn("this round", seen["round"])
-        seen = self.browser.ask("drawn({opener: 2, votes: [3], bids: []})")
-        self.assertIn("So far, 1 of 5 nodes has voted.", seen["round"])
+        self.assertNotIn("candidate", seen["round"])
+        seen = self.browser.ask("drawn({candidate: 2, votes: [3], bids: []})")
+        self.assertIn("So far, 1 of 5 nodes has voted for it.", seen["round"])
         # A token that rests has nothing under way: its round is open for whoever comes next.
         seen = self.browser.ask("drawn(half_way, null, 2)")
         self.assertEqual((seen["voted"], seen["bid"]), ("", ""))
@@ -262,9 +265,9 @@ class Page(unittest.TestCase):
         self.assertEqual(self.browser.ask("drawn([3], false, 3, 103)"), [3, ",,,here,", "is at node 3", []])
 
     def test_the_last_round_on_the_page_matches_the_ledger(self):
-        """The linger usually puts all messages in one round, but the expectations come from whatever was written."""
+        """The hop delay usually puts all messages in one round, but the expectations come from whatever was written."""
         for output_format, each in ("classic", 1), ("jsonl", 4):
-            settings = {"ANEL_FORMAT": output_format, "ANEL_LINGER_MS": "300"}
+            settings = {"ANEL_FORMAT": output_format, "ANEL_MODE": "strict", "ANEL_HOP_DELAY_MS": "100"}
             with self.subTest(output_format), Ring(BINARIES, 3, settings=settings, http=True) as ring:
                 ring.wait_healthy()
                 self.browser.open(f"http://127.0.0.1:{ring.http[1]}/")
@@ -304,7 +307,7 @@ class Page(unittest.TestCase):
         push_text(ring, via, f"via {via}")
         writer, = (node for node, count in enumerate(written()) if count > before[node])
         self.until(f"at('last_messages').textContent.endsWith('via {via}') && "
-                   f"at('last_writer').textContent === '2. Node {writer}, the holder at the time, wrote it'", "the writer is named")
+                   f"at('last_writer').textContent === '2. Node {writer}, the winner of the vote, wrote it'", "the writer is named")
 
     def test_the_page_is_readable_in_both_themes_on_desktop_and_phone(self):
         grounds = set()

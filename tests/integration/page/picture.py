@@ -10,14 +10,14 @@ FOLDER = os.path.abspath(sys.argv[1]) if len(sys.argv) > 1 else sys.exit(__doc__
 from tests.integration.page.browser import Browser
 from tests.support.process import BINARIES, Ring, wait_until
 
-WIDTH, HEIGHT = 1200, 1610
+WIDTH, HEIGHT = 1200, 1705
 SHOWN_AFTER_S = 55  # the charts show one minute, and are almost full by then
 
 
 def clients(ring):
     """Starts the clients of the demo. Each sends one message per second to its own node."""
     return [subprocess.Popen([os.path.join(BINARIES, "anel"), "demo", "--client", str(number), "--nodes", ring.addresses(),
-                              "--first-node", str(number), "--together", "5"],
+                              "--first-node", str(number), "--together", os.path.join(ring.folder, "start")],
                              stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
             for number in range(5)]
 
@@ -28,13 +28,16 @@ def take(ring):
         browser.open(f"http://127.0.0.1:{ring.http[0]}/")
         wait_until(lambda: browser.ask("document.querySelectorAll('#members .member').length === 5"), "the ring is drawn")
         wait_until(lambda: browser.ask(f"performance.now() > {SHOWN_AFTER_S * 1000}"), "the charts have run", step=0.5)
+        wait_until(lambda: browser.ask("paused = shown.ring.token?.open?.bids.length >= 4 && shown.ring.token.open.votes.length === 3"),
+                   "an election is under way")
+        browser.ask("at('warned').hidden = true")  # any warnings are about this machine's disk
         for scheme in ("light", "dark"):
             browser.prefer(color_scheme=scheme, reduced_motion="reduce")
             browser.picture(os.path.join(FOLDER, f"page-{scheme}.png"), whole=False)
 
 
 if __name__ == "__main__":
-    with Ring(BINARIES, 5, settings={"ANEL_LINGER_MS": "800", "ANEL_MODE": "strict"}, http=True) as ring:
+    with Ring(BINARIES, 5, settings={"ANEL_HOP_DELAY_MS": "70", "ANEL_MODE": "strict"}, http=True) as ring:
         ring.wait_healthy()
         people = clients(ring)
         try:

@@ -20,7 +20,8 @@ void StoryClient::meet(NodeId node) {
     client_network_.send(*line_, Blob::of(encode(hello)));
 }
 
-void StoryClient::say(const std::string& payload) {
+void StoryClient::say(const std::string& payload, Timestamp time) {
+    time_ = time;
     unacked_.push_back(payload);
     if (welcomed_) push(payload, {acked_.value + unacked_.size()});
 }
@@ -30,10 +31,11 @@ void StoryClient::push(const std::string& payload, ClientSequence sequence) {
     message.client_id = id_;
     message.instance = instance_;
     message.sequence = sequence;
+    message.timestamp = time_;
     judge_.pushed(payload, message, node_);
     sent_ = std::max(sent_, sequence);
     world_.tell([&] { return fmt::format("client {} -> push first={} text=\"{}\"", id_, sequence.value, payload); });
-    client_network_.send(*line_, Blob::of(encode_push(id_, instance_, sequence, {{0, payload}})));
+    client_network_.send(*line_, Blob::of(encode_push(id_, instance_, sequence, {{time_, payload}})));
 }
 
 void StoryClient::heard(LineNumber line, const ClientReply& reply) {

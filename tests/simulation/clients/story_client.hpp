@@ -22,7 +22,8 @@ public:
 
     /// Says hello to a node, and pushes there what is not acked once it is welcome.
     void meet(NodeId node);
-    void say(const std::string& payload);
+    /// @param time  also applies to any message that is resent later
+    void say(const std::string& payload, Timestamp time = 0);
     /// It has met nobody yet, or is welcome and everything is acked.
     [[nodiscard]] bool at_rest() const { return !line_ || (welcomed_ && unacked_.empty()); }
 
@@ -45,6 +46,7 @@ private:
     std::optional<LineNumber> line_;
     bool welcomed_ = false;
     ClientSequence acked_;
+    Timestamp time_ = 0;
     std::deque<std::string> unacked_;  ///< behind `acked_`, in order
     ClientSequence sent_;
 };

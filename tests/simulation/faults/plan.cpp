@@ -106,7 +106,7 @@ void draw_config(NodeConfig& config, Random& random) {
     if (random.chance(0.3)) config.bid_bytes = random.between(100, 4000);
     if (random.chance(0.2)) config.token_bytes = random.between(2000, 8000);
     if (random.chance(0.2)) config.pending_bytes = random.between(2000, 8000);
-    if (random.chance(0.2)) config.linger = random.between(Duration{100}, Duration{3000});
+    if (random.chance(0.2)) config.large_token_bytes = random.between(100, 3000);
     if (random.chance(0.2)) config.client_limits.window_bytes = random.between(1000, 4000);
     config.timing.leave_timeout = random.between(100ms, 3000ms);
 }
@@ -240,7 +240,7 @@ std::string_view name_of(FaultLevel level) {
 Plan plan_of(std::uint64_t seed, const PlanRange& range) {
     Random random{seed ^ 0x9e3779b97f4a7c15ULL};
     Plan plan;
-    if (seed % 3 == 1) plan.config.mode = Mode::strict;
+    plan.config.mode = seed % 3 == 1 ? Mode::strict : Mode::fast;
     plan.is_mixed = seed % 6 == 2;
     plan.nodes = random.between(range.nodes_min, range.nodes_max);
     plan.remain = random.chance(0.3) ? random.between(1, plan.nodes) : plan.nodes;
@@ -285,6 +285,7 @@ Plan plan_of(std::uint64_t seed, const PlanRange& range) {
 
 Plan plan_of_months() {
     Plan plan;
+    plan.config.mode = Mode::fast;
     plan.nodes = 3;
     plan.clients = 8;
     plan.text_clients = 0;

@@ -9,7 +9,7 @@
 
 namespace anel::simulation {
 
-/// Checks one node. If every node passes, each round visits all members before it is written.
+/// Checks one node. If every node passes, each round visits all members, and the winner of its vote writes it.
 class StrictWatch {
 public:
     void check(const Node& node, NodeId self, const Input& input, const Actions& actions) {
@@ -17,13 +17,13 @@ public:
         if (const auto* arrived = std::get_if<LinkArrived>(&input)) {
             const auto* token = std::get_if<Token>(&arrived->message);
             const bool is_new = token && token->epoch == token_.epoch && token->hop > token_.hop;
-            if (is_new && token->open && token->open->opener == self) returned_ = token->open;
+            if (is_new && token->open && token->open->candidate == self) returned_ = token->open;
         }
         for (const auto& action : actions) {
             if (const auto* control = std::get_if<SendControl>(&action)) check(control->message);
             if (const auto* send = std::get_if<SendLink>(&action)) check(*send, self);
             if (const auto* decide = std::get_if<DecideRound>(&action))
-                check(decide->record, node.status().view.value());
+                check(decide->record, node.status().view.value(), self);
         }
         if (!std::holds_alternative<RoundWritten>(input) || !node.held_token()) return;
         // There is no view if the node has left the ring in this step.
@@ -46,21 +46,32 @@ private:
         token_ = *token;
         returned_.reset();
     }
-    void check(const RoundRecord& record, const View& view) {
+    void check(const RoundRecord& record, const View& view, NodeId self) {
         if (view.members.size() == 1) return;
         require(returned_.has_value(), "writes without a lap");
         for (const auto& member : view.members)
             require((returned_->votes & bit_of(member.id)) != 0, "writes without every vote");
         std::string carried;
+        std::size_t messages = 0;
         for (const auto& bid : returned_->bids) {
+            auto offset = carried.size();
             for (const auto& chunk : bid.chunks) carried += chunk.text();
+            for (const auto& entry : bid.entries) {
+                const auto request = decode_taken(as_bytes(carried).subspan(offset, entry.bytes));
+                if (const auto* push = request ? std::get_if<PushRequest>(&*request) : nullptr) messages += push->count;
+                offset += entry.bytes;
+            }
         }
-        for (const auto& message : read_classic(record.text))
+        const auto written = read_classic(record.text);
+        for (const auto& message : written)
             require(carried.find(message.payload) != carried.npos, "writes a message that was not on the token");
+        // The judge checks that the first message is the earliest one.
+        if (!returned_->full && messages > 0 && written.size() == messages)
+            require(written.front().node == self, "writes although another member has the earliest timestamp");
     }
 
     Token token_;                        ///< the token that this node last sent
-    std::optional<OpenRound> returned_;  ///< the round that this node opened, once it has come back
+    std::optional<OpenRound> returned_;  ///< the round that has come back with this node as its candidate
 };
 
 }  // namespace anel::simulation

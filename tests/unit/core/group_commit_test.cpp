@@ -18,7 +18,7 @@ struct BusyRing : SmallRing {
     std::vector<std::uint64_t> node_of;
     std::vector<std::uint64_t> sent;
 
-    explicit BusyRing(std::vector<std::uint64_t> nodes, const NodeConfig& config = {}, Duration append = {})
+    explicit BusyRing(std::vector<std::uint64_t> nodes, const NodeConfig& config = fast_config(), Duration append = {})
         : SmallRing{3, config}, node_of{std::move(nodes)}, sent(node_of.size()) {
         ledger_delay = append;
         boot_all();
@@ -62,7 +62,7 @@ struct RemoteLoad {
 
 /// A hundred appends to a replicated log. Each client sends its next message some time after the ack of the last one.
 RemoteLoad run_remote_load(Duration append, const std::vector<Duration>& pauses) {
-    NodeConfig config;
+    auto config = fast_config();
     config.remote_ledger = true;
     BusyRing ring{std::vector<std::uint64_t>(pauses.size(), 0), config, append};
     const auto before = ring.ledger.rounds.size();
@@ -226,15 +226,12 @@ BOOST_AUTO_TEST_CASE(a_round_does_not_wait_for_clients_slower_than_the_replicate
     }
 }
 
-BOOST_AUTO_TEST_CASE(acks_name_the_holder_on_multiple_machines_but_not_with_a_linger) {
-    for (const bool remote : {false, true}) {
-        NodeConfig config;
-        config.remote_ledger = remote;
-        config.linger = remote ? 0ms : 1ms;
-        BusyRing ring{{2}, config};
-        (void)ring.ack_time(0);
-        BOOST_TEST(ring.named_by(2).has_value() == remote);
-    }
+BOOST_AUTO_TEST_CASE(acks_name_the_holder_on_multiple_machines) {
+    auto config = fast_config();
+    config.remote_ledger = true;
+    BusyRing ring{{2}, config};
+    (void)ring.ack_time(0);
+    BOOST_TEST(ring.named_by(2).has_value());
 }
 
 BOOST_AUTO_TEST_CASE(the_holder_named_in_acks_changes_only_once_the_token_has_settled) {

@@ -13,7 +13,7 @@ struct RemoteRing {
         check_service(ring, "c");
     }
     static NodeConfig config() {
-        NodeConfig remote;
+        auto remote = fast_config();
         remote.remote_ledger = true;
         return remote;
     }

@@ -10,12 +10,11 @@ BOOST_AUTO_TEST_SUITE(ring_modes)
 namespace {
 
 /// Runs `check` on a new idle ring of three for each backend and each node, at which the client "tea" has a session.
-void on_every_ring(std::initializer_list<Mode> modes, Duration linger, void (*check)(SmallRing&, std::uint64_t node)) {
+void on_every_ring(std::initializer_list<Mode> modes, void (*check)(SmallRing&, std::uint64_t node)) {
     for (const auto mode : modes) {
         for (std::uint64_t variant = 0; variant < 6; ++variant) {
             BOOST_TEST_INFO_SCOPE("strict " << (mode == Mode::strict) << ", variant " << variant);
-            SmallRing ring{
-                3, {.self = {}, .linger = linger, .client_limits = {}, .remote_ledger = variant >= 3, .mode = mode}};
+            SmallRing ring{3, {.self = {}, .client_limits = {}, .remote_ledger = variant >= 3, .mode = mode}};
             ring.boot_all();
             ring.run(2s);
             ring.send_request(variant % 3, "tea", hello("tea", 7));
@@ -28,12 +27,12 @@ void on_every_ring(std::initializer_list<Mode> modes, Duration linger, void (*ch
 }  // namespace
 
 BOOST_AUTO_TEST_CASE(a_strict_round_takes_one_lap_to_vote_and_one_for_its_result) {
-    on_every_ring({Mode::strict}, {}, [](SmallRing& ring, std::uint64_t node) {
+    on_every_ring({Mode::strict}, [](SmallRing& ring, std::uint64_t node) {
         for (std::uint64_t number = 1; number <= 20; ++number) {
             ring.hops = 0;
             ring.send_request(node, "tea", push("tea", 7, number, {"x"}));
             ring.run(10ms);
-            BOOST_TEST(ring.hops == 6U);
+            if (number > 1) BOOST_TEST(ring.hops == 6U);  // the first round also brings the token here
             BOOST_TEST(ring.replies_at<Ack>(node, "tea").size() == number);
             BOOST_TEST(!ring.hosts[{node}].node->holder_hint());
         }
@@ -41,7 +40,7 @@ BOOST_AUTO_TEST_CASE(a_strict_round_takes_one_lap_to_vote_and_one_for_its_result
 }
 
 BOOST_AUTO_TEST_CASE(a_strict_ring_writes_nothing_in_an_epoch_with_a_frozen_member) {
-    on_every_ring({Mode::strict}, {}, [](SmallRing& ring, std::uint64_t node) {
+    on_every_ring({Mode::strict}, [](SmallRing& ring, std::uint64_t node) {
         const auto epoch = ring.ledger.tip().epoch;
         ring.decided = [&](NodeId) { BOOST_TEST((ring.ledger.tip().epoch > epoch)); };
         const auto frozen = ring.freeze((node + 1) % 3);
@@ -51,33 +50,8 @@ BOOST_AUTO_TEST_CASE(a_strict_ring_writes_nothing_in_an_epoch_with_a_frozen_memb
     });
 }
 
-BOOST_AUTO_TEST_CASE(hellos_and_byes_are_independent_of_the_linger) {
-    on_every_ring({Mode::strict, Mode::fast}, 5s, [](SmallRing& ring, std::uint64_t node) {
-        const auto come_and_go = [&](const std::string& name) {
-            for (std::uint64_t at = 0; at < 3; ++at) {
-                ring.send_request(at, name, hello(name, at + 1));
-                ring.run(30ms);
-                BOOST_TEST(ring.replies_at<Welcome>(at, name).size() == 1U);
-                ring.send_request(at, name, bye(name, at + 1));
-                ring.run(30ms);
-                BOOST_TEST(ring.replies_at<Byed>(at, name).size() == 1U);
-            }
-        };
-        come_and_go("before");
-        const auto due = ring.now + 5s;
-        ring.send_request(node, "tea", push("tea", 7, 1, {"x"}));
-        ring.send_request(node, "tea", bye("tea", 7));  // must not overtake the message
-        come_and_go("during");
-        ring.run(due - 1ms - ring.now);
-        BOOST_TEST(count_in_output(ring, "x") == 0U);
-        ring.run(2ms);
-        BOOST_TEST(count_in_output(ring, "x") == 1U);
-        BOOST_TEST(ring.replies_at<Byed>(node, "tea").size() == 1U);
-    });
-}
-
 BOOST_AUTO_TEST_CASE(a_frozen_holder_is_detected_even_when_nobody_needs_the_token) {
-    on_every_ring({Mode::strict, Mode::fast}, {}, [](SmallRing& ring, std::uint64_t node) {
+    on_every_ring({Mode::strict, Mode::fast}, [](SmallRing& ring, std::uint64_t node) {
         for (std::uint64_t number = 1; number < 40 + 2 * node; ++number) {
             ring.send_request(node, "tea", push("tea", 7, number, {"x"}));
             ring.run(130ms);
@@ -91,7 +65,7 @@ BOOST_AUTO_TEST_CASE(a_frozen_holder_is_detected_even_when_nobody_needs_the_toke
 }
 
 BOOST_AUTO_TEST_CASE(pings_do_not_move_the_token_and_stop_when_the_ring_is_idle) {
-    on_every_ring({Mode::strict, Mode::fast}, {}, [](SmallRing& ring, std::uint64_t node) {
+    on_every_ring({Mode::strict, Mode::fast}, [](SmallRing& ring, std::uint64_t node) {
         ring.send_request(node, "tea", push("tea", 7, 1, {"x"}));
         ring.run(1100ms);
         ring.hops = 0;

@@ -9,7 +9,7 @@ BOOST_AUTO_TEST_SUITE(ring)
 
 BOOST_AUTO_TEST_CASE(the_journal_starts_new_segments_within_an_epoch) {
     for (const std::size_t count : {1U, 3U}) {
-        NodeConfig config;
+        auto config = fast_config();
         config.segment_bytes = 2000;
         SmallRing ring{count, config};
         ring.boot_all();
@@ -32,7 +32,7 @@ namespace {
 
 /// The clock of a SmallRing begins at 100 s, so the first period ends at 1000 s.
 NodeConfig with_periods() {
-    NodeConfig config;
+    auto config = fast_config();
     config.rotation.seconds = 1000;
     return config;
 }
@@ -48,11 +48,11 @@ void run_until(SmallRing& ring, Duration time) {
 }  // namespace
 
 BOOST_AUTO_TEST_CASE(an_idle_ring_rotates_its_output_when_the_rotation_period_ends) {
-    auto lingering = with_periods();
-    lingering.linger = 5ms;
+    auto strict = with_periods();
+    strict.mode = Mode::strict;
     auto remote = with_periods();
     remote.remote_ledger = true;
-    for (const auto& config : {with_periods(), lingering, remote}) {
+    for (const auto& config : {with_periods(), strict, remote}) {
         for (const std::size_t count : {1U, 3U}) {
             SmallRing ring{count, config};
             if (config.remote_ledger) ring.ledger_delay = 1ms;
@@ -148,7 +148,7 @@ BOOST_AUTO_TEST_CASE(the_output_is_rotated_within_an_epoch) {
 }
 
 BOOST_AUTO_TEST_CASE(all_members_switch_to_a_new_segment_even_while_it_is_empty) {
-    NodeConfig config;
+    auto config = fast_config();
     config.segment_bytes = 2000;
     config.bid_bytes = 1;  // one frame a bid
     SmallRing ring{3, config};
@@ -187,7 +187,7 @@ BOOST_AUTO_TEST_CASE(all_members_switch_to_a_new_segment_even_while_it_is_empty)
 }
 
 BOOST_AUTO_TEST_CASE(the_epoch_continues_if_there_is_no_space_for_a_new_segment) {
-    NodeConfig config;
+    auto config = fast_config();
     config.segment_bytes = 2000;
     SmallRing ring{3, config};
     ring.boot_all();
@@ -213,7 +213,7 @@ BOOST_AUTO_TEST_CASE(the_epoch_continues_if_there_is_no_space_for_a_new_segment)
 }
 
 BOOST_AUTO_TEST_CASE(the_number_of_checkpoints_does_not_grow_when_the_holder_changes_often) {
-    NodeConfig config;
+    auto config = fast_config();
     config.checkpoint_rounds = 20;
     SmallRing ring{5, config};
     ring.boot_all();

@@ -9,7 +9,7 @@ BOOST_AUTO_TEST_SUITE(ring)
 
 // Regression: the token grows with the queue.
 BOOST_AUTO_TEST_CASE(every_node_gets_to_bid_even_if_the_token_is_always_full) {
-    NodeConfig config;
+    auto config = fast_config();
     config.token_bytes = 3000;
     config.bid_bytes = 2000;
     SmallRing ring{3, config};
@@ -37,18 +37,6 @@ BOOST_AUTO_TEST_CASE(every_node_gets_to_bid_even_if_the_token_is_always_full) {
         const auto acks = ring.replies_at<Ack>(id, "warm");
         BOOST_TEST(acks.back().last.value > 5U, "node " << id << " got to " << acks.back().last.value);
     }
-}
-
-BOOST_AUTO_TEST_CASE(a_linger_lets_one_lap_collect_the_messages_of_several_nodes) {
-    NodeConfig config;
-    config.linger = 20ms;
-    SmallRing ring{3, config};
-    ring.boot_all();
-    ring.run(2s);
-    check_service(ring, "hi");
-    BOOST_TEST(ring.ledger.rounds.back().count == 3U);
-    check_one_ring(ring, 3);
-    BOOST_TEST(ring.status(0).view->epoch.value == 1U);
 }
 
 // Who alone has work, again and again, has the token soon: then its messages need no wake and no notice. Two who take
@@ -96,7 +84,7 @@ BOOST_AUTO_TEST_CASE(only_the_holder_reports_the_state_of_a_parked_token) {
     for (const auto& [id, host] : ring.hosts) {
         const auto token = host.node->held_token();
         BOOST_REQUIRE(token.has_value() == host.node->status().parked);
-        if (token) BOOST_TEST((token->open && token->opener == id && token->votes == (0b111 & ~bit_of(id))));
+        if (token) BOOST_TEST((token->open && token->candidate == id && token->votes == (0b111 & ~bit_of(id))));
     }
 }
 

@@ -1,4 +1,4 @@
-// Tests when the holder keeps the token, reuses earlier votes, and waits for more messages (the linger).
+// Tests when the holder keeps the token and reuses earlier votes.
 #include "tests/unit/core/fixtures/token_fixture.hpp"
 
 using namespace anel;
@@ -96,40 +96,6 @@ BOOST_AUTO_TEST_CASE(the_votes_of_an_empty_round_are_reused_only_if_all_members_
     fixture.receive_token(token);
     BOOST_TEST(!fixture.token_handler.parked());
     BOOST_TEST(fixture.token_handler.take_suspicion().has_value());
-}
-
-BOOST_AUTO_TEST_CASE(later_messages_do_not_extend_the_linger) {
-    auto config = three_node_config(1);
-    config.linger = 10ms;
-    TokenFixture fixture{config};
-    fixture.receive_token(fixture.opened_by_self(5));
-    fixture.token_handler.act_on_work();
-    BOOST_TEST(!fixture.token_handler.next_wakeup().has_value());
-    fixture.receive_wake(0, fixture.wake());
-    BOOST_TEST(!fixture.token_handler.parked());
-    fixture.wait(9ms);
-    fixture.receive_wake(2, fixture.wake());
-    BOOST_TEST(fixture.sent_tokens().empty());
-    BOOST_TEST((fixture.token_handler.next_wakeup() == fixture.context.now.steady + 1ms));
-    fixture.wait(1ms);
-    BOOST_TEST(fixture.sent_tokens().at(0).open->votes == 0U);
-    fixture.token_handler.check_invariants();
-}
-
-BOOST_AUTO_TEST_CASE(the_holder_waits_for_the_whole_linger_time_before_it_starts_a_round) {
-    auto config = three_node_config(1);
-    config.linger = 10ms;
-    TokenFixture fixture{config};
-    fixture.queue_batch();
-    fixture.receive_token(fixture.opened_by_self(5));
-    fixture.token_handler.round_written();
-    BOOST_REQUIRE(fixture.token_handler.holds());
-    fixture.receive_wake(2, fixture.wake());
-    BOOST_TEST((fixture.token_handler.next_wakeup() == fixture.context.now.steady + 10ms));
-    fixture.wait(9ms);
-    BOOST_TEST(fixture.sent_tokens().empty());
-    fixture.wait(1ms);
-    BOOST_TEST(fixture.sent_tokens().size() == 1U);
 }
 
 BOOST_AUTO_TEST_SUITE_END()

@@ -67,8 +67,8 @@ BOOST_AUTO_TEST_CASE(the_reason_for_the_end_of_each_epoch_is_logged_once) {
     ::close(captured);
     BOOST_TEST(log ==
                "epoch 1: nodes 0, coordinator 0; why: node 0 started\n"
-               "epoch 1 ends: the token is overdue at node 0\n"
-               "epoch 2: nodes 0, coordinator 0; why: the token is overdue at node 0\n"
+               "epoch 1 ends: node 0 timed out waiting for the token\n"
+               "epoch 2: nodes 0, coordinator 0; why: node 0 timed out waiting for the token\n"
                "epoch 2 ends: a node asked for a new epoch\n");
 }
 

@@ -12,7 +12,7 @@ namespace {
 struct WatchedReplica {
     NodeConfig config{.self = NodeId{2}, .client_limits = {}};
     Node node{config, Incarnation{1}, History{}, std::mt19937_64{1}, Moment{}};
-    ProgressWatch watch{node, config, {}};
+    ProgressWatch watch{node, config, {}, {}};
     ReplicaProgress replica;
 
     /// One second passes, in which one round arrives.

@@ -141,7 +141,7 @@ BOOST_AUTO_TEST_CASE(a_parked_token_is_shown_as_its_holder_reports_it) {
     for (auto* holder : {&zero, &one}) {
         for (auto* node : {&zero, &one}) {
             (*node)["status"]["holder"] = node == holder;
-            (*node)["token"] = {{"epoch", 1}, {"hop", 7}, {"open", node == holder ? Json{} : Json{{"opener", 0}}}};
+            (*node)["token"] = {{"epoch", 1}, {"hop", 7}, {"open", node == holder ? Json{} : Json{{"candidate", 0}}}};
         }
         BOOST_TEST(draw()["token"]["open"].is_null());
     }

@@ -13,7 +13,7 @@ namespace {
 using Cause = SlowAcks::Cause;
 
 struct Timeline {
-    SlowAcks acks{0s};
+    SlowAcks acks;
     Instant now{1h};
     Round durable;
 
@@ -53,13 +53,14 @@ BOOST_FIXTURE_TEST_CASE(the_slow_ack_warning_works_with_sparse_traffic, Timeline
     BOOST_TEST(!acks.cause());
 }
 
-BOOST_FIXTURE_TEST_CASE(occasional_stalls_and_the_linger_do_not_trigger_the_warning, Timeline) {
+BOOST_FIXTURE_TEST_CASE(occasional_stalls_and_a_deliberate_delay_do_not_trigger_the_warning, Timeline) {
     for (int stall = 0; stall < 10; ++stall) {
         ack(100, Cause::storage, 50ms);
         ack(1, Cause::storage, 7s);
         BOOST_TEST(!acks.cause());
     }
-    acks = SlowAcks{1s};
+    acks = {};
+    acks.allow(1s);
     ack(60, Cause::ring, 1200ms);
     BOOST_TEST(!acks.cause());
 }

@@ -63,6 +63,7 @@ struct Filler {
     }
     /// Entries and chunks that fit each other.
     void operator()(Bid& bid) {
+        (*this)(bid.earliest);
         for (auto chunks = random.below(6); chunks > 0; --chunks) {
             Bytes bytes;
             const bool large = random.below(10) == 0;
@@ -151,7 +152,7 @@ Token token_with(std::vector<Bid> bids) {
 }
 
 Bid merged(const Bid& bid) {
-    Bid result{bid.node, bid.entries, {}};
+    Bid result{bid.node, bid.entries, {}, bid.earliest};
     Bytes all;
     for (const auto& chunk : bid.chunks) all.insert(all.end(), chunk.bytes().begin(), chunk.bytes().end());
     result.chunks.push_back(Blob::of(std::move(all)));

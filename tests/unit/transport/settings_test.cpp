@@ -31,11 +31,11 @@ BOOST_AUTO_TEST_CASE(by_default_a_node_chooses_its_id_and_its_ports) {
 BOOST_AUTO_TEST_CASE(flags_override_the_environment_which_overrides_the_file) {
     const auto settings =
         resolve_settings({{"flag", {{"port", "1"}}},
-                          {"environment", {{"port", "2"}, {"linger_ms", "2"}}},
-                          {"file x", {{"port", "3"}, {"linger_ms", "3"}, {"segment_bytes", "300KiB"}}}});
+                          {"environment", {{"port", "2"}, {"hop_delay_ms", "2"}}},
+                          {"file x", {{"port", "3"}, {"hop_delay_ms", "3"}, {"segment_bytes", "300KiB"}}}});
     BOOST_REQUIRE(settings);
     BOOST_TEST(settings->port == 1);
-    BOOST_TEST((settings->node.linger == std::chrono::milliseconds{2}));
+    BOOST_TEST((settings->hop_delay == std::chrono::milliseconds{2}));
     BOOST_TEST(settings->node.segment_bytes == 307'200);
 }
 
@@ -182,8 +182,6 @@ BOOST_AUTO_TEST_CASE(nonsensical_timeouts_are_rejected) {
     BOOST_TEST(text({{"token_timeout_ms", "-1"}}).find("token_timeout_ms") != std::string::npos);
     BOOST_TEST(text({{"token_timeout_ms", "60"}}).empty());
     BOOST_TEST(text({{"token_timeout_ms", "60000"}}).empty());
-    // A lingering holder answers for the token, so it may linger longer than the token may be silent.
-    BOOST_TEST(text({{"linger_ms", "60000"}, {"token_timeout_ms", "60"}}).empty());
 }
 
 BOOST_AUTO_TEST_CASE(the_printed_configuration_can_be_loaded_again) {
@@ -193,7 +191,7 @@ BOOST_AUTO_TEST_CASE(the_printed_configuration_can_be_loaded_again) {
                                               {"link_ports", "7000-7010"},
                                               {"bind", "*"},
                                               {"http_bind", "localhost"},
-                                              {"linger_ms", "7"},
+                                              {"hop_delay_ms", "7"},
                                               {"data", "/a \"b\"\\"}}}});
     BOOST_REQUIRE(settings);
     const auto text = as_variables(*settings);

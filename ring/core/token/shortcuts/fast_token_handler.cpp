@@ -5,7 +5,7 @@
 namespace anel {
 
 FastTokenHandler::FastTokenHandler(Context& context, Clients& clients) : TokenHandler{context, clients} {
-    if (!linger_.is_set()) wait_.on_wake([this](Wake& wake) { clients_.add_copies(wake); });
+    wait_.on_wake([this](Wake& wake) { clients_.add_copies(wake); });
 }
 
 void FastTokenHandler::begin(const View& view, std::optional<LinkId> outbound) {
@@ -71,7 +71,7 @@ void FastTokenHandler::bid_and_close() {
     gathering_.end();
     auto& bids = held_->open->bids;
     others_bid_ = !bids.empty();
-    vote_with(clients_.make_bid(context_.config.opener_bid_bytes(), true, true));
+    add_bid(clients_.make_bid(context_.config.opener_bid_bytes(), true, true));
     direct_.move_copies_to(bids);
     const bool is_lone = !others_bid_ && bids.size() == 1 && bids.front().node != self();
     handover_.round_closed(is_lone ? std::optional{bids.front().node} : std::nullopt);
@@ -152,11 +152,7 @@ void FastTokenHandler::apply_round(RoundResult& result, NodeId writer) {
         gathering_.append_took(context_.now.steady - writer_.committing_since());
 }
 
-/// Clients are not redirected if `linger` is set, because rounds are then meant to collect messages from all members.
-std::optional<NodeId> FastTokenHandler::holder_hint() const {
-    if (linger_.is_set()) return std::nullopt;
-    return hint_.for_clients_of(self());
-}
+std::optional<NodeId> FastTokenHandler::holder_hint() const { return hint_.for_clients_of(self()); }
 
 void FastTokenHandler::check_invariants() const {
     TokenHandler::check_invariants();

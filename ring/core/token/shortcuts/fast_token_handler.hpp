@@ -1,8 +1,8 @@
 // The fast mode: the textbook ring (token_handler.hpp), plus the shortcuts in this folder.
 //
-// Each shortcut has a header that says what it saves and why it is safe. This class connects them, and adds one that
-// needs no state: the member that opens a round bids only when it closes it, so its own messages never travel. That is
-// safe because no other member reads a bid.
+// Each shortcut has a header that says what it saves and why it is safe. This class connects them, and adds two that
+// need no state. A member never stands against the candidate, which saves up to a lap. And the member that opens a round
+// bids only when it closes it, so its own messages never travel. Both are safe because any holder may write.
 #pragma once
 
 #include "ring/core/token/shortcuts/direct_bids.hpp"
@@ -39,6 +39,7 @@ private:
     void serve() override;
     void open_round() override;
     void vote() override;
+    [[nodiscard]] bool beats_candidate() const override { return false; }
     void round_returned() override;
     void pass_on(OpenRound finished) override;
     void forward() override;
@@ -53,7 +54,7 @@ private:
         return clients_.has_work() || direct_.has_copies() || context_.round_is_due();
     }
     /// Returns true if the token is resting with results that other members have not seen, and no lap is scheduled.
-    [[nodiscard]] bool keeps_results() const { return is_resting_ && !held_->closed.empty() && !linger_.until(); }
+    [[nodiscard]] bool keeps_results() const { return is_resting_ && !held_->closed.empty(); }
 
     StandingVotes standing_;
     DirectBids direct_;

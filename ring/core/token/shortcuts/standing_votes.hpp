@@ -39,7 +39,6 @@ public:
     /// Returns a finished round as an empty one that lacks only the holder's vote.
     [[nodiscard]] static OpenRound reopened(OpenRound round) {
         round.bids.clear();
-        round.votes &= ~bit_of(round.opener);
         return round;
     }
 

@@ -10,8 +10,8 @@ const PAST_MS = 300000; // the longest period that the charts show
 const PAST_MS_LEAST = 60000;
 const GAP_MS = 12000; // a longer gap between points breaks a chart's line
 const MEAN_MS = 10000; // matches the node's window for rates and quantiles
-const TRAIL_MS = 450; // the animation ends before the next picture is drawn
 const POLL_MS = 500; // the delay between a response and the next request
+const SLOW_LAP_POLL_MS = 120; // replaces POLL_MS if the ring has a hop delay
 const ANSWER_MS_MAX = 5000;
 const CLOCK_SKEW_MS_MAX = 300000; // the same limit as in anel status
 
@@ -87,6 +87,8 @@ function risksOf({ status }) {
   const open = "anyone on the network can write; create a key with anel key new";
   return [status.open_to_network && open, status.power_cut_risk].filter(Boolean);
 }
+const hopDelayOf = (picture) => Math.max(0, ...picture.nodes.map((node) => node.status?.hop_delay_ms ?? 0));
+const pollMs = () => (latest && hopDelayOf(latest) > 0 ? SLOW_LAP_POLL_MS : POLL_MS);
 /// The ring as seen by the node in the newest epoch.
 function ringOf(picture) {
   const all = picture.nodes.map((node) => node.id);
@@ -106,7 +108,8 @@ function ringOf(picture) {
     epoch: newest ? newest.status.epoch : null,
     gone: all.filter((id) => !alive.includes(id)),
     tokenAt: seenAt?.id ?? null,
-    held: Boolean(seenAt?.status.holder),
+    held: Boolean(seenAt?.status.holder || (seenAt?.status.hop_delay_ms && token?.open)),
+    strict: talking.every((node) => node.status.mode === "strict"),
     parked: Boolean(seenAt?.status.holder && seenAt.status.parked),
     degraded: talking.some((node) => faultsOf(node, picture).length > 0),
     serving: inRing.some((node) => node.status.taking_pushes),
@@ -172,6 +175,7 @@ function drawMember(ring, node, open) {
     return;
   }
   group.children[1].setAttribute("y", 7);
+  if (open.candidate === node.id) make(group, "circle", { class: "halo", r: MEMBER + 6 });
   if (open.votes.includes(node.id)) {
     make(group, "circle", { class: "badge_vote", cx: 21, cy: -21, r: 9 });
     make(group, "path", { class: "tick", d: "M17 -21l3 3l5 -6" });
@@ -185,14 +189,14 @@ function drawMember(ring, node, open) {
 
 function openRoundText(ring, open) {
   const bidders = open.bids.map((bid) => bid.node).sort((a, b) => a - b);
-  const votes = `${open.votes.length} of ${count(ring.members.length, "node")} ${has(open.votes)} voted`;
+  const votes = `${open.votes.length} of ${count(ring.members.length, "node")} ${has(open.votes)} voted for it`;
   const bids = bidders.length > 0 ? `, and ${nodes(bidders)} ${has(bidders)} added messages` : "";
-  return `Node ${open.opener} started this round. So far, ${votes}${bids}.`;
+  return `Node ${open.candidate} is the candidate. So far, ${votes}${bids}.`;
 }
 function modeText(picture) {
   const modes = new Set(picture.nodes.filter((node) => node.status).map((node) => node.status.mode ?? "fast"));
   if (modes.size > 1) return "The ring is mixed: it is strict only if every node has ANEL_MODE=strict.";
-  return modes.has("strict") ? "The ring is in strict mode: every node votes in every round."
+  return modes.has("strict") ? "The ring is in strict mode: the earliest timestamp wins the vote."
                              : "The ring is in fast mode: the holder may reuse the votes.";
 }
 function roundText(ring, picture) {
@@ -205,17 +209,31 @@ function roundText(ring, picture) {
     if (ring.tokenAt != null) sentences.push(`The token ${ring.held ? "is" : "was last seen"} at node ${ring.tokenAt}.`);
     if (ring.token?.open) sentences.push(openRoundText(ring, ring.token.open));
     const hops = picture.point.hops;
-    if (hops > 0) sentences.push(`The token makes ${short(hops)} hops per second.`);
+    if (hops > 0 && hopDelayOf(picture) === 0) sentences.push(`The token makes ${short(hops)} hops per second.`);
   }
   sentences.push(modeText(picture));
-  const linger = Math.max(0, ...picture.nodes.map((node) => node.status?.linger_ms ?? 0));
-  if (linger > 0) sentences.push(`Each round waits ${time(linger)} for more messages (ANEL_LINGER_MS).`);
+  if (hopDelayOf(picture) > 0) sentences.push(`Each hop with messages takes ${time(hopDelayOf(picture))} (ANEL_HOP_DELAY_MS).`);
   return sentences.join(" ");
+}
+
+/// Lists each member's bid and vote. Every member always has a row, so the layout stays stable.
+function drawBallots(ring, open) {
+  at("vote").hidden = !ring.strict;
+  at("ballots").replaceChildren();
+  for (const id of ring.members) {
+    const bid = open?.bids.find((one) => one.node === id);
+    const stands = open?.candidate === id;
+    const row = make(at("ballots"), "tr", stands ? { class: "candidate" } : {});
+    make(row, "th", { scope: "row" }, String(id));
+    const vote = stands ? "candidate" : open?.votes.includes(id) ? `for node ${open.candidate}` : "–";
+    for (const text of [number(bid?.frames), bid?.earliest ?? "–", vote]) make(row, "td", {}, text);
+  }
 }
 
 function drawRing(ring, picture) {
   const open = ring.token && !ring.parked ? ring.token.open : null;
   drawArcs(ring);
+  drawBallots(ring, open);
   at("members").replaceChildren();
   for (const node of picture.nodes) drawMember(ring, node, open);
   put(at("centre_1"), ring.epoch == null ? "no ring" : "epoch " + number(ring.epoch));
@@ -242,7 +260,7 @@ function drawTrail(ring, before) {
   if (still.matches || ring.tokenAt == null || !ring.token || before?.epoch !== ring.token.epoch) return;
   const arcs = [...at("arcs").children];
   const hops = Math.min(ring.token.hop - before.hop, arcs.length);
-  const step = TRAIL_MS / (hops + 2);
+  const step = (0.9 * pollMs()) / (hops + 2); // the animation ends before the next picture is drawn
   for (let hop = 0; hop < hops; ++hop) {
     const arc = arcs.at(ring.members.indexOf(ring.tokenAt) - hops + hop);
     arc?.animate([{ offset: 0.3, stroke: "var(--token)", strokeWidth: 5 }], { delay: hop * step, duration: 3 * step });
@@ -251,7 +269,7 @@ function drawTrail(ring, before) {
 
 // ---- the last round -------------------------------------------------------------------------------------------
 
-function drawLastRound(round) {
+function drawLastRound(ring, round) {
   const key = JSON.stringify(round);
   if (at("last").dataset.key === key) return; // redrawing would clear a selection
   at("last").dataset.key = key;
@@ -264,7 +282,8 @@ function drawLastRound(round) {
   at("last_bids").replaceChildren();
   for (const bid of round.bids) make(at("last_bids"), "li", {}, `Node ${bid.node} added ${count(bid.count, "message")}`);
 
-  const writer = round.writer == null ? "The holder" : `Node ${round.writer}, the holder at the time,`;
+  const role = ring.strict ? "the winner of the vote" : "the holder at the time";
+  const writer = round.writer == null ? capitalized(role) : `Node ${round.writer}, ${role},`;
   put(at("last_writer"), `2. ${writer} ${round.count === 1 ? "wrote it" : "sorted them by timestamp and wrote them"}`);
   const hasTimestamps = round.messages.some((message) => "timestamp" in message); // the classic format omits them
   at("last_timestamp").hidden = !hasTimestamps;
@@ -450,7 +469,7 @@ function draw(picture) {
   drawRing(ring, picture);
   drawToken(ring);
   drawTrail(ring, before);
-  drawLastRound(picture.last_round);
+  drawLastRound(ring, picture.last_round);
   drawCharts();
   drawNodes(ring, picture);
   drawReaders(picture);
@@ -501,11 +520,11 @@ async function fetchPicture() {
 async function poll() {
   // Keep polling in a background tab, so that the title stays current.
   const picture = await fetchPicture();
-  setTimeout(poll, POLL_MS);
+  setTimeout(poll, document.hidden ? POLL_MS : pollMs());
   if (!picture) return;
   latest = picture;
   showHealth(healthOf(ringOf(picture))); // even while paused
-  keepPoint(picture.point);
+  if (points.length === 0 || Math.abs(picture.point.t - points.at(-1).t) >= POLL_MS) keepPoint(picture.point);
   if (!paused) draw(picture);
 }
 

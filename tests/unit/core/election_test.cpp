@@ -1,0 +1,134 @@
+// Tests which member writes a round in strict mode, and how a ring copes with large tokens and long laps.
+#include <algorithm>
+#include <array>
+
+#include "tests/unit/core/fixtures/ring_checks.hpp"
+
+using namespace anel;
+using namespace anel::testing;
+using namespace std::chrono_literals;
+
+BOOST_AUTO_TEST_SUITE(election)
+
+namespace {
+
+/// An idle strict ring with one client at each node. The token rests at node 0.
+struct Voters : SmallRing {
+    std::vector<std::uint64_t> writers;
+    std::map<std::uint64_t, std::uint64_t> sent;
+
+    explicit Voters(std::uint64_t count = 3, std::initializer_list<std::uint64_t> fast = {})
+        : SmallRing{count, {.self = {}, .client_limits = {}, .token_bytes = 1000, .mode = Mode::strict}} {
+        for (const auto node : fast) hosts[{node}].config.mode = Mode::fast;
+        boot_all();
+        run(2s);
+        for (std::uint64_t node = 0; node < count; ++node) send_request(node, "c", hello(std::to_string(node), 7));
+        run(2s);
+        say(0, 0);
+        run(5s);
+        BOOST_REQUIRE(status(0).parked);
+        ledger.output.clear();
+        hops_with_bids = 0;
+        link_delay = 1ms;
+        decided = [this](NodeId writer) { writers.push_back(writer.value); };
+    }
+    void say(std::uint64_t node, Timestamp time, std::size_t bytes = 1) {
+        const std::string text(bytes, 'x');
+        send_request(node, "c", Blob::of(encode_push(std::to_string(node), {7}, {++sent[node]}, {{time, text}})));
+    }
+    [[nodiscard]] bool is_acked(std::uint64_t node) {
+        const auto acks = replies_at<Ack>(node, "c");
+        return !acks.empty() && acks.back().last.value == sent[node];
+    }
+    void check_one_round_by(std::uint64_t winner) {
+        run(1s);
+        BOOST_TEST(writers == std::vector{winner}, boost::test_tools::per_element());
+        BOOST_TEST(ledger.output.starts_with("Container " + std::to_string(winner)));
+        for (const auto& [node, count] : sent) BOOST_TEST(is_acked(node));
+    }
+};
+
+}  // namespace
+
+BOOST_AUTO_TEST_CASE(the_earliest_timestamp_writes_and_a_tie_goes_to_the_lower_id) {
+    constexpr Timestamp silent = 2;
+    for (Timestamp variant = 0; variant < 3 * 63; ++variant) {
+        BOOST_TEST_INFO_SCOPE("variant " << variant);
+        Voters ring;
+        ring.say(static_cast<std::uint64_t>(variant / 63), 0);  // moves the token
+        ring.run(1s);
+        ring.writers.clear();
+        ring.ledger.output.clear();
+        const std::array times{variant % 63 % 4 - 1, variant % 63 / 4 % 4 - 1, variant % 63 / 16 - 1};
+        for (std::uint64_t node = 0; node < 3; ++node) {
+            if (times[node] != silent) ring.say(node, times[node]);
+        }
+        ring.check_one_round_by(static_cast<std::uint64_t>(std::ranges::min_element(times) - times.begin()));
+    }
+}
+
+BOOST_FIXTURE_TEST_CASE(only_the_first_message_of_a_client_competes, Voters) {
+    say(1, 30);
+    say(1, 10);
+    say(2, 20);
+    check_one_round_by(2);
+}
+
+BOOST_FIXTURE_TEST_CASE(a_member_that_had_nothing_can_still_win_when_the_token_passes_again, Voters) {
+    say(2, 20);
+    run(2500us);
+    say(1, 10);
+    check_one_round_by(1);
+}
+
+BOOST_AUTO_TEST_CASE(a_fast_member_votes_but_never_stands) {
+    Voters ring{3, {1}};
+    ring.say(1, 10);
+    ring.say(2, 20);
+    ring.run(1s);
+    BOOST_TEST((ring.writers == std::vector<std::uint64_t>{2}));
+    BOOST_TEST(ring.is_acked(1));
+}
+
+// Node 0 always has the earliest timestamp, and node 1 never leaves enough room for the message of node 2.
+BOOST_FIXTURE_TEST_CASE(a_wrong_clock_starves_nobody, Voters) {
+    say(2, 50, 900);
+    while (writers.size() < 5) {
+        say(0, 0);
+        if (status(1).pending_messages < 2) say(1, 50, 200);
+        run(1ms);
+    }
+    BOOST_TEST(is_acked(2));
+}
+
+BOOST_AUTO_TEST_CASE(a_long_lap_ends_no_epoch_and_a_large_token_crosses_each_link_once) {
+    for (const std::size_t bytes : {1U, 1'000'000U}) {
+        for (const auto hop : {30ms, 200ms}) {
+            Voters ring{12};
+            const auto epoch = ring.ledger.tip().epoch;
+            ring.bid_delay = hop;
+            for (const std::uint64_t node : {5U, 2U}) {
+                ring.say(node, 0, bytes);
+                ring.run(12 * hop + 50ms);
+                BOOST_TEST(ring.is_acked(node));
+            }
+            BOOST_TEST((ring.ledger.tip().epoch == epoch));
+            if (bytes > 1) BOOST_TEST(ring.hops_with_bids == 24U);
+        }
+    }
+}
+
+BOOST_AUTO_TEST_CASE(a_lost_large_token_costs_one_epoch_even_if_laps_are_long) {
+    Voters ring{5};
+    const auto epoch = ring.ledger.tip().epoch;
+    ring.bid_delay = 200ms;
+    ring.tokens_lost = true;
+    ring.say(0, 0, 1'000'000);
+    ring.run(10ms);
+    ring.tokens_lost = false;
+    ring.run(1s);
+    ring.check_one_round_by(0);
+    BOOST_TEST((ring.ledger.tip().epoch == epoch.next()));
+}
+
+BOOST_AUTO_TEST_SUITE_END()
