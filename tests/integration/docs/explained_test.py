@@ -18,6 +18,7 @@ EXPECTED = {
     "Experiment 5": [r"^real", r"code 1"],
     "Experiment 6": [r"nobody gets it"],
     "Experiment 7": [r"DIFFERS", r"code 1", r"repaired", r"clean: output and ledger agree"],
+    "Experiment 8": [r"fenced: the ledger refused", r"^the old holder writes\na new holder writes\nthe old holder tries again$"],
 }
 
 
@@ -34,7 +35,7 @@ class Explained(unittest.TestCase):
     def setUp(self):
         need_default_ports()
         self.folder = tempfile.TemporaryDirectory()
-        self.environment = {**os.environ, "PATH": f"{BINARIES}:{os.environ['PATH']}"}
+        self.environment = {**os.environ, "PATH": f"{BINARIES}:/usr/bin:{os.environ['PATH']}"}
         self.ring = subprocess.Popen(["anel", "up", "--clients", "0", "--quiet"], cwd=self.folder.name, env=self.environment,
                                      stdout=subprocess.DEVNULL, stderr=subprocess.PIPE, text=True)
         wait_healthy()

@@ -21,7 +21,7 @@ TIMEOUT = 120  # only ends a hang
 # What differs from run to run. In the assignment that is every number, and the row in which the token is parked.
 VARIES = {
     "FIRST-LOG.md": r'in \d+ m?s$|round"?[ :]\d+|\d+ (round|segment|byte)s?|"time":"[^"]+"|"timestamp":\d+',
-    "ASSIGNMENT.md": r"(?<=^Stored 1 message).*|\d+|\b(parked|no)(?= +\d+$)",
+    "ASSIGNMENT.md": r"(?<=^Stored 1 message).*|(?<= message)s?$|\d+|\b(parked|no)(?= +\d+$)",
 }
 # This depends on the disk of the machine, so the pages leave it out.
 UNSAFE_DISK = re.compile(r"^warning: .* a power cut can lose acked messages.*\n", re.MULTILINE)
@@ -77,6 +77,7 @@ def follow(page, shell_command, **options):
             with subprocess.Popen(shell_command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=errors, text=True,
                                   **options) as shell:
                 typed(shell, REPORT_FAILURES + "trap 'jobs -p | xargs -r kill; wait' EXIT\n")
+                typed(shell, f'python3() {{ {sys.executable} "$@"; }}\n')  # the one that has pyzmq
                 for language, code, shown in steps(page):
                     check(page, shell, f"{sys.executable} <<'END'\n{code}END\n" if language == "python" else code, shown)
         finally:
