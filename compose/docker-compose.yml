@@ -146,7 +146,7 @@ services:
         chown -h --from=0 ${ANEL_UID:-1000}:${ANEL_GID:-1000} /ring/shared_data/output.txt 2>/dev/null || true
         run="docker compose stop && docker compose run --rm --no-deps cluster_sync_1"
         if ! repaired=$$(anel repair --auto "$$(readlink -f /ring/shared_data)"); then
-          echo "To run such a command: $$run anel ..."
+          echo "To run such a command: $$run anel ..." >&2
         elif [ -n "$$repaired" ]; then
           echo "$$repaired"
           echo "Only the ring may change output.txt. To start over: $$run anel reset --yes"
