@@ -205,6 +205,7 @@ class Up(unittest.TestCase):
         self.wait_shown("PULL port: refused.*'topic'")
         self.stop()
         self.assertEqual([self.terminal().count(one) for one in warnings], [1, 1, 1], self.terminal())
+        self.assertIn("warning: a connection closed", self.terminal(), "without the address, which not every node knows")
 
     def test_a_taken_page_or_pull_port_costs_only_a_warning(self):
         for port in self.http, self.pull:

@@ -27,8 +27,12 @@ public:
         if (child.name == "pull") return fmt::print(stderr, "anel up: PULL port: {}\n", line);
         const auto mark = fmt::format(" W {}: ", child.name);
         const auto at = line.find(mark);
-        const auto text = at == line.npos ? "" : line.substr(at + mark.size());
+        auto text = at == line.npos ? "" : line.substr(at + mark.size());
         const bool is_refusal = text.starts_with("refused ") && text.find("cluster port") == text.npos;
+        // Leave out a leading address. A node may know it or not, and the warning is the same.
+        const std::size_t word = is_refusal ? text.find(' ') + 1 : 0;
+        if (const auto colon = text.find(": "); colon != text.npos && text.find(' ', word) == colon + 1)
+            text.replace(0, colon + 2, is_refusal ? "refused a peer: " : "");
         if (is_refusal || text.find("client") != text.npos) show("warning: " + text);
         if (line.starts_with("aneld: ")) fatal_[child.pid] = line.substr(line.find(' ') + 1);
     }
