@@ -26,12 +26,12 @@ BATCHES_IN_FLIGHT = 4
 # Of all five nodes together, for each message. `single`: one client, one message in flight, each a round of its own.
 # `batched`: three clients, batches of 256, four in flight of each; how many batches meet in a round is a matter of
 # timing, and the bound is below what a round for each batch would cost. A message takes 124 bytes in the output, and is
-# written twice; those of large bids once more, to a file that is written over and over and hardly ever reaches the disk.
+# written twice. The three clients stay at their nodes, so their batches are also copied at each hop to the holder.
 BOUNDS = {
     "single": {"system calls": 80, "switches": 12, "bytes written": 900,     # counted: 49, 8, 573
                "allocations": 90, "bytes copied": 1700},                          # counted: 51, 1376
-    "batched": {"system calls": 0.6, "switches": 0.1, "bytes written": 450,  # counted: 0.19, 0.03, 310
-                "allocations": 0.6, "bytes copied": 300},                         # counted: 0.33, 146
+    "batched": {"system calls": 0.6, "switches": 0.1, "bytes written": 450,  # counted: 0.27, 0.03, 249
+                "allocations": 0.6, "bytes copied": 1900},                        # counted: 0.3, 951
 }
 
 
@@ -196,6 +196,7 @@ class Counts(unittest.TestCase):
         costs = self.counted(lambda: push_single(self.clients[0], 400), 400)
         self.check(costs, BOUNDS["single"])
         # The same counts, held against the other bounds: those do tell a ring that gathers nothing.
+        costs.pop("bytes copied", None)  # depends on the number of hops instead
         for what, cost in costs.items():
             self.assertGreater(cost, BOUNDS["batched"][what], f"{what} in batches: the bound lets too much pass")
 
