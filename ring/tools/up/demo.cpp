@@ -98,7 +98,8 @@ int run(const DemoOptions& options) {
         std::future<client::Outcome> pushed;
         do {
             pushed = client->push(fmt::format("client {} time: {} - message: {}", options.client, time, next), time);
-        } while (++next < end && is_due(next));
+            ++next;
+        } while (next < end && is_due(next));
         const auto number = next - 1;
         const auto outcome = wait_for(pushed);
         if (!outcome) break;
