@@ -9,6 +9,7 @@ The tree is that of RFC 6962, section 2.1. A head is a c2sp.org/tlog-checkpoint 
 
 import base64
 import hashlib
+import itertools
 import pathlib
 import re
 import sys
@@ -52,7 +53,7 @@ def read_heads(folder, public_key):
     trees, heads = set(), {}
     for path in sorted(folder.rglob("*")):
         is_hidden = any(part.startswith(".") for part in path.relative_to(folder).parts)
-        if is_hidden or path.is_dir() or path.suffix == ".frontier" or path.name == "signer.state":
+        if is_hidden or path.is_dir() or path.suffix in (".frontier", ".proof") or path.name == "signer.state":
             continue
         head = re.fullmatch(rb"((anel/\w+/\w+/from/(\d+))\n(\d+)\n(\S+)\n)\n(.*)", path.read_bytes(), re.DOTALL)
         signatures = re.findall(re.escape(f"\u2014 {name} ".encode()) + rb"(\S+)\n", head[6]) if head else []
@@ -83,6 +84,38 @@ def read_frontier(heads, last, size):
     return fail("COULD NOT BE CHECKED", f"{last:020}.head or its .frontier is missing or wrong")
 
 
+def roots_by_proof(old_size, size, old_root, path, is_prefix=True):
+    """Returns the old and the new root that a consistency proof yields (RFC 6962, section 2.1.2). Consumes `path`."""
+    if old_size == size:
+        return 2 * [old_root if is_prefix else path.pop()]
+    half, sibling = 1 << (size - 1).bit_length() - 1, path.pop()
+    if old_size <= half:
+        old, new = roots_by_proof(old_size, half, old_root, path, is_prefix)
+        return [old, root_of([new, sibling])]
+    return [root_of([sibling, one]) for one in roots_by_proof(old_size - half, size - half, old_root, path, False)]
+
+
+def connect_heads(heads, tree_first, first, last):
+    """Requires a proof for each head that the lines do not reach, except for the signer's own earlier heads."""
+    for end, (_, paths) in heads.items():
+        for path in paths:
+            if end <= last and (end >= first - 1 or re.search(r"(^|/)\d{4}-\d\d/\d{20}\.head$", path.as_posix())):
+                continue
+            (old, old_path), (new, new_path) = sorted([(end, path), (last, heads[last][1][0])])
+            proof = pathlib.Path(f"{path}.proof")
+            lines = proof.read_bytes().split(b"\n\n")[0].split(b"\n")[1:] if proof.is_file() else []
+            hashes = [base64.b64decode(line) for line in lines]
+            try:
+                roots = all(len(one) == 32 for one in hashes) and roots_by_proof(
+                    old - tree_first + 1, new - tree_first + 1, heads[old][0], hashes)
+            except IndexError:
+                roots = None
+            if hashes or roots != [heads[old][0], heads[new][0]]:
+                fail("COULD NOT BE CHECKED", f"{path} ends outside this excerpt, and no valid proof connects them: ask the "
+                     f"log's owner to run anel prove FOLDER --heads HEADS --from {old_path} --to {new_path}, and save the "
+                     f"output as {proof}")
+
+
 def chunks_of(path):
     """Yields a file's text. An archive consists of many Zstandard frames, and must end with a whole one."""
     with open(path, "rb") as file:
@@ -107,14 +140,25 @@ def lines_of(path):
         yield rest
 
 
+def names_in(folder):
+    """Returns one name for each output file, oldest first. An archive may have an unpacked twin."""
+    names = {}
+    for name in sorted(path.name for path in folder.glob("output*")):
+        number = re.fullmatch(r"output\.([0-9]{6}|[1-9][0-9]{6,})\.txt(\.zst)?", name)
+        twin = names.setdefault(int(number[1]), name) if number else name
+        pairs = itertools.zip_longest(lines_of(folder / twin), lines_of(folder / name)) if twin != name else []
+        if not number or any(one != other for one, other in pairs):
+            fail("NOT AS SIGNED", f"{name} is named like an output file, but is not part of the output")
+    return [names[number] for number in sorted(names)]
+
+
 def verify(folder, heads_folder, public_key):
     """Returns the first and last sequence that are proven, or exits."""
     tree_first, heads = read_heads(heads_folder, public_key)
     if (folder / "output.txt").exists():
         fail("COULD NOT BE CHECKED", f"{folder} has an output.txt, so it is not an excerpt")
-    names = (re.fullmatch(r"output\.(\d+)\.txt(\.zst)?", path.name) for path in folder.iterdir())
     first = last = None
-    for _, name in sorted((int(name[1]), name[0]) for name in names if name):
+    for name in names_in(folder):
         for line in lines_of(folder / name):
             if first is None and line.startswith(b"Container "):
                 fail("COULD NOT BE CHECKED", "lines in the classic format have no sequence numbers")
@@ -123,13 +167,15 @@ def verify(folder, heads_folder, public_key):
                 fail("NOT AS SIGNED", f"{name} has an invalid or out-of-order line after sequence {last or 0}")
             last = int(message[1])
             if first is None:
-                first = last
+                first, first_line = last, line
                 frontier = [] if first == tree_first else read_frontier(heads, first - 1, first - tree_first)
             add_leaf(frontier, last - tree_first, line)
             if last in heads and root_of(frontier) != heads[last][0]:
                 fail("NOT AS SIGNED", f"a message was changed, at or before sequence {last}")
     if last not in heads:
         fail("COULD NOT BE CHECKED", f"no head ends at sequence {last}" if last else f"{folder} has no messages")
+    connect_heads(heads, tree_first, first, last)
+    print("excerpt: from %s to %s" % tuple(one.partition(b'"time":"')[2][:27].decode() for one in (first_line, line)))
     return first, last
 
 

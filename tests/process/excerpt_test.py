@@ -46,7 +46,7 @@ class Excerpts(WithExcerpt):
         shutil.rmtree(self.ring.data)
         hint = re.search(r"To audit: anel (.*) KEY", self.said)[1].split()
         self.assertTrue(self.run_ok(*hint, self.public).endswith(b"this excerpt proves sequences 7 to 24, with none missing\n"))
-        self.assert_passes(self.excerpt, vouched=[(7, 24)], unvouched=[(1, 6), (25, 32)])
+        self.assert_passes(self.excerpt, self.excerpt / "heads", vouched=[(7, 24)], unvouched=[(1, 6)])
         self.assertEqual([self.run_ok("read", self.excerpt, *options) for options in selections], expected)
         for sequence in 7, 16, 24:
             self.assertIn(b'"message %d"' % sequence, self.proved(sequence, self.excerpt, self.excerpt / "heads"))
@@ -110,6 +110,10 @@ def rewritten(pattern, edit):
     return lambda folder: [path.write_bytes(edit(path.read_bytes())) for path in folder.rglob(pattern)]
 
 
+def shell(line):
+    return lambda folder: subprocess.run(line, shell=True, cwd=folder, check=True, timeout=TIMEOUT)
+
+
 def both(*forgeries):
     return lambda folder: [forge(folder) for forge in forgeries]
 
@@ -121,7 +125,11 @@ ONLY_FILE_3 = removed("output.000002*", "output.000004*")
 FORGERIES = {
     "nothing": (both(), "7 to 24"),
     "filler": (edited(lambda rows: [rows[0], b"   \n", *rows[1:]]), "7 to 24"),
-    "fewer files": (ONLY_FILE_3, "13 to 18"),
+    "fewer files": (both(ONLY_FILE_3, removed("*24.*", "checkpoint")), "13 to 18"),
+    "a lost last file": (removed("output.000004*"), UNKNOWN),
+    "an unpacked twin": (shell("unzstd -q output.000002.txt.zst"), "7 to 24"),
+    "a forged twin": (shell("sed s/message/massage/ output.000003.txt | zstd > output.000003.txt.zst"), CHANGED),
+    "a file with a similar name": (shell("echo pay 900 | zstd > output.000003a.txt.zst"), CHANGED),
     "fewer heads": (removed("*12.*", "*18.*"), "7 to 24"),
     "a changed line": (FORGED, CHANGED),
     "a changed line without its head": (both(FORGED, removed("*18.*")), CHANGED),
@@ -154,6 +162,24 @@ class Forgeries(WithExcerpt):
         code, out, _ = self.verify(folder)
         return [(status, set(re.findall(rf"(?m)^(?:{CHANGED}|{UNKNOWN}|{BAD})|(?<=proves sequences )\d+ to \d+", text)))
                 for status, text in ((code, out.decode()), (script.returncode, script.stdout + script.stderr))]
+
+    def test_a_saved_head_outside_the_excerpt_needs_a_consistency_proof(self):
+        removed("output.000002*")(self.excerpt)
+        for name, head in ("later", self.heads / "checkpoint"), ("earlier", self.head_file(6)):
+            shutil.copy(head, self.excerpt / "heads" / name)
+            self.assertEqual(self.verdicts(self.excerpt), 2 * [(1, {UNKNOWN})])
+            hint = re.search(r"anel prove FOLDER --heads HEADS (--from \S+) (--to \S+), and save the output as (\S+)",
+                             self.verify(self.excerpt)[2])
+            prove = "prove", self.ring.data, "--heads", self.heads, *hint[1].split()
+            pathlib.Path(hint[3]).write_bytes(self.run_ok(*prove, "--to", self.head_file(30)))  # for another head
+            self.assertEqual(self.verdicts(self.excerpt), 2 * [(1, {UNKNOWN})])
+            pathlib.Path(hint[3]).write_bytes(self.run_ok(*prove, *hint[2].split()))
+            self.assertEqual(self.verdicts(self.excerpt), 2 * [(0, {"13 to 24"})])
+
+    def test_a_rotten_archive_in_a_data_folder_is_not_called_a_forgery(self):
+        rewritten("output.000002*", lambda data: data[:60])(pathlib.Path(self.ring.data))
+        out = run("verify", self.ring.data, "--heads", self.heads, "--public-key", self.public)[1].decode()
+        self.assertEqual((UNKNOWN in out, CHANGED in out), (True, False), out)
 
     def test_anel_verify_and_the_standalone_audit_script_agree(self):
         for name, (forge, verdict) in FORGERIES.items():

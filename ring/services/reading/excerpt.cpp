@@ -52,10 +52,16 @@ Result<std::optional<Excerpt>> open_excerpt(const std::filesystem::path& folder)
         return name == output_name || name == ".unfinished" || name.starts_with(ledger_folder);
     };
     if (std::ranges::any_of(names, is_of_ledger)) return std::nullopt;
-    std::erase_if(names, [](const std::string& name) { return !rotated_number(name); });
-    if (names.empty()) return std::nullopt;
-    std::ranges::sort(names, {}, [](const std::string& name) { return std::pair{*rotated_number(name), name}; });
-    Excerpt excerpt{std::move(folders->data), std::move(names)};
+    std::erase_if(names, [](const std::string& name) { return !name.starts_with("output"); });
+    std::ranges::sort(names, {}, [](const std::string& name) { return std::pair{rotated_number(name), name}; });
+    Excerpt excerpt{std::move(folders->data), {}, {}};
+    for (const auto& name : names) {
+        const auto number = rotated_number(name).value_or(0);
+        const bool is_twin = !excerpt.names.empty() && excerpt.names.back() == rotated_name(number);
+        const bool is_read = name == rotated_name(number) || (name == archive_name(number) && !is_twin);
+        (is_read ? excerpt.names : excerpt.others).push_back(name);
+    }
+    if (excerpt.names.empty()) return std::nullopt;
     auto lines = ExcerptLines::open(excerpt, excerpt.names.front());
     if (lines && lines->next().value_or("").starts_with("Container ")) {
         return failure(ErrorCode::bad_configuration,

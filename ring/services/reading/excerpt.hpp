@@ -20,6 +20,8 @@ namespace anel {
 struct Excerpt {
     Descriptor folder;
     std::vector<std::string> names;  ///< the rotated files and archives, oldest first; never empty
+    /// All other files that look like output, including the archive of a file that also exists unpacked.
+    std::vector<std::string> others;
 };
 
 /// Returns nullopt if the folder is not an excerpt, or cannot be listed. Fails with `bad_configuration` if its files use

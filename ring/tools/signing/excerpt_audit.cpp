@@ -12,6 +12,7 @@
 #include "common/plural.hpp"
 #include "common/utc_time.hpp"
 #include "ring/tools/signing/audited_heads.hpp"
+#include "ring/tools/signing/consistency.hpp"
 #include "ring/tools/signing/heads_folder.hpp"
 
 namespace anel::signing {
@@ -37,7 +38,6 @@ public:
                 {judged_.next(), last,
                  fmt::format("cannot be checked without a signed head that ends at sequence {}", last.value), true});
         }
-        for (const auto& file : heads_) leave_unchecked(file);
         if (last.value != 0 && last < report_.newest->last())
             report_.unvouched.push_back({last.next(), report_.newest->last(), not_included});
     }
@@ -80,8 +80,7 @@ private:
         if (message.first <= origin_.first) tree_.emplace();
         for (; !heads_.empty() && heads_.front().head.last() <= judged_; heads_ = heads_.subspan(1)) {
             const auto& file = heads_.front();
-            if (file.head.last() < judged_) leave_unchecked(file);
-            else if (!tree_) tree_ = tree_of(file);
+            if (file.head.last() == judged_ && !tree_) tree_ = tree_of(file);
         }
     }
 
@@ -131,10 +130,6 @@ private:
         return as_caller([&] { return read_tree(file.path, file.head); });
     }
 
-    void leave_unchecked(const HeadFile& file) {
-        if (!is_signers_own(file.path)) report_.unchecked.push_back(file.path.string());
-    }
-
     std::span<const HeadFile> heads_;  ///< the heads that have not been reached yet
     Origin origin_;
     ExcerptReport& excerpt_;
@@ -144,6 +139,42 @@ private:
     std::optional<SequenceRange> fault_;  ///< what is wrong with the messages after `judged_`; only its reason is set
     bool may_have_missed_ = false;        ///< a file could not be read since the last message
 };
+
+/// Whether `name` is the archive of one of the excerpt's plain files, and has the same lines.
+Result<bool> is_twin(const Excerpt& excerpt, const std::string& name) {
+    const auto plain = std::ranges::find(excerpt.names, name, [](const std::string& one) { return one + ".zst"; });
+    if (plain == excerpt.names.end() || !plain->ends_with(".txt")) return false;
+    auto expected = ANEL_TRY(ExcerptLines::open(excerpt, *plain));
+    auto found = ANEL_TRY(ExcerptLines::open(excerpt, name));
+    while (true) {
+        const auto line = ANEL_TRY(found.next());
+        if (line != ANEL_TRY(expected.next())) return false;
+        if (line.empty()) return true;
+    }
+}
+
+/// Requires a consistency proof between the excerpt's last head and each head that its lines do not reach. Without one,
+/// the key's owner could have signed a different history just for this excerpt. The signer's own earlier heads are
+/// exempt, because they cover none of the messages.
+void connect_heads(const std::vector<HeadFile>& heads, const PublicKey& key, ExcerptReport& report) {
+    const AsCaller caller;
+    const auto& last = *std::ranges::find(heads, report.last, [](const HeadFile& file) { return file.head.last(); });
+    for (const auto& file : heads) {
+        const bool is_later = file.head.last() > report.last;
+        if (!is_later && (file.head.last().next() >= report.first || is_signers_own(file.path))) continue;
+        const auto& older = is_later ? last : file;
+        const auto& newer = is_later ? file : last;
+        const auto path = file.path.string() + proof_extension;
+        std::error_code ignored;
+        const auto text = std::filesystem::is_regular_file(path, ignored) ? read_whole(path).value_or("") : "";
+        const auto proof = open_consistency(text, older.head, key);
+        if (proof && proof->head.size == newer.head.size && proof->head.root == newer.head.root) continue;
+        report.heads.unchecked.push_back(
+            fmt::format("{} ends outside this excerpt, and no valid proof connects them: ask the log's owner to run "
+                        "anel prove FOLDER --heads HEADS --from {} --to {}, and save the output as {}",
+                        file.path.string(), older.path.string(), newer.path.string(), path));
+    }
+}
 
 }  // namespace
 
@@ -166,6 +197,13 @@ Result<ExcerptReport> audit_excerpt(const Excerpt& excerpt, const std::filesyste
         auditor.take_file(excerpt, name);
     }
     auditor.finish();
+    for (const auto& name : excerpt.others) {
+        const auto twin = is_twin(excerpt, name);
+        if (!twin) report.heads.unreadable.push_back(twin.error().message());
+        else if (!*twin)
+            report.heads.strays.push_back(name + " is named like an output file, but is not part of the output");
+    }
+    if (key != nullptr && !report.heads.difference()) connect_heads(found, *key, report);
     return report;
 }
 

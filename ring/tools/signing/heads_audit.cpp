@@ -107,9 +107,12 @@ private:
     ReadResult<ReadBatch> read_after(Sequence at, std::size_t bytes) {
         auto batch = reader_.read({.sequence = at}, bytes);
         if (batch || batch.error().fault != ReadFault::damaged) return batch;
-        const bool is_indexed = reader_.round_of(at.next()).value_or(std::nullopt).has_value();
+        const auto entry = reader_.round_of(at.next()).value_or(std::nullopt);
         const auto& file = reader_.manifest().with_sequence(at.next());
-        if (!is_indexed || !reader_.output().size_of(file)) batch.error().fault = ReadFault::unreadable;
+        const bool is_rotten =
+            entry && reader_.output().archive_of(file) &&
+            bytes_at(entry->output_offset, entry->text_bytes).value_or("").size() < entry->text_bytes;
+        if (!entry || is_rotten || !reader_.output().size_of(file)) batch.error().fault = ReadFault::unreadable;
         return batch;
     }
 
@@ -242,6 +245,7 @@ std::optional<std::string> HeadsReport::difference() const {
     if (!strays.empty()) return strays.front();
     if (!unreadable.empty()) return unreadable.front();
     if (!differing.empty()) return differing.front().text();
+    if (is_of_excerpt && !unchecked.empty()) return unchecked.front();
     if (vouched.empty()) return "the folder has none of the messages that these heads cover";
     return std::nullopt;
 }
@@ -311,9 +315,8 @@ std::vector<std::string> describe(const HeadsReport& report) {
         lines.emplace_back(
             "not verified: the times used by --since and exports, because the classic format does not store them");
     }
-    list(report.is_of_excerpt ? "not checked, because it ends outside this excerpt"
-                              : "not checked, because its messages were deleted",
-         report.unchecked, std::identity{});
+    list(report.is_of_excerpt ? inconclusive_label : "not checked, because its messages were deleted", report.unchecked,
+         std::identity{});
     std::vector<SequenceRange> unknown;
     std::vector<SequenceRange> changed;
     for (const auto& range : report.differing) (range.is_unknown ? unknown : changed).push_back(range);

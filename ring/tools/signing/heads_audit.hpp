@@ -31,6 +31,7 @@ struct HeadsReport {
     std::vector<std::string> refused;
     /// Heads that cannot be checked because all of their messages were deleted. This is not an error. Heads that the
     /// signer stored itself are not listed, because retention routinely deletes their messages.
+    /// For an excerpt, these are errors instead: one for each head that no proof connects to it.
     std::vector<std::string> unchecked;
     std::vector<SequenceRange> vouched;    ///< messages that match their signatures
     std::vector<SequenceRange> unvouched;  ///< messages outside the verifiable range; not an error

@@ -52,7 +52,8 @@ Result<std::vector<std::filesystem::path>> list_heads(const std::filesystem::pat
         const auto name = entry->path().filename().string();
         std::error_code ignored;  // reading the file will report the error
         if (name.starts_with('.') || name == "lost+found") entry.disable_recursion_pending();
-        else if (name == signer_state_name || name.ends_with(frontier_extension)) continue;
+        else if (name == signer_state_name || name.ends_with(frontier_extension) || name.ends_with(proof_extension))
+            continue;
         else if (entry->is_symlink(ignored) || !entry->is_directory(ignored)) paths.push_back(entry->path());
     }
     if (error) return bad_file(folder, error.message());

@@ -15,6 +15,7 @@ inline constexpr const char* newest_head_name = "checkpoint";  ///< the name tha
 inline constexpr const char* signer_state_name = "signer.state";
 inline constexpr const char* head_extension = ".head";
 inline constexpr const char* frontier_extension = ".frontier";
+inline constexpr const char* proof_extension = ".proof";
 /// The size limit for heads, frontiers, keys and the signer's state. It leaves room for witness signatures.
 inline constexpr std::size_t small_file_bytes_max = 128 * 1024;
 
@@ -23,7 +24,7 @@ inline constexpr std::size_t small_file_bytes_max = 128 * 1024;
                                              std::size_t bytes_max = small_file_bytes_max);
 
 /// Recursively lists the head files. Auditors may add heads under any name, so this includes every file except hidden
-/// files, frontiers and the signer's state. If `folder` is a file, returns just that file. Fails with
+/// files, frontiers, proofs and the signer's state. If `folder` is a file, returns just that file. Fails with
 /// `bad_configuration` if the folder cannot be listed.
 [[nodiscard]] Result<std::vector<std::filesystem::path>> list_heads(const std::filesystem::path& folder);
 /// Parses the last sequence from a permanent head's file name. Returns nullopt for any other name.
