@@ -336,7 +336,7 @@ class DataFolder(AsRoot):
         self.run_ok("repair data --adopt")
         self.assertEqual(len(list(self.data.glob(".anel.old-*/note"))), 1)
 
-        note = self.out / "a/.anel.x/note"
+        note = self.out / "a/.anel.new/note"
         note.parent.mkdir(parents=True)
         note.touch()
         (self.out / "a/.unfinished").touch()

@@ -2,5 +2,5 @@
 # the recovery of an interrupted update, so those two are in ring/services/inspect.
 add_library(ring_backup STATIC
   backup.cpp backup_archives.cpp backup_healing.cpp backup_staging.cpp backup_unchanged.cpp backup_update.cpp
-  ledger_snapshot.cpp migrate.cpp restore.cpp restore_limit.cpp)
-target_link_libraries(ring_backup PUBLIC ring_inspect)
+  claim.cpp ledger_snapshot.cpp migrate.cpp restore.cpp restore_limit.cpp)
+target_link_libraries(ring_backup PUBLIC ring_healing)

@@ -1,5 +1,6 @@
 #include "ring/tools/backup/migrate.hpp"
 
+#include <fcntl.h>
 #include <fmt/format.h>
 
 #include "common/files/durable_file.hpp"
@@ -10,47 +11,26 @@
 #include "ring/services/inspect/ledger_files.hpp"
 #include "ring/services/reading/opened_ledger.hpp"
 #include "ring/services/reading/reader_names.hpp"
+#include "ring/tools/backup/claim.hpp"
 
 namespace anel {
 namespace {
 
-/// Deletes the files left by an interrupted migration. No node has used them, so no data is lost.
-Result<void> remove_unfinished_copy(FileSystem& files, const std::filesystem::path& target) {
-    const PermissionsFor writing{target};
-    const auto folders = open_folder_to_read(target);
-    if (!folders) return {};
-    // An earlier attempt may have died while creating its marker.
-    remove_abandoned(files, folders->data.get(), "marker");
-    if (!ANEL_TRY(has_marker(*folders, Marker::unfinished))) return {};
-    const auto names = ANEL_TRY(list_names(folders->data.get(), "the copy"));
-    for (const auto& name : names) {
-        const bool is_hidden = name.starts_with(ledger_folder) || is_hidden_name(name);
-        if (!is_hidden && !is_text_name(name)) continue;
-        ANEL_TRY(remove_tree(target, name));
-    }
-    ANEL_TRY(fsync_folder(files, folders->data.get(), "the copy"));
-    return remove_marker(files, *folders, Marker::unfinished);
-}
-
-/// Ensures that each target is empty, and marks it as unfinished so that nodes cannot use it.
-Result<std::vector<Folders>> prepare_targets(FileSystem& files, const std::filesystem::path& folder,
-                                             const std::vector<std::filesystem::path>& targets) {
-    for (const auto& target : targets) {
-        ANEL_TRY(remove_unfinished_copy(files, target));
-        ANEL_TRY(make_empty_folder(files, target, folder));
-    }
-    std::vector<Folders> prepared;
+/// Creates each target, or checks that it is empty. A target with an `unfinished` marker is left to claim_target().
+Result<std::vector<Folders>> open_targets(FileSystem& files, const std::filesystem::path& folder,
+                                          const std::vector<std::filesystem::path>& targets) {
+    std::vector<Folders> opened;
     for (const auto& target : targets) {
         const PermissionsFor writing{target};
-        auto folders = ANEL_TRY(open_folder_to_read(target));
-        if (ANEL_TRY(has_marker(folders, Marker::unfinished))) {
-            return failure(ErrorCode::bad_configuration,
-                           fmt::format("{} is specified twice: each machine needs its own copy", target.string()));
-        }
-        ANEL_TRY(put_marker(files, folders, Marker::unfinished));
-        prepared.push_back(std::move(folders));
+        const auto old = open_folder_to_read(target);
+        // An earlier attempt may have died while creating its marker.
+        if (old) remove_abandoned(files, old->data.get(), "marker");
+        if (!old || !ANEL_TRY(has_marker(*old, Marker::unfinished))) ANEL_TRY(make_empty_folder(files, target, folder));
+        else if ((permissions_of(AT_FDCWD, target) & ~(permissions_of(AT_FDCWD, folder) | S_IRWXU)) != 0)
+            restrict_umask_to(folder);
+        opened.push_back(ANEL_TRY(open_folder_to_read(target)));
     }
-    return prepared;
+    return opened;
 }
 
 Result<void> adopt_copy(const std::filesystem::path& copy, const Progress& progress) {
@@ -107,7 +87,12 @@ Result<MigrationReport> migrate(const std::filesystem::path& folder, const std::
     const bool was_replica = ANEL_TRY(has_marker(source.folders, Marker::replica));
     report.is_adopted = was_replica || !same_file(source.file.present(), source.file.identity().file);
 
-    auto copies = ANEL_TRY(prepare_targets(files, folder, targets));
+    auto copies = ANEL_TRY(open_targets(files, folder, targets));
+    std::vector<Descriptor> claims;
+    for (const auto& copy : copies) {
+        const PermissionsFor writing{copy.path};
+        claims.push_back(ANEL_TRY(claim_target(files, copy, "")));
+    }
     for (auto& copy : copies) {
         const bool is_first = &copy == &copies.front();
         report.copy = ANEL_TRY(copy_ledger(is_first ? folder : targets.front(), copy.path, progress));

@@ -9,7 +9,6 @@
 
 #include "common/files/durable_file.hpp"
 #include "common/files/file_lock.hpp"
-#include "common/files/folder_lock.hpp"
 #include "common/files/privilege.hpp"
 #include "common/files/remove_tree.hpp"
 #include "common/lines.hpp"
@@ -18,7 +17,7 @@
 #include "ring/services/inspect/backup_commit.hpp"
 #include "ring/services/inspect/backup_contents.hpp"
 #include "ring/services/inspect/ledger_files.hpp"
-#include "ring/tools/backup/backup_steps.hpp"
+#include "ring/tools/backup/claim.hpp"
 #include "ring/tools/backup/restore_limit.hpp"
 
 namespace anel {
@@ -28,16 +27,6 @@ namespace {
 bool is_part_of_backup(const std::string& name) {
     return is_text_name(name) || waiting_file(name) || name == ledger_folder || name == unfinished_ledger ||
            name == staging_folder;
-}
-
-bool is_ledger_name(const std::string& name) {
-    constexpr std::string_view old_ledger = ".anel.old-";
-    return name == ledger_folder || name == unfinished_ledger || name == staging_folder || name == replaced_ledger ||
-           (name.starts_with(old_ledger) && parse_number(name.substr(old_ledger.size())));
-}
-
-bool is_made_by_restore(const std::string& name) {
-    return is_part_of_backup(name) || is_ledger_name(name) || name == moving_output || is_hidden_name(name);
 }
 
 /// Reads the backup as the user who ran the command, and writes as the owner of the new folder.
@@ -52,7 +41,7 @@ public:
         ANEL_TRY(claim_folder());
         auto report = copy().and_then([&] { return check_and_adopt(); });
         if (!report) {
-            static_cast<void>(clear_folder());
+            static_cast<void>(clear_target(files_, folder_));
             if (report.error().code != ErrorCode::disk_full) return report;
             return tl::unexpected{as_caller([&] { return does_not_fit(backup_, sizes_, folder_, report.error()); })};
         }
@@ -99,31 +88,7 @@ private:
             ANEL_TRY(fsync_folder(files_, parent.data.get(), path.string()));
         }
         folder_ = ANEL_TRY(open_data_folder(path, std::nullopt));
-        const auto locked = ANEL_TRY(open_folder_to_read(path));
-        ANEL_TRY(take_folder_lock_alone(locked.data.get(), locked));
-        auto names = ANEL_TRY(list_names(folder_.data.get(), path.string()));
-        std::erase_if(names, [](const auto& name) { return is_placeholder(name) || is_hidden_name(name); });
-        // A restore copies the ledger first and deletes it last. Output without a ledger is therefore the user's.
-        const bool is_unfinished = ANEL_TRY(marker_says(files_, folder_, Marker::unfinished, unfinished_restore));
-        if (is_unfinished) std::erase_if(names, std::not_fn(is_made_by_restore));
-        if (!names.empty() && !(is_unfinished && std::ranges::any_of(names, is_ledger_name))) {
-            return unusable(fmt::format("{} is not empty (it has {}), and a restore never overwrites files",
-                                        path.string(), names.front()),
-                            "move it aside, or specify a new folder");
-        }
-        ANEL_TRY(put_marker(files_, folder_, Marker::unfinished, unfinished_restore));
-        marker_ = ANEL_TRY(open_existing(files_, folder_.data.get(), name_of(Marker::unfinished), O_RDONLY));
-        if (lock_file(marker_.get(), LockKind::exclusive) != Lock::taken)
-            return unusable("another restore is writing to " + path.string());
-        return clear_folder();
-    }
-
-    /// Deletes everything that a restore creates, except the `unfinished` marker.
-    Result<void> clear_folder() {
-        auto names = ANEL_TRY(list_names(folder_.data.get(), "the data folder"));
-        std::erase_if(names, std::not_fn(is_made_by_restore));
-        std::ranges::partition(names, std::not_fn(is_ledger_name));  // see claim_folder()
-        for (const auto& name : names) ANEL_TRY(remove_tree(options_.folder, name));
+        marker_ = ANEL_TRY(claim_target(files_, folder_, unfinished_restore));
         return {};
     }
 
@@ -134,7 +99,7 @@ private:
         auto names = ANEL_TRY(as_caller([&] { return list_names(from, "the backup"); }));
         std::erase_if(names,
                       [&](const auto& name) { return !is_part_of_backup(name) || is_left_out(rotated_number(name)); });
-        std::ranges::partition(names, is_ledger_name);  // see claim_folder()
+        std::ranges::partition(names, is_ledger_name);  // see claim_target()
         for (const AsCaller reading; const auto& name : names)
             total_bytes_ += status_at(from, name.c_str()).value_or(FileStatus{}).bytes;
         for (const auto& name : names) ANEL_TRY(copy_entry(from, folder_.data.get(), name));

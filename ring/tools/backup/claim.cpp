@@ -1,0 +1,65 @@
+#include "ring/tools/backup/claim.hpp"
+
+#include <fcntl.h>
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <functional>
+
+#include "common/files/durable_file.hpp"
+#include "common/files/file_lock.hpp"
+#include "common/files/folder_lock.hpp"
+#include "common/files/remove_tree.hpp"
+#include "common/lines.hpp"
+#include "ring/ledger/markers.hpp"
+#include "ring/services/inspect/backup_commit.hpp"
+#include "ring/services/inspect/ledger_files.hpp"
+#include "ring/tools/backup/backup_steps.hpp"
+
+namespace anel {
+namespace {
+
+bool is_part_of_copy(const std::string& name) {
+    return is_text_name(name) || waiting_file(name) || is_ledger_name(name) || name == moving_output ||
+           is_hidden_name(name);
+}
+
+}  // namespace
+
+bool is_ledger_name(const std::string& name) {
+    constexpr std::string_view old_ledger = ".anel.old-";
+    return name == ledger_folder || name == unfinished_ledger || name == staging_folder || name == replaced_ledger ||
+           (name.starts_with(old_ledger) && parse_number(name.substr(old_ledger.size())));
+}
+
+Result<Descriptor> claim_target(FileSystem& files, const Folders& target, std::string_view owner) {
+    const auto path = target.path.string();
+    const auto locked = ANEL_TRY(open_folder_to_read(target.path));
+    ANEL_TRY(take_folder_lock_alone(locked.data.get(), locked));
+    auto names = ANEL_TRY(list_names(target.data.get(), path));
+    std::erase_if(names, [](const auto& name) { return is_placeholder(name) || is_hidden_name(name); });
+    // The ledger is copied first and deleted last. Output without a ledger is therefore the user's.
+    const bool is_unfinished = ANEL_TRY(marker_says(files, target, Marker::unfinished, owner));
+    if (is_unfinished) std::erase_if(names, std::not_fn(is_part_of_copy));
+    if (!names.empty() && !(is_unfinished && std::ranges::any_of(names, is_ledger_name))) {
+        return unusable(
+            fmt::format("{} is not empty (it has {}), and this command never overwrites files", path, names.front()),
+            "move it aside, or specify a new folder");
+    }
+    ANEL_TRY(put_marker(files, target, Marker::unfinished, owner));
+    auto marker = ANEL_TRY(open_existing(files, target.data.get(), name_of(Marker::unfinished), O_RDONLY));
+    if (lock_file(marker.get(), LockKind::exclusive) == Lock::busy)
+        return unusable(path + " is specified twice, or another command is writing to it");
+    ANEL_TRY(clear_target(files, target));
+    return marker;
+}
+
+Result<void> clear_target(FileSystem& files, const Folders& target) {
+    auto names = ANEL_TRY(list_names(target.data.get(), target.path.string()));
+    std::erase_if(names, std::not_fn(is_part_of_copy));
+    std::ranges::partition(names, std::not_fn(is_ledger_name));
+    for (const auto& name : names) ANEL_TRY(remove_tree(target.path, name));
+    return names.empty() ? Result<void>{} : fsync_folder(files, target.data.get(), target.path.string());
+}
+
+}  // namespace anel
