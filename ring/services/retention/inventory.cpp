@@ -40,6 +40,21 @@ void Inventory::examine(const Folders& folders, std::uint64_t number) {
     if (now.words ? !now.archive : now.archive && !now.plain) unindexed_.insert(number);
 }
 
+std::uint64_t Inventory::find_missing(const Folders& folders) {
+    const auto has_text = [](const auto& one) { return one.second.plain || one.second.archive; };
+    const auto is_retained = [&](const auto& one) { return has_text(one) && one.second.index; };
+    for (std::pair<std::uint64_t, std::uint64_t> examined;;) {
+        const auto older = std::ranges::find_if(entries_, is_retained);
+        const auto missing = std::find_if_not(older, entries_.end(), has_text);
+        if (missing == entries_.end() || missing->first >= range_.newest) return 0;
+        // Both entries may be out of date. Files are deleted oldest first, so examine the older one last.
+        const std::pair found{older->first, missing->first};
+        if (std::exchange(examined, found) == found) return found.second;
+        examine(folders, found.second);
+        examine(folders, found.first);
+    }
+}
+
 FileNumbers Inventory::review_next(const Folders& folders, std::uint64_t count) {
     FileNumbers numbers;
     for (count = std::min(count, range_.newest - std::min(range_.first, range_.newest)); count > 0; --count) {

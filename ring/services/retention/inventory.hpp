@@ -37,6 +37,9 @@ public:
     /// Examines the next `count` files, from newest to oldest and then starting over. Returns their numbers.
     [[nodiscard]] FileNumbers review_next(const Folders& folders, std::uint64_t count);
 
+    /// Returns the number of a rotated file that is missing although an older one exists, or 0.
+    [[nodiscard]] std::uint64_t find_missing(const Folders& folders);
+
     /// The total size of the rotated files and of all indexes, as prune() counts it.
     [[nodiscard]] std::uint64_t bytes() const { return bytes_; }
     /// The number of the oldest file that has text or an index, or 0.

@@ -112,6 +112,14 @@ Result<void> RetentionThread::inspect(Seen& seen) {
 
     seen.warnings = check_settings_(settings_);
     std::ranges::move(checks_.warnings(seen.readers), std::back_inserter(seen.warnings));
+    if (const auto missing = inventory_.find_missing(folders); missing != 0) {
+        seen.warnings.push_back(
+            fmt::format("{} is missing, although older and newer files exist: run anel repair {} --from BACKUP",
+                        rotated_name(missing), folder_.string()));
+    }
+    if (seen.upload_age && status_at(folders.anel.get(), "offsite-damaged"))
+        seen.warnings.emplace_back(
+            "the off-site repository has failed its check, so it may not be restorable: run restic check");
     if (compresses && !compress_error_.empty()) seen.warnings.push_back(compress_error_);
     if (!not_compressed_.empty()) seen.warnings.push_back(not_compressed_.begin()->second);
     // It is normal for a reader to keep one deleted file open, and a file is about one eighth of the size limit. Warn

@@ -196,6 +196,30 @@ class Debian12(Machine):
         (self.backup / ".offsite").write_text(json.dumps(notes))
         self.assertIn("removed stale locks: 1", self.timer())
 
+    def test_a_damaged_repository_is_reported_and_keeps_its_snapshots(self):
+        self.send(1, rotate=True)
+        self.timer()
+        packs = set(self.folder.glob("anel-backup/data/*/*"))
+        self.send(3, rotate=True)
+        self.timer()
+        pack = max(set(self.folder.glob("anel-backup/data/*/*")) - packs, key=lambda path: path.stat().st_size)
+        pack.rename(self.folder / "pack")
+        notes = json.loads((self.backup / ".offsite").read_text())
+        (self.backup / ".offsite").write_text(json.dumps(notes | {"checked": notes["checked"] - 24 * 3600}))
+        (self.data / ".anel/last-upload").write_text("1234\n")
+        self.send(1)
+        self.assertIn("has not passed its check", self.timer(code=1))
+        self.assertEqual((self.ends(), (self.data / ".anel/last-upload").read_text()), ([[5, 4]], "1234\n"))
+        wait_until(lambda: "has failed its check" in self.shell("anel status || true"), "the status warns")
+
+        said = self.shell(f"/usr/libexec/anel/offsite download {self.listed()[0][0][0]} part", code=1)
+        self.shell(re.search(r"anel restore .*", said)[0])
+        self.assertIn(self.sent[0], self.shell("anel read FOLDER --raw --count 1"))
+
+        (self.folder / "pack").rename(pack)
+        self.assertIn("forgot older snapshots of this history: 2", self.timer())
+        wait_until(lambda: "has failed its check" not in self.shell("anel status || true"), "the warning has ended")
+
     def test_signed_heads_can_be_restored(self):
         self.send(1)
         self.shell("anel backup --update $ANEL_DATA $BACKUP_TARGET; anel sign --new-key example.com/a --signing-key key")
