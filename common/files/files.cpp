@@ -19,6 +19,7 @@
 #include <filesystem>
 
 #include "common/assert.hpp"
+#include "common/files/bad_blocks.hpp"
 #include "common/files/fail_points.hpp"
 #include "common/files/privilege.hpp"
 #include "common/lines.hpp"
@@ -166,6 +167,7 @@ Result<void> write_all(FileSystem& files, int fd, std::initializer_list<BytesVie
     if (effect.error != 0) return io_failure(fmt::format("write {}", what), effect.error);
     std::size_t first = 0;
     bool shorten = effect.shorten && left > 1;
+    BadBlocks* bad_blocks = BadBlocks::current();
     while (left > 0) {
         iovec cut = vectors[first];
         cut.iov_len = (cut.iov_len + 1) / 2;
@@ -174,6 +176,10 @@ Result<void> write_all(FileSystem& files, int fd, std::initializer_list<BytesVie
         shorten = false;
         const ssize_t written = files.write(fd, from, number, static_cast<off_t>(offset));
         if (written < 0 && errno == EINTR) continue;
+        if (written < 0 && errno == EIO && bad_blocks != nullptr) {
+            if (ANEL_TRY(std::exchange(bad_blocks, nullptr)->clear(fd, {offset, offset + left}))) continue;
+            errno = EIO;
+        }
         if (written <= 0) return io_failure(fmt::format("write {}", what), written < 0 ? errno : EIO);
         auto done = static_cast<std::size_t>(written);
         offset += done;
@@ -197,6 +203,12 @@ Result<std::size_t> read_at(int fd, std::span<std::byte> into, std::uint64_t off
         const ssize_t got = file_call({.kind = FileCall::read, .fd = fd, .offset = at, .bytes = std::ssize(rest)},
                                       [&] { return ::pread(fd, rest.data(), rest.size(), at); });
         if (got < 0 && errno == EINTR) continue;
+        if (got < 0 && errno == EIO && BadBlocks::current() != nullptr) {
+            const auto bytes = ANEL_TRY(BadBlocks::current()->read_block(fd, rest, offset + done));
+            if (bytes == 0) break;
+            done += bytes;
+            continue;
+        }
         if (got < 0) return io_failure(fmt::format("read {}", what), errno);
         if (got == 0) break;
         done += static_cast<std::size_t>(got);

@@ -10,6 +10,7 @@
 #include <cerrno>
 
 #include "common/exit_status.hpp"
+#include "common/files/bad_blocks.hpp"
 
 namespace anel {
 namespace {
@@ -54,6 +55,8 @@ bool attempt(const Store& store) {
 
 Result<MappedPage> MappedPage::map(int fd, bool writable, std::string_view what) {
     [[maybe_unused]] static const bool handled = handle_sigbus();
+    if (BadBlocks::current() != nullptr && BadBlocks::current()->is_bad(fd, 0))
+        return failure(ErrorCode::ledger_damaged, fmt::format("the first block of {} is unreadable", what));
     void* at = nullptr;
     const auto make = [&] {
         at = ::mmap(nullptr, bytes, writable ? PROT_READ | PROT_WRITE : PROT_READ, MAP_SHARED, fd, 0);
