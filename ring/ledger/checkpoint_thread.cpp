@@ -145,7 +145,8 @@ Result<void> CheckpointThread::finish(const Walk& walk, const std::optional<Chec
     if (at.sequence != snapshot.sequence || at.wall_us != snapshot.wall_us) return {};
     ANEL_TRY(store_text(walk, previous));
     ANEL_TRY(check_tail(walk, previous));
-    const auto tail = ANEL_TRY(output_.tail_hash(at.output_end));
+    auto tail = ANEL_TRY(output_.tail_hash(at.output_end));
+    if (has_loss_before(walk.gaps, at.output_end, OutputReader::tail_bytes)) tail = 0;  // healing must not stop a node
     const CheckpointMark mark{{.round = at.round,
                                .sequence = at.sequence,
                                .wall_us = at.wall_us,

@@ -2,6 +2,7 @@
 
 #include <fcntl.h>
 #include <fmt/format.h>
+#include <sstream>
 
 #include "common/files/durable_file.hpp"
 #include "common/lines.hpp"
@@ -9,11 +10,30 @@
 namespace anel {
 
 Result<void> write_backup_time(FileSystem& files, const Folders& folders, const char* name,
-                               std::chrono::sys_seconds time) {
+                               std::chrono::sys_seconds time, const std::optional<IndexEntry>& last) {
     auto file =
         ANEL_TRY(NewFile::create(files, folders.anel.get(), {.kind = name, .what = fmt::format(".anel/{}", name)}));
     ANEL_TRY(file.append({as_bytes(fmt::format("{}\n", time.time_since_epoch().count()))}));
+    if (last) {
+        ANEL_TRY(
+            file.append({as_bytes(fmt::format("{} {} {} {} {} {} {} {} {} {}\n", last->round.value, last->first.value,
+                                              last->wall_us, last->output_offset, last->hash, last->rising_from.value,
+                                              last->count, last->text_bytes, last->text_crc, crc_of_entry(*last)))}));
+    }
     return file.replace(name);
+}
+
+std::optional<IndexEntry> read_backup_end(FileSystem& files, const Folders& folders) {
+    const auto file = open_existing(files, folders.anel.get(), last_backup_file, O_RDONLY | O_NONBLOCK);
+    if (!file || !file->valid()) return std::nullopt;
+    Bytes text(256);
+    text.resize(read_at(file->get(), text, 0, last_backup_file).value_or(0));
+    std::istringstream fields{std::string{as_text(text)}};
+    std::string time;
+    IndexEntry last;
+    fields >> time >> last.round.value >> last.first.value >> last.wall_us >> last.output_offset >> last.hash >>
+        last.rising_from.value >> last.count >> last.text_bytes >> last.text_crc >> last.crc;
+    return fields && last.crc == crc_of_entry(last) ? std::optional{last} : std::nullopt;
 }
 
 std::optional<std::chrono::sys_seconds> read_backup_time(FileSystem& files, const Folders& folders, const char* name) {

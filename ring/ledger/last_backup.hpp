@@ -6,6 +6,7 @@
 #include <optional>
 
 #include "common/files/folder.hpp"
+#include "ring/ledger/journal/round_index.hpp"
 
 namespace anel {
 
@@ -14,7 +15,10 @@ inline constexpr const char* last_upload_file = "last-upload";
 
 /// @param name  one of the two files above
 [[nodiscard]] Result<void> write_backup_time(FileSystem& files, const Folders& folders, const char* name,
-                                             std::chrono::sys_seconds time);
+                                             std::chrono::sys_seconds time, const std::optional<IndexEntry>& last = {});
+/// Returns the backup's last round, if it was recorded along with the time. If the journal is lost, this keeps a salvage
+/// from reusing the rounds, sequences and offsets that the backup can still heal.
+[[nodiscard]] std::optional<IndexEntry> read_backup_end(FileSystem& files, const Folders& folders);
 
 /// Returns nullopt if the file is missing or unreadable.
 [[nodiscard]] std::optional<std::chrono::sys_seconds> read_backup_time(FileSystem& files, const Folders& folders,

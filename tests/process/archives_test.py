@@ -136,8 +136,9 @@ class Archives(ReadingTest):
         ring.file(1).unlink()
         code, _, said = run("verify", ring.data)
         self.assertEqual(code, 1, said)
-        subprocess.run(said[said.index("(zstd") + 1:said.rindex(")")], shell=True, check=True, cwd=ring.data,
-                       stderr=subprocess.DEVNULL)
+        ring.stop()
+        self.run_ok(*said.split("stop all nodes and run anel ")[1].split(",")[0].split())
+        self.assertTrue(next(ring.file(1).parent.glob(".anel.discarded/*")).read_bytes().endswith(b"more"))
         self.run_ok("verify", ring.data)
 
 

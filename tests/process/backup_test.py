@@ -71,7 +71,7 @@ class Update(WithRing):
         self.update()
         wait_until(lambda: "last backup: " in self.ring.anel("status").stdout, "the node has seen the backup")
         record = self.data / ".anel/last-backup"
-        record.write_text(f"{int(record.read_text()) - 3 * 3600}\n")
+        record.write_text(f"{int(record.read_text().split()[0]) - 3 * 3600}\n")
         lock = os.open(self.backup, os.O_RDONLY)
         self.addCleanup(os.close, lock)
         fcntl.flock(lock, fcntl.LOCK_SH)
@@ -325,13 +325,19 @@ class Incomplete(WithRing):
                     self.assertIn(f"replaced: {file.relative_to(self.backup)}", self.update(*options))
                     self.assertEqual(file.read_bytes(), good)
 
+    def size_without_oldest(self):
+        paths = *self.backup.glob("output*"), *self.backup.glob(".anel/index/[2-9]")
+        return sum(-(-path.stat().st_size // 4096) * 4096 for path in paths)
+
     def test_every_update_reports_a_lost_file_until_it_is_pruned(self):
         self.anel("reader", "remove", "billing", self.data)
         self.anel("prune", self.data, "--retention-bytes", "100K")
         self.oldest.unlink()
         for _ in range(2):
             self.assertIn("(sequence 1) is missing", said := self.update(code=1))
-        self.anel(*re.search(r"with anel (prune .*)", said)[1].split())
+        self.assertIn("keep this backup, and back up into a new folder", said)
+        self.anel("backup", "--update", self.data, self.copy.with_name("new"))
+        self.anel("prune", self.backup, "--retention-bytes", self.size_without_oldest())
         self.anel("verify", self.backup)
         self.update()
         self.restore()
@@ -413,6 +419,14 @@ class SideFiles(WithRing):
         self.assertIn("has not finished", self.anel("backup", "--update", self.copy, self.backup, code=2))
         self.assertIn("has not finished", self.anel("backup", self.copy, self.copy.with_name("other"), code=2))
         self.assertEqual(files_of(self.backup), before)
+
+    def test_anel_migrate_deletes_no_output_that_it_has_not_copied(self):
+        self.copy.mkdir()
+        (self.copy / "output.000077.txt").write_text("mine")
+        for marker in "restore\n", "":
+            (self.copy / ".unfinished").write_text(marker)
+            self.assertIn("is not empty", self.anel("migrate", self.data, self.copy, code=2))
+            self.assertEqual((self.copy / "output.000077.txt").read_text(), "mine")
 
     def test_anel_restore_deletes_no_unrelated_files(self):
         mine = {pathlib.Path(name): b"mine" for name in (".notes.new/text", ".anel.bak", ".output.notes", ".gitkeep")}

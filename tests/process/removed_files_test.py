@@ -126,6 +126,7 @@ class RemovedFiles(ReadingTest):
         self.assert_fails(run("repair", "--adopt", copy), 1, "sequences 7 to 12")
         self.run_ok("repair", "--adopt", "--accept-loss", copy)
         away.rename(copy / ring.file(2).name)
+        self.run_ok("repair", copy, "--from", ring.data)  # that lacks the file, but the text matches its checksums again
         self.run_ok("verify", copy)
         self.assertEqual(self.run_ok("read", copy), b"".join(path.read_bytes() for path in sorted(copy.glob("output*"))))
         ring.file(1).unlink()

@@ -124,18 +124,86 @@ class RepairFromCopy(ReadingTest):
         self.assertEqual(self.run_ok("repair", ring.data, "--from", self.backup), b"nothing to do\n")
         self.assertEqual((sorted(pathlib.Path(ring.data).glob("output*")), sorted(ring.index(1).parent.iterdir())), names)
 
-    def test_repair_does_not_restore_text_that_an_adoption_blanked(self):
-        ring = self.backed_up(2)
+    def test_an_accepted_loss_is_healed_round_by_round_and_reaches_the_next_backup(self):
+        ring = self.backed_up(3)
         ring.stop()
-        change(ring.file(1), b"message 3", b"XXXXXXXXX")
-        self.run_ok("repair", "--adopt", ring.data)
-        self.assertEqual(self.run_ok("repair", ring.data, "--from", self.backup), b"nothing to do\n")
-        change(ring.file(1), b"message 1", b"massage")
+        partial, newer = shutil.copytree(self.backup, self.backup.with_name("partial")), self.backup.with_name("newer")
+        change(partial / "output.000002.txt", b"message 9", b"massage")
+        ring.file(2).unlink()
+        self.assertIn(b"back up into a new folder", self.run_ok("repair", "--adopt", "--accept-loss", ring.data))
+        ring.start()
+        self.run_ok("backup", "--update", ring.data, newer)
+        blank = shutil.copytree(newer, newer.with_name("blank"))
+        for source, messages in (partial, numbered(1, 8) + numbered(11, 20)), (self.backup, numbered(1, 20)), (blank, numbered(1, 20)):
+            self.run_ok("repair", ring.data, "--from", source)
+            self.run_ok("backup", "--update", ring.data, newer)
+            for folder in ring.data, newer:
+                self.run_ok("verify", folder)
+                self.assertEqual(run("read", folder, "--raw")[1].splitlines(), messages)
+        ring.index(2).unlink()
+        self.run_ok("repair", ring.data, "--from", blank)  # it has the checksums, and its blanks replace nothing
+        self.assert_reads(ring, [], numbered(1, 20))
+
+    def test_nodes_start_after_a_loss_at_the_end_of_the_output_was_healed(self):
+        ring = self.backed_up(0, ANEL_SEGMENT_BYTES="65536")
+        ring.stop()
+        output, checkpoints = pathlib.Path(ring.data, "output.txt"), pathlib.Path(ring.data, ".anel/checkpoint")
+        for _ in "empties the journal", "loses the text":
+            output.unlink()
+            self.run_ok("repair", "--adopt", ring.data)
+        ring.start()
+        last, first_checkpoint = 2, next(checkpoints.iterdir())
+        while first_checkpoint.exists():
+            last += 1
+            ring.write(numbered(last, last))
+        self.run_ok("repair", ring.data, "--from", self.backup)
+        ring.stop()
+        ring.start()
+        ring.write(numbered(last + 1, last + 1))
+        self.assert_reads(ring, [], numbered(1, last + 1))
+
+    def test_two_copies_with_different_damage_in_one_file_heal_each_other(self):
+        ring = self.backed_up(2)
+        for message in b"message 1", b"message 3":
+            change(ring.file(1), message, b"massage")
+        for message in b"message 3", b"message 5":
+            change(self.backup / "output.000001.txt", message, b"massage")
+        self.assertIn("keep this backup", run("backup", "--update", "--verify", ring.data, self.backup)[2])
+        self.cannot_heal(ring, "output.000001.txt: .* sequences 3 to 4")
+        for path in ring.file(1), self.backup / "output.000001.txt":
+            self.assertEqual(re.findall(rb"massage \d", path.read_bytes()), [b"massage 3"])
+
+    def test_what_a_repair_sets_aside_is_kept_until_retention_has_deleted_its_rounds(self):
+        ring = self.filled(10)
+        ring.stop()
+        data = pathlib.Path(ring.data)
+        with open(ring.file(10), "ab") as file:
+            file.write(b"a note")
+        self.run_ok(*re.search(r"run anel (repair \S+),", run("verify", data)[2])[1].split())
+        (data / "output.txt").unlink()
+        self.run_ok("repair", "--adopt", data)
+
+        def kept_after_pruning():
+            self.run_ok("prune", data, "--retention-bytes", "64KiB")
+            text = b"".join(path.read_bytes() for path in data.glob(".anel.*/**/*") if path.is_file())
+            return b"a note" in text, b"message 62" in text
+        self.assertEqual(kept_after_pruning(), (True, True))
+        self.assertFalse(ring.file(1).exists())
+        ring.start()
+        ring.write([b"x" * 100_000])
+        ring.rotate()
+        self.assertEqual(kept_after_pruning(), (False, False))
+
+    def test_the_status_warns_about_a_missing_file_until_it_is_healed(self):
+        ring = self.backed_up(3)
+        ring.file(2).unlink()
+
+        def warns():
+            done = ring.anel("status")
+            return "output.000002.txt is missing" in done.stdout + done.stderr
+        wait_until(warns, "the node has noticed", 0.2)
         self.follow_advice(ring)
-        ring.index(1).unlink()
-        self.cannot_heal(ring, ".anel/index/1: .* has no entry for round")
-        self.assertNotIn(b"message 3", ring.file(1).read_bytes())
-        self.assert_reads(ring, ["--sequence", "5.."], numbered(5, 14))
+        wait_until(lambda: not warns(), "the warning has ended", 0.2)
 
     def test_repair_ignores_an_index_from_a_rolled_back_history(self):
         ring = self.filled(1)

@@ -29,7 +29,7 @@ NOT_DAMAGED = {
         ".output.<number>.<random> .<kind>.<random>.new .anel/first-backup .anel.update .anel.replaced .output.update "
         ".anel.new .unfinished",
     "is never read, or only by a reader that checks it": ".keep .anel.old-1 .anel-mirror",
-    "is written only by the off-site script, and holds no messages": ".anel/last-upload .offsite",
+    "is written only by the off-site script, and holds no messages": ".anel/last-upload .anel/offsite-damaged .offsite",
     "can only let retention delete a file that is due": ".anel/may-remove",
     "belongs to a ring on several machines": ".anel/replica .anel/new-rotation .anel/founder .anel/newcomer .anel/moved "
                                              ".anel/keys .anel/key_changes/<time>.key",
@@ -210,8 +210,6 @@ class WithHistory(unittest.TestCase):
             if not (text := self.complaint()):
                 return
             if failure := self.run_hint(text, backup):
-                if "is missing, although older and newer files exist" in failure:
-                    return  # this backup lacks the file too; the gap stays open, in case another one has it
                 self.assertIsNone(self.run_hint("stop all nodes; " + failure, backup, which=-1), self.transcript)
         self.fail(f"the advice does not lead anywhere:\n{self.transcript}")
 
@@ -385,6 +383,10 @@ class Journal(WithHistory):
         shutil.rmtree(self.data)
         self.run_ok("restore", self.top / "backup", self.data, "--accept-loss")
         self.assertEqual(self.served(), self.backed_up)
+
+    def test_verify_reports_damaged_settings(self):
+        (self.data / ".anel/settings").write_bytes(bytes(len(self.original[".anel/settings"])))
+        self.assertIn("settings is damaged", self.anel("verify", self.data).stderr)
 
     def test_an_exact_copy_of_a_segment_is_accepted(self):
         segment = self.segment_with(max(self.acked))

@@ -18,11 +18,6 @@ constexpr std::uint64_t index_entry_bytes = offsetof(IndexEntry, round);
 constexpr std::uint64_t entries_at_once = 256;
 constexpr const char* last_kind = "index.last";
 
-std::uint32_t crc_of_entry(IndexEntry entry) {
-    entry.crc = 0;
-    return crc32c(bytes_of(entry));
-}
-
 std::string last_name(std::uint64_t file) { return fmt::format("{}{}", file, last_ending); }
 
 Result<Descriptor> open_index(FileSystem& files, const Folders& folders, const std::string& name,
@@ -41,6 +36,45 @@ Result<void> remove_from_index_folder(FileSystem& files, int folder, const std::
 }
 
 }  // namespace
+
+IndexEntry IndexEntry::as_lost() const {
+    auto entry = *this;
+    entry.count |= lost_bit;
+    return entry;
+}
+
+IndexEntry IndexEntry::as_written() const {
+    auto entry = *this;
+    entry.count &= ~lost_bit;
+    return entry;
+}
+
+IndexEntry IndexEntry::as_served() const {
+    auto entry = *this;
+    if (is_lost()) entry.count = entry.text_bytes = entry.text_crc = 0;
+    return entry;
+}
+
+IndexEntry placeholder_after(const IndexEntry& before, Round round) {
+    return {.first = before.as_written().last().next(),
+            .wall_us = before.wall_us,
+            .output_offset = before.output_end(),
+            .rising_from = before.rising_from,
+            .round = round};
+}
+
+IndexEntry entry_before(const OutputFile& file) {
+    return {.first = file.base_sequence.next(),
+            .wall_us = file.begun_us,
+            .output_offset = file.base,
+            .rising_from = {file.base_round + 1},
+            .round = {file.base_round}};
+}
+
+std::uint32_t crc_of_entry(IndexEntry entry) {
+    entry.crc = 0;
+    return crc32c(bytes_of(entry));
+}
 
 IndexEntry index_entry(const RecordHeader& header, const IndexEntry& before) {
     return {.first = {header.first},
@@ -99,6 +133,11 @@ Result<IndexReader> IndexReader::open(FileSystem& files, const Folders& folders,
 }
 
 Result<std::optional<IndexEntry>> IndexReader::first_intact(Round from, Round to) {
+    const auto entry = ANEL_TRY(stored(from, to));
+    return entry ? std::optional{entry->as_served()} : std::nullopt;
+}
+
+Result<std::optional<IndexEntry>> IndexReader::stored(Round from, Round to) {
     for (Round round = std::max(from, Round{base_round_ + 1}); round <= to && fd_.valid(); round = round.next()) {
         const std::uint64_t offset = (round.value - base_round_ - 1) * index_entry_bytes;
         if (offset < buffer_offset_ || offset + index_entry_bytes > buffer_offset_ + buffer_.size()) {

@@ -32,7 +32,26 @@ struct IndexEntry {
     /// Returns the sequence number of the latest message as of this round.
     [[nodiscard]] Sequence last() const { return {first.value + count - 1}; }
     [[nodiscard]] std::uint64_t output_end() const { return output_offset + text_bytes; }
+
+    /// An adoption sets this bit of `count` when it accepts the loss of the round's text. The rest of the entry stays,
+    /// so that the round can be healed later. Only IndexReader::stored() returns entries with this bit.
+    static constexpr std::uint32_t lost_bit = 1U << 31U;
+    [[nodiscard]] bool is_lost() const { return (count & lost_bit) != 0; }
+    [[nodiscard]] bool is_placeholder() const { return hash == 0; }
+    [[nodiscard]] IndexEntry as_lost() const;
+    [[nodiscard]] IndexEntry as_written() const;
+    /// Readers see a lost round as an empty one, followed by a gap in the sequences.
+    [[nodiscard]] IndexEntry as_served() const;
+    friend bool operator==(const IndexEntry&, const IndexEntry&) = default;
 };
+
+/// Returns the empty entry that an adoption writes for a round whose own entry is lost.
+/// @param before  the last known entry, or the result of entry_before()
+[[nodiscard]] IndexEntry placeholder_after(const IndexEntry& before, Round round);
+/// Returns an empty entry that marks the start of a file.
+[[nodiscard]] IndexEntry entry_before(const OutputFile& file);
+/// Returns the value that the entry's `crc` must have.
+[[nodiscard]] std::uint32_t crc_of_entry(IndexEntry entry);
 
 /// Builds the index entry for a record.
 /// @param before  the previous round's entry; only `wall_us` and `rising_from` are used
@@ -63,6 +82,8 @@ public:
     /// Returns the first intact entry in [from, to], or nullopt if all are damaged or missing. The rounds must belong
     /// to this file.
     [[nodiscard]] Result<std::optional<IndexEntry>> first_intact(Round from, Round to);
+    /// Like first_intact(), but without applying IndexEntry::as_served().
+    [[nodiscard]] Result<std::optional<IndexEntry>> stored(Round from, Round to);
 
 private:
     Descriptor fd_;  ///< invalid if the index is missing

@@ -9,16 +9,22 @@ namespace {
 
 Result<void> visit_gaps(ByteRange left, std::span<const TextSum> gaps, const IndexVisitor& visitor) {
     if (left.begin >= left.end) return {};
-    auto gap = std::ranges::partition_point(gaps, [&](const TextSum& one) { return one.bytes.begin < left.begin; });
-    for (; gap != gaps.end() && gap->bytes.end <= left.end; ++gap) {
+    auto gap = std::ranges::partition_point(gaps, [&](const TextSum& one) { return one.bytes.end <= left.begin; });
+    for (; gap != gaps.end() && gap->bytes.begin < left.end; ++gap) {
         if (left.begin < gap->bytes.begin) ANEL_TRY(visitor.part({{left.begin, gap->bytes.begin}, std::nullopt}));
-        ANEL_TRY(visitor.part({gap->bytes, gap->crc}));
-        left.begin = gap->bytes.end;
+        const ByteRange bytes{std::max(left.begin, gap->bytes.begin), std::min(left.end, gap->bytes.end)};
+        ANEL_TRY(visitor.part({.bytes = bytes, .crc = gap->crc, .is_exempt = bytes != gap->bytes}));
+        left.begin = bytes.end;
     }
     return left.begin < left.end ? visitor.part({left, std::nullopt}) : Result<void>{};
 }
 
 }  // namespace
+
+bool has_loss_before(std::span<const TextSum> gaps, std::uint64_t end, std::uint64_t bytes) {
+    return std::ranges::any_of(gaps,
+                               [&](const TextSum& gap) { return gap.is_lost != 0 && gap.bytes.end + bytes > end; });
+}
 
 Result<std::optional<std::uint32_t>> crc_of_text(ReadAhead& ahead, const ReadAt& read, ByteRange bytes) {
     constexpr std::uint64_t chunk_bytes = 256 * 1024;
@@ -35,6 +41,7 @@ Result<std::optional<std::uint32_t>> crc_of_text(ReadAhead& ahead, const ReadAt&
 Result<void> walk_index(IndexReader& index, const OutputFile& file, const TextEnd& end, std::span<const TextSum> gaps,
                         const IndexVisitor& visitor) {
     TextEnd at = end_before(file);
+    std::uint64_t visited = at.offset;
     while (at.round < end.round) {
         at.round = at.round.next();
         const auto entry = ANEL_TRY(index.first_intact(at.round, at.round));
@@ -46,12 +53,15 @@ Result<void> walk_index(IndexReader& index, const OutputFile& file, const TextEn
             ANEL_TRY(visitor.bad_entry(at.round));
             continue;
         }
-        ANEL_TRY(visit_gaps({at.offset, entry->output_offset}, gaps, visitor));
+        if (entry->text_bytes > 0) {
+            ANEL_TRY(visit_gaps({visited, entry->output_offset}, gaps, visitor));
+            visited = entry->output_end();
+        }
         ANEL_TRY(visitor.part({{entry->output_offset, entry->output_end()}, entry->text_crc, entry}));
         at.offset = entry->output_end();
         if (entry->count > 0) at.sequence = entry->last();
     }
-    return visit_gaps({at.offset, end.offset}, gaps, visitor);
+    return visit_gaps({visited, end.offset}, gaps, visitor);
 }
 
 }  // namespace anel

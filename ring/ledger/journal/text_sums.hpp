@@ -12,9 +12,12 @@ namespace anel {
 struct TextSum {
     ByteRange bytes;
     std::uint32_t crc = 0;
-    std::uint32_t unused = 0;
+    std::uint32_t is_lost = 0;  ///< 1 if the text stands in for lost rounds, so that healing may replace it
     friend bool operator==(const TextSum&, const TextSum&) = default;
 };
+
+/// Whether healing may still replace any of the last `bytes` bytes before `end`.
+[[nodiscard]] bool has_loss_before(std::span<const TextSum> gaps, std::uint64_t end, std::uint64_t bytes);
 
 /// Returns the CRC32C of the range, or nullopt if part of it cannot be read.
 [[nodiscard]] Result<std::optional<std::uint32_t>> crc_of_text(ReadAhead& ahead, const ReadAt& read, ByteRange bytes);
@@ -24,6 +27,12 @@ struct TextPart {
     ByteRange bytes;
     std::optional<std::uint32_t> crc;   ///< unset if the ledger has no checksum for this part
     std::optional<IndexEntry> entry{};  ///< unset for a gap
+    bool is_exempt = false;  ///< no checksum is expected, as for the rest of a gap in which some rounds were healed
+
+    /// @param found  the result of crc_of_text()
+    [[nodiscard]] bool matches(std::optional<std::uint32_t> found) const {
+        return found && (is_exempt || found == crc);
+    }
 };
 
 /// The position at which a scan of an output file ends.
@@ -39,7 +48,8 @@ struct TextEnd {
 }
 
 struct IndexVisitor {
-    /// Called for each part in order. Every byte of the file belongs to exactly one part.
+    /// Called for each part in order. Every byte of the file belongs to exactly one part. Empty rounds do not split
+    /// a gap, and are visited before it.
     std::function<Result<void>(const TextPart&)> part;
     /// Called for each round whose entry is missing, damaged or out of order. Its text is later reported as a gap.
     std::function<Result<void>(Round)> bad_entry;

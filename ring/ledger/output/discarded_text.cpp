@@ -2,6 +2,7 @@
 
 #include <fcntl.h>
 
+#include <algorithm>
 #include <cerrno>
 
 #include "common/files/durable_file.hpp"
@@ -18,7 +19,7 @@ Result<Descriptor> open_discarded(FileSystem& files, const Folders& folders) {
 
 /// Returns the number of the output file that a copy was taken from, or nullopt if this is not the name of a copy.
 std::optional<std::uint64_t> source_of_copy(std::string_view name) {
-    return name.ends_with(".txt") ? parse_number(take_until('-', name)) : std::nullopt;
+    return name.ends_with(".txt") || name.ends_with(".txt.zst") ? parse_number(take_until('-', name)) : std::nullopt;
 }
 
 }  // namespace
@@ -41,6 +42,41 @@ Result<std::optional<std::filesystem::path>> save_discarded_text(FileSystem& fil
     const auto name = fmt::format("{:06d}-{}-{:08x}.txt", file.number, range.begin - file.base, crc);
     ANEL_TRY(copy.publish(name));
     return folders.path / discarded_folder / name;
+}
+
+Result<std::string> set_aside(FileSystem& files, const Folders& folders, const std::string& name) {
+    const auto folder = ANEL_TRY(make_folder(files, folders, folders.data.get(), discarded_folder));
+    const auto file = ANEL_TRY(open_existing(files, folders.data.get(), name, O_RDONLY));
+    const auto copy = fmt::format("{:06d}-{:08x}{}", rotated_number(name).value_or(0), env().random() >> 32U,
+                                  name.substr(name.find(".txt")));
+    ANEL_TRY(files.link(file.get(), folder.get(), copy.c_str()) == 0
+                 ? fsync_folder(files, folder.get(), discarded_folder)
+                 : copy_whole(files, file.get(), folder.get(), copy));
+    return fmt::format("{}/{}", discarded_folder, copy);
+}
+
+Result<void> clear_old_ledgers(FileSystem& files, const Folders& folders, std::uint64_t number) {
+    const auto open_folder = [&](int parent, const std::string& name) {
+        return Descriptor{files.open(parent, name.c_str(), O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC, 0)};
+    };
+    const auto is_due = [&](std::string_view name) {
+        return name.starts_with(last_file_prefix) &&
+               parse_number(name.substr(last_file_prefix.size())).value_or(UINT64_MAX) <= number;
+    };
+    const auto ledgers = ANEL_TRY(list_names(folders.data.get(), "the data folder"));
+    for (const auto& ledger : ledgers) {
+        const auto old = ledger.starts_with(".anel.old-") ? open_folder(folders.data.get(), ledger) : Descriptor{};
+        if (!old.valid() || std::ranges::none_of(ANEL_TRY(list_names(old.get(), ledger)), is_due)) continue;
+        for (const auto* part : {"journal", "spare", "tail", "index", "words2"}) {
+            const auto folder = open_folder(old.get(), part);
+            const auto names = folder.valid() ? ANEL_TRY(list_names(folder.get(), ledger)) : std::vector<std::string>{};
+            for (const auto& name : names) {
+                if (files.unlink(folder.get(), name.c_str()) != 0 && errno != ENOENT)
+                    return io_failure(fmt::format("remove {}/{}/{}", ledger, part, name), errno);
+            }
+        }
+    }
+    return {};
 }
 
 Result<std::vector<std::string>> list_discarded_text(FileSystem& files, const Folders& folders) {

@@ -23,6 +23,15 @@ inline constexpr const char* discarded_folder = ".anel.discarded";
     FileSystem& files, const Folders& folders, const OutputReader& output, const ByteRange& range,
     const std::function<Result<void>()>& confirm = {});
 
+/// Durably keeps a rotated file or archive that a repair is about to replace, under a name such as
+/// `000003-1a2b3c4d.txt.zst`. Returns its path relative to the data folder. Fails like save_discarded_text().
+[[nodiscard]] Result<std::string> set_aside(FileSystem& files, const Folders& folders, const std::string& name);
+
+/// An adoption leaves an empty file in `.anel.old-N`, whose name is this prefix and the number of output.txt.
+inline constexpr std::string_view last_file_prefix = "last-file.";
+/// Deletes the journal and indexes of each old ledger that has no round after output file `number`.
+[[nodiscard]] Result<void> clear_old_ledgers(FileSystem& files, const Folders& folders, std::uint64_t number);
+
 /// Returns the names of the copies.
 [[nodiscard]] Result<std::vector<std::string>> list_discarded_text(FileSystem& files, const Folders& folders);
 

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "common/files/bad_blocks.hpp"
 #include "common/files/errors.hpp"
 #include "common/plural.hpp"
 #include "ring/ledger/check_start.hpp"
@@ -359,9 +360,12 @@ private:
 
 AuditReport concluded(AuditReport report, const Result<void>& pass, const std::filesystem::path& folder) {
     if (!pass) {
-        report.failure = with_hint_for(folder, pass.error());
+        auto error = pass.error();
+        if (error.code == ErrorCode::ledger_damaged && error.hint.text.empty()) error.hint = hints::salvage(folder);
+        report.failure = with_hint_for(folder, std::move(error));
         report.add({.kind = FindingKind::damaged, .text = pass.error().cause, .hint = report.failure->hint.text});
     }
+    audit_bad_blocks(folder, report);
     const auto fault = std::ranges::find_if(report.findings, &AuditFinding::is_fault);
     if (fault != report.findings.end()) report.difference = fault->line();
     return report;
@@ -371,6 +375,7 @@ Result<AuditReport> audit_from(const LedgerView& view, OutputReader& output, Aud
                                const Progress& progress) {
     constexpr int attempts = 20;
     for (int attempt = 0; attempt < attempts; ++attempt) {
+        BadBlocks::take_files();  // a repair may have replaced those blocks since
         AuditReport report;
         const auto pass = Auditor{view, output, scope, from, report}.run(progress);
         if (!pass && pass.error().code == ErrorCode::try_again) continue;

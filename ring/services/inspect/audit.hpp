@@ -34,6 +34,7 @@ enum class FindingKind {
     word_index,       ///< an archive's word index is damaged or does not match its messages
     sessions,         ///< the sessions in the journal and the checkpoint are inconsistent
     incomplete,       ///< a backup is missing part of its listed contents
+    unreadable,       ///< a file has a block that the disk cannot read (bad_blocks.hpp)
     damaged,          ///< the audit could not continue
 };
 
@@ -48,6 +49,7 @@ struct AuditFinding {
     Round last_round{};
     std::string text{};              ///< what is wrong
     std::string hint{};              ///< how to fix it, unless `text` already explains that
+    std::filesystem::path path{};    ///< the file that is `unreadable`
     bool is_missing_secret = false;  ///< a backup lacks the ring's secret key or page token, which only a restore needs
 
     [[nodiscard]] std::string line() const { return hint.empty() ? text : text + ": " + hint; }

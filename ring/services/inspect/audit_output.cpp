@@ -4,9 +4,11 @@
 
 #include <algorithm>
 
+#include "common/files/bad_blocks.hpp"
 #include "common/files/errors.hpp"
 #include "common/plural.hpp"
 #include "common/reading/source.hpp"
+#include "ring/ledger/markers.hpp"
 #include "ring/ledger/output/discarded_text.hpp"
 #include "ring/services/inspect/backup_contents.hpp"
 #include "ring/services/reading/word_index.hpp"
@@ -27,7 +29,7 @@ public:
         if (there < end || !part.crc) {
             if (must_have_sum) add(FindingKind::unchecked, {begin, there}, part);
             add(FindingKind::lost, {there, end}, part);
-        } else if (ANEL_TRY(crc_of_text(ahead_, read_, part.bytes)) != part.crc &&
+        } else if (!part.matches(ANEL_TRY(crc_of_text(ahead_, read_, part.bytes))) &&
                    !ANEL_TRY(output_.is_removed(file_))) {
             add(FindingKind::changed, part.bytes, part);
         }
@@ -129,20 +131,22 @@ Result<void> audit_manifest(const Folders& folders, const OutputReader& output, 
                         .hint = "run " + heal_command(folders.path)});
             report.removed_files = report.removed_bytes = 0;  // files in a gap are missing, not removed
         }
+        const auto add_extra = [&](std::string text) {
+            report.add({.kind = FindingKind::file_extra,
+                        .file = file.number,
+                        .text = std::move(text),
+                        .hint = fmt::format("{}, which keeps a copy of the file, or run {}",
+                                            hints::repair(folders.path), heal_command(folders.path))});
+        };
         // Check only for files that are too long. Short files are reported later, when their contents are checked.
         if (const auto end = ANEL_TRY(output.archive_end(file))) {
             ++report.archives;
             report.slow_archives += end->has_table ? 0 : 1;
             if (*size < bytes || (*size == bytes && end->is_clean)) continue;
-            const auto archive = archive_name(file.number);
-            report.add({.kind = FindingKind::file_extra,
-                        .text = archive + " contains more text than the ring wrote, or is damaged after its text",
-                        .hint = fmt::format("unpack it (zstd -dc {0} | head -c {1} > {2} && rm {0}), or run {3}",
-                                            archive, bytes, name, heal_command(folders.path))});
+            add_extra(archive_name(file.number) +
+                      " contains more text than the ring wrote, or is damaged after its text");
         } else if (*size > bytes) {
-            report.add({.kind = FindingKind::file_extra,
-                        .text = fmt::format("{} has {}, but the ring wrote {}", name, plural(*size, "byte"), bytes),
-                        .hint = fmt::format("remove the extra bytes (truncate -s {} {})", bytes, name)});
+            add_extra(fmt::format("{} has {}, but the ring wrote {}", name, plural(*size, "byte"), bytes));
         }
     }
     return {};
@@ -195,6 +199,14 @@ void audit_discarded_text(FileSystem& files, const Folders& folders, AuditReport
                                     (folders.path / discarded_folder).string())});
 }
 
+void audit_bad_blocks(const std::filesystem::path& folder, AuditReport& report) {
+    for (const auto& path : BadBlocks::take_files()) {
+        const auto error =
+            with_hint_for(folder, ledger_damaged(path + " has an unreadable block", hints::salvage(folder)).value());
+        report.add({.kind = FindingKind::unreadable, .text = error.cause, .hint = error.hint.text, .path = path});
+    }
+}
+
 void audit_word_indexes(const LedgerView& view, AuditScope scope, const Progress& progress, AuditReport& report) {
     // Ignore indexes that this user cannot list or read, because the user's searches ignore them too.
     const auto files = list_word_indexes(view.files, view.folders).value_or(std::vector<std::uint64_t>{});
@@ -210,7 +222,8 @@ Result<void> explain_findings(const LedgerView& view, const OutputReader& output
     using enum FindingKind;
     const bool needs_source = report.has(changed, lost, unchecked, index_lost);
     for (auto& finding : report.findings) {
-        if (finding.file != 0) explain_finding(finding, output, view.folders.path, needs_source);
+        if (finding.file != 0 && finding.text.empty())
+            explain_finding(finding, output, view.folders.path, needs_source);
     }
     if (!report.has(index_differs, index_lost)) return {};
     // Reopen the output, because the file that we opened as output.txt may since have been rotated and deleted along

@@ -23,6 +23,10 @@ namespace anel {
 /// Mentions any text that recovery has removed from the output, unless the report already does.
 void audit_discarded_text(FileSystem& files, const Folders& folders, AuditReport& report);
 
+/// Reports the files in which the audit has met a bad block. That is a fault even if the block held only zeros, because
+/// nodes do not read around it.
+void audit_bad_blocks(const std::filesystem::path& folder, AuditReport& report);
+
 /// Compares each word index with the messages in its archive. Missing indexes are not reported.
 void audit_word_indexes(const LedgerView& view, AuditScope scope, const Progress& progress, AuditReport& report);
 

@@ -36,7 +36,7 @@ std::string_view name_of(FindingKind kind) {
     constexpr std::array names{"ledger_copied", "output_replaced", "output_missing", "file_missing",  "file_extra",
                                "file_expired",  "differs",         "changed",        "unchecked",     "lost",
                                "appended",      "trailing",        "discarded",      "index_differs", "index_lost",
-                               "word_index",    "sessions",        "incomplete",     "damaged"};
+                               "word_index",    "sessions",        "incomplete",     "unreadable",    "damaged"};
     static_assert(names.size() == static_cast<std::size_t>(FindingKind::damaged) + 1);
     return names[static_cast<std::size_t>(kind)];
 }

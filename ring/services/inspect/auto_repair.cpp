@@ -47,7 +47,7 @@ Result<const char*> objection_to(const LedgerView& view, const RepairReport& rep
     const auto& folders = view.folders;
     if (report.is_backup) return "it is a backup";
     if (ANEL_TRY(has_marker(folders, Marker::replica))) return "it is a replica";
-    if (report.has(lost, changed, unchecked, index_lost, incomplete, sessions) || report.needs_operator())
+    if (report.has(lost, changed, unchecked, index_lost, incomplete, sessions, file_missing, file_extra))
         return "messages would be lost";
     if (ANEL_TRY(keys_are_needed(folders))) return "it has keys";
     if (!ANEL_TRY(list_readers(view.files, folders)).empty()) return "it has named readers";

@@ -8,47 +8,60 @@
 #include "common/files/errors.hpp"
 #include "common/files/privilege.hpp"
 #include "common/files/remove_tree.hpp"
+#include "ring/ledger/output/discarded_text.hpp"
 #include "ring/services/inspect/ledger_files.hpp"
 
 namespace anel {
 namespace {
 
-/// Updates one file's checksums to match its current text. Rounds with modified or lost text are recorded as empty, so
-/// readers see a gap in the sequences and report an error. This ensures that a sequence number always refers to the
-/// bytes that were acked.
-Result<void> accept_text(FileSystem& files, const Folders& fresh, const OutputReader& output, const OutputFile& file,
-                         const TextEnd& end, std::vector<TextSum>& gaps) {
-    const ReadAt read = [&](std::span<std::byte> into, std::uint64_t at) { return output.read(into, at); };
+/// Flags exactly those rounds of one file whose text does not match its checksum. Readers then see a gap in the sequences
+/// and report an error, so a sequence number always refers to the bytes that were acked.
+Result<void> flag_lost_rounds(FileSystem& files, const Folders& fresh, const ReadAt& read, const OutputFile& file,
+                              const TextEnd& end) {
+    auto index = ANEL_TRY(IndexReader::open(files, fresh, file));
     ReadAhead ahead;
     IndexWriter changed;
-    IndexEntry before{.first = file.base_sequence.next(),
-                      .wall_us = file.begun_us,
-                      .output_offset = file.base,
-                      .rising_from = {file.base_round + 1},
-                      .round = {}};
-    const auto accept = [&](const TextPart& part) -> Result<void> {
-        const auto crc = ANEL_TRY(crc_of_text(ahead, read, part.bytes));
-        if (!crc) return modified_externally(fmt::format("{} was truncated during the repair", output.name_of(file)));
-        if (part.entry) before = *part.entry;
-        else gaps.push_back({part.bytes, *crc});
-        if (!part.entry || crc == part.crc) return {};
-        before.count = 0;
-        before.text_crc = *crc;
-        changed.add(file, before);
-        return {};
-    };
+    IndexEntry before = entry_before(file);
     const auto replace_entry = [&](Round round) {
-        before = {.first = before.last().next(),
-                  .wall_us = before.wall_us,
-                  .output_offset = before.output_end(),
-                  .rising_from = before.rising_from,
-                  .round = round};
+        before = placeholder_after(before, round);
         changed.add(file, before);
         return Result<void>{};
     };
-    auto index = ANEL_TRY(IndexReader::open(files, fresh, file));
-    ANEL_TRY(walk_index(index, file, end, {}, {accept, replace_entry}));
+    const auto check = [&](const TextPart& part) -> Result<void> {
+        if (!part.entry) return {};
+        before = ANEL_TRY(index.stored(part.entry->round, part.entry->round)).value_or(*part.entry);
+        const bool is_lost =
+            ANEL_TRY(crc_of_text(ahead, read, {before.output_offset, before.output_end()})) != before.text_crc;
+        if (is_lost != before.is_lost()) changed.add(file, is_lost ? before.as_lost() : before.as_written());
+        return {};
+    };
+    ANEL_TRY(walk_index(index, file, end, {}, {check, replace_entry}));
     return changed.write(files, fresh);
+}
+
+/// Accepts one file as it is, and appends the checksums of the text that belongs to no intact round to `gaps`.
+Result<void> accept_text(FileSystem& files, const Folders& fresh, const OutputReader& output, const OutputFile& file,
+                         const TextEnd& end, std::span<const TextSum> old_gaps, std::vector<TextSum>& gaps) {
+    const ReadAt read = [&](std::span<std::byte> into, std::uint64_t at) { return output.read(into, at); };
+    ANEL_TRY(flag_lost_rounds(files, fresh, read, file, end));
+    auto index = ANEL_TRY(IndexReader::open(files, fresh, file));
+    ReadAhead ahead;
+    bool is_lost = false;  // whether a lost round has followed the last round with text
+    const auto changed = [&](Round) -> Result<void> {
+        return modified_externally(fmt::format("{} was changed during the repair", output.name_of(file)));
+    };
+    const auto accept = [&](const TextPart& part) -> Result<void> {
+        if (part.entry) {
+            const auto entry = ANEL_TRY(index.stored(part.entry->round, part.entry->round)).value_or(*part.entry);
+            is_lost = entry.is_lost() || entry.is_placeholder() || (is_lost && entry.text_bytes == 0);
+            return {};
+        }
+        const auto crc = ANEL_TRY(crc_of_text(ahead, read, part.bytes));
+        if (!crc) return changed({});
+        gaps.push_back({part.bytes, *crc, is_lost ? 1U : 0U});
+        return {};
+    };
+    return walk_index(index, file, end, old_gaps, {accept, changed});
 }
 
 /// Writes the new ledger's manifest and index. Returns the checksums of its gaps.
@@ -67,7 +80,7 @@ Result<std::vector<TextSum>> accept_output(const LedgerView& old, const Folders&
         const auto file_end = file.number < manifest.back().number ? end_before(manifest.after(file.number))
                                                                    : TextEnd{end.at.round, end.at.sequence, output_end};
         if (!ANEL_TRY(output.is_removed(file))) {
-            ANEL_TRY(accept_text(old.files, fresh, output, file, file_end, gaps));
+            ANEL_TRY(accept_text(old.files, fresh, output, file, file_end, end.gaps, gaps));
             continue;
         }
         // This file was deleted but may be restored later, so keep the existing checksums for its gaps (see
@@ -82,7 +95,8 @@ Result<std::vector<TextSum>> accept_output(const LedgerView& old, const Folders&
 Result<void> make_journal(const LedgerView& old, const Folders& fresh, LedgerId id, const OutputReader& output,
                           const LedgerEnd& end, std::uint64_t output_end) {
     auto gaps = ANEL_TRY(accept_output(old, fresh, output, end, output_end));
-    const auto tail = ANEL_TRY(output.tail_hash(output_end));
+    const auto tail =
+        has_loss_before(gaps, output_end, OutputReader::tail_bytes) ? 0 : ANEL_TRY(output.tail_hash(output_end));
     SegmentHeader header;
     header.ledger = id.value;
     header.number = end.segment.next().value;
@@ -155,6 +169,9 @@ Result<std::string> replace_ledger(const LedgerView& old, const OutputReader& ou
     if (old.files.sync_all(old.folders.data.get()) != 0) return sync_failure("the data folder", errno);
     ANEL_TRY(rename_folder(old.files, old.folders, ledger_folder, aside));
     ANEL_TRY(rename_folder(old.files, old.folders, unfinished_ledger, ledger_folder));
+    // Without this file, retention merely keeps the old journal.
+    static_cast<void>(
+        open_or_make(old.files, old.folders.anel.get(), fmt::format("{}{}", last_file_prefix, output.newest().number)));
     return aside;
 }
 

@@ -1,10 +1,13 @@
 #include "ring/services/inspect/repair.hpp"
 
+#include <fcntl.h>
 #include <fmt/format.h>
 
 #include <algorithm>
 #include <map>
 
+#include "common/files/bad_blocks.hpp"
+#include "common/files/durable_file.hpp"
 #include "common/files/errors.hpp"
 #include "common/files/folder_lock.hpp"
 #include "common/reading/cursor.hpp"
@@ -52,6 +55,7 @@ public:
             std::ranges::copy(report_.ranges(kind), back_inserter(in_doubt));
         ANEL_TRY(save_foreign_text());
         ANEL_TRY(unpack(in_doubt));
+        ANEL_TRY(clear_bad_blocks());
         // Replace lost text with spaces, and sync them before writing anything further on. Otherwise, a power cut could
         // leave a range of zeros that a later repair would accept as text.
         for (const auto& range : report_.ranges(lost)) ANEL_TRY(output_.write_filler(range.begin, range.end));
@@ -79,8 +83,28 @@ private:
     }
 
     Result<void> unpack(const std::vector<ByteRange>& in_doubt) {
-        report_.archives_put_aside = ANEL_TRY(
-            unpack_archives(view_.files, view_.folders, output_, report_.ranges(FindingKind::differs), in_doubt));
+        std::vector<std::uint64_t> too_long;
+        for (const auto& finding : report_.findings) {
+            if (finding.kind == FindingKind::file_extra) too_long.push_back(finding.file);
+        }
+        report_.archives_put_aside = ANEL_TRY(unpack_archives(
+            view_.files, view_.folders, output_, report_.ranges(FindingKind::differs), in_doubt, too_long));
+        return {};
+    }
+
+    /// Makes the accepted text readable for nodes, which do not read around bad blocks.
+    Result<void> clear_bad_blocks() {
+        if (!report_.has(FindingKind::unreadable)) return {};
+        for (const auto& file : output_.manifest()) {
+            const auto name = output_.name_of(file);
+            const auto names_it = [&](const AuditFinding& finding) {
+                return finding.kind == FindingKind::unreadable && finding.path.filename() == name;
+            };
+            if (std::ranges::none_of(report_.findings, names_it)) continue;
+            const auto fd = ANEL_TRY(open_existing(view_.files, view_.folders.data.get(), name, O_RDWR));
+            const ByteRange whole{0, ANEL_TRY(status_of(fd.get(), name)).bytes};
+            ANEL_TRY(BadBlocks::current()->clear(fd.get(), whole));
+        }
         return {};
     }
 
@@ -173,12 +197,29 @@ Result<void> finish_rotation(const LedgerView& view, RepairMode mode) {
     return output.rename_next(newest->header().output);
 }
 
+/// Creates each file that is missing between two others as an empty one, so that its text counts as lost.
+Result<void> create_missing_files(FileSystem& files, const Folders& folders, const OutputReader& output) {
+    const auto model = ANEL_TRY(open_existing(files, folders.data.get(), output_name, O_RDONLY));
+    for (auto number = ANEL_TRY(output.oldest()).number; number < output.newest().number; ++number) {
+        if (!ANEL_TRY(output.is_removed(output.manifest().file(number)))) continue;
+        const auto name = rotated_name(number);
+        auto empty =
+            ANEL_TRY(NewFile::create_like(model.get(), files, folders.data.get(), {.kind = "repair", .what = name}));
+        ANEL_TRY(empty.publish(name));
+    }
+    return {};
+}
+
 Result<RepairReport> find_faults(const LedgerView& view, OutputReader& output, const RepairOptions& options) {
     RepairReport report{ANEL_TRY(audit(view, output, AuditScope::all, options.progress))};
     if (report.failure) return tl::unexpected{*report.failure};
     if (options.mode == RepairMode::adopt && !options.accept_loss) ANEL_TRY(check_restorable(report));
     const bool is_moved = ANEL_TRY(has_marker(view.folders, Marker::moved));
-    report.adopted = options.mode == RepairMode::adopt && (report.needs_adoption() || is_moved);
+    report.adopted = options.mode == RepairMode::adopt &&
+                     (report.needs_adoption() || is_moved || (options.accept_loss && report.needs_operator()));
+    if (const auto* bad = report.find(FindingKind::unreadable);
+        bad != nullptr && report.adopted && !options.accept_loss)
+        return ledger_damaged(bad->text, hints::salvage(view.folders.path));
     return report;
 }
 
@@ -194,6 +235,7 @@ Result<RepairReport> repair_ledger(const LedgerView& view, const RepairOptions& 
     LastBlock block{view.files, view.folders, output, ANEL_TRY(view.newest_mark())};
     ANEL_TRY(block.restore_if_lost(view.file.identity().format));
     auto repaired_records = ANEL_TRY(repair_records(view, output, text_from(output)));
+    if (options.accept_loss) ANEL_TRY(create_missing_files(view.files, view.folders, output));
     auto report = ANEL_TRY(find_faults(view, output, options));
     report.repaired_records = std::move(repaired_records);
     if (!reader) report.findings.insert(report.findings.begin(), {.kind = FindingKind::output_missing});
@@ -209,7 +251,12 @@ Result<RepairReport> repair_ledger(const LedgerView& view, const RepairOptions& 
 /// Starts a new ledger from the intact parts of a damaged one.
 Result<RepairReport> salvage_ledger(FileSystem& files, const Folders& folders, const BootId& boot, const Error& damage,
                                     const RepairOptions& options) {
-    const auto salvage = ANEL_TRY(plan_salvage(files, folders, damage, options.progress));
+    auto salvage = ANEL_TRY(plan_salvage(files, folders, damage, options.progress));
+    if (salvage.report.has(FindingKind::file_missing) && !options.dry_run) {
+        const auto output = ANEL_TRY(OutputWriter::open_as(salvage.manifest, files, folders));
+        ANEL_TRY(create_missing_files(files, folders, output));
+        salvage = ANEL_TRY(plan_salvage(files, folders, damage, options.progress));
+    }
     RepairReport report{salvage.report};
     report.adopted = true;
     if (options.dry_run) return report;
@@ -291,6 +338,8 @@ Result<RepairReport> repair(const RepairOptions& options) {
                            (code == ErrorCode::unsupported && file);
     if (inner && is_damage && options.accept_loss && !options.keep_id)
         return salvage_ledger(files, folders, boot, report.error(), options);
+    if (code == ErrorCode::ledger_damaged && report.error().hint.text.empty())
+        report.error().hint = hints::salvage(options.folder);
     return tl::unexpected{with_hint_for(options.folder, report.error())};
 }
 

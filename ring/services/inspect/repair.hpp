@@ -50,7 +50,7 @@ struct RepairReport : AuditReport {
 
     /// Whether there is damage that can be fixed from the journal or by rebuilding a word index.
     [[nodiscard]] bool needs_rewrite() const {
-        return has(FindingKind::differs, FindingKind::index_differs, FindingKind::word_index);
+        return has(FindingKind::differs, FindingKind::index_differs, FindingKind::word_index, FindingKind::file_extra);
     }
     /// Whether the output can be rewritten without `--adopt`. The files must be the originals rather than copies, and
     /// no older text may be missing. Writing past missing text would extend the file and hide the loss from later
@@ -60,10 +60,16 @@ struct RepairReport : AuditReport {
     }
     /// Whether there are problems that require `--adopt`.
     [[nodiscard]] bool needs_adoption() const {
-        return !has_all_text() || is_restored() || has(FindingKind::appended, FindingKind::sessions);
+        return !has_all_text() || is_restored() || has(FindingKind::appended, FindingKind::sessions) ||
+               (has(FindingKind::unreadable) && !needs_rewrite());
     }
-    /// Whether there are problems that must be fixed manually.
-    [[nodiscard]] bool needs_operator() const { return has(FindingKind::file_missing, FindingKind::file_extra); }
+    /// Whether there are missing files, which the operator must put back, heal or give up.
+    [[nodiscard]] bool needs_operator() const { return has(FindingKind::file_missing); }
+    /// Whether an adoption leaves messages unreadable that another copy of the ledger may still have.
+    [[nodiscard]] bool gives_up_text() const {
+        using enum FindingKind;
+        return !first_ledger && has(lost, changed, unchecked, index_lost);
+    }
     /// Whether a replica node can take over this copied folder as it is. Text that exists only in the journal is fine,
     /// since a backup of a running node may miss the latest text.
     [[nodiscard]] bool is_whole_copy() const {
@@ -75,6 +81,9 @@ struct RepairReport : AuditReport {
 /// replica. Fails with `ledger_damaged` if the ledger can only be salvaged, which needs `accept_loss`. In those cases nothing is changed. Adopting an
 /// incomplete backup fails with `modified_externally`.
 [[nodiscard]] Result<RepairReport> repair(const RepairOptions& options);
+
+/// Tells the operator how to undo an accepted loss.
+[[nodiscard]] std::string heal_later_hint(const std::filesystem::path& folder);
 
 /// Formats the report as human-readable lines, ending with the outcome.
 [[nodiscard]] std::vector<std::string> describe(const RepairReport& report, const RepairOptions& options);

@@ -45,9 +45,10 @@ std::string line_of(const AuditFinding& finding, const RepairReport& report, con
             return (adopts ? "accepted, so readers cannot get these rounds: "
                            : "too old to repair from the journal: ") +
                    finding.text;
+        case file_extra: return wrote ? finding.text : finding.line();
+        case unreadable: return finding.text;
         case discarded:
         case file_missing:
-        case file_extra:
         case file_expired:
         case sessions:
         case incomplete:
@@ -57,7 +58,7 @@ std::string line_of(const AuditFinding& finding, const RepairReport& report, con
 }
 
 std::string ending(const RepairReport& report, const RepairOptions& options) {
-    if (!report.adopted && report.needs_adoption()) {
+    if (!report.adopted && (report.needs_adoption() || report.needs_operator())) {
         const auto heal = options.is_healed ? "" : fmt::format("run {}, or ", heal_command(options.folder));
         if (report.is_bound_to_log) {
             return fmt::format(
@@ -65,7 +66,9 @@ std::string ending(const RepairReport& report, const RepairOptions& options) {
                 "refuses to start on it, {}",
                 heal, hints::start_on_backup);
         }
-        const std::string accept = fmt::format("anel repair --adopt {}", options.folder.string());
+        const bool needs_consent = report.has(FindingKind::file_missing, FindingKind::unreadable);
+        const auto accept =
+            fmt::format("anel repair --adopt {}{}", needs_consent ? "--accept-loss " : "", options.folder.string());
         if (const auto* appended = report.find(FindingKind::appended)) {
             return fmt::format(
                 "another program appended text, which the ring will not overwrite: {}; or keep it with: "
@@ -73,7 +76,7 @@ std::string ending(const RepairReport& report, const RepairOptions& options) {
                 appended->hint, accept);
         }
         using enum FindingKind;
-        if (!report.has(lost, changed, unchecked, index_lost, incomplete, damaged, sessions)) {
+        if (!needs_consent && !report.has(lost, changed, unchecked, index_lost, incomplete, damaged, sessions)) {
             return fmt::format("no messages are lost, but {}. To use it: {}",
                                report.has(output_missing) ? "output.txt must be rebuilt" : "these files are copies",
                                accept);
@@ -93,21 +96,27 @@ std::string ending(const RepairReport& report, const RepairOptions& options) {
         return fmt::format("adopted: a new ledger continues {}; the old one is in {}, which you can delete", after,
                            (options.folder / *report.old_ledger).string());
     }
-    if (report.needs_operator()) return "CANNOT be repaired automatically: follow the advice on rotated files above";
     if (!report.needs_rewrite() && report.repaired_records.empty()) return "nothing to do";
     return options.dry_run ? "can be repaired" : "repaired";
 }
 
 }  // namespace
 
+std::string heal_later_hint(const std::filesystem::path& folder) {
+    return "if another copy has the lost messages, you can bring them back at any time with " + heal_command(folder);
+}
+
 std::vector<std::string> describe(const RepairReport& report, const RepairOptions& options) {
     std::vector<std::string> lines;
     for (const auto round : report.repaired_records)
         lines.push_back(fmt::format("the damaged journal record of round {} was rebuilt from the output", round.value));
     for (const auto& finding : report.findings) lines.push_back(line_of(finding, report, options));
+    if (report.adopted && !options.dry_run && !report.first_ledger) {
+        if (report.gives_up_text()) lines.push_back(heal_later_hint(options.folder));
+        lines.emplace_back("existing backups can no longer be updated: keep them, and back up into a new folder");
+    }
     for (const auto& name : report.archives_put_aside) {
-        lines.push_back(
-            fmt::format("unpacked a damaged archive; the original is kept as {}, which you can delete", name));
+        lines.push_back(fmt::format("rewrote a damaged file; the original is kept as {}", name));
     }
     for (const auto& copy : report.saved_text) lines.push_back("the text that was replaced is saved in " + copy);
     lines.push_back(ending(report, options));

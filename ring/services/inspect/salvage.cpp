@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "ring/core/sessions.hpp"
+#include "ring/ledger/last_backup.hpp"
 #include "ring/ledger/markers.hpp"
 #include "ring/ledger/output/text_state.hpp"
 #include "ring/services/inspect/audit_output.hpp"
@@ -45,6 +46,7 @@ public:
         }
         ANEL_TRY(check_end());
         if (report_.is_backup) ANEL_TRY(audit_contents(view_, output_, report_));
+        audit_bad_blocks(view_.folders.path, report_);
         return explain_findings(view_, output_, report_);
     }
 
@@ -56,6 +58,7 @@ private:
         file_end_ = is_newest ? total_bytes_ : file.base + ANEL_TRY(output_.size_of(file)).value_or(0);
         TextEnd end{{file.base_round + count_index_entries(view_.folders, file.number)}, {UINT64_MAX}, UINT64_MAX};
         if (!records_.empty()) end.round = std::max(end.round, records_.rbegin()->first);
+        if (backed_up_) end.round = std::max(end.round, backed_up_->round);
         if (!is_newest) end = end_before(output_.manifest().after(file.number));
         auto index = ANEL_TRY(IndexReader::open(view_.files, view_.folders, file));
         for (Round round = at_.round.next(); round <= end.round; round = round.next()) {
@@ -71,11 +74,13 @@ private:
         return is_newest ? Result<void>{} : check_gap(end.offset, end.sequence);
     }
 
+    [[nodiscard]] bool is_end_of_backup(Round round) const { return backed_up_ && backed_up_->round == round; }
+
     /// Returns the round's entry according to its record or the index, and drops a record that cannot be trusted.
     Result<std::optional<IndexEntry>> entry_of(Round round, IndexReader& index) {
         const auto indexed = ANEL_TRY(index.first_intact(round, round));
         const auto found = records_.find(round);
-        if (found == records_.end()) return indexed;
+        if (found == records_.end()) return !indexed && is_end_of_backup(round) ? backed_up_ : indexed;
         const auto& record = found->second;
         const auto entry = index_entry(record.header, end_.entry);
         if (indexed && indexed->hash == entry.hash) return indexed;
@@ -98,7 +103,7 @@ private:
         progress_("checking", bytes.end, total_bytes_);
         const auto record = records_.find(entry.round);
         const auto* whole = record != records_.end() && record->second.whole ? &*record->second.whole : nullptr;
-        if (record != records_.end()) end_.index.add(file_, entry);
+        if (record != records_.end() || entry == backed_up_) end_.index.add(file_, entry);
         const bool is_intact = ANEL_TRY(crc_of_text(ahead_, read_, bytes)) == entry.text_crc;
         if (!is_intact && whole != nullptr) add(FindingKind::differs, bytes, entry.last(), entry.round);
         else if (!is_intact) add_damage(FindingKind::changed, bytes, entry.last());
@@ -116,7 +121,8 @@ private:
     /// Reports the text from the last known round up to `offset`, and the messages up to `last`.
     Result<void> check_gap(std::uint64_t offset, Sequence last) {
         const ByteRange bytes{at_.output_end, offset};
-        if (offset > file_end_ || !ANEL_TRY(output_.is_blank(bytes))) add_damage(FindingKind::unchecked, bytes, last);
+        if (offset > file_end_ || last > at_.sequence || !ANEL_TRY(output_.is_blank(bytes)))
+            add_damage(FindingKind::unchecked, bytes, last);
         at_.sequence = last;
         return {};
     }
@@ -201,6 +207,7 @@ private:
     AuditReport& report_ = salvage_.report;
     LedgerEnd& end_ = salvage_.end;
     std::map<Round, SurvivingRecord>& records_ = salvage_.journal.records;
+    std::optional<IndexEntry> backed_up_ = read_backup_end(view_.files, view_.folders);
     std::uint64_t total_bytes_ = 0;
     OutputFile file_;             ///< the file that is being checked
     std::uint64_t file_end_ = 0;  ///< the output offset at which that file actually ends

@@ -29,6 +29,7 @@ Result<std::vector<SegmentFile>> read_segments(FileSystem& files, const Folders&
     for (const auto number : numbers) {
         const auto what = fmt::format(".anel/journal/{}", number);
         const auto file = ANEL_TRY(open_existing(files, folders.journal.get(), std::to_string(number), O_RDONLY));
+        if (!file.valid()) continue;  // a running ring has trimmed it
         auto& bytes = journal.segments.emplace_back(ANEL_TRY(status_of(file.get(), what)).bytes);
         ANEL_TRY(read_at(file.get(), bytes, 0, what));
         const auto header = ANEL_TRY(read_header<SegmentHeader>(file.get(), MappedPage::bytes, what));

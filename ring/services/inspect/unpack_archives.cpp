@@ -1,9 +1,12 @@
 #include "ring/services/inspect/unpack_archives.hpp"
 
+#include <fcntl.h>
+
 #include <algorithm>
 #include <cerrno>
 
 #include "common/files/durable_file.hpp"
+#include "ring/ledger/output/discarded_text.hpp"
 #include "ring/services/reading/word_index.hpp"
 
 namespace anel {
@@ -30,29 +33,31 @@ Result<bool> for_each_frame(const OutputReader& output, const ByteRange& text, c
 
 Result<std::vector<std::string>> unpack_archives(FileSystem& files, const Folders& folders, OutputReader& output,
                                                  const std::vector<ByteRange>& to_write,
-                                                 const std::vector<ByteRange>& in_doubt) {
+                                                 const std::vector<ByteRange>& in_doubt,
+                                                 const std::vector<std::uint64_t>& too_long) {
     const int data = folders.data.get();
     std::vector<std::string> put_aside;
     for (const auto& file : output.manifest()) {
         const ByteRange text{file.base, output.end_of(file.number)};
-        const bool is_written = overlaps_any(text, to_write);
-        if (!(is_written || overlaps_any(text, in_doubt)) || !output.archive_of(file)) continue;
+        const bool has_extra = std::ranges::count(too_long, file.number) > 0;
+        const bool is_written = has_extra || overlaps_any(text, to_write);
+        if (!(is_written || overlaps_any(text, in_doubt)) || !(has_extra || output.archive_of(file))) continue;
         const auto only_read = [](BytesView, std::uint64_t) { return Result<void>{}; };
         if (!is_written && ANEL_TRY(for_each_frame(output, text, only_read))) continue;
 
         const auto name = rotated_name(file.number);
-        auto plain =
-            ANEL_TRY(NewFile::create_like(*output.archive_of(file), files, data, {.kind = "repair", .what = name}));
+        const auto old_name = output.name_of(file);
+        const auto old = ANEL_TRY(open_existing(files, data, old_name, O_RDONLY));
+        auto plain = ANEL_TRY(NewFile::create_like(old.get(), files, data, {.kind = "repair", .what = name}));
         const auto write_part = [&](BytesView part, std::uint64_t at) {
             return write_all(files, plain.fd(), {part}, at, "repair.write", name);
         };
         ANEL_TRY(for_each_frame(output, text, write_part));
+        put_aside.push_back(ANEL_TRY(set_aside(files, folders, old_name)));
         // Overwriting is safe. If a complete plain file existed, we would not be reading the archive.
         ANEL_TRY(plain.replace(name));
-        put_aside.push_back(archive_name(file.number) + ".damaged");
-        if (files.rename(data, archive_name(file.number).c_str(), put_aside.back().c_str()) != 0) {
-            return io_failure("rename " + archive_name(file.number), errno);
-        }
+        if (old_name != name && files.unlink(data, old_name.c_str()) != 0)
+            return io_failure("remove " + old_name, errno);
         ANEL_TRY(remove_word_index(files, folders, file.number));
         ANEL_TRY(fsync_folder(files, data, "the data folder"));
         output.forget_rotated();

@@ -142,7 +142,7 @@ private:
             if (!part.crc) return no_sum({});
             const auto crc = ANEL_TRY(crc_of_text(ahead, read, part.bytes));
             if (!crc) return io_failure("read back " + archive_name_, EIO);
-            return crc == part.crc ? Result<void>{} : is_damaged("its text differs from what the ring wrote");
+            return part.matches(crc) ? Result<void>{} : is_damaged("its text differs from what the ring wrote");
         };
         return walk_index(index, file_, end_, gaps_, {compare, no_sum});
     }

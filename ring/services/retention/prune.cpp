@@ -287,6 +287,8 @@ Result<PruneReport> prune(FileSystem& files, const std::filesystem::path& folder
     if (!report || options.dry_run) return report;
     auto trimmed = trim_last_entries(files, ledger.folders);
     if (!trimmed && trimmed.error().code != ErrorCode::disk_full) return forward_error(trimmed);
+    if (!report->removed.empty() && ledger.file.identity().adopted_bytes > 0)
+        ANEL_TRY(clear_old_ledgers(files, ledger.folders, report->removed.back().number));
     return report;
 }
 

@@ -79,6 +79,12 @@ Result<BackupReport> report_on(const LedgerSnapshot& snapshot, const LedgerView&
     if (check.failure) return tl::unexpected{*check.failure};
     const PermissionsFor reading{from.folders.path};
     const bool is_of_replica = ANEL_TRY(may_be_of_replica(from.files, from.folders));
+    std::optional<IndexEntry> last;
+    for (std::size_t at = snapshot.segments.size(); at-- > 0 && !last;) {
+        if (snapshot.ends[at].slots == 0) continue;
+        last = index_entry(ANEL_TRY(snapshot.segments[at]->header_at(snapshot.ends[at].slots)), {});
+        last->rising_from = last->round;
+    }
     return BackupReport{
         .checkpoint = snapshot.untrimmed.mark ? std::optional{snapshot.untrimmed.mark->round} : std::nullopt,
         .segments = snapshot.segments.size(),
@@ -86,7 +92,8 @@ Result<BackupReport> report_on(const LedgerSnapshot& snapshot, const LedgerView&
         .last_sequence = snapshot.end.sequence,
         .output_bytes = snapshot.end.output_end,
         .is_of_replica = is_of_replica,
-        .check = std::move(check)};
+        .check = std::move(check),
+        .last_entry = last};
 }
 
 Result<OpenedLedger> open_source(FileSystem& files, const std::filesystem::path& folder) {

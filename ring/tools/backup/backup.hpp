@@ -18,10 +18,8 @@ struct BackupReport {
     std::optional<Sequence> updated_from{};  ///< the last message before the update; unset for a new backup
     std::vector<std::string> replaced{};     ///< missing or damaged files that the update copied again
     std::vector<std::string> damage{};       ///< problems with old files that could not be repaired from the source
-    std::uint64_t last_damaged = 0;          ///< the number of the newest such file
-    /// A size limit with which `anel prune` deletes all those files, or 0 if there is none.
-    std::uint64_t prune_bytes = 0;
-    bool is_unchanged = false;  ///< the update had nothing to copy
+    std::optional<IndexEntry> last_entry{};  ///< the last round's entry, if the journal has that round
+    bool is_unchanged = false;               ///< the update had nothing to copy
 
     /// Whether the backup's text is complete and unmodified.
     [[nodiscard]] bool sound() const { return check.has_all_text(); }

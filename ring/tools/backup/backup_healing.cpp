@@ -1,22 +1,46 @@
-// Finds missing or damaged files in a backup, and copies them from the source again.
-#include <fcntl.h>
+// Finds missing or damaged files in a backup, and heals them from the source, as `anel repair --from` would.
 #include <fmt/format.h>
 
 #include <algorithm>
 #include <set>
 
+#include "common/files/bad_blocks.hpp"
 #include "common/files/durable_file.hpp"
-#include "common/files/privilege.hpp"
-#include "ring/services/inspect/ledger_files.hpp"
+#include "common/hash/crc32c.hpp"
+#include "ring/ledger/output/output_writer.hpp"
 #include "ring/tools/backup/backup_steps.hpp"
+#include "ring/tools/healing/heal_steps.hpp"
 
 namespace anel {
 namespace {
 
-class Healer {
+/// Returns the checksums of the text after the checkpoint, which are only in the journal.
+Result<std::vector<TextPart>> recent_parts(const LedgerView& view, OutputReader& output) {
+    const auto snapshot = ANEL_TRY(take_snapshot(view, output));
+    const auto& mark = snapshot.untrimmed.mark;
+    // Adopted text gets its checksum only with the first checkpoint.
+    std::vector<TextPart> parts;
+    if (!mark) parts.push_back({.bytes = {0, view.file.identity().adopted_bytes}, .crc = 0, .is_exempt = true});
+    for (std::size_t at = 0; const auto& segment : snapshot.segments) {
+        TextPart filler{{segment->header().gap_begin, segment->header().base_offset}, 0};
+        ANEL_TRY(for_each_filler(filler.bytes.begin, filler.bytes.end, [&](std::string_view text, std::uint64_t) {
+            filler.crc = crc32c(as_bytes(text), *filler.crc);
+            return Result<void>{};
+        }));
+        parts.push_back(filler);
+        for (std::uint64_t slot = 1, slots = snapshot.ends[at++].slots; slot <= slots; ++slot) {
+            const auto entry = index_entry(ANEL_TRY(segment->header_at(slot)), {});
+            parts.push_back({{entry.output_offset, entry.output_end()}, entry.text_crc, entry});
+        }
+    }
+    std::erase_if(parts, [&](const TextPart& part) { return mark && part.bytes.end <= mark->output_end; });
+    return parts;
+}
+
+class BackupCheck {
 public:
-    Healer(const LedgerView& from, OutputReader& output, DurableRounds& old, std::uint64_t output_end,
-           const Progress& progress)
+    BackupCheck(const LedgerView& from, OutputReader& output, DurableRounds& old, std::uint64_t output_end,
+                const Progress& progress)
         : files_{from.files}, from_{from}, output_{output}, old_{old}, output_end_{output_end}, progress_{progress} {}
 
     Result<Healed> run(bool verifies) {
@@ -28,20 +52,19 @@ public:
         const auto faults = verifies ? ANEL_TRY(audit_old_text()) : std::vector<AuditFinding>{};
         // Force a full check on every update until the faults are fixed.
         if (!faults.empty()) files_.unlink(folders_.anel.get(), verified_marker);
-        for (const auto& fault : faults)
-            (fault.kind == FindingKind::index_lost ? bad_indexes_ : bad_text_).insert(fault.file);
+        for (const auto& fault : faults) suspects_.insert(fault.file);
+        for (const auto& gap : mark_.gaps) {
+            if (verifies && gap.is_lost != 0) suspects_.insert(manifest_.with_offset(gap.bytes.begin).number);
+        }
         remove_abandoned(files_, folders_.data.get(), "backup");
         const auto oldest = ANEL_TRY(old_.output().oldest()).number;
         for (const auto& file : manifest_) {
-            const auto known = healed_.damage.size();
             const bool is_expected = contents_.is_listed() ? contents_.has_file(file.number) : file.number >= oldest;
             if (file == manifest_.back() || (is_expected && !ANEL_TRY(old_.output().is_expired(file.number))))
-                ANEL_TRY(heal(file));
-            if (healed_.damage.size() > known) healed_.last_damaged = file.number;
+                ANEL_TRY(check(file));
         }
         const auto remaining = faults.empty() ? faults : ANEL_TRY(audit_old_text());
-        healed_.is_verified = remaining.empty();
-        for (const auto& fault : remaining) healed_.last_damaged = std::max(healed_.last_damaged, fault.file);
+        healed_.is_verified = healed_.is_verified && remaining.empty();
         if (!remaining.empty() && healed_.damage.empty()) healed_.damage.push_back(remaining.front().text);
         return healed_;
     }
@@ -63,11 +86,10 @@ private:
         return status ? std::optional{status->bytes} : std::nullopt;
     }
 
-    Result<void> heal(const OutputFile& file) {
+    Result<void> check(const OutputFile& file) {
         const bool is_newest = file == manifest_.back();
         const auto end = is_newest ? TextEnd{old_.last_round(), old_.last_sequence(), output_end_}
                                    : end_before(manifest_.after(file.number));
-        ANEL_TRY(heal_index(file, std::min(end.round, mark_.round)));
         const std::string plain = is_newest ? output_name : rotated_name(file.number);
         const auto archive = archive_name(file.number);
         if (!is_newest && size_of(plain) && has_archive(from_.folders, file.number)) {
@@ -79,71 +101,40 @@ private:
         auto bytes = name == plain                      ? end.offset - file.base
                      : contents_.text.contains(archive) ? contents_.text[archive].bytes
                                                         : *archive_bytes;
-        if (size_of(name) != bytes || bad_text_.contains(file.number)) {
-            if (ANEL_TRY(has_original(file, end))) {
-                name = ANEL_TRY(copy_text(file, end.offset - file.base));
-                bytes = size_of(name).value_or(0);
-                healed_.replaced.push_back(name);
-            } else {
+        const auto rounds = std::max(std::min(end.round, mark_.round).value, file.base_round) - file.base_round;
+        const bool has_index = size_of(index_name(file.number)).value_or(0) >= rounds * offsetof(IndexEntry, round);
+        if (size_of(name) != bytes || !has_index || suspects_.contains(file.number)) {
+            const bool is_whole = ANEL_TRY(heal_file(file));
+            if (const auto& now = !is_newest && size_of(archive) ? archive : plain; size_of(now)) name = now;
+            if (is_whole) bytes = size_of(name).value_or(0);
+            else
                 healed_.damage.push_back(fmt::format("{} is {}",
                                                      is_newest ? plain : describe_rotated(manifest_, file.number),
                                                      size_of(name) ? "damaged" : "missing"));
-            }
         }
         if (!is_newest) healed_.text[name] = {bytes};
         return {};
     }
 
-    Result<void> heal_index(const OutputFile& file, Round last) {
-        const auto rounds = last.value - std::min(last.value, file.base_round);
-        const auto name = index_name(file.number);
-        if (size_of(name).value_or(0) >= rounds * offsetof(IndexEntry, round) && !bad_indexes_.contains(file.number))
-            return {};
-        const bool is_whole = ANEL_TRY(copy_entries(from_, file, {file.base_round + 1}, last, folders_));
-        if (is_whole) healed_.replaced.push_back(name);
-        else healed_.damage.push_back(name + " is damaged or missing");
-        return {};
-    }
-
-    /// Whether the source's text matches the backup's checksums. This check avoids replacing a damaged file with one
-    /// that is even more damaged.
-    Result<bool> has_original(const OutputFile& file, const TextEnd& end) {
-        ReadAhead ahead;
-        const auto read = original_from(0);
-        for (Round round{file.base_round + 1}; round <= end.round; round = round.next()) {
-            const auto entry = ANEL_TRY(old_.first_intact(round, round));
-            if (!entry ||
-                ANEL_TRY(crc_of_text(ahead, read, {entry->output_offset, entry->output_end()})) != entry->text_crc)
-                return false;
+    /// Returns whether the file and its index are intact afterwards.
+    Result<bool> heal_file(const OutputFile& file) {
+        old_.close_files();
+        auto backup = ANEL_TRY(open_to_read(files_, folders_.path));
+        if (!source_) {
+            source_.emplace(ANEL_TRY(HealSource::open(files_, from_.folders.path)));
+            recent_ = ANEL_TRY(recent_parts(backup.view(files_), backup.output));
         }
-        for (const auto& gap : mark_.gaps) {
-            const bool is_inside = gap.bytes.begin >= file.base && gap.bytes.end <= end.offset;
-            if (is_inside && ANEL_TRY(crc_of_text(ahead, read, gap.bytes)) != gap.crc) return false;
-        }
-        return true;
-    }
-
-    ReadAt original_from(std::uint64_t base) {
-        return [this, base](std::span<std::byte> into, std::uint64_t at) {
-            const PermissionsFor reading{from_.folders.path};
-            return output_.read(into, base + at);
-        };
-    }
-
-    /// @return the name of the new file
-    Result<std::string> copy_text(const OutputFile& file, std::uint64_t bytes) {
-        const int data = folders_.data.get();
-        const bool is_newest = file == manifest_.back();
-        const auto archive = with_permissions_for(from_.folders.path,
-                                                  [&] { return is_newest ? std::nullopt : output_.archive_of(file); });
-        const std::string name = is_newest ? output_name
-                                 : archive ? archive_name(file.number)
-                                           : rotated_name(file.number);
-        ANEL_TRY(archive ? copy_whole(files_, *archive, data, name)
-                         : copy_bytes(files_, original_from(file.base), bytes, {}, data, name,
-                                      permissions_of(data, output_name)));
-        if (!is_newest) files_.unlink(data, (archive ? rotated_name(file.number) : archive_name(file.number)).c_str());
-        return name;
+        const HealOptions options{.folder = folders_.path, .source = from_.folders.path, .progress = progress_};
+        HealReport report;
+        const Healing healing{backup.view(files_), backup.output, mark_, *source_, options, report, true, recent_};
+        // A file that is healed only in part has the right size, so only a full check can find it again.
+        files_.unlink(folders_.anel.get(), verified_marker);
+        ANEL_TRY(fsync_folder(files_, folders_.anel.get(), ledger_folder));
+        ANEL_TRY(IndexHealer{healing}.heal(file));
+        ANEL_TRY(file == manifest_.back() ? heal_in_place(healing, file) : heal_rotated(healing, file));
+        healed_.replaced.insert(healed_.replaced.end(), report.healed.begin(), report.healed.end());
+        if (!report.left.empty() && !ANEL_TRY(backup.output.is_removed(file))) healed_.is_verified = false;
+        return report.left.empty();
     }
 
     FileSystem& files_;
@@ -156,34 +147,18 @@ private:
     Manifest manifest_ = old_.output().manifest();
     CheckpointMark mark_ = old_.ledger().mark.value_or(CheckpointMark{});
     BackupContents contents_;
-    std::set<std::uint64_t> bad_text_;
-    std::set<std::uint64_t> bad_indexes_;
+    std::set<std::uint64_t> suspects_;  ///< the files to heal even if their sizes are right
+    std::optional<HealSource> source_;  ///< unset until a file needs healing
+    std::vector<TextPart> recent_;
     Healed healed_;
 };
 
 }  // namespace
 
-Result<bool> copy_entries(const LedgerView& from, const OutputFile& file, Round first, Round last, const Folders& to,
-                          DurableRounds* preferred) {
-    constexpr std::uint64_t entries_max = 100'000;  // limits memory use
-    auto original = ANEL_TRY(
-        with_permissions_for(from.folders.path, [&] { return IndexReader::open(from.files, from.folders, file); }));
-    bool has_all = true;
-    IndexWriter entries;
-    for (Round round = first; round <= last; round = round.next()) {
-        const bool is_known = preferred != nullptr && round <= preferred->last_round();
-        const auto entry =
-            ANEL_TRY(is_known ? preferred->first_intact(round, round) : original.first_intact(round, round));
-        if (entry) entries.add(file, *entry);
-        has_all = has_all && entry.has_value();
-        if (round == last || round.value % entries_max == 0) ANEL_TRY(std::exchange(entries, {}).write(from.files, to));
-    }
-    return has_all;
-}
-
 Result<Healed> heal_backup(const LedgerView& from, OutputReader& output, DurableRounds& old, std::uint64_t output_end,
                            bool verifies, const Progress& progress) {
-    return Healer{from, output, old, output_end, progress}.run(verifies);
+    BadBlocks bad_blocks;
+    return BackupCheck{from, output, old, output_end, progress}.run(verifies);
 }
 
 }  // namespace anel

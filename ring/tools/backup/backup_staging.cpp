@@ -94,6 +94,22 @@ private:
         return files_.fdatasync(file.get()) == 0 ? Result<void>{} : sync_failure(name, errno);
     }
 
+    /// Copies one file's index entries, preferring those of the old backup's journal.
+    Result<void> copy_entries(const OutputFile& file, Round first, Round last) {
+        constexpr std::uint64_t entries_max = 100'000;  // limits memory use
+        auto original = ANEL_TRY(
+            with_permissions_for(from_.folders.path, [&] { return IndexReader::open(files_, from_.folders, file); }));
+        IndexWriter entries;
+        for (Round round = first; round <= last; round = round.next()) {
+            const auto entry =
+                ANEL_TRY(round <= old_.last_round() ? old_.first_intact(round, round) : original.stored(round, round));
+            if (entry) entries.add(file, *entry);
+            if (round == last || round.value % entries_max == 0)
+                ANEL_TRY(std::exchange(entries, {}).write(files_, to_));
+        }
+        return {};
+    }
+
     /// Hard-links the index files into the staging folder and appends the new entries. This also changes the old
     /// backup's files, which is safe because it ignores entries after its checkpoint.
     Result<void> stage_index() {
@@ -110,7 +126,7 @@ private:
             const auto& file = manifest_.with_round(first);
             Round last = indexed;
             if (file != manifest_.back()) last = std::min(last, Round{manifest_.after(file.number).base_round});
-            ANEL_TRY(copy_entries(from_, file, first, last, to_, &old_));  // the audit reports missing entries
+            ANEL_TRY(copy_entries(file, first, last));  // the audit reports missing entries
             first = last.next();
         }
         return {};

@@ -35,10 +35,9 @@ struct Healed {
     BackupContents::Files text;         ///< the rotated files that the backup should have
     std::vector<std::string> replaced;  ///< see BackupReport
     std::vector<std::string> damage;
-    std::uint64_t last_damaged = 0;  ///< the number of the newest file with damage
-    bool is_verified = true;         ///< false if damage remains that only a full check can detect
+    bool is_verified = true;  ///< false if damage remains that only a full check can detect
 };
-/// Repairs a backup's output and index files if they are missing or have the wrong size. A file can be repaired only if
+/// Repairs a backup's output and index files if they are missing or have the wrong size. A round can be repaired only if
 /// it is still intact in the source. Also replaces plain files with the source's archives.
 /// @param output_end  the offset at which the backup's last round ends
 /// @param verifies  also read all text and replace corrupt files
@@ -52,10 +51,6 @@ struct Healed {
 /// @return whether the file was replaced
 [[nodiscard]] Result<bool> swap_in_archive(const LedgerView& from, const OutputReader& output, const Folders& backup,
                                            const OutputFile& file);
-/// Copies one file's index entries for rounds `first` to `last`. Returns false if any were missing.
-/// @param preferred  if set, used instead of `from` for the rounds that it contains
-[[nodiscard]] Result<bool> copy_entries(const LedgerView& from, const OutputFile& file, Round first, Round last,
-                                        const Folders& to, DurableRounds* preferred = nullptr);
 
 /// If the backup already has everything that the snapshot has, and appears intact, marks it as fresh and returns the
 /// report. Otherwise returns nullopt or an error, and the caller must do a full update. This checks the backup's journal

@@ -15,8 +15,8 @@
 #include "ring/ledger/output/output_writer.hpp"
 #include "ring/services/inspect/backup_commit.hpp"
 #include "ring/services/inspect/ledger_files.hpp"
+#include "ring/services/reading/search.hpp"
 #include "ring/tools/backup/backup_steps.hpp"
-#include "ring/tools/backup/restore_limit.hpp"
 
 namespace anel {
 namespace {
@@ -59,8 +59,8 @@ Result<void> check_sound(const BackupReport& report, const fs::path& folder, con
     return modified_externally(
         fmt::format("nothing was backed up, because the copy would be damaged: {}",
                     fault != report.check.findings.end() ? fault->text : "its journal ends too early"),
-        fmt::format("anel verify {} shows the details; if it finds no damage, {} is damaged", folder.string(),
-                    target.string()));
+        fmt::format("anel verify {} shows the details; if it finds no damage, {} is damaged: {}", folder.string(),
+                    target.string(), new_target));
 }
 
 Result<void> put_verified_marker(FileSystem& files, int anel) {
@@ -246,6 +246,32 @@ Result<void> commit(FileSystem& files, const fs::path& target, const BackupRepor
     return write_contents(files, staged, staged.anel.get(), std::move(contents));
 }
 
+/// Whether the source has healed a round that the backup still records as lost.
+Result<bool> has_healed_rounds(Original& original, DurableRounds& old) {
+    const auto mark = old.ledger().mark.value_or(CheckpointMark{});
+    for (const auto& gap : mark.gaps) {
+        if (gap.is_lost == 0) continue;
+        const auto is_in_gap = [&](const IndexEntry& entry) { return entry.output_offset >= gap.bytes.begin; };
+        Round round = ANEL_TRY(first_round_that(old, {1}, mark.round, is_in_gap));
+        while (const auto ours = ANEL_TRY(old.first_intact(round, mark.round))) {
+            if (ours->output_offset >= gap.bytes.end) break;
+            const PermissionsFor reading{original.opened.folders.path};
+            const auto theirs = original.rounds->first_intact(ours->round, ours->round).value_or(std::nullopt);
+            if (theirs && theirs->count > ours->count) return true;
+            round = ours->round.next();
+        }
+    }
+    return false;
+}
+
+/// Replaces the hint to adopt a damaged ledger, which is meant for a data folder, and explains a read error.
+Error as_of_backup(Error error, const fs::path& folder) {
+    if (error.code == ErrorCode::ledger_damaged || !error.hint.for_replica.empty() || error.error_number == EIO)
+        error.hint =
+            fmt::format("nothing was backed up; if anel verify {} finds no damage, {}", folder.string(), new_target);
+    return error;
+}
+
 /// Stages an update, and commits it.
 Result<BackupReport> update(FileSystem& files, const fs::path& folder, const Folders& target, const Progress& progress,
                             bool verifies) {
@@ -255,6 +281,7 @@ Result<BackupReport> update(FileSystem& files, const fs::path& folder, const Fol
     ANEL_TRY(check_continues(files, original, *old));
     ANEL_TRY(check_source_contents(original.snapshot, source.view(files), source.output));
     const auto end = ANEL_TRY(end_of_last_round(files, old->ledger()));
+    verifies = verifies || ANEL_TRY(has_healed_rounds(original, *old));
     if (!verifies && ANEL_TRY(old->output().size()) == end) {
         // Leave any error to the full update, which either repairs its cause or explains it.
         auto report = renew_if_unchanged(original.snapshot, source.view(files), *old).value_or(std::nullopt);
@@ -271,16 +298,11 @@ Result<BackupReport> update(FileSystem& files, const fs::path& folder, const Fol
     if (ANEL_TRY(old->output().size()) != end) return wrong_end;
 
     auto report = stage_update(original.snapshot, source.view(files), source.output, *old, progress);
-    // The damage was found in the staged copy, but most likely came from the source.
-    if (!report && report.error().code == ErrorCode::ledger_damaged)
-        report.error().hint =
-            fmt::format("nothing was backed up; anel verify {} shows whether the original is damaged", folder.string());
     if (!report) return report;
     ANEL_TRY(check_sound(*report, folder, target.path));
     ANEL_TRY(commit(files, target.path, *report, healed));
     report->replaced = healed.replaced;
     report->damage = healed.damage;
-    report->last_damaged = healed.last_damaged;
     return report;
 }
 
@@ -314,15 +336,9 @@ Result<BackupReport> update_backup(const fs::path& folder, const fs::path& targe
     ANEL_TRY(create_missing_output(files, target));
     auto report = update(files, folder, folders, progress, verifies);
     const auto settled = settle_update(files, target);
-    if (!report) return report;
+    if (!report) return tl::unexpected{as_of_backup(report.error(), folder)};
     ANEL_TRY(Result<void>{settled});
     if (!report->is_unchanged) narrow_permissions(source, folders);
-    if (report->last_damaged != 0) {
-        const auto sizes = ANEL_TRY(measure_text(folders));
-        const auto rest = sizes.after(report->last_damaged);
-        const bool is_rotated = report->last_damaged < ANEL_TRY(open_to_read(files, target)).output.newest().number;
-        if (is_rotated && rest >= limit_bytes_min) report->prune_bytes = rest;
-    }
     return report;
 }
 

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "common/files/folder_lock.hpp"
+#include "common/files/privilege.hpp"
 #include "common/reading/cursor.hpp"
 #include "ring/ledger/output/output_writer.hpp"
 #include "ring/services/inspect/audit_output.hpp"
@@ -46,6 +47,7 @@ Result<void> heal_files(const Healing& healing) {
         if (!healed)
             healing.report.left.push_back(
                 fmt::format("{}: {}", healing.output.name_of(file), healed.error().message()));
+        if (!healed && healed.error().code == ErrorCode::disk_full) healing.report.lacks_space = true;
         healing.output.forget_rotated();
     }
     return delete_wrong_word_indexes(healing);
@@ -58,6 +60,7 @@ Result<HealReport> heal(FileSystem& files, const HealOptions& options) {
                                             : open_data_folder(options.folder, std::nullopt));
     // Lock the folder like a node, so that no adoption changes the checksums meanwhile.
     ANEL_TRY(share_folder_lock(folders.data.get(), folders));
+    ANEL_TRY(add_target_folder(options.source));
     auto source = ANEL_TRY(HealSource::open(files, options.source).map_error([](Error error) {
         error.cause = "--from: " + error.cause;
         if (error.code != ErrorCode::folder_unusable) error.hint = "use another backup or replica";

@@ -1,8 +1,8 @@
 // `anel repair --from` replaces damaged text and index entries with those of a backup or another replica.
 //
 // The ring may be running. The source is never trusted: its text must match this ledger's checksums, and its index
-// entries must belong to this ledger's history. An adoption changes the checksums of what it accepts, so the original
-// text cannot come back.
+// entries must belong to this ledger's history. An adoption keeps the checksums of the rounds that it gives up, so
+// they can be healed at any later time. A round that matches its checksum is never overwritten.
 #pragma once
 
 #include <filesystem>
@@ -28,6 +28,8 @@ struct HealReport {
     std::vector<std::string> deleted;     ///< damaged word indexes, which a node rebuilds
     std::vector<std::string> saved_text;  ///< the paths of the copies of text that was overwritten in place
     std::vector<std::string> left;        ///< a line for each file that is still damaged, with the reason
+
+    bool lacks_space = false;  ///< some of those files could be healed if the disk had more free space
 };
 
 /// Heals everything up to the newest checkpoint. A missing rotated file is restored only if an older one exists, because

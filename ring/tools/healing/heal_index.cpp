@@ -1,16 +1,33 @@
 // An index entry's own checksum shows that it is intact, but not that it is ours. The source may be a backup of a history
-// that was rolled back, or may predate an adoption that blanked the round.
+// that was rolled back.
 #include <fmt/format.h>
 
 #include "ring/tools/healing/heal_steps.hpp"
 
 namespace anel {
+namespace {
+
+/// Whether an adoption has overwritten what the entry said. Version 1.3 did that to every round that it accepted.
+bool is_overwritten(const IndexEntry& entry) {
+    return entry.is_placeholder() || (entry.as_written().count == 0 && entry.text_bytes > 0);
+}
+
+/// Returns where the first round after `round` begins whose position is known, or else `end`.
+TextEnd next_known(IndexReader& index, Round round, const TextEnd& end) {
+    while (const auto entry = index.stored(round.next(), end.round).value_or(std::nullopt)) {
+        round = entry->round;
+        if (!entry->is_placeholder()) return {{round.value - 1}, {entry->first.value - 1}, entry->output_offset};
+    }
+    return end;
+}
+
+}  // namespace
 
 Result<void> IndexHealer::heal(const OutputFile& file) {
     constexpr std::uint64_t entries_max = 100'000;  // limits memory use
     const auto& view = healing_.view;
     const auto name = index_name(file.number);
-    const Round last = healing_.end_of(file).round;
+    const auto end = healing_.end_of(file);
     auto index = ANEL_TRY(IndexReader::open(view.files, view.folders, file));
     IndexWriter entries;
     std::uint64_t found = 0;
@@ -19,13 +36,22 @@ Result<void> IndexHealer::heal(const OutputFile& file) {
         const auto batch = std::exchange(entries, {});
         return healing_.options.dry_run ? Result<void>{} : batch.write(view.files, view.folders);
     };
-    for (Round round{file.base_round + 1}; round <= last; round = round.next()) {
-        if (index.first_intact(round, round).value_or(std::nullopt)) continue;
-        if (!common_) common_ = ANEL_TRY(find_common_round());
-        const auto entry = replacement(round);
+    IndexEntry before = entry_before(file);
+    TextEnd limit;
+    for (Round round{file.base_round + 1}; round <= end.round; round = round.next()) {
+        const auto own = index.stored(round, round).value_or(std::nullopt);
+        if (own && !own->is_lost() && !is_overwritten(*own)) {
+            before = *own;
+            continue;
+        }
+        if (limit.round < round) limit = next_known(index, round, end);
+        const auto entry = ANEL_TRY(best_entry(round, own, before, limit));
         if (!entry && !first_missing) first_missing = round;
         if (!entry) continue;
-        entries.add(file, *entry);
+        before = *entry;
+        before.crc = crc_of_entry(before);
+        if (before == own) continue;
+        entries.add(file, before);
         if (++found % entries_max == 0) ANEL_TRY(write());
     }
     if (ANEL_TRY(healing_.output.is_expired(file.number))) return {};  // retention has deleted the index meanwhile
@@ -58,15 +84,14 @@ Result<void> IndexHealer::read_journal() {
 }
 
 Result<Round> IndexHealer::find_common_round() {
-    // A running ring may trim the journal meanwhile. The index then has those rounds.
-    if (auto read = read_journal(); !read && read.error().code != ErrorCode::try_again) return forward_error(read);
+    // A running ring may trim the journal meanwhile. The index then has those rounds. An audit reports any damage.
+    static_cast<void>(read_journal());
     const auto& view = healing_.view;
     auto& source = healing_.source;
-    // A ledger that was adopted from ours has emptied the entries of whatever it lacked.
-    if (source.id() != view.id() && !view.file.identity().left(source.id())) return Round{};
-    const auto own_hash = [&](Round round) -> Result<std::uint64_t> {
+    const auto own_hash = [&](Round round, std::uint64_t expected) -> Result<std::uint64_t> {
         if (journal_.contains(round)) return journal_[round].hash;
-        if (round == journal_begin_.round) return journal_begin_.hash;
+        if (round == healing_.mark.round && healing_.mark.hash == expected) return expected;
+        if (round == journal_begin_.round && journal_begin_.hash == expected) return expected;
         auto index =
             ANEL_TRY(IndexReader::open(view.files, view.folders, healing_.output.manifest().with_round(round)));
         return index.first_intact(round, round).value_or(std::nullopt).value_or(IndexEntry{}).hash;
@@ -74,22 +99,45 @@ Result<Round> IndexHealer::find_common_round() {
     const Round newest = std::max(healing_.mark.round, journal_.empty() ? Round{} : journal_.rbegin()->first);
     for (Round round = std::min(source.last_round(), newest); round.value > 0; --round.value) {
         const auto theirs = source.entry(round);
-        if (!theirs) continue;
+        if (!theirs || theirs->is_placeholder()) continue;
         // A hash covers all earlier rounds. If ours is lost, the round's messages are the only evidence.
-        const auto ours = ANEL_TRY(own_hash(round));
-        if (ours != 0 ? ours == theirs->hash : theirs->count > 0 && own_.has(*theirs)) return round;
+        const auto ours = ANEL_TRY(own_hash(round, theirs->hash));
+        if (ours != 0 ? ours == theirs->hash : theirs->as_written().count > 0 && own_.has(*theirs)) return round;
     }
     return Round{};
 }
 
-std::optional<IndexEntry> IndexHealer::replacement(Round round) {
+Result<std::optional<IndexEntry>> IndexHealer::find_entry(Round round, const IndexEntry& before) {
+    if (!common_) common_ = ANEL_TRY(find_common_round());
     auto& source = healing_.source;
-    if (const auto entry = round <= *common_ ? source.entry(round) : std::nullopt) {
-        // An earlier ledger does not know what an adoption has blanked since, so our own text must confirm its entry.
-        if (source.id() == healing_.view.id() || own_.has(*entry)) return entry;
-    }
+    const auto entry = round <= *common_ ? source.entry(round, before) : std::nullopt;
+    // What another ledger's adoption has overwritten says nothing about our text.
+    if (entry && (source.id() == healing_.view.id() || !is_overwritten(*entry))) return entry;
     const auto found = journal_.find(round);
     return found != journal_.end() ? std::optional{found->second} : std::nullopt;
+}
+
+Result<std::optional<IndexEntry>> IndexHealer::best_entry(Round round, const std::optional<IndexEntry>& own,
+                                                          const IndexEntry& before, const TextEnd& limit) {
+    // A placeholder starts where the previous round ends, which may have become known just now.
+    const auto placeholder = placeholder_after(before, round);
+    const auto otherwise = own && own->is_placeholder() ? placeholder : own;
+    const auto found = own && !is_overwritten(*own) ? own : ANEL_TRY(find_entry(round, before));
+    if (!found || (own && is_overwritten(*found))) return otherwise;
+    if (found->is_placeholder()) return placeholder;
+    const auto entry = found->as_written();
+    // A salvage that could not tell how much was lost has given these sequences or offsets to newer messages.
+    if (entry.first < placeholder.first || entry.output_offset < placeholder.output_offset ||
+        entry.last() > limit.sequence || entry.output_end() > limit.offset) {
+        return otherwise;
+    }
+    // Nodes stop if accepted text changes under the checkpoint's tail hash, which only version 1.3 computed over it.
+    const auto& mark = healing_.mark;
+    const bool is_hashed = own && mark.tail_hash != 0 && !healing_.output.is_rotated(entry.output_offset) &&
+                           entry.output_end() + OutputReader::tail_bytes > mark.output_end;
+    if (own_.has(entry) || (!is_hashed && theirs_.has(entry))) return entry;
+    if (!own) return healing_.source.id() == healing_.view.id() ? *found : entry;
+    return own->is_placeholder() ? entry.as_lost() : *own;
 }
 
 }  // namespace anel

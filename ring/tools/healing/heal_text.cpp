@@ -24,7 +24,12 @@ Result<void> for_each_part(const Healing& healing, const OutputFile& file,
                            const std::function<Result<void>(const TextPart&)>& visit) {
     auto index = ANEL_TRY(IndexReader::open(healing.view.files, healing.view.folders, file));
     const auto ignore = [](Round) { return Result<void>{}; };  // such a round's text is visited without a checksum
-    return walk_index(index, file, healing.end_of(file), healing.mark.gaps, {visit, ignore});
+    ANEL_TRY(walk_index(index, file, healing.end_of(file), healing.mark.gaps, {visit, ignore}));
+    for (const auto& part : healing.recent) {
+        if (part.bytes.begin >= file.base && part.bytes.end <= healing.output.end_of(file.number))
+            ANEL_TRY(visit(part));
+    }
+    return {};
 }
 
 void report_lack(const Healing& healing, const std::string& name, const OutputFile& file, const TextPart& part) {
@@ -36,7 +41,8 @@ void report_lack(const Healing& healing, const std::string& name, const OutputFi
                  : fmt::format("{}: the index has no checksum for {}", name, what));
 }
 
-/// Builds an intact copy of one rotated file, and puts it in place.
+/// Builds a copy of one rotated file with every round that either side has, and puts it in place. Any other round keeps
+/// what is left of it, padded with blanks, and still fails its checksum.
 class RotatedHealer {
 public:
     RotatedHealer(const Healing& healing, const OutputFile& file) : healing_{healing}, file_{file} {}
@@ -47,11 +53,8 @@ public:
             if (settings.compress != Compress::off) name_ = archive_name(file_.number);
         }
         ANEL_TRY(find_damage());
-        if (damage_.empty() && !is_missing_ && has_clean_end()) return {};
-        if (lack_) {
-            if (!ANEL_TRY(is_gone())) report_lack(healing_, name_, file_, *lack_);
-            return {};
-        }
+        if (lack_ && !ANEL_TRY(is_gone())) report_lack(healing_, name_, file_, *lack_);
+        if (damage_.empty() && (lack_ || (!is_missing_ && !has_extra()))) return {};
         const auto healed = healing_.options.dry_run ? true : replace();
         if (!healed && ANEL_TRY(is_gone())) return {};
         if (ANEL_TRY(healed)) healing_.report.healed.push_back(name_);
@@ -61,10 +64,14 @@ public:
 private:
     [[nodiscard]] bool is_archive() const { return name_ == archive_name(file_.number); }
     /// Whether retention has deleted the file since we started.
-    [[nodiscard]] Result<bool> is_gone() const { return ANEL_TRY(output_.oldest()).number > file_.number; }
-    [[nodiscard]] bool has_clean_end() const {
-        const auto end = output_.archive_end(file_).value_or(std::nullopt).value_or(ArchiveEnd{});
-        return !is_archive() || (end.is_clean && end.text_bytes == bytes_);
+    [[nodiscard]] Result<bool> is_gone() const {
+        return !healing_.is_backup && ANEL_TRY(output_.oldest()).number > file_.number;
+    }
+    /// Whether anything follows the text that the ring wrote.
+    [[nodiscard]] bool has_extra() const {
+        const auto size = output_.size_of(file_).value_or(std::nullopt).value_or(0);
+        const auto end = output_.archive_end(file_).value_or(std::nullopt);
+        return size > bytes_ || (size == bytes_ && end && !end->is_clean);
     }
     /// Stops at the end of the file. Reading on would close it, and compression might replace it before it is reopened.
     [[nodiscard]] ReadAt own_text() const {
@@ -78,9 +85,15 @@ private:
         TextCheck theirs{healing_.source.text()};
         return for_each_part(healing_, file_, [&](const TextPart& part) {
             healing_.options.progress("comparing", part.bytes.end, healing_.mark.output_end);
-            if (lack_ || own.has(part)) return Result<void>{};
+            is_intact_.push_back(true);
+            if (own.has(part)) return Result<void>{};
             if (!part.crc && healing_.options.dry_run && !is_missing_) return Result<void>{};  // the index comes first
-            if (!theirs.has(part)) lack_ = part;
+            if (!theirs.has(part)) {
+                is_intact_.back() = false;
+                if (!lack_) lack_ = part;
+                return Result<void>{};
+            }
+            replaces_gap_ = replaces_gap_ || !part.entry;
             if (damage_.empty() || damage_.back().end != part.bytes.begin) damage_.push_back(part.bytes);
             damage_.back().end = part.bytes.end;
             return Result<void>{};
@@ -90,12 +103,21 @@ private:
     Result<bool> replace() {
         auto model = open_existing(files_, data_, name_, O_RDONLY | O_NONBLOCK);
         if (!model || !model->valid()) model = open_existing(files_, data_, output_name, O_RDONLY);
-        const auto permissions = ANEL_TRY(std::move(model));
+        auto permissions = ANEL_TRY(std::move(model));
         auto copy =
             ANEL_TRY(NewFile::create_like(permissions.get(), files_, data_, {.kind = "archive", .what = name_}));
         ANEL_TRY(write_text(copy));
         ANEL_TRY(check_copy(copy.fd()));
-        return is_missing_ ? fill_gap(copy) : exchange(copy);
+        // Keep the original unless checksums prove that the copy has everything of value. A gap's checksum does not,
+        // because it may describe an accepted loss.
+        if (!is_missing_ && (has_extra() || replaces_gap_ || (lack_ && is_archive())))
+            ANEL_TRY(set_aside(files_, healing_.view.folders, name_));
+        if (!healing_.is_backup) return is_missing_ ? fill_gap(copy) : exchange(copy);
+        // A network share can neither exchange two files nor replace one that is open.
+        permissions = {};
+        healing_.output.forget_rotated();
+        ANEL_TRY(copy.replace(name_));
+        return true;
     }
 
     Result<void> read_intact(std::span<std::byte> into, std::uint64_t at) const {
@@ -104,6 +126,8 @@ private:
             const bool is_damaged = next != damage_.end() && next->begin <= at;
             const auto end = next == damage_.end() ? UINT64_MAX : is_damaged ? next->end : next->begin;
             const auto piece = into.first(std::min<std::uint64_t>(into.size(), end - at));
+            std::ranges::fill(piece, std::byte{' '});
+            piece.back() = std::byte{'\n'};
             ANEL_TRY(is_damaged ? healing_.source.text()(piece, at) : output_.read(piece, at));
             into = into.subspan(piece.size());
             at += piece.size();
@@ -121,7 +145,7 @@ private:
             ANEL_TRY(read_intact(text, file_.base + at));
             const BytesView stored = is_archive() ? ANEL_TRY(encoder.frame(text)) : BytesView{text};
             // Like compression, leave space for the ring, and avoid one large sync that would stall the journal's.
-            if (written + 2 * stored.size() > disk_space_at(data_).available)
+            if (!healing_.is_backup && written + 2 * stored.size() > disk_space_at(data_).available)
                 return failure(ErrorCode::disk_full, "a copy of it would take more than half of the free space");
             ANEL_TRY(copy.append({stored}));
             files_.start_write_back(copy.fd(), static_cast<off_t>(written), static_cast<off_t>(stored.size()));
@@ -137,8 +161,10 @@ private:
         TextCheck copy{[&](std::span<std::byte> into, std::uint64_t at) {
             return archive ? archive->read(fd, into, at - file_.base) : read_at(fd, into, at - file_.base, name_);
         }};
+        std::size_t visited = 0;
         return for_each_part(healing_, file_, [&](const TextPart& part) -> Result<void> {
-            if (copy.has(part)) return {};
+            const auto at = visited++;
+            if (at < is_intact_.size() && (!is_intact_[at] || copy.has(part))) return {};
             return modified_externally("the text changed while it was being copied", "try again");
         });
     }
@@ -177,6 +203,8 @@ private:
     bool is_missing_ = output_.is_removed(file_).value_or(false);
     std::vector<ByteRange> damage_;  ///< what must come from the source, in ascending order
     std::optional<TextPart> lack_;   ///< the first damaged part that the source cannot supply
+    std::vector<bool> is_intact_;    ///< for each part, whether the copy must match its checksum
+    bool replaces_gap_ = false;
 };
 
 Result<void> copy_in_place(const HealSource& source, const ByteRange& bytes, OutputWriter& writer) {

@@ -96,12 +96,13 @@ void print_report(const BackupReport& report, const BackupFlags& flags, bool is_
 
 /// Records the time of the backup in the data folder, so that the nodes can report its age. The file is written as the
 /// folder's owner. Does nothing if the source is itself a backup.
-Result<void> record_backup(const std::string& folder, std::chrono::sys_seconds begun) {
+Result<void> record_backup(const std::string& folder, std::chrono::sys_seconds begun, const BackupReport& report) {
     FileSystem files;
     auto folders = ANEL_TRY(open_folder_to_read(folder));
     ANEL_TRY(open_inner_folders(folders));
-    return ANEL_TRY(has_marker(folders, Marker::backup)) ? Result<void>{}
-                                                         : write_backup_time(files, folders, last_backup_file, begun);
+    return ANEL_TRY(has_marker(folders, Marker::backup))
+               ? Result<void>{}
+               : write_backup_time(files, folders, last_backup_file, begun, report.last_entry);
 }
 
 int run(const BackupFlags& flags) {
@@ -119,14 +120,13 @@ int run(const BackupFlags& flags) {
     }
     if (!report->sound()) return fail("backup", unsound_copy_of(flags.folder).value());
     if (!report->damage.empty()) {
-        const auto limit =
-            report->prune_bytes != 0 ? fmt::format("--retention-bytes {}", report->prune_bytes) : "and a limit";
         return fail(
             "backup",
             fmt::format(
                 "the new messages are backed up, but the backup in {} is damaged: {}. The data folder has no intact "
-                "copy of that file either. Restore an intact copy, or delete the old files with anel prune {} {}",
-                flags.target, fmt::join(report->damage, "; "), flags.target, limit),
+                "copy of those messages either. Restore an intact copy of the file, or keep this backup, and back up "
+                "into a new folder",
+                flags.target, fmt::join(report->damage, "; ")),
             exit_incomplete);
     }
     if (!lag.empty()) {
@@ -134,7 +134,8 @@ int run(const BackupFlags& flags) {
             stderr,
             "anel backup: {} is a replica, and {}. The backup may lack acked messages, and does not count as fresh\n",
             flags.folder, lag);
-    } else if (const auto recorded = flags.update ? record_backup(flags.folder, begun) : Result<void>{}; !recorded) {
+    } else if (const auto recorded = flags.update ? record_backup(flags.folder, begun, *report) : Result<void>{};
+               !recorded) {
         fmt::print(stderr, "anel backup: the backup is complete, but anel status will not show its age: {}\n",
                    recorded.error().cause);
     }

@@ -1,6 +1,7 @@
 // `anel repair` fixes a data folder that was modified externally, or accepts the folder as it is.
 #include <fmt/format.h>
 
+#include "common/files/bad_blocks.hpp"
 #include "common/files/privilege.hpp"
 #include "common/plural.hpp"
 #include "ring/node/settings/settings.hpp"
@@ -49,6 +50,19 @@ void print_healed(const HealReport& report, const RepairFlags& flags) {
     for (const auto& line : report.left) fmt::print("cannot heal {}\n", line);
 }
 
+Result<HealReport> heal_and_print(const RepairFlags& flags, const RepairOptions& options, ProgressLine& progress) {
+    FileSystem files;
+    auto healed = heal(files, {.folder = options.folder,
+                               .source = flags.from,
+                               .dry_run = flags.dry_run,
+                               .creates_output = flags.adopt,
+                               .progress = options.progress});
+    progress.clear();
+    if (healed && !flags.json) print_healed(*healed, flags);
+    if (healed && healed->lacks_space) return failure(ErrorCode::disk_full, "the disk is too full to heal every file");
+    return healed;
+}
+
 /// Checks the folder after heal(). The nodes have to be stopped only if that leaves work for a plain repair.
 Result<RepairReport> repair_rest(const RepairOptions& options) {
     if (options.mode == RepairMode::adopt) return repair(options);
@@ -58,7 +72,8 @@ Result<RepairReport> repair_rest(const RepairOptions& options) {
     return report && report->needs_rewrite() && report->may_rewrite() ? repair(options) : report;
 }
 
-int fail_repair(const Error& error) {
+int fail_repair(Error error) {
+    if (error.code == ErrorCode::disk_full) error.hint = "free some space, and run this command again";
     return fail("repair", error.message(), error.code == ErrorCode::folder_unusable ? exit_usage : exit_cannot);
 }
 
@@ -85,6 +100,7 @@ int run(const RepairFlags& flags) {
     if (!settings) return fail("repair", settings.error());
     if (environment.contains("format")) options.format = settings->format;
     options.settings = settings->output;
+    BadBlocks bad_blocks;
     FileSystem files;
     if (!flags.dry_run) {
         // An interrupted `anel backup --update` leaves hard-linked files, which give_files_of_root() would skip, so
@@ -97,15 +113,12 @@ int run(const RepairFlags& flags) {
                    options.folder.string());
     ProgressLine progress{"repair"};
     options.progress = progress.callback();
-    const auto healed = flags.from.empty() ? HealReport{}
-                                           : heal(files, {.folder = options.folder,
-                                                          .source = flags.from,
-                                                          .dry_run = flags.dry_run,
-                                                          .creates_output = flags.adopt,
-                                                          .progress = options.progress});
-    progress.clear();
+    auto healed = flags.from.empty() ? HealReport{} : heal_and_print(flags, options, progress);
+    const auto code = healed ? std::nullopt : std::optional{healed.error().code};
+    // A damaged ledger has to be salvaged first, and is healed afterwards.
+    if (flags.accept_loss && (code == ErrorCode::ledger_damaged || code == ErrorCode::modified_externally))
+        healed = HealReport{};
     if (!healed) return fail_repair(healed.error());
-    if (!flags.json) print_healed(*healed, flags);
     const bool has_healed = !healed->healed.empty() || !healed->deleted.empty();
     // The check below would only list the same damage again.
     if (flags.dry_run && has_healed && !flags.json) return healed->left.empty() ? exit_success : exit_cannot;
@@ -113,6 +126,11 @@ int run(const RepairFlags& flags) {
     progress.clear();
     if (!report) return fail_repair(report.error());
     report->saved_text.insert(report->saved_text.begin(), healed->saved_text.begin(), healed->saved_text.end());
+    if (!flags.from.empty() && !flags.dry_run && report->adopted && report->gives_up_text()) {
+        const auto more = heal_and_print(flags, options, progress);
+        if (!more) return fail_repair(more.error());
+        healed->healed.insert(healed->healed.end(), more->healed.begin(), more->healed.end());
+    }
     const bool is_whole = !report->needs_adoption() && !report->needs_operator();
     if (flags.json) {
         auto json = report_as_json(*report);

@@ -6,6 +6,7 @@
 
 #include <algorithm>
 
+#include "common/files/bad_blocks.hpp"
 #include "common/plural.hpp"
 #include "ring/node/settings/ledger_settings.hpp"
 #include "ring/tools/cli/commands.hpp"
@@ -38,6 +39,7 @@ std::optional<mode_t> prepare_package_modes(const std::filesystem::path& folder)
 }
 
 void print_reservations(const RestoreReport& report, const RestoreFlags& flags) {
+    if (report.gives_up_text()) fmt::print("{}\n", heal_later_hint(flags.folder));
     if (report.files_left_out > 0) {
         fmt::print("left out: {}, with the messages before sequence {}. Keep {}, which still has them\n",
                    plural(report.files_left_out, "old file"), report.first_sequence.value, flags.backup);
@@ -56,6 +58,7 @@ int run(const RestoreFlags& flags) {
     if (!flags.retention_bytes.empty()) given["retention_bytes"] = flags.retention_bytes;
     const auto limits = with_values({}, {"flag", given});
     if (!limits) return fail("restore", limits.error());
+    BadBlocks bad_blocks;
     ProgressLine progress{"restore"};
     auto report = restore({.backup = flags.backup,
                            .folder = flags.folder,

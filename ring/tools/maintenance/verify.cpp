@@ -4,7 +4,9 @@
 #include <algorithm>
 #include <filesystem>
 
+#include "common/files/bad_blocks.hpp"
 #include "common/files/privilege.hpp"
+#include "ring/ledger/output_settings.hpp"
 #include "ring/services/inspect/audit.hpp"
 #include "ring/tools/audit/verify_signed.hpp"
 #include "ring/tools/cli/commands.hpp"
@@ -114,6 +116,21 @@ int verify_excerpt(const VerifyFlags& flags, const Excerpt& excerpt, const std::
     return difference ? fail("verify", *difference, exit_differs) : exit_success;
 }
 
+Result<AuditReport> audit_with_settings(const std::string& folder, AuditScope scope) {
+    BadBlocks bad_blocks;
+    auto report = ANEL_TRY(audit(folder, scope, ProgressLine{"verify"}.callback()));
+    if (report.difference) return report;
+    FileSystem files;
+    auto folders = ANEL_TRY(open_folder_to_read(folder));
+    ANEL_TRY(open_inner_folders(folders));
+    if (const auto settings = read_settings(files, folders);
+        !settings && settings.error().code == ErrorCode::ledger_damaged) {
+        report.add({.text = settings.error().cause, .hint = settings.error().hint.text});
+        report.difference = report.findings.back().line();
+    }
+    return report;
+}
+
 /// @param key  if unset, only the ledger's checksums are verified
 int verify_folder(const VerifyFlags& flags, const std::optional<signing::PublicKey>& key) {
     const auto folder = flags.folder.empty() ? default_data_folder() : flags.folder;
@@ -123,7 +140,7 @@ int verify_folder(const VerifyFlags& flags, const std::optional<signing::PublicK
     if (!excerpt) return fail("verify", excerpt.error());
     if (*excerpt) return verify_excerpt(flags, **excerpt, key);
     const auto scope = flags.journal ? AuditScope::journal : key ? AuditScope::all_of_any_copy : AuditScope::checksums;
-    auto report = audit(folder, scope, ProgressLine{"verify"}.callback());
+    auto report = audit_with_settings(folder, scope);
     // The heads prove that a ledger existed, so a missing ledger means that all signed messages are lost.
     std::error_code ignored;
     const bool is_lost = key && !report && report.error().code == ErrorCode::folder_unusable &&

@@ -347,7 +347,7 @@ BOOST_AUTO_TEST_CASE(a_damaged_compression_frame_loses_only_its_own_messages) {
     BOOST_TEST(must_adopt(ledger.folder.path()).archives_put_aside.size() == 1U);
     BOOST_TEST(ledger.difference() == "");
     BOOST_TEST(ledger.compress().archived == Numbers{1});
-    BOOST_TEST(ledger.names() == (Names{archive_name(1), archive_name(1) + ".damaged", archive_name(2)}));
+    BOOST_TEST(ledger.names() == (Names{archive_name(1), ".anel.discarded", archive_name(2)}));
     BOOST_TEST((must_read(ledger.folder.path(), {.start = Sequence{3}}) == rest));
 }
 
@@ -398,7 +398,7 @@ BOOST_AUTO_TEST_CASE(recovery_never_writes_journal_text_into_an_archive) {
     flip(ledger.archive(1), 20);
     const auto report = repair({.folder = ledger.folder.path(), .files = nullptr, .boot = boot('B')});
     BOOST_REQUIRE_MESSAGE(report.has_value(), error_text(report));
-    BOOST_TEST(ledger.names() == (Names{rotated_name(1), archive_name(1) + ".damaged"}));
+    BOOST_TEST(ledger.names() == (Names{rotated_name(1), ".anel.discarded"}));
     ledger.check_whole();
 }
 

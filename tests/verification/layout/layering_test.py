@@ -39,7 +39,7 @@ ALLOWED_INCLUDES = {
     READING: [*RING, KEYS],
     RETENTION: [*RING, KEYS, READING],
     INSPECT: [*RING, KEYS, *KEY_TYPES, READING],
-    "ring/tools/backup": [*RING, KEYS, READING, INSPECT],
+    "ring/tools/backup": [*RING, KEYS, READING, INSPECT, "ring/tools/healing"],
     "ring/tools/healing": [*RING, READING, INSPECT, RETENTION],
     "ring/tools/signing": [*RING, READING, INSPECT],
     "ring/services/feed": [*RING, KEYS, READING, "ring/transport"],
