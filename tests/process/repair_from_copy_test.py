@@ -173,6 +173,17 @@ class RepairFromCopy(ReadingTest):
         for path in ring.file(1), self.backup / "output.000001.txt":
             self.assertEqual(re.findall(rb"massage \d", path.read_bytes()), [b"massage 3"])
 
+    def test_partial_healing_keeps_messages_that_have_moved_within_the_file(self):
+        ring = self.backed_up(0)
+        ring.write(numbered(3, 4))
+        ring.rotate()
+        ring.stop()
+        text = ring.file(1).read_bytes()
+        ring.file(1).write_bytes(text[text.index(b"message 3"):])
+        run("repair", ring.data, "--from", self.backup)
+        self.assertIn(b"message 1", ring.file(1).read_bytes())
+        self.assertIn(b"message 3", b"".join(path.read_bytes() for path in pathlib.Path(ring.data).glob(".anel.discarded/*")))
+
     def test_what_a_repair_sets_aside_is_kept_until_retention_has_deleted_its_rounds(self):
         ring = self.filled(10)
         ring.stop()

@@ -93,7 +93,7 @@ private:
                 if (!lack_) lack_ = part;
                 return Result<void>{};
             }
-            replaces_gap_ = replaces_gap_ || !part.entry;
+            replaces_gap_ = replaces_gap_ || !part.entry || part.entry->count == 0;
             if (damage_.empty() || damage_.back().end != part.bytes.begin) damage_.push_back(part.bytes);
             damage_.back().end = part.bytes.end;
             return Result<void>{};
@@ -109,8 +109,8 @@ private:
         ANEL_TRY(write_text(copy));
         ANEL_TRY(check_copy(copy.fd()));
         // Keep the original unless checksums prove that the copy has everything of value. A gap's checksum does not,
-        // because it may describe an accepted loss.
-        if (!is_missing_ && (has_extra() || replaces_gap_ || (lack_ && is_archive())))
+        // because it may describe an accepted loss. A round that the copy lacks may have moved within the original.
+        if (!is_missing_ && (has_extra() || replaces_gap_ || lack_))
             ANEL_TRY(set_aside(files_, healing_.view.folders, name_));
         if (!healing_.is_backup) return is_missing_ ? fill_gap(copy) : exchange(copy);
         // A network share can neither exchange two files nor replace one that is open.
@@ -239,8 +239,10 @@ Result<void> heal_in_place(const Healing& healing, const OutputFile& file) {
             if (!lack) lack = part;
             return {};
         }
+        // Text without a checksum is only completed, because the source's copy may be the worse one.
+        const auto begin = part.is_exempt && end < part.bytes.end ? end : part.bytes.begin;
         end = std::max(end, part.bytes.end);
-        if (damage.empty() || damage.back().end != part.bytes.begin) damage.push_back(part.bytes);
+        if (damage.empty() || damage.back().end != begin) damage.push_back({begin, begin});
         damage.back().end = part.bytes.end;
         return {};
     };
