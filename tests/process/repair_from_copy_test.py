@@ -184,6 +184,20 @@ class RepairFromCopy(ReadingTest):
         self.assertIn(b"message 1", ring.file(1).read_bytes())
         self.assertIn(b"message 3", b"".join(path.read_bytes() for path in pathlib.Path(ring.data).glob(".anel.discarded/*")))
 
+    def test_compression_keeps_an_archive_that_was_found_after_its_loss_was_accepted(self):
+        ring = self.backed_up(3, ANEL_COMPRESS="zstd")
+        ring.stop()
+        found = archive(ring, 2).read_bytes()
+        archive(ring, 2).unlink()
+        self.run_ok("repair", "--adopt", "--accept-loss", ring.data)
+        archive(ring, 2).write_bytes(found)
+        ring.start()
+        wait_until(lambda: any(b"move the archive" in pathlib.Path(node.log).read_bytes() for node in ring.nodes), "a node warns")
+        ring.stop()
+        self.assertEqual(archive(ring, 2).rename(self.backup.with_name("found")).read_bytes(), found)
+        ring.start()
+        wait_until(lambda: not ring.file(2).exists(), "the file is compressed")
+
     def test_what_a_repair_sets_aside_is_kept_until_retention_has_deleted_its_rounds(self):
         ring = self.filled(10)
         ring.stop()

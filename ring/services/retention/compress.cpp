@@ -88,9 +88,22 @@ private:
         // If the existing archive is incomplete, `zstd` may still be writing it. Do not replace it, because `zstd`
         // deletes its output path when interrupted, which would delete our archive.
         auto reader = ANEL_TRY(ArchiveReader::open(other.get(), archive_name_, bytes_));
-        if (ANEL_TRY(reader.is_complete(other.get()))) return {};
-        return modified_externally(fmt::format("{} already exists, but is incomplete", path_of(archive_name_)),
-                                   "remove it");
+        if (!ANEL_TRY(reader.is_complete(other.get()))) {
+            return modified_externally(fmt::format("{} already exists, but is incomplete", path_of(archive_name_)),
+                                       "remove it");
+        }
+        if (!has_loss_before(gaps_, end_.offset, bytes_)) return {};
+        // The archive may have been found again after its loss was accepted. Blanks must not replace it.
+        const auto crc_of = [this](const ReadAt& read) {
+            ReadAhead ahead;
+            return crc_of_text(ahead, read, {0, bytes_});
+        };
+        const auto archived = crc_of([&](auto into, auto at) { return reader.read(other.get(), into, at); });
+        const auto plain = crc_of([&](auto into, auto at) { return read_at(plain_.get(), into, at, plain_name_); });
+        if (archived && plain && *archived == *plain) return {};
+        return modified_externally(
+            fmt::format("{} may have text that {} has lost", path_of(archive_name_), plain_name_),
+            "move the archive to another folder");
     }
 
     Result<void> write_archive() {
