@@ -96,10 +96,10 @@ def roots_by_proof(old_size, size, old_root, path, is_prefix=True):
 
 
 def connect_heads(heads, tree_first, first, last):
-    """Requires a proof for each head that the lines do not reach, except for the signer's own earlier heads."""
+    """Requires a proof for each head that the lines do not reach."""
     for end, (_, paths) in heads.items():
         for path in paths:
-            if end <= last and (end >= first - 1 or re.search(r"(^|/)\d{4}-\d\d/\d{20}\.head$", path.as_posix())):
+            if first - 1 <= end <= last:
                 continue
             (old, old_path), (new, new_path) = sorted([(end, path), (last, heads[last][1][0])])
             proof = pathlib.Path(f"{path}.proof")

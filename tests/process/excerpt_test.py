@@ -125,7 +125,8 @@ ONLY_FILE_3 = removed("output.000002*", "output.000004*")
 FORGERIES = {
     "nothing": (both(), "7 to 24"),
     "filler": (edited(lambda rows: [rows[0], b"   \n", *rows[1:]]), "7 to 24"),
-    "fewer files": (both(ONLY_FILE_3, removed("*24.*", "checkpoint")), "13 to 18"),
+    "fewer files": (both(ONLY_FILE_3, removed("*06.*", "*24.*", "checkpoint")), "13 to 18"),
+    "a lost first file": (removed("output.000002*"), UNKNOWN),
     "a lost last file": (removed("output.000004*"), UNKNOWN),
     "an unpacked twin": (shell("unzstd -q output.000002.txt.zst"), "7 to 24"),
     "a forged twin": (shell("sed s/message/massage/ output.000003.txt | zstd > output.000003.txt.zst"), CHANGED),
@@ -164,7 +165,7 @@ class Forgeries(WithExcerpt):
                 for status, text in ((code, out.decode()), (script.returncode, script.stdout + script.stderr))]
 
     def test_a_saved_head_outside_the_excerpt_needs_a_consistency_proof(self):
-        removed("output.000002*")(self.excerpt)
+        removed("output.000002*", "*06.*")(self.excerpt)
         for name, head in ("later", self.heads / "checkpoint"), ("earlier", self.head_file(6)):
             shutil.copy(head, self.excerpt / "heads" / name)
             self.assertEqual(self.verdicts(self.excerpt), 2 * [(1, {UNKNOWN})])

@@ -154,14 +154,13 @@ Result<bool> is_twin(const Excerpt& excerpt, const std::string& name) {
 }
 
 /// Requires a consistency proof between the excerpt's last head and each head that its lines do not reach. Without one,
-/// the key's owner could have signed a different history just for this excerpt. The signer's own earlier heads are
-/// exempt, because they cover none of the messages.
+/// the key's owner could have signed a different history just for this excerpt.
 void connect_heads(const std::vector<HeadFile>& heads, const PublicKey& key, ExcerptReport& report) {
     const AsCaller caller;
     const auto& last = *std::ranges::find(heads, report.last, [](const HeadFile& file) { return file.head.last(); });
     for (const auto& file : heads) {
         const bool is_later = file.head.last() > report.last;
-        if (!is_later && (file.head.last().next() >= report.first || is_signers_own(file.path))) continue;
+        if (!is_later && file.head.last().next() >= report.first) continue;
         const auto& older = is_later ? last : file;
         const auto& newer = is_later ? file : last;
         const auto path = file.path.string() + proof_extension;
