@@ -19,12 +19,24 @@ namespace {
 
 enum class Removal { everything, ledgers_only, empty_folders };
 
+/// A copy gets its `ledger` file last, so an interrupted one is recognized by the folders that it gets first.
+bool is_partial_ledger(int folder) {
+    const auto has = [&](const char* name) {
+        struct stat own{};
+        struct stat inner{};
+        return ::fstat(folder, &own) == 0 && ::fstatat(folder, name, &inner, AT_SYMLINK_NOFOLLOW) == 0 &&
+               S_ISDIR(inner.st_mode) && inner.st_uid == own.st_uid;
+    };
+    return has("journal") && has("checkpoint");
+}
+
 Result<void> remove_entry(int parent, const std::filesystem::path& path, Removal removal) {
     const auto name = path.filename();
     const Descriptor folder{::openat(parent, name.c_str(), O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC)};
     if (folder.valid()) {
         if (removal == Removal::ledgers_only)
-            removal = ledger_owner(folder.get()) ? Removal::everything : Removal::empty_folders;
+            removal = ledger_owner(folder.get()) || is_partial_ledger(folder.get()) ? Removal::everything
+                                                                                    : Removal::empty_folders;
         auto names = ANEL_TRY(list_names(folder.get(), path.native()));
         // Delete the `ledger` file last, so that if we are interrupted, a retry still recognizes this as a ledger
         // folder.

@@ -87,7 +87,7 @@ Error with_hint_for(const std::filesystem::path& folder, Error error) {
 
 Result<void> check_not_closed(const Folders& folders) {
     if (ANEL_TRY(has_marker(folders, Marker::unfinished))) {
-        return unusable(fmt::format("{} is an incomplete copy because anel restore or anel migrate has not finished",
+        return unusable(fmt::format("{} is an incomplete copy because a backup, restore or migration has not finished",
                                     folders.path.string()),
                         "run that command again");
     }

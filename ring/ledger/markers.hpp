@@ -21,7 +21,7 @@ enum class Marker {
     backup,        ///< this folder is a backup, and has not been turned into a live data folder
     new_rotation,  ///< the rotation policy has not been shared with the other machines yet (shared_rotation.hpp)
     may_remove,  ///< `anel settings --yes` has allowed retention to remove an oversized file (ring/services/retention)
-    unfinished,  ///< `anel migrate` or `anel restore` is incomplete; stored next to `.anel` rather than inside it
+    unfinished,  ///< a new backup, a restore or a migration is incomplete; stored next to `.anel` rather than inside it
 };
 
 /// The contents of an `unfinished` marker created by a restore.

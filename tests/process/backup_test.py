@@ -126,7 +126,7 @@ class Update(WithRing):
         self.anel("backup", "--update", self.data, self.data, code=2)
         self.backup.mkdir()
         (self.backup / "output.txt").write_text("mine")
-        self.assertIn("neither empty nor a backup", self.update(code=2))
+        self.assertIn("is not empty", self.update(code=2))
         self.assertEqual(os.listdir(self.backup), ["output.txt"])
         self.anel("backup", self.data, self.copy)
         self.assertIn("into itself", self.anel("backup", "--update", self.copy, self.copy, code=2))
@@ -136,7 +136,7 @@ class Update(WithRing):
         node = os.open(self.backup, os.O_RDONLY)
         self.addCleanup(os.close, node)
         fcntl.flock(node, fcntl.LOCK_SH)
-        self.assertIn("in use by a node", self.anel("backup", self.data, self.backup, code=2))
+        self.assertIn("a node, a repair or a migration is running", self.anel("backup", self.data, self.backup, code=2))
         self.assertEqual(list(self.backup.iterdir()), [])
 
     def test_a_backup_tracks_key_changes_and_has_no_empty_folders(self):
@@ -419,6 +419,25 @@ class SideFiles(WithRing):
         self.assertIn("has not finished", self.anel("backup", "--update", self.copy, self.backup, code=2))
         self.assertIn("has not finished", self.anel("backup", self.copy, self.copy.with_name("other"), code=2))
         self.assertEqual(files_of(self.backup), before)
+
+    def test_an_interrupted_backup_can_be_repeated_but_a_complete_one_is_never_replaced(self):
+        shutil.copytree(self.backup, self.copy, ignore=shutil.ignore_patterns("backup"))
+        (self.copy / ".unfinished").write_text("backup\n")
+        self.anel("backup", self.data, self.copy)
+        before = files_of(self.copy)
+        (self.copy / ".unfinished").write_text("backup\n")
+        self.assertIn("is not empty", self.anel("backup", self.data, self.copy, code=2))
+        self.assertEqual(files_of(self.copy), before)
+
+    def test_an_interrupted_backup_is_not_cleared_once_it_has_been_adopted(self):
+        shutil.copytree(self.backup, self.copy, ignore=shutil.ignore_patterns("backup"))
+        (self.copy / ".unfinished").write_text("backup\n")
+        self.anel("repair", "--adopt", self.copy)
+        self.assertIn("is not empty", self.anel("backup", self.data, self.copy, code=2))
+
+    def test_a_refused_migration_leaves_its_other_targets_empty(self):
+        self.assertIn("is not empty", self.anel("migrate", self.data, self.copy, self.backup, code=2))
+        self.assertEqual(os.listdir(self.copy), [])
 
     def test_anel_migrate_deletes_no_output_that_it_has_not_copied(self):
         self.copy.mkdir()

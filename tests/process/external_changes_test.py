@@ -374,7 +374,7 @@ class ExternalChanges(unittest.TestCase):
                     self.assertTrue(json.loads(done.stdout)["complete"])
                 done = ring.anel("backup", ring.data, os.path.join(copies, "2", "data"))
                 self.assertEqual(done.returncode, 2)
-                self.assertIn("it must be an empty folder", done.stderr)
+                self.assertIn("is not empty", done.stderr)
                 load.finish()
                 check_load = ring.output().messages
                 verify(self, ring)

@@ -344,6 +344,14 @@ class DataFolder(AsRoot):
         self.assertIn("is not part of a ledger", self.run_command("migrate data out/a out/b")[1])
         self.assertTrue(note.exists())
 
+    def test_root_can_repeat_an_interrupted_backup_in_another_users_folder(self):
+        self.run_ok("backup data out/backup")
+        for name in "backup", "ledger":
+            (self.out / "backup/.anel" / name).unlink()
+        (self.out / "backup/.unfinished").write_text("backup\n")
+        os.chown(self.out / "backup", OWNER, OWNER)
+        self.run_ok("backup --update data out/backup")
+
     def test_repair_does_not_chown_a_folder_that_is_named_like_an_output_file(self):
         note = self.moved_in("output.000009.txt", 0)
         self.run_command("repair data")

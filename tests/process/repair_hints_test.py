@@ -26,7 +26,7 @@ DAMAGED = """output.txt output.*.txt output.*.txt.zst .anel/ledger .anel/setting
 # So must every file in the reference, unless it is listed here.
 NOT_DAMAGED = {
     "exists only while a command runs, or after one was interrupted":
-        ".output.<number>.<random> .<kind>.<random>.new .anel/first-backup .anel.update .anel.replaced .output.update "
+        ".output.<number>.<random> .<kind>.<random>.new .anel.update .anel.replaced .output.update "
         ".anel.new .unfinished",
     "is never read, or only by a reader that checks it": ".keep .anel.old-1 .anel-mirror",
     "is written only by the off-site script, and holds no messages": ".anel/last-upload .anel/offsite-damaged .offsite",

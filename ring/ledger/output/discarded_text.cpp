@@ -65,7 +65,7 @@ Result<void> clear_old_ledgers(FileSystem& files, const Folders& folders, std::u
     };
     const auto ledgers = ANEL_TRY(list_names(folders.data.get(), "the data folder"));
     for (const auto& ledger : ledgers) {
-        const auto old = ledger.starts_with(".anel.old-") ? open_folder(folders.data.get(), ledger) : Descriptor{};
+        const auto old = ledger.starts_with(old_ledger_prefix) ? open_folder(folders.data.get(), ledger) : Descriptor{};
         if (!old.valid() || std::ranges::none_of(ANEL_TRY(list_names(old.get(), ledger)), is_due)) continue;
         for (const auto* part : {"journal", "spare", "tail", "index", "words2"}) {
             const auto folder = open_folder(old.get(), part);

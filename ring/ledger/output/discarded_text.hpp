@@ -27,6 +27,8 @@ inline constexpr const char* discarded_folder = ".anel.discarded";
 /// `000003-1a2b3c4d.txt.zst`. Returns its path relative to the data folder. Fails like save_discarded_text().
 [[nodiscard]] Result<std::string> set_aside(FileSystem& files, const Folders& folders, const std::string& name);
 
+/// An adoption renames `.anel` to this prefix and a number.
+inline constexpr std::string_view old_ledger_prefix = ".anel.old-";
 /// An adoption leaves an empty file in `.anel.old-N`, whose name is this prefix and the number of output.txt.
 inline constexpr std::string_view last_file_prefix = "last-file.";
 /// Deletes the journal and indexes of each old ledger that has no round after output file `number`.

@@ -11,6 +11,8 @@
 
 namespace anel {
 
+/// The contents of the `unfinished` marker while a new backup is being written.
+inline constexpr std::string_view unfinished_backup = "backup\n";
 /// The subfolder of the backup in which an update is prepared.
 inline constexpr const char* staging_folder = ".anel.update";
 /// The temporary name of the old `.anel` after it has been replaced and before it is deleted.

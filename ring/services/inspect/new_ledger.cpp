@@ -127,7 +127,7 @@ Result<void> make_journal(const LedgerView& old, const Folders& fresh, LedgerId 
 
 Result<std::string> free_name(const Folders& folders) {
     for (int number = 1;; ++number) {
-        std::string name = fmt::format(".anel.old-{}", number);
+        std::string name = fmt::format("{}{}", old_ledger_prefix, number);
         if (!ANEL_TRY(is_named(folders.data.get(), name))) return name;
     }
 }

@@ -305,6 +305,10 @@ Result<RepairReport> repair(const RepairOptions& options) {
         ANEL_TRY(finish_replacement(files, folders));
     }
     const bool inner = ANEL_TRY(open_inner_folders(folders));
+    // An interrupted backup may be the last copy. Once the operator adopts it, no later backup may clear it.
+    if (inner && options.mode == RepairMode::adopt && !options.dry_run &&
+        ANEL_TRY(marker_says(files, folders, Marker::unfinished, unfinished_backup)))
+        ANEL_TRY(remove_marker(files, folders, Marker::unfinished));
     const bool is_bound = ANEL_TRY(is_bound_to_log(folders));
     if (is_bound && options.mode == RepairMode::adopt && !options.keep_id) {
         return unusable(fmt::format(

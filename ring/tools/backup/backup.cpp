@@ -5,16 +5,17 @@
 #include <sys/stat.h>
 
 #include <algorithm>
-#include <cerrno>
 
 #include "common/descriptor_limit.hpp"
 #include "common/files/durable_file.hpp"
 #include "common/files/errors.hpp"
-#include "common/files/file_lock.hpp"
+#include "common/files/folder_lock.hpp"
 #include "common/files/privilege.hpp"
 #include "ring/ledger/markers.hpp"
+#include "ring/services/inspect/backup_commit.hpp"
 #include "ring/services/inspect/ledger_files.hpp"
 #include "ring/tools/backup/backup_steps.hpp"
+#include "ring/tools/backup/claim.hpp"
 
 namespace anel {
 namespace {
@@ -100,7 +101,7 @@ Result<OpenedLedger> open_source(FileSystem& files, const std::filesystem::path&
     auto source = open_to_read(files, folder);
     if (const auto now = ANEL_TRY(open_folder_to_read(folder)); ANEL_TRY(has_marker(now, Marker::unfinished))) {
         return unusable(
-            fmt::format("nothing was backed up, because anel restore or anel migrate has not finished filling {}",
+            fmt::format("nothing was backed up, because a backup, restore or migration has not finished filling {}",
                         folder.string()),
             "wait for that command, or run it again");
     }
@@ -153,42 +154,49 @@ BackupContents contents_for(const BackupReport& report) {
     return contents;
 }
 
-Result<void> finish_backup(FileSystem& files, const Folders& original, const std::filesystem::path& target,
-                           const BackupReport& report) {
+Result<Folders> open_target(FileSystem& files, const Folders& original, const std::filesystem::path& target) {
     const PermissionsFor writing{target};
-    auto copy = ANEL_TRY(open_folder_to_read(target));
-    ANEL_TRY(open_inner_folders(copy));
-    ANEL_TRY(fill_empty_folders(files, copy));
-    ANEL_TRY(write_contents(files, copy, copy.data.get(), contents_for(report)));
-    narrow_permissions(original, copy);
-    return {};
+    ANEL_TRY(create_target(files, target, permissions_of(original.data.get(), "") | S_IRWXU));
+    return open_folder_to_read(target);
 }
 
-Result<void> make_empty_folder(FileSystem& files, const std::filesystem::path& target,
-                               const std::filesystem::path& original) {
-    const AsCaller caller;
-    std::error_code problem;
-    const bool made = mkdir_guarded(target, permissions_of(AT_FDCWD, original) | S_IRWXU) == 0;
-    const int error = errno;
-    const bool empty = std::all_of(std::filesystem::directory_iterator{reachable(target), problem}, {},
-                                   [](const auto& there) { return is_placeholder(there.path().filename()); });
-    if (!made && error != EEXIST) problem.assign(error, std::generic_category());
-    if (problem || !empty) {
-        return failure(ErrorCode::bad_configuration,
-                       fmt::format("{} cannot hold a backup: it must be an empty folder or not exist yet{}",
-                                   target.string(), problem ? " (" + problem.message() + ")" : ""));
-    }
-    if (!made) {
-        // An existing folder must not have wider permissions than the original.
-        const mode_t allowed = permissions_of(AT_FDCWD, original) | S_IRWXU;
-        narrow(AT_FDCWD, target, allowed);
-        // chmod fails if another user owns the folder. In that case, use the umask to protect the files that we create.
-        if ((permissions_of(AT_FDCWD, target) & ~allowed) != 0) restrict_umask_to(original);
-    } else {
-        const auto parent = ANEL_TRY(open_folder_to_read(target / ".."));
-        ANEL_TRY(fsync_folder(files, parent.data.get(), "the name of the copy"));
-    }
-    return {};
+void restrict_target(const Folders& original, const Folders& target) {
+    const mode_t allowed = permissions_of(original.data.get(), "") | S_IRWXU;
+    narrow(target.data.get(), ".", allowed);
+    // chmod fails if another user owns the folder. In that case, use the umask to protect the files that we create.
+    if ((permissions_of(target.data.get(), "") & ~allowed) != 0) restrict_umask_to(original.path);
+}
+
+Result<bool> release_if_complete(FileSystem& files, const Folders& target) {
+    if (!ANEL_TRY(is_named(target.data.get(), fmt::format("{}/{}", ledger_folder, name_of(Marker::backup)))))
+        return false;
+    if (ANEL_TRY(marker_says(files, target, Marker::unfinished, unfinished_backup)))
+        ANEL_TRY(remove_marker(files, target, Marker::unfinished));
+    return true;
+}
+
+Result<BackupReport> create_backup(FileSystem& files, const Folders& original, const std::filesystem::path& target,
+                                   const std::function<Result<BackupReport>()>& copy) {
+    const PermissionsFor writing{target};
+    const auto claimed = ANEL_TRY(open_target(files, original, target));
+    ANEL_TRY(release_if_complete(files, claimed));
+    auto marker = ANEL_TRY(claim_target(files, claimed, unfinished_backup));
+    // A network share cannot delete the marker while it is open, so hold the folder's lock in its place.
+    ANEL_TRY(take_folder_lock_alone(claimed.data.get(), claimed));
+    marker = {};
+    restrict_target(original, claimed);
+    auto report = copy().and_then([&](BackupReport copied) -> Result<BackupReport> {
+        auto folders = ANEL_TRY(open_folder_to_read(target));
+        ANEL_TRY(open_inner_folders(folders));
+        ANEL_TRY(fill_empty_folders(files, folders));
+        ANEL_TRY(write_contents(files, folders, folders.data.get(), contents_for(copied)));
+        narrow_permissions(original, folders);
+        return copied;
+    });
+    if (report) ANEL_TRY(remove_marker(files, claimed, Marker::unfinished));
+    else if (!release_if_complete(files, claimed).value_or(true) && clear_target(files, claimed))
+        static_cast<void>(remove_marker(files, claimed, Marker::unfinished));
+    return report;
 }
 
 Result<BackupReport> backup(const std::filesystem::path& folder, const std::filesystem::path& target,
@@ -196,15 +204,7 @@ Result<BackupReport> backup(const std::filesystem::path& folder, const std::file
     FileSystem files;
     const auto original = ANEL_TRY(open_source(files, folder)).folders;  // check the source before creating the target
     ANEL_TRY(add_target_folder(target));
-    ANEL_TRY(make_empty_folder(files, target, folder));
-    // The target may be the volume of a node that keeps restarting. Lock it so that the node cannot start on a partial
-    // copy.
-    const auto locked = ANEL_TRY(with_permissions_for(target, [&] { return open_folder_to_read(target); }));
-    if (lock_file(locked.data.get(), LockKind::exclusive) == Lock::busy)
-        return failure(ErrorCode::folder_unusable, target.string() + " is in use by a node or by another backup");
-    auto report = ANEL_TRY(copy_ledger(folder, target, progress));
-    ANEL_TRY(finish_backup(files, original, target, report));
-    return report;
+    return create_backup(files, original, target, [&] { return copy_ledger(folder, target, progress); });
 }
 
 Result<BackupReport> copy_ledger(const std::filesystem::path& folder, const std::filesystem::path& target,

@@ -28,8 +28,8 @@ struct BackupReport {
 /// Returns the `modified_externally` error to report when a copy of `folder` fails its audit.
 [[nodiscard]] tl::unexpected<Error> unsound_copy_of(const std::filesystem::path& folder);
 
-/// Copies all decided rounds into `target`, which must be new or empty. `.anel/ledger` is copied last, so that an
-/// unfinished backup is never mistaken for a ledger. Use restore() before starting a ring from the backup.
+/// Copies all decided rounds into `target`, which must be new or empty. If this is interrupted, call it again.
+/// Use restore() before starting a ring from the backup. Fails like update_backup(), but reports damaged text instead.
 [[nodiscard]] Result<BackupReport> backup(const std::filesystem::path& folder, const std::filesystem::path& target,
                                           const Progress& progress = no_progress);
 
@@ -43,14 +43,5 @@ struct BackupReport {
 [[nodiscard]] Result<BackupReport> update_backup(const std::filesystem::path& folder,
                                                  const std::filesystem::path& target,
                                                  const Progress& progress = no_progress, bool verifies = false);
-
-// make_empty_folder() and copy_ledger() are the main steps of backup(). migrate() uses them too.
-//
-// Creates `target` with permissions no wider than those of `original`. Fails with `bad_configuration` if it is not
-// empty.
-[[nodiscard]] Result<void> make_empty_folder(FileSystem& files, const std::filesystem::path& target,
-                                             const std::filesystem::path& original);
-[[nodiscard]] Result<BackupReport> copy_ledger(const std::filesystem::path& folder, const std::filesystem::path& target,
-                                               const Progress& progress);
 
 }  // namespace anel

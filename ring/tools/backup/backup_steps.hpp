@@ -1,5 +1,7 @@
-// Internal steps of backup() and update_backup().
+// Internal steps of backup(), update_backup() and migrate().
 #pragma once
+
+#include <functional>
 
 #include "ring/services/inspect/backup_contents.hpp"
 #include "ring/services/reading/durable_rounds.hpp"
@@ -16,16 +18,26 @@ namespace anel {
 [[nodiscard]] Result<void> check_source_contents(const LedgerSnapshot& snapshot, const LedgerView& from,
                                                  const OutputReader& output);
 
-/// Whether a folder still counts as empty with this entry, which ext4 or git needs in it.
-[[nodiscard]] inline bool is_placeholder(const std::string& name) { return name == "lost+found" || name == ".gitkeep"; }
-
 /// Copies the snapshot into an empty folder, and audits the result.
 [[nodiscard]] Result<BackupReport> copy_snapshot(const LedgerSnapshot& snapshot, const LedgerView& from,
                                                  OutputReader& output, const std::filesystem::path& target,
                                                  const Progress& progress);
-/// Marks the result of copy_snapshot() as a complete backup.
-[[nodiscard]] Result<void> finish_backup(FileSystem& files, const Folders& original,
-                                         const std::filesystem::path& target, const BackupReport& report);
+/// Takes a snapshot of all decided rounds, and passes it to copy_snapshot().
+[[nodiscard]] Result<BackupReport> copy_ledger(const std::filesystem::path& folder, const std::filesystem::path& target,
+                                               const Progress& progress);
+
+/// Opens the folder for a copy of `original`, and creates it if necessary.
+[[nodiscard]] Result<Folders> open_target(FileSystem& files, const Folders& original,
+                                          const std::filesystem::path& target);
+/// Makes sure that nobody can read the files in a claimed target who cannot read the original's.
+void restrict_target(const Folders& original, const Folders& target);
+
+/// Returns whether the target is a complete backup. If so, removes the claim that an interrupted create_backup() has left.
+[[nodiscard]] Result<bool> release_if_complete(FileSystem& files, const Folders& target);
+/// Claims the target, lets `copy` fill it, and marks it as a complete backup. After a failure, the target is emptied.
+[[nodiscard]] Result<BackupReport> create_backup(FileSystem& files, const Folders& original,
+                                                 const std::filesystem::path& target,
+                                                 const std::function<Result<BackupReport>()>& copy);
 
 /// Creates the backup's list of contents from the report, without any file entries yet.
 [[nodiscard]] BackupContents contents_for(const BackupReport& report);

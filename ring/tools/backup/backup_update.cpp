@@ -10,7 +10,6 @@
 #include "common/files/errors.hpp"
 #include "common/files/file_lock.hpp"
 #include "common/files/privilege.hpp"
-#include "common/files/remove_tree.hpp"
 #include "ring/ledger/markers.hpp"
 #include "ring/ledger/output/output_writer.hpp"
 #include "ring/services/inspect/backup_commit.hpp"
@@ -22,10 +21,6 @@ namespace anel {
 namespace {
 
 namespace fs = std::filesystem;
-
-/// This marker exists in `.anel` while the initial backup is being written. If that run is interrupted, the marker
-/// tells the next run that it is safe to delete the partial backup.
-constexpr const char* first_run = "first-backup";
 
 constexpr const char* new_target = "keep this backup, and back up into a new folder";
 
@@ -68,68 +63,19 @@ Result<void> put_verified_marker(FileSystem& files, int anel) {
     return {};
 }
 
-// --- the first run -------------------------------------------------------------------------------
-
-/// Empties a target whose first run was interrupted. The `first-backup` marker is deleted last.
-Result<void> remove_first_run(FileSystem& files, const fs::path& target) {
-    auto folders = ANEL_TRY(open_folder_to_read(target));
-    if (!ANEL_TRY(open_inner_folders(folders))) return {};
-    remove_abandoned(files, folders.anel.get(), first_run);
-    const auto inner = ANEL_TRY(list_names(folders.anel.get(), ledger_folder));
-    if (ANEL_TRY(is_named(folders.anel.get(), first_run))) {
-        ANEL_TRY(remove_tree(target / ledger_folder, "ledger"));
-        const auto names = ANEL_TRY(list_names(folders.data.get(), "the backup"));
-        for (const auto& name : names) {
-            if (is_text_name(name) || is_hidden_name(name)) ANEL_TRY(remove_tree(target, name));
-        }
-        for (const auto& name : inner) {
-            if (name != first_run) ANEL_TRY(remove_tree(target / ledger_folder, name));
-        }
-        ANEL_TRY(fsync_folder(files, folders.data.get(), "the backup"));
-        ANEL_TRY(fsync_folder(files, folders.anel.get(), ledger_folder));
-    } else if (!inner.empty()) {
-        return {};
-    }
-    return remove_tree(target, ledger_folder);
-}
-
-Result<BackupReport> fill_target(FileSystem& files, Original& original, const Folders& target,
-                                 const Progress& progress) {
-    const auto& source = original.opened.folders;
-    const auto anel = ANEL_TRY(make_folder(files, target, target.data.get(), ledger_folder));
-    ANEL_TRY(create_file(files, anel.get(), first_run, {.kind = first_run, .what = "the backup"}, {}));
-    auto report = ANEL_TRY(with_permissions_for(source.path, [&] {
-        return copy_snapshot(original.snapshot, original.opened.view(files), original.opened.output, target.path,
-                             progress);
-    }));
-    ANEL_TRY(check_sound(report, source.path, target.path));
-    ANEL_TRY(put_verified_marker(files, anel.get()));
-    ANEL_TRY(finish_backup(files, source, target.path, report));
-    files.unlink(anel.get(), first_run);  // if this fails, the `backup` marker takes precedence
-    return report;
-}
-
-Result<bool> is_backup(const Folders& target) {
-    return is_named(target.data.get(), fmt::format("{}/{}", ledger_folder, name_of(Marker::backup)));
-}
-
-Result<BackupReport> make_first(FileSystem& files, const fs::path& folder, const Folders& target,
+/// Unlike copy_ledger(), this copies only durable rounds and accepts no damage, so that updates can build on the result.
+Result<BackupReport> copy_first(FileSystem& files, const fs::path& folder, const fs::path& target,
                                 const Progress& progress) {
-    ANEL_TRY(remove_first_run(files, target.path));
-    if (!make_empty_folder(files, target.path, folder)) {
-        return failure(
-            ErrorCode::bad_configuration,
-            fmt::format("{} is neither empty nor a backup (anel repair --adopt turns a backup into a data folder)",
-                        target.path.string()),
-            "specify a new folder");
-    }
     auto original = ANEL_TRY(hold_original(files, folder));
-    auto report = fill_target(files, original, target, progress);
-    if (!report && !is_backup(target).value_or(true)) static_cast<void>(remove_first_run(files, target.path));
+    auto report = ANEL_TRY(with_permissions_for(folder, [&] {
+        return copy_snapshot(original.snapshot, original.opened.view(files), original.opened.output, target, progress);
+    }));
+    ANEL_TRY(check_sound(report, folder, target));
+    auto copy = ANEL_TRY(open_folder_to_read(target));
+    ANEL_TRY(open_inner_folders(copy));
+    ANEL_TRY(put_verified_marker(files, copy.anel.get()));
     return report;
 }
-
-// --- later runs ----------------------------------------------------------------------------------
 
 tl::unexpected<Error> other_history(const Folders& source, const DurableRounds& old) {
     return failure(
@@ -322,8 +268,7 @@ Result<BackupReport> update_backup(const fs::path& folder, const fs::path& targe
     const auto source = ANEL_TRY(open_source(files, folder)).folders;  // check the source before creating the target
     ANEL_TRY(add_target_folder(target));
     const PermissionsFor writing{target};
-    if (!status_at(AT_FDCWD, target.c_str())) ANEL_TRY(make_empty_folder(files, target, folder));
-    auto folders = ANEL_TRY(open_folder_to_read(target));
+    auto folders = ANEL_TRY(open_target(files, source, target));
     ANEL_TRY(check_not_newer(folders));
     const auto lock = lock_file(folders.data.get(), LockKind::exclusive);  // see folder_lock.hpp
     if (lock == Lock::failed) return io_failure("lock " + target.string(), errno);
@@ -332,7 +277,10 @@ Result<BackupReport> update_backup(const fs::path& folder, const fs::path& targe
                         "try again when that has finished, or specify another folder");
     }
     ANEL_TRY(settle_update(files, target));
-    if (!ANEL_TRY(is_backup(folders))) return make_first(files, folder, folders, progress);
+    if (!ANEL_TRY(release_if_complete(files, folders))) {
+        folders.data = {};  // the claim takes the lock again
+        return create_backup(files, source, target, [&] { return copy_first(files, folder, target, progress); });
+    }
     ANEL_TRY(create_missing_output(files, target));
     auto report = update(files, folder, folders, progress, verifies);
     const auto settled = settle_update(files, target);

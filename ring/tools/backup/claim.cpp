@@ -4,17 +4,19 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <cerrno>
 #include <functional>
 
 #include "common/files/durable_file.hpp"
 #include "common/files/file_lock.hpp"
 #include "common/files/folder_lock.hpp"
+#include "common/files/privilege.hpp"
 #include "common/files/remove_tree.hpp"
 #include "common/lines.hpp"
 #include "ring/ledger/markers.hpp"
+#include "ring/ledger/output/discarded_text.hpp"
 #include "ring/services/inspect/backup_commit.hpp"
 #include "ring/services/inspect/ledger_files.hpp"
-#include "ring/tools/backup/backup_steps.hpp"
 
 namespace anel {
 namespace {
@@ -27,9 +29,15 @@ bool is_part_of_copy(const std::string& name) {
 }  // namespace
 
 bool is_ledger_name(const std::string& name) {
-    constexpr std::string_view old_ledger = ".anel.old-";
     return name == ledger_folder || name == unfinished_ledger || name == staging_folder || name == replaced_ledger ||
-           (name.starts_with(old_ledger) && parse_number(name.substr(old_ledger.size())));
+           (name.starts_with(old_ledger_prefix) && parse_number(name.substr(old_ledger_prefix.size())));
+}
+
+Result<void> create_target(FileSystem& files, const std::filesystem::path& path, mode_t mode) {
+    if (status_at(AT_FDCWD, path.c_str())) return {};
+    if (mkdir_guarded(path, mode) != 0) return unusable(io_failure("create " + path.string(), errno).value().cause);
+    const auto parent = ANEL_TRY(open_folder_to_read(path / ".."));
+    return fsync_folder(files, parent.data.get(), "the name of the copy");
 }
 
 Result<Descriptor> claim_target(FileSystem& files, const Folders& target, std::string_view owner) {
@@ -58,7 +66,11 @@ Result<void> clear_target(FileSystem& files, const Folders& target) {
     auto names = ANEL_TRY(list_names(target.data.get(), target.path.string()));
     std::erase_if(names, std::not_fn(is_part_of_copy));
     std::ranges::partition(names, std::not_fn(is_ledger_name));
-    for (const auto& name : names) ANEL_TRY(remove_tree(target.path, name));
+    for (const auto& name : names) {
+        // A power cut must not leave output without a ledger, which would look like the user's.
+        if (is_ledger_name(name)) ANEL_TRY(fsync_folder(files, target.data.get(), target.path.string()));
+        ANEL_TRY(remove_tree(target.path, name));
+    }
     return names.empty() ? Result<void>{} : fsync_folder(files, target.data.get(), target.path.string());
 }
 

@@ -1,6 +1,10 @@
-// Claims the folder that a restore or a migration is about to fill, and removes what an earlier attempt has left in it.
+// Claims the folder that a backup, a restore or a migration is about to fill, and removes what an earlier attempt has
+// left in it.
 #pragma once
 
+#include <sys/types.h>
+
+#include <filesystem>
 #include <string>
 #include <string_view>
 
@@ -8,8 +12,14 @@
 
 namespace anel {
 
+/// Whether a folder still counts as empty with this entry, which ext4 or git needs in it.
+[[nodiscard]] inline bool is_placeholder(const std::string& name) { return name == "lost+found" || name == ".gitkeep"; }
+
 /// Whether this entry of a data folder or backup is a ledger folder. Copy these before any output file.
 [[nodiscard]] bool is_ledger_name(const std::string& name);
+
+/// Durably creates the folder, unless it exists. Fails with `folder_unusable` or `sync_failed`.
+[[nodiscard]] Result<void> create_target(FileSystem& files, const std::filesystem::path& path, mode_t mode);
 
 /// Marks the folder as unfinished, so that no node starts on it. Fails with `folder_unusable` if it is in use, or has
 /// anything that could be lost.

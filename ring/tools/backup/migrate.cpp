@@ -1,37 +1,18 @@
 #include "ring/tools/backup/migrate.hpp"
 
-#include <fcntl.h>
 #include <fmt/format.h>
 
-#include "common/files/durable_file.hpp"
 #include "common/files/folder_lock.hpp"
 #include "common/files/privilege.hpp"
 #include "common/files/remove_tree.hpp"
 #include "ring/ledger/markers.hpp"
-#include "ring/services/inspect/ledger_files.hpp"
 #include "ring/services/reading/opened_ledger.hpp"
 #include "ring/services/reading/reader_names.hpp"
+#include "ring/tools/backup/backup_steps.hpp"
 #include "ring/tools/backup/claim.hpp"
 
 namespace anel {
 namespace {
-
-/// Creates each target, or checks that it is empty. A target with an `unfinished` marker is left to claim_target().
-Result<std::vector<Folders>> open_targets(FileSystem& files, const std::filesystem::path& folder,
-                                          const std::vector<std::filesystem::path>& targets) {
-    std::vector<Folders> opened;
-    for (const auto& target : targets) {
-        const PermissionsFor writing{target};
-        const auto old = open_folder_to_read(target);
-        // An earlier attempt may have died while creating its marker.
-        if (old) remove_abandoned(files, old->data.get(), "marker");
-        if (!old || !ANEL_TRY(has_marker(*old, Marker::unfinished))) ANEL_TRY(make_empty_folder(files, target, folder));
-        else if ((permissions_of(AT_FDCWD, target) & ~(permissions_of(AT_FDCWD, folder) | S_IRWXU)) != 0)
-            restrict_umask_to(folder);
-        opened.push_back(ANEL_TRY(open_folder_to_read(target)));
-    }
-    return opened;
-}
 
 Result<void> adopt_copy(const std::filesystem::path& copy, const Progress& progress) {
     RepairOptions options;
@@ -87,11 +68,18 @@ Result<MigrationReport> migrate(const std::filesystem::path& folder, const std::
     const bool was_replica = ANEL_TRY(has_marker(source.folders, Marker::replica));
     report.is_adopted = was_replica || !same_file(source.file.present(), source.file.identity().file);
 
-    auto copies = ANEL_TRY(open_targets(files, folder, targets));
+    std::vector<Folders> copies;
     std::vector<Descriptor> claims;
-    for (const auto& copy : copies) {
-        const PermissionsFor writing{copy.path};
-        claims.push_back(ANEL_TRY(claim_target(files, copy, "")));
+    for (const auto& target : targets) {
+        const PermissionsFor writing{target};
+        auto copy = open_target(files, source.folders, target);
+        auto claim = copy.and_then([&](const Folders& opened) { return claim_target(files, opened, ""); });
+        if (!claim && claim.error().code == ErrorCode::folder_unusable) {
+            for (const auto& earlier : copies) ANEL_TRY(remove_marker(files, earlier, Marker::unfinished));
+        }
+        claims.push_back(ANEL_TRY(std::move(claim)));
+        copies.push_back(std::move(*copy));
+        restrict_target(source.folders, copies.back());
     }
     for (auto& copy : copies) {
         const bool is_first = &copy == &copies.front();

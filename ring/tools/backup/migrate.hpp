@@ -23,8 +23,8 @@ struct MigrationReport {
 /// the first target may create the replicated log. After a failure or interruption, call this again with the same
 /// targets.
 ///
-/// Fails before copying with `folder_unusable` if a node is running or the folder is moved or unfinished, and with
-/// `bad_configuration` if a target is not empty. Fails with `modified_externally` if a copy does not pass its audit.
+/// Fails before copying with `folder_unusable` if a node is running, the folder is moved or unfinished, or a
+/// target is not empty. Fails with `modified_externally` if a copy does not pass its audit.
 /// @param targets  must not be empty
 [[nodiscard]] Result<MigrationReport> migrate(const std::filesystem::path& folder,
                                               const std::vector<std::filesystem::path>& targets,

@@ -80,13 +80,8 @@ private:
 
     Result<void> claim_folder() {
         const auto& path = options_.folder;
-        if (!status_at(AT_FDCWD, path.c_str())) {
-            const mode_t of_backup = (permissions_of(backup_.data.get(), "") & ~mode_t{S_IWOTH}) | S_IRWXU;
-            if (mkdir_guarded(path, options_.mode.value_or(of_backup)) != 0)
-                return unusable(io_failure("create " + path.string(), errno).value().cause);
-            const auto parent = ANEL_TRY(open_folder_to_read(path / ".."));
-            ANEL_TRY(fsync_folder(files_, parent.data.get(), path.string()));
-        }
+        const mode_t of_backup = (permissions_of(backup_.data.get(), "") & ~mode_t{S_IWOTH}) | S_IRWXU;
+        ANEL_TRY(create_target(files_, path, options_.mode.value_or(of_backup)));
         folder_ = ANEL_TRY(open_data_folder(path, std::nullopt));
         marker_ = ANEL_TRY(claim_target(files_, folder_, unfinished_restore));
         return {};

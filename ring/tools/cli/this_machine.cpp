@@ -111,7 +111,7 @@ std::string as_seen_from_here(const std::string& address) {
 
 bool is_name_of_ring(std::string_view name) {
     return name == output_name || rotated_number(name) || name == ledger_folder || name == unfinished_ledger ||
-           name == discarded_folder || name == mirror_state_name || name.starts_with(".anel.old-");
+           name == discarded_folder || name == mirror_state_name || name.starts_with(old_ledger_prefix);
 }
 
 }  // namespace anel::command

@@ -94,7 +94,7 @@ struct Case {
         check_clean(target);
         for (const auto& entry : fs::directory_iterator{target}) {
             const auto name = entry.path().filename().string();
-            BOOST_REQUIRE_MESSAGE(!name.starts_with(".anel."), name);
+            BOOST_REQUIRE_MESSAGE((!name.starts_with(".anel.") && name != ".unfinished"), name);
         }
     }
 
@@ -293,7 +293,7 @@ BOOST_AUTO_TEST_CASE(an_update_rejects_a_different_ledger) {
     fs::copy(other.backup.path(), one.backup.path(), fs::copy_options::recursive);
     one.check_refusal("a different ledger");
     one.restore(one.backup.path());
-    one.check_refusal("neither empty nor a backup");
+    one.check_refusal("is not empty");
 }
 
 BOOST_AUTO_TEST_CASE(an_update_rejects_a_ledger_that_has_diverged_from_the_backup) {

@@ -294,7 +294,7 @@ BOOST_AUTO_TEST_CASE(a_newly_formatted_file_system_counts_as_an_empty_backup_tar
     BOOST_TEST(copied.has_value(), (copied ? "" : copied.error().message()));
     const auto again = backup(folder.path(), target.path());
     BOOST_REQUIRE(!again);
-    has(again.error().message(), "it must be an empty folder");
+    has(again.error().message(), "is not empty");
 }
 
 BOOST_AUTO_TEST_CASE(a_backup_fails_if_it_cannot_open_the_checksums) {
