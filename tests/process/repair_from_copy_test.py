@@ -6,6 +6,7 @@ import os
 import pathlib
 import re
 import shutil
+import tempfile
 
 from tests.support.process import main, wait_until
 from tests.support.reading import ReadingTest, change, numbered, run
@@ -183,6 +184,18 @@ class RepairFromCopy(ReadingTest):
         run("repair", ring.data, "--from", self.backup)
         self.assertIn(b"message 1", ring.file(1).read_bytes())
         self.assertIn(b"message 3", b"".join(path.read_bytes() for path in pathlib.Path(ring.data).glob(".anel.discarded/*")))
+
+    def test_text_without_a_checksum_is_completed_but_not_replaced(self):
+        root = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        data, backup = root / "data", root / "backup"
+        data.mkdir()
+        (data / "output.txt").write_bytes(b"first line\nsecond line\n")
+        self.run_ok("repair", "--adopt", data)
+        self.run_ok("backup", "--update", data, backup)
+        change(data / "output.txt", b"first", b"worst")
+        cut(backup / "output.txt")
+        self.run_ok("backup", "--update", data, backup)
+        self.assertEqual((backup / "output.txt").read_bytes(), b"first line\nsecond line\n")
 
     def test_compression_keeps_an_archive_that_was_found_after_its_loss_was_accepted(self):
         ring = self.backed_up(3, ANEL_COMPRESS="zstd")

@@ -41,6 +41,47 @@ void report_lack(const Healing& healing, const std::string& name, const OutputFi
                  : fmt::format("{}: the index has no checksum for {}", name, what));
 }
 
+/// What one output file lacks or has wrong.
+struct Damage {
+    std::vector<ByteRange> ranges;  ///< what the source can supply, in ascending order
+    std::optional<TextPart> lack;   ///< the first damaged part that it cannot supply
+    std::vector<bool> is_intact;    ///< for each part, whether it will match its checksum after healing
+    bool replaces_gap = false;      ///< some range is not a round's messages
+};
+
+/// Compares both copies with the checksums.
+/// @param end  where the file ends, if it will be written in place
+Result<Damage> find_damage(const Healing& healing, const OutputFile& file, std::uint64_t end = UINT64_MAX) {
+    // Stop at the end of the file. Reading on would close it, and compression might replace it before it is reopened.
+    TextCheck own{[&](std::span<std::byte> into, std::uint64_t at) {
+        const auto left = healing.output.end_of(file.number) - at;
+        return healing.output.read(into.first(std::min<std::uint64_t>(into.size(), left)), at);
+    }};
+    TextCheck theirs{healing.source.text()};
+    // A dry run has not healed the index, so it may lack checksums that a real run would have.
+    const bool skips_unknown = healing.options.dry_run && !healing.output.is_removed(file).value_or(false);
+    Damage damage;
+    ANEL_TRY(for_each_part(healing, file, [&](const TextPart& part) -> Result<void> {
+        healing.options.progress("comparing", part.bytes.end, healing.mark.output_end);
+        damage.is_intact.push_back(true);
+        if (own.has(part) || (!part.crc && skips_unknown)) return {};
+        // Never write past missing text. The hole would hide the loss from later checks.
+        if (part.bytes.begin > end || !theirs.has(part)) {
+            damage.is_intact.back() = false;
+            if (!damage.lack) damage.lack = part;
+            return {};
+        }
+        damage.replaces_gap = damage.replaces_gap || !part.entry || part.entry->count == 0;
+        // Text without a checksum is only completed, because the source's copy may be the worse one.
+        const auto begin = part.is_exempt && end < part.bytes.end ? end : part.bytes.begin;
+        end = std::max(end, part.bytes.end);
+        if (damage.ranges.empty() || damage.ranges.back().end != begin) damage.ranges.push_back({begin, begin});
+        damage.ranges.back().end = part.bytes.end;
+        return {};
+    }));
+    return damage;
+}
+
 /// Builds a copy of one rotated file with every round that either side has, and puts it in place. Any other round keeps
 /// what is left of it, padded with blanks, and still fails its checksum.
 class RotatedHealer {
@@ -52,9 +93,9 @@ public:
             const auto settings = read_settings(files_, healing_.view.folders).value_or(OutputSettings{});
             if (settings.compress != Compress::off) name_ = archive_name(file_.number);
         }
-        ANEL_TRY(find_damage());
-        if (lack_ && !ANEL_TRY(is_gone())) report_lack(healing_, name_, file_, *lack_);
-        if (damage_.empty() && (lack_ || (!is_missing_ && !has_extra()))) return {};
+        damage_ = ANEL_TRY(find_damage(healing_, file_));
+        if (damage_.lack && !ANEL_TRY(is_gone())) report_lack(healing_, name_, file_, *damage_.lack);
+        if (damage_.ranges.empty() && (damage_.lack || (!is_missing_ && !has_extra()))) return {};
         const auto healed = healing_.options.dry_run ? true : replace();
         if (!healed && ANEL_TRY(is_gone())) return {};
         if (ANEL_TRY(healed)) healing_.report.healed.push_back(name_);
@@ -73,32 +114,6 @@ private:
         const auto end = output_.archive_end(file_).value_or(std::nullopt);
         return size > bytes_ || (size == bytes_ && end && !end->is_clean);
     }
-    /// Stops at the end of the file. Reading on would close it, and compression might replace it before it is reopened.
-    [[nodiscard]] ReadAt own_text() const {
-        return [this](std::span<std::byte> into, std::uint64_t at) {
-            return output_.read(into.first(std::min<std::uint64_t>(into.size(), file_.base + bytes_ - at)), at);
-        };
-    }
-
-    Result<void> find_damage() {
-        TextCheck own{own_text()};
-        TextCheck theirs{healing_.source.text()};
-        return for_each_part(healing_, file_, [&](const TextPart& part) {
-            healing_.options.progress("comparing", part.bytes.end, healing_.mark.output_end);
-            is_intact_.push_back(true);
-            if (own.has(part)) return Result<void>{};
-            if (!part.crc && healing_.options.dry_run && !is_missing_) return Result<void>{};  // the index comes first
-            if (!theirs.has(part)) {
-                is_intact_.back() = false;
-                if (!lack_) lack_ = part;
-                return Result<void>{};
-            }
-            replaces_gap_ = replaces_gap_ || !part.entry || part.entry->count == 0;
-            if (damage_.empty() || damage_.back().end != part.bytes.begin) damage_.push_back(part.bytes);
-            damage_.back().end = part.bytes.end;
-            return Result<void>{};
-        });
-    }
 
     Result<bool> replace() {
         auto model = open_existing(files_, data_, name_, O_RDONLY | O_NONBLOCK);
@@ -110,7 +125,7 @@ private:
         ANEL_TRY(check_copy(copy.fd()));
         // Keep the original unless checksums prove that the copy has everything of value. A gap's checksum does not,
         // because it may describe an accepted loss. A round that the copy lacks may have moved within the original.
-        if (!is_missing_ && (has_extra() || replaces_gap_ || lack_))
+        if (!is_missing_ && (has_extra() || damage_.replaces_gap || damage_.lack))
             ANEL_TRY(set_aside(files_, healing_.view.folders, name_));
         if (!healing_.is_backup) return is_missing_ ? fill_gap(copy) : exchange(copy);
         // A network share can neither exchange two files nor replace one that is open.
@@ -122,9 +137,9 @@ private:
 
     Result<void> read_intact(std::span<std::byte> into, std::uint64_t at) const {
         while (!into.empty()) {
-            const auto next = std::ranges::upper_bound(damage_, at, {}, &ByteRange::end);
-            const bool is_damaged = next != damage_.end() && next->begin <= at;
-            const auto end = next == damage_.end() ? UINT64_MAX : is_damaged ? next->end : next->begin;
+            const auto next = std::ranges::upper_bound(damage_.ranges, at, {}, &ByteRange::end);
+            const bool is_damaged = next != damage_.ranges.end() && next->begin <= at;
+            const auto end = next == damage_.ranges.end() ? UINT64_MAX : is_damaged ? next->end : next->begin;
             const auto piece = into.first(std::min<std::uint64_t>(into.size(), end - at));
             std::ranges::fill(piece, std::byte{' '});
             piece.back() = std::byte{'\n'};
@@ -164,7 +179,7 @@ private:
         std::size_t visited = 0;
         return for_each_part(healing_, file_, [&](const TextPart& part) -> Result<void> {
             const auto at = visited++;
-            if (at < is_intact_.size() && (!is_intact_[at] || copy.has(part))) return {};
+            if (at < damage_.is_intact.size() && (!damage_.is_intact[at] || copy.has(part))) return {};
             return modified_externally("the text changed while it was being copied", "try again");
         });
     }
@@ -201,10 +216,7 @@ private:
     std::uint64_t bytes_ = output_.end_of(file_.number) - file_.base;
     std::string name_ = output_.name_of(file_);
     bool is_missing_ = output_.is_removed(file_).value_or(false);
-    std::vector<ByteRange> damage_;  ///< what must come from the source, in ascending order
-    std::optional<TextPart> lack_;   ///< the first damaged part that the source cannot supply
-    std::vector<bool> is_intact_;    ///< for each part, whether the copy must match its checksum
-    bool replaces_gap_ = false;
+    Damage damage_;
 };
 
 Result<void> copy_in_place(const HealSource& source, const ByteRange& bytes, OutputWriter& writer) {
@@ -226,39 +238,19 @@ Result<void> heal_in_place(const Healing& healing, const OutputFile& file) {
     const bool is_newest = file == healing.output.newest();
     const auto size =
         is_newest ? ANEL_TRY(healing.output.size()) - file.base : ANEL_TRY(healing.output.size_of(file)).value_or(0);
-    std::uint64_t end = file.base + size;
-    TextCheck own{healing.own_text()};
-    TextCheck theirs{healing.source.text()};
-    std::vector<ByteRange> damage;
-    std::optional<TextPart> lack;
-    const auto find_damage = [&](const TextPart& part) -> Result<void> {
-        healing.options.progress("comparing", part.bytes.end, healing.mark.output_end);
-        if (own.has(part) || (!part.crc && healing.options.dry_run)) return {};
-        // Never write past missing text. The hole would hide the loss from later checks.
-        if (part.bytes.begin > end || !theirs.has(part)) {
-            if (!lack) lack = part;
-            return {};
-        }
-        // Text without a checksum is only completed, because the source's copy may be the worse one.
-        const auto begin = part.is_exempt && end < part.bytes.end ? end : part.bytes.begin;
-        end = std::max(end, part.bytes.end);
-        if (damage.empty() || damage.back().end != begin) damage.push_back({begin, begin});
-        damage.back().end = part.bytes.end;
-        return {};
-    };
-    ANEL_TRY(for_each_part(healing, file, find_damage));
-    if (!damage.empty() && !healing.options.dry_run) {
+    const auto damage = ANEL_TRY(find_damage(healing, file, file.base + size));
+    if (!damage.ranges.empty() && !healing.options.dry_run) {
         const auto& view = healing.view;
         auto writer = ANEL_TRY(OutputWriter::reopen(view.files, view.folders));
-        for (const auto& bytes : damage) {
+        for (const auto& bytes : damage.ranges) {
             const auto copy = ANEL_TRY(if_unreadable(save_discarded_text(view.files, view.folders, writer, bytes), {}));
             if (copy) healing.report.saved_text.push_back(copy->string());
             ANEL_TRY(copy_in_place(healing.source, bytes, writer));
         }
         ANEL_TRY(writer.make_durable(file.base));
     }
-    if (!damage.empty()) healing.report.healed.push_back(name);
-    if (lack && !ANEL_TRY(healing.output.is_removed(file))) report_lack(healing, name, file, *lack);
+    if (!damage.ranges.empty()) healing.report.healed.push_back(name);
+    if (damage.lack && !ANEL_TRY(healing.output.is_removed(file))) report_lack(healing, name, file, *damage.lack);
     return {};
 }
 
