@@ -39,11 +39,6 @@ inline Hint adopt(const std::filesystem::path& folder, std::string_view before =
     return {fmt::format("{}stop all nodes and run anel repair --adopt {}", before, folder.string()),
             fmt::format("{}{}", before, start_on_backup)};
 }
-/// The hint for text at the end of output.txt that the ring did not write.
-inline std::string cut_off(const std::filesystem::path& folder, std::uint64_t bytes) {
-    return fmt::format("stop all nodes, save the appended text elsewhere if you need it, and run truncate -s {} {}",
-                       bytes, (folder / "output.txt").string());
-}
 /// The hint for a damaged journal, checkpoint, manifest or ledger header. Never suggest a backup instead: its files lack
 /// the newest messages, and may contain keys that have been revoked since.
 /// @param before  text to prepend, such as a preferred alternative

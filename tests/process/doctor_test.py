@@ -129,7 +129,7 @@ class Doctor(unittest.TestCase):
             os.truncate(output, size)
             with open(output, "ab") as file:
                 file.write(b"a note\n")
-            self.assert_finding(self.ask(ring.data)[1]["ledger"], "fail", "the ring did not write them", "truncate -s")
+            self.assert_finding(self.ask(ring.data)[1]["ledger"], "fail", "the ring did not write them", "anel repair /")
             self.assertEqual(ring.anel("verify", ring.data).returncode, 1)
             os.rename(output, output + ".old")
             _, found, _ = self.ask(ring.data)

@@ -133,13 +133,9 @@ class ExternalChanges(unittest.TestCase):
             self.assertIn("adopted: a new ledger continues after round", self.repair(ring, "--adopt"))
             self.goes_on(ring, 20)
 
-    def test_anel_repair_says_where_to_truncate_text_appended_to_the_output(self):
-        for ring in self.hands_while_it_runs("output.txt", append, "another program appended to the file", "truncate -s "):
-            output = path_in(ring, "output.txt")
-            said = self.repair(ring, code=1)
-            own = int(re.search(rf"truncate -s (\d+) {output}; or keep it", said).group(1))
-            self.assertEqual(copy_of(output)[own:], b"mine\n")
-            os.truncate(output, own)
+    def test_anel_repair_sets_aside_text_that_was_appended_to_the_output(self):
+        for ring in self.hands_while_it_runs("output.txt", append, "another program appended to the file", "anel repair /"):
+            self.assertEqual(copy_of(re.search(r"replaced is saved in (\S+)", self.repair(ring))[1]), b"mine\n")
             self.goes_on(ring, 20)
 
     def test_anel_repair_rewrites_an_edited_output(self):

@@ -194,7 +194,7 @@ class WithHistory(unittest.TestCase):
 
     def run_hint(self, text, backup, which=0):
         """Runs one of the commands in a message. @return its output if it failed"""
-        found = re.findall(r"\b(?:anel (?:repair|reader)|rm|cp|truncate) [^,;\n]*/data\b[^,;()\n]*", text)
+        found = re.findall(r"\b(?:anel (?:repair|reader)|rm|cp) [^,;\n]*/data\b[^,;()\n]*", text)
         self.assertTrue(found, f"no command in: {text}")
         if "stop all nodes" in text:
             self.node.stop()

@@ -232,7 +232,7 @@ Result<void> OutputWriter::check_end(std::uint64_t bytes) const {
     return modified_externally(
         fmt::format("output.txt has {} bytes, but only {} were written; another program appended to the file", size,
                     written),
-        hints::cut_off(path_, written));
+        hints::repair(path_));
 }
 
 void OutputWriter::take(OutputWriter other) {

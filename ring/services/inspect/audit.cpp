@@ -167,11 +167,10 @@ private:
                                  "it with blanks"});
             return {};
         }
-        const auto& folder = view_.folders.path;
         report_.add({.kind = FindingKind::appended,
                      .bytes = after,
                      .text = text + ", and the ring did not write them",
-                     .hint = hints::cut_off(folder, after.begin - output_.newest().base)});
+                     .hint = hints::repair(view_.folders.path)});
         return {};
     }
 

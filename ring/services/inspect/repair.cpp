@@ -41,6 +41,14 @@ public:
                 ANEL_TRY(remove_word_index(view_.files, view_.folders, finding.file));
         }
         ANEL_TRY(save_foreign_text());
+        for (const auto& bytes : report_.ranges(FindingKind::appended)) {
+            if (!report_.has_all_text()) break;  // an insertion may have pushed the ring's own text there
+            ANEL_TRY(save(bytes));
+            if (ANEL_TRY(output_.size()) != bytes.end)
+                return failure(ErrorCode::try_again, "another program is still appending to output.txt",
+                               "stop it, and try again");
+            ANEL_TRY(output_.cut_off(bytes.begin));
+        }
         ANEL_TRY(unpack({}));
         const auto end = ANEL_TRY(write_journal());
         return report_.has(FindingKind::index_differs) ? end.index.write(view_.files, view_.folders) : Result<void>{};
@@ -75,10 +83,13 @@ private:
             if (finding.kind != FindingKind::differs || ANEL_TRY(output_.is_blank(finding.bytes))) continue;
             spans.try_emplace(finding.file, finding.bytes).first->second.end = finding.bytes.end;
         }
-        for (const auto& [file, span] : spans) {
-            if (const auto copy = ANEL_TRY(save_discarded_text(view_.files, view_.folders, output_, span)))
-                report_.saved_text.push_back(copy->string());
-        }
+        for (const auto& [file, span] : spans) ANEL_TRY(save(span));
+        return {};
+    }
+
+    Result<void> save(const ByteRange& bytes) {
+        if (const auto copy = ANEL_TRY(save_discarded_text(view_.files, view_.folders, output_, bytes)))
+            report_.saved_text.push_back(copy->string());
         return {};
     }
 
@@ -215,8 +226,9 @@ Result<RepairReport> find_faults(const LedgerView& view, OutputReader& output, c
     if (report.failure) return tl::unexpected{*report.failure};
     if (options.mode == RepairMode::adopt && !options.accept_loss) ANEL_TRY(check_restorable(report));
     const bool is_moved = ANEL_TRY(has_marker(view.folders, Marker::moved));
-    report.adopted = options.mode == RepairMode::adopt &&
-                     (report.needs_adoption() || is_moved || (options.accept_loss && report.needs_operator()));
+    report.adopted =
+        options.mode == RepairMode::adopt && (report.needs_adoption() || report.has(FindingKind::appended) ||
+                                              is_moved || (options.accept_loss && report.needs_operator()));
     if (const auto* bad = report.find(FindingKind::unreadable);
         bad != nullptr && report.adopted && !options.accept_loss)
         return ledger_damaged(bad->text, hints::salvage(view.folders.path));

@@ -48,9 +48,10 @@ struct RepairReport : AuditReport {
     std::optional<std::string> old_ledger;  ///< the folder to which the old ledger was moved
     std::optional<OutputFormat> first_ledger;  ///< the new ledger's format, if the folder had no ledger before
 
-    /// Whether there is damage that can be fixed from the journal or by rebuilding a word index.
+    /// Whether there is damage that can be fixed from the journal, or by removing what the ring did not write.
     [[nodiscard]] bool needs_rewrite() const {
-        return has(FindingKind::differs, FindingKind::index_differs, FindingKind::word_index, FindingKind::file_extra);
+        using enum FindingKind;
+        return has(differs, index_differs, word_index, file_extra, appended);
     }
     /// Whether the output can be rewritten without `--adopt`. The files must be the originals rather than copies, and
     /// no older text may be missing. Writing past missing text would extend the file and hide the loss from later
@@ -60,7 +61,7 @@ struct RepairReport : AuditReport {
     }
     /// Whether there are problems that require `--adopt`.
     [[nodiscard]] bool needs_adoption() const {
-        return !has_all_text() || is_restored() || has(FindingKind::appended, FindingKind::sessions) ||
+        return !has_all_text() || is_restored() || has(FindingKind::sessions) ||
                (has(FindingKind::unreadable) && !needs_rewrite());
     }
     /// Whether there are missing files, which the operator must put back, heal or give up.

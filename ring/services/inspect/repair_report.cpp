@@ -34,7 +34,10 @@ std::string line_of(const AuditFinding& finding, const RepairReport& report, con
         case lost:
             if (!adopts) return of_bytes("lost, and too old to repair from the journal");
             return of_bytes(options.dry_run ? "lost, would be replaced with blanks" : "lost, replaced with blanks");
-        case appended: return of_bytes("after the last round, not written by the ring");
+        case appended:
+            return of_bytes(fmt::format("after the last round, {}", adopts || !report.has_all_text() ? "kept"
+                                                                    : wrote                          ? "removed"
+                                                                            : "can be saved and removed"));
         case trailing:
             return of_bytes(report.is_restored()
                                 ? "kept, although it follows the last round, so clients may resend some of it"
@@ -69,12 +72,6 @@ std::string ending(const RepairReport& report, const RepairOptions& options) {
         const bool needs_consent = report.has(FindingKind::file_missing, FindingKind::unreadable);
         const auto accept =
             fmt::format("anel repair --adopt {}{}", needs_consent ? "--accept-loss " : "", options.folder.string());
-        if (const auto* appended = report.find(FindingKind::appended)) {
-            return fmt::format(
-                "another program appended text, which the ring will not overwrite: {}; or keep it with: "
-                "{}",
-                appended->hint, accept);
-        }
         using enum FindingKind;
         if (!needs_consent && !report.has(lost, changed, unchecked, index_lost, incomplete, damaged, sessions)) {
             return fmt::format("no messages are lost, but {}. To use it: {}",

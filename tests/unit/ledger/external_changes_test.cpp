@@ -137,7 +137,7 @@ BOOST_AUTO_TEST_CASE(external_changes_are_detected_before_the_next_round_is_deci
          ErrorCode::modified_externally, "output.txt was shortened to 7 bytes", "anel repair /"},
         {"output.txt appended to",
          [](const fs::path& at) { std::ofstream{at / "output.txt", std::ios::app} << "mine\n"; },
-         ErrorCode::modified_externally, "another program appended to the file", "truncate -s "},
+         ErrorCode::modified_externally, "another program appended to the file", "anel repair /"},
         {"segment removed", [](const fs::path& at) { fs::remove(at / ".anel/journal/6"); },
          ErrorCode::modified_externally, ".anel/journal/6 was removed while the ring was running", "move it back"},
         {"segment shortened", [](const fs::path& at) { fs::resize_file(at / ".anel/journal/6", 8200); },
@@ -182,7 +182,7 @@ BOOST_AUTO_TEST_CASE(externally_appended_text_stops_the_ring_until_it_is_removed
             options.boot = boot(reboot ? 'B' : 'A');
             const RepairOptions refresh{.folder = folder.path(),
                                         .mode = RepairMode::rewrite,
-                                        .dry_run = false,
+                                        .dry_run = !reboot,
                                         .files = nullptr,
                                         .boot = options.boot};
             BOOST_TEST(repair(refresh)->has(FindingKind::appended) == !reboot);
@@ -199,8 +199,7 @@ BOOST_AUTO_TEST_CASE(externally_appended_text_stops_the_ring_until_it_is_removed
             BOOST_TEST((done.error().code == ErrorCode::modified_externally));
             BOOST_TEST(folder.output() == text_of(1) + "mine");
             const auto own = text_of(1).size();
-            BOOST_TEST(done.error().message().ends_with("truncate -s " + std::to_string(own) + " " +
-                                                        (folder.path() / "output.txt").string()));
+            BOOST_TEST(done.error().message().ends_with("anel repair " + folder.path().string()));
             fs::resize_file(folder.path() / "output.txt", own);
             must_append(*ledger, segment, make_round(2));
             BOOST_TEST(folder.output() == text_of(1) + text_of(2));

@@ -344,13 +344,19 @@ BOOST_AUTO_TEST_CASE(a_repair_keeps_externally_appended_text_on_request) {
     const Folder folder;
     make_long_ledger(folder);
     std::ofstream{folder.path() / "output.txt", std::ios::app} << "a note\n";
-    const auto plain = must_repair(folder);
-    BOOST_TEST(plain.ranges(appended).at(0).begin == long_output().size());
-    const auto last = describe(plain, options_of(folder, RepairMode::rewrite)).back();
-    BOOST_TEST(last.find("truncate -s") != std::string::npos, last);
-    BOOST_TEST(last.find("anel repair --adopt") != std::string::npos, last);
-    static_cast<void>(must_repair(folder, RepairMode::adopt));
+    BOOST_TEST(must_repair(folder, RepairMode::adopt).ranges(appended).at(0).begin == long_output().size());
     go_on(folder, 5, long_output() + "a note\n");
+}
+
+BOOST_AUTO_TEST_CASE(a_repair_does_not_cut_off_messages_that_an_insertion_has_moved) {
+    const Folder folder;
+    make_long_ledger(folder);
+    std::ofstream{folder.path() / "output.txt", std::ios::app} << "a note\n";
+    static_cast<void>(must_repair(folder, RepairMode::adopt));  // the journal is empty now
+    const auto edited = "inserted\n" + folder.output();
+    overwrite(folder.path() / "output.txt", 0, edited);
+    BOOST_TEST(must_repair(folder).has(appended));
+    BOOST_TEST((folder.output() == edited));
 }
 
 BOOST_AUTO_TEST_CASE(a_repair_that_was_interrupted_while_swapping_ledgers_can_be_completed) {
