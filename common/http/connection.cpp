@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 #include <netinet/tcp.h>
+#include <poll.h>
 
 #include <array>
 #include <boost/asio/post.hpp>
@@ -86,7 +87,11 @@ public:
         error_code ignored;
         stream_.socket().close(ignored);
     }
-    [[nodiscard]] bool is_abandoned() const override { return has_input_ended_; }
+    [[nodiscard]] bool is_abandoned() override {
+        // Ask the kernel too, because the end of the input may have arrived together with the request.
+        pollfd peer{.fd = stream_.socket().native_handle(), .events = POLLRDHUP, .revents = 0};
+        return has_input_ended_ || ::poll(&peer, 1, 0) > 0;
+    }
     void on_undelivered(std::function<void()> callback) override { on_undelivered_ = std::move(callback); }
 
     /// Responds to a request that was not fully read, and then closes the connection.
@@ -168,6 +173,7 @@ private:
         } catch (const std::exception&) {  // Beast throws if a field is too long, and a body may not fit into memory
             return hang_up();
         }
+        if (phase_ == Phase::lingering && on_undelivered_) return;  // watch_delivery() will hang up
         if (phase_ == Phase::lingering) input_.clear();
         if (has_input_ended_ && (is_in_request() || phase_ == Phase::lingering)) hang_up();
         if (has_input_ended_ || is_reading_ || phase_ == Phase::closed || input_.size() > header_bytes_max) return;

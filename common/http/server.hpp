@@ -27,7 +27,7 @@ public:
     /// Closes the connection without a response.
     virtual void hang_up() = 0;
     /// Whether the peer has closed the connection. It may have closed only its sending side, and still read a response.
-    [[nodiscard]] virtual bool is_abandoned() const = 0;
+    [[nodiscard]] virtual bool is_abandoned() = 0;
     /// Call this before answering an abandoned request. `callback` runs later if the peer resets the connection instead of
     /// accepting the response, which shows that it had closed both sides.
     virtual void on_undelivered(std::function<void()> callback) = 0;

@@ -206,7 +206,7 @@ class PendingRequests(GatewayTest):
 
     def test_the_gateway_deduplicates_only_retries_of_abandoned_requests(self):
         gateway = self.start("--tokens", self.tokens)
-        alice, bob = (f"Authorization: Bearer {token}" for token in (ALICE, BOB))
+        alice, bob = (f"Authorization: Bearer {token}\r\nIdempotency-Key: 1" for token in (ALICE, BOB))
         gateway.post("/message", b"first", bearer(ALICE))
         self.node.pause()
         first, on_purpose = (self.hold(gateway, "/message", b"x", alice) for _ in range(2))
@@ -239,6 +239,49 @@ class PendingRequests(GatewayTest):
         self.assertEqual(gateway.post("/lines", gzip.compress(b"a\nb"), GZIP), [1, 2])
         self.assertEqual([gateway.post("/lines", body) for body in (b"a\nb", b"d", b"c")], [[5, 6], [7], [3]])
         self.assertEqual(gateway.metric("joined_requests_total"), 2)
+
+    def test_an_equal_request_is_a_retry_only_if_its_id_says_so(self):
+        gateway, key, event = self.start(), {"Idempotency-Key": "1"}, {"ce-source": "door", "ce-id": "1"}
+        for number, (path, first, second, copies) in enumerate([
+                ("/message", {}, {}, 2), ("/message", key, key, 1), ("/message", key, {"Idempotency-Key": "2"}, 2),
+                ("/message", event, event, 1), ("/message", event, event | {"ce-source": "window"}, 2),
+                ("/message", {"ce-id": "1"}, {"ce-id": "1"}, 2), ("/lines", {}, {}, 1), ("/lines", key, {}, 2)]):
+            for state in "held", "stored":
+                body = f"{number} {state}"
+                self.node.pause()
+                self.hold(gateway, path, body.encode(), *map(": ".join, first.items())).close()
+                if state == "stored":
+                    self.node.resume()
+                    gateway.wait_for_metric("connections", 1)
+                joined = gateway.metric("joined_requests_total")
+                with gateway.connect(request_bytes(path, body.encode(), *map(": ".join, second.items()))) as again:
+                    if state == "held":
+                        wait_until(lambda: gateway.metric("held_requests") + gateway.metric("joined_requests_total") == joined + 2,
+                                   "the gateway has both requests")
+                        self.node.resume()
+                    self.assertEqual(read_response(again)[0], 200)
+                self.assertEqual(self.messages().count(body), copies, body)
+
+    def test_a_receipt_survives_retries_whose_senders_have_gone(self):
+        gateway = self.start()
+        self.store_unanswered(gateway, b"once")
+        self.node.stop()
+        wait_until(lambda: gateway.request("GET", "/readyz").status == 503, "the gateway misses the ring")
+        self.hold(gateway, LIKE_POST, b"once").close()
+        self.node.start()
+        gateway.wait_for_metric("connections", 1)
+        with gateway.connect() as hasty:
+            hasty.sendall(request_bytes(LIKE_POST, b"once"), socket.MSG_MORE)  # it leaves together with the FIN
+        gateway.wait_for_metric("joined_requests_total", 2)
+        gateway.wait_for_metric("connections", 1)
+        self.assertEqual((gateway.post("/lines", b"once"), self.messages()), ([1], ["once"]))
+
+    def test_the_key_of_an_array_is_percent_decoded(self):
+        gateway = self.start()
+        for written, key in ("%40graph", "@graph"), ("a+b%20c%25", "a+b c%"), ("a%C3%A7%C3%B5es", "ações"):
+            gateway.post("/array/" + written, json.dumps({key: [1]}, ensure_ascii=False).encode())
+        self.assertIn("%25", gateway.request("POST", "/array/100%", b"{}").text)
+        self.assertEqual(gateway.request("POST", "/array/a%0Ab", b"{}").text.count("\n"), 1)
 
     def test_the_gateway_answers_a_half_closed_connection(self):
         gateway = self.start()

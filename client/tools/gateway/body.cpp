@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "common/base64.hpp"
+#include "common/cli/console.hpp"
 #include "common/escape.hpp"
 #include "common/json/json_payload.hpp"
 #include "common/json/json_scanner.hpp"
@@ -55,9 +56,9 @@ Result<std::string> take_array(JsonScanner& json, const std::string& what) {
 
 Result<std::string> take_array_member(JsonScanner& json, const std::string& key) {
     const auto no_member =
-        failure(ErrorCode::malformed, fmt::format("the body is not a JSON object with the key \"{}\"", key));
+        failure(ErrorCode::malformed, fmt::format("the body is not a JSON object with the key \"{}\"", printable(key)));
     if (!json.take_mark('{') || json.take_mark('}')) return no_member;
-    const auto what = fmt::format("the key \"{}\"", key);
+    const auto what = fmt::format("the key \"{}\"", printable(key));
     std::optional<std::string> elements;
     do {
         const auto name = json.take_key();

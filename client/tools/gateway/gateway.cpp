@@ -102,11 +102,11 @@ HttpResponse Gateway::page(const HttpRequest& request) {
 }
 
 HttpHandler Gateway::handler_of(const HttpRequest& request, BodyFormat format, std::string sender) {
+    auto key = retry_key_of(request, format);
     return [this, sender = std::move(sender), format = std::move(format), wants_all = wants_all_sequences(request),
-            head = fmt::format("{}\n{}?{}", token_of(request), request.path, request.query)](
-               std::string text, std::shared_ptr<HttpExchange> exchange) {
+            key = std::move(key)](std::string text, std::shared_ptr<HttpExchange> exchange) {
         auto body = Body::parse(std::move(text), format, body_bytes_);
-        if (body) return outbox_->submit({sender, head, std::move(*body), wants_all, std::move(exchange)});
+        if (body) return outbox_->submit({sender, key, std::move(*body), wants_all, std::move(exchange)});
         exchange->answer(plain_answer(body.error().code == ErrorCode::too_large ? 413 : 400, body.error().message()));
     };
 }

@@ -34,7 +34,9 @@ public:
 
     /// Adds a receipt, and drops the oldest ones if there is no room.
     void add(Kept kept) {
-        bytes_ += all_.emplace_back(std::move(kept)).bytes();
+        auto place = all_.end();  // a receipt that has missed its retry too keeps its age
+        while (place != all_.begin() && std::prev(place)->since > kept.since) --place;
+        bytes_ += all_.insert(place, std::move(kept))->bytes();
         while (bytes_ > bytes_max) erase(all_.begin());
     }
     void erase(List::const_iterator kept) {

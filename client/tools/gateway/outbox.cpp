@@ -35,7 +35,7 @@ std::optional<client::ClientError> outage_of(const client::Client& client) {
 const Sha256& Outbox::Held::get_digest() {
     if (!digest) {
         const auto [details, text] = request.body.identity();
-        digest = sha256({request.head, details, text});
+        digest = sha256({request.retry_key, details, text});
     }
     return *digest;
 }
@@ -70,7 +70,7 @@ void Outbox::submit(PostedRequest request) {
     if (!sender) return request.exchange->answer(retry_later(to_text(sender.error())));
     if (join(**sender, request)) return;
     if (request.body.is_taken()) return request.exchange->answer(Receipt{}.answer({}, false));
-    const auto bytes = request.head.size() + request.body.bytes();
+    const auto bytes = request.retry_key.size() + request.body.bytes();
     const auto limit = limits_.bytes + (bytes <= small_body_bytes ? limits_.small_bytes : 0);
     if (held_requests_ >= limits_.requests || (held_requests_ > 0 && held_bytes_ + bytes > limit))
         return request.exchange->answer(retry_later("too many requests are waiting for the ring"));
@@ -87,7 +87,7 @@ bool Outbox::join(Sender& sender, PostedRequest& retry) {
     for (auto* list : {&sender.pushed, &sender.waiting}) {
         for (auto& held : *list) {
             auto& first = held.request;
-            if (!first.exchange->is_abandoned() || first.head != retry.head || !first.body.is_same(retry.body))
+            if (first.retry_key != retry.retry_key || !first.body.is_same(retry.body) || !first.awaits_retry())
                 continue;
             std::exchange(first.exchange, std::move(retry.exchange))->hang_up();
             ++joined_requests_;
@@ -99,7 +99,7 @@ bool Outbox::join(Sender& sender, PostedRequest& retry) {
 
 bool Outbox::expects_retry(const std::string& sender) const {
     const auto found = senders_.find(sender);
-    const auto is_abandoned = [](const Held& held) { return held.request.exchange->is_abandoned(); };
+    const auto is_abandoned = [](const Held& held) { return held.request.awaits_retry(); };
     return found != senders_.end() && (std::ranges::any_of(found->second.pushed, is_abandoned) ||
                                        std::ranges::any_of(found->second.waiting, is_abandoned));
 }
@@ -118,9 +118,9 @@ void Outbox::push_waiting(Sender& sender) {
                 poll_later();
                 break;
             }
-            release(sender.waiting, next,
-                    (*kept)->receipt.answer((*kept)->irregular, next->request.wants_all_sequences));
+            auto receipt = **kept;
             receipts_.erase(*kept);
+            deliver(sender.waiting, std::move(receipt));
             ++joined_requests_;
         } else if (const auto refusal = push_batch(client, *next)) {
             release(sender.waiting, next, *refusal);
@@ -134,7 +134,7 @@ void Outbox::push_waiting(Sender& sender) {
 /// Finds the undelivered receipt of the request that this one repeats.
 std::optional<KeptReceipts::List::const_iterator> Outbox::find_receipt(const client::Client& client, Held& held) {
     const auto& all = receipts_.all();
-    if (all.empty() || held.pushed > 0 || client.ended()) return std::nullopt;
+    if (all.empty() || held.request.retry_key.empty() || held.pushed > 0 || client.ended()) return std::nullopt;
     const std::pair origin{client.instance(), client.ledger()};
     const auto found = std::ranges::find_if(all, [&](const KeptReceipts::Kept& kept) {
         return kept.origin == origin && kept.request_bytes == held.bytes && kept.digest == held.get_digest();
@@ -189,22 +189,24 @@ void Outbox::answer_settled(Sender& sender) {
     auto& pushed = sender.pushed;
     while (!pushed.empty() && pushed.front().receipt.count() == pushed.front().pushed) {
         auto& held = pushed.front();
-        if (held.error.empty()) on_stored_(held.request, held.pushed);
-        if (held.error.empty() && held.request.exchange->is_abandoned()) {
-            const KeptReceipts::Kept kept{{sender.client->instance(), sender.client->ledger()},
-                                          held.bytes,
-                                          held.get_digest(),
-                                          held.receipt,
-                                          held.request.body.irregular()};
-            held.request.exchange->on_undelivered([this, kept] { receipts_.add(kept); });
+        if (held.error.empty()) {
+            on_stored_(held.request, held.pushed);
+            const std::pair origin{sender.client->instance(), sender.client->ledger()};
+            deliver(pushed, {origin, held.bytes, {}, std::move(held.receipt), held.request.body.irregular()});
+        } else {
+            // A 503 would imply that nothing was written, and some senders do not retry after a 500 or 504.
+            release(pushed, pushed.begin(), plain_answer(502, "the messages may or may not be stored: " + held.error));
         }
-        // Report an unknown outcome as 502. A 503 would imply that nothing was written, and some senders do not retry
-        // after a 500 or 504.
-        release(pushed, pushed.begin(),
-                held.error.empty()
-                    ? held.receipt.answer(held.request.body.irregular(), held.request.wants_all_sequences)
-                    : plain_answer(502, "the messages may or may not be stored: " + held.error));
     }
+}
+
+void Outbox::deliver(HeldList& list, KeptReceipts::Kept kept) {
+    auto& held = list.front();
+    if (held.request.awaits_retry()) {
+        kept.digest = held.get_digest();
+        held.request.exchange->on_undelivered([this, kept] { receipts_.add(kept); });
+    }
+    release(list, list.begin(), kept.receipt.answer(kept.irregular, held.request.wants_all_sequences));
 }
 
 void Outbox::release(HeldList& list, HeldList::iterator held, const HttpResponse& answer) {

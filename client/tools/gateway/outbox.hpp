@@ -3,7 +3,7 @@
 // 1. A request can be rejected only before its first message is pushed.
 // 2. A request is kept even if its connection closes, because a push cannot be undone.
 // 3. Each pushed request gets at most one 200 response, even if retries were merged into it.
-// 4. If that response cannot be delivered, the first retry gets it instead (kept_receipts.hpp).
+// 4. If that response cannot be delivered, it is kept until a retry has received it (kept_receipts.hpp).
 #pragma once
 
 #include <list>
@@ -17,11 +17,13 @@
 namespace anel::command {
 
 struct PostedRequest {
-    std::string sender;  ///< the name of the bearer token that authenticated the request
-    std::string head;    ///< the token and URL, used to recognize retries
+    std::string sender;     ///< the name of the bearer token that authenticated the request
+    std::string retry_key;  ///< see retry_key_of()
     Body body;
     bool wants_all_sequences = false;
     std::shared_ptr<HttpExchange> exchange;
+
+    [[nodiscard]] bool awaits_retry() const { return !retry_key.empty() && exchange->is_abandoned(); }
 };
 
 /// Runs on the server's thread. Each sender has its own client, whose id is `PREFIX/SENDER/RANDOM`.
@@ -86,6 +88,8 @@ private:
     void poll_later();
     void settle(const std::string& name, const client::Settled& run);
     void answer_settled(Sender& sender);
+    /// Answers the list's first request with this receipt, and keeps it if the sender turns out to be gone.
+    void deliver(HeldList& list, KeptReceipts::Kept kept);
     void release(HeldList& list, HeldList::iterator held, const HttpResponse& answer);
 
     HttpServer& server_;

@@ -1,11 +1,13 @@
 #include "client/tools/gateway/request.hpp"
 
+#include <fmt/format.h>
+
 #include <array>
 #include <set>
 
 #include "common/base64.hpp"
-#include "common/cli/console.hpp"
 #include "common/escape.hpp"
+#include "common/http/url.hpp"
 #include "common/lines.hpp"
 #include "common/text_scan.hpp"
 
@@ -61,7 +63,7 @@ std::optional<BodyFormat> format_of_path(std::string_view path) {
     if (path == "/array") return BodyFormat{array};
     constexpr std::string_view with_key = "/array/";
     if (!path.starts_with(with_key) || path == with_key) return std::nullopt;
-    return BodyFormat{array, printable(path.substr(with_key.size()))};
+    return BodyFormat{array, std::string{path.substr(with_key.size())}};
 }
 
 }  // namespace
@@ -80,7 +82,9 @@ tl::expected<BodyFormat, HttpResponse> body_format_of(const HttpRequest& request
     const auto refusal = [](int status, std::string_view why, HttpHeaders headers = {}) {
         return tl::unexpected{plain_answer(status, why, std::move(headers))};
     };
-    auto format = format_of_path(request.path);
+    const auto path = percent_decoded(request.path);
+    if (!path) return refusal(400, "the path has an invalid escape; write a percent sign as %25");
+    auto format = format_of_path(*path);
     if (request.path == "/v1/logs") return refusal(404, std::string{"OTLP is not supported; "} + opentelemetry_hint);
     if (!format) return refusal(404, "not found; post to /message, /lines, /array or /array/KEY");
     if (request.method != "POST") return refusal(405, "this URL accepts only POST", {{"Allow", "POST"}});
@@ -99,6 +103,14 @@ tl::expected<BodyFormat, HttpResponse> body_format_of(const HttpRequest& request
         return refusal(415, "Content-Encoding must be gzip or zstd", {{"Accept-Encoding", "gzip, zstd"}});
     format->headers = headers_to_store(request);
     return std::move(*format);
+}
+
+std::string retry_key_of(const HttpRequest& request, const BodyFormat& format) {
+    const auto key = request.header("Idempotency-Key").value_or("");
+    const auto source = request.header("ce-source").value_or("");
+    const auto id = request.header("ce-id").value_or("");
+    if (format.split == BodyFormat::Split::message && key.empty() && (source.empty() || id.empty())) return {};
+    return fmt::format("{}\n{}?{}\n{}\n{}\n{}\n", token_of(request), request.path, request.query, key, source, id);
 }
 
 bool wants_all_sequences(const HttpRequest& request) { return query_values(request, "sequences").contains("all"); }

@@ -6,6 +6,7 @@
 
 #include "common/escape.hpp"
 #include "common/feed_protocol.hpp"
+#include "common/http/url.hpp"
 #include "common/lines.hpp"
 #include "common/os/clock.hpp"
 #include "common/utc_time.hpp"
@@ -14,19 +15,6 @@ namespace anel {
 namespace {
 
 constexpr std::size_t marks_max = 100;
-
-/// Decodes the value of a URL parameter. Returns nullopt if an escape is invalid.
-std::optional<std::string> percent_decoded(std::string_view text) {
-    std::string value;
-    while (!text.empty()) {
-        const char letter = text.front();
-        text.remove_prefix(1);
-        if (letter != '%') value += letter == '+' ? ' ' : letter;
-        else if (const auto byte = take_hex(text, 2)) value += static_cast<char>(*byte);
-        else return std::nullopt;
-    }
-    return value;
-}
 
 /// Returns false if the parameter is unknown, or its value is invalid.
 bool set_parameter(PageQuery& query, std::string_view name, const std::string& value) {
@@ -164,7 +152,7 @@ Result<PageQuery> parse_page_query(std::string_view query) {
     while (!query.empty()) {
         auto parameter = take_until('&', query);
         const auto name = take_until('=', parameter);
-        const auto value = percent_decoded(parameter);
+        const auto value = percent_decoded(parameter, ' ');
         if (!value || !set_parameter(parsed, name, *value)) {
             return failure(ErrorCode::malformed,
                            "the query has an invalid parameter; use text, sender and ignore_case, or a positive number "
