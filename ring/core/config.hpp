@@ -105,6 +105,9 @@ struct NodeConfig {
     std::int64_t session_busy_us = 2'000'000;
     /// The minimum time that any other session must be idle before it can be retired.
     std::int64_t session_idle_us = std::int64_t{24} * 3600 * 1'000'000;
+    /// After these idle times, an ephemeral and a resumable session have probably been abandoned, and are retired first.
+    std::int64_t ephemeral_abandoned_us = session_idle_us / 24;
+    std::int64_t resumable_abandoned_us = 14 * session_idle_us;
     std::uint64_t segment_bytes = 64 * 1024 * 1024;     ///< the size at which the journal starts a new segment
     std::uint64_t checkpoint_bytes = 32 * 1024 * 1024;  ///< journal bytes between checkpoints
     std::uint64_t checkpoint_rounds = 10'000;

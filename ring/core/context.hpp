@@ -25,8 +25,9 @@ struct Context {
 
     Epoch highest{};  ///< the highest epoch that this node has heard of
     SessionTable sessions{};
-    Tip tip{};        ///< the last round that this node has applied
-    Round durable{};  ///< this node knows that every round up to here is durable
+    std::optional<Instant> early_eviction_at{};  ///< when this node last evicted a session that was used recently
+    Tip tip{};                                   ///< the last round that this node has applied
+    Round durable{};                             ///< this node knows that every round up to here is durable
 
     /// When the current view began, and the time of the last round before it.
     Instant view_began_at{};

@@ -120,7 +120,8 @@ public:
                 .sessions = context_.sessions.size(),
                 .clients = clients_.known(),
                 .resumable_sessions =
-                    context_.sessions.resumable_since(context_.now.wall_us - context_.config.session_idle_us)};
+                    context_.sessions.resumable_since(context_.now.wall_us - context_.config.session_idle_us),
+                .early_eviction_at = context_.early_eviction_at};
     }
 
     [[nodiscard]] NodeWaits waits() const {

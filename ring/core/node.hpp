@@ -53,7 +53,8 @@ struct NodeStatus {
     std::size_t pending_bytes = 0;
     std::size_t sessions = 0;
     std::size_t clients = 0;
-    std::size_t resumable_sessions = 0;  ///< those that are neither ephemeral nor idle enough to be evicted
+    std::size_t resumable_sessions = 0;          ///< those that are neither ephemeral nor idle enough to be evicted
+    std::optional<Instant> early_eviction_at{};  ///< when this node last evicted a session that was used recently
 };
 
 /// What a node is waiting for.

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "common/os/clock.hpp"
 #include "common/os/log.hpp"
 
 namespace anel {
@@ -32,6 +33,12 @@ void ProgressWatch::poll(const std::optional<ReplicaProgress>& replica) {
             "resumable sessions take up 80% or more of the limit of {}, so new clients may soon be refused. Raise "
             "ANEL_SESSIONS on all nodes, and have short-lived clients end their sessions or declare them ephemeral",
             sessions_max_));
+    }
+    if (status.early_eviction_at && steady_now() < *status.early_eviction_at + std::chrono::minutes{1}) {
+        warnings_.emplace_back(
+            "sessions that were used within the last hour are being evicted, so their clients may lose a message in a "
+            "failover. "
+            "Raise ANEL_SESSIONS on all nodes, and have short-lived clients end their sessions");
     }
     for (const auto& line : warnings_) {
         if (std::ranges::count(before, line) == 0) log_warning("{}", line);

@@ -54,6 +54,18 @@ class Sessions(unittest.TestCase):
                 self.assertEqual((quiet.instance in instances, idle.instance in instances), (True, False))
                 self.assertEqual(sent.result(), ring.anel("read", "--raw", ring.data).stdout.count("busy"))
 
+    def test_the_status_warns_about_early_evictions_until_the_limit_is_raised(self):
+        with Ring(BINARIES, nodes=1, settings={"ANEL_SESSIONS": "2"}) as ring:
+            for _ in range(3):
+                run_without_bye(ring)
+            wait_until(lambda: "are being evicted" in ring.anel("status").stdout, "the status warns")
+            ring.nodes[0].stop()
+            ring.nodes[0].environment["ANEL_SESSIONS"] = "10"
+            ring.nodes[0].start()
+            run_without_bye(ring)
+            self.assertEqual(ring.status(0)["sessions"], 3)
+            wait_until(lambda: ring.anel("status").returncode == 0, "the ring is healthy")
+
     def test_the_status_warns_before_the_session_table_is_full(self):
         with Ring(BINARIES, nodes=1, settings={"ANEL_SESSIONS": "10"}) as ring:
             ring.wait_healthy()

@@ -53,7 +53,7 @@ struct Run {
 
 class Builder {
 public:
-    Builder(const Context& context, const View& view) : context_{context}, view_{view} {
+    Builder(Context& context, const View& view) : context_{context}, view_{view} {
         record_.round = context.tip.round.next();
         record_.first = context.tip.sequence.next();
         record_.wall_us = time_of_round(context.now.wall_us, context.tip.wall_us);
@@ -285,19 +285,26 @@ private:
         return known == end ? record_.wall_us : known->second.used_us();
     }
 
-    /// Evicts one session, preferably an ephemeral one. Returns false if none qualifies.
+    /// Evicts the session that is least likely to be missed. Returns false if none qualifies.
     /// @param family  if not empty, only sessions in this family are considered
     bool make_room(const std::string& family) {
-        if (retire_idlest_ephemeral(family)) return true;
+        const auto& config = context_.config;
+        if (retire_idlest_ephemeral(family, config.ephemeral_abandoned_us)) return true;
+        if (retire_idlest(family, config.resumable_abandoned_us)) return true;
+        if (retire_idlest_ephemeral(family, 0)) {
+            context_.early_eviction_at = context_.now.steady;
+            return true;
+        }
         // If a burst of ephemeral sessions has filled the table, some will be idle in a moment.
-        const bool is_burst = 2 * context_.sessions.ephemeral().size() >= context_.config.sessions;
-        return !is_burst && retire_idlest(family);
+        const bool is_burst = 2 * context_.sessions.ephemeral().size() >= config.sessions;
+        return !is_burst && retire_idlest(family, config.session_idle_us);
     }
 
-    bool retire_idlest_ephemeral(const std::string& family) {
+    bool retire_idlest_ephemeral(const std::string& family, std::int64_t idle_us) {
         const auto& sessions = context_.sessions.ephemeral();
         auto& idle = idle_ephemeral_.try_emplace(family, sessions.begin()).first->second;
         for (; idle != sessions.end() && !is_busy((*idle)->second); ++idle) {
+            if (std::abs(record_.wall_us - (*idle)->second.used_us()) < idle_us) return false;
             if (retire((*idle)->first, family)) return true;
         }
         return false;
@@ -315,10 +322,10 @@ private:
         return was_used_at(record_.wall_us) || (are_reconnecting && was_used_at(context_.before_view_us));
     }
 
-    bool retire_idlest(const std::string& family) {
+    bool retire_idlest(const std::string& family, std::int64_t idle_us) {
         const auto& sessions = context_.sessions.by_idleness();
         for (auto& idle = idle_.try_emplace(family, sessions.begin()).first->second; idle != sessions.end(); ++idle) {
-            if (record_.wall_us - last_use(idle) < context_.config.session_idle_us) return false;
+            if (record_.wall_us - last_use(idle) < idle_us) return false;
             if (!idle->second.is_ephemeral() && retire(idle->first, family)) return true;
         }
         return false;
@@ -355,7 +362,7 @@ private:
         }
     }
 
-    const Context& context_;
+    Context& context_;
     const View& view_;
     RoundRecord record_;
     std::string time_;  ///< the round's formatted time
@@ -370,7 +377,7 @@ private:
 
 }  // namespace
 
-std::optional<RoundRecord> build_round(const Context& context, const View& view, std::vector<Bid> bids) {
+std::optional<RoundRecord> build_round(Context& context, const View& view, std::vector<Bid> bids) {
     return Builder{context, view}.build(std::move(bids));
 }
 

@@ -24,6 +24,6 @@ namespace anel {
 /// table, and notifies the client.
 /// @param view  used to detect restarted members, whose old plain text sessions are then deleted (own_client.hpp)
 /// @return nullopt if the bids contain nothing new and the ring does not need an empty round (Context::round_is_due)
-[[nodiscard]] std::optional<RoundRecord> build_round(const Context& context, const View& view, std::vector<Bid> bids);
+[[nodiscard]] std::optional<RoundRecord> build_round(Context& context, const View& view, std::vector<Bid> bids);
 
 }  // namespace anel

@@ -180,6 +180,8 @@ void retire_soon(Plan& plan, Random& random) {
     plan.config.sessions = random.between(1, 4);
     plan.config.session_idle_us = static_cast<std::int64_t>(random.between(1'000, 300'000));
     plan.config.session_busy_us = plan.config.session_idle_us / 4;
+    plan.config.ephemeral_abandoned_us = plan.config.session_idle_us / 2;
+    plan.config.resumable_abandoned_us = 2 * plan.config.session_idle_us;
     plan.wall_jump = 0;
     plan.wall_jump_mean = Duration{0};
 }

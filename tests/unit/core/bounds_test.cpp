@@ -59,6 +59,32 @@ BOOST_FIXTURE_TEST_CASE(a_full_table_evicts_the_idlest_ephemeral_session_but_no_
     BOOST_TEST((session_epoch("follower") != 0U && session_epoch("a") == 0U));
 }
 
+BOOST_AUTO_TEST_CASE(abandoned_sessions_are_evicted_before_a_live_logger_and_a_quiet_follower) {
+    auto config = three_node_config();
+    config.sessions = 5;
+    ClientsFixture ring{config};
+    const auto admit = [&](const std::string& id) {
+        ring.arrive(id, ephemeral_hello(id));
+        ring.run();
+        BOOST_REQUIRE(ring.take_replies_of<Welcome>().size() == 1U);
+    };
+    ring.open_session("dead", "dead", 7);
+    ring.tick(std::chrono::days{30});
+    for (const char* id : {"follower", "other"}) ring.open_session(id, id, 7);
+    ring.tick(std::chrono::days{3});
+    admit("finished");
+    ring.tick(std::chrono::hours{2});
+    admit("logger");
+    for (const std::string victim : {"finished", "dead", "logger", "after-finished"}) {
+        ring.tick(std::chrono::seconds{3});
+        BOOST_TEST(ring.context.early_eviction_at.has_value() == (victim == "after-finished"));
+        BOOST_TEST(ring.session_epoch(victim) != 0U, victim);
+        admit("after-" + victim);
+        BOOST_TEST(ring.session_epoch(victim) == 0U, victim);
+    }
+    BOOST_TEST(ring.session_epoch("follower") != 0U);
+}
+
 BOOST_FIXTURE_TEST_CASE(time_spent_in_an_outage_does_not_count_as_session_idle_time, EphemeralCrowd) {
     tick(std::chrono::hours{48});
     context.view_began_at = context.now.steady;
