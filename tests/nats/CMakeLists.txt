@@ -21,6 +21,7 @@ endforeach()
 anel_test(campaign TIER release NEEDS virtual_network stepped_clock PACKAGES gray
           COMMAND env ANEL_TURNS=100 ${python} ${CMAKE_CURRENT_SOURCE_DIR}/campaign_test.py -v)
 anel_test(high_latency TIER release PACKAGES iproute2)
+anel_test(cluster_changes TIER release)
 anel_test(upgrade TIER release)
 anel_test(operator TIER release)
 

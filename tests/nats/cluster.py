@@ -46,19 +46,23 @@ class NatsCluster:
     """The servers, which can be killed, paused and started again. hosts: their addresses; none: on loopback."""
 
     def __init__(self, folder, count=3, sync="always", hosts=None):
-        program = find_server()
         # Loopback has many addresses: as on machines of their own, all servers have the usual ports.
         own = os.getpid()
         self.hosts = hosts or [f"127.{100 + own % 100}.{own // 100 % 250}.{number + 1}" for number in range(count)]
         self.folder = folder
         self.servers = []
-        for number in range(count):
-            own = os.path.join(folder, f"server_{number}")
-            os.makedirs(own, exist_ok=True)
-            self.configure(number, sync)
-            server = Server(number, program, dict(os.environ), own + ".log")
-            server.command += ["-c", own + ".conf"]
-            self.servers.append(server)
+        for _ in range(count):
+            self.add_server(sync=sync)
+
+    def add_server(self, **settings):
+        """Configures a server for the next of `hosts`, without starting it."""
+        number = len(self.servers)
+        own = os.path.join(self.folder, f"server_{number}")
+        os.makedirs(own, exist_ok=True)
+        self.configure(number, **settings)
+        self.servers.append(Server(number, find_server(), dict(os.environ), own + ".log"))
+        self.servers[-1].command += ["-c", own + ".conf"]
+        return self.servers[-1]
 
     def configure(self, number, sync="always", monitoring="http", store="", more=""):
         """Writes the settings of a server. store: a line for its block `jetstream`. more: lines beside that block."""
@@ -103,13 +107,14 @@ class NatsCluster:
                 server.resume()
                 server.kill()
 
-    def request(self, subject, body=b"", headers=b""):
+    def request(self, subject, body=b"", headers=b"", login=None):
         """What JetStream answers, through the first server. Empty: no answer came."""
         sizes = f"{len(headers)} {len(headers) + len(body)}" if headers else len(body)
         publish = f"{'HPUB' if headers else 'PUB'} {subject} answer {sizes}\r\n".encode() + headers + body
         try:
             with socket.create_connection((self.hosts[0], 4222), 5) as link, link.makefile("rb") as lines:
-                link.sendall(b'CONNECT {"verbose":false,"headers":true}\r\nSUB answer 1\r\n' + publish + b"\r\n")
+                options = json.dumps({"verbose": False, "headers": True, **(login or {})})
+                link.sendall(f"CONNECT {options}\r\nSUB answer 1\r\n".encode() + publish + b"\r\n")
                 return json.loads(next((line for line in lines if line.startswith(b"{")), "{}"))
         except OSError:
             return {}
@@ -146,13 +151,17 @@ class NatsCluster:
                 return self.servers[int(name[1:])]
         return None
 
-    def replica(self, server, stream):
-        """What this server's monitoring page says about its replica of the stream. Empty: nothing."""
+    def page(self, server, path):
+        """One of this server's monitoring pages. Empty: it has not answered with 200."""
         try:
-            with urllib.request.urlopen(f"http://{self.hosts[server.id]}:8222/jsz?streams=1", timeout=1) as answer:
-                accounts = json.load(answer).get("account_details") or []
+            with urllib.request.urlopen(f"http://{self.hosts[server.id]}:8222/{path}", timeout=1) as answer:
+                return json.load(answer)
         except OSError:
             return {}
+
+    def replica(self, server, stream):
+        """What this server's monitoring page says about its replica of the stream. Empty: nothing."""
+        accounts = self.page(server, "jsz?streams=1").get("account_details") or []
         return next((one for account in accounts for one in account.get("stream_detail") or [] if one["name"] == stream), {})
 
 

@@ -10,6 +10,7 @@ import time
 import unittest
 
 from tests.nats.cluster import NatsRing
+from tests.nats.credentials import certificate
 from tests.nats.disks import Disk, skip_without_disks
 from tests.nats.error_hints_test import findings, wait_green
 from tests.nats.gray_faults import SteppedClock, altered_calls, altered_syncs, cut_routes, slow_syncs
@@ -69,6 +70,30 @@ class Routes(GrayTest):
 
     def test_nodes_disconnect_from_an_isolated_nats_leader(self):
         self.check_cut(leader=0)
+
+    def test_nodes_leave_an_isolated_server_with_their_renewed_certificate(self):
+        ring = MachineRing(BINARIES, ping_ms=0.2)
+        ring.lists_own_server_first = False
+        load = self.start(ring)
+        old, new = (certificate(ring.folder, name) for name in ("old", "new"))
+        server, client = certificate(ring.folder, "server", old, ring.nats.hosts), certificate(ring.folder, "client", old)
+
+        def trust(authority):
+            ring.nats.reconfigure(more=f'tls {{ cert_file: "{server}.pem", key_file: "{server}.key", '
+                                       f'ca_file: "{authority}.pem", verify: true }}')
+        trust(old)
+        for node in ring.nodes:
+            node.stop()
+            node.environment["ANEL_LEDGER"] += f"?ca={old}.pem&cert={client}.pem&key={client}.key"
+            node.start()
+        wait_green(ring)
+        trust(new)  # as with an expiry, the open connections stay
+        wait_status(ring, "cannot connect to .*cert= and key=")
+        certificate(ring.folder, "client", new)
+        wait_green(ring)
+        with cut_routes(ring, 0):
+            load.wait_acks(3)
+            finish(self, ring, load)
 
     def test_nodes_keep_their_keys_while_the_key_stream_leader_is_unreachable(self):
         ring, load = self.start_at_first_server(**{LOG: 1, KEYS: 2})

@@ -182,6 +182,17 @@ class ServersTest(unittest.TestCase):
             push_text(ring, 0, "after")
             wait_until(lambda: ring.doctor().startswith("warn: the stream"), "the doctor misses no permission")
 
+    def test_a_node_works_undisturbed_without_the_permission_to_check_the_key_stream(self):
+        with OneNode() as ring:
+            ring.use(login="anel:secret@")
+            ring.serve(user_of_the_page(without="$JS.API.STREAM.INFO.ANELKEYS_orders"))
+            ring.node.start()
+            ring.wait_said("the replicas of the key stream cannot be checked")
+            push_text(ring, 0, "hello")
+            self.assertRegex(ring.doctor(), "^warn: .*STREAM.INFO.ANELKEYS_orders")
+            self.assertNotIn("ANELKEYS", str(ring.status(0)["warnings"]))
+            self.assertEqual(ring.said().count("Permissions Violation"), 1)
+
     def test_idle_nodes_form_one_ring_again_after_they_reconnect(self):
         """As after a short partition. No client pushes, so no refused round tells a node that its epoch is over."""
         with MutedRing(BINARIES) as ring:

@@ -14,7 +14,7 @@
 
 namespace anel {
 
-/// The status as reported by the log's leader.
+/// The status of the log or the key stream, as reported by its leader.
 struct LogReplicas {
     struct Replica {
         std::string server;
@@ -37,10 +37,22 @@ struct LogReplicas {
 /// What a server in ANEL_LEDGER says when it is asked directly.
 struct ServerHealth {
     std::string address;
-    bool answers = false;  ///< on its monitoring port or its client port
-    std::string name{};    ///< empty if its monitoring pages cannot be read
-    std::string error{};   ///< from its `/healthz` page
+    bool answers = false;               ///< on its client port, if only with a refusal
+    std::string name{};                 ///< empty if its monitoring pages cannot be read
+    std::string error{};                ///< from its `/healthz` page
+    std::string refusal{};              ///< why the login failed
+    std::optional<LogReplicas> keys{};  ///< the key stream, as seen through this server
+    std::string keys_hidden{};          ///< a warning if we may not ask about that stream
 
+    [[nodiscard]] bool accepts_us() const { return answers && refusal.empty(); }
+    /// Says why a node cannot fail over to this server, and what to do.
+    [[nodiscard]] std::string login_warning() const {
+        if (answers) return refusal;
+        return fmt::format(
+            "the server at {} does not answer: start it, or check the network. If it has been replaced, "
+            "update ANEL_LEDGER and restart the node",
+            address);
+    }
     /// Quotes `error`, and says what to do.
     [[nodiscard]] std::string warning() const {
         return fmt::format(

@@ -16,25 +16,61 @@ constexpr unsigned polls_to_blame_links = 3 * ClusterHealth::polls_before_warnin
 
 }  // namespace
 
-void ClusterHealth::saw(const std::optional<LogReplicas>& copies) {
-    if (!suspects_servers()) servers_.clear();
-    const bool has_grown = copies && std::exchange(last_position_, copies->last) < copies->last;
-    if (!copies || !copies->has_quorum()) {
-        // A leader hears from no replica during a slow sync, but the log cannot grow without a majority.
-        failed_polls_ = has_grown ? 0 : std::min(failed_polls_ + 1, polls_before_warning);
+void ClusterHealth::Stream::saw(const std::optional<LogReplicas>& status) {
+    const bool has_grown = status && std::exchange(last_position, status->last) < status->last;
+    if (!status || !status->has_quorum()) {
+        // A leader hears from no replica during a slow sync, but the stream cannot grow without a majority.
+        failed_polls = has_grown ? 0 : std::min(failed_polls + 1, polls_before_warning);
         return;
     }
-    failed_polls_ = 0;
-    const auto usual_lag = copies->last == last_.last ? 0 : lag_under_load;
-    auto before = std::exchange(polls_behind_, {});
-    for (const auto& replica : copies->replicas) {
-        if (replica.is_away || replica.lack > usual_lag) polls_behind_[replica.server] = before[replica.server] + 1;
+    failed_polls = 0;
+    const auto usual_lag = status->last == last.last ? 0 : lag_under_load;
+    auto before = std::exchange(polls_behind, {});
+    for (const auto& replica : status->replicas) {
+        if (replica.is_away || replica.lack > usual_lag) polls_behind[replica.server] = before[replica.server] + 1;
     }
-    last_ = *copies;
+    last = *status;
+}
+
+bool ClusterHealth::Stream::is_out_of_sync(const std::string& server) const {
+    const auto polls = polls_behind.find(server);
+    return polls != polls_behind.end() && polls->second >= polls_before_warning;
+}
+
+std::size_t ClusterHealth::Stream::copies() const {
+    if (!has_leader() || last.wanted == 0) return 0;
+    const auto current =
+        std::ranges::count_if(last.replicas, [this](const auto& one) { return !is_out_of_sync(one.server); });
+    return 1 + static_cast<std::size_t>(current);
+}
+
+void ClusterHealth::saw(const std::optional<LogReplicas>& copies) {
+    if (!log_.is_suspect() && keys_.polls_behind.empty()) {
+        for (auto& server : servers_) server.error.clear();  // it must not be blamed for the next problem
+    }
+    log_.saw(copies);
+}
+
+void ClusterHealth::saw(const std::vector<ServerHealth>& servers) {
+    servers_ = servers;
+    auto before = std::exchange(failed_logins_, {});
+    std::optional<LogReplicas> keys;
+    bool has_asked = false;
+    for (const auto& server : servers) {
+        if (!server.accepts_us()) failed_logins_[server.address] = before[server.address] + 1;
+        else if (server.keys_hidden.empty()) has_asked = true;
+        if (server.keys && !(keys && keys->has_quorum())) keys = server.keys;
+    }
+    if (has_asked) keys_.saw(keys);
+    else keys_ = {};
+}
+
+bool ClusterHealth::suspects_servers() const {
+    return log_.is_suspect() || keys_.is_suspect() || has_fewer_key_replicas() || !failed_logins_.empty();
 }
 
 void ClusterHealth::saw(Round durable) {
-    if (std::exchange(durable_, durable) < durable) failed_polls_ = 0;
+    if (std::exchange(durable_, durable) < durable) log_.failed_polls = 0;
 }
 
 void ClusterHealth::saw(const std::map<NodeId, NodeOutsideView>& outsiders, const std::set<NodeId>& unheard,
@@ -52,18 +88,6 @@ void ClusterHealth::saw(const std::map<NodeId, NodeOutsideView>& outsiders, cons
     own_address_ = own_address;
 }
 
-bool ClusterHealth::is_out_of_sync(const LogReplicas::Replica& replica) const {
-    const auto polls = polls_behind_.find(replica.server);
-    return polls != polls_behind_.end() && polls->second >= polls_before_warning;
-}
-
-std::size_t ClusterHealth::copies() const {
-    if (!reaches_quorum() || last_.wanted == 0) return 0;
-    const auto current =
-        std::ranges::count_if(last_.replicas, [this](const auto& one) { return !is_out_of_sync(one); });
-    return 1 + static_cast<std::size_t>(current);
-}
-
 std::set<NodeId> ClusterHealth::unreached() const {
     std::set<NodeId> nodes;
     for (const auto& [node, polls] : polls_unreached_) {
@@ -75,7 +99,9 @@ std::set<NodeId> ClusterHealth::unreached() const {
 std::vector<std::string> ClusterHealth::warnings() const {
     auto lines = server_errors();
     if (reaches_quorum()) {
-        add_copy_warnings(lines);
+        const auto quotes = lines.size();
+        add_copy_warnings(log_, "the log", lines);
+        if (lines.size() == quotes) add_failover_warnings(lines);  // otherwise, they would name the same server again
         add_node_warnings(lines);
     } else {
         lines.push_back(quorum_warning());
@@ -86,20 +112,21 @@ std::vector<std::string> ClusterHealth::warnings() const {
 std::vector<std::string> ClusterHealth::server_errors() const {
     std::vector<std::string> lines;
     for (const auto& server : servers_) {
-        if (!server.error.empty() && (!reaches_quorum() || is_out_of_sync({.server = server.name})))
+        if (!server.error.empty() &&
+            (!reaches_quorum() || log_.is_out_of_sync(server.name) || keys_.is_out_of_sync(server.name)))
             lines.push_back(server.warning());
     }
     return lines;
 }
 
 std::string ClusterHealth::slow_leader_text() const {
-    if (last_.leader.empty()) return "the NATS server is slow to store rounds. Check its disk and the network";
+    if (log_.last.leader.empty()) return "the NATS server is slow to store rounds. Check its disk and the network";
     if (!reaches_quorum())
-        return fmt::format("the NATS servers are slow or unavailable. Their last leader was {}", last_.leader);
+        return fmt::format("the NATS servers are slow or unavailable. Their last leader was {}", log_.last.leader);
     return fmt::format(
         "the NATS leader, {}, is slow to store rounds. Check the servers' disks and the network. If only the leader is "
         "slow, run nats stream cluster step-down {}",
-        last_.leader, last_.stream);
+        log_.last.leader, log_.last.stream);
 }
 
 std::vector<std::string> ClusterHealth::silent_servers() const {
@@ -112,7 +139,7 @@ std::vector<std::string> ClusterHealth::silent_servers() const {
 
 std::string ClusterHealth::quorum_warning() const {
     const auto silent = silent_servers();
-    const auto leader = last_.leader.empty() ? "" : fmt::format(" (the last one was {})", last_.leader);
+    const auto leader = log_.last.leader.empty() ? "" : fmt::format(" (the last one was {})", log_.last.leader);
     return fmt::format(
         "this node cannot find a working leader among the servers of ANEL_LEDGER{}{}", leader,
         silent.empty()
@@ -121,27 +148,48 @@ std::string ClusterHealth::quorum_warning() const {
                           fmt::join(silent, ", ")));
 }
 
-std::string_view ClusterHealth::state_of(const LogReplicas::Replica& replica) const {
+std::string_view ClusterHealth::state_of(const Stream& stream, const LogReplicas::Replica& replica) const {
     if (!replica.is_away) return "behind: wait for it to catch up, and check its disk if it does not";
     // A silent server cannot tell us its name, so check that there is one for each replica that is unaccounted for.
     const auto is_missing = [&](const LogReplicas::Replica& one) {
         return one.is_away && std::ranges::count(servers_, one.server, &ServerHealth::name) == 0;
     };
-    if (is_missing(replica) && std::ssize(silent_servers()) >= std::ranges::count_if(last_.replicas, is_missing))
+    if (is_missing(replica) && std::ssize(silent_servers()) >= std::ranges::count_if(stream.last.replicas, is_missing))
         return "unreachable: start it, or check its network";
     return "not replicating: check its log, its disk and its connections to the other servers";
 }
 
-void ClusterHealth::add_copy_warnings(std::vector<std::string>& lines) const {
-    const auto count = fmt::format("only {} of {} replicas of the log are up to date, so do not stop another server",
-                                   copies(), copies_wanted());
-    for (const auto& replica : last_.replicas) {
-        if (is_out_of_sync(replica))
-            lines.push_back(fmt::format("{}. The server {} is {}", count, replica.server, state_of(replica)));
+void ClusterHealth::add_copy_warnings(const Stream& stream, std::string_view name,
+                                      std::vector<std::string>& lines) const {
+    const auto count = fmt::format("only {} of {} replicas of {} are up to date, so do not stop another server",
+                                   stream.copies(), stream.last.wanted, name);
+    for (const auto& replica : stream.last.replicas) {
+        if (stream.is_out_of_sync(replica.server))
+            lines.push_back(fmt::format("{}. The server {} is {}", count, replica.server, state_of(stream, replica)));
     }
-    if (last_.replicas.size() + 1 < last_.wanted) {
+    if (stream.lacks_server())
         lines.push_back(count + ". A server was removed from the cluster: add one that has free space for the log");
+}
+
+void ClusterHealth::add_failover_warnings(std::vector<std::string>& lines) const {
+    if (keys_.has_leader()) add_copy_warnings(keys_, "the key stream " + keys_.last.stream, lines);
+    else
+        lines.emplace_back(
+            "the key stream has no working leader, and nodes reject all clients after 30 s without one: start any "
+            "server that is down, and check the servers' disks");
+    if (has_fewer_key_replicas()) {
+        lines.push_back(
+            fmt::format("the key stream has fewer replicas than the log, and the ring needs both: run nats stream edit "
+                        "{} --replicas {}",
+                        keys_.last.stream, copies_wanted()));
     }
+    for (const auto& server : servers_) {
+        if (!server.accepts_us() && failed_logins_.at(server.address) >= polls_before_warning)
+            lines.push_back(server.login_warning());
+    }
+    if (servers_.size() == 1 && copies_wanted() > 1)
+        lines.emplace_back(
+            "ANEL_LEDGER lists too few servers for this node to fail over: list them all, and restart the node");
 }
 
 void ClusterHealth::add_node_warnings(std::vector<std::string>& lines) const {

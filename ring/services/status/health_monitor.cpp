@@ -13,6 +13,7 @@ namespace anel {
 namespace {
 
 constexpr std::chrono::seconds poll_period{1};
+constexpr std::chrono::seconds survey_period{10};
 constexpr std::chrono::milliseconds outsider_timeout_min{800};
 constexpr std::chrono::milliseconds stop_noticed_within{20};
 
@@ -73,9 +74,17 @@ std::optional<Report> HealthMonitor::ask_loop(const std::stop_token& stop) const
 void HealthMonitor::ask_servers() {
     if (servers_.valid()) {
         if (servers_.wait_for(std::chrono::seconds{0}) == std::future_status::timeout) return;
-        health_.saw(servers_.get());
+        const auto servers = servers_.get();
+        health_.saw(servers);
+        for (const auto& server : servers) {
+            if (!server.keys_hidden.empty() && !std::exchange(has_logged_permission_, true))
+                log_warning("{}", server.keys_hidden);
+        }
     }
-    if (health_.suspects_servers()) servers_ = std::async(ask_servers_);
+    const auto now = std::chrono::steady_clock::now();
+    if (now < next_survey_ && !health_.suspects_servers()) return;
+    next_survey_ = now + survey_period;
+    servers_ = std::async(ask_servers_);
 }
 
 void HealthMonitor::ask_outsiders(const Report& report) {

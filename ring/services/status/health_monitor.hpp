@@ -32,7 +32,8 @@ public:
 private:
     void run(const std::stop_token& stop);
     [[nodiscard]] std::optional<Report> ask_loop(const std::stop_token& stop) const;
-    /// Asks in the background while there is a problem, so that a silent server does not delay the other polls.
+    /// Asks now and then, and continually while there is a problem. This runs in the background, so that a silent server
+    /// does not delay the other polls.
     void ask_servers();
     void ask_outsiders(const Report& report);
 
@@ -40,6 +41,8 @@ private:
     AskReplicas ask_replicas_;
     AskServers ask_servers_;
     std::future<std::vector<ServerHealth>> servers_;
+    std::chrono::steady_clock::time_point next_survey_;
+    bool has_logged_permission_ = false;
     ClusterHealth health_;
     std::jthread thread_;  ///< declared last, because it uses the other members
 };

@@ -83,6 +83,25 @@ BOOST_AUTO_TEST_CASE(a_server_is_unreachable_only_if_it_does_not_answer) {
     BOOST_TEST(says(health, "The server b is not replicating"));  // the old error is forgotten
 }
 
+BOOST_AUTO_TEST_CASE(a_healthy_log_does_not_hide_a_weak_key_stream_or_an_unusable_server) {
+    const auto whole = with_second({"b", false, 0});
+    ClusterHealth health;
+    health.saw(whole);
+    const auto survey = [&](const std::optional<LogReplicas>& keys, const ServerHealth& second = {"b:4222", true}) {
+        see_often(health, std::vector<ServerHealth>{{.address = "a:4222", .answers = true, .keys = keys}, second});
+        BOOST_TEST(health.suspects_servers() == !health.warnings().empty());
+        return health;
+    };
+    BOOST_TEST(says(survey(with_second({"b", true, 0})), "only 2 of 3 replicas of the key stream"));
+    BOOST_TEST(says(survey(std::nullopt), "the key stream has no working leader"));
+    BOOST_TEST(says(survey(LogReplicas{.wanted = 1, .replicas = {}}), "--replicas 3"));
+    BOOST_TEST(says(survey(whole, {"b:4222"}), "the server at b:4222 does not answer"));
+    BOOST_TEST(says(survey(whole, {.address = "b:4222", .answers = true, .refusal = "expired"}), "expired"));
+    BOOST_TEST(survey(whole).warnings().empty());
+    health.saw(std::vector<ServerHealth>{{.address = "a:4222", .answers = true, .keys = whole}});
+    BOOST_TEST(says(health, "lists too few servers"));
+}
+
 BOOST_AUTO_TEST_CASE(a_growing_log_proves_that_the_servers_have_a_quorum) {
     ClusterHealth health;
     for (std::uint64_t poll = 0; poll < 12; ++poll) {

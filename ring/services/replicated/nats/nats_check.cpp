@@ -13,7 +13,7 @@
 #include "common/thread_name.hpp"
 #include "common/try.hpp"
 #include "ring/services/replicated/nats/nats.hpp"
-#include "ring/services/replicated/nats/nats_login.hpp"
+#include "ring/services/replicated/nats/nats_replicas.hpp"
 
 namespace anel {
 namespace {
@@ -124,21 +124,37 @@ ServersVerdict judge_servers(NatsPages& pages, const EngineAddress& address, con
     return verdict;
 }
 
-std::vector<ServerHealth> ask_for_health(NatsPages& pages, const EngineAddress& address) {
-    const auto ask = [&](const std::string& server) {
-        name_this_thread("anel-nats-check");
-        auto health = pages.health_of(endpoint_of(server).value_or(Endpoint{}));
-        if (health.answers) return health;
-        const auto handle = nats_options_for(address).and_then(
-            [&](const NatsOptions& options) { return log_in(options.get(), server, std::chrono::seconds{2}); });
-        health.answers = !handle || *handle;  // a rejection is an answer too
-        return health;
-    };
+ServerSurvey::ServerSurvey(const NatsConnection& connection, EngineAddress address)
+    : connection_{connection}, address_{std::move(address)}, pages_{address_.ca, connection} {
+    while (logins_.size() < address_.servers.size()) logins_.emplace_back(address_);
+}
+
+std::vector<ServerHealth> ServerSurvey::ask() {
     std::vector<std::future<ServerHealth>> asked;
-    for (const auto& server : address.servers) asked.push_back(std::async(ask, server));
+    for (std::size_t at = 0; at < logins_.size(); ++at)
+        asked.push_back(std::async([this, at] { return ask_one(address_.servers[at], logins_[at]); }));
     std::vector<ServerHealth> answers;
     for (auto& one : asked) answers.push_back(one.get());
     return answers;
+}
+
+ServerHealth ServerSurvey::ask_one(const std::string& server, NatsLogin& login) {
+    name_this_thread("anel-nats-check");
+    const auto timeout = std::chrono::seconds{2} + connection_.extra_time();
+    auto health = pages_.health_of(endpoint_of(server).value_or(Endpoint{}));
+    auto handle = login.to(server, timeout);
+    health.answers = !handle || *handle;
+    if (!handle) health.refusal = handle.error().message();
+    if (!handle || !*handle) return health;
+    // Ask on this temporary connection, so that a missing permission disturbs nothing else.
+    NatsSocket socket{std::move(*handle), server};
+    const auto response = socket.request({.subject = "$JS.API.STREAM.INFO." + keys_stream_of(address_)});
+    socket.ping(timeout);
+    if (const auto refusal = socket.refusal(); !refusal.empty())
+        health.keys_hidden = "the replicas of the key stream cannot be checked, because " + refusal;
+    else if (const auto info = response->pop_answer(std::chrono::steady_clock::now() + timeout))
+        health.keys = log_replicas_of(info->body);
+    return health;
 }
 
 std::optional<Error> judge_stream(const EngineAddress& address, const StreamFacts& stream) {

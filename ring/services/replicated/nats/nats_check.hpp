@@ -27,8 +27,21 @@ struct ServersVerdict {
 [[nodiscard]] ServersVerdict judge_servers(NatsPages& pages, const EngineAddress& address,
                                            const std::optional<StreamFacts>& stream);
 
-/// Asks all listed servers in parallel. If a monitoring page is unavailable, tries to log in instead.
-[[nodiscard]] std::vector<ServerHealth> ask_for_health(NatsPages& pages, const EngineAddress& address);
+/// Finds out whether a node could fail over to each server in ANEL_LEDGER, by logging in to it. Not thread-safe.
+class ServerSurvey {
+public:
+    /// @param connection  supplies the timeouts, and must outlive this object
+    ServerSurvey(const NatsConnection& connection, EngineAddress address);
+    [[nodiscard]] std::vector<ServerHealth> ask();
+
+private:
+    [[nodiscard]] ServerHealth ask_one(const std::string& server, NatsLogin& login);
+
+    const NatsConnection& connection_;
+    EngineAddress address_;
+    NatsPages pages_;
+    std::vector<NatsLogin> logins_;  ///< one for each server
+};
 
 /// Returns a warning if the stream's settings can discard rounds that a node still needs. This does not prevent
 /// startup.

@@ -8,7 +8,6 @@
 #include "common/thread_name.hpp"
 #include "common/try.hpp"
 #include "ring/services/replicated/nats/nats.hpp"
-#include "ring/services/replicated/nats/nats_login.hpp"
 #include "ring/services/replicated/nats/nats_probe.hpp"
 
 namespace anel {
@@ -48,7 +47,8 @@ void NatsConnection::keep_open(const std::stop_token& stop) {
         failed_ = opened ? std::nullopt : std::optional{opened.error()};
         if (opened) ++openings_;
         changed_.notify_all();
-        if (!opened) changed_.wait_for(lock, stop, options_ ? try_again_after : after_a_refusal, [] { return false; });
+        if (!opened)
+            changed_.wait_for(lock, stop, was_refused_ ? after_a_refusal : try_again_after, [] { return false; });
         lock.unlock();
         if (stop.stop_requested()) return;
         if (last) last->close();
@@ -58,17 +58,6 @@ void NatsConnection::keep_open(const std::stop_token& stop) {
 }
 
 Result<NatsConnection::Socket> NatsConnection::open(const std::string& silent, const std::stop_token& stop) {
-    // Until the first connection succeeds, leave error reporting to the caller, because the servers may still be
-    // starting.
-    const auto fails = [&](const Error& error) {
-        if (openings_ > 0 && !stop.stop_requested()) warnings_->report(error);
-        return tl::unexpected{error};
-    };
-    if (!options_) {
-        auto options = nats_options_for(address_);
-        if (!options) return fails(options.error());
-        options_ = std::move(*options);
-    }
     auto servers = address_.servers;  // keep the order, because the first server may be local
     std::stable_partition(servers.begin(), servers.end(), [&](const auto& server) { return server != silent; });
     std::optional<Error> refused;
@@ -76,23 +65,30 @@ Result<NatsConnection::Socket> NatsConnection::open(const std::string& silent, c
         if (stop.stop_requested()) break;
         auto handle = try_server(server);
         if (handle && *handle) return std::make_shared<NatsSocket>(std::move(*handle), server);
-        if (handle) continue;
-        warnings_->report(handle.error());
-        if (!refused) refused = handle.error();
+        if (!handle && !refused) refused = handle.error();
     }
-    if (refused) {
-        options_.reset();  // reload the files, in case a certificate was renewed
-        return tl::unexpected{*refused};
-    }
+    was_refused_ = refused.has_value();
+    if (refused) return tl::unexpected{*refused};
     const auto all = hide_passwords(fmt::format("{}", fmt::join(address_.servers, ",")));
-    return fails({ErrorCode::unreachable, fmt::format("no server answers at {}", all)});
+    const Error silence{ErrorCode::unreachable, fmt::format("no server answers at {}", all)};
+    // Until the first connection succeeds, leave this to the caller, because the servers may still be starting.
+    if (openings_ > 0 && !stop.stop_requested()) warnings_->report(silence);
+    return tl::unexpected{silence};
+}
+
+Result<NatsHandle> NatsConnection::log_in(const std::string& server) {
+    auto handle = login_.to(server, login_timeout_.get());
+    // At startup, an unusable file is a fatal error instead.
+    if (!handle && (openings_ > 0 || handle.error().code != ErrorCode::bad_configuration))
+        warnings_->report(handle.error());
+    return handle;
 }
 
 Result<NatsHandle> NatsConnection::try_server(const std::string& server) {
     while (true) {
         const auto timeout = login_timeout_.get();
         const auto began = Clock::now();
-        auto handle = log_in(options_.get(), server, timeout);
+        auto handle = log_in(server);
         if (!handle || !*handle) {
             login_timeout_.unanswered(Clock::now() - began);
             return handle;
@@ -138,7 +134,7 @@ NatsConnection::Socket NatsConnection::try_alternative(NatsSocket& current) {
     if (others.empty()) return nullptr;
     const auto& server = others[alternatives_tried_++ % others.size()];
     const auto began = Clock::now();
-    auto handle = log_in(options_.get(), server, login_timeout_.get()).value_or(nullptr);
+    auto handle = log_in(server).value_or(nullptr);
     if (!handle) return nullptr;
     auto other = std::make_shared<NatsSocket>(std::move(handle), server);
     const auto timeout = request_timeout_.get() + std::chrono::ceil<std::chrono::milliseconds>(Clock::now() - began);

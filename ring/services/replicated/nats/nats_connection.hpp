@@ -22,6 +22,7 @@
 #include "common/result.hpp"
 #include "ring/services/replicated/engine_address.hpp"
 #include "ring/services/replicated/growing_timeout.hpp"
+#include "ring/services/replicated/nats/nats_login.hpp"
 #include "ring/services/replicated/nats/nats_socket.hpp"
 #include "ring/services/replicated/warnings.hpp"
 
@@ -82,6 +83,8 @@ private:
     /// Tries to connect to each server once.
     /// @param silent  a server that has stopped responding, which is tried last
     [[nodiscard]] Result<Socket> open(const std::string& silent, const std::stop_token& stop);
+    /// Logs in, and reports a refusal.
+    [[nodiscard]] Result<NatsHandle> log_in(const std::string& server);
     /// Calls log_in() with an adaptive timeout.
     [[nodiscard]] Result<NatsHandle> try_server(const std::string& server);
     /// Returns when this socket has to be replaced.
@@ -94,7 +97,8 @@ private:
     const std::shared_ptr<Warnings> warnings_;
     GrowingTimeout login_timeout_;
     GrowingTimeout request_timeout_;
-    NatsOptions options_;                 ///< used only by the thread
+    NatsLogin login_{address_};           ///< used only by the thread
+    bool was_refused_ = false;            ///< used only by the thread
     std::size_t alternatives_tried_ = 0;  ///< used only by the thread
     std::atomic<std::size_t> payload_bytes_max_ = 0;
     std::atomic<std::uint64_t> openings_ = 0;

@@ -8,7 +8,6 @@
 #include "common/try.hpp"
 #include "ring/services/replicated/nats/nats.hpp"
 #include "ring/services/replicated/nats/nats_check.hpp"
-#include "ring/services/replicated/nats/nats_login.hpp"
 
 namespace anel {
 namespace {
@@ -16,19 +15,18 @@ namespace {
 /// The timeout is generous because `anel doctor`, unlike a node, does not retry with longer timeouts.
 constexpr std::chrono::seconds doctor_timeout{5};
 
-/// Returns a message for each server that rejects the login, since a node may fail over to any of them.
-Result<std::vector<std::string>> refused_logins(const EngineAddress& address) {
-    const auto options = ANEL_TRY(nats_options_for(address));
+/// Returns a message for each server that a node could not fail over to, or else for a missing permission.
+std::vector<std::string> login_warnings(const std::vector<ServerHealth>& servers) {
     std::vector<std::string> lines;
-    for (const auto& server : address.servers) {
-        if (const auto handle = log_in(options.get(), server, doctor_timeout); !handle)
-            lines.push_back(handle.error().message());
+    for (const auto& server : servers) {
+        if (!server.accepts_us()) lines.push_back(server.login_warning());
     }
+    if (lines.empty() && !servers.front().keys_hidden.empty()) lines.push_back(servers.front().keys_hidden);
     return lines;
 }
 
 /// Waits long enough for a leader election. An error quotes the servers that know a cause.
-Result<std::optional<StreamFacts>> wait_for_stream(NatsConnection& connection, NatsPages& pages,
+Result<std::optional<StreamFacts>> wait_for_stream(NatsConnection& connection, ServerSurvey& survey,
                                                    const EngineAddress& address) {
     const auto until = std::chrono::steady_clock::now() + std::chrono::seconds{10};
     auto stream = ask_for_stream(connection, address);
@@ -36,7 +34,7 @@ Result<std::optional<StreamFacts>> wait_for_stream(NatsConnection& connection, N
         std::this_thread::sleep_for(std::chrono::milliseconds{200});
     }
     if (stream) return stream;
-    for (const auto& server : ask_for_health(pages, address)) {
+    for (const auto& server : survey.ask()) {
         if (!server.error.empty()) stream.error().cause += "; " + server.warning();
     }
     return stream;
@@ -71,9 +69,10 @@ Result<ServersFound> check_nats_servers(const EngineAddress& address) {
     ANEL_TRY(check_hosts(address));
     NatsConnection connection{address, std::make_shared<Warnings>(), doctor_timeout};
     ANEL_TRY(check_connection(connection, address));
-    auto warnings = ANEL_TRY(refused_logins(address));
+    ServerSurvey survey{connection, address};
+    auto warnings = login_warnings(survey.ask());
     NatsPages pages{address.ca, connection};
-    const auto stream = ANEL_TRY(wait_for_stream(connection, pages, address));
+    const auto stream = ANEL_TRY(wait_for_stream(connection, survey, address));
     const auto verdict = judge_servers(pages, address, stream);
     if (!address.unchecked && verdict.unsafe) return wrong_ledger(verdict.unsafe->cause, verdict.unsafe->hint);
     if (!address.unchecked && verdict.none_says) return failure(ErrorCode::unreachable, verdict.unknown);

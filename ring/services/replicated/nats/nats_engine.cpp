@@ -170,9 +170,7 @@ Result<Engine> open_nats(const EngineAddress& address, const std::optional<LogSt
         const auto info = second->ask(what, nlohmann::json::object(), 1s);
         return info ? log_replicas_of(info->body) : std::nullopt;
     };
-    engine.ask_servers = [second, address, pages = std::make_shared<NatsPages>(address.ca, *second)] {
-        return ask_for_health(*pages, address);
-    };
+    engine.ask_servers = [second, survey = std::make_shared<ServerSurvey>(*second, address)] { return survey->ask(); };
     return engine;
 }
 

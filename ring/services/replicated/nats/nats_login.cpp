@@ -8,6 +8,7 @@
 #include <cstring>
 #include <fstream>
 #include <optional>
+#include <sstream>
 #include <vector>
 
 #include "common/try.hpp"
@@ -88,14 +89,7 @@ Result<void> set_credentials(natsOptions* options, const std::string& path) {
                                 : natsOptions_SetNKeyFromSeed(options, nkey->c_str(), path.c_str()));
 }
 
-}  // namespace
-
 Result<NatsOptions> nats_options_for(const EngineAddress& address) {
-    for (const auto& path : {address.ca, address.cert, address.key, address.creds}) {
-        if (!path.empty() && !std::ifstream{path}) {
-            return unusable_file(fmt::format("{} cannot be read: {}", path, std::strerror(errno)));
-        }
-    }
     natsOptions* made = nullptr;
     ANEL_TRY(check_loaded(natsOptions_Create(&made)));
     NatsOptions options{made};
@@ -103,6 +97,8 @@ Result<NatsOptions> nats_options_for(const EngineAddress& address) {
     natsOptions_SetAllowReconnect(made, false);
     natsOptions_SetSendAsap(made, true);
     natsOptions_SetPingInterval(made, 0);  // NatsConnection sends the pings
+    // NatsSocket::refusal() reports errors, which libnats would otherwise print.
+    natsOptions_SetErrorHandler(made, [](natsConnection*, natsSubscription*, natsStatus, void*) {}, nullptr);
     // libnats ignores the URL scheme, so enable TLS explicitly. Otherwise, it is used only if the server requires it.
     if (address.scheme == "tls" || !address.ca.empty() || !address.cert.empty()) {
         ANEL_TRY(check_loaded(natsOptions_SetSecure(made, true)));
@@ -150,6 +146,23 @@ Result<NatsHandle> log_in(natsOptions* options, const std::string& server, std::
     }
     if (status == NATS_ERR || status == NATS_PROTOCOL_ERROR) return refused("see the server's log for details");
     return NatsHandle{};
+}
+
+}  // namespace
+
+Result<NatsHandle> NatsLogin::to(const std::string& server, std::chrono::milliseconds timeout) {
+    std::ostringstream files;
+    for (const auto& path : {address_.ca, address_.cert, address_.key, address_.creds}) {
+        if (path.empty()) continue;
+        const std::ifstream file{path};
+        if (!file) return unusable_file(fmt::format("{} cannot be read: {}", path, std::strerror(errno)));
+        files << file.rdbuf();
+    }
+    if (std::exchange(files_, files.str()) != files.view()) options_.reset();
+    if (!options_) options_ = ANEL_TRY(nats_options_for(address_));
+    auto handle = log_in(options_.get(), server, timeout);
+    if (!handle) options_.reset();  // the system's CAs may have changed
+    return handle;
 }
 
 }  // namespace anel
