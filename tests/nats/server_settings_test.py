@@ -5,6 +5,7 @@ import os
 import random
 import re
 import subprocess
+import time
 import unittest
 
 from tests.nats.cluster import HERE, NatsCluster, NatsRing, Ring, find_server
@@ -258,6 +259,19 @@ class ServersTest(unittest.TestCase):
 
 
 class Stream(unittest.TestCase):
+    def test_an_idle_node_makes_few_requests(self):
+        with OneNode() as ring:
+            ring.serve()
+            ring.use()
+            ring.node.start()
+            push_text(ring, 0, "one")
+
+            def requests():
+                return wait_until(lambda: ring.nats.page(ring.nats.servers[0], "jsz"), "the page answers")["api"]["total"]
+            began, before = time.monotonic(), requests()
+            wait_until(lambda: requests() >= before + 15, "the node polls", 0.2)
+            self.assertLess(15 / (time.monotonic() - began), 4.5)  # it was 6.7 without sharing
+
     def test_stream_limits_that_drop_old_rounds_are_reported(self):
         with OneNode() as ring:
             ring.serve()

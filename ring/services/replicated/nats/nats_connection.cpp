@@ -8,7 +8,6 @@
 #include "common/thread_name.hpp"
 #include "common/try.hpp"
 #include "ring/services/replicated/nats/nats.hpp"
-#include "ring/services/replicated/nats/nats_probe.hpp"
 
 namespace anel {
 namespace {
@@ -29,9 +28,10 @@ constexpr int failed_probes_max = 2;
 // --- reconnecting --------------------------------------------------------------------------------
 
 NatsConnection::NatsConnection(EngineAddress address, std::shared_ptr<Warnings> warnings,
-                               std::chrono::milliseconds least)
+                               std::chrono::milliseconds least, std::shared_ptr<RecentAnswers> recent)
     : address_{std::move(address)},
       warnings_{std::move(warnings)},
+      recent_{std::move(recent)},
       login_timeout_{std::max(usual_login_timeout, least), 1},
       request_timeout_{std::max(usual_timeout, least)},
       thread_{[this](const std::stop_token& stop) { keep_open(stop); }} {}
@@ -118,7 +118,7 @@ NatsConnection::Socket NatsConnection::watch(NatsSocket& current, const std::sto
         if (current.is_closed()) break;
         // An account may have a lower limit, which the server reports after login.
         payload_bytes_max_ = current.payload_bytes_max();
-        const auto reach = NatsProbe{current, address_}.result(Clock::now() + ping_interval);
+        const auto reach = NatsProbe{current, address_, *recent_}.result(Clock::now() + ping_interval);
         if (reach.leader && std::exchange(leader, reach.leader).value_or(*reach.leader) != leader) ++leader_changes_;
         failed_probes = reach.log && reach.keys ? 0 : std::min(failed_probes + 1, failed_probes_max);
         if (auto better = failed_probes == failed_probes_max ? try_alternative(current) : nullptr) return better;
@@ -187,8 +187,11 @@ std::shared_ptr<NatsQueue> NatsConnection::begin_request(NatsOutgoing message) {
 
 std::optional<JetStreamAnswer> NatsConnection::request(const NatsOutgoing& message, std::chrono::milliseconds timeout) {
     const auto began = Clock::now();
-    auto answer = begin_request(message)->pop_answer(began + timeout + extra_time());
+    const auto used = socket();
+    auto answer = used ? used->request(message)->pop_answer(began + timeout + extra_time()) : std::nullopt;
     if (answer) {
+        if (message.subject == log_info_subject(address_) || message.subject == key_read_subject(address_))
+            recent_->put(used->server(), message.subject, began, *answer);
         request_timeout_.answered(Clock::now() - began);
         report_refusal(*answer);
     } else {
@@ -200,6 +203,12 @@ std::optional<JetStreamAnswer> NatsConnection::request(const NatsOutgoing& messa
 std::optional<JetStreamAnswer> NatsConnection::ask(const std::string& what, const nlohmann::json& body,
                                                    std::chrono::milliseconds timeout) {
     return request({.subject = "$JS.API." + what, .text = body.dump()}, timeout);
+}
+
+std::optional<JetStreamAnswer> NatsConnection::recent_log_info() {
+    const auto used = socket();
+    const auto known = used ? recent_->get(used->server(), log_info_subject(address_)) : std::nullopt;
+    return known ? known : request({.subject = log_info_subject(address_)}, std::chrono::seconds{1});
 }
 
 void NatsConnection::report_refusal(const JetStreamAnswer& answer) const {

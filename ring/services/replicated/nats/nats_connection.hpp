@@ -23,7 +23,7 @@
 #include "ring/services/replicated/engine_address.hpp"
 #include "ring/services/replicated/growing_timeout.hpp"
 #include "ring/services/replicated/nats/nats_login.hpp"
-#include "ring/services/replicated/nats/nats_socket.hpp"
+#include "ring/services/replicated/nats/nats_probe.hpp"
 #include "ring/services/replicated/warnings.hpp"
 
 namespace anel {
@@ -37,7 +37,9 @@ public:
 
     /// Starts connecting to the first listed server that accepts this node.
     /// @param least  the minimum timeout, for callers that do not retry
-    NatsConnection(EngineAddress address, std::shared_ptr<Warnings> warnings, std::chrono::milliseconds least = {});
+    /// @param recent  shared with the node's other connection
+    NatsConnection(EngineAddress address, std::shared_ptr<Warnings> warnings, std::chrono::milliseconds least = {},
+                   std::shared_ptr<RecentAnswers> recent = std::make_shared<RecentAnswers>());
 
     /// Waits until connected, or until every server has been tried once. Fails with `unreachable` if no server responds
     /// or accepts the login, or with `bad_configuration` if a file is unusable.
@@ -55,6 +57,8 @@ public:
     [[nodiscard]] std::optional<JetStreamAnswer> ask(const std::string& what,
                                                      const nlohmann::json& body = nlohmann::json::object(),
                                                      std::chrono::milliseconds timeout = usual_timeout);
+    /// Returns the log's STREAM.INFO, which may be a second old. Waits up to a second for it.
+    [[nodiscard]] std::optional<JetStreamAnswer> recent_log_info();
     /// Tests permissions by publishing `{}` to some subjects and briefly subscribing to others. Fails with
     /// `unreachable` and the server's message if permission is denied.
     [[nodiscard]] Result<void> try_subjects(const std::vector<std::string>& to_publish,
@@ -95,6 +99,7 @@ private:
 
     const EngineAddress address_;
     const std::shared_ptr<Warnings> warnings_;
+    const std::shared_ptr<RecentAnswers> recent_;
     GrowingTimeout login_timeout_;
     GrowingTimeout request_timeout_;
     NatsLogin login_{address_};           ///< used only by the thread

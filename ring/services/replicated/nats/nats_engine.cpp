@@ -49,10 +49,11 @@ auto keep_trying(Warnings& warnings, Attempt attempt) {
 struct SecondConnection {
     std::shared_ptr<NatsConnection> connection;
     std::unique_ptr<NatsRegister> nodes;
+    std::shared_ptr<RecentAnswers> recent = std::make_shared<RecentAnswers>();
 
     /// Safe to call repeatedly. See NatsConnection::wait_until_tried() for the errors.
     Result<void> open(const EngineAddress& address, const std::shared_ptr<Warnings>& warnings) {
-        if (!connection) connection = std::make_shared<NatsConnection>(address, warnings);
+        if (!connection) connection = std::make_shared<NatsConnection>(address, warnings, 0ms, recent);
         ANEL_TRY(connection->wait_until_tried());
         if (!nodes) nodes = std::make_unique<NatsRegister>(connection, register_subject_of(address));
         return {};
@@ -144,8 +145,8 @@ Result<Engine> open_nats(const EngineAddress& address, const std::optional<LogSt
     engine.warnings =
         std::make_shared<Warnings>([](const std::string& text) { log_warning("ledger (ANEL_LEDGER): {}", text); },
                                    [](const std::string& text) { log_info("resolved: {}", text); });
-    auto for_log = std::make_unique<NatsConnection>(address, engine.warnings);
     SecondConnection other;
+    auto for_log = std::make_unique<NatsConnection>(address, engine.warnings, 0ms, other.recent);
     const auto open_second = [&] { return other.open(address, engine.warnings); };
     const auto may_make = [&] {
         return open_second().and_then([&] { return check_no_node_lives(*other.nodes, address); });
@@ -166,8 +167,8 @@ Result<Engine> open_nats(const EngineAddress& address, const std::optional<LogSt
     engine.rotation = std::make_unique<NatsValue>(second, address, about.start.id, "-rotation");
     engine.readers = std::make_unique<NatsValue>(second, address, about.start.id, "-readers");
     engine.watch = std::make_shared<NatsWatch>(second, address);
-    engine.ask_replicas = [second, what = "STREAM.INFO." + stream_of(address)] {
-        const auto info = second->ask(what, nlohmann::json::object(), 1s);
+    engine.ask_replicas = [second] {
+        const auto info = second->recent_log_info();
         return info ? log_replicas_of(info->body) : std::nullopt;
     };
     engine.ask_servers = [second, survey = std::make_shared<ServerSurvey>(*second, address)] { return survey->ask(); };

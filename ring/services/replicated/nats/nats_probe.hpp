@@ -4,6 +4,9 @@
 // even goes on responding as the leader for up to 20 s (seen with nats-server 2.15.1).
 #pragma once
 
+#include <map>
+#include <mutex>
+
 #include "ring/services/replicated/nats/nats_socket.hpp"
 
 namespace anel {
@@ -22,16 +25,35 @@ struct NatsReach {
     }
 };
 
+/// The latest responses about the two streams, through each server. Several parts of a node need them every second, and
+/// only the first has to ask. Use them only for monitoring, because they may be out of date. Thread-safe.
+class RecentAnswers {
+public:
+    void put(const std::string& server, const std::string& subject, NatsQueue::Time asked_at,
+             const JetStreamAnswer& answer);
+    [[nodiscard]] std::optional<JetStreamAnswer> get(const std::string& server, const std::string& subject);
+
+private:
+    std::mutex mutex_;
+    std::map<std::pair<std::string, std::string>, std::pair<NatsQueue::Time, JetStreamAnswer>> answers_;
+};
+
+[[nodiscard]] std::string log_info_subject(const EngineAddress& address);
+[[nodiscard]] std::string key_read_subject(const EngineAddress& address);
+
 class NatsProbe {
 public:
-    /// Sends the requests without waiting.
-    NatsProbe(NatsSocket& socket, const EngineAddress& address);
+    /// Sends the requests that `recent` cannot answer, without waiting.
+    NatsProbe(NatsSocket& socket, const EngineAddress& address, RecentAnswers& recent);
     /// Waits for the responses. Call this only once.
     [[nodiscard]] NatsReach result(NatsQueue::Time until);
 
 private:
-    std::shared_ptr<NatsQueue> log_;
-    std::shared_ptr<NatsQueue> keys_;
+    using Response = std::function<std::optional<JetStreamAnswer>(NatsQueue::Time until)>;
+    [[nodiscard]] static Response ask(NatsSocket& socket, const NatsOutgoing& request, RecentAnswers& recent);
+
+    Response log_;
+    Response keys_;
 };
 
 /// Probes two servers at the same moment, and returns whether `other` reaches a leader that `current` does not.
