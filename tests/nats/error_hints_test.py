@@ -42,6 +42,7 @@ class ErrorHints(unittest.TestCase):
                 while sent < 40 and ring.status(2)["state"] != "paused":  # it has reserved some space
                     sent = push_text(ring, 0, os.urandom(250_000).hex())
                 wait_until(lambda: ring.status(2)["state"] == "paused", "the node pauses")
+                ring.wait_healthy([0, 1])  # an ack alone may come before or during the view change
                 sent = push_text(ring, 0, "while it is paused")
                 with Dealer(ring, 2, "late", 1) as client:
                     self.assertEqual(client.hello()[3], "disk_full")
