@@ -244,7 +244,7 @@ private:
     }
     void handle(const ClientArrived& arrived) {
         clients_.arrived(arrived);
-        if (fast_) fast_->request_arrived();
+        if (fast_) fast_->request_arrived(arrived.connection);
         work_waits_ = true;
     }
     void handle(const LeaveAsked&) { leave_within(context_.config.timing.leave_timeout); }

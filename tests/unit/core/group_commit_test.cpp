@@ -55,16 +55,19 @@ struct BusyRing : SmallRing {
     std::optional<NodeId> named_by(std::uint64_t node) const { return hosts.at({node}).node->holder_hint(); }
 };
 
-struct RemoteLoad {
+enum class Commit { append, sync };
+
+struct SlowLoad {
     double per_round = 0;  ///< messages
     Duration mean_ack_time{};
 };
 
-/// A hundred appends to a replicated log. Each client sends its next message some time after the ack of the last one.
-RemoteLoad run_remote_load(Duration append, const std::vector<Duration>& pauses) {
+/// A hundred rounds on a slow ledger. Each client sends its next message some time after the ack of the last one.
+SlowLoad run_load(Commit commit, Duration takes, const std::vector<Duration>& pauses) {
     auto config = fast_config();
-    config.remote_ledger = true;
-    BusyRing ring{std::vector<std::uint64_t>(pauses.size(), 0), config, append};
+    config.remote_ledger = commit == Commit::append;
+    BusyRing ring{std::vector<std::uint64_t>(pauses.size(), 0), config, config.remote_ledger ? takes : Duration{}};
+    ring.sync_time = config.remote_ledger ? Duration{} : takes;
     const auto before = ring.ledger.rounds.size();
     std::vector<std::optional<Instant>> send_at;
     for (const auto pause : pauses) send_at.emplace_back(ring.now + pause);
@@ -209,9 +212,21 @@ BOOST_AUTO_TEST_CASE(acks_name_the_holder_unless_the_acking_node_is_the_holder) 
 
 BOOST_AUTO_TEST_CASE(nearby_clients_share_one_append_to_a_slow_replicated_log) {
     for (const auto append : {1ms, 3ms, 8ms, 30ms}) {
-        const auto load = run_remote_load(append, {100us, 200us, 300us, 400us, 500us});
+        const auto load = run_load(Commit::append, append, {100us, 200us, 300us, 400us, 500us});
         BOOST_TEST(load.per_round > 4.7, append.count() << " ms: " << load.per_round);
     }
+}
+
+BOOST_AUTO_TEST_CASE(waiting_clients_share_one_sync_of_a_slow_disk) {
+    for (const auto& pauses : {std::vector<Duration>{100us, 600us}, {100us, 400us, 700us, 900us, 1100us}}) {
+        const auto load = run_load(Commit::sync, 5ms, pauses);
+        BOOST_TEST(load.mean_ack_time.count() < Duration{6500us}.count());
+    }
+}
+
+BOOST_AUTO_TEST_CASE(a_slow_disk_does_not_make_a_lone_client_or_pausing_clients_wait_longer) {
+    BOOST_TEST(run_load(Commit::sync, 5ms, {100us}).mean_ack_time.count() <= Duration{5100us}.count());
+    BOOST_TEST(run_load(Commit::sync, 5ms, {9ms, 13ms, 17ms, 23ms}).mean_ack_time.count() <= Duration{7500us}.count());
 }
 
 BOOST_AUTO_TEST_CASE(a_round_does_not_wait_for_clients_slower_than_the_replicated_log) {
@@ -219,7 +234,7 @@ BOOST_AUTO_TEST_CASE(a_round_does_not_wait_for_clients_slower_than_the_replicate
         const Duration far = append * 5 / 2;
         for (const auto& pauses : {std::vector<Duration>(5, far), {100us, 200us, 300us, far, far + 1ms}}) {
             // Without any wait, a message needs the rest of the append in progress, and its own.
-            const auto load = run_remote_load(append, pauses);
+            const auto load = run_load(Commit::append, append, pauses);
             BOOST_TEST(load.mean_ack_time.count() <= Duration{2 * append}.count(),
                        append.count() << " ms: " << load.mean_ack_time.count());
         }

@@ -64,7 +64,23 @@ void FastTokenHandler::round_returned() {
 
 void FastTokenHandler::stop_resting() {
     if (!held_->open || !has_bids_here()) open_round();
+    else if (waits_for_sync()) gathering_.end();  // its acks start a new wait
     else if (!gathering_.waits(clients_.pending_bytes(), context_.now.steady)) bid_and_close();
+}
+
+/// Only our own clients are held back. A remote ledger needs no such wait, because the token waits for each append.
+bool FastTokenHandler::waits_for_sync() const {
+    const bool is_syncing =
+        !context_.config.remote_ledger && !writer_.is_all_durable() && context_.durable < context_.tip.round;
+    const bool is_urgent = woken_by_ != 0 || direct_.has_copies() || context_.round_is_due();
+    return is_syncing && !is_urgent && gathering_.joins_next_group(clients_.pending_bytes());
+}
+
+void FastTokenHandler::acks_sent() {
+    const auto now = context_.now.steady;
+    if (!context_.config.remote_ledger && !writer_.is_all_durable())
+        gathering_.sync_took(now - std::exchange(syncing_since_, now));
+    gathering_.acks_sent(context_.actions, now);
 }
 
 void FastTokenHandler::bid_and_close() {
@@ -110,7 +126,7 @@ void FastTokenHandler::ticked() {
 std::optional<Instant> FastTokenHandler::next_wakeup() const {
     if (gathering_.until() && has_bids_here()) return gathering_.until();
     auto soonest = TokenHandler::next_wakeup();
-    if (keeps_results()) sooner(soonest, standing_.deliver_at());
+    if (keeps_results() && !has_bids_here()) sooner(soonest, standing_.deliver_at());
     return soonest;
 }
 
@@ -148,6 +164,7 @@ void FastTokenHandler::results_arrived(NodeId holder, std::vector<RoundResult> r
 void FastTokenHandler::apply_round(RoundResult& result, NodeId writer) {
     TokenHandler::apply_round(result, writer);
     hint_.round_of(writer, context_.now.steady);
+    if (writer_.is_all_durable()) syncing_since_ = context_.now.steady;
     if (writer == self() && context_.config.remote_ledger)
         gathering_.append_took(context_.now.steady - writer_.committing_since());
 }

@@ -26,9 +26,9 @@ public:
     [[nodiscard]] std::optional<Instant> next_wakeup() const override;
     void check_invariants() const override;
 
-    void request_arrived() { gathering_.request_came(context_.now.steady); }
+    void request_arrived(const Connection& from) { gathering_.request_came(context_.now.steady, &from); }
     /// Called after a sync, once the acks for the synced rounds have been added to the pending actions.
-    void acks_sent() { gathering_.acks_sent(context_.actions, context_.now.steady); }
+    void acks_sent();
     /// Applies results that the holder sent directly, without forwarding the token.
     void results_arrived(NodeId holder, std::vector<RoundResult> results);
     /// See Node::holder_hint().
@@ -47,6 +47,7 @@ private:
     void notify(NodeId member, Round durable) override;
     [[nodiscard]] bool has_work() const override { return TokenHandler::has_work() || direct_.has_copies(); }
 
+    [[nodiscard]] bool waits_for_sync() const;
     void bid_and_close();
     [[nodiscard]] bool may_keep_token(const OpenRound& finished) const;
     /// Returns true if there is something to write without a lap.
@@ -60,6 +61,7 @@ private:
     DirectBids direct_;
     Handover handover_;
     Gathering gathering_;
+    Instant syncing_since_;
     HolderHint hint_;
     bool was_asked_for_ = false;  ///< this node had requested the token that is just arriving
     bool others_bid_ = false;     ///< other members put bids on the token in the round that is being written

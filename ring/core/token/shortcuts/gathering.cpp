@@ -1,6 +1,7 @@
 #include "ring/core/token/shortcuts/gathering.hpp"
 
 #include <algorithm>
+#include <utility>
 #include <variant>
 #include <vector>
 
@@ -8,42 +9,43 @@ namespace anel {
 
 void Gathering::append_took(Duration took) {
     // Limit the new estimate to twice the old one, so that one stalled append does not cause a long wait.
-    append_ = std::clamp(took, remote_wait_min, 2 * append_.value_or(remote_wait_min));
-    if (took < remote_wait_min) is_log_near_ = true;
+    window_ = std::clamp(took, remote_wait_min, 2 * std::max(window_, remote_wait_min));
+    if (short_wait_ != remote_wait_min) short_wait_ = took < remote_wait_min ? remote_wait_min : Duration{0};
+}
+
+void Gathering::sync_took(Duration took) {
+    // A wait in vain adds to the two syncs that a message may need anyway, so keep it shorter than one.
+    window_ = std::min({took * 2 / 3, 2 * std::max(window_, wait_max), local_window_max});
 }
 
 void Gathering::acks_sent(const Actions& actions, Instant now) {
-    if (returning_ > 0) are_clients_near_ = false;
-    acked_at_ = now;
-    expected_ = returning_ = 0;
-    if (actions.size() < 2) return;
-    // Count each client once, although it may get several acks if the sync covered several rounds.
-    std::vector<const Connection*> acked;
-    acked.reserve(actions.size());
+    const auto before = std::exchange(acked_, {});
     for (const auto& action : actions) {
         const auto* answer = std::get_if<ReplyClient>(&action);
-        if (answer && is_one_of<Ack, TextOk>(answer->reply)) acked.push_back(&answer->connection);
+        if (answer && is_one_of<Ack, TextOk>(answer->reply)) acked_.push_back(answer->connection);
     }
-    std::sort(acked.begin(), acked.end(), [](const auto* left, const auto* right) { return *left < *right; });
-    const auto same = [](const auto* left, const auto* right) { return *left == *right; };
-    acked.erase(std::unique(acked.begin(), acked.end(), same), acked.end());
-    if (acked.size() > 1) expected_ = returning_ = acked.size();
+    // Count each client once, although it may get several acks if the sync covered several rounds.
+    std::ranges::sort(acked_);
+    acked_.erase(std::unique(acked_.begin(), acked_.end()), acked_.end());
+    const bool is_alone = acked_.size() == 1 && (before.empty() || before == acked_);
+    if (returning_ > 0 || is_alone) are_prompt_ = false;
+    acked_at_ = now;
+    has_returned_.assign(acked_.size(), false);
+    returning_ = is_alone ? 0 : acked_.size();
+    expected_ = are_prompt_ || acked_.size() > 1 ? returning_ : 0;
 }
 
-void Gathering::request_came(Instant now) {
+void Gathering::request_came(Instant now, const Connection* from) {
     if (expected_ > 0) --expected_;
-    if (returning_ == 1) are_clients_near_ = append_ && now < acked_at_ + *append_;
-    if (returning_ > 0) --returning_;
-}
-
-Duration Gathering::wait_limit() const {
-    if (!append_) return wait_max;
-    if (are_clients_near_) return *append_;
-    return is_log_near_ ? remote_wait_min : Duration{0};
+    if (returning_ == 0 || from == nullptr) return;
+    const auto at = static_cast<std::size_t>(std::ranges::lower_bound(acked_, *from) - acked_.begin());
+    if (at == acked_.size() || acked_[at] != *from || has_returned_[at]) return;
+    has_returned_[at] = true;
+    if (--returning_ == 0) are_prompt_ = now < acked_at_ + window_;
 }
 
 bool Gathering::waits(std::size_t bytes, Instant now) {
-    const Duration limit = wait_limit();
+    const Duration limit = are_prompt_ ? std::max(window_, short_wait_) : short_wait_;
     if (expected_ == 0 || limit == Duration{0} || bytes >= enough_bytes) return false;
     if (!until_ && now < acked_at_ + std::max(expected_for, limit)) until_ = now + limit;
     return until_ && now < *until_;

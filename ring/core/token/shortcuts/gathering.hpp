@@ -5,12 +5,16 @@
 // closes the round after the last push, so one sync serves all five. Without the wait, the first push would get its own
 // sync, and the other four would have to wait for two syncs.
 //
+// If a commit (a sync, or an append to the replicated log) is slow, clients would still fall into two groups that take
+// turns. So while they return promptly, no small round closes during a commit, and the wait may last almost as long as one.
+//
 // It is safe because it only changes when a round is closed.
 #pragma once
 
 #include <chrono>
 #include <cstddef>
 #include <optional>
+#include <vector>
 
 #include "ring/core/io.hpp"
 
@@ -18,11 +22,12 @@ namespace anel {
 
 class Gathering {
 public:
-    /// The maximum wait after the first request. This is roughly the duration of a fast sync.
+    /// The maximum wait for clients that are not known to be prompt. This is roughly the duration of a fast sync.
     static constexpr Duration wait_max = std::chrono::microseconds{200};
-    /// With a replicated log, the maximum wait is the latency of one append, but no less than this value. See
-    /// wait_limit() for when the wait is shortened or skipped.
+    /// The same for a replicated log, if that has ever been this fast. Otherwise, such clients are not waited for.
     static constexpr Duration remote_wait_min = std::chrono::milliseconds{2};
+    /// However slow the disk is, a client that takes longer than this is not prompt.
+    static constexpr Duration local_window_max = std::chrono::milliseconds{50};
     /// If no client pushes within this time after the acks, the holder no longer waits for that group of clients.
     static constexpr Duration expected_for = std::chrono::milliseconds{3};
     /// A round of this size is large enough to sync without waiting for more.
@@ -30,14 +35,18 @@ public:
 
     /// Records the latency of an append to the replicated log.
     void append_took(Duration took);
+    void sync_took(Duration took);
     /// Called after a sync. Counts the clients that receive an ack in `actions`. If there are several, we expect each
     /// of them to push again.
     void acks_sent(const Actions& actions, Instant now);
     /// Records the arrival of a client request or a wake.
-    void request_came(Instant now);
+    /// @param from  null for a wake
+    void request_came(Instant now, const Connection* from = nullptr);
     /// Returns true if the holder should delay closing the round. The timer starts the first time this returns true.
     /// @param bytes  the total size of the queued requests
     [[nodiscard]] bool waits(std::size_t bytes, Instant now);
+    /// Whether a round of this size should stay open until the commit in progress has ended.
+    [[nodiscard]] bool joins_next_group(std::size_t bytes) const { return are_prompt_ && bytes < enough_bytes; }
     /// Returns the deadline of the current wait, if any.
     [[nodiscard]] std::optional<Instant> until() const { return until_; }
     /// Stops waiting, because the round was closed or the token was forwarded.
@@ -47,12 +56,11 @@ public:
     }
 
 private:
-    /// Returns the maximum duration of the next wait, or 0 if there should be no wait.
-    [[nodiscard]] Duration wait_limit() const;
-
-    std::optional<Duration> append_;  ///< the approximate latency of the last append; unset for a local ledger
-    bool is_log_near_ = false;        ///< at least one append was faster than `remote_wait_min`
-    bool are_clients_near_ = false;   ///< all clients in the last acked group pushed again within `append_`
+    Duration window_ = wait_max;      ///< how soon a prompt client returns, and how long it is waited for
+    Duration short_wait_ = wait_max;  ///< how long other clients are waited for
+    std::vector<Connection> acked_;   ///< the last group, sorted
+    std::vector<bool> has_returned_;  ///< for each of them
+    bool are_prompt_ = false;         ///< the last group to return did so within `window_`
     std::size_t returning_ = 0;       ///< clients in the last acked group that have not pushed again yet
     std::size_t expected_ = 0;
     Instant acked_at_;
