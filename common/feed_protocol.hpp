@@ -24,6 +24,8 @@ inline constexpr std::size_t filter_bytes_max = 4096;       ///< the total size 
 static_assert(2 * filter_bytes_max < feed_frame_bytes_max);
 /// The target size of a response. Messages are never split, so a response can be larger.
 inline constexpr std::uint64_t feed_answer_bytes_max = 256 * 1024;
+/// The size to which responses can grow for a distant reader that is catching up.
+inline constexpr std::uint64_t feed_catch_up_bytes_max = 4 * 1024 * 1024;
 inline constexpr std::size_t feed_readers_max = 1024;  ///< waiting readers per node
 /// The maximum total size of the responses that a node has in flight. A node with little memory uses a lower limit. A
 /// stalled reader ties up one response until its connection is closed.

@@ -30,7 +30,7 @@ HEARTBEAT = 1.0  # seconds; a live node responds within this time
 TIMEOUT_MIN, TIMEOUT_MAX = 2 * HEARTBEAT, 60 * HEARTBEAT  # how long to wait before also trying other nodes
 UNREACHABLE_AFTER = 3 * HEARTBEAT  # a silent feed counts as unreachable after this, but its link stays open
 EMPTY_ANSWERS_MAX = 5  # each takes one heartbeat interval
-BATCH_BYTES = 256 * 1024
+BATCH_BYTES = 1024 * 1024  # a node starts with less; parsing more at once would only cost memory
 PATTERNS_MAX, PATTERN_BYTES_MAX = 32, 4096
 FINAL = ("malformed", "other_ledger", "other_history", "name_refused", "removed", "damaged")
 

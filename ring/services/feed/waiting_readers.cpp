@@ -17,8 +17,7 @@ std::optional<Refusal> WaitingReaders::add_request(const Connection& from, const
                                                    Instant now, Round known) {
     auto request = decode_feed_request(frame);
     if (!request) return Refusal{from, {ReadFault::malformed, request.error().message()}};
-    if (auto* read = std::get_if<FeedRead>(&*request))
-        read->bytes = std::min(read->bytes, limits::feed_answer_bytes_max);
+    if (auto* read = std::get_if<FeedRead>(&*request)) read->bytes = std::min(read->bytes, size_for(from, now));
     std::erase_if(waiting_, [&](const Waiting& one) { return one.from == from; });
     waiting_.push_back({from, sender, *request, now + feed_heartbeat, known});
     if (waiting_.size() <= readers_max_) return std::nullopt;
@@ -35,6 +34,15 @@ std::optional<Refusal> WaitingReaders::add_request(const Connection& from, const
     return refusal;
 }
 
+std::uint64_t WaitingReaders::size_for(const Connection& reader, Instant now) const {
+    constexpr std::chrono::milliseconds nearby{5};  // such a reader gains nothing from larger responses
+    const auto last = served_.find(reader);
+    if (last == served_.end() || now > last->second.at + prompt_within) return limits::feed_answer_bytes_max;
+    const auto& [at, allowed, sent] = last->second;
+    return std::clamp(std::max(allowed, now < at + nearby ? 0 : 2 * sent), limits::feed_answer_bytes_max,
+                      limits::feed_catch_up_bytes_max);
+}
+
 bool WaitingReaders::is_folder_behind(const Waiting& reader, Instant now) const {
     if (reader.known <= folder_round_ || reader.is_commit()) return false;
     return std::holds_alternative<Search>(reader.request) || now >= reader.until;
@@ -48,9 +56,16 @@ std::vector<Refusal> WaitingReaders::serve_due(Sequence end, std::uint64_t capac
                                                const Serve& serve) {
     std::vector<Refusal> refused;
     lacks_capacity_ = false;
+    std::erase_if(served_, [&](const auto& last) { return now > last.second.at + prompt_within; });
+    // Large responses may use only the first eighth of the budget, so stalled readers cannot tie up much more with them.
+    std::uint64_t budget = capacity;
+    for (const auto& [sender, bytes] : in_flight) budget += bytes;
+    const std::uint64_t reserved = budget - budget / 8;
     for (auto& one : std::exchange(waiting_, {})) {
         auto* read = std::get_if<FeedRead>(&one.request);
         const auto* search = std::get_if<FeedSearch>(&one.request);
+        const std::uint64_t room = std::max(capacity - std::min(capacity, reserved), limits::feed_answer_bytes_max);
+        if (read != nullptr) read->bytes = std::min(read->bytes, room);
         const bool is_search = search != nullptr && !search->follows;
         const std::uint64_t bytes = search != nullptr ? limits::feed_answer_bytes_max
                                     : read != nullptr ? read->bytes
@@ -64,6 +79,7 @@ std::vector<Refusal> WaitingReaders::serve_due(Sequence end, std::uint64_t capac
             const std::uint64_t sent = serve(one);
             capacity -= std::min(capacity, sent);
             in_flight[one.sender] += sent;
+            if (2 * sent > limits::feed_answer_bytes_max) served_[one.from] = {now, bytes, sent};
         } else if (now < one.until) {
             lacks_capacity_ = lacks_capacity_ || has_news;
             waiting_.push_back(std::move(one));

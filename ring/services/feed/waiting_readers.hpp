@@ -88,6 +88,17 @@ public:
     [[nodiscard]] std::optional<Instant> next_wakeup() const;
 
 private:
+    /// A reader that asks again within this time may get twice as much, which still arrives well before its timeout.
+    static constexpr std::chrono::milliseconds prompt_within{400};
+    struct Served {
+        Instant at;
+        std::uint64_t allowed = 0;  ///< in bytes, like `sent`
+        std::uint64_t sent = 0;
+    };
+    /// Returns the size limit for this reader's next response.
+    [[nodiscard]] std::uint64_t size_for(const Connection& reader, Instant now) const;
+
+    std::map<Connection, Served> served_;  ///< the last response to each reader that is catching up
     std::size_t readers_max_;
     Round folder_round_;
     Sender searched_last_;

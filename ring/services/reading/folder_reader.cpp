@@ -118,7 +118,8 @@ ReadResult<ReadBatch> FolderReader::read_after(const Cursor& cursor, std::size_t
     if (bytes == 0 || cursor.sequence >= end()) return batch;
     const Sequence wanted = cursor.sequence.next();
     // The feed delivers a large round in several parts, so avoid rereading it for each part.
-    if (loaded_.empty() || wanted <= loaded_.back().first || wanted > loaded_.back().last()) {
+    if (loaded_.empty() || loaded_.back().text.size() < bytes || wanted <= loaded_.back().first ||
+        wanted > loaded_.back().last()) {
         const auto entry = ANEL_TRY(round_of(wanted));
         if (entry) ANEL_TRY(load(*entry, bytes));
         if (!entry || loaded_.empty()) return explain(wanted, entry);
