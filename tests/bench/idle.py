@@ -28,6 +28,12 @@ def alone(place, turns, seconds):
         return [usage(rings.pids_of(ring), seconds) for _ in range(turns)]
 
 
+def on_nats(place, turns, seconds):
+    with rings.replicated(place) as ring:
+        time.sleep(2)
+        return [usage(rings.pids_of(ring) + [server.pid for server in ring.nats.servers], seconds) for _ in range(turns)]
+
+
 def with_clients(place, turns, seconds):
     """Each client is an `anel send -` that has sent one line, and whose input stays open."""
     count = 10 if place.quick else CLIENTS
@@ -49,5 +55,6 @@ def rows():
     return [Row("idle", "an idle ring", alone,
                 [Limit("% of a core", "percent_of_a_core", at_most=1), Limit("bytes written", "written_bytes", at_most=0),
                  Limit("MiB of the largest node", "largest_mib", at_most=32)], seconds=3),
+            Row("idle-nats", "an idle ring and its NATS servers", on_nats, seconds=10),
             Row("idle-clients", f"an idle ring and {CLIENTS} connected clients", with_clients,
                 [Limit("% of a core", "percent_of_a_core", at_most=2.9)], seconds=3)]

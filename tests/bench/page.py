@@ -17,7 +17,7 @@ from tests.support.harness import REPOSITORY
 PAGES = ("docs/internals/PERFORMANCE.md", "README.md", "README.pt-BR.md")
 ROWS = ("equal-1-1", "equal-5-1", "equal-50-1", "equal-5-256", "python-one", "python-reader", "bulk-100", "bulk-events",
         "replicated-1", "replicated-5", "replicated-50", "pause-kill", "pause-freeze", "pause-nats-leader", "idle", "idle-clients",
-        "watch-feed", "search")
+        "idle-nats", "wait-slow-5", "wait-slow-16", "watch-feed", "search")
 EQUAL = ("fast", "strict", "redis", "flock")
 REPLICATED = ("anel", "nats", "etcd")
 
@@ -74,6 +74,7 @@ def performance(results):
         "machine": "\n".join(f"- **{name}:** {value}" for name, value in results.machine.items()),
         "throughput": table(("clients", *systems),
                             *((title, *compared(row, EQUAL)) for row, title in workloads("with batches of").items())),
+        "slow_disk": table(("clients", *systems), *((str(clients), *compared(f"wait-slow-{clients}", EQUAL)) for clients in (5, 16))),
         "latency": table(("time to ack", *systems), *results.latencies("equal-1-1", EQUAL)),
         "bulk": table(("load", "ring", "messages per second"),
                       ("five C++ clients, 100-byte messages", "five nodes, one folder", cell("bulk-100", *RATE)),
@@ -91,7 +92,8 @@ def performance(results):
         "idle": table(("five idle nodes", "cost"), ("CPU, % of one core", cell("idle", "percent_of_a_core")),
                       ("CPU including 500 connected clients, %", cell("idle-clients", "percent_of_a_core")),
                       ("memory of the largest node, MiB", cell("idle", "largest_mib")),
-                      ("bytes written to disk", cell("idle", "written_bytes"))),
+                      ("bytes written to disk", cell("idle", "written_bytes")),
+                      ("three nodes on NATS instead: CPU including the servers, %", cell("idle-nats", "percent_of_a_core"))),
         "readers": table(("time to reader", "`anel watch`", "Redis `XREAD BLOCK`"),
                          *results.latencies("watch-feed", ("ours", "theirs"))),
         "search": table(("task", "`anel read`, ms", "other tool, ms", "other tool"),

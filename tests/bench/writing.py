@@ -3,6 +3,8 @@
 import contextlib
 import functools
 import os
+import pathlib
+import unittest.mock
 
 from tests.bench import measure, peers, rings
 from tests.bench.measure import script, warm_up
@@ -43,6 +45,19 @@ def equal(clients, batch):
     return Row(f"equal-{clients}-{batch}", f"{clients} x {batch} in flight: both modes, Redis and flock", in_turn(sides), turns=5)
 
 
+def slow_disk(clients):
+    def runs(place, turns, seconds):
+        with place.folder() as folder:
+            (file := pathlib.Path(folder, "sync_seconds")).write_text("0.005", encoding="ascii")
+            slow = {"LD_PRELOAD": place.program("slow_syncs.so"), "SYNC_SECONDS_FILE": str(file)}
+            sides = {mode: anel("library", clients, {"ANEL_MODE": mode, **slow}) for mode in ("fast", "strict")}
+            with unittest.mock.patch.dict(os.environ, slow):
+                return in_turn(sides | {"redis": redis(clients), "flock": flock(clients)})(place, turns, seconds)
+    # Two groups of clients that take turns get at most one half.
+    share = Limit("share of the syncs that serve a client", lambda run: run["fast"]["messages_per_second"] * 0.005 / clients, 0.6)
+    return Row(f"wait-slow-{clients}", f"{clients} clients and syncs of 5 ms: both modes, Redis and flock", runs, [share], turns=5)
+
+
 def bulk(nodes=5, **options):
     """Each run has a ring of its own, because it writes gigabytes."""
     def once(place, _, seconds):
@@ -78,7 +93,7 @@ def rows():
     lone = pair("wait-1", "one client, against Redis", anel("library", 1), redis(1), figure=P50, at_most=1.6)
     lone.limits += [Limit("p50 in microseconds", lambda run: run["ours"]["latency"]["p50_us"], at_most=450),
                     Limit("p99 in microseconds", lambda run: run["ours"]["latency"]["p99_us"], at_most=1000)]
-    return [*(equal(*workload) for workload in EQUAL), lone,
+    return [*(equal(*workload) for workload in EQUAL), slow_disk(5), slow_disk(16), lone,
             pair("wait-5", "5 clients, against Redis", anel("library", 5), redis(5), at_least=0.72),
             pair("wait-500", "500 clients, against bare libzmq sockets", anel("library", 500), anel("dealer", 500), at_least=0.54),
             pair("wait-sockets-5", "5 plain sockets, against Redis", anel("anel", 5), redis(5), at_least=0.945),
