@@ -4,9 +4,9 @@
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.*;
-import java.nio.charset.StandardCharsets;
 import java.security.SecureRandom;
 import java.util.*;
+import java.util.regex.*;
 import org.msgpack.jackson.dataformat.MessagePackFactory;
 import org.zeromq.ZMQ;
 
@@ -14,18 +14,44 @@ public class Push {
     /** Retrying will not help. */
     static final Set<String> FINAL = Set.of("too_large", "malformed", "conflict", "session_retired", "wrong_name");
     static final ObjectMapper MSGPACK = new ObjectMapper(new MessagePackFactory());
-    static final BufferedReader LINES = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
 
     /** The node is silent, or cannot serve us now. */
     static class Unavailable extends Exception {
         Unavailable(String why) { super(why); }
     }
 
+    static void fail(String why) {
+        System.err.println(why);
+        System.exit(1);
+    }
+
+    static String[] expandPorts(String addresses) {
+        List<String> nodes = new ArrayList<>();
+        for (String address : addresses.split(",")) {
+            String invalid = "invalid address '" + address + "': expected HOST:PORT or HOST:FIRST..LAST";
+            Matcher parts = Pattern.compile("(.+):(\\d+)(?:\\.\\.(\\d+))?").matcher(address);
+            if (!parts.matches()) fail(invalid);
+            int first = Integer.parseInt(parts.group(2));
+            int last = parts.group(3) == null ? first : Integer.parseInt(parts.group(3));
+            if (last < first) fail(invalid);
+            for (int port = first; port <= last; port++) nodes.add(parts.group(1) + ":" + port);
+        }
+        return nodes.toArray(String[]::new);
+    }
+
+    /** Returns null at the end. BufferedReader would also split at a carriage return, and replace invalid UTF-8. */
+    static byte[] nextLine() throws IOException {
+        ByteArrayOutputStream line = new ByteArrayOutputStream();
+        int next;
+        while ((next = System.in.read()) >= 0 && next != '\n') line.write(next);
+        return next < 0 && line.size() == 0 ? null : line.toByteArray();
+    }
+
     static List<Object> nextBatch() throws IOException {
         List<Object> batch = new ArrayList<>();
-        for (String line; batch.size() < 100 && (line = LINES.readLine()) != null; ) {
+        for (byte[] line; batch.size() < 100 && (line = nextLine()) != null; ) {
             batch.add(List.of(System.currentTimeMillis() * 1000, line));
-            if (!LINES.ready()) break; // do not wait for more input
+            if (System.in.available() == 0) break; // do not wait for more input
         }
         return batch;
     }
@@ -43,10 +69,7 @@ public class Push {
             String kind = answer.get(1).asText();
             if (kind.equals(wanted)) return answer;
             boolean isFeedPort = answer.path(3).isTextual();
-            if (kind.equals("reject") && (isFeedPort || FINAL.contains(answer.get(4).asText()))) {
-                System.err.println("refused: " + answer);
-                System.exit(1);
-            }
+            if (kind.equals("reject") && (isFeedPort || FINAL.contains(answer.get(4).asText()))) fail("refused: " + answer);
             if (kind.equals("reject") || kind.equals("busy")) throw new Unavailable(answer.toString());
         }
         throw new Unavailable("no answer; if it is running, it may need a key, but this example cannot use ANEL_KEY");
@@ -54,10 +77,9 @@ public class Push {
 
     public static void main(String[] arguments) throws Exception {
         if (!System.getenv().getOrDefault("ANEL_KEY", "").isEmpty()) {
-            System.err.println("cannot use ANEL_KEY: JeroMQ 0.3.6 does not support CURVE; pipe the lines to anel send -");
-            System.exit(1);
+            fail("cannot use ANEL_KEY: JeroMQ 0.3.6 does not support CURVE; pipe the lines to anel send -");
         }
-        String[] nodes = arguments[0].split(",");
+        String[] nodes = expandPorts(arguments[0]);
         String id = arguments[1];
         long instance = new SecureRandom().nextLong();
         long sessionEpoch = 0; // from the first node's welcome
@@ -79,6 +101,7 @@ public class Push {
                     acked = welcome.get(3).asLong();
                     sessionEpoch = welcome.get(5).get("session_epoch").asLong();
                 }
+                if (welcome.get(3).asLong() < acked) fail("a restore has lost acknowledged lines");
                 while (!batch.isEmpty()) {
                     sent = acked + batch.size();
                     ask(socket, "push", id, instance, acked + 1, batch);

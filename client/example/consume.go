@@ -15,8 +15,24 @@ import (
 
 var final = regexp.MustCompile(`\b(malformed|other_ledger|other_history|removed|damaged)\b`)
 
+func expandPorts(addresses string) (feeds []string) {
+	for _, address := range strings.Split(addresses, ",") {
+		colon := strings.LastIndex(address, ":")
+		ports := strings.SplitN(address[colon+1:], "..", 2)
+		first, _ := strconv.Atoi(ports[0])
+		last, _ := strconv.Atoi(ports[len(ports)-1])
+		if colon < 1 || first < 1 || last < first {
+			log.Fatalf("invalid address '%s': expected HOST:PORT or HOST:FIRST..LAST", address)
+		}
+		for port := first; port <= last; port++ {
+			feeds = append(feeds, fmt.Sprintf("%s:%d", address[:colon], port))
+		}
+	}
+	return feeds
+}
+
 func main() {
-	feeds, file := strings.Split(os.Args[1], ","), os.Args[2]
+	feeds, file := expandPorts(os.Args[1]), os.Args[2]
 	cursor, err := os.ReadFile(file)
 	if !os.IsNotExist(err) {
 		check(err)

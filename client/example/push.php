@@ -7,6 +7,20 @@ const FINAL_CODES = ['too_large', 'malformed', 'conflict', 'session_retired', 'w
 const CURVE = ['server' => ZMQ::SOCKOPT_CURVE_SERVERKEY, 'public-key' => ZMQ::SOCKOPT_CURVE_PUBLICKEY,
                'secret-key' => ZMQ::SOCKOPT_CURVE_SECRETKEY];
 
+function fail(string $why): never
+{
+    fwrite(STDERR, "$why\n");
+    exit(1);
+}
+
+function expand_ports(string $address): array
+{
+    if (!preg_match('/^(.+):(\d+)(?:\.\.(\d+))?$/', $address, $parts) || end($parts) < $parts[2]) {
+        fail("invalid address '$address': expected HOST:PORT or HOST:FIRST..LAST");
+    }
+    return array_map(fn ($port) => "$parts[1]:$port", range((int) $parts[2], (int) end($parts)));
+}
+
 function next_batch(): array
 {
     $batch = [];
@@ -31,8 +45,7 @@ function answer(ZMQSocket $socket, string $wanted): array
         [$kind, $fields] = [$answer[1], array_slice($answer, 3)];
         if ($kind === $wanted) return $fields;
         if ($kind === 'reject' && (in_array($fields[1], FINAL_CODES) || is_string($fields[0]))) { // a feed port sends text
-            fwrite(STDERR, 'refused: ' . implode(' ', $fields) . "\n");
-            exit(1);
+            fail('refused: ' . implode(' ', $fields));
         }
         if ($kind === 'reject' || $kind === 'busy') throw new RuntimeException("$kind " . implode(' ', $fields));
     }
@@ -40,7 +53,7 @@ function answer(ZMQSocket $socket, string $wanted): array
 }
 
 [, $nodes, $id] = $argv;
-$nodes = explode(',', $nodes);
+$nodes = array_merge(...array_map('expand_ports', explode(',', $nodes)));
 $instance = random_int(PHP_INT_MIN, PHP_INT_MAX);
 $session_epoch = 0; // from the first node's welcome
 $sent = 0;  // the highest client sequence sent to any node
@@ -61,6 +74,7 @@ for ($turn = 0; ; $turn++) {
         ask($socket, 'hello', $id, $instance, $sent, $session_epoch);
         [$last, , $facts] = answer($socket, 'welcome');
         if ($sent === 0) [$acked, $session_epoch] = [$last, $facts['session_epoch']];
+        if ($last < $acked) fail('a restore has lost acknowledged lines');
         while ($batch) {
             $sent = $acked + count($batch);
             ask($socket, 'push', $id, $instance, $acked + 1, $batch);

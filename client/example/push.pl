@@ -10,7 +10,7 @@ use Time::HiRes qw(sleep time);
 use ZMQ::FFI qw(ZMQ_DEALER ZMQ_RCVTIMEO ZMQ_SNDTIMEO ZMQ_CURVE_SERVERKEY ZMQ_CURVE_PUBLICKEY ZMQ_CURVE_SECRETKEY);
 
 my $FINAL = qr/^(too_large|malformed|conflict|session_retired|wrong_name)$/;    # retrying will not help
-my @nodes = split /,/, $ARGV[0];
+my @nodes = map { expand_ports($_) } split /,/, $ARGV[0] or die "no address: expected HOST:PORT or HOST:FIRST..LAST\n";
 my $id    = $ARGV[1];
 open my $random, '<:raw', '/dev/urandom' or die "/dev/urandom: $!";
 read $random, my $bytes, 8;
@@ -27,6 +27,14 @@ if ($ENV{ANEL_KEY}) {
     my %key = map { /(\S+) = "(.{40})"/ } <$file>;
     @curve{ ZMQ_CURVE_SERVERKEY, ZMQ_CURVE_PUBLICKEY, ZMQ_CURVE_SECRETKEY } =
         map { $key{$_} // die "ANEL_KEY has no $_" } qw(server public-key secret-key);
+}
+
+sub expand_ports {
+    my ($address) = @_;
+    my ($host, $first, $last) = $address =~ /^(.+):(\d+)(?:\.\.(\d+))?$/;
+    $last //= $first;
+    die "invalid address '$address': expected HOST:PORT or HOST:FIRST..LAST\n" if !defined $host || $last < $first;
+    return map { "$host:$_" } $first .. $last;
 }
 
 sub next_batch {
@@ -66,6 +74,10 @@ while (1) {
         ask('hello', $id, $instance, $sent, $session_epoch);
         my ($last, undef, $facts) = answer('welcome');
         ($acked, $session_epoch) = ($last, $facts->{session_epoch}) if $sent == 0;
+        if ($last < $acked) {
+            print STDERR "a restore has lost acknowledged lines\n";
+            exit 1;
+        }
         while (@batch) {
             $sent = $acked + @batch;
             ask('push', $id, $instance, $acked + 1, \@batch);

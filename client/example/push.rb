@@ -9,10 +9,17 @@ FINAL = %w[too_large malformed conflict session_retired wrong_name].freeze # ret
 CURVE = { 'server' => ZMQ::CURVE_SERVERKEY, 'public-key' => ZMQ::CURVE_PUBLICKEY, 'secret-key' => ZMQ::CURVE_SECRETKEY }.freeze
 Unavailable = Class.new(StandardError)
 
+def expand_ports(address)
+  host, first, last = address.match(/\A(.+):(\d+)(?:\.\.(\d+))?\z/)&.captures
+  ports = first.to_i..(last || first).to_i
+  abort "invalid address '#{address}': expected HOST:PORT or HOST:FIRST..LAST" if !host || ports.none?
+  ports.map { |port| "#{host}:#{port}" }
+end
+
 def next_batch
   batch = []
   while batch.size < 100 && (line = $stdin.gets)
-    batch << [Process.clock_gettime(Process::CLOCK_REALTIME, :microsecond), line.chomp]
+    batch << [Process.clock_gettime(Process::CLOCK_REALTIME, :microsecond), line.b.delete_suffix("\n")]
     break unless IO.select([$stdin], nil, nil, 0) # do not wait for more input
   end
   batch
@@ -34,7 +41,8 @@ def answer(socket, wanted)
   end
 end
 
-nodes, id = ARGV[0].split(','), ARGV[1]
+nodes, id = ARGV[0].split(',').flat_map { |address| expand_ports(address) }, ARGV[1]
+abort 'no address: expected HOST:PORT or HOST:FIRST..LAST' if nodes.empty?
 key = File.binread(ENV['ANEL_KEY']) unless ENV['ANEL_KEY'].to_s.empty?
 instance = SecureRandom.random_number(1...2**64)
 session_epoch = 0 # from the first node's welcome
@@ -55,6 +63,7 @@ nodes.cycle do |node|
   ask(socket, 'hello', id, instance, sent, session_epoch)
   last, _, facts = answer(socket, 'welcome')
   acked, session_epoch = last, facts['session_epoch'] if sent.zero?
+  abort 'a restore has lost acknowledged lines' if last < acked
   until batch.empty?
     sent = acked + batch.size
     ask(socket, 'push', id, instance, acked + 1, batch)

@@ -24,13 +24,22 @@ fn next_batch() -> Vec<(u64, String)> {
     let now = SystemTime::now().duration_since(UNIX_EPOCH).expect("a time after 1970");
     // Take only the buffered lines, without waiting for more input.
     let here = stdin().lock().fill_buf().expect("input").iter().filter(|byte| **byte == b'\n').count();
-    let lines = stdin().lines().take(here.clamp(1, 100));
+    let lines = stdin().lock().split(b'\n').take(here.clamp(1, 100)).map(|line| String::from_utf8(line.expect("input")));
     lines.map(|line| (now.as_micros() as u64, line.expect("a line of UTF-8"))).collect()
 }
 
 fn refused(why: &str) -> ! {
     eprintln!("refused: {why}");
     exit(1)
+}
+
+fn expand_ports(address: &str) -> Vec<String> {
+    let (host, ports) = address.rsplit_once(':').unwrap_or_default();
+    let (first, last) = ports.split_once("..").unwrap_or((ports, ports));
+    match (first.parse::<u16>(), last.parse()) {
+        (Ok(first), Ok(last)) if first <= last => (first..=last).map(|port| format!("{host}:{port}")).collect(),
+        _ => refused(&format!("invalid address '{address}': expected HOST:PORT or HOST:FIRST..LAST")),
+    }
 }
 
 fn key<'a>(file: &'a str, name: &str) -> &'a [u8] {
@@ -59,7 +68,8 @@ fn answer(socket: &zmq::Socket, wanted: &str) -> Result<Vec<Field>, Box<dyn Erro
 
 fn main() -> Result<(), Box<dyn Error>> {
     let arguments: Vec<String> = env::args().collect();
-    let (nodes, id) = (&arguments[1], &arguments[2]);
+    let nodes: Vec<String> = arguments[1].split(',').flat_map(expand_ports).collect();
+    let id = &arguments[2];
     let key_file = env::var("ANEL_KEY").ok().filter(|path| !path.is_empty()).map(fs::read_to_string).transpose()?;
     let mut random = [0; 8];
     File::open("/dev/urandom")?.read_exact(&mut random)?;
@@ -70,7 +80,7 @@ fn main() -> Result<(), Box<dyn Error>> {
     let mut batch = next_batch();
     let context = zmq::Context::new();
 
-    for node in nodes.split(',').cycle() {
+    for node in nodes.iter().cycle() {
         let mut serve = || -> Result<(), Box<dyn Error>> {
             let socket = context.socket(zmq::DEALER)?;
             socket.set_linger(0)?;
@@ -85,6 +95,7 @@ fn main() -> Result<(), Box<dyn Error>> {
             ask(&socket, (1, "hello", id, instance, sent, session_epoch))?;
             match answer(&socket, "welcome")?[3..] {
                 [Number(last), _, Facts { session_epoch: told }, ..] if sent == 0 => (acked, session_epoch) = (last, told),
+                [Number(last), ..] if last < acked => refused("a restore has lost acknowledged lines"),
                 _ => {}
             }
             while !batch.is_empty() {

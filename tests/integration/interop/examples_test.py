@@ -16,15 +16,15 @@ import unittest
 import anel
 from tests.support.harness import BINARIES, REPOSITORY, TIMEOUT, skip_file
 from tests.support.killed_nodes import push_while_nodes_die
-from tests.support.ring import Dealer, Ring, wait_until
+from tests.support.ports import free_ports
+from tests.support.ring import Dealer, Ring, push_text, wait_until
 
 LANGUAGE = sys.argv.pop(1)
 FOLDER = REPOSITORY / "build" / "examples" / LANGUAGE
 # Debian's own programs first, and no locale, as in a container or under cron.
 ENVIRONMENT = dict(os.environ, PATH=f"/usr/bin:{os.environ['PATH']}", LC_ALL="C")
 # They keep no files elsewhere.
-ENVIRONMENT.update(npm_config_cache=str(FOLDER / "npm"), CARGO_HOME=str(FOLDER / "cargo"),
-                   GOCACHE=str(FOLDER / "go"), JAVA_TOOL_OPTIONS="-XX:-UsePerfData")
+ENVIRONMENT.update(CARGO_HOME=str(FOLDER / "cargo"), GOCACHE=str(FOLDER / "go"), JAVA_TOOL_OPTIONS="-XX:-UsePerfData")
 
 
 def told(guide):
@@ -92,8 +92,8 @@ class Sender(unittest.TestCase):
         words = self.running[:self.running.index("<lines")]
         return ["env", *[nodes if word.startswith("127.0.0.1:") else word for word in words]]
 
-    def push(self, nodes, key=""):
-        return subprocess.run(self.command(nodes), input="one\n", capture_output=True, text=True, timeout=TIMEOUT,
+    def push(self, nodes, key="", lines="one\n"):
+        return subprocess.run(self.command(nodes), input=lines, capture_output=True, text=True, timeout=TIMEOUT,
                               cwd=FOLDER / "example", env=ENVIRONMENT | {"ANEL_KEY": key}, check=False)
 
     def assert_fails(self, done, reason):
@@ -122,6 +122,34 @@ class Sender(unittest.TestCase):
 
     def test_every_line_is_written_once_while_nodes_die(self):
         push_while_nodes_die(self, BINARIES, self.command, cwd=FOLDER / "example", env=ENVIRONMENT)
+
+    def test_the_example_fails_over_within_a_port_range_and_keeps_carriage_returns(self):
+        with Ring(BINARIES, nodes=2) as ring:
+            ring.wait_healthy()
+            ring.nodes[0].kill()
+            first, last = (node.port for node in ring.nodes)
+            for invalid in f"127.0.0.1:{last}..{first}", "":
+                self.assert_fails(self.push(invalid), "HOST:FIRST..LAST|ValueError")
+            done = self.push(f"127.0.0.1:{first}..{last}", lines="a\rb\r\nc")
+            self.assertEqual(done.returncode, 0, done.stderr)
+            self.assertEqual(ring.output().messages, [rb"a\rb\r", b"c"])
+
+    def test_the_example_stops_after_a_restore_that_loses_its_lines(self):
+        ring = self.enterContext(Ring(BINARIES, nodes=1))
+        program = self.enterContext(subprocess.Popen(self.command(ring.addresses()), stdin=subprocess.PIPE, bufsize=0,
+                                                     stderr=subprocess.PIPE, cwd=FOLDER / "example", env=ENVIRONMENT))
+        self.addCleanup(program.kill)
+
+        def store(line):
+            program.stdin.write(line + b"\n")
+            wait_until(lambda: line.decode() in ring.anel("read", "--raw", ring.data).stdout, "the line is durable", step=0.1)
+        store(b"kept")
+        self.assertEqual(ring.anel("backup", ring.data, backup := f"{ring.folder}/backup").returncode, 0)
+        store(b"lost")
+        store(b"sent after the ack for the previous line")
+        ring.restore(backup)
+        self.assertRegex(program.communicate(b"next\n", timeout=TIMEOUT)[1], b"a restore has lost|other_history")
+        self.assertEqual(program.returncode, 1)
 
     def test_the_example_fails_when_another_client_takes_its_client_id(self):
         with Ring(BINARIES, nodes=1) as ring:
@@ -187,6 +215,13 @@ class Consumer(unittest.TestCase):
         self.ring.nodes[0].kill()
         self.send()
         self.check_all_is_printed_once(program)
+
+    def test_the_consumer_fails_over_within_a_port_range(self):
+        ring = Ring(BINARIES, 1, settings={"ANEL_FEED_PORT": str(port := free_ports(2)[1])})
+        push_text(self.enterContext(ring), 0, "one")
+        self.assertIn(b"HOST:FIRST..LAST", self.start(f"127.0.0.1:{port}..{port - 1}").communicate(timeout=TIMEOUT)[1])
+        self.start(f"127.0.0.1:{port - 1}..{port}")
+        wait_until(lambda: self.printed.read_text().startswith("1 one\n"), "the consumer prints the message")
 
     def test_a_new_consumer_starts_at_the_oldest_retained_message(self):
         self.send()
