@@ -48,6 +48,7 @@ AFFECTED = {
     "ring/tools/*": "asan:* unit.* simulation.* nats.* process.* docs.recipe_* chaos.* install.manual compose.demo",
     "client/tools/*": "asan:* unit.follow* process.* docs.recipe_* chaos.* install.manual compose.demo",
     "client/python/*": f"{CLIENTS} docs.recipe_logging docs.outbox_*",
+    "client/node/*": "interop.node",
     "client/example/*": "interop.* install.client",
     "client/*": f"asan:* {CLIENTS} tsan:unit.client",
     "compose/kubernetes/*": "kubernetes.*",

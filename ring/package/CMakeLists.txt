@@ -29,6 +29,7 @@ install_for_debian(FILES ${top_pages} ${PROJECT_SOURCE_DIR}/LICENSE DESTINATION 
 install_folder_for_debian(docs ${documents} FILES_MATCHING REGEX "[.](md|svg|png)$" PATTERN manual EXCLUDE)
 install_folder_for_debian(compose ${documents} PATTERN tokens EXCLUDE)
 install_folder_for_debian(client/example ${documents}/client)
+install_folder_for_debian(client/node ${documents}/client PATTERN node_modules EXCLUDE)
 add_custom_command(OUTPUT changelog.gz
                    COMMAND ${GZIP} -9nc ${PROJECT_SOURCE_DIR}/CHANGELOG.md > changelog.gz
                    DEPENDS ${PROJECT_SOURCE_DIR}/CHANGELOG.md VERBATIM)

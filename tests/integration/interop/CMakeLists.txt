@@ -24,9 +24,11 @@ target_link_libraries(reader_driver PRIVATE anel_client nlohmann_json::nlohmann_
 anel_compile(cold reader_driver)
 anel_test(reader TIER full NEEDS reader_driver)
 
+# The Node.js module of client/node.
+anel_test(node TIER full)
+
 # The clients of docs/guides/CLIENTS.md. A language that is not installed is skipped, and the test says what is missing.
 set(example ${python} ${CMAKE_CURRENT_SOURCE_DIR}/examples_test.py)
-anel_test(example_JavaScript TIER full COMMAND ${example} JavaScript -v)
 anel_test(example_Go TIER full PACKAGES languages golang-go COMMAND ${example} Go -v Consumer)
 foreach(language Perl PHP Ruby Python)
   anel_test(example_${language} TIER full PACKAGES languages COMMAND ${example} ${language} -v Sender)

@@ -1,0 +1,60 @@
+/// <reference types="node" />
+
+/** Addresses such as "10.0.0.1:5001,10.0.0.2:5001" or "127.0.0.1:5001..5005". */
+export type Addresses = string | readonly string[];
+
+export class AnelError extends Error {
+  private constructor();
+  /** A reject code of the protocol, `would_block` or `closed`. */
+  code: string;
+  /** True if the message may have been stored. Otherwise it was not, and sending it again creates no duplicate. */
+  unknown: boolean;
+  /** For `removed` and `damaged`, the first sequence after the missing messages. */
+  resume?: number;
+}
+
+/** Stores messages exactly once, in the order of the calls. It connects with the first message. */
+export class Client {
+  /**
+   * @param options.name the prefix of the random client id, 1 to 47 bytes. The default comes from the key, or is "node".
+   * @param options.key the path of a file from `anel key new`.
+   * @throws TypeError if an argument is invalid, or the error from reading the key file.
+   */
+  constructor(nodes: Addresses, options?: { name?: string; key?: string });
+  /**
+   * Resolves once the message is durable, however long that takes. `sequence` may be null if an ack was lost.
+   * @throws AnelError `too_large`, `would_block` or `session_retired`, after which the client continues; `closed`,
+   *   `other_history`, `other_ledger`, `wrong_name`, `conflict` or `malformed`, after which every call fails.
+   */
+  send(message: string | Uint8Array): Promise<{ sequence: number | null }>;
+  /** Waits for pending sends, and ends the session. After `timeoutMs` (10,000 by default), they fail with `closed`. */
+  close(timeoutMs?: number): Promise<void>;
+}
+
+export interface Message {
+  sequence: number;
+  payload: Buffer;
+  /** Pass this as `start` to resume after this message. */
+  cursor: string;
+  round: number;
+  /** When the round was written. */
+  time: Date;
+  /** The node that received the message. */
+  node: number;
+  /** Null in the `classic` format, which does not store it. */
+  clientId: string | null;
+}
+
+/** Reads each durable message once and in order, and waits for new ones. Use it in one loop at a time. */
+export class Reader implements AsyncIterable<Message> {
+  /**
+   * @param options.start "oldest" (the default), "end" (as of the first read), a cursor, or the first sequence to read.
+   * @param options.key the path of a file from `anel key new`.
+   * @throws TypeError if an argument is invalid, or the error from reading the key file.
+   */
+  constructor(feeds: Addresses, options?: { start?: string | number; key?: string });
+  /** @throws AnelError `removed`, `damaged`, `other_history`, `other_ledger` or `malformed`. */
+  [Symbol.asyncIterator](): AsyncIterator<Message>;
+  /** Ends the loop, even while it waits for a message. */
+  close(): void;
+}

@@ -1,0 +1,202 @@
+// Anel's client and reader for Node.js. anel.d.ts documents the calls, and docs/PROTOCOL.md, section 1.1, has the rules.
+import { randomBytes } from "node:crypto";
+import { setImmediate as nextTurn } from "node:timers/promises";
+import { AnelError, Link, readKey } from "./link.js";
+
+export { AnelError };
+
+const BATCH_BYTES = 256 * 1024; // a larger message goes in a batch of its own
+const QUEUE_BYTES_MAX = 64 * 1024 * 1024;
+const OVERHEAD_BYTES = 128; // counted for each message; it also covers the header of a push
+const NAME_BYTES_MAX = 47; // leaves room for the random part of a client id
+const EMPTY_FETCHES_MAX = 5;
+
+export class Client {
+  #link;
+  #idPattern;
+  #session;
+  #ledger; // of the current node
+  #limits; // of the current node
+  #cursor; // of the last ack
+  #queue = []; // messages that have no number yet
+  #queueBytes = 0;
+  #batch = []; // messages in flight; the last one has the number `#session.sent`
+  #draining = null;
+  #closing = null;
+  #error = null; // why the client has stopped
+
+  constructor(nodes, { name, key, ...others } = {}) {
+    if (Object.keys(others).length) throw new TypeError("invalid options: expected { name, key }");
+    if (name !== undefined && (!name || name === "rotate" || Buffer.byteLength(name) > NAME_BYTES_MAX))
+      throw new TypeError(`invalid name '${name}': expected 1 to ${NAME_BYTES_MAX} bytes, other than 'rotate'`);
+    const { curve, ids = ["node/*"] } = readKey(key);
+    this.#link = new Link(nodes, curve);
+    this.#idPattern = name ? `${name}/*` : (ids.find((id) => id.endsWith("*")) ?? ids[0]);
+    this.#newSession();
+  }
+
+  async send(message) {
+    if (typeof message !== "string" && !(message instanceof Uint8Array))
+      throw new TypeError("invalid message: expected a string, a Buffer or a Uint8Array");
+    if (this.#closing) throw new AnelError("closed", "the client is closed");
+    if (this.#error) throw new AnelError(this.#error.code, this.#error.message);
+    if (this.#queueBytes >= QUEUE_BYTES_MAX) throw new AnelError("would_block", "the queue is full; await earlier sends");
+    const payload = Buffer.from(message); // a copy, so the caller may reuse its buffer
+    this.#queueBytes += payload.length + OVERHEAD_BYTES;
+    return new Promise((resolve, reject) => {
+      this.#queue.push({ timestamp: Date.now() * 1000, payload, sequence: null, resolve, reject });
+      this.#draining ??= this.#drain();
+    });
+  }
+
+  close(timeoutMs = 10_000) {
+    return (this.#closing ??= this.#close(timeoutMs));
+  }
+
+  async #close(timeoutMs) {
+    const stop = () => this.#stop(new AnelError("closed", "the client was closed before the message was acknowledged"));
+    const timer = setTimeout(stop, Math.min(timeoutMs, 2 ** 31 - 1)); // a longer timer would fire at once
+    await this.#draining;
+    const { id, instance } = this.#session;
+    if (this.#link.isConnected) await this.#link.ask(["bye", id, instance], "bye").catch(() => {}); // or it is evicted later
+    clearTimeout(timer);
+    stop();
+  }
+
+  #newSession() {
+    const id = this.#idPattern.replace(/\*$/, randomBytes(8).toString("hex")).slice(0, 64);
+    this.#session = { id, instance: randomBytes(8).readBigUInt64BE(), sent: 0, acked: 0, epoch: 0 };
+  }
+
+  async #drain() {
+    while (this.#queue.length) {
+      await nextTurn(); // lets the messages of this turn of the event loop share a batch
+      try {
+        await this.#link.retry(() => this.#push());
+      } catch (error) {
+        if (error.code !== "session_retired") {
+          this.#stop(error);
+          break;
+        }
+        this.#abandonBatch(error); // a new session could store it a second time
+        this.#newSession();
+        this.#link.switchNode();
+      }
+    }
+    this.#draining = null;
+  }
+
+  async #hello() {
+    const [ledger] = await this.#link.ask(["nodes"], "nodes");
+    this.#ledger = ledger.toString(16).padStart(16, "0");
+    this.#cursor ??= `${this.#ledger}:0:`;
+    const { id, instance, sent, epoch } = this.#session;
+    const hello = ["hello", id, instance, sent, sent ? epoch : 0, this.#cursor, { ephemeral: 1 }];
+    const [, last, , facts] = await this.#link.ask(hello, "welcome");
+    if (!sent) Object.assign(this.#session, { acked: last, epoch: facts.session_epoch });
+    else if (facts.session_epoch !== epoch) throw new AnelError("session_retired", "the session has ended");
+    this.#limits = facts;
+  }
+
+  #fillBatch() {
+    const { max_message_bytes: largest, max_batch_bytes: frameBytes } = this.#limits;
+    let [count, bytes] = [0, 0];
+    for (const message of this.#queue) {
+      const size = message.payload.length;
+      if (count && bytes + size + OVERHEAD_BYTES > Math.min(BATCH_BYTES, frameBytes)) break;
+      count++;
+      bytes += size + OVERHEAD_BYTES;
+      if (size <= largest) this.#batch.push(message);
+      else message.reject(new AnelError("too_large", `the message has ${size} bytes, but the limit is ${largest}`));
+    }
+    this.#queue.splice(0, count);
+    this.#queueBytes -= bytes;
+  }
+
+  async #push() {
+    if (!this.#link.isConnected) await this.#hello();
+    const [session, batch] = [this.#session, this.#batch];
+    if (!batch.length) this.#fillBatch();
+    if (!batch.length) return;
+    const first = session.acked + 1;
+    session.sent = session.acked + batch.length;
+    const push = ["push", session.id, session.instance, first, batch.map(({ timestamp, payload }) => [timestamp, payload])];
+    for (let ack = await this.#link.ask(push, "ack"); ; ack = await this.#link.receive("ack")) {
+      const [, last, sequence, , runs, hash] = ack;
+      assignSequences(batch, last - first, runs.length ? runs : [sequence, 1]);
+      if (last < session.sent) continue;
+      session.acked = last;
+      this.#cursor = `${this.#ledger}:${sequence}:${hash}`;
+      return batch.splice(0).forEach((message) => message.resolve({ sequence: message.sequence }));
+    }
+  }
+
+  #abandonBatch({ code, message }) {
+    const error = new AnelError(code, `${message} (this message may or may not be stored)`, { unknown: true });
+    for (const { reject } of this.#batch.splice(0)) reject(error);
+  }
+
+  #stop(error) {
+    this.#error ??= error;
+    this.#link.close();
+    this.#abandonBatch(error);
+    for (const { reject } of this.#queue.splice(0)) reject(error);
+  }
+}
+
+/** `runs` has pairs of a ledger sequence and a count, and ends at the message `batch[index]`. */
+function assignSequences(batch, index, runs) {
+  while (runs.length) {
+    const [start, count] = runs.splice(-2);
+    for (let sequence = start + count - 1; sequence >= start && index >= 0; sequence--) batch[index--].sequence = sequence;
+  }
+}
+
+export class Reader {
+  #link;
+  #cursor; // after the last message that was yielded; "oldest" or "end" until a node has answered
+
+  constructor(feeds, { start = "oldest", key, ...others } = {}) {
+    if (Object.keys(others).length) throw new TypeError("invalid options: expected { start, key }");
+    this.#link = new Link(feeds, readKey(key).curve);
+    this.#cursor = typeof start === "number" ? `:${start - 1}:` : start;
+    if (!/^(oldest|end|[\da-f]*:\d+:[\da-f]*)$/.test(this.#cursor))
+      throw new TypeError(`invalid start '${start}': expected "oldest", "end", a cursor, or a sequence of 1 or more`);
+  }
+
+  async *[Symbol.asyncIterator]() {
+    try {
+      for (let empty = 0; ; ) {
+        const rows = await this.#link.retry(() => this.#fetch());
+        for (const [sequence, round, time, node, payload, cursor, clientId] of rows) {
+          if (this.#link.isClosed) return;
+          this.#cursor = cursor;
+          yield { sequence, round, time, node, payload, cursor, clientId: clientId?.toString() ?? null };
+        }
+        empty = rows.length ? 0 : empty + 1;
+        if (empty && empty % EMPTY_FETCHES_MAX === 0) this.#link.switchNode(); // this node may be a lagging replica
+      }
+    } catch (error) {
+      if (!this.#link.isClosed) throw error;
+    } finally {
+      this.#link.switchNode();
+    }
+  }
+
+  close() {
+    this.#link.close();
+  }
+
+  async #fetch() {
+    if (!this.#cursor.includes(":")) {
+      const [ledger, , oldest, end] = await this.#link.ask(["find", 0, 0, 0], "bounds");
+      this.#cursor = `${ledger}:${this.#cursor === "end" ? end : oldest - 1}:`;
+    }
+    const [cursor, , rows] = await this.#link.ask(["fetch", this.#cursor, BATCH_BYTES], "messages");
+    const [ledger, last] = this.#cursor.split(":");
+    if (!cursor.startsWith(ledger) || rows.some(([sequence], index) => sequence !== Number(last) + 1 + index))
+      throw new AnelError("malformed", `the feed's response does not follow the cursor ${this.#cursor}`);
+    if (!rows.length) this.#cursor = cursor; // adds the ledger id and the hash, if they were missing
+    return rows;
+  }
+}

@@ -1,0 +1,291 @@
+"""Packs and installs the Node.js module as docs/guides/NODE.md says, and uses it with real rings."""
+
+import contextlib
+import json
+import os
+import pathlib
+import queue
+import re
+import shutil
+import subprocess
+import threading
+import unittest
+
+import msgpack
+import zmq
+
+import anel
+from tests.support.harness import BINARIES, REPOSITORY, TIMEOUT, skip_file, wait_until
+from tests.support.relay import fake_server
+from tests.support.ring import FAST_FAILOVER, Dealer, Ring, push_text
+
+PROJECT = REPOSITORY / "build" / "node" / "project"
+INSTALL, SEND, READ = re.findall(r"```\w+\n(.*?)```", (REPOSITORY / "docs/guides/NODE.md").read_text(encoding="utf-8"), re.DOTALL)
+# Evaluates each line of its input, and prints the outcome as JSON.
+SHELL = """
+import { createInterface } from "node:readline";
+import { Client, Reader } from "anel";
+let client, reader, pending, isDone;
+const warnings = [];
+process.on("warning", ({ message }) => warnings.push(message));
+const outcome = (promise) => promise.catch((error) => ({ ...error, text: String(error) }));
+const send = (...messages) => Promise.all(messages.map((message) => outcome(client.send(message))));
+async function read(last) {
+  const payloads = [];
+  for await (const { payload } of reader) if (payloads.push(String(payload)) && payloads.at(-1) === last) break;
+  return payloads;
+}
+for await (const line of createInterface({ input: process.stdin }))
+  console.log(JSON.stringify((await outcome((async () => eval(line))())) ?? null));
+"""
+
+
+def setUpModule():
+    shutil.rmtree(PROJECT, ignore_errors=True)
+    PROJECT.mkdir(parents=True)
+    # Exact versions keep new releases from changing the result. Those of the module are the oldest that it allows.
+    needed = json.loads((REPOSITORY / "client/node/package.json").read_bytes())["dependencies"]
+    versions = {name: version.lstrip("^") for name, version in needed.items()} | {"typescript": "5.9.3", "@types/node": "18.19.130"}
+    for name, text in {"package.json": json.dumps({"type": "module", "dependencies": versions}), "shell.js": SHELL,
+                       ".npmrc": "audit=false\nfund=false\npackage-lock=false\nprefer-offline=true\n"}.items():
+        (PROJECT / name).write_text(text)
+    subprocess.run(INSTALL.replace("/path/to/anel", '"$CLONE"'), shell=True, cwd=PROJECT, check=True,
+                   env=os.environ | {"CLONE": str(REPOSITORY), "npm_config_cache": str(PROJECT.parent / "cache")})
+
+
+@contextlib.contextmanager
+def proxy(ring, change):
+    """Yields an address for node 0. Each response is replaced by change(response), or is lost if that is None."""
+    with ring.context.socket(zmq.DEALER) as node:
+        node.linger = 0
+        node.connect(ring.address(0))
+
+        def answer(request):
+            node.send_multipart([b"", request])
+            response = node.poll(TIMEOUT * 1000) and change(msgpack.unpackb(node.recv_multipart()[-1]))
+            return response and msgpack.packb(response)
+        with fake_server(answer) as address:
+            yield address
+
+
+class Module(unittest.TestCase):
+    def setUp(self):
+        self.shell, self.answers = self.start("--no-warnings", "shell.js")
+
+    def start(self, *arguments):
+        """Returns a Node.js process, and a queue with the lines that it prints."""
+        program = self.enterContext(subprocess.Popen(["node", *arguments], cwd=PROJECT, env=os.environ | {"ANEL_KEY": ""},
+                                                     stdin=subprocess.PIPE, stdout=subprocess.PIPE, encoding="utf-8"))
+        lines = queue.Queue()
+        thread = threading.Thread(target=lambda: list(map(lines.put, program.stdout)))
+        thread.start()
+        self.addCleanup(thread.join)
+        self.addCleanup(program.kill)
+        return program, lines
+
+    def js(self, code):
+        print(code.replace("\n", " "), file=self.shell.stdin, flush=True)
+        return json.loads(self.answers.get(timeout=TIMEOUT))
+
+    def create(self, kind, addresses, **options):
+        self.assertEqual(self.js(f"{kind.lower()} = new {kind}({json.dumps(addresses)}, {json.dumps(options)})"), {})
+
+    def ring(self, nodes=1, **settings):
+        """Starts a ring, and creates a client and a reader for it."""
+        ring = self.enterContext(Ring(BINARIES, nodes, settings=settings, feeds=True))
+        ring.wait_healthy()
+        self.create("Client", f"127.0.0.1:{ring.nodes[0].port}..{ring.nodes[-1].port}")
+        self.create("Reader", ring.feeds())
+        return ring
+
+    def assert_fails(self, code, error_code, unknown=False):
+        error = self.js(code)
+        self.assertEqual((error.get("code"), error.get("unknown")), (error_code, unknown), error)
+        return error
+
+    def assert_exits(self):
+        self.shell.stdin.close()
+        self.assertEqual(self.shell.wait(TIMEOUT), 0)
+
+    def test_the_programs_in_the_guide_work_and_match_the_types(self):
+        ring = self.ring()
+        (PROJECT / "send.js").write_text(SEND.replace("127.0.0.1:5001..5003", ring.addresses()))
+        (PROJECT / "read.js").write_text(READ.replace("127.0.0.1:7001..7003", ring.feed(0)))
+        sender, printed = self.start("send.js")
+        self.assertEqual((sender.wait(TIMEOUT), printed.get(timeout=TIMEOUT)), (0, "1\n"))
+        self.assertEqual(ring.output().rounds, [[(0, b"one")], [(0, b"two"), (0, b"three")]])
+        wait_until(lambda: ring.status(0)["sessions"] == 0, "the session has ended")
+        cursor, payload = self.start("read.js")[1].get(timeout=TIMEOUT).split()
+        self.assertEqual((payload, self.start("read.js", cursor)[1].get(timeout=TIMEOUT).split()[1]), ("one", "two"))
+        subprocess.run("node_modules/.bin/tsc --strict --noEmit --checkJs --module nodenext --lib es2022 send.js read.js".split(),
+                       cwd=PROJECT, check=True)
+        self.assertEqual(json.loads((PROJECT / "node_modules/anel/package.json").read_bytes())["version"], anel.__version__)
+
+    def test_each_message_is_stored_and_read_once_through_kills_and_freezes(self):
+        # The hop delay keeps a batch in flight almost all the time.
+        ring = self.ring(3, ANEL_MODE="strict", ANEL_HOP_DELAY_MS="5", **FAST_FAILOVER)
+        self.js("""void (pending = Promise.all([read("end"), (async () => {
+            const sends = [];
+            while (!isDone) {
+              for (let count = 0; count < 10; count++) sends.push(client.send(`${sends.length + 1}`));
+              await new Promise((resolve) => setTimeout(resolve, 10));
+            }
+            return Promise.all([...sends, client.send("end")]);
+        })()]))""")
+
+        def serving():
+            return ring.nodes[wait_until(lambda: ring.output().rounds, "a message is stored")[-1][-1][0]]
+        for fault, cure in [("kill", "start"), ("pause", "resume")] * 2:
+            getattr(node := serving(), fault)()
+            wait_until(lambda: serving() is not node, "another node serves the client", step=0.2)
+            getattr(node, cure)()
+            ring.wait_healthy()
+        read, acks = self.js("isDone = true, pending")
+        self.assertEqual(read, [*map(str, range(1, len(acks))), "end"])
+        self.assertEqual(ring.output().messages, [payload.encode() for payload in read])
+        self.assertEqual([ack for number, ack in enumerate(acks, 1) if ack["sequence"] not in (number, None)], [])
+        self.assert_exits()  # an idle client does not keep the process alive
+
+    def test_a_batch_whose_ack_is_lost_is_stored_once(self):
+        ring = self.ring()
+        lossy = self.enterContext(proxy(ring, lambda response: None if response[1] == "ack" and response[6] else response))
+        self.create("Client", lossy)
+        self.assertEqual(self.js("send('one', 'two')"), [{"sequence": None}, {"sequence": 2}])
+        self.assertEqual(ring.output().messages, [b"one", b"two"])
+
+    def test_each_message_gets_its_sequence_from_the_runs_of_the_ack(self):
+        def interleave(response):
+            return [*response[:6], [10, 2, 20, 1], *response[7:]] if response[1] == "ack" else response
+        self.create("Client", self.enterContext(proxy(self.ring(), interleave)))
+        self.assertEqual([ack["sequence"] for ack in self.js("send('a', 'b', 'c')")], [10, 11, 20])
+
+    def test_after_an_eviction_a_batch_whose_ack_was_lost_is_unknown_and_is_not_resent(self):
+        ring, evicted = self.ring(ANEL_SESSIONS="2"), threading.Event()
+
+        def evict(response):
+            if response[1] != "ack" or evicted.is_set():
+                return response
+            with Dealer(ring, 0, "tea", 7) as tea, Dealer(ring, 0, "coffee", 7) as coffee:
+                for other in tea, coffee:
+                    wait_until(lambda: other.hello()[0] == "welcome", "the table has room", step=0.2)
+                for other in tea, coffee:
+                    other.send("bye", other.client_id, 7)
+                    other.receive()
+            return evicted.set()
+        self.create("Client", self.enterContext(proxy(ring, evict)))
+        self.js("void (pending = outcome(client.send('one')))")
+        wait_until(lambda: ring.output().messages, "the first message is stored")
+        self.assertEqual(self.js("client.send('two')"), {"sequence": 2})
+        self.assert_fails("pending", "session_retired", unknown=True)
+        self.assertEqual(ring.output().messages, [b"one", b"two"])
+
+    def test_a_restore_is_reported_only_if_it_loses_messages_even_while_a_node_is_down(self):
+        ring = self.ring(2)
+        self.js("send('kept')")
+        self.assertEqual(ring.anel("backup", ring.data, backup := f"{ring.folder}/backup").returncode, 0)
+        ring.restore(backup)
+        ring.wait_healthy()
+        self.assertEqual(self.js("client.send('lost')"), {"sequence": 2})
+        self.assertEqual(self.js("read('lost')"), ["kept", "lost"])
+        ring.restore(backup)
+        ring.wait_healthy()
+        push_text(ring, 0, "other")
+        self.assert_fails("read()", "other_ledger")
+        ring.nodes[1].kill()
+        self.assert_fails("client.send('in flight')", "other_history", unknown=True)
+        self.assert_fails("client.send('later')", "other_history")
+        self.create("Client", ring.addresses())
+        self.js("send('new')")
+        self.assertEqual(ring.output().messages, [b"kept", b"other", b"new"])
+
+    def test_the_client_waits_for_its_ring_instead_of_using_another_one(self):
+        ring, other = self.ring(), self.ring()
+        other.stop()
+        self.create("Client", [ring.address(0), other.address(0)])
+        self.js("send('one')")
+        ring.stop()
+        other.start()
+        other.wait_healthy()
+        self.js("warnings.length = 0, void (pending = send('two'))")
+        wait_until(lambda: self.js("warnings"), "the client has tried both", step=0.1)
+        ring.start()
+        self.assertEqual((self.js("pending"), other.output().messages), ([{"sequence": 2}], []))
+
+    def test_an_oversized_message_fails_alone_and_other_bytes_arrive_unchanged(self):
+        ring = self.ring(ANEL_FORMAT="jsonl")
+        self.create("Client", ring.addresses(), name="shop")
+        outcomes = self.js("""const bytes = new Uint8Array(new SharedArrayBuffer(200)).fill(255);
+            pending = send(Buffer.alloc(2 ** 20 + 1), bytes, "", "a\\r\\u2028á", ...Array(5).fill("x".repeat(2 ** 20)));
+            bytes.fill(0), pending""")
+        self.assertEqual([one.get("code") for one in outcomes], ["too_large"] + [None] * 8)
+        first = self.js("(async () => { for await (const message of reader) return message; })()")
+        self.assertEqual(first["payload"]["data"], [255] * 200)
+        self.assertRegex(f"{first['clientId']} {first['time']}", r"^shop/[0-9a-f]{16} 2\d{3}-.*Z$")
+        self.assertEqual(self.js(r"read('a\r\u2028á')"), ["", "a\r\u2028á"])
+
+    def test_keys_determine_the_client_id_and_the_rate(self):
+        ring = self.ring()
+        ring.anel_key("new", "exact", "--ids", "only")
+        ring.anel_key("new", "tea", "--rate", "200000")
+        ring.wait_served("tea")
+        self.js("void send('without a key')")
+        wait_until(lambda: "check the key option" in str(self.js("warnings")), "the client warns", step=0.1)
+        self.create("Client", ring.addresses(), key=ring.key_file("tea"), name="coffee")
+        self.assert_fails("client.send('refused')", "wrong_name")
+        self.create("Client", ring.addresses(), key=ring.key_file("tea"))
+        self.js("send(...Array(6).fill('x'.repeat(100000)))")
+        for payload in "one", "two":  # the second client continues the session of the first
+            self.create("Client", ring.addresses(), key=ring.key_file("exact"))
+            self.js(f"send('{payload}')")
+        self.create("Reader", ring.feeds(), key=ring.key_file("tea"))
+        self.assertEqual([one[:3] for one in self.js("read('two')") if one != "in"], ["xxx"] * 6 + ["one", "two"])
+
+    def test_close_waits_for_pending_messages_but_gives_up_after_its_timeout(self):
+        ring = self.ring()
+        self.assertEqual(self.js("pending = send('one'), client.close(Infinity).then(() => pending)"), [{"sequence": 1}])
+        self.assert_fails("client.send('late')", "closed")
+        self.create("Client", ring.addresses())
+        self.js("send('two')")
+        ring.nodes[0].kill()
+        self.js("pending = send(...Array(65).fill(Buffer.alloc(2 ** 20))), new Promise((done) => setImmediate(done))")
+        self.assertEqual([(one["code"], one["unknown"]) for one in self.js("client.close(10).then(() => pending)")],
+                         [("closed", True)] + [("closed", False)] * 63 + [("would_block", False)])
+        self.assertEqual(self.js("setTimeout(() => reader.close(), 10), read()"), [])
+        self.assert_exits()
+
+    def test_the_reader_starts_where_it_is_told_and_reports_missing_messages(self):
+        ring = self.ring()
+        self.js("send('one')")
+        self.assertEqual(ring.anel("rotate").returncode, 0)
+        self.js("send('two')")
+        pathlib.Path(ring.data, "output.000001.txt").unlink()
+        self.assertEqual(self.js("read('two')"), ["two"])
+        self.create("Reader", ring.feeds(), start=1)
+        self.create("Reader", ring.feeds(), start=self.assert_fails("read()", "removed")["resume"])
+        self.assertEqual(self.js("read('two')"), ["two"])
+        self.create("Reader", ring.feeds(), start="end")
+        self.assertEqual(self.js("setInterval(send, 50, 'new'), read('new')"), ["new"])
+
+    def test_the_reader_leaves_a_feed_that_lags_or_skips_messages(self):
+        ring = self.ring()
+        self.js("send('one')")
+        feeds = [self.enterContext(fake_server(lambda _, rows=rows: msgpack.packb([1, "messages", ":0:", 0, rows])))
+                 for rows in ([], [[2, 1, 0, 0, b"two", ":2:"]])]
+        self.create("Reader", [*feeds, ring.feed(0)], start=1)
+        self.assertEqual(self.js("read('one')"), ["one"])
+
+    def test_mistakes_are_explained(self):
+        ring = self.ring()
+        for code, text in {"new Client('a:2..1')": "HOST:FIRST..LAST", "new Client()": "HOST:PORT",
+                           "new Client('a:1', 'shop')": "{ name, key }", "new Client('a:1', {name: ''})": "1 to 47 bytes",
+                           "new Client('a:1', {key: '/dev/null'})": "anel key new", "client.send({})": "a string",
+                           "new Reader('a:1', {cursor: ':1:'})": "{ start, key }", "new Reader('a:1', {start: 0})": "1 or more",
+                           f"new Client('{ring.feed(0)}').send('')": "feed",
+                           f"reader = new Reader('{ring.address(0)}'), read()": "client port"}.items():
+            self.assertIn(text, self.js(code)["text"])
+
+
+if __name__ == "__main__":
+    if not shutil.which("npm"):
+        skip_file("npm is not installed")
+    unittest.main()
