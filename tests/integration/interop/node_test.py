@@ -160,21 +160,26 @@ class Module(unittest.TestCase):
         self.assertEqual([ack["sequence"] for ack in self.js("send('a', 'b', 'c')")], [10, 11, 20])
 
     def test_after_an_eviction_a_batch_whose_ack_was_lost_is_unknown_and_is_not_resent(self):
-        ring, evicted = self.ring(ANEL_SESSIONS="2"), threading.Event()
+        ring, acked, evicted = self.ring(ANEL_SESSIONS="2"), threading.Event(), threading.Event()
 
-        def evict(response):
-            if response[1] != "ack" or evicted.is_set():
+        def lose_first_ack(response):
+            if response[1] != "ack" or acked.is_set():
                 return response
-            with Dealer(ring, 0, "tea", 7) as tea, Dealer(ring, 0, "coffee", 7) as coffee:
-                for other in tea, coffee:
-                    wait_until(lambda: other.hello()[0] == "welcome", "the table has room", step=0.2)
-                for other in tea, coffee:
-                    other.send("bye", other.client_id, 7)
-                    other.receive()
-            return evicted.set()
-        self.create("Client", self.enterContext(proxy(ring, evict)))
+            acked.set()
+            evicted.wait(TIMEOUT)
+            return None
+        self.create("Client", self.enterContext(proxy(ring, lose_first_ack)))
         self.js("void (pending = outcome(client.send('one')))")
-        wait_until(lambda: ring.output().messages, "the first message is stored")
+        self.assertTrue(acked.wait(TIMEOUT))
+        for name in "tea", "coffee":
+            with Dealer(ring, 0, name, 7) as other:
+                wait_until(lambda: other.hello()[0] == "welcome", "the table has room", step=0.2)
+        # A node that still remembers the client would reject even a hello without `sent`.
+        ring.stop()
+        ring.nodes[0].environment["ANEL_SESSIONS"] = "10"
+        ring.start()
+        ring.wait_healthy()
+        evicted.set()
         self.assertEqual(self.js("client.send('two')"), {"sequence": 2})
         self.assert_fails("pending", "session_retired", unknown=True)
         self.assertEqual(ring.output().messages, [b"one", b"two"])
