@@ -35,7 +35,7 @@ def by_command(ring, node, end):
                 sender.stdin.write("".join(f"{text}\n" for text, _ in burst).encode())
         assert sender.returncode == 0
         printed.seek(0)
-        return dict(zip(texts, [None if line == b"unknown\n" else int(line) for line in printed], strict=True))
+        return dict(zip(texts, [None if line == b"stored\n" else int(line) for line in printed], strict=True))
 
 
 def by_threads(ring, node, end):

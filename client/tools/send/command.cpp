@@ -114,8 +114,8 @@ Command send_command(FindNodes find_nodes) {
     command.add("--quiet", &options->quiet, "Print only failures");
     command
         .add("--sequences", &options->sequences,
-             "Instead of the summary, print each message's sequence, 'refused' or 'unknown', in input order. With exit "
-             "code 0, 'unknown' means that the message was stored, but a retry lost its sequence")
+             "Instead of the summary, print a line per message, in input order: its sequence, 'stored' if a retry lost "
+             "the sequence, 'refused', or 'unknown' if it may or may not be stored")
         .excludes = {"--json", "--quiet"};
     add_resume_options(command, *options);
     command

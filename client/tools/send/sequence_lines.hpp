@@ -46,7 +46,8 @@ private:
     static std::string line_of(const client::Outcome& outcome) {
         if (std::holds_alternative<client::Refused>(outcome)) return "refused\n";
         const auto* durable = std::get_if<client::Durable>(&outcome);
-        return durable && durable->sequence ? std::to_string(durable->sequence->value) + "\n" : "unknown\n";
+        if (durable == nullptr) return "unknown\n";
+        return durable->sequence ? std::to_string(durable->sequence->value) + "\n" : "stored\n";
     }
 
     client::Ordinal taken_;                      ///< the last message that was accepted

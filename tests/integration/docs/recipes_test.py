@@ -191,7 +191,7 @@ class ChildProcess(Recipe):
                 child.stdin.write(f"{line}\n".encode())
                 if number % LINES == 10:
                     node.kill()
-                self.assertRegex(child.stdout.readline(), rb"\A(\d+|unknown)\n\Z")
+                self.assertRegex(child.stdout.readline(), rb"\A(\d+|stored)\n\Z")
             node.start()
         child.stdin.close()
         self.assertEqual((child.wait(TIMEOUT), self.orders()), (0, self.expected[:20] + self.expected[LINES:LINES + 20]))

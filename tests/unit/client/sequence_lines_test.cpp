@@ -20,7 +20,7 @@ BOOST_AUTO_TEST_CASE(lines_are_printed_in_input_order_even_if_outcomes_arrive_ou
     BOOST_TEST(lines.waits());
     lines.settled({{4}, {4}, Durable{}});
     lines.settled({{5}, {5}, Unknown{}});
-    BOOST_TEST(lines.take() == "unknown\nunknown\n");
+    BOOST_TEST(lines.take() == "stored\nunknown\n");
     BOOST_TEST(!lines.waits());
 }
 

@@ -16,7 +16,7 @@ exists() { [ -e "$1" ]; }
 send_slowly() {
     lines plain "$1" "$2" | while read -r line; do echo "$line" && usleep 30000; done |
         anel send --id plain --sequences --timeout "$TIMEOUT" - |
-        while read -r sequence; do [ "$sequence" = unknown ] || mark acked "$sequence"; done
+        while read -r sequence; do [ "$sequence" = stored ] || [ "$sequence" = unknown ] || mark acked "$sequence"; done
 }
 
 send_orders() {
