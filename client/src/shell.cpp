@@ -88,6 +88,7 @@ Result<std::unique_ptr<Shell>> Shell::start(Options options, const std::optional
     if (options.client_id.empty()) {
         options.client_id = key ? fresh_client_id(*key) : fmt::format("anel-{:016x}", random_number());
         options.ephemeral = true;
+        if (!key || key->id_template.ends_with('*')) options.claim_at_start = true;  // the id is random
     }
     try {
         return std::make_unique<Shell>(std::move(options), std::move(key), claim);

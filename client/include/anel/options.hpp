@@ -58,6 +58,9 @@ struct Options {
     /// Declares that no later process will resume this session, so that a ring whose session table is full may evict it
     /// as soon as it is idle. The client then opens a new session. Implied by a generated id, and ignored by a Producer.
     bool ephemeral = false;
+    /// A client normally claims its id with its first message, so that an unused client does not stop another process
+    /// with that id. Set this to claim the id, and learn the ring's limits, immediately. Implied by a random id.
+    bool claim_at_start = false;
 };
 
 /// Parses a comma-separated list of "host:port" or "[v6]:port" addresses, each with an optional "tcp://" prefix. A port

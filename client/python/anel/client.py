@@ -74,7 +74,7 @@ class Client(Threaded):
 
         nodes: "host:port" addresses, as a list or a comma-separated string. "host:5000..5004" is a port range.
             Defaults to the environment variable ANEL_NODES, in which case `key` defaults to ANEL_KEY.
-        client_id: 1 to 64 bytes, unique among running clients. Defaults to a random id.
+        client_id: 1 to 64 bytes, unique among running clients. The first message claims it. Defaults to a random id.
         key: the path of the client's key file, created by `anel key new`.
         @raise ValueError: an argument is invalid.
         """

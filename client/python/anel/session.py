@@ -136,7 +136,11 @@ class Session(SessionLink):
             self._dialer.choose(link)
             self.state = State.GREETING
             self._on_reply(reply, now)
-            if link == self.link:
+            if link != self.link:
+                return
+            if self._defers_hello and self.backlog.messages == 0:
+                self._stand_by()
+            else:
                 self._greet(now)
 
     def _on_reply(self, reply: wire.Reply, now: float) -> None:

@@ -36,8 +36,12 @@ class SessionLink:
         nodes: Sequence[Address],
         options: Options = Options(),
         claim: Claim | None = None,
+        claim_at_start: bool = True,
     ) -> None:
-        """`new_instance` generates a random instance whenever a new session starts."""
+        """`new_instance` generates a random instance whenever a new session starts.
+
+        Without `claim` and `claim_at_start`, the first hello waits for the first message.
+        """
         self.client_id = client_id
         self.instance = claim.instance if claim else new_instance()
         self._claim = claim
@@ -74,6 +78,7 @@ class SessionLink:
         self._message_bytes = options.message_bytes
         self._batch_bytes = options.batch_bytes
         self._said_hello = False
+        self._defers_hello = not (claim or claim_at_start)
         self._leave_requested = False
         self.has_ended = False  # caches `state is State.ENDED`, which is too slow to check on every push
         self._hellos_in_row = 0  # hellos on this link since the last ack
@@ -261,9 +266,16 @@ class SessionLink:
     def _send(self, frame: bytes) -> None:
         self._actions.append(Send(self._dialer.link, frame))
 
+    def _stand_by(self) -> None:
+        """Keeps the link without a session. `_send_pending` sends the hello once there is a message."""
+        self.state = State.PUSHING
+        self._dialer.close_others()
+        self._dialer.reset_backoff()
+        self._clear_error()
+
     def _greet(self, now: float) -> None:
         self.state = State.GREETING
-        self._said_hello = True
+        self._said_hello, self._defers_hello = True, False
         self._hellos_in_row += 1
         self._expect_answer(now)
         self._expect_progress(now)
@@ -305,7 +317,7 @@ class SessionLink:
         backlog = self.backlog
         if self.state is not State.PUSHING or self._redirect_to_holder(now):
             return
-        if backlog.messages and not backlog.numbered and now >= self._confirmed_until():
+        if backlog.messages and not backlog.numbered and (self._defers_hello or now >= self._confirmed_until()):
             self._greet(now)
             return
         # Resending is not progress, so the progress timeout restarts here only if no message was sent before.

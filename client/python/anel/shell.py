@@ -81,11 +81,13 @@ class Shell:
     ) -> None:
         named = parse_nodes(nodes)
         self._key = key if key is None or isinstance(key, Key) else read_key(key)
+        # Any other id may belong to a running process, which an unused client must not stop.
+        is_random = client_id is None and (self._key is None or self._key.id_template.endswith("*"))
         if client_id is None:
             client_id = f"python-{secrets.token_hex(8)}" if self._key is None else self._key.fresh_client_id()
             options = replace(options, ephemeral=True)
         check_client_id(client_id)
-        self._session = Session(client_id, new_instance, named, options, claim)
+        self._session = Session(client_id, new_instance, named, options, claim, claim_at_start=is_random)
         self._fresh: Fresh = deque()
         self._pending = 0  # messages in the session whose outcomes have not been delivered
         self._errors: list[Error] = []  # the first error since the last flush; at most one

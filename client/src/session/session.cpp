@@ -46,6 +46,7 @@ Session::Session(Options options, std::function<Instance()> fresh_instance, cons
     if (!claim) return;
     claim_ = claim->purpose;
     options_.ephemeral = false;
+    defers_hello_ = false;
     cursor_ = claim->cursor;
     ledger_ = cursor_.ledger;
     former_ledgers_ = claim->former_ledgers;

@@ -29,7 +29,7 @@ namespace anel::client {
 enum class LinkState {
     connecting,  ///< waiting for a node to answer the initial `nodes` request
     greeting,    ///< sent `hello`, and waiting for `welcome`
-    pushing,     ///< sending batches
+    pushing,     ///< sending batches, or waiting for a message
     paused,      ///< waiting for the retry delay in a `busy` reply
     leaving,     ///< `bye` was sent
     ended,       ///< permanently stopped
@@ -148,6 +148,7 @@ private:
     [[nodiscard]] bool awaits_answer() const;
     [[nodiscard]] Duration probe_interval(Instant now) const;
     void probe(Instant now, Actions& actions);
+    void stand_by(Actions& actions);
     void greet(Instant now, Actions& actions);
     /// Returns the session epoch to send in a hello, or 0 if nothing has been pushed yet.
     [[nodiscard]] Round session_epoch_to_name() const { return sent_.value == 0 ? Round{} : session_epoch_; }
@@ -202,6 +203,7 @@ private:
     std::optional<Duration> slowest_probe_;  ///< the longest probe round trip since the last ack
     std::array<Duration, 2> ack_times_{};    ///< how long the last two acks took
     bool is_silent_ = false;  ///< a probe timed out, so we are trying other nodes while this link stays open
+    bool defers_hello_ = !options_.claim_at_start;  ///< the first hello is waiting for the first message
     bool leave_requested_ = false;
     std::optional<Claim::Purpose> claim_;
     bool was_welcomed_ = false;

@@ -35,6 +35,7 @@ void Session::step(const Input& input, LinkNumber link, Instant now, Actions& ac
     if (std::holds_alternative<Ticked>(input)) return tick(now, actions);
     if (std::holds_alternative<LeaveRequested>(input)) {
         leave_requested_ = true;
+        if (defers_hello_ && unsettled_messages_ == 0) return finish_leaving(actions);
         return send_pending(now, actions);
     }
     auto* attempt = dialer_.find(link);
@@ -127,7 +128,17 @@ void Session::take_reply(LinkNumber link, const ClientReply& reply, Instant now,
     dialer_.choose(link, actions);
     state_ = LinkState::greeting;
     dispatch(reply, now, actions);
-    if (link == dialer_.link()) greet(now, actions);
+    if (link != dialer_.link()) return;
+    if (defers_hello_ && unsettled_messages_ == 0) stand_by(actions);
+    else greet(now, actions);
+}
+
+/// Keeps the link without a session. send_pending() sends the hello once there is a message.
+void Session::stand_by(Actions& actions) {
+    state_ = LinkState::pushing;
+    dialer_.close_others(actions);
+    dialer_.reset_backoff();
+    last_error_.reset();
 }
 
 void Session::heard_from_node(Instant now, Actions& actions) {
@@ -227,6 +238,7 @@ void Session::expect_answer(Instant now) {
 
 void Session::greet(Instant now, Actions& actions) {
     state_ = LinkState::greeting;
+    defers_hello_ = false;
     ++hellos_in_row_;
     expect_answer(now);
     expect_progress(now);
@@ -248,8 +260,8 @@ void Session::send_next(Actions& actions) {
 
 void Session::send_pending(Instant now, Actions& actions) {
     if (state_ != LinkState::pushing || redirect_to_holder(now, actions)) return;
-    if (options_.ephemeral && unsettled_messages_ > 0 && !has_numbered() && now >= confirmed_at_ + confirm_after)
-        return greet(now, actions);
+    const bool needs_hello = defers_hello_ || (options_.ephemeral && now >= confirmed_at_ + confirm_after);
+    if (needs_hello && unsettled_messages_ > 0 && !has_numbered()) return greet(now, actions);
     // Restart the progress timeout only if all sent messages have been acked, because resending does not count as
     // progress.
     if (!has_numbered()) expect_progress(now);

@@ -54,6 +54,7 @@ client::Expected<Outbox::Sender*> Outbox::sender_named(const std::string& name) 
     auto options = client_options_;
     options.client_id += fmt::format("{}/{:016x}", name, random_number()).substr(0, name.size() + 1 + id_suffix_digits);
     options.message_bytes = unknown_limit;  // only the ring's size limit applies
+    options.claim_at_start = true;          // to learn that limit
     options.on_settled = [this, name](const client::Settled& run) {
         server_.post([this, name, run] { settle(name, run); });
     };

@@ -80,6 +80,7 @@ Result<client::Options> client_options(const SendOptions& options) {
         wanted.on_warning = [](const std::string&) {};  // these modes print their own warnings
     wanted.first_node = options.first_node;
     wanted.message_bytes = SIZE_MAX;  // only the ring's limit applies
+    wanted.claim_at_start = true;     // to learn that limit
     wanted.stay = options.stay;
     wanted.ephemeral = true;  // ignored by the Producer behind --resume and --follow
     if (!options.key_file.empty()) wanted.key_file = options.key_file;

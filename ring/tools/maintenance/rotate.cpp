@@ -22,7 +22,8 @@ int run(const RotateOptions& options) {
     if (!nodes) return fail("rotate", nodes.error());
     client::Options wanted{.nodes = std::move(*nodes),
                            .client_id = fmt::format("{}{:016x}", rotate_prefix, random_number()),
-                           .ephemeral = true};
+                           .ephemeral = true,
+                           .claim_at_start = true};
     if (!options.key_file.empty()) wanted.key_file = options.key_file;
     const auto started = client::Client::start(std::move(wanted));
     if (!started) return fail("rotate", started.error().text, exit_usage);

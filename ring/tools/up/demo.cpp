@@ -61,8 +61,9 @@ int run(const DemoOptions& options) {
     if (!options.key_file.empty()) wanted.key_file = options.key_file;
     else if (options.id.empty()) wanted.client_id = fmt::format("client-{}", options.client);
     wanted.first_node = options.first_node;
-    wanted.stay = true;         // so that the output shows each client on a different node
-    wanted.batch_messages = 1;  // otherwise a second message would wait for the first one's ack
+    wanted.stay = true;            // so that the output shows each client on a different node
+    wanted.batch_messages = 1;     // otherwise a second message would wait for the first one's ack
+    wanted.claim_at_start = true;  // otherwise the first message would miss its round
     const Duration interval = std::chrono::milliseconds{options.interval_ms};
     wanted.timing.answer_timeout = std::max(wanted.timing.answer_timeout, interval / 2);  // a slow lap is not a failure
     catch_signals_while_printing();

@@ -141,6 +141,14 @@ class Keys(unittest.TestCase):
                 with contextlib.closing(kind(address, key=key)) as reader:
                     self.assertEqual(reader.read(TIMEOUT).payload, b"durable")
 
+    def test_the_only_id_of_a_key_is_claimed_by_the_first_message(self):
+        self.anel("key", "new", "alice", "--ids", "tea")
+        with Node(self.data) as node, anel.Client(f"127.0.0.1:{node.port}", key=self.path("alice.key_secret")) as client:
+            wait_until(client._session.is_idle, "the client is connected")
+            self.assertEqual(node.ids, [])
+            client.send("hello")
+            self.assertEqual(set(node.ids), {"tea"})
+
     def test_python_clients_default_to_the_nodes_in_the_environment(self):
         self.anel("key", "new", "alice")
         with Node(self.data) as node:

@@ -14,11 +14,11 @@ from anel.session import Session
 class World:
     """Records what the shell would have to do. Node N has the address "N:1". A message's token is its own text."""
 
-    def __init__(self, nodes=3, claim=None, **options):
+    def __init__(self, nodes=3, claim=None, claim_at_start=True, **options):
         self.now = 1000.0
         options = Options(**{"batch_messages": 4, "window_messages": 64, **options})
         named = [Address(str(node), 1) for node in range(nodes)]
-        self.session = Session("tea", itertools.count(7).__next__, named, options, claim)
+        self.session = Session("tea", itertools.count(7).__next__, named, options, claim, claim_at_start)
         self.opened, self.hellos, self.pushes, self.outcomes = [], [], [], {}
         self.links = []  # the open ones
 

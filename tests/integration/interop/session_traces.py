@@ -28,8 +28,8 @@ def after(cursor=""):
 
 
 class Player(World):
-    def __init__(self, nodes=3, claim=None, batch=4, window=64, message_bytes=2**20, stay=0, ephemeral=0):
-        super().__init__(int(nodes), CLAIMS[claim], batch_messages=int(batch), window_messages=int(window),
+    def __init__(self, nodes=3, claim=None, batch=4, window=64, message_bytes=2**20, stay=0, ephemeral=0, claim_at_start=1):
+        super().__init__(int(nodes), CLAIMS[claim], bool(int(claim_at_start)), batch_messages=int(batch), window_messages=int(window),
                          message_bytes=int(message_bytes), stay=bool(stay), ephemeral=bool(ephemeral))
         self.ring = {"ledger": 5, "session_epoch": 3, "living": ""}
         self.acked, self.log = 0, []

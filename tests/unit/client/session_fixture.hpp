@@ -34,6 +34,7 @@ public:
     /// Node N has the address "N:1".
     static Options options(std::size_t nodes) {
         Options wanted{.nodes = {}, .client_id = "tea", .batch_messages = 4, .window_messages = 64};
+        wanted.claim_at_start = true;
         for (std::size_t node = 0; node < nodes; ++node) wanted.nodes.push_back(fmt::format("{}:1", node));
         return wanted;
     }

@@ -39,6 +39,7 @@ private:
         head.set("message_bytes", options.message_bytes);
         head.set("stay", options.stay);
         head.set("ephemeral", options.ephemeral);
+        head.set("claim_at_start", options.claim_at_start);
         return options;
     }
     static std::optional<Claim> claim_of(const Step& head) {
