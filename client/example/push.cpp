@@ -28,11 +28,10 @@ int main(int argc, char** argv) {
         if (const auto* refused = std::get_if<Refused>(&settled.outcome)) fail(to_text(*refused));
         if (!std::holds_alternative<Durable>(settled.outcome)) all_durable = false;
     };
-    const auto started = Client::start(options);
-    if (!started) fail(to_text(started.error()));
-    Client& client = **started;
+    auto client = Client::open(options);
+    if (!client) fail(to_text(client.error()));
     for (std::string line; std::getline(std::cin, line);) {
-        if (const auto posted = client.post(line); !posted) fail(to_text(posted.error()));
+        if (const auto posted = client->post(line); !posted) fail(to_text(posted.error()));
     }
-    return client.close(hours{1}, OnClose::end_session) && all_durable ? 0 : 1;
+    return client->close(hours{1}, OnClose::end_session) && all_durable ? 0 : 1;
 }

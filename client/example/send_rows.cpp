@@ -57,14 +57,15 @@ int main(int argc, char** argv) {
             [&](const Row& row) { stored.max_count = std::stoull(row[0]); });
     Options options{.nodes = parse_nodes(argv[1]).value(), .client_id = name};
     if (const char* key = std::getenv("ANEL_KEY"); key != nullptr && *key != 0) options.key_file = key;
-    Producer producer{options, stored};
-    const auto count = producer.resume(hours{1});
+    auto producer = Producer::open(options, stored);
+    if (!producer) fail(to_text(producer.error()));
+    const auto count = producer->resume(hours{1});
     if (!count) fail(to_text(count.error()));
     execute("SELECT id, body FROM events WHERE id > ? ORDER BY id", {std::to_string(*count)}, [&](const Row& row) {
         const auto now = duration_cast<microseconds>(system_clock::now().time_since_epoch());
-        if (const auto posted = producer.post(std::stoull(row[0]), row[1], now.count()); !posted)
+        if (const auto posted = producer->post(std::stoull(row[0]), row[1], now.count()); !posted)
             fail(to_text(posted.error()));
     });
-    if (const auto flushed = producer.flush(hours{1}); !flushed) fail(to_text(flushed.error()));
-    return save(producer.progress().state) ? 0 : 1;
+    if (const auto flushed = producer->flush(hours{1}); !flushed) fail(to_text(flushed.error()));
+    return save(producer->progress().state) ? 0 : 1;
 }

@@ -12,7 +12,7 @@ namespace anel::client {
 [[nodiscard]] Result<Endpoint> parse_address(const std::string& text);
 [[nodiscard]] Result<void> check(const Options& options);
 
-/// Converts an internal error to the one that start() and open() return.
+/// Converts an internal error to the one that open() returns.
 [[nodiscard]] inline ClientError cannot_start(const Error& error) { return {Code::cannot_start, error.message()}; }
 
 }  // namespace anel::client

@@ -1,6 +1,6 @@
 #include "anel/client.hpp"
 
-#include <stdexcept>
+#include <utility>
 
 #include "client/src/checks.hpp"
 #include "client/src/shell.hpp"
@@ -8,19 +8,11 @@
 
 namespace anel::client {
 
-Expected<std::unique_ptr<Client>> Client::start(Options options) {
-    auto shell = ANEL_TRY(Shell::start(std::move(options)).map_error(cannot_start));
-    return std::unique_ptr<Client>{new Client{std::move(shell)}};
+Expected<Client> Client::open(Options options) {
+    return Client{ANEL_TRY(Shell::start(std::move(options)).map_error(cannot_start))};
 }
 
-Client::Client(Options options) {
-    auto shell = Shell::start(std::move(options));
-    if (!shell) throw std::invalid_argument{shell.error().message()};
-    shell_ = std::move(*shell);
-}
-
-Client::Client(std::unique_ptr<Shell> shell) : shell_{std::move(shell)} {}
-Client::~Client() = default;
+Client::Client(ProcessLocal<Shell> shell) : shell_{std::move(shell)} {}
 
 Outcome Client::send(std::string_view payload, Timestamp timestamp, std::chrono::milliseconds timeout) {
     return shell_->send(payload, timestamp, timeout);
@@ -44,20 +36,19 @@ tl::expected<Ordinal, Refused> Client::post(std::string_view payload, Timestamp 
 }
 
 tl::expected<Taken, Refused> Client::post(std::span<const std::string_view> payloads, Timestamp timestamp) {
-    if (payloads.empty()) return Taken{.first = {1}, .last = {0}};
     return shell_->push(payloads, timestamp, {});
 }
 
 bool Client::wait_for_capacity(std::chrono::milliseconds timeout) { return shell_->wait_for_capacity(timeout); }
-bool Client::flush(std::chrono::milliseconds timeout) { return shell_->flush(timeout); }
+Expected<void> Client::flush(std::chrono::milliseconds timeout) { return shell_->flush(timeout); }
 bool Client::close(std::chrono::milliseconds timeout, OnClose on_close) { return shell_->close(timeout, on_close); }
 const std::string& Client::client_id() const { return shell_->client_id(); }
-Instance Client::instance() const { return shell_->instance(); }
-LedgerId Client::ledger() const { return shell_->ledger(); }
-std::size_t Client::unsettled() const { return shell_->unsettled(); }
+Instance Client::instance() const { return shell_->get(&Session::instance); }
+LedgerId Client::ledger() const { return shell_->get(&Session::ledger); }
+std::size_t Client::unsettled() const { return shell_->get(&Session::unsettled_messages); }
 std::size_t Client::max_message_bytes() const { return shell_->session_state().message_bytes; }
-std::string Client::node() const { return shell_->node(); }
-bool Client::ended() const { return shell_->ended(); }
+std::string Client::node() const { return shell_->get(&Session::node); }
+std::optional<ClientError> Client::ended() const { return shell_->ended(); }
 std::optional<ClientError> Client::last_error() const { return shell_->last_error(); }
 
 }  // namespace anel::client

@@ -6,6 +6,8 @@
 #include <algorithm>
 #include <deque>
 
+#include "client/src/fork_guard.hpp"
+#include "client/src/key.hpp"
 #include "client/src/producer_state.hpp"
 #include "client/src/shell.hpp"
 #include "common/plural.hpp"
@@ -25,13 +27,9 @@ tl::unexpected<ClientError> producer_error(Code code, std::string text) {
     return tl::unexpected{ClientError{code, std::move(text)}};
 }
 
-tl::unexpected<ClientError> timed_out(const std::optional<ClientError>& last_error) {
-    return producer_error(Code::timeout, last_error ? to_text(*last_error) : "no answer in time");
-}
-
 }  // namespace
 
-class Producer::Body {
+class Producer::Body : public ForkGuard {
 public:
     Body(Options options, ProducerOptions given) : options_{std::move(options)}, given_{std::move(given)} {
         if (const auto planned = plan_probes(); !planned) failure = planned.error();
@@ -40,11 +38,11 @@ public:
     /// Checks that one of this producer's earlier instances still owns the session, by sending a hello for each. Then
     /// takes over the session with a new instance.
     tl::expected<std::uint64_t, ClientError> resume(std::chrono::milliseconds timeout) {
+        if (is_inherited()) return tl::unexpected{ForkGuard::error()};
         const auto begun = std::chrono::steady_clock::now();
         while (!failure && !next_number) {
             const auto waited = std::chrono::floor<std::chrono::milliseconds>(std::chrono::steady_clock::now() - begun);
-            if (shell && !shell->wait_for_welcome(std::max(timeout, waited) - waited))
-                return timed_out(shell->last_error());
+            if (shell) ANEL_TRY(shell->wait_for_welcome(std::max(timeout, waited) - waited));
             const auto done = !shell ? connect() : probes_.empty() ? on_takeover() : on_probe();
             if (done) continue;
             failure = done.error();
@@ -55,7 +53,7 @@ public:
     }
 
     [[nodiscard]] Progress progress() const {
-        if (!next_number) return {.last_sequence = {}, .state = given_.state};
+        if (!is_running()) return {.last_sequence = {}, .state = given_.state};
         const auto session = shell->session_state();
         auto state = state_;
         state.count += session.durable.value - state.last.value;
@@ -65,11 +63,18 @@ public:
         return {state.count, state.cursor.sequence, to_text(state)};
     }
 
-    [[nodiscard]] ClientError not_resumed() const {
-        return failure.value_or(ClientError{Code::closed, "resume() has not succeeded yet"});
+    [[nodiscard]] bool is_running() const { return next_number && !is_inherited(); }
+
+    [[nodiscard]] std::optional<ClientError> ended() const {
+        if (is_inherited()) return ForkGuard::error();
+        return next_number ? shell->session_state().ended : failure;
     }
 
-    std::unique_ptr<Shell> shell;
+    [[nodiscard]] ClientError why_not_running() const {
+        return ended().value_or(ClientError{Code::closed, "resume() has not succeeded yet"});
+    }
+
+    ProcessLocal<Shell> shell{nullptr, nullptr};
     std::optional<std::uint64_t> next_number;  ///< unset until resume() succeeds
     std::optional<ClientError> failure;        ///< the permanent error from resume(), if any
 
@@ -79,9 +84,6 @@ private:
     /// Lists the instances to probe, oldest first. The order matters because a delayed hello may transfer the session
     /// to a newer instance while we are probing.
     Done plan_probes() {
-        if (options_.client_id.empty() || !given_.save_state)
-            return producer_error(Code::cannot_start,
-                                  "a producer needs a client id, and a function that saves its state");
         state_ = ANEL_TRY(parse_producer_state(given_.state));
         if (state_.is_stale()) return stale_error();
         if (state_.is_reset) return {};
@@ -190,9 +192,15 @@ private:
     std::deque<Instance> probes_;  ///< instances that may own the session and have not been probed yet
 };
 
-Producer::Producer(Options options, ProducerOptions producer_options)
-    : body_{std::make_unique<Body>(std::move(options), std::move(producer_options))} {}
-Producer::~Producer() = default;
+Expected<Producer> Producer::open(Options options, ProducerOptions producer_options) {
+    if (options.client_id.empty() || !producer_options.save_state)
+        return producer_error(Code::cannot_start, "a producer needs a client id, and a function that saves its state");
+    ANEL_TRY(check(options).map_error(cannot_start));
+    if (options.key_file) ANEL_TRY(read_key(*options.key_file).map_error(cannot_start));
+    return Producer{make_process_local<Body>(std::move(options), std::move(producer_options))};
+}
+
+Producer::Producer(ProcessLocal<Body> body) : body_{std::move(body)} {}
 
 std::string Producer::state_at(std::uint64_t count) { return to_text(ProducerState{.count = count, .is_reset = true}); }
 
@@ -200,21 +208,20 @@ tl::expected<std::uint64_t, ClientError> Producer::resume(std::chrono::milliseco
     return body_->resume(timeout);
 }
 
-tl::expected<void, Refused> Producer::post(std::uint64_t number, std::string_view payload, Timestamp timestamp) {
-    return post(number, {&payload, 1}, timestamp).map([](std::size_t) {});
+tl::expected<Ordinal, Refused> Producer::post(std::uint64_t number, std::string_view payload, Timestamp timestamp) {
+    return post(number, {&payload, 1}, timestamp).map([](Taken taken) { return taken.last; });
 }
 
-tl::expected<std::size_t, Refused> Producer::post(std::uint64_t first, std::span<const std::string_view> payloads,
-                                                  Timestamp timestamp) {
+tl::expected<Taken, Refused> Producer::post(std::uint64_t first, std::span<const std::string_view> payloads,
+                                            Timestamp timestamp) {
     auto& next = body_->next_number;
-    if (!next) return tl::unexpected{Refused{body_->not_resumed()}};
+    if (!body_->is_running()) return tl::unexpected{Refused{body_->why_not_running()}};
     if (first != *next)
         return tl::unexpected{
             Refused{Code::out_of_order, fmt::format("expected message {}, but got {}", *next, first)}};
-    if (payloads.empty()) return 0;
-    const auto count = ANEL_TRY(body_->shell->push(payloads, timestamp, {})).count();
-    *next += count;
-    return count;
+    const auto taken = ANEL_TRY(body_->shell->push(payloads, timestamp, {}));
+    *next += taken.count();
+    return taken;
 }
 
 bool Producer::wait_for_capacity(std::chrono::milliseconds timeout) {
@@ -222,8 +229,8 @@ bool Producer::wait_for_capacity(std::chrono::milliseconds timeout) {
 }
 
 Done Producer::flush(std::chrono::milliseconds timeout) {
-    if (!body_->next_number) return tl::unexpected{body_->not_resumed()};
-    if (!body_->shell->flush(timeout)) return timed_out(last_error());
+    if (!body_->next_number) return tl::unexpected{body_->why_not_running()};
+    ANEL_TRY(body_->shell->flush(timeout));
     if (const auto error = ended()) return tl::unexpected{*error};
     return {};
 }
@@ -234,12 +241,8 @@ std::size_t Producer::max_message_bytes() const {
     return body_->next_number ? body_->shell->session_state().message_bytes : 0;
 }
 
-std::optional<ClientError> Producer::ended() const {
-    return body_->next_number ? body_->shell->session_state().ended : body_->failure;
-}
+std::optional<ClientError> Producer::ended() const { return body_->ended(); }
 
-std::optional<ClientError> Producer::last_error() const {
-    return body_->shell ? body_->shell->last_error() : body_->failure;
-}
+std::optional<ClientError> Producer::last_error() const { return body_->shell ? body_->shell->last_error() : ended(); }
 
 }  // namespace anel::client

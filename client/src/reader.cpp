@@ -8,6 +8,7 @@
 #include "client/src/checks.hpp"
 #include "client/src/clock.hpp"
 #include "client/src/feed_source.hpp"
+#include "client/src/fork_guard.hpp"
 #include "client/src/outage_warning.hpp"
 #include "common/reading/named_reader.hpp"
 #include "common/reading/tailer.hpp"
@@ -64,7 +65,7 @@ private:
 
 }  // namespace
 
-class Reader::Body {
+class Reader::Body : public ForkGuard {
 public:
     Body(std::unique_ptr<FeedSource> source, const Selection& selection, const ReaderOptions& options)
         : source_{std::move(source)}, selection_{selection}, outage_{options.on_warning} {
@@ -73,6 +74,7 @@ public:
     }
 
     tl::expected<std::optional<ReadMessage>, Unreadable> next(std::chrono::milliseconds timeout) {
+        if (is_inherited()) return tl::unexpected{Unreadable{ForkGuard::error(), {}}};
         const Countdown countdown{timeout};
         do {
             if (const auto stepped = step(countdown); !stepped) {
@@ -89,6 +91,7 @@ public:
     }
 
     tl::expected<bool, Unreadable> done(std::chrono::milliseconds timeout) {
+        if (is_inherited()) return tl::unexpected{Unreadable{ForkGuard::error(), {}}};
         if (!given_) return true;
         const Countdown countdown{timeout};
         do {
@@ -102,6 +105,7 @@ public:
     }
 
     [[nodiscard]] std::optional<ClientError> last_error() const {
+        if (is_inherited()) return ForkGuard::error();
         const auto& text = last_error_.empty() && named_ ? named_->last_error() : last_error_;
         return text.empty() ? std::nullopt : std::optional{ClientError{Code::unreachable, text}};
     }
@@ -168,13 +172,10 @@ Expected<Reader> Reader::open(const ReaderOptions& options) {
     const auto selection = ANEL_TRY(selection_of(options).map_error(cannot_start));
     if (!options.name.empty()) ANEL_TRY(check_reader_name(options.name).map_error(cannot_start));
     auto source = ANEL_TRY(FeedSource::open(options.feeds, options.key_file).map_error(cannot_start));
-    return Reader{std::make_unique<Body>(std::move(source), selection, options)};
+    return Reader{make_process_local<Body>(std::move(source), selection, options)};
 }
 
-Reader::Reader(std::unique_ptr<Body> body) : body_{std::move(body)} {}
-Reader::Reader(Reader&&) noexcept = default;
-Reader& Reader::operator=(Reader&&) noexcept = default;
-Reader::~Reader() = default;
+Reader::Reader(ProcessLocal<Body> body) : body_{std::move(body)} {}
 
 tl::expected<std::optional<ReadMessage>, Unreadable> Reader::next(std::chrono::milliseconds timeout) {
     return body_->next(timeout);

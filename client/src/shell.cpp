@@ -79,7 +79,7 @@ std::optional<Input> input_of(const zmq::message_t& frame) {
 
 }  // namespace
 
-Result<std::unique_ptr<Shell>> Shell::start(Options options, const std::optional<Claim>& claim) {
+Result<ProcessLocal<Shell>> Shell::start(Options options, const std::optional<Claim>& claim) {
     ANEL_TRY(check(options));
     auto& answer_timeout = options.timing.answer_timeout;
     answer_timeout = std::min<std::chrono::microseconds>(answer_timeout, answer_timeout_max);
@@ -91,7 +91,7 @@ Result<std::unique_ptr<Shell>> Shell::start(Options options, const std::optional
         if (!key || key->id_template.ends_with('*')) options.claim_at_start = true;  // the id is random
     }
     try {
-        return std::make_unique<Shell>(std::move(options), std::move(key), claim);
+        return make_process_local<Shell>(std::move(options), std::move(key), claim);
     } catch (const std::exception& error) {  // the system or libzmq has run out of threads or descriptors
         return failure(ErrorCode::io_failed, std::string{"cannot start the client: "} + error.what());
     }
@@ -120,6 +120,8 @@ tl::expected<Taken, Refused> Shell::push(std::span<const std::string_view> paylo
                                          Callback callback,
                                          std::optional<std::chrono::steady_clock::time_point> awaited_until,
                                          bool is_prompt) {
+    if (is_inherited()) return tl::unexpected{Refused{ForkGuard::error()}};
+    if (payloads.empty()) return Taken{.first = {1}, .last = {0}};
     std::unique_lock lock{mutex_};
     auto taken = add(timestamp, payloads, is_prompt);
     // Callbacks run on the client's thread, so waiting for capacity there would deadlock.
@@ -213,26 +215,32 @@ std::chrono::steady_clock::time_point Shell::end_of_wait(std::chrono::millisecon
     return after(is_own_thread() ? std::chrono::milliseconds{0} : deadline);
 }
 
+template <class Condition>
+Expected<void> Shell::wait_for(std::chrono::milliseconds deadline, Condition condition) {
+    if (is_inherited()) return tl::unexpected{ForkGuard::error()};
+    std::unique_lock lock{mutex_};
+    if (changed_.wait_until(lock, end_of_wait(deadline), condition)) return {};
+    const auto& cause = session_.last_error();
+    return tl::unexpected{ClientError{Code::timeout, cause ? to_text(*cause) : "no answer in time"}};
+}
+
 bool Shell::wait_for_capacity(std::chrono::milliseconds deadline) {
-    std::unique_lock lock{mutex_};
-    return changed_.wait_until(lock, end_of_wait(deadline), [&] { return session_.has_capacity() || ended_; });
+    return is_inherited() || wait_for(deadline, [&] { return session_.has_capacity() || ended_; });
 }
 
-bool Shell::wait_for_welcome(std::chrono::milliseconds deadline) {
-    std::unique_lock lock{mutex_};
-    return changed_.wait_until(lock, end_of_wait(deadline), [&] { return session_.was_welcomed() || ended_; });
+Expected<void> Shell::wait_for_welcome(std::chrono::milliseconds deadline) {
+    return wait_for(deadline, [&] { return session_.was_welcomed() || ended_; });
 }
 
-bool Shell::flush(std::chrono::milliseconds deadline) {
-    std::unique_lock lock{mutex_};
-    return changed_.wait_until(lock, end_of_wait(deadline), [&] {
-        return session_.unsettled_messages() == 0 && (undelivered_ == 0 || is_own_thread());
-    });
+Expected<void> Shell::flush(std::chrono::milliseconds deadline) {
+    return wait_for(deadline,
+                    [&] { return session_.unsettled_messages() == 0 && (undelivered_ == 0 || is_own_thread()); });
 }
 
 bool Shell::close(std::chrono::milliseconds deadline, OnClose on_close) {
+    if (is_inherited()) return false;
     const auto until = end_of_wait(deadline);
-    bool done = flush(deadline);
+    bool done = flush(deadline).has_value();
     if (on_close == OnClose::end_session && done) {
         std::unique_lock lock{mutex_};
         leave_requested_ = true;
@@ -249,39 +257,11 @@ bool Shell::close(std::chrono::milliseconds deadline, OnClose on_close) {
     return done;
 }
 
-Instance Shell::instance() {
+std::optional<ClientError> Shell::ended() {
+    if (is_inherited()) return ForkGuard::error();
     const std::lock_guard lock{mutex_};
-    return session_.instance();
-}
-
-LedgerId Shell::ledger() {
-    const std::lock_guard lock{mutex_};
-    return session_.ledger();
-}
-
-std::size_t Shell::unsettled() {
-    const std::lock_guard lock{mutex_};
-    return session_.unsettled_messages();
-}
-
-bool Shell::ended() {
-    const std::lock_guard lock{mutex_};
-    return ended_;
-}
-
-std::optional<ClientError> Shell::last_error() {
-    const std::lock_guard lock{mutex_};
-    return session_.last_error();
-}
-
-std::string Shell::node() {
-    const std::lock_guard lock{mutex_};
-    return session_.node();
-}
-
-SessionState Shell::session_state() {
-    const std::lock_guard lock{mutex_};
-    return session_.snapshot();
+    if (!ended_) return std::nullopt;
+    return session_.last_error().value_or(ClientError{Code::closed, "the client was closed"});
 }
 
 void Shell::wake() {

@@ -8,11 +8,13 @@
 #include <mutex>
 #include <optional>
 #include <thread>
+#include <type_traits>
 
 #include <zmq.hpp>
 
 #include "anel/client.hpp"
 #include "client/src/checks.hpp"
+#include "client/src/fork_guard.hpp"
 #include "client/src/links.hpp"
 #include "client/src/outage_warning.hpp"
 #include "client/src/session/session.hpp"
@@ -20,10 +22,10 @@
 
 namespace anel::client {
 
-class Shell {
+class Shell : public ForkGuard {
 public:
     /// @param claim  only set by a Producer
-    [[nodiscard]] static Result<std::unique_ptr<Shell>> start(Options options, const std::optional<Claim>& claim = {});
+    [[nodiscard]] static Result<ProcessLocal<Shell>> start(Options options, const std::optional<Claim>& claim = {});
     Shell(Options options, std::optional<Key> key, const std::optional<Claim>& claim);
     ~Shell();
     Shell(const Shell&) = delete;
@@ -41,20 +43,23 @@ public:
                                       bool is_prompt = false);
     Outcome send(std::string_view payload, Timestamp timestamp, std::chrono::milliseconds deadline);
     bool wait_for_capacity(std::chrono::milliseconds deadline);
-    /// Waits until a node accepts the session, or the session fails. Returns false on timeout. Only works if a Claim
+    /// Waits until a node accepts the session, or the session fails. Fails with `timeout`. Only works if a Claim
     /// was passed to start().
-    bool wait_for_welcome(std::chrono::milliseconds deadline);
-    bool flush(std::chrono::milliseconds deadline);
+    Expected<void> wait_for_welcome(std::chrono::milliseconds deadline);
+    Expected<void> flush(std::chrono::milliseconds deadline);
     bool close(std::chrono::milliseconds deadline, OnClose on_close);
 
     const std::string& client_id() const { return options_.client_id; }
-    Instance instance();
-    LedgerId ledger();
-    std::size_t unsettled();
-    bool ended();
-    std::string node();
-    std::optional<ClientError> last_error();
-    SessionState session_state();
+    /// Calls one of the session's accessors. Returns an empty value in a forked child.
+    template <class Value>
+    std::decay_t<Value> get(Value (Session::*accessor)() const) {
+        if (is_inherited()) return {};
+        const std::lock_guard lock{mutex_};
+        return (session_.*accessor)();
+    }
+    std::optional<ClientError> ended();
+    std::optional<ClientError> last_error() { return is_inherited() ? ForkGuard::error() : get(&Session::last_error); }
+    SessionState session_state() { return get(&Session::snapshot); }
 
 private:
     struct Waiting {
@@ -62,6 +67,8 @@ private:
         Callback callback;  ///< cleared once it has been called
     };
 
+    template <class Condition>
+    Expected<void> wait_for(std::chrono::milliseconds deadline, Condition condition);
     void run();
     bool send_alone(Ordinal ordinal, std::optional<std::chrono::steady_clock::time_point> awaited_until);
     void await_ack(Duration at_most);

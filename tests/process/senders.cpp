@@ -42,7 +42,7 @@ void send_all(const std::stop_token& end, Client& client, int thread, std::chron
 int main(int count, char** arguments) {
     if (count != 4) return 2;
     std::setvbuf(stdout, nullptr, _IOLBF, 0);
-    Client client{{.nodes = parse_nodes(arguments[1]).value()}};
+    auto client = Client::open({.nodes = parse_nodes(arguments[1]).value()}).value();
     std::vector<std::jthread> threads;
     for (int thread = 0; thread < std::stoi(arguments[2]); ++thread) {
         threads.emplace_back(send_all, std::ref(client), thread, std::chrono::milliseconds{std::stoll(arguments[3])});

@@ -31,7 +31,7 @@ enum class OnClose {
 /// Sends messages to a ring from a background thread. All member functions are thread-safe. Inside a callback, every
 /// timeout is treated as 0, and the client must not be destroyed.
 ///
-///     anel::client::Client client{{.nodes = {"127.0.0.1:5000", "127.0.0.1:5001"}, .client_id = "tea"}};
+///     auto client = anel::client::Client::open({.nodes = {"127.0.0.1:5000"}, .client_id = "tea"}).value();
 ///     auto outcome = client.send("hello", std::chrono::seconds{10});
 ///     if (std::holds_alternative<anel::client::Durable>(outcome)) ...
 ///
@@ -43,18 +43,24 @@ enum class OnClose {
 /// a few messages, the client reconnects to the token holder (see Options::stay).
 ///
 /// A Client does not persist anything. For exactly-once delivery across restarts of your program, use a Producer.
+///
+/// Errors of send(), push() and post():
+/// - `too_large`, `would_block`, `malformed`: only this message is Refused.
+/// - `closed`, `forked`, `conflict`, `wrong_name`, `session_retired`: the client has stopped (see ended()). Messages
+///   in flight are Unknown, and the others are Refused. An ephemeral client continues after `session_retired`.
+/// - `other_history`: the messages that were in flight during a restore are Unknown (see Options::on_lost).
+/// - If send() or close() times out, the outcome has the code of last_error(), or else `timeout` or `closed`.
+///
+/// Calls that list no errors cannot fail. In a forked child, they return immediately, with empty values.
 class Client {
 public:
-    /// Starts a client. Returns `cannot_start` if the options are invalid, or if the process has run out of file
+    /// Starts connecting. Returns `cannot_start` if the options are invalid, or if the process has run out of file
     /// descriptors or threads.
-    [[nodiscard]] static Expected<std::unique_ptr<Client>> start(Options options);
-    /// Like start(), but throws instead of returning an error.
-    /// @throws std::invalid_argument
-    explicit Client(Options options);
+    [[nodiscard]] static Expected<Client> open(Options options);
+    Client(Client&&) noexcept = default;
+    Client& operator=(Client&&) noexcept = default;
     /// Closes the client without waiting. Unacked messages are reported as Unknown, and unsent ones as Refused.
-    ~Client();
-    Client(const Client&) = delete;
-    Client& operator=(const Client&) = delete;
+    ~Client() = default;
 
     /// Pushes one message and waits for its outcome. This is the fastest way to send one message at a time. Do not call
     /// it from a callback, because callbacks cannot block.
@@ -92,14 +98,14 @@ public:
         return post(payloads, timestamp_now());
     }
 
-    /// Waits until there is room in the window. Returns false on timeout.
+    /// Waits until there is room in the window or the client has stopped. Returns false on timeout.
     [[nodiscard]] bool wait_for_capacity(std::chrono::milliseconds timeout);
-    /// Waits until the outcome of every message is known. Returns false on timeout.
-    [[nodiscard]] bool flush(std::chrono::milliseconds timeout);
+    /// Waits until the outcome of every message is known, even if it is a failure. Fails with `timeout` or `forked`.
+    [[nodiscard]] Expected<void> flush(std::chrono::milliseconds timeout);
     /// Flushes, ends the session if `on_close` requests it, and stops the background thread. Any remaining messages are
     /// handled as in the destructor.
     /// @return true if every message became Durable or Refused before the timeout, and none was Lost. With
-    /// `end_session`, the ring must also have confirmed that the session has ended.
+    /// `end_session`, the ring must also have confirmed that the session has ended. False in a forked child.
     bool close(std::chrono::milliseconds timeout, OnClose on_close = OnClose::keep_session);
 
     /// Returns the client id, which is generated if the options did not specify one.
@@ -113,18 +119,17 @@ public:
     /// Returns the number of messages whose outcome is not yet known.
     [[nodiscard]] std::size_t unsettled() const;
     /// Returns the maximum message size in bytes. This is Options::message_bytes, or the node's limit if that is known
-    /// to be lower.
+    /// to be lower (see Options::claim_at_start).
     [[nodiscard]] std::size_t max_message_bytes() const;
-    /// Returns true if the client has stopped permanently, for example because another process took over its client id.
-    /// All further pushes are then refused with that error.
-    [[nodiscard]] bool ended() const;
+    /// Returns the error that permanently stopped the client, if any. All further pushes are refused with it.
+    [[nodiscard]] std::optional<ClientError> ended() const;
     /// Returns the error that is blocking progress or that stopped the client, if any. Its text includes the node's
     /// address.
     [[nodiscard]] std::optional<ClientError> last_error() const;
 
 private:
-    explicit Client(std::unique_ptr<Shell> shell);
-    std::unique_ptr<Shell> shell_;
+    explicit Client(std::unique_ptr<Shell, void (*)(Shell*)> shell);
+    std::unique_ptr<Shell, void (*)(Shell*)> shell_;
 };
 
 }  // namespace anel::client

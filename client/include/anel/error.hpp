@@ -33,6 +33,7 @@ enum class Code {
     timeout,       ///< the call timed out, but the client keeps retrying
     closed,        ///< the client was closed, or has given up
     cannot_start,  ///< the options or the key cannot be used, or the process has run out of threads or descriptors
+    forked,        ///< a forked child has inherited the object; it may destroy it, and must open its own
 
     // Reader errors.
     removed,       ///< the file with the next message was deleted by retention or by an operator

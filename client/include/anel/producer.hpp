@@ -41,7 +41,7 @@ struct Progress {
 /// Sends messages that your program numbers 1, 2, 3, ... and can reread after a restart, such as the rows of a table. A
 /// number must refer to the same message in every run. This class is not thread-safe.
 ///
-///     Producer producer{{.nodes = nodes, .client_id = "orders"}, {.state = load(), .save_state = save}};
+///     auto producer = Producer::open(options, {.state = load(), .save_state = save}).value();
 ///     const auto count = producer.resume(30s);  // the number of messages already stored
 ///     if (!count) return fail(count.error());
 ///     for (auto number = *count + 1; number <= rows(); ++number) {
@@ -50,16 +50,16 @@ struct Progress {
 ///     if (producer.flush(30s)) save(producer.progress().state);
 ///
 /// Unlike a Client, a Producer never skips a message or starts a new session on its own. It stops with an error
-/// instead.
+/// instead (see ended()). Calls that list no errors cannot fail.
 class Producer {
 public:
     /// Does not connect until resume() is called. `options.client_id` identifies the producer, and must be the same in
-    /// every run.
-    Producer(Options options, ProducerOptions producer_options);
+    /// every run. Returns `cannot_start` if the options are invalid, or if the id or `save_state` is missing.
+    [[nodiscard]] static Expected<Producer> open(Options options, ProducerOptions producer_options);
+    Producer(Producer&&) noexcept = default;
+    Producer& operator=(Producer&&) noexcept = default;
     /// Closes the producer without waiting. The next run finds out whether the unacked messages were stored.
-    ~Producer();
-    Producer(const Producer&) = delete;
-    Producer& operator=(const Producer&) = delete;
+    ~Producer() = default;
 
     /// Returns a state for recovering manually from a resume() error. Decide how many messages to treat as already
     /// sent, pass that number as `count`, and save the result once. The next resume() then skips its checks, takes over
@@ -72,40 +72,39 @@ public:
     /// - `session_retired`: the session has expired, so the count is unknown.
     /// - `other_history`: a backup or a snapshot was restored, and messages covered by the saved state are gone.
     /// - `conflict`: another process has used the client id, the state is missing, or the state or ledger is outdated.
-    /// - `state_damaged`, `state_newer`, `state_stale`, `state_not_saved`, `cannot_start`, `wrong_name`: see Code.
+    /// - `state_damaged`, `state_newer`, `state_stale`, `state_not_saved`, `cannot_start`, `wrong_name`, `forked`.
     [[nodiscard]] Expected<std::uint64_t> resume(std::chrono::milliseconds timeout);
 
     /// Queues a message without waiting for its ack. Options::when_full controls whether a full window blocks the call.
     /// @param number  the previous message's number plus one; initially, the result of resume() plus one
     /// @param timestamp  the sort key within a round; by convention, microseconds since 1970
-    /// @return on failure, `out_of_order`, `too_large`, `would_block`, or the error that stopped the producer. After a
-    /// failure, use the same number for the next call.
-    [[nodiscard]] tl::expected<void, Refused> post(std::uint64_t number, std::string_view payload, Timestamp timestamp);
+    /// @return the message's ordinal, as Options::on_settled reports it. Fails with `out_of_order`, `too_large`,
+    /// `would_block`, `closed` before resume(), or the error of ended(). After a failure, use the same number again.
+    [[nodiscard]] tl::expected<Ordinal, Refused> post(std::uint64_t number, std::string_view payload,
+                                                      Timestamp timestamp);
     /// Queues several messages, numbered from `first`, and stops at the first one that is too large.
-    /// @return the number of messages queued.
-    [[nodiscard]] tl::expected<std::size_t, Refused> post(std::uint64_t first,
-                                                          std::span<const std::string_view> payloads,
-                                                          Timestamp timestamp);
+    /// @return the messages that were queued, or the error of the first one.
+    [[nodiscard]] tl::expected<Taken, Refused> post(std::uint64_t first, std::span<const std::string_view> payloads,
+                                                    Timestamp timestamp);
     /// These overloads use the current time as the timestamp.
-    [[nodiscard]] tl::expected<void, Refused> post(std::uint64_t number, std::string_view payload) {
+    [[nodiscard]] tl::expected<Ordinal, Refused> post(std::uint64_t number, std::string_view payload) {
         return post(number, payload, timestamp_now());
     }
-    [[nodiscard]] tl::expected<std::size_t, Refused> post(std::uint64_t first,
-                                                          std::span<const std::string_view> payloads) {
+    [[nodiscard]] tl::expected<Taken, Refused> post(std::uint64_t first, std::span<const std::string_view> payloads) {
         return post(first, payloads, timestamp_now());
     }
     /// Waits until there is room in the window or the producer has stopped. Returns false on timeout.
     [[nodiscard]] bool wait_for_capacity(std::chrono::milliseconds timeout);
-    /// Waits until all messages are durable. Fails with `timeout`, or with the error that stopped the producer.
+    /// Waits until all messages are durable. Fails with `timeout`, `closed` before resume(), or the error of ended().
     [[nodiscard]] Expected<void> flush(std::chrono::milliseconds timeout);
 
-    /// Returns the current progress. Until resume() succeeds, only `state` is set.
+    /// Returns the current progress. Until resume() succeeds, and in a forked child, only `state` is set.
     [[nodiscard]] Progress progress() const;
     /// Returns the maximum message size in bytes that the options and the current node allow, or 0 until resume()
     /// succeeds.
     [[nodiscard]] std::size_t max_message_bytes() const;
-    /// Returns the error that permanently stopped the producer, if any. To retry, create a new Producer from the latest
-    /// state.
+    /// Returns the error that permanently stopped the producer, if any: one that resume() lists, or `too_large` or
+    /// `malformed` if a node rejected a message. To retry, open a new Producer from the latest state.
     [[nodiscard]] std::optional<ClientError> ended() const;
     /// Returns the error that is blocking progress, if any. For example, `other_ledger` means that the nodes belong to
     /// a different ring.
@@ -113,7 +112,8 @@ public:
 
 private:
     class Body;
-    std::unique_ptr<Body> body_;
+    explicit Producer(std::unique_ptr<Body, void (*)(Body*)> body);
+    std::unique_ptr<Body, void (*)(Body*)> body_;
 };
 
 }  // namespace anel::client

@@ -63,8 +63,8 @@ struct ReadMessage {
 };
 
 /// The error returned when no node can provide the next message. The reader stays at its current position. The code is
-/// `removed`, `damaged`, `other_ledger`, `other_history` or `name_refused` (docs/PROTOCOL.md, section 3.3). The text
-/// lists the affected sequences.
+/// `removed`, `damaged`, `other_ledger`, `other_history`, `name_refused`, `malformed` (docs/PROTOCOL.md, section 3.3)
+/// or `forked`. The text lists the affected sequences.
 struct Unreadable : ClientError {
     std::optional<Sequence> resume;  ///< to skip the lost messages, open a new reader at this sequence
 };
@@ -80,24 +80,24 @@ class Reader {
 public:
     /// Creates a reader without connecting to a node. Returns `cannot_start` if the options are invalid.
     [[nodiscard]] static Expected<Reader> open(const ReaderOptions& options);
-    Reader(Reader&&) noexcept;
-    Reader& operator=(Reader&&) noexcept;
-    ~Reader();
+    Reader(Reader&&) noexcept = default;
+    Reader& operator=(Reader&&) noexcept = default;
+    ~Reader() = default;
 
     /// Returns the next message, or nullopt on timeout. After a timeout, check last_error() to see if the nodes are
-    /// reachable.
+    /// reachable. Unreadable lists the errors.
     [[nodiscard]] tl::expected<std::optional<ReadMessage>, Unreadable> next(std::chrono::milliseconds timeout);
     /// Marks all messages returned so far as processed, by committing the reader's cursor. Call this before closing a
     /// named reader, or the next run will receive the last few messages again. Returns false if the commit was not
-    /// confirmed within `timeout`.
+    /// confirmed within `timeout`. Unreadable lists the errors.
     [[nodiscard]] tl::expected<bool, Unreadable> done(std::chrono::milliseconds timeout);
-    /// Returns the most recent connection or commit error, or nullopt if the reader is healthy.
+    /// Returns `unreachable` after a connection or commit error, `forked`, or nullopt if the reader is healthy.
     [[nodiscard]] std::optional<ClientError> last_error() const;
 
 private:
     class Body;
-    explicit Reader(std::unique_ptr<Body> body);
-    std::unique_ptr<Body> body_;
+    explicit Reader(std::unique_ptr<Body, void (*)(Body*)> body);
+    std::unique_ptr<Body, void (*)(Body*)> body_;
 };
 
 }  // namespace anel::client

@@ -62,7 +62,7 @@ client::Expected<Outbox::Sender*> Outbox::sender_named(const std::string& name) 
     options.on_lost = [id = options.client_id](const client::Lost& lost) {
         log_error("client '{}': {}", id, lost.text);
     };
-    auto client = ANEL_TRY(client::Client::start(std::move(options)));
+    auto client = ANEL_TRY(client::Client::open(std::move(options)));
     return &senders_.emplace(name, Sender{std::move(client)}).first->second;
 }
 
@@ -106,7 +106,7 @@ bool Outbox::expects_retry(const std::string& sender) const {
 }
 
 void Outbox::push_waiting(Sender& sender) {
-    auto& client = *sender.client;
+    auto& client = sender.client;
     while (!sender.waiting.empty()) {
         if (!client.ended() && (client.max_message_bytes() == unknown_limit || !client.wait_for_capacity({}))) {
             poll_later();
@@ -192,7 +192,7 @@ void Outbox::answer_settled(Sender& sender) {
         auto& held = pushed.front();
         if (held.error.empty()) {
             on_stored_(held.request, held.pushed);
-            const std::pair origin{sender.client->instance(), sender.client->ledger()};
+            const std::pair origin{sender.client.instance(), sender.client.ledger()};
             deliver(pushed, {origin, held.bytes, {}, std::move(held.receipt), held.request.body.irregular()});
         } else {
             // A 503 would imply that nothing was written, and some senders do not retry after a 500 or 504.
@@ -222,9 +222,9 @@ std::optional<std::string> Outbox::probe(const std::string& sender) {
     if (!own) return to_text(own.error());
     // Check the other clients too, because an idle client does not learn about errors such as a full disk.
     for (const auto& [name, other] : senders_) {
-        if (const auto error = outage_of(*other.client)) return to_text(*error);
+        if (const auto error = outage_of(other.client)) return to_text(*error);
     }
-    if ((*own)->client->max_message_bytes() == unknown_limit) return "no node has answered yet";
+    if ((*own)->client.max_message_bytes() == unknown_limit) return "no node has answered yet";
     return std::nullopt;
 }
 
@@ -244,9 +244,9 @@ void Outbox::drop_senders(const std::function<bool(const std::string&)>& is_need
         if (!sender.waiting.empty() || !sender.pushed.empty()) return false;
         // Also drop clients that cannot recover, because their session has expired or the ring was reset. The sender's
         // next request creates a new client.
-        const auto error = sender.client->last_error();
-        const bool is_stuck = sender.client->ended() || (error && error->code == client::Code::other_ledger);
-        if (is_stuck && error) log_warning("replacing client '{}': {}", sender.client->client_id(), to_text(*error));
+        const auto error = sender.client.last_error();
+        const bool is_stuck = sender.client.ended() || (error && error->code == client::Code::other_ledger);
+        if (is_stuck && error) log_warning("replacing client '{}': {}", sender.client.client_id(), to_text(*error));
         return is_stuck || !is_needed(name);
     });
 }
@@ -255,7 +255,7 @@ void Outbox::close() {
     const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds{2};
     for (auto& [name, sender] : senders_) {
         const auto left = std::chrono::ceil<std::chrono::milliseconds>(deadline - std::chrono::steady_clock::now());
-        sender.client->close(left, client::OnClose::end_session);
+        sender.client.close(left, client::OnClose::end_session);
     }
 }
 

@@ -74,7 +74,7 @@ private:
     };
     using HeldList = std::list<Held>;
     struct Sender {
-        std::unique_ptr<client::Client> client;
+        client::Client client;
         HeldList waiting{};  ///< requests that do not fit in the client's queue yet; the first may be partly pushed
         HeldList pushed{};
     };

@@ -246,9 +246,9 @@ int send_plainly(const SendOptions& options) {
     };
     catch_signals();
     const auto begun = steady_clock::now();
-    auto started = Client::start(std::move(wanted));
+    auto started = Client::open(std::move(wanted));
     if (!started) return fail("send", started.error().text, exit_usage);
-    auto& client = **started;
+    auto& client = *started;
 
     PlainSender sender{options, client, tally, lines.get(), {options, reads_stdin ? STDIN_FILENO : file.get()}};
     const auto pushed = push_all(options, file, sender);

@@ -129,9 +129,9 @@ int send_pulled(const SendOptions& options) {
     Tally tally;
     wanted->on_settled = [&](const Settled& settled) { tally.settled(settled); };
     wanted->on_lost = [&](const client::Lost& lost) { tally.lost(lost); };
-    const auto client = client::Client::start(std::move(*wanted));
+    auto client = client::Client::open(std::move(*wanted));
     if (!client) return fail("send", client.error().text, exit_usage);
-    return Puller{options, std::move(*socket), **client, tally}.run();
+    return Puller{options, std::move(*socket), *client, tally}.run();
 }
 
 }  // namespace anel::command

@@ -33,10 +33,10 @@ std::optional<std::uint64_t> count_in_ring(const SendState& state, const SendOpt
     const auto wanted = client_options(options);
     if (!before || !wanted) return std::nullopt;
     const auto forget = [](const std::string&) { return tl::expected<void, std::string>{}; };
-    client::Producer asking{*wanted, {client::Producer::state_at(0), forget}};
+    auto asking = client::Producer::open(*wanted, {client::Producer::state_at(0), forget});
     const std::chrono::duration<double> timeout{std::clamp(options.timeout_s, 5.0, 3600.0)};
-    if (!asking.resume(std::chrono::ceil<std::chrono::milliseconds>(timeout))) return std::nullopt;
-    const auto last = client::parse_producer_state(asking.progress().state).value_or(*before).last;
+    if (!asking || !asking->resume(std::chrono::ceil<std::chrono::milliseconds>(timeout))) return std::nullopt;
+    const auto last = client::parse_producer_state(asking->progress().state).value_or(*before).last;
     if (last >= before->last) return std::nullopt;
     return before->count - std::min(before->count, before->last.value - last.value);
 }

@@ -126,8 +126,10 @@ private:
             state_.producer = producer_state;
             return file_.save(state_).map_error(&Error::message);
         };
-        producer_.emplace(ANEL_TRY(client_options(options_)),
-                          client::ProducerOptions{state_.producer, save, state_.saved_count()});
+        auto wanted = ANEL_TRY(client_options(options_));
+        auto opened = client::Producer::open(std::move(wanted), {state_.producer, save, state_.saved_count()});
+        if (!opened) return explain(opened.error(), state_, file_, options_);
+        producer_ = std::move(*opened);
         first_ = ANEL_TRY(resume());
         state_.settle(first_);
         state_.drop_batches();
@@ -173,7 +175,7 @@ private:
             saved_batches = !state_.batches.empty();
             const auto taken =
                 producer_->post(first, lines.messages, options_.timestamp.value_or(moment_now().wall_us));
-            if (!taken || *taken < lines.messages.size()) {
+            if (!taken || taken->count() < lines.messages.size()) {
                 if (producer_->ended()) break;
                 return failure(ErrorCode::too_large,
                                "the current node has a lower message size limit than the first node");

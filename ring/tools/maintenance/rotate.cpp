@@ -25,16 +25,15 @@ int run(const RotateOptions& options) {
                            .ephemeral = true,
                            .claim_at_start = true};
     if (!options.key_file.empty()) wanted.key_file = options.key_file;
-    const auto started = client::Client::start(std::move(wanted));
+    auto started = client::Client::open(std::move(wanted));
     if (!started) return fail("rotate", started.error().text, exit_usage);
     // The client's `hello` triggers the rotation. The client ends its session only after that `hello` is durable, so a
     // successful close() confirms the rotation.
     const std::chrono::duration<double> timeout{std::clamp(options.timeout_s, 0.0, 1e9)};
-    if ((*started)->close(std::chrono::ceil<std::chrono::milliseconds>(timeout), client::OnClose::end_session)) {
+    if (started->close(std::chrono::ceil<std::chrono::milliseconds>(timeout), client::OnClose::end_session)) {
         return exit_success;
     }
-    const auto error =
-        (*started)->last_error().value_or(client::ClientError{client::Code::timeout, "no answer in time"});
+    const auto error = started->last_error().value_or(client::ClientError{client::Code::timeout, "no answer in time"});
     const auto why = to_text(error);
     if (error.code == client::Code::wrong_name || (error.code == client::Code::handshake && options.key_file.empty())) {
         return fail("rotate",

@@ -83,12 +83,12 @@ int run(const DemoOptions& options) {
     std::uint64_t next = 0;
     while (shared.valid() && is_due(next)) ++next;  // the other clients have started without us
 
-    std::unique_ptr<client::Client> client;
+    std::optional<client::Client> client;
     for (const auto end = options.count == 0 ? UINT64_MAX : next + options.count; next < end;) {
         // After a failover, try our own node again now and then, because two clients at one node may split a round.
         if (!client ||
             (shared.valid() && next % 5 == 0 && client->node() != (*nodes)[options.first_node % nodes->size()])) {
-            auto started = client::Client::start(wanted);
+            auto started = client::Client::open(wanted);
             if (!started) return fail("demo", started.error().text, exit_usage);
             client = std::move(*started);
         }

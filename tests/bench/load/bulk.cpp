@@ -36,7 +36,7 @@ Clock::duration post_until(const Load& load, Meter& meter, Wait wait) {
             if (meter.is_warm()) longest = std::max(longest, now - last_ack);
             last_ack = now;
         };
-        client::Client sender{std::move(options)};
+        auto sender = client::Client::open(std::move(options)).value();
         const auto payload = load.payload();
         for (Timestamp time = 1; !stop.stop_requested() && !failed; ++time) {
             if (!sender.post(payload, time)) failed = true;

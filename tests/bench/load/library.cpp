@@ -36,7 +36,7 @@ client::Options options_of_process(const Load& load, std::size_t number) {
 
 void run_library(const Load& load) {
     run_clients(load, [&](std::size_t number, Meter& meter) {
-        client::Client sender{options_of_process(load, number)};
+        auto sender = client::Client::open(options_of_process(load, number)).value();
         send_one_by_one(load, number, meter, [&](const std::string& payload) {
             if (std::holds_alternative<client::Durable>(sender.send(payload, 1, std::chrono::minutes{1}))) return;
             throw std::runtime_error{"a message did not become durable: " +
@@ -50,7 +50,7 @@ void run_first_acks(const Load& load) {
     const auto begun = Clock::now();
     const auto timeout = std::chrono::ceil<milliseconds>(std::chrono::duration<double>{load.seconds});
     const auto sum_ms = run_processes(load.clients, [&](std::size_t number, Shared* all) {
-        client::Client sender{options_of_process(load, number)};
+        auto sender = client::Client::open(options_of_process(load, number)).value();
         const bool is_acked = std::holds_alternative<client::Durable>(sender.send(load.payload(), 1, timeout));
         const auto took = is_acked ? std::chrono::ceil<milliseconds>(Clock::now() - begun) : timeout;
         all[number].count = static_cast<std::uint64_t>(took.count());
@@ -68,7 +68,7 @@ void run_first_acks(const Load& load) {
 void run_threads(const Load& load) {
     client::Options options;
     options.nodes = load.addresses();
-    client::Client shared{std::move(options)};
+    auto shared = client::Client::open(std::move(options)).value();
     const auto send = [&](const std::string& payload) {
         if (!std::holds_alternative<client::Durable>(shared.send(payload, std::chrono::minutes{1})))
             throw std::runtime_error{"a message did not become durable"};

@@ -13,6 +13,12 @@ anel_test(python_program TIMED)
 anel_test(python_faults TIER full)
 anel_test(python_logging TIER full PACKAGES python3-gunicorn)
 
+# Both libraries in a forked child.
+add_executable(fork_driver fork_driver.cpp)
+target_link_libraries(fork_driver PRIVATE anel_client)
+anel_compile(cold fork_driver)
+anel_test(fork NEEDS fork_driver)
+
 # The producers of both libraries.
 set(producer ${python} ${CMAKE_CURRENT_SOURCE_DIR}/producer_test.py)
 anel_test(producer_Python TIER full COMMAND ${producer} Python -v)

@@ -63,7 +63,7 @@ struct ClientThreadFixture {
 BOOST_FIXTURE_TEST_SUITE(client_thread, ClientThreadFixture)
 
 BOOST_AUTO_TEST_CASE(each_future_gets_its_own_sequence_when_one_ack_covers_several_messages) {
-    Client client{wanted};
+    auto client = Client::open(wanted).value();
     auto first = client.push("first", 1);
     auto second = client.push("second", 1);
     node.welcome();
@@ -74,27 +74,27 @@ BOOST_AUTO_TEST_CASE(each_future_gets_its_own_sequence_when_one_ack_covers_sever
 
 BOOST_AUTO_TEST_CASE(a_client_accepts_extremely_long_and_extremely_short_timeouts) {
     wanted.timing.answer_timeout = std::chrono::microseconds::max();
-    Client client{wanted};
+    auto client = Client::open(wanted).value();
     BOOST_REQUIRE(client.post("a", 1));
     node.welcome();
     BOOST_TEST(!client.flush(std::chrono::milliseconds::min()));
     BOOST_TEST(!client.flush(-std::chrono::years{300}));
     node.ack(1);
-    BOOST_TEST(client.flush(std::chrono::milliseconds::max()));
+    BOOST_TEST(client.flush(std::chrono::milliseconds::max()).has_value());
 }
 
 BOOST_AUTO_TEST_CASE(flush_does_not_succeed_while_a_closing_client_is_still_running_callbacks) {
     bool flushed = true;
-    Client client{wanted};
-    BOOST_REQUIRE(
-        client.push("a", 1, [&](const Outcome&) { std::thread{[&] { flushed = client.flush(0s); }}.join(); }));
+    auto client = Client::open(wanted).value();
+    BOOST_REQUIRE(client.push(
+        "a", 1, [&](const Outcome&) { std::thread{[&] { flushed = client.flush(0s).has_value(); }}.join(); }));
     client.close(0s);
     BOOST_TEST(!flushed);
 }
 
 BOOST_AUTO_TEST_CASE(a_slow_callback_does_not_make_the_node_time_out) {
     wanted.timing.answer_timeout = 8s;  // the played node answers no probe, and gets 1.5 s for an ack
-    Client client{wanted};
+    auto client = Client::open(wanted).value();
     BOOST_REQUIRE(
         client.push("a", 1, [&](const Outcome&) { std::this_thread::sleep_for(wanted.timing.answer_timeout); }));
     node.welcome();
@@ -102,14 +102,14 @@ BOOST_AUTO_TEST_CASE(a_slow_callback_does_not_make_the_node_time_out) {
     node.ack(1);
     node.await<PushRequest>();
     node.ack(2);
-    BOOST_TEST(client.flush(testing::timeout));
+    BOOST_TEST(client.flush(testing::timeout).has_value());
 }
 
 BOOST_AUTO_TEST_CASE(a_push_that_races_with_close_is_either_refused_or_gets_an_outcome) {
     wanted.window_messages = 100'000'000;  // nothing is acked, and no push may wait for capacity
     for (int turn = 0; turn < 20; ++turn) {
         std::atomic<int> open{0};
-        Client client{wanted};
+        auto client = Client::open(wanted).value();
         const auto push_all = [&] {
             for (; client.push("a", 1, [&](const Outcome&) { --open; }); ++open) std::this_thread::yield();
         };
@@ -124,7 +124,7 @@ BOOST_AUTO_TEST_CASE(a_push_that_races_with_close_is_either_refused_or_gets_an_o
 
 BOOST_AUTO_TEST_CASE(a_callback_may_flush_and_close) {
     std::promise<bool> closed;
-    Client client{wanted};
+    auto client = Client::open(wanted).value();
     BOOST_REQUIRE(client.push("a", 1, [&](const Outcome&) { closed.set_value(client.flush(1h) && client.close(1h)); }));
     node.welcome();
     node.ack(1);
@@ -133,16 +133,16 @@ BOOST_AUTO_TEST_CASE(a_callback_may_flush_and_close) {
 
 BOOST_AUTO_TEST_CASE(two_threads_may_close_at_once) {
     for (int turn = 0; turn < 100; ++turn) {
-        Client client{wanted};
+        auto client = Client::open(wanted).value();
         BOOST_REQUIRE(client.post("a", 1));
         const std::jthread other{[&] { client.close(2ms); }};
         client.close(2ms);
-        BOOST_TEST(client.ended());
+        BOOST_TEST(client.ended().has_value());
     }
 }
 
 BOOST_AUTO_TEST_CASE(close_fails_if_it_cannot_tell_whether_a_message_was_stored) {
-    Client client{wanted};
+    auto client = Client::open(wanted).value();
     BOOST_REQUIRE(client.post("a", 1));
     node.welcome();
     node.say(Reject{"tea", {0}, RejectCode::conflict, "why"});
@@ -151,7 +151,7 @@ BOOST_AUTO_TEST_CASE(close_fails_if_it_cannot_tell_whether_a_message_was_stored)
 
 BOOST_AUTO_TEST_CASE(close_reports_whether_the_bye_is_durable) {
     for (const auto& answer : std::vector<ClientReply>{Byed{"tea"}, Reject{"tea", {0}, RejectCode::conflict, "why"}}) {
-        Client client{wanted};
+        auto client = Client::open(wanted).value();
         BOOST_REQUIRE(client.post("a", 1));
         auto closed =
             std::async(std::launch::async, [&] { return client.close(testing::timeout, OnClose::end_session); });

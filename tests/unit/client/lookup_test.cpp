@@ -92,7 +92,7 @@ BOOST_AUTO_TEST_CASE(an_unknown_host_name_is_reported_with_the_reason) {
 }
 
 BOOST_AUTO_TEST_CASE(a_client_says_which_name_cannot_be_resolved) {
-    Client client{{.nodes = {"missing.example:1"}}};
+    auto client = Client::open({.nodes = {"missing.example:1"}}).value();
     testing::wait_until([&] {
         return client.last_error()
             .value_or(ClientError{})
@@ -104,7 +104,7 @@ BOOST_AUTO_TEST_CASE(a_slow_name_lookup_does_not_stop_a_client_from_trying_other
     may_end = false;
     names.set("quick.example", "127.0.0.1");
     const client::Timing timing{.answer_timeout = 40ms};
-    Client client{{.nodes = {std::string{slow_name} + ":1", "quick.example:1"}, .timing = timing}};
+    auto client = Client::open({.nodes = {std::string{slow_name} + ":1", "quick.example:1"}, .timing = timing}).value();
     testing::wait_until([&] { return names.times("quick.example") >= 2 && names.times(slow_name) > 0; });
     BOOST_TEST(names.times(slow_name) == 1);  // the same question is not asked twice at once
     may_end = true;
@@ -113,10 +113,9 @@ BOOST_AUTO_TEST_CASE(a_slow_name_lookup_does_not_stop_a_client_from_trying_other
 BOOST_AUTO_TEST_CASE(a_client_closes_without_waiting_for_a_pending_name_lookup) {
     may_end = false;
     const auto before = names.times(slow_name);
-    auto client = Client::start({.nodes = {std::string{slow_name} + ":1"}});
-    BOOST_REQUIRE(client);
+    std::optional client{Client::open({.nodes = {std::string{slow_name} + ":1"}}).value()};
     testing::wait_until([&] { return names.times(slow_name) > before; });
-    client->reset();
+    client.reset();
     BOOST_TEST(!never_let_end);
     std::vector<Descriptor> others;
     for (int file = 0; file < 32; ++file) others.emplace_back(::memfd_create("others", MFD_CLOEXEC));
