@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import os
 import threading
 from concurrent.futures import Future
 from operator import attrgetter
@@ -16,11 +15,6 @@ from .outcome import Durable, Error
 from .plural import plural
 from .shell import CLOSE_TIMEOUT, INTERRUPTED_CLOSE_TIMEOUT, Text, packed
 from .threaded import Threaded
-
-# Cached, because getpid() would account for a fifth of the cost of `post`. `flush` still detects forks that bypass
-# Python's hooks.
-_this_process: set[int] = set()
-os.register_at_fork(after_in_child=_this_process.clear)
 
 
 class _Condition(threading.Condition):
@@ -80,7 +74,6 @@ class Client(Threaded):
         """
         nodes, key = nodes_and_key(nodes, key)
         super().__init__(nodes, client_id, key, options)
-        _this_process.add(self._process)
 
     def push(self, text: Text, time: int | None = None, *, timeout: float | None = None) -> Future[Durable]:
         """Queues a message. If the window is full, waits up to `timeout` seconds for room.
@@ -102,8 +95,7 @@ class Client(Threaded):
         `close` raises the error.
         @raise Refused: the message is `too_large`, the window is still full (`would_block`), or the session has ended.
         """
-        if self._process not in _this_process:
-            check_process(self._process)
+        check_process(self._process)
         self._accept(packed(text, time), None, timeout)
 
     def send(self, text: Text, time: int | None = None, *, timeout: float | None = None) -> Durable:

@@ -151,7 +151,8 @@ def checked_timeout(timeout: float | None) -> float | None:
 def check_process(process: int) -> None:
     """Raises RuntimeError in a forked child, which does not inherit the object's threads."""
     if os.getpid() != process:
-        raise RuntimeError(f"this object was created in process {process} before a fork; create a new one here")
+        raise RuntimeError(f"this object was created in process {process} before a fork; create a new one here "
+                           "(with uWSGI, set lazy-apps; with gunicorn, omit --preload)")
 
 
 def check_client_id(client_id: str) -> None:

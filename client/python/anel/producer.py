@@ -2,18 +2,19 @@
 
 from __future__ import annotations
 
+import os
 from contextlib import suppress
 from time import monotonic
 from typing import Callable, Iterable, NamedTuple
 
-from .client import Client, _this_process
+from .client import Client
 from .events import Claim, SessionState
 from .key import Key, KeyFile, read_key
-from .options import Options, check_client_id, checked_timeout, parse_nodes
+from .options import Options, check_client_id, check_process, checked_timeout, parse_nodes
 from .outcome import Closed, Error, Refused, ResumeError
 from .plural import plural
 from .producer_state import ProducerState, parse_state
-from .shell import Text, new_instance
+from .shell import Text, new_instance, packed
 from .threaded import Threaded
 
 # The maximum number of interrupted takeovers that the state records. Their hellos may still be pending on a frozen
@@ -78,6 +79,7 @@ class Producer:
         self._is_resumed = False
         self._failure: Error | None = None  # the permanent error from `resume`
         self._next: int | None = None  # the next expected message number
+        self._process = os.getpid()
 
     @staticmethod
     def state_at(count: int) -> str:
@@ -103,6 +105,7 @@ class Producer:
             - `state_damaged`, `state_newer`: the state is corrupt, or was saved by a newer library.
             - `wrong_name`: the key does not allow this client id.
         """
+        check_process(self._process)
         timeout = checked_timeout(timeout)
         until = None if timeout is None else monotonic() + timeout
         while self._failure is None and not self._is_resumed:
@@ -135,7 +138,7 @@ class Producer:
             raise Refused("out_of_order", f"{due}, not {number}")
         self._next = None  # if a signal handler raises, we cannot tell whether the message was queued
         try:
-            client.post(text, time, timeout=timeout)
+            client._accept(packed(text, time), None, timeout)
         except (Refused, TypeError, ValueError):
             self._next = number
             raise
@@ -176,6 +179,7 @@ class Producer:
         self.close()
 
     def _resumed_client(self) -> _Claimant:
+        check_process(self._process)
         if self._client is None or not self._is_resumed:
             raise Closed("closed", "resume() has not succeeded yet")
         return self._client
@@ -266,7 +270,6 @@ class _Claimant(Client):
 
     def __init__(self, nodes: list[str], client_id: str, key: Key | None, options: Options, claim: Claim) -> None:
         Threaded.__init__(self, nodes, client_id, key, options, claim)
-        _this_process.add(self._process)
 
     @property
     def snapshot(self) -> SessionState:

@@ -4,8 +4,11 @@ from __future__ import annotations
 
 import logging
 import math
+import mmap
 import os
 import selectors
+import sys
+from contextlib import suppress
 from time import monotonic
 from typing import Any, Iterable, Iterator
 
@@ -30,8 +33,14 @@ SOCKET_OPTIONS: dict[int, int] = {
     zmq.HEARTBEAT_TTL: 20_000,  # a node may forget this reader after this much silence
 }
 
-_process = os.getpid()  # cached, because the system call costs as much as decoding a message
-os.register_at_fork(after_in_child=lambda: globals().update(_process=os.getpid()))
+# A cache for getpid(), which costs as much as decoding a message. Linux clears it even if a fork skips Python's hooks.
+_MADV_WIPEONFORK = 18
+_page = mmap.mmap(-1, mmap.PAGESIZE, mmap.MAP_PRIVATE)
+_cached_process = memoryview(_page).cast("i")
+os.register_at_fork(after_in_child=lambda: _cached_process.__setitem__(0, 0))
+if sys.platform == "linux":
+    with suppress(OSError):
+        _page.madvise(_MADV_WIPEONFORK)
 
 
 class _Line:
@@ -135,7 +144,7 @@ class ReaderShell:
         self._awaited = self._reading
         self._pass_at = 0.0
         self._outage = OutageWarning()
-        self._process = os.getpid()
+        self._process = _cached_process[0] = os.getpid()
 
     @property
     def last_error(self) -> Error | None:
@@ -145,8 +154,9 @@ class ReaderShell:
 
     def close(self) -> None:
         """Closes the connection. A later read resumes from the same cursor."""
-        self._reading.close()
-        self._naming.close()
+        if self._process == os.getpid():  # a forked child must not touch the parent's sockets
+            self._reading.close()
+            self._naming.close()
 
     def _steps(self, timeout: float | None) -> Iterator[Message | float]:
         """Performs one read. Yields each time to wait on `_descriptors`, in seconds, and finally the message, if any."""
@@ -229,7 +239,7 @@ class Reader(ReaderShell):
         """
         # If the message is here and nothing else is due, this is much quicker than `_steps`.
         name = self._name
-        if self._process == _process and (received := self._tailer.position.received):
+        if self._process == _cached_process[0] and (received := self._tailer.position.received):
             if name is None:
                 return received.popleft()
             if name.told and monotonic() < self._pass_at:
