@@ -8,8 +8,10 @@ import secrets
 import warnings
 import weakref
 from collections import deque
+from contextlib import suppress
 from contextvars import ContextVar
 from dataclasses import replace
+from functools import cache
 from time import monotonic, time_ns
 from typing import Any, Iterable, Union
 
@@ -61,6 +63,12 @@ def new_instance() -> int:
     return 1 + secrets.randbelow(wire.INTEGER_MAX)
 
 
+@cache
+def _context_of(process: int) -> zmq.Context[Any]:
+    """All clients of a process share a context. The application may configure or destroy `zmq.Context.instance()`."""
+    return zmq.Context()
+
+
 def _warn_at_end(process: int, fresh: Fresh, session: Session) -> None:
     """Called when the client is deleted or the program ends. Warns if the client was not closed."""
     count = len(fresh) + session.backlog.messages
@@ -95,7 +103,7 @@ class Shell:
         self._failed = 0
         self._warned = ""  # the most recent `post` failure logged since the last flush
         self._outage = OutageWarning()
-        self._links = Links(zmq.Context.instance, self._key, SOCKET_OPTIONS, Resolver(self._wake))
+        self._links = Links(self._context, self._key, SOCKET_OPTIONS, Resolver(self._wake))
         self._watched: list[int] = []  # descriptors of the links
         self._process = os.getpid()
         self._end_warning = weakref.finalize(self, _warn_at_end, self._process, self._fresh, self._session)
@@ -162,8 +170,12 @@ class Shell:
         """Whether `close` has stopped waiting, and will raise an error for any pending messages."""
         raise NotImplementedError
 
+    def _context(self) -> zmq.Context[Any]:
+        return _context_of(self._process)
+
     def _warn(self, text: str) -> None:
-        logging.getLogger("anel").warning("anel: client '%s': %s", self.client_id, text)
+        with suppress(Exception):  # a handler that raises must not keep outcomes from their callers
+            logging.getLogger("anel").warning("anel: client '%s': %s", self.client_id, text)
 
     def _warn_of_outage(self, text: str) -> None:
         self._warn(text)
@@ -201,8 +213,11 @@ class Shell:
                 self._watch_only(self._links.descriptors())
             self._outage.update("" if self._ended else self._session.error_text, self._warn_of_outage)
         except BaseException as error:
-            self._step(Abandon("closed", f"internal error in the client: {error!r}"))  # unblock all callers
+            self._fail(error)  # unblock all callers
             raise
+
+    def _fail(self, error: BaseException) -> None:
+        self._step(Abandon("closed", f"internal error in the client: {error!r}"))
 
     def _abandon(self) -> None:
         reason = self._session.reason or NO_ACK
@@ -220,8 +235,14 @@ class Shell:
 
     # --- actions ----------------------------------------------------------------------------------------
     def _step(self, event: Event, link: int = 0) -> None:
+        failure = None
         for action in self._session.step(event, monotonic(), link):
-            self._perform(action)
+            try:
+                self._perform(action)
+            except BaseException as error:  # the remaining actions may hold outcomes that callers are waiting for
+                failure = failure or error
+        if failure is not None:
+            raise failure
 
     def _perform(self, action: Action) -> None:
         match action:
@@ -250,8 +271,8 @@ class Shell:
             self._errors.append(outcome.again())
 
     def _watch_only(self, descriptors: list[int]) -> None:
-        for descriptor in self._watched:
-            self._unwatch(descriptor)
-        self._watched = descriptors
+        while self._watched:
+            self._unwatch(self._watched.pop())
         for descriptor in descriptors:
             self._watch(descriptor)
+            self._watched.append(descriptor)

@@ -9,6 +9,7 @@ import sys
 import threading
 import time
 from concurrent.futures import Future
+from contextlib import ExitStack
 from time import monotonic
 from typing import Callable, Iterable, Union
 
@@ -137,8 +138,13 @@ class Threaded(Shell):
 
     # --- the client's own thread ----------------------------------------------------------------------
     def _run(self) -> None:
+        cleanup = ExitStack()  # runs in reverse order, and completely even if a step raises
+        for step in self._waker.close, self._woken_by.close, self._finish:
+            cleanup.callback(step)
+        failure = None
         try:
-            self._selector = selectors.DefaultSelector()  # under gevent it belongs to the thread that creates it
+            # Under gevent, a selector belongs to the thread that creates it.
+            self._selector = cleanup.enter_context(selectors.DefaultSelector())
             self._watch(self._woken_by.fileno())
             while not (self._stopping or self._ended or self._is_inherited()):
                 self._take_fresh()
@@ -151,23 +157,23 @@ class Threaded(Shell):
                 self._wait()
                 self._recall()
                 self._idle = False  # clear this last, so that messages arriving during the recall reach `record_call`
+        except BaseException as error:
+            failure = error
+            raise
         finally:
             # Under gevent, this is a greenlet and survives a fork. In the child, it must not touch the parent's
             # sockets. It cannot exit either, because `threading` no longer knows about it.
             if self._is_inherited():
                 threading.Event().wait()
-            self._finish()
+            cleanup.callback(lambda: self._abandon() if failure is None else self._fail(failure))
+            with cleanup:
+                self._recall()
 
     def _finish(self) -> None:
-        self._recall()
-        self._abandon()
         self._tell_sends()
         self._refuse_fresh()
         self._finished = True
         self._changed_now()
-        self._selector.close()
-        self._woken_by.close()
-        self._waker.close()
 
     def _lend(self) -> None:
         """Lends out the link after a single `send`, because its caller is likely to send again."""
@@ -187,10 +193,10 @@ class Threaded(Shell):
         link = self._session.link
         if self._loan.is_written_off:
             del self._links[link]
-        self._watch_only(self._links.descriptors())
         self._pending += returned.sent is not None
         self._loan = None
         self._step(returned)
+        self._watch_only(self._links.descriptors())
         self._step(answer, link)
         self._changed_now()
 
@@ -244,10 +250,13 @@ class Threaded(Shell):
             if token is None:
                 continue
             if isinstance(token, Future):
-                if isinstance(outcome, Error):
-                    token.set_exception(outcome.again())
-                else:
-                    token.set_result(outcome)
+                try:
+                    if isinstance(outcome, Error):
+                        token.set_exception(outcome.again())
+                    else:
+                        token.set_result(outcome)
+                except BaseException as error:  # Future catches most exceptions itself, but not SystemExit
+                    self._warn(f"a future's callback raised {error!r}")
             elif isinstance(outcome, Error):
                 token.put(outcome)
             else:

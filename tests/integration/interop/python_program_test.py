@@ -246,6 +246,43 @@ asyncio.run(main())
         for text in ("own client of a child", "parent 3", "parent again 3", "async parent again"):
             self.assertEqual(self.times_in_output(text), 1, text)
 
+    def test_the_zeromq_context_of_the_application_does_not_affect_the_client(self):
+        self.assertEqual(run_program("""
+import sys, anel, zmq
+zmq.Context.instance().setsockopt(zmq.MAXMSGSIZE, 1)
+with anel.Client(sys.argv[1]) as client:
+    client.send("with the defaults of the application")
+    zmq.Context.instance().destroy()
+    client.send("without its context")
+""", self.ring.addresses()), (0, "", ""))
+
+    def test_every_caller_gets_an_error_if_the_thread_dies_and_cannot_close_its_link(self):
+        for broken in "_pump", "_wait":
+            code, _, err = run_program("""
+import sys, time, anel, anel.link
+from concurrent.futures import ThreadPoolExecutor
+client = anel.Client(sys.argv[1], options=anel.Options(window_messages=3))
+client.send("before the thread dies")
+anel.link.Link.send = lambda *_: None
+calls = [client.push("never sent")]
+calls[0].add_done_callback(sys.exit)
+with ThreadPoolExecutor(4) as pool:
+    calls += [pool.submit(client.send, "never sent") for _ in range(3)] + [pool.submit(client.flush)]
+    while not client._waiters:
+        time.sleep(0.01)
+    anel.link.Link.close = lambda *_: 1 / 0
+    setattr(client, sys.argv[2], lambda: 1 / 0)
+    client._wake()
+for call in calls:
+    assert "internal error in the client: ZeroDivisionError" in call.exception().text
+client._thread.join()
+try:
+    client.close(None)
+except anel.Error:
+    pass
+""", self.ring.addresses(), broken)
+            self.assertEqual(code, 0, err)
+
     @unittest.skipUnless(importlib.util.find_spec("gevent"), "python3-gevent is not installed")
     def test_other_greenlets_run_while_the_client_waits_under_gevent(self):
         code, out, err = run_program("""
