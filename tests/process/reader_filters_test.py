@@ -46,8 +46,35 @@ class Python(ReadingTest):
             options = [f"--{name.replace('_', '-')}={value}" for name, values in lists.items() for value in values]
             options += ["-i"] * flags["ignore_case"] + ["-w"] * flags["whole_words"]
             wanted = [row["sequence"] for row in json_rows(self.run_ok("read", ring.data, "--json", *options, env=UNICODE))]
-            with anel.Reader(ring.feed(0), **lists, **flags) as reader:
-                self.assertEqual(until_idle(reader, 400), wanted, (options, SEED))
+            with anel.Reader(ring.feed(0), **lists, **flags, follow=False) as reader:
+                self.assertEqual([one.sequence for one in reader], wanted, (options, SEED))
+
+    def test_a_reader_that_does_not_follow_stops_where_the_log_ended(self):
+        async def sequences(**options):
+            async with anel.aio.Reader(ring.feed(0), follow=False, **options) as reader:
+                found = [one.sequence async for one in reader]
+                self.assertTrue(reader.at_end and await reader.done())
+                return found
+        ring = self.filled(2)
+        for options, wanted in (({"start": 13}, [13, 14]), ({"start": "end"}, []), ({"start": 99}, []), ({"grep": "absent"}, []),
+                                ({"name": "job", "start": 14}, [14]), ({"name": "job"}, [])):
+            self.assertEqual(asyncio.run(asyncio.wait_for(sequences(**options), TIMEOUT)), wanted, options)
+        for end, grep in (14, ()), (15, "message"):
+            with anel.Reader(ring.feed(0), follow=False, grep=grep) as reader:
+                reader.read(TIMEOUT)
+                ring.write([b"a later message"])
+                self.assertEqual([one.sequence for one in reader], list(range(2, end + 1)))
+
+    def test_a_search_does_not_end_at_a_timeout_or_at_the_end_of_another_ring(self):
+        ring, empty = self.filled(2), self.enterContext(SingleNodeRing())
+        with anel.Reader(empty.feed(0), follow=False) as reader:
+            self.assertEqual(list(reader), [])
+        with anel.Reader(ring.feed(0), follow=False, grep="message 13") as reader:
+            with blocked_open(ring.file(2)):
+                self.assertEqual((reader.read(1.5), reader.at_end), (None, False))
+            [match] = reader
+        with anel.Reader([empty.feed(0), ring.feed(0)], follow=False, start=match.cursor) as reader:
+            self.assertEqual([one.sequence for one in reader], [14])
 
     def test_a_vowel_sign_is_part_of_its_word_in_old_and_new_messages(self):
         ring = self.enterContext(SingleNodeRing())

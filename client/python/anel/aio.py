@@ -247,7 +247,7 @@ class Reader(ReaderShell):
     """
 
     async def read(self, timeout: float | None = None) -> Message | None:
-        """Returns the next message, or None after `timeout` seconds. Cancelling this call does not lose a message.
+        """Returns the next message, or None after `timeout` seconds or once `at_end`. Cancelling loses no message.
 
         @raise Unreadable: no node can provide the next message.
         """
@@ -284,7 +284,8 @@ class Reader(ReaderShell):
 
     async def __anext__(self) -> Message:
         message = await self.read()
-        assert message is not None
+        if message is None:
+            raise StopAsyncIteration
         return message
 
     async def __aenter__(self) -> Reader:

@@ -118,7 +118,8 @@ class ReaderShell:
 
     def __init__(self, feeds: str | Iterable[str], *, start: Start = "oldest", key: KeyFile | None = None,
                  name: str | None = None, grep: Patterns = (), exclude: Patterns = (), client: Patterns = (),
-                 exclude_client: Patterns = (), ignore_case: bool = False, whole_words: bool = False) -> None:
+                 exclude_client: Patterns = (), ignore_case: bool = False, whole_words: bool = False,
+                 follow: bool = True) -> None:
         """Creates a reader, which connects on the first read.
 
         feeds: the "host:port" of each node's ANEL_FEED_PORT, in the same syntax as a client's nodes.
@@ -131,12 +132,13 @@ class ReaderShell:
             of `exclude`. `ignore_case` and `whole_words` apply to both, like -i and -w of `anel read`.
         client, exclude_client: a pattern such as "orders/*", or a list of them. The sender's id must match one of
             `client`, and none of `exclude_client`. In the `classic` format, reading raises Unreadable.
+        follow: if false, the reader stops where the log ended when it connected, instead of waiting for new messages.
 
         Raises ValueError if a pattern is empty, or if there are more than 32 patterns or 4,096 bytes of them.
         """
         addresses = parse_nodes(feeds)
         only = filter_fields(ignore_case, whole_words, grep=grep, exclude=exclude, client=client, exclude_client=exclude_client)
-        self._tailer = Tailer(addresses, start, only)
+        self._tailer = Tailer(addresses, start, only, follow=follow)
         self._name = None if name is None else Name(addresses, name)
         secret = None if key is None else read_key(key)
         self._reading = _Line(self._tailer, secret)
@@ -145,6 +147,11 @@ class ReaderShell:
         self._pass_at = 0.0
         self._outage = OutageWarning()
         self._process = _cached_process[0] = os.getpid()
+
+    @property
+    def at_end(self) -> bool:
+        """Whether a reader with `follow=False` has returned all its messages. This tells the end from a timeout."""
+        return self._tailer.position.at_end
 
     @property
     def last_error(self) -> Error | None:
@@ -171,6 +178,8 @@ class ReaderShell:
                     self._pass(self._name)
                 if message := self._tailer.position.next():
                     break
+                if self.at_end:
+                    return
                 wait = self._cycle(self._reading)
                 if message := self._tailer.position.next():
                     break
@@ -233,7 +242,7 @@ class Reader(ReaderShell):
     """
 
     def read(self, timeout: float | None = None) -> Message | None:
-        """Returns the next message, or None after `timeout` seconds. Check `last_error` to detect an outage.
+        """Returns the next message, or None after `timeout` seconds or once `at_end`. `last_error` reports an outage.
 
         @raise Unreadable: no node can deliver the next message.
         """

@@ -86,9 +86,11 @@ def _patterns(name: str, given: Any) -> list[bytes]:
 class Position:
     """Tracks a reader's position. It looks up the starting cursor, has a node verify it, and reads from there."""
 
-    def __init__(self, start: Start, only: list[Any] | None = None) -> None:
+    def __init__(self, start: Start, only: list[Any] | None = None, *, follow: bool = True) -> None:
         """Raises ValueError or TypeError if `start` is invalid."""
         self.only = only  # from filter_fields()
+        self.follow = follow
+        self.stop_after = _ENDLESS if follow else None  # the last sequence to return; None until a node has reported it
         self._follows = False  # the reader has reached the end of the log once
         self._start = start
         self._since: datetime | None = None
@@ -118,6 +120,12 @@ class Position:
         return None
 
     @property
+    def at_end(self) -> bool:
+        if self.received or not self.begun or self._cursor is None or self.stop_after is None:
+            return False
+        return self._cursor.sequence >= self.stop_after
+
+    @property
     def has_cursor(self) -> bool:
         return self._cursor is not None
 
@@ -132,7 +140,7 @@ class Position:
         if not self._knows_format or self._removed:
             return [VERSION, "find", (self._since - _EPOCH) // _MICROSECOND if self._since else 0, 0, 0]
         if self.only and self.begun:
-            return [VERSION, "search", str(self._cursor), _ENDLESS, *self.only, int(self._follows), 1]
+            return [VERSION, "search", str(self._cursor), self.stop_after or _ENDLESS, *self.only, int(self._follows), 1]
         return [VERSION, "fetch", str(self._cursor), BATCH_BYTES if self.begun else 0]
 
     def take(self, answer: Any) -> bool:
@@ -173,6 +181,9 @@ class Position:
                 raise removed  # older messages still exist, so this is a gap in the ledger
             self._cursor = Cursor(self._cursor.ledger, oldest - 1)
         self._knows_format = True
+        # Only `find` reports the true end. A replica that is behind rejects it, but answers other requests.
+        if self.stop_after is None and self._cursor.ledger in ("", ledger):
+            self.stop_after = end
         self._follows = self._cursor.sequence >= end
 
     def _take_messages(self, after: Cursor, end: int, messages: list[Message]) -> bool:
@@ -186,6 +197,10 @@ class Position:
         if has_gap or self._cursor.ledger not in ("", after.ledger):
             raise ValueError("the response does not start at the cursor")
         received = deque(messages if self._since is None else (one for one in messages if one.time >= self._since))
+        if self.stop_after is None:
+            self._knows_format = False  # a node of another ring answered `find`, so ask again
+        elif after.sequence > self.stop_after:
+            received = deque(one for one in received if one.sequence <= self.stop_after)
         # Update the cursor last, so that Ctrl-C during parsing cannot skip messages.
         self._cursor, self.received, self.begun = after, received, self.begun or after
         self._wants_oldest = self._wants_oldest and not sequences and not (self._follows and expected)
@@ -387,15 +402,15 @@ class Asker:
 class Tailer(Asker):
     """Fetches messages from the feeds."""
 
-    def __init__(self, feeds: list[Address], start: Start, only: list[Any] | None = None) -> None:
-        self.position = Position(start, only)
+    def __init__(self, feeds: list[Address], start: Start, only: list[Any] | None = None, *, follow: bool = True) -> None:
+        self.position = Position(start, only, follow=follow)
         super().__init__(feeds, self.position)
 
     def resume(self, cursor: Cursor) -> None:
         """Starts at `cursor`, unless the reader already has one. Must be called before the first request."""
         if not self.position.has_cursor:
-            self._questions = self.position = Position(str(cursor), self.position.only)
+            self._questions = self.position = Position(str(cursor), self.position.only, follow=self.position.follow)
 
     def read_ahead(self, link: int, frame: bytes, now: float) -> None:
-        if not self.position.only:
+        if not self.position.only and self.position.stop_after is not None:
             super().read_ahead(link, frame, now)
