@@ -15,6 +15,8 @@ from math import inf
 from time import monotonic
 from typing import Any, Iterable, Literal, Mapping, get_args
 
+import zmq
+
 from .client import Client
 from .key import KeyFile, read_key
 from .options import Options, check_client_id, nodes_and_key, parse_nodes
@@ -38,6 +40,11 @@ def _is_exiting() -> bool:
     """Returns whether we are running in an `atexit` hook or a multiprocessing exit hook."""
     main = threading.main_thread()
     return _at_exit.is_exiting() or threading.current_thread() is main and not main.is_alive()
+
+
+def _is_uwsgi_master() -> bool:
+    uwsgi: Any = sys.modules.get("uwsgi")
+    return hasattr(uwsgi, "worker_id") and uwsgi.worker_id() == uwsgi.mule_id() == 0
 
 
 def _id_of_process(client_id: str) -> str:
@@ -133,6 +140,25 @@ class _Forwarder(Client):
 
     def _warn(self, text: str) -> None:
         _say(text)
+
+
+class _SingleUseForwarder(_Forwarder):
+    """Delivers one record, and ends its threads. uWSGI forks without Python's hooks, which is unsafe with threads."""
+
+    def __init__(self, *arguments: Any) -> None:
+        self._own_context: zmq.Context[Any] = zmq.Context()
+        super().__init__(*arguments)
+
+    def deliver(self, message: bytes, timeout: float | None, *, wait: bool) -> Exception | None:
+        try:
+            return super().deliver(message, timeout, wait=True)
+        finally:
+            self.dismiss(0 if self.unsettled else self._away_after)
+            self._thread.join()
+            self._own_context.term()
+
+    def _context(self) -> zmq.Context[Any]:
+        return self._own_context
 
 
 class Handler(logging.Handler):
@@ -233,10 +259,13 @@ class Handler(logging.Handler):
         forwarder = self._forwarder
         if forwarder is not None and forwarder.can_serve:
             return forwarder
+        arguments = self._nodes, self._client_id, self._key, self._options, self._timeout
+        if _is_uwsgi_master():
+            return _SingleUseForwarder(*arguments)
         self.acquire()
         try:
             if self._forwarder is None or not self._forwarder.can_serve:
-                self._forwarder = _Forwarder(self._nodes, self._client_id, self._key, self._options, self._timeout)
+                self._forwarder = _Forwarder(*arguments)
                 self._dismiss_at_exit(self._forwarder)
                 # A forkserver child clears its exit hooks after importing the program, which may already have logged.
                 _at_exit.register_after_fork(self._forwarder, self._dismiss_at_exit)
