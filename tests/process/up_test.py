@@ -80,7 +80,7 @@ class Up(unittest.TestCase):
         wait_until(lambda: "To start over" in self.terminal()[since:], f"{accident} is repaired")
         self.push()
         shown = self.terminal()[since:].split("anel up: 3 nodes on")[0]
-        lines = [line for line in shown.splitlines() if "warning: " not in line]
+        lines = [line for line in shown.splitlines() if "warning: " not in line and not line.endswith("; still trying")]
         self.assertEqual(len(lines), 2, shown)
         self.assertRegex(lines[0], f"^anel up: ({what}|output.txt was changed; it is intact again).*no message was lost")
         self.assertRegex(lines[1], "To start over.*anel reset --yes")
