@@ -28,6 +28,7 @@ int main(int argc, char** argv) {
         if (const auto* refused = std::get_if<Refused>(&settled.outcome)) fail(to_text(*refused));
         if (!std::holds_alternative<Durable>(settled.outcome)) all_durable = false;
     };
+    options.on_lost = [](const Lost& lost) { fail("other_history: " + lost.text); };
     auto client = Client::open(options);
     if (!client) fail(to_text(client.error()));
     for (std::string line; std::getline(std::cin, line);) {

@@ -12,5 +12,7 @@ import anel
 nodes, client_id = sys.argv[1:]
 with anel.Client(nodes, client_id, key=os.environ.get("ANEL_KEY") or None) as client:
     for line in sys.stdin.buffer:
+        if client.losses:  # a restore has lost earlier lines
+            break
         client.post(line.rstrip(b"\n"))
     client.flush()  # waits until all are durable, however long that takes

@@ -148,7 +148,9 @@ class Sender(unittest.TestCase):
         store(b"lost")
         store(b"sent after the ack for the previous line")
         ring.restore(backup)
-        self.assertRegex(program.communicate(b"next\n", timeout=TIMEOUT)[1], b"a restore has lost|other_history")
+        with contextlib.suppress(BrokenPipeError):
+            wait_until(lambda: program.stdin.write(b"next\n") and program.poll() is not None, "the example stops", step=0.2)
+        self.assertRegex(program.communicate(timeout=TIMEOUT)[1], b"a restore has lost|other_history")
         self.assertEqual(program.returncode, 1)
 
     def test_the_example_fails_when_another_client_takes_its_client_id(self):
