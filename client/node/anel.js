@@ -9,6 +9,7 @@ const BATCH_BYTES = 256 * 1024; // a larger message goes in a batch of its own
 const QUEUE_BYTES_MAX = 64 * 1024 * 1024;
 const OVERHEAD_BYTES = 128; // counted for each message; it also covers the header of a push
 const NAME_BYTES_MAX = 47; // leaves room for the random part of a client id
+const EVICTABLE_AFTER_MS = 1000; // an idle session is confirmed first, so that its eviction costs no message
 const EMPTY_FETCHES_MAX = 5;
 
 export class Client {
@@ -18,6 +19,7 @@ export class Client {
   #ledger; // of the current node
   #limits; // of the current node
   #cursor; // of the last ack
+  #ackedAt = 0;
   #queue = []; // messages that have no number yet
   #queueBytes = 0;
   #batch = []; // messages in flight; the last one has the number `#session.sent`
@@ -114,7 +116,7 @@ export class Client {
   }
 
   async #push() {
-    if (!this.#link.isConnected) await this.#hello();
+    if (!this.#link.isConnected || performance.now() > this.#ackedAt + EVICTABLE_AFTER_MS) await this.#hello();
     const [session, batch] = [this.#session, this.#batch];
     if (!batch.length) this.#fillBatch();
     if (!batch.length) return;
@@ -126,6 +128,7 @@ export class Client {
       assignSequences(batch, last - first, runs.length ? runs : [sequence, 1]);
       if (last < session.sent) continue;
       session.acked = last;
+      this.#ackedAt = performance.now();
       this.#cursor = `${this.#ledger}:${sequence}:${hash}`;
       return batch.splice(0).forEach((message) => message.resolve({ sequence: message.sequence }));
     }
@@ -192,7 +195,7 @@ export class Reader {
       const [ledger, , oldest, end] = await this.#link.ask(["find", 0, 0, 0], "bounds");
       this.#cursor = `${ledger}:${this.#cursor === "end" ? end : oldest - 1}:`;
     }
-    const [cursor, , rows] = await this.#link.ask(["fetch", this.#cursor, BATCH_BYTES], "messages");
+    const [cursor, , rows] = await this.#link.ask(["fetch", this.#cursor, 4 * BATCH_BYTES], "messages");
     const [ledger, last] = this.#cursor.split(":");
     if (!cursor.startsWith(ledger) || rows.some(([sequence], index) => sequence !== Number(last) + 1 + index))
       throw new AnelError("malformed", `the feed's response does not follow the cursor ${this.#cursor}`);

@@ -6,7 +6,7 @@ import { Dealer } from "zeromq";
 
 const FINAL = ["too_large", "malformed", "conflict", "wrong_name", "other_ledger", "other_history", "removed", "damaged"];
 const TIMEOUT_MS = 2000; // grows while no node answers, to allow for slow disks and networks
-const TIMEOUT_MS_MAX = 16_000;
+const TIMEOUT_MS_MAX = 128_000;
 const SILENT_NODE_MS = 10_000; // how long a silent node may take to contradict a final rejection
 const RETRY_MS = 100;
 const msgpack = new Packr({ useRecords: false, int64AsType: "auto" });
@@ -59,7 +59,7 @@ export class Link {
       this.#socket.connect(`tcp://${this.#nodes[0]}`);
     }
     const laps = Math.floor(this.#timeouts / this.#nodes.length);
-    this.#socket.receiveTimeout = Math.min(TIMEOUT_MS * (1 + laps), TIMEOUT_MS_MAX);
+    this.#socket.receiveTimeout = Math.min(TIMEOUT_MS * 2 ** laps, TIMEOUT_MS_MAX);
     await this.#socket.send(["", msgpack.pack([1, ...request])]); // the envelope turns off updates of the node list
     return this.receive(wanted);
   }

@@ -30,6 +30,12 @@ const warnings = [];
 process.on("warning", ({ message }) => warnings.push(message));
 const outcome = (promise) => promise.catch((error) => ({ ...error, text: String(error) }));
 const send = (...messages) => Promise.all(messages.map((message) => outcome(client.send(message))));
+// However long the test has taken, the client must push at once, without confirming its session first.
+function asIfBusy(sending) {
+  performance.now = () => 0;
+  setImmediate(() => delete performance.now);
+  return sending;
+}
 async function read(last) {
   const payloads = [];
   for await (const { payload } of reader) if (payloads.push(String(payload)) && payloads.at(-1) === last) break;
@@ -184,6 +190,13 @@ class Module(unittest.TestCase):
         self.assert_fails("pending", "session_retired", unknown=True)
         self.assertEqual(ring.output().messages, [b"one", b"two"])
 
+    def test_the_eviction_of_an_idle_client_costs_no_message(self):
+        ring = self.ring(ANEL_SESSIONS="1")
+        self.create("Client", ring.addresses())
+        self.js("client.send('one')")
+        self.assertEqual(ring.anel("send", "--timeout", str(TIMEOUT), "evicts the client").returncode, 0)
+        self.assertEqual(self.js("client.send('two')"), {"sequence": 3})
+
     def test_a_restore_is_reported_only_if_it_loses_messages_even_while_a_node_is_down(self):
         ring = self.ring(2)
         self.js("send('kept')")
@@ -197,7 +210,7 @@ class Module(unittest.TestCase):
         push_text(ring, 0, "other")
         self.assert_fails("read()", "other_ledger")
         ring.nodes[1].kill()
-        self.assert_fails("client.send('in flight')", "other_history", unknown=True)
+        self.assert_fails("asIfBusy(client.send('in flight'))", "other_history", unknown=True)
         self.assert_fails("client.send('later')", "other_history")
         self.create("Client", ring.addresses())
         self.js("send('new')")
@@ -252,7 +265,7 @@ class Module(unittest.TestCase):
         self.create("Client", ring.addresses())
         self.js("send('two')")
         ring.nodes[0].kill()
-        self.js("pending = send(...Array(65).fill(Buffer.alloc(2 ** 20))), new Promise((done) => setImmediate(done))")
+        self.js("pending = asIfBusy(send(...Array(65).fill(Buffer.alloc(2 ** 20)))), new Promise((done) => setImmediate(done))")
         self.assertEqual([(one["code"], one["unknown"]) for one in self.js("client.close(10).then(() => pending)")],
                          [("closed", True)] + [("closed", False)] * 63 + [("would_block", False)])
         self.assertEqual(self.js("setTimeout(() => reader.close(), 10), read()"), [])
