@@ -55,6 +55,9 @@ std::shared_ptr<zmq::context_t> shared_context() {
     static std::mutex mutex;
     static std::weak_ptr<zmq::context_t> shared;
     static pid_t made_by = 0;
+    // A child must not inherit the mutex while another thread holds it.
+    [[maybe_unused]] static const int registered =
+        ::pthread_atfork([] { mutex.lock(); }, [] { mutex.unlock(); }, [] { mutex.unlock(); });
     const std::lock_guard lock{mutex};
     auto context = made_by == ::getpid() ? shared.lock() : nullptr;
     if (!context) {

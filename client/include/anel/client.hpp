@@ -105,7 +105,8 @@ public:
     /// Flushes, ends the session if `on_close` requests it, and stops the background thread. Any remaining messages are
     /// handled as in the destructor.
     /// @return true if every message became Durable or Refused before the timeout, and none was Lost. With
-    /// `end_session`, the ring must also have confirmed that the session has ended. False in a forked child.
+    /// `end_session`, the ring must also have confirmed that the session has ended, unless the id was never claimed (see
+    /// Options::claim_at_start). False in a forked child.
     bool close(std::chrono::milliseconds timeout, OnClose on_close = OnClose::keep_session);
 
     /// Returns the client id, which is generated if the options did not specify one.
