@@ -210,6 +210,7 @@ class Handler(logging.Handler):
         self._options = replace(options if isinstance(options, Options) else Options(**options), ephemeral=True)
         self._wait, self._when_away, self._timeout = wait, when_away, timeout
         self._forwarder: _Forwarder | None = None
+        self._away_until = 0.0  # a single-use forwarder cannot remember an outage
         super().__init__(level)
 
     def handle(self, record: logging.LogRecord) -> Any:
@@ -232,12 +233,16 @@ class Handler(logging.Handler):
         except Exception:
             self.handleError(record)
             return
-        timeout = {"block": None, "raise": self._timeout, "drop": 0 if forwarder.is_away else self._timeout}
+        is_single_use = isinstance(forwarder, _SingleUseForwarder)
+        is_away = monotonic() < self._away_until if is_single_use else forwarder.is_away
+        timeout = {"block": None, "raise": self._timeout, "drop": 0 if is_away else self._timeout}
         # Always wait if our exit hook has already run, or if the process may be terminated without it, as Pool workers
         # are.
         wait = self._wait or _at_exit.is_exiting() or multiprocessing.current_process().daemon
         when_away = "drop" if self._when_away == "block" and _is_exiting() else self._when_away
         error = forwarder.deliver(message, timeout[when_away], wait=wait)
+        if is_single_use and not is_away and isinstance(error, TimeoutError):
+            self._away_until = monotonic() + 3 * self._timeout
         if error is not None and self._when_away == "raise":
             raise error
 
