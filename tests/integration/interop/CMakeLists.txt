@@ -13,7 +13,7 @@ anel_test(python_program TIMED)
 anel_test(python_faults TIER full)
 anel_test(python_logging TIER full PACKAGES python3-gunicorn)
 anel_test(python_hosts TIER release
-          PACKAGES python3-gunicorn uwsgi-plugin-python3 python3-uvicorn python3-celery python3-rq redis-server)
+          PACKAGES python3-gunicorn uwsgi-plugin-python3 python3-uvicorn python3-celery python3-rq redis-tools)
 
 # Both libraries in a forked child.
 add_executable(fork_driver fork_driver.cpp)

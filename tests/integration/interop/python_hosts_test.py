@@ -125,7 +125,9 @@ class Hosts(unittest.TestCase):
                           "--http-socket", f"127.0.0.1:{self.port}", *options)
 
     def start_redis(self):
-        self.start("redis-server", "--bind", "127.0.0.1", "--port", str(self.port), "--save", "", "--loglevel", "warning")
+        # The package redis-server would start a service, and its program is only another name for this one.
+        self.start("bash", "-c", 'exec -a redis-server redis-check-rdb "$@"', "-",
+                   "--bind", "127.0.0.1", "--port", str(self.port), "--save", "", "--loglevel", "warning")
         self.connect()
 
     def run_python(self, code):
