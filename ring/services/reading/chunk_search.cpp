@@ -70,6 +70,11 @@ Sequence ChunkPlanner::skip_blocks(Cursor& cursor, Sequence last, const WordQuer
         const auto first = std::find_if(next, blocks.end(), must_read);
         if (first != next) cursor = std::prev(first)->end;
         if (first == blocks.end()) continue;
+        if (!first->may_have(query)) {  // the search ends inside a block that cannot match
+            if (const auto entry = reader_.round_of(last).value_or(std::nullopt))
+                cursor = {cursor.ledger, last, entry->hash};
+            return last;
+        }
         const auto limit = first + std::min<std::ptrdiff_t>(blocks.end() - first, search_chunk_bytes / scan_bytes);
         return std::prev(std::find_if_not(first, limit, must_read))->end.sequence;
     }
