@@ -125,7 +125,7 @@ class Access(ReadingTest):
     def test_a_setting_disables_the_search_view(self):
         for setting, status in ("on", 200), ("off", 404):
             with SingleNodeRing("jsonl", http=True, ANEL_HTTP_SEARCH=setting) as ring:
-                self.assertEqual((self.statuses(ring), 'href="/search"' in ring.get("/")[2]), ({status}, setting == "on"))
+                self.assertEqual((self.statuses(ring), 'href="search"' in ring.get("/")[2]), ({status}, setting == "on"))
                 self.assertEqual("ANEL_HTTP_SEARCH is off" in ring.get("/search")[2], setting == "off")
 
 

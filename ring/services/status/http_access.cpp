@@ -47,16 +47,17 @@ bool has_in_headers(const HttpRequest& request, const std::string& token) {
 
 /// Moves the token from the URL into a cookie, so that it disappears from the address bar.
 HttpResponse store_in_cookie(const HttpRequest& request, const std::string& token) {
-    std::string location{request.path};
+    // The location is relative and the cookie has no `Path`, because a proxy may serve the page under any path.
+    const auto page = fmt::format("./{}", request.path.substr(request.path.rfind('/') + 1));
+    auto location = page;
     for (auto query = request.query; !query.empty();) {
         const auto parameter = take_until('&', query);
-        if (!parameter.starts_with("token=")) location.append(location == request.path ? "?" : "&").append(parameter);
+        if (!parameter.starts_with("token=")) location.append(location == page ? "?" : "&").append(parameter);
     }
     // Browsers share cookies between all ports of a host, so each token needs a cookie name of its own. Behind a TLS
     // proxy, mark the cookie as Secure so that the browser never sends it over plain HTTP.
-    const auto cookie =
-        fmt::format("{}{:08x}={}; Path=/; HttpOnly; SameSite=Lax{}", cookie_prefix, crc32c(as_bytes(token)), token,
-                    request.header("X-Forwarded-Proto") == "https" ? "; Secure" : "");
+    const auto cookie = fmt::format("{}{:08x}={}; HttpOnly; SameSite=Lax{}", cookie_prefix, crc32c(as_bytes(token)),
+                                    token, request.header("X-Forwarded-Proto") == "https" ? "; Secure" : "");
     return plain_answer(303, "the access token has been stored in a cookie",
                         {{"Set-Cookie", cookie}, {"Location", location}});
 }

@@ -21,7 +21,7 @@ constexpr std::chrono::milliseconds answer_timeout_min{400};
 constexpr std::chrono::seconds report_timeout{2};
 constexpr std::size_t lines_shown = 15;
 /// As it appears in page/index.html.
-constexpr std::string_view search_link = R"(<a href="/search">Search</a>)";
+constexpr std::string_view search_link = R"(<a href="search">Search</a>)";
 
 }  // namespace
 

@@ -228,7 +228,7 @@ class Page(unittest.TestCase):
             self.assertNotIn(self.browser.ask("getComputedStyle(document.activeElement).outlineStyle"), ("none", ""),
                              reached[-1])
             self.assertLess(len(reached), 50, reached)
-        self.assertEqual(reached, ["skip", "/search", "pause", "scroll", "views", "output", "/status", "/metrics", "/readyz"])
+        self.assertEqual(reached, ["skip", "search", "pause", "scroll", "views", "output", "status", "metrics", "readyz"])
         self.browser.ask("document.getElementById('pause').focus()")
         self.browser.press(" ", "Space", " ")
         self.assertEqual(self.browser.ask("document.getElementById('pause').getAttribute('aria-pressed')"), "true")

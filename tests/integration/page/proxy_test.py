@@ -7,6 +7,7 @@ import subprocess
 import tempfile
 import unittest
 import urllib.error
+import urllib.parse
 import urllib.request
 
 from tests.support.process import BINARIES, REPOSITORY, Ring, free_ports, main, skip_file, wait_until
@@ -38,7 +39,7 @@ class Proxy(unittest.TestCase):
                                  env=os.environ | {"HOME": self.folder.name, "XDG_DATA_HOME": self.folder.name})
         self.addCleanup(caddy.wait)
         self.addCleanup(caddy.kill)
-        return f"https://localhost:{port}"
+        return f"https://localhost:{port}/ring"
 
     def open(self, url):
         root = os.path.join(self.folder.name, "caddy", "pki", "authorities", "local", "root.crt")
@@ -63,8 +64,15 @@ class Proxy(unittest.TestCase):
             link = ring.anel("status", "--page", ring.data).stdout.strip()
             with self.open(proxy + link[link.rindex("/"):]) as page:
                 self.assertEqual(page.url, f"{proxy}/", "the address bar shows no token")
-            self.assertEqual([cookie.secure for cookie in self.jar.cookiejar], [True], "it is never sent without TLS")
-            self.assertEqual(self.status(f"{proxy}/picture"), 200)
+            self.assertEqual([(cookie.secure, cookie.path) for cookie in self.jar.cookiejar], [(True, "/ring")],
+                             "it is never sent without TLS, or to the host's other applications")
+            for name in "", "page.js", "search", "search.js":
+                with self.open(f"{proxy}/{name}") as file:
+                    targets = re.findall(r'(?:href=|src=|fetch\()"(?!data:|#)([^"]+)', file.read().decode())
+                self.assertTrue(targets, name)
+                for url in (urllib.parse.urljoin(file.url, target) for target in targets):
+                    self.assertTrue(url.startswith(f"{proxy}/"), url)
+                    wait_until(lambda url=url: self.status(url) == 200, f"{url} is served")
 
 
 if __name__ == "__main__":

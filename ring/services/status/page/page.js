@@ -496,7 +496,7 @@ function showHealth([kind, word], problem = "") {
 async function goToAnotherNode() {
   const all = latest ? latest.nodes.filter((node) => node.answers && node.status.http_port) : [];
   const own = all.find((node) => node.id === latest.served_by);
-  if (!own || !["127.0.0.1", "localhost"].includes(location.hostname)) return;
+  if (!own || location.pathname !== "/" || !["127.0.0.1", "localhost"].includes(location.hostname)) return;
   const others = all.filter((node) => node !== own).sort((a, b) => Math.abs(a.id - own.id) - Math.abs(b.id - own.id));
   for (const node of others) {
     const port = Number(location.port) + (node.status.http_port - own.status.http_port || node.id - own.id);
@@ -508,7 +508,7 @@ async function goToAnotherNode() {
 /// Fetches a snapshot of the ring. On failure, shows the error and returns null.
 async function fetchPicture() {
   try {
-    const answer = await fetch("/picture", { signal: AbortSignal.timeout(ANSWER_MS_MAX) });
+    const answer = await fetch("picture", { signal: AbortSignal.timeout(ANSWER_MS_MAX) });
     if (answer.ok) return await answer.json();
     showHealth(["bad", "unavailable"], `HTTP ${answer.status}: ${(await answer.text()).trim().replace(/\.$/, "")}.`);
   } catch (error) {

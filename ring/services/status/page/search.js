@@ -55,7 +55,7 @@ function readLink() {
 
 async function fetchStep(parameters, signal) {
   for (;;) {
-    const answer = await fetch("/search/results?" + new URLSearchParams(parameters), { signal }).catch(() => {
+    const answer = await fetch("search/results?" + new URLSearchParams(parameters), { signal }).catch(() => {
       throw new Error("cannot reach the node");
     });
     if (answer.ok) return answer.json();
