@@ -5,6 +5,7 @@
 #   docker compose -f compose/docker-compose.yml -f compose/docker-compose.secure.yml up --build
 #
 # Without the first step the clients find no keys, and the ring is open to all.
+# With keys, the status page shows message text only after you open the link from `anel status --search`.
 #
 # ANEL_KEYS: the folder for the keys (../keys). Each client gets its own as a secret, and nobody else sees it.
 # share/readers.secure.yml gives `feed_reader` its key.

@@ -200,11 +200,10 @@ private:
         ANEL_TRY(backend_->record_address(bind_host_, transport_->registration()));
         page_.emplace(*process_, report_requests_, context_, key_);
         if (settings_.http_port == 0) return {};
-        return page_->start(transport_->refusals(),
-                            {.folder = settings_.data,
-                             .known_durable = known_durable_,
-                             .needs_token = [this] { return std::chrono::steady_clock::now() >= open_until_.load(); },
-                             .why_stale = [this] { return why_stale(); }});
+        return page_->start(
+            transport_->refusals(),
+            {.folder = settings_.data, .known_durable = known_durable_, .why_stale = [this] { return why_stale(); }},
+            [this] { return std::chrono::steady_clock::now() >= open_until_.load(); });
     }
 
     /// The search view is open to all viewers of the status page exactly as long as the feed is open to everyone.

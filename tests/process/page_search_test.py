@@ -6,8 +6,9 @@ import json
 import os
 import random
 import urllib.parse
+import urllib.request
 
-from tests.support.process import SEED, TIMEOUT, main, wait_until
+from tests.support.process import SEED, TIMEOUT, main, output_bytes, wait_until
 from tests.support.reading import FORMATS, ReadingTest, SingleNodeRing, blocked_open, change, json_rows
 
 ELSEWHERE = {"X-Forwarded-For": "192.0.2.1"}
@@ -99,6 +100,26 @@ class Results(ReadingTest):
 class Access(ReadingTest):
     def statuses(self, ring, headers=None):
         return {ring.get(path, headers=headers)[0] for path in ("/search", "/search/results?text=very-secret")}
+
+    def sees_text(self, ring, headers):
+        """Whether the status page shows the newest message, in both the last round and the tail of the output."""
+        def picture():
+            status, _, body = ring.get("/picture", headers=headers)
+            return status == 200 and json.loads(body)["last_round"] and body
+        return {0: False, 2: True}[wait_until(picture, "the page has the last round").count("salary")]
+
+    def test_only_those_who_may_search_see_message_text(self):
+        for settings in {}, {"ANEL_READ_ACCESS": "restricted"}, {"ANEL_HTTP_SEARCH": "off"}:
+            with SingleNodeRing("jsonl", http=True, **settings) as ring:
+                ring.write([b"salary"])
+                wait_until(lambda ring=ring: b"salary" in output_bytes(ring), "the text is written")
+                page, search = (ELSEWHERE | bearer(ring.link(option)) for option in ("--page", "--search"))
+                self.assertEqual([self.sees_text(ring, headers) for headers in (search, page)], [True, not settings], settings)
+                urllib.request.build_opener(urllib.request.HTTPCookieProcessor()).open(ring.link("--search"), timeout=TIMEOUT).close()
+                if not settings:
+                    ring.anel_key("new", "alice")
+                    wait_until(lambda ring=ring: self.statuses(ring) == {401}, "the view needs a token")
+                    self.assertEqual([self.sees_text(ring, headers) for headers in (search, page, {})], [True, False, False])
 
     def test_a_ring_with_keys_requires_the_search_token(self):
         ring = self.enterContext(SingleNodeRing("jsonl", http=True, ANEL_LOG="debug"))

@@ -110,7 +110,7 @@ class SingleNodeRing(Ring):
 
     def link(self, option):
         """Returns the URL that `anel status --page` or `--search` prints."""
-        done = self.anel("status", option, self.data)
+        done = self.anel("status", option, self.data, "--timeout", TIMEOUT)
         assert done.returncode == 0, done
         return done.stdout.strip()
 

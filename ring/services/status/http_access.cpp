@@ -45,10 +45,10 @@ bool has_in_headers(const HttpRequest& request, const std::string& token) {
     return same_token(request.header("Authorization").value_or(""), "Bearer " + token);
 }
 
-/// Moves the token from the URL into a cookie, so that it disappears from the address bar.
-HttpResponse store_in_cookie(const HttpRequest& request, const std::string& token) {
+/// Moves the token from the URL into a cookie, so that it disappears from the address bar, and redirects to `path`.
+HttpResponse store_in_cookie(const HttpRequest& request, const std::string& token, std::string_view path) {
     // The location is relative and the cookie has no `Path`, because a proxy may serve the page under any path.
-    const auto page = fmt::format("./{}", request.path.substr(request.path.rfind('/') + 1));
+    const auto page = fmt::format("./{}", path.substr(path.rfind('/') + 1));
     auto location = page;
     for (auto query = request.query; !query.empty();) {
         const auto parameter = take_until('&', query);
@@ -64,6 +64,11 @@ HttpResponse store_in_cookie(const HttpRequest& request, const std::string& toke
 
 }  // namespace
 
+MessageText message_text_for(const HttpRequest& request, const SearchAccess& search) {
+    const bool has_token = !search.token.empty() && has_in_headers(request, search.token);
+    return has_token || (search.has_view && !search.needs_token()) ? MessageText::shown : MessageText::hidden;
+}
+
 std::optional<HttpResponse> check_access(const HttpRequest& request, const std::string& token, RefusalLog& refusals,
                                          LocalAccess local, const SearchAccess& search) {
     if (request.path == "/healthz" || request.path == "/readyz") return std::nullopt;
@@ -72,13 +77,13 @@ std::optional<HttpResponse> check_access(const HttpRequest& request, const std::
         return plain_answer(403, "cross-site requests are not allowed");
     }
     if (!search.token.empty() && has_in_query(request.query, search.token))
-        return store_in_cookie(request, search.token);
-    if (has_in_query(request.query, token)) return store_in_cookie(request, token);
+        return store_in_cookie(request, search.token, search.has_view ? request.path : "/");
+    if (has_in_query(request.query, token)) return store_in_cookie(request, token, request.path);
     if (!search.token.empty() && has_in_headers(request, search.token)) return std::nullopt;
-    const bool is_search = !search.token.empty() && request.path.starts_with(search_path);
+    const bool is_search = search.has_view && request.path.starts_with(search_path);
     const bool is_open_here = local == LocalAccess::all || request.path == "/metrics";
     const bool may_see_page = has_in_headers(request, token) || (is_open_here && is_from_here(request));
-    if (may_see_page && !(is_search && search.is_required)) return std::nullopt;
+    if (may_see_page && (!is_search || message_text_for(request, search) == MessageText::shown)) return std::nullopt;
     refusals.add(&RefusalCounters::http_without_token, request.address, "the status page requires a token");
     return plain_answer(401,
                         fmt::format("an access token is required: run anel status {} to get a link that includes it",

@@ -32,18 +32,19 @@ HttpOptions page_options(RefusalLog& refusals) {
 
 Result<std::unique_ptr<PageServer>> PageServer::start(const std::vector<std::string>& hosts, std::uint16_t port,
                                                       std::string token, RefusalLog& refusals, Handler handler,
-                                                      LocalAccess local, std::unique_ptr<SearchView> search) {
+                                                      LocalAccess local, SearchAccess access,
+                                                      std::unique_ptr<SearchView> search) {
     auto started = std::make_unique<PageServer>();
     auto* page = started.get();
     page->search_ = std::move(search);
     page->handler_ = std::move(handler);
-    const auto route = [page, token = std::move(token), &refusals, local](const HttpRequest& request) -> HttpRoute {
+    const auto route = [page, token = std::move(token), &refusals, local,
+                        access = std::move(access)](const HttpRequest& request) -> HttpRoute {
         if (request.method != "GET" && request.method != "HEAD")
             return {plain_answer(405, "GET only", {{"Allow", "GET, HEAD"}})};
-        const auto for_search = page->search_ ? page->search_->access() : SearchAccess{};
-        if (auto refusal = check_access(request, token, refusals, local, for_search)) return {std::move(*refusal)};
+        if (auto refusal = check_access(request, token, refusals, local, access)) return {std::move(*refusal)};
         if (page->search_ && request.path == "/search/results") return {page->pass_to_search(request)};
-        return {page->queue_for_handler(std::string{request.path})};
+        return {page->queue_for_handler(std::string{request.path}, message_text_for(request, access))};
     };
     page->server_ = ANEL_TRY(HttpServer::listen(hosts, port, page_options(refusals), route));
     page->serving_ = std::jthread{[page] {
@@ -53,10 +54,11 @@ Result<std::unique_ptr<PageServer>> PageServer::start(const std::vector<std::str
     return started;
 }
 
-HttpHandler PageServer::queue_for_handler(std::string path) {
-    return [this, path = std::move(path)](const std::string&, std::shared_ptr<HttpExchange> exchange) {
-        worker_.submit(
-            [this, path, exchange = std::move(exchange)]() mutable { run_handler(path, std::move(exchange)); });
+HttpHandler PageServer::queue_for_handler(std::string path, MessageText text) {
+    return [this, path = std::move(path), text](const std::string&, std::shared_ptr<HttpExchange> exchange) {
+        worker_.submit([this, path, text, exchange = std::move(exchange)]() mutable {
+            run_handler(path, text, std::move(exchange));
+        });
     };
 }
 
@@ -69,10 +71,10 @@ HttpHandler PageServer::pass_to_search(const HttpRequest& request) {
     };
 }
 
-void PageServer::run_handler(const std::string& path, std::shared_ptr<HttpExchange> exchange) {
+void PageServer::run_handler(const std::string& path, MessageText text, std::shared_ptr<HttpExchange> exchange) {
     HttpResponse response;
     try {
-        response = handler_(path);
+        response = handler_(path, text);
     } catch (const std::exception& error) {  // a failed request must not crash the node
         response = plain_answer(500, error.what());
     }

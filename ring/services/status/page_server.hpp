@@ -5,6 +5,7 @@
 
 #include "common/http/server.hpp"
 #include "common/os/worker.hpp"
+#include "ring/services/status/http_access.hpp"
 #include "ring/services/status/search_view.hpp"
 
 namespace anel {
@@ -12,7 +13,7 @@ namespace anel {
 /// Accepts GET and HEAD only.
 class PageServer {
 public:
-    using Handler = std::function<HttpResponse(std::string_view path)>;
+    using Handler = std::function<HttpResponse(std::string_view path, MessageText text)>;
     /// @param hosts  the addresses to listen on, numeric or `*`.
     /// @param token  the access token that remote clients need for all paths except `/healthz` and `/readyz`. Clients
     ///     send it as a bearer token or a cookie. Opening a link with `?token=` sets the cookie.
@@ -23,6 +24,7 @@ public:
                                                                    std::uint16_t port, std::string token,
                                                                    RefusalLog& refusals, Handler handler,
                                                                    LocalAccess local = LocalAccess::all,
+                                                                   SearchAccess access = {},
                                                                    std::unique_ptr<SearchView> search = nullptr);
     /// Waits for the handler if it is running.
     ~PageServer() {
@@ -30,9 +32,9 @@ public:
     }
 
 private:
-    [[nodiscard]] HttpHandler queue_for_handler(std::string path);
+    [[nodiscard]] HttpHandler queue_for_handler(std::string path, MessageText text);
     [[nodiscard]] HttpHandler pass_to_search(const HttpRequest& request);
-    void run_handler(const std::string& path, std::shared_ptr<HttpExchange> exchange);
+    void run_handler(const std::string& path, MessageText text, std::shared_ptr<HttpExchange> exchange);
 
     std::unique_ptr<HttpServer> server_;
     std::unique_ptr<SearchView> search_;  ///< destroyed after `serving_`, which calls it, and before `server_`

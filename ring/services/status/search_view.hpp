@@ -1,16 +1,14 @@
 // Serves the status page's search view. Searches have their own thread, so they never delay a health check.
 #pragma once
 
+#include "common/http/message.hpp"
 #include "ring/services/reading/node_search.hpp"
-#include "ring/services/status/http_access.hpp"
 
 namespace anel {
 
 struct SearchViewOptions {
     std::filesystem::path folder;
     const std::atomic<Round>& known_durable;  ///< see FolderReader; must outlive the view
-    /// Whether only the search token grants access. Called on the HTTP server's thread.
-    std::function<bool()> needs_token;
     /// Returns why the folder may be out of date, or an empty string. Called on the search thread.
     std::function<std::string_view()> why_stale;
 };
@@ -21,17 +19,15 @@ public:
     /// Receives the response, on any thread.
     using Reply = std::function<void(HttpResponse)>;
 
-    SearchView(SearchViewOptions options, std::string token)
-        : options_{std::move(options)}, token_{std::move(token)}, thread_{options_.folder, options_.known_durable} {}
+    explicit SearchView(SearchViewOptions options)
+        : options_{std::move(options)}, thread_{options_.folder, options_.known_durable} {}
 
-    [[nodiscard]] SearchAccess access() const { return {token_, options_.needs_token()}; }
     /// Runs one step of a search.
     /// @param address  the peer's numeric address, for the log
     void search(const std::string& address, std::string_view query, Reply reply);
 
 private:
     SearchViewOptions options_;
-    std::string token_;
     SearchThread thread_;  ///< declared last, because it uses the other members
 };
 

@@ -23,6 +23,16 @@ constexpr std::size_t lines_shown = 15;
 /// As it appears in page/index.html.
 constexpr std::string_view search_link = R"(<a href="search">Search</a>)";
 
+std::string picture_with(MessageText text, const std::string& picture) {
+    if (text == MessageText::shown) return picture;
+    auto json = nlohmann::ordered_json::parse(picture);
+    json["output"].erase("lines");
+    if (auto& round = json["last_round"]; !round.is_null()) {
+        for (auto& message : round["messages"]) message.erase("text");
+    }
+    return as_text(json);
+}
+
 }  // namespace
 
 StatusPage::StatusPage(const ProcessInfo& process, Mailbox<ReportRequest>& requests, zmq::context_t& context,
@@ -34,19 +44,18 @@ StatusPage::StatusPage(const ProcessInfo& process, Mailbox<ReportRequest>& reque
       ring_{process.settings.node.self, process.settings.nodes_expected,
             [&process](Sequence newest) { return read_last_round(process.settings.data, newest); }} {}
 
-Result<void> StatusPage::start(RefusalLog& refusals, SearchViewOptions search) {
+Result<void> StatusPage::start(RefusalLog& refusals, SearchViewOptions search, std::function<bool()> needs_token) {
     const auto& settings = process_.settings;
     FileSystem files;
     const auto token = ANEL_TRY(http_token(files, settings.data, page_token_file));
     const auto local = settings.read_access == ReadAccess::open ? LocalAccess::all : LocalAccess::metrics;
-    std::unique_ptr<SearchView> view;
-    if (settings.http_search) {
-        auto search_token = ANEL_TRY(http_token(files, settings.data, search_token_file));
-        view = std::make_unique<SearchView>(std::move(search), std::move(search_token));
-    }
+    const auto search_token = ANEL_TRY(http_token(files, settings.data, search_token_file));
+    SearchAccess access{search_token, settings.http_search, std::move(needs_token)};
+    auto view = settings.http_search ? std::make_unique<SearchView>(std::move(search)) : nullptr;
     http_ = ANEL_TRY(PageServer::start(
         listening_hosts(settings.http_bind), settings.http_port, token, refusals,
-        [this](std::string_view path) { return answer(path); }, local, std::move(view)));
+        [this](std::string_view path, MessageText text) { return answer(path, text); }, local, std::move(access),
+        std::move(view)));
     return {};
 }
 
@@ -81,7 +90,7 @@ std::optional<HttpResponse> StatusPage::static_file(std::string_view path) const
     return std::nullopt;
 }
 
-HttpResponse StatusPage::answer(std::string_view path) {
+HttpResponse StatusPage::answer(std::string_view path, MessageText text) {
     if (auto file = static_file(path)) return std::move(*file);
 
     // All other paths query the main loop, so health checks fail if the loop is stuck.
@@ -89,7 +98,7 @@ HttpResponse StatusPage::answer(std::string_view path) {
     if (!report) return plain_answer(503, "the node is not responding");
     if (path == "/status") return {200, "application/json", status_json(*report, process_) + "\n"};
     if (path == "/metrics") return {200, prometheus_content_type, metrics_text(*report, process_)};
-    if (path == "/picture") return {200, "application/json", picture(*report) + "\n"};
+    if (path == "/picture") return {200, "application/json", picture_with(text, picture(*report)) + "\n"};
     const auto state = state_of(report->node);
     const auto why = refuses_because(report->node.readiness);
     if (path == "/readyz" && why) return plain_answer(503, fmt::format("{}: {}", state, *why));

@@ -22,10 +22,11 @@ public:
     StatusPage& operator=(const StatusPage&) = delete;
 
     /// Starts listening on the configured HTTP port. `refusals` must outlive the page.
-    [[nodiscard]] Result<void> start(RefusalLog& refusals, SearchViewOptions search);
+    /// @param needs_token  see SearchAccess
+    [[nodiscard]] Result<void> start(RefusalLog& refusals, SearchViewOptions search, std::function<bool()> needs_token);
 
 private:
-    [[nodiscard]] HttpResponse answer(std::string_view path);
+    [[nodiscard]] HttpResponse answer(std::string_view path, MessageText text);
     /// Returns the static file at this path, if there is one.
     [[nodiscard]] std::optional<HttpResponse> static_file(std::string_view path) const;
     /// Requests a report from the main loop. Returns nullopt on timeout.

@@ -46,7 +46,7 @@ std::string status_line_of(const Descriptor& client) {
 }  // namespace
 
 BOOST_AUTO_TEST_CASE(a_handler_that_throws_fails_only_its_own_request) {
-    const OnLoopback page{[](std::string_view) -> HttpResponse { throw std::runtime_error{"no page"}; }};
+    const OnLoopback page{[](std::string_view, MessageText) -> HttpResponse { throw std::runtime_error{"no page"}; }};
     const Descriptor client{socket(AF_INET, SOCK_STREAM, 0)};
     page.ask(client);
     BOOST_TEST(status_line_of(client) == "HTTP/1.1 500");
@@ -57,7 +57,7 @@ BOOST_AUTO_TEST_CASE(requests_beyond_the_connection_limit_are_delayed_but_answer
     std::vector<Descriptor> clients(300);
     for (auto& client : clients) client = Descriptor{socket(AF_INET, SOCK_STREAM, 0)};
     std::ptrdiff_t most = 0;
-    const auto slowly = [&](std::string_view) {
+    const auto slowly = [&](std::string_view, MessageText) {
         std::this_thread::sleep_for(std::chrono::milliseconds{2});
         most = std::max(most, open_files());
         return HttpResponse{};

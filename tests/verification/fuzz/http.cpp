@@ -26,10 +26,11 @@ struct Page {
     Page() {
         while (!server) {
             require(++port < 9100, "a port is free");
-            auto started = PageServer::start({"127.0.0.1"}, port, token, refusals, [this](std::string_view path) {
-                if (path != "/healthz" && path != "/readyz") shown = true;
-                return HttpResponse{};
-            });
+            auto started =
+                PageServer::start({"127.0.0.1"}, port, token, refusals, [this](std::string_view path, MessageText) {
+                    if (path != "/healthz" && path != "/readyz") shown = true;
+                    return HttpResponse{};
+                });
             if (started) server = std::move(*started);
         }
     }

@@ -293,7 +293,7 @@ function drawLastRound(ring, round) {
     make(row, "th", { scope: "row" }, number(message.sequence));
     make(row, "td", {}, `node ${message.node}`);
     if (hasTimestamps) make(row, "td", { class: "timestamp" }, message.timestamp);
-    make(row, "td", { class: "payload" }, message.text);
+    make(row, "td", { class: "text" in message ? "payload" : "payload quiet" }, message.text ?? "(hidden)");
   }
   const omitted = round.count - round.messages.length;
   put(at("last_more"), omitted > 0 ? `and ${number(omitted)} more` : "");
@@ -429,6 +429,9 @@ function drawReaders(picture) {
 function drawOutput(output) {
   put(at("output_bytes"), size(output.bytes));
   const box = at("output");
+  box.hidden = !output.lines;
+  at("output_hidden").hidden = !box.hidden;
+  if (box.hidden) return;
   const text = output.lines.join("\n");
   if (box.dataset.text === text) return;
   box.dataset.text = text;
