@@ -84,17 +84,22 @@ class Results(ReadingTest):
             status, _, body = ring.get("/search/results?" + query)
             self.assertEqual((status, why in body, body.count("\n")), (400, True, 1), body)
 
-    def test_stuck_searches_delay_neither_health_checks_nor_the_feed(self):
+    def test_stuck_searches_block_neither_other_visitors_nor_health_checks_nor_the_feed(self):
         ring = self.enterContext(SingleNodeRing("jsonl", http=True))
         ring.fill(2)
-        with concurrent.futures.ThreadPoolExecutor(12) as pool, blocked_open(ring.file(2)) as wait_until_opened:
-            first = pool.submit(ring.get, "/search/results?limit=50")
+        token = bearer(ring.link("--search"))
+        with concurrent.futures.ThreadPoolExecutor(40) as pool, blocked_open(ring.file(2)) as wait_until_opened:
+            def search(visitor):
+                return pool.submit(ring.get, "/search/results?limit=50", headers=token | {"X-Forwarded-For": visitor})
+            first = search("192.0.2.1")
             wait_until_opened()
-            others = [pool.submit(ring.get, "/search/results?limit=50") for _ in range(11)]
-            wait_until(lambda: sum(one.done() for one in others) == 3, "three searches are refused")
+            greedy = [search(f"198.51.100.{forged}, 192.0.2.1") for forged in range(10)]
+            wait_until(lambda: sum(one.done() for one in greedy) == 7, "one visitor has only three waiting searches")
+            others = [search(f"192.0.2.{visitor}") for visitor in range(2, 24)]
+            wait_until(lambda: any(one.done() for one in others), "the queue is full")
             wait_until(lambda: ring.get("/readyz")[0] == 200, "the node is ready")
             self.assertEqual(self.run_ok("read", ring.feed(0), "--grep", "e 14", "--sequence", 14, "--raw"), b"message 14\n")
-        self.assertCountEqual([one.result(TIMEOUT)[0] for one in (first, *others)], [200] * 9 + [503] * 3)
+        self.assertCountEqual([one.result(TIMEOUT)[0] for one in (first, *others)], [200] * 22 + [503])
 
 
 class Access(ReadingTest):

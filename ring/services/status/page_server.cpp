@@ -63,12 +63,15 @@ HttpHandler PageServer::queue_for_handler(std::string path, MessageText text) {
 }
 
 HttpHandler PageServer::pass_to_search(const HttpRequest& request) {
-    return [this, address = request.address, query = std::string{request.query}](
-               const std::string&, std::shared_ptr<HttpExchange> exchange) {
-        search_->search(address, query, [this, exchange = std::move(exchange)](HttpResponse answer) mutable {
-            server_->post([exchange = std::move(exchange), answer = std::move(answer)] { exchange->answer(answer); });
-        });
-    };
+    return
+        [this, address = request.address, forwarded_for = std::string{request.header("X-Forwarded-For").value_or("")},
+         query = std::string{request.query}](const std::string&, std::shared_ptr<HttpExchange> exchange) {
+            search_->search(
+                address, forwarded_for, query, [this, exchange = std::move(exchange)](HttpResponse answer) mutable {
+                    server_->post(
+                        [exchange = std::move(exchange), answer = std::move(answer)] { exchange->answer(answer); });
+                });
+        };
 }
 
 void PageServer::run_handler(const std::string& path, MessageText text, std::shared_ptr<HttpExchange> exchange) {

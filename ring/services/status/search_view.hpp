@@ -1,8 +1,12 @@
 // Serves the status page's search view. Searches have their own thread, so they never delay a health check.
 #pragma once
 
+#include <mutex>
+#include <set>
+
 #include "common/http/message.hpp"
 #include "ring/services/reading/node_search.hpp"
+#include "ring/services/status/search_results.hpp"
 
 namespace anel {
 
@@ -24,11 +28,16 @@ public:
 
     /// Runs one step of a search.
     /// @param address  the peer's numeric address, for the log
-    void search(const std::string& address, std::string_view query, Reply reply);
+    /// @param forwarded_for  the request's `X-Forwarded-For` header, which tells the visitors behind a proxy apart
+    void search(const std::string& address, std::string_view forwarded_for, std::string_view query, Reply reply);
 
 private:
+    [[nodiscard]] HttpResponse run_step(FolderSearch& folder, const PageQuery& query) const;
+
     SearchViewOptions options_;
-    SearchThread thread_;  ///< declared last, because it uses the other members
+    std::mutex mutex_;                    ///< guards `waiting_`
+    std::multiset<std::string> waiting_;  ///< the visitor of each step that has not started yet
+    SearchThread thread_;                 ///< declared last, because it uses the other members
 };
 
 }  // namespace anel
