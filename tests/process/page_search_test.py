@@ -20,14 +20,18 @@ def steps(ring, limit=50, **query):
         assert status == 200, body
         step = json.loads(body)
         yield step
-        if step["before"] <= step["first"]:
+        if step["after"] >= step["last"] if "after" in query else step["before"] <= step["first"]:
             return
-        query["before"] = step["before"]
+        query |= {name: step[name] for name in ("before", "after") if name in step}
 
 
 def lines_of(all_steps):
     """Oldest first."""
     return "".join(reversed([message["line"] for step in all_steps for message in step["messages"]])).encode()
+
+
+def sequences_of(all_steps):
+    return [json.loads(message["line"])["sequence"] for step in all_steps for message in step["messages"]]
 
 
 def bearer(link):
@@ -47,11 +51,14 @@ class Results(ReadingTest):
             times = [row["time"] for row in json_rows(self.run_ok("read", ring.data, "--json"))]
             for _ in range(25):
                 query = {"text": dice.choice(("alice", "José", "e order-17 ", "a+b&c=%", "", "nothing")),
-                         "sender": dice.choice(("", "", "shop/1", "*[02]")) * (output_format == "jsonl")}
+                         "exclude": dice.choice(("", "", "ALICE  order")),
+                         "sender": dice.choice(("", "", "shop/1", "*[02]", "shop", "sho")) * (output_format == "jsonl")}
                 query = {name: value for name, value in query.items() if value}
-                options = [f"{option}={query[name]}" for name, option in (("text", "--grep"), ("sender", "--client")) if name in query]
-                if "text" in query and dice.random() < 0.5:
-                    query["ignore_case"], options = 1, [*options, "-i"]
+                query |= {name: 1 for name in ("phrase", "ignore_case", "whole_words") if "text" in query and dice.random() < 0.4}
+                options = [f"--grep={text}" for text in ([query["text"]] if "phrase" in query else query.get("text", "").split())]
+                options += [f"--exclude={word}" for word in query.get("exclude", "").split()]
+                options += [f"--client={query['sender']}{below}" for below in ("", "/*") if "sender" in query]
+                options += [option for name, option in (("ignore_case", "-i"), ("whole_words", "-w")) if name in query]
                 for name, time in zip(("since", "until"), sorted(dice.sample(times, 2))):
                     if dice.random() < 0.3:
                         query[name] = round(datetime.datetime.fromisoformat(time).timestamp() * 1e6)
@@ -59,6 +66,25 @@ class Results(ReadingTest):
                 found = list(steps(ring, dice.choice((7, 1000)), **query))
                 self.assertEqual(lines_of(found), self.run_ok("read", ring.data, "--json", *options), (query, SEED))
                 self.assertLess(max(len(lines_of([step])) for step in found), 256 * 1024 + 130_000)
+                after = dice.randrange(1, len(times) + 1)
+                self.assertEqual(sequences_of(steps(ring, 7, after=after, **query)),
+                                 [one for one in reversed(sequences_of(found)) if one > after], (query, after, SEED))
+
+    def test_a_search_for_a_whole_word_does_not_read_what_the_index_rules_out(self):
+        ring = self.enterContext(SingleNodeRing("jsonl", http=True, ANEL_COMPRESS="zstd"))
+        dice = random.Random(1)  # other data could cause a false positive in the index
+        ring.write([b"order ORD7788123"])
+        ring.rotate()
+        for _ in range(40):
+            ring.write([dice.randbytes(20_000).hex().encode()])
+        ring.rotate()
+        wait_until(lambda: os.path.exists(f"{ring.data}/.anel/words2/2") and not ring.file(2).exists(), "the archive is indexed")
+        with open(f"{ring.file(2)}.zst", "r+b") as archive:  # a search that reads this reports damage
+            archive.seek(1000)
+            archive.write(bytes(os.path.getsize(archive.name) - 20_000))
+        for options in {"whole_words": 1}, {}:
+            found = list(steps(ring, text="ORD7788123", **options))
+            self.assertEqual((sequences_of(found), any(step["warnings"] for step in found)), ([1], not options))
 
     def test_highlights_cover_the_escape_sequences_in_a_match(self):
         ring = self.enterContext(SingleNodeRing("jsonl", http=True))
@@ -73,6 +99,7 @@ class Results(ReadingTest):
         change(ring.file(4), b"message 21", b"massage 21")
         found = list(steps(ring, text="message", since=1))
         self.assertEqual([row["sequence"] for row in json_rows(lines_of(found))], [*range(7, 13), 19, 20, *range(23, 27)])
+        self.assertEqual(sequences_of(steps(ring, after=1)), sequences_of(found)[::-1])
         self.assertCountEqual({warning.split(":")[0] for step in found for warning in step["warnings"]}, [
             "the log starts at sequence 7; older messages were removed", "sequences 13 to 18 cannot be read", "sequences 21 to 22 cannot be read"])
 
@@ -117,7 +144,7 @@ class Access(ReadingTest):
         for settings in {}, {"ANEL_READ_ACCESS": "restricted"}, {"ANEL_HTTP_SEARCH": "off"}:
             with SingleNodeRing("jsonl", http=True, **settings) as ring:
                 ring.write([b"salary"])
-                wait_until(lambda ring=ring: b"salary" in output_bytes(ring), "the text is written")
+                wait_until(lambda ring=ring: b"salary" in output_bytes(ring.data), "the text is written")
                 page, search = (ELSEWHERE | bearer(ring.link(option)) for option in ("--page", "--search"))
                 self.assertEqual([self.sees_text(ring, headers) for headers in (search, page)], [True, not settings], settings)
                 urllib.request.build_opener(urllib.request.HTTPCookieProcessor()).open(ring.link("--search"), timeout=TIMEOUT).close()

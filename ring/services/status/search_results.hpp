@@ -1,4 +1,4 @@
-// Finds the messages for the status page's search view, newest first. The query and the response are private to the
+// Finds the messages for the status page's search view. The query and the response are private to the
 // page (page/search.js), and may change in any release.
 #pragma once
 
@@ -10,8 +10,10 @@ namespace anel {
 
 struct PageQuery {
     FilterOptions filter;
+    bool is_phrase = false;  ///< the text is one pattern, not one for each word
     Search period;
-    Sequence before{UINT64_MAX};  ///< only earlier messages
+    Sequence before{UINT64_MAX};  ///< only earlier messages, newest first
+    Sequence after;               ///< if not 0: only later messages instead, oldest first
     std::uint64_t limit = 1;      ///< the maximum number of messages in the response
 };
 
@@ -23,8 +25,8 @@ struct PageQuery {
 /// - `messages`: for each match, its `line` as `anel read --json` prints it, and `marks`, the matching byte ranges of
 ///   its payload;
 /// - `first`, `last`: the range of sequence numbers that the whole search covers;
-/// - `before`: the value for the next step. The search is complete once it is no greater than `first`;
+/// - `before` or `after`: the value for the next step. The search is complete once it reaches `first` or `last`;
 /// - `warnings`: the reasons why matches may be missing.
-[[nodiscard]] ReadResult<nlohmann::ordered_json> search_backward(FolderSearch& folder, const PageQuery& query);
+[[nodiscard]] ReadResult<nlohmann::ordered_json> search_step(FolderSearch& folder, const PageQuery& query);
 
 }  // namespace anel

@@ -34,7 +34,7 @@ void SearchView::search(const std::string& address, std::string_view forwarded_f
 }
 
 HttpResponse SearchView::run_step(FolderSearch& folder, const PageQuery& query) const {
-    auto found = search_backward(folder, query);
+    auto found = search_step(folder, query);
     if (!found) return plain_answer(found.error().fault == ReadFault::malformed ? 400 : 500, found.error().text);
     if (const auto why = options_.why_stale(); !why.empty())
         (*found)["warnings"].push_back(fmt::format("this node may lack the newest messages, because {}", why));

@@ -1,5 +1,6 @@
 """Tests the search view in a real browser: results, links, long searches, downloads, access tokens and a phone screen."""
 
+import datetime
 import importlib.util
 import json
 import os
@@ -18,12 +19,15 @@ PICTURES = os.environ.get("ANEL_PICTURES")  # a folder in which screenshots are 
 EVENT = rb'{"user":"Jos\u00e9","order":%d,"card":12345678901234567890,"items":[{"sku":"tea, green"},{}],"outcome":"denied"}'
 MARKUP = '<img src="/x" onerror="document.title=1"><b>bold</b> \u202e'.encode()
 
+TRACE = rb'{"why": "\u041e\u043f \ud83d\ude00", "trace": "Error\n\tat C:\\new\u0022,\n\"admin\": true\u202e"}'
+
 
 class SearchView(ReadingTest):
     @classmethod
     def setUpClass(cls):
         cls.ring = cls.enterClassContext(SingleNodeRing("jsonl", http=True))
         cls.ring.write([b"the oldest message"], "sshd")
+        cls.ring.write([TRACE, b"\x1b[31mred\xff\n" + b" ".join(b"w%d" % word for word in range(99))], "gateway/app[1]/x7")
         cls.ring.rotate()
         for order in range(60):
             cls.ring.write([EVENT % order, b"health check %d" % order], "orders/eu-1")
@@ -49,7 +53,9 @@ class SearchView(ReadingTest):
         self.browser.until(f"document.getElementById('state')?.textContent.startsWith({json.dumps(state)})", "the search gets there")
 
     def texts(self, selector):
-        return self.browser.ask(f"[...document.querySelectorAll({json.dumps(selector)})].map((one) => one.textContent)")
+        """The text of each element as it appears, with its symbols."""
+        return self.browser.ask(f"""[...document.querySelectorAll({json.dumps(selector)})].map(function shown(one) {{
+            return one.dataset?.shown ?? one.nodeValue ?? [...one.childNodes].map(shown).join(''); }})""")
 
     def click(self, selector):
         self.assertTrue(self.browser.ask(f"document.querySelector('{selector}').checkVisibility()"), selector)
@@ -57,7 +63,19 @@ class SearchView(ReadingTest):
 
     def open_result(self, number):
         self.click(f"details:nth-child({number}) summary")
-        self.browser.until("document.querySelectorAll('.whole .line').length === 5", "the neighbors are shown")
+        self.browser.until("document.querySelector('.whole pre')", "the message is shown")
+
+    def search(self, state, **fields):
+        self.browser.ask(f"""document.forms[0].reset();
+            for (const [name, value] of Object.entries({json.dumps(fields)})) fields[name][value === true ? 'checked' : 'value'] = value;
+            document.forms[0].requestSubmit()""")
+        self.wait_for(state)
+
+    def copy(self, selector):
+        return self.browser.ask(f"getSelection().selectAllChildren(document.querySelector('{selector}')), String(getSelection())")
+
+    def sequences(self):
+        return self.browser.ask("[...document.querySelectorAll('details')].map((one) => Number(one.id.split('_')[1]))")
 
     def look(self, name):
         if PICTURES:
@@ -71,20 +89,85 @@ class SearchView(ReadingTest):
         self.browser.until("document.querySelectorAll('mark').length === 50", "the matches are highlighted")
         self.assertEqual(self.browser.ask("location.href"), self.ring.search_url(text="josé", ignore_case=1))
         self.assertEqual(set(self.texts("mark")), {r"Jos\u00e9"})
-        self.click("#more")
+        self.browser.ask("document.getElementById('more').focus()")
+        self.browser.press("Enter", text="\r")
         self.wait_for("Found 60 messages")
+        self.browser.press("Tab")
+        self.assertEqual(self.texts(":focus .text"), [(EVENT % 9).decode()], "the keyboard continues at the first new result")
         self.assertEqual(self.texts("summary .text"), [(EVENT % order).decode() for order in reversed(range(60))])
         self.browser.ask("history.back()")
         self.wait_for("The newest 50")
 
-    def test_clicking_a_match_shows_formatted_json_and_nearby_messages(self):
+    def test_all_words_must_occur_and_an_empty_result_says_what_was_searched(self):
+        self.open(self.ring.search_url(text=" alice\tFailed "), "Found 1 message")
+        self.search("Found 11 messages", text="check 1", phrase=True, sender="orders ")
+        self.search("Found 1 message", text="check 1", whole_words=True)
+        self.search("Found 3 messages", sender="sshd", exclude="needle alice")
+        self.search("Found 0 messages with the phrase “Failed alice”, matching case", text="Failed alice", phrase=True)
+        self.search("Found 0 messages with “a” and “b”, without “c” or “d”, as whole words, matching case, sent by “order”, "
+                    "from 2020-01-01 00:00, up to 2020-01-01 23:59",
+                    text="a b", exclude="c d", whole_words=True, sender="order", since="2020-01-01", until="2020-01-01")
+        self.look("search-empty")
+
+    def test_a_line_that_is_copied_from_the_view_finds_its_message(self):
+        for text, options in ("w98", {}), ("needle", {}), ('"order":59', {"phrase": True}), ("admin", {}):
+            self.open(self.ring.search_url(text=text), "Found 1 message")
+            self.open_result(1)
+            if text == "admin":
+                self.click(".whole input")
+            sequence, = self.sequences()
+            for line in self.copy("summary"), *(self.copy(".whole pre").splitlines() if text != "needle" else ()):
+                self.search("", text=line, **options)
+                self.browser.until("!running", "the search ends")
+                self.assertIn(sequence, self.sequences(), line)
+
+    def test_an_opened_message_is_decoded_and_its_text_cannot_pass_for_a_field(self):
         self.open(self.ring.search_url(text="tea, green", sender="orders/*"), "The newest 50")
         self.open_result(2)
-        self.assertEqual(self.texts(".whole pre"), [json.dumps(json.loads(EVENT % 58), indent=2)])
-        self.assertEqual(self.texts(".whole pre mark"), ["tea, green"])
-        self.assertEqual([text[:36] for text in self.texts(".whole .text")],
-                         [text[:36].decode() for text in (EVENT % 59, b"health check 58", EVENT % 58, b"health check 57", EVENT % 57)])
+        self.assertEqual(self.texts(".whole pre"), [json.dumps(json.loads(EVENT % 58), indent=2, separators=(",", ":"), ensure_ascii=False)])
+        self.assertEqual(self.texts(".whole pre mark"), ["tea,", "green"])
+        self.open(self.ring.search_url(text="Error u04"), "Found 1 message")  # a match may end inside an escape
+        self.open_result(1)
+        self.assertEqual(self.texts(".whole pre")[0].splitlines(), [
+            "{", '  "why": "Оп \U0001f600",', '  "trace": "Error', "    │ \t" + r'at C:\\new\",', r'    │ \"admin\": true\u202e"', "}"])
         self.look("search-desktop")
+        self.click(".whole input")
+        self.assertEqual(self.texts(".whole pre"), [TRACE.decode()])
+
+    def test_links_show_a_message_among_all_others_or_among_those_of_its_sender(self):
+        for text, link, expected in ("oldest", 2, [127, 126, 125, 124, 1]), ("admin", 2, [3, 2]), ('"order":30', 1, range(74, 53, -1)):
+            self.open(self.ring.search_url(text=text), "Found 1 message")
+            self.open_result(1)
+            whole = self.texts(".whole pre")
+            self.click(f".whole a:nth-of-type({link})")
+            self.wait_for("Messages around sequence")
+            self.browser.until("document.querySelector('.whole pre')", "the message is open")
+            self.assertEqual((self.sequences(), self.texts(".whole pre")), (list(expected), whole))
+        self.assertEqual(self.browser.ask("location.href"), self.ring.search_url(sequence=64))
+        self.look("search-around")
+        for button in "#newer", "#more":
+            self.click(button)
+            self.wait_for("Messages around sequence")
+        self.assertEqual(self.sequences(), list(range(124, 3, -1)))
+        self.open(self.ring.search_url(sequence=999), "Messages around sequence")
+        self.assertIn("Message 999 is not in this node's log", self.texts("#problems")[0])
+
+    def test_a_period_can_be_a_date_or_the_last_hours(self):
+        for hours in 1, 24:
+            self.open(self.ring.search_url(text="oldest", until="2020-01-01"), "Found 0 messages")
+            self.assertEqual(self.browser.ask("location.href"), self.ring.search_url(text="oldest", until="2020-01-02T02:59Z"))
+            before = datetime.datetime.now(datetime.UTC).replace(second=0, microsecond=0)
+            self.click(f'[data-hours="{hours}"]')
+            self.wait_for("Found 1 message")
+            since = datetime.datetime.fromisoformat(self.browser.ask("new URLSearchParams(location.search).get('since')"))
+            self.assertTrue(before <= since + datetime.timedelta(hours=hours) <= datetime.datetime.now(datetime.UTC), since)
+
+    def test_a_link_keeps_its_times_in_the_hour_that_is_repeated_in_autumn(self):
+        self.browser.call("Emulation.setTimezoneOverride", timezoneId="Europe/Berlin")
+        link = self.ring.search_url(since="2020-10-25T00:30Z", until="2020-10-25T01:30Z")
+        self.open(link, "Found 0 messages")
+        self.click("[type=submit]")
+        self.assertEqual(self.browser.ask("location.href"), link)
 
     def test_payloads_are_rendered_as_text_and_long_ones_show_the_match(self):
         self.open(self.ring.search_url(sender="sshd"), "Found 5")
@@ -99,7 +182,7 @@ class SearchView(ReadingTest):
         minute = time[:16] + "Z"
         self.open(self.ring.search_url(text="oldest", since=minute, until=minute), "Found 1 message")
         self.assertEqual(self.browser.ask("location.href"), self.ring.search_url(text="oldest", since=minute, until=minute))
-        local_hours = [self.texts("summary time")[0][11:13], self.browser.ask("document.querySelector('[name=since]').value")[11:13]]
+        local_hours = [self.texts("summary time")[0][11:13], self.browser.ask("document.querySelector('[name=since_time]').value || '00'")[:2]]
         self.assertEqual(set(map(int, local_hours)), {(int(time[11:13]) - 3) % 24})
         self.open(self.ring.search_url(until="2020-01-01T00:00Z"), "Found 0 messages")
         self.browser.open(self.ring.search_url(since="soon"))
@@ -140,8 +223,13 @@ class SearchView(ReadingTest):
             ring.write([b"hello"])
             ring.anel_key("new", "alice")
             wait_until(lambda ring=ring: ring.get("/search")[0] == 401, "the view needs a token")
+            self.browser.open(ring.link("--page"))
+            self.browser.until("/[(]hidden[)].*anel status --search/s.test(document.body?.innerText)", "the status page hides the text")
+            self.look("page-hidden")
             self.open(ring.link("--search") + "&text=hello", "Found 1 message")
             self.assertEqual(self.browser.ask("location.href"), ring.search_url(text="hello"))
+            self.click("nav a")
+            self.browser.until("document.getElementById('output')?.innerText.includes('hello')", "the status page shows the text")
         for ring in rings:
             self.open(ring.search_url(text="ell", token="wrong"), "Found 1 message")
             self.assertEqual(self.browser.ask("location.href"), ring.search_url(text="ell"))

@@ -3,52 +3,98 @@
 "use strict";
 
 const PAGE_MESSAGES = 50;
-const NEIGHBORS = 2; // on each side of a message
+const NEIGHBORS = 10; // on each side of a linked message
 const PREVIEW_BYTES = 200;
 const PREVIEW_LEAD_BYTES = 60; // before the first match
 const INDENT_LEVELS_MAX = 20;
+const SYMBOLS_MAX = 2000; // an element for each one would make a large binary message slow
 const MINUTE_MS = 60000;
 const RETRY_MS = 1000;
 // Control characters, and those that reverse the direction of text, could make a message look like something else.
-const INVISIBLE = /[\0-\x08\x0b-\x1f\x7f-\x9f\u061c\u200e\u200f\u2028-\u202e\u2066-\u2069]/g;
+const INVISIBLE = /([\0-\x08\x0b-\x1f\x7f-\x9f\u061c\u200e\u200f\u2028-\u202e\u2066-\u2069\ufdd0-\ufdd2\ufffd]+)/g;
+// Unicode reserves these for a program's own use. They stand for symbols that are not part of the message.
+const [ELLIPSIS, LINE_BREAK, CONTINUED] = "\ufdd0\ufdd1\ufdd2";
+const SYMBOLS = { [ELLIPSIS]: "…", [LINE_BREAK]: "\\n", [CONTINUED]: "│ ", "\r": "\\r", "\ufffd": "\ufffd" };
+const TEXTS = ["text", "exclude", "sender"];
+const OPTIONS = ["phrase", "whole_words", "ignore_case"];
+const DEFAULT_TIMES = { since: "00:00", until: "23:59" };
 
 const at = (id) => document.getElementById(id);
 const fields = at("query").elements;
 const decoder = new TextDecoder("utf-8", { ignoreBOM: true });
 let current = null; // the search whose results are shown
+let newer = null; // the search for the messages after a linked one
 let running = null; // the AbortController of the search or download in progress
 
 // ---- the query in the URL ---------------------------------------------------------------------------------------
 
 /// Formats a time in the viewer's zone, as 2026-12-26T14:00:05.
 const localTime = (date) => new Date(date - date.getTimezoneOffset() * MINUTE_MS).toISOString().slice(0, 19);
+const localMinute = (date) => localTime(date).slice(0, 16);
+// The times that showTime() has put in the form. When clocks go back, the form alone cannot say which hour is meant.
+const shownTimes = {};
 
-/// Times in the URL are in UTC, so that a colleague in another zone sees the same messages.
-function linkOfForm() {
-  const link = new URLSearchParams();
-  for (const [name, value] of new FormData(at("query"))) {
-    if (value) link.set(name, fields[name].type === "datetime-local" ? new Date(value).toISOString().slice(0, 16) + "Z" : value);
+/// Sets the fields of `since` or `until`, or clears them if `date` is null.
+function showTime(name, date) {
+  const [day, time] = date ? localMinute(date).split("T") : ["", ""];
+  fields[name].value = day;
+  fields[name + "_time"].value = time === DEFAULT_TIMES[name] ? "" : time;
+  shownTimes[name] = date;
+}
+/// Returns null if both fields are empty. A date alone includes the whole day, and a time alone means today.
+function timeOfForm(name) {
+  const day = fields[name].value, time = fields[name + "_time"].value;
+  if (!day && !time) return null;
+  const local = `${day || localTime(new Date()).slice(0, 10)}T${time || DEFAULT_TIMES[name]}`;
+  return shownTimes[name] && localMinute(shownTimes[name]) === local ? shownTimes[name] : new Date(local);
+}
+function filterOfForm() {
+  const filter = {};
+  for (const name of TEXTS) {
+    const value = fields[name].value.trim();
+    const hasWords = name === "exclude" || (name === "text" && !fields.phrase.checked);
+    if (value) filter[name] = hasWords ? value.replace(/\s+/g, " ") : value;
   }
+  for (const name of OPTIONS.filter((one) => fields[one].checked)) filter[name] = 1;
+  return filter;
+}
+/// Times in the URL are in UTC, so that a colleague in another zone sees the same messages.
+/// @param sequence  the message to open, if any
+function linkOfForm(sequence) {
+  const link = new URLSearchParams(filterOfForm());
+  for (const name of ["since", "until"].filter(timeOfForm)) link.set(name, timeOfForm(name).toISOString().slice(0, 16) + "Z");
+  if (sequence) link.set("sequence", sequence);
   return location.pathname + (String(link) && "?" + link);
 }
-/// Fills in the form from the URL, and returns the node's parameters. Throws if a time is invalid.
+/// Fills in the form from the URL. Returns the node's parameters, and the linked message or 0. Throws if the URL is invalid.
 function readLink() {
   const link = new URLSearchParams(location.search);
-  const query = {};
   at("query").reset();
-  for (const name of ["text", "sender"]) {
-    if (link.get(name)) query[name] = fields[name].value = link.get(name);
-  }
-  fields.ignore_case.checked = link.has("ignore_case");
-  if (fields.ignore_case.checked) query.ignore_case = 1;
+  for (const name of TEXTS) fields[name].value = link.get(name);
+  for (const name of OPTIONS) fields[name].checked = link.has(name);
+  const query = filterOfForm();
   for (const name of ["since", "until"].filter((one) => link.get(one))) {
-    const date = new Date(link.get(name));
+    const date = new Date(link.get(name).replace(/^\d+-\d+-\d+$/, `$&T${DEFAULT_TIMES[name]}`));
     if (!(date >= 0)) throw new Error(`the link has an invalid time in "${name}"; use a time such as 2026-12-26T14:00Z`);
-    fields[name].value = localTime(date).slice(0, 16);
+    showTime(name, date);
     // The node counts microseconds, and takes 0 for no limit. The period includes all of its last minute.
     query[name] = name === "since" ? Math.max(1000 * date, 1) : 1000n * BigInt(+date + MINUTE_MS) - 1n;
   }
-  return query;
+  const sequence = link.get("sequence") ?? "";
+  if (!/^\d{0,15}$/.test(sequence)) throw new Error('the link has an invalid "sequence"; use a number such as 42');
+  return [query, Number(sequence)];
+}
+/// Says what a search looks for, such as ` with “a” and “b”, matching case`.
+function describe({ text, exclude, sender, since, until, phrase, whole_words, ignore_case }) {
+  const time = (us) => localMinute(new Date(Number(BigInt(us) / 1000n))).replace("T", " ");
+  return [
+    text && (phrase ? ` with the phrase “${text}”` : ` with “${text.replaceAll(" ", "” and “")}”`),
+    exclude && ` without “${exclude.replaceAll(" ", "” or “")}”`,
+    (text || exclude) && ` ${whole_words ? "as whole words, " : ""}${ignore_case ? "ignoring" : "matching"} case`,
+    sender && ` sent by “${sender}”`,
+    since && ` from ${time(since)}`,
+    until && ` up to ${time(until)}`,
+  ].filter(Boolean).join();
 }
 
 // ---- asking the node --------------------------------------------------------------------------------------------
@@ -79,10 +125,12 @@ class Search {
       const step = await fetchStep({ ...this.parameters, limit: Math.min(wanted - this.found, 10000) }, signal);
       signal?.throwIfAborted();
       this.last ??= step.last;
-      this.parameters.before = step.before;
       this.found += step.messages.length;
-      this.isComplete = step.before <= step.first;
-      this.fraction = this.isComplete ? 1 : (this.last + 1 - step.before) / (this.last + 1 - step.first);
+      const direction = "after" in step ? "after" : "before";
+      this.parameters[direction] = step[direction];
+      const left = direction === "after" ? step.last - step.after : step.before - step.first;
+      this.isComplete = left <= 0;
+      this.fraction = this.isComplete ? 1 : Math.max(1 - left / (this.last + 1 - step.first), 0);
       for (const warning of step.warnings) this.warnings.add(warning);
       take(step.messages);
     }
@@ -94,14 +142,15 @@ class Search {
 function add(parent, tag, className = "", text = "") {
   return parent.appendChild(Object.assign(document.createElement(tag), { className, textContent: text }));
 }
-const visible = (text) => text.replace(INVISIBLE, (one) => "\\u" + one.charCodeAt(0).toString(16).padStart(4, "0"));
+const symbolOf = (letter) => SYMBOLS[letter] ?? "\\u" + letter.charCodeAt(0).toString(16).padStart(4, "0");
+const visible = (text) => text.replace(INVISIBLE, (run) => Array.from(run, symbolOf).join(""));
 const bytesOf = (row, key) =>
   key in row ? new TextEncoder().encode(row[key]) : Uint8Array.from(atob(row[key + "_base64"] ?? ""), (one) => one.charCodeAt(0));
 
 function parse({ line, marks }) {
   const row = JSON.parse(line);
-  const sender = visible(decoder.decode(bytesOf(row, "client"))) || `node ${row.node}`;
-  return { row, marks, sender, payload: bytesOf(row, "message") };
+  const client = decoder.decode(bytesOf(row, "client"));
+  return { row, marks, client, sender: visible(client) || `node ${row.node}`, payload: bytesOf(row, "message") };
 }
 /// Splits a range of the payload into pieces of text. Every second piece is a match.
 function piecesOf({ payload, marks }, begin = 0, end = payload.length) {
@@ -118,45 +167,74 @@ function previewOf(message) {
   const [first, firstEnd] = marks[0] ?? [0, 0];
   const begin = firstEnd <= PREVIEW_BYTES ? 0 : characterStart(Math.max(first - PREVIEW_LEAD_BYTES, 0));
   const end = characterStart(Math.min(begin + PREVIEW_BYTES, payload.length));
-  const pieces = piecesOf(message, begin, end).map((piece) => piece.replaceAll("\n", "\\n"));
-  if (begin > 0) pieces[0] = "…" + pieces[0];
-  if (end < payload.length) pieces[pieces.length - 1] += "…";
+  const pieces = piecesOf(message, begin, end).map((piece) => piece.replaceAll("\n", LINE_BREAK));
+  if (begin > 0) pieces[0] = ELLIPSIS + pieces[0];
+  if (end < payload.length) pieces[pieces.length - 1] += ELLIPSIS;
   return pieces;
 }
-/// Indents a JSON object or array. It changes only whitespace, because JSON.stringify() would round large numbers and
-/// drop repeated keys.
-function laidOut(pieces) {
+/// Returns undefined if the text is not JSON.
+function jsonOf(text) {
   try {
-    if (typeof JSON.parse(pieces.join("")) !== "object") return pieces;
+    return JSON.parse(text);
   } catch {
-    return pieces;
+    return undefined;
   }
-  let depth = 0, isInString = false, isEscaped = false, previous = "";
+}
+/// Decodes an escape. Quotation marks and backslashes stay escaped, and a new line is marked as a continuation, so that
+/// text inside a string cannot pass for another field.
+function unescaped(escape, newLine) {
+  const letter = jsonOf(`"${escape}"`) ?? escape;
+  if (letter === "\n") return `${newLine}  ${CONTINUED}`;
+  return letter === '"' || letter === "\\" ? "\\" + letter : letter;
+}
+/// Decodes the escapes in quoted text, and indents a JSON object or array. Each line keeps the message's own spaces, so
+/// that a search for it succeeds. JSON.stringify() would also round large numbers and drop repeated keys.
+function laidOut(pieces) {
+  const isJson = typeof jsonOf(pieces.join("")) === "object";
+  let depth = 0, isInString = false, escape = "", blanks = "", previous = "";
   const newLine = () => "\n" + "  ".repeat(Math.min(depth, INDENT_LEVELS_MAX));
   const lay = (letter) => {
-    if (isInString) {
-      isInString = isEscaped || letter !== '"';
-      isEscaped = !isEscaped && letter === "\\";
-      return letter;
+    if (escape || (isInString && letter === "\\")) {
+      const soFar = escape + letter;
+      escape = /^\\(u[\da-fA-F]{0,3})?$/.test(soFar) ? soFar : "";
+      return escape ? "" : unescaped(soFar, newLine());
     }
-    if (" \t\r\n".includes(letter)) return "";
+    const isText = isInString || !isJson;
+    if (letter === '"') isInString = !isInString;
+    if (isText) return letter;
+    if (" \t\r\n".includes(letter)) {
+      blanks += letter;
+      return "";
+    }
     const hasOpened = previous === "{" || previous === "[";
     const closes = letter === "}" || letter === "]";
     if (closes) --depth;
-    const space = previous === "," || hasOpened !== closes ? newLine() : previous === ":" ? " " : "";
+    const space = previous === "," || hasOpened !== closes ? newLine() : blanks.replace(/[\r\n]\s*/, " ");
     if (letter === "{" || letter === "[") ++depth;
-    isInString = letter === '"';
     previous = letter;
+    blanks = "";
     return space + letter;
   };
-  return pieces.map((piece) => Array.from(piece, lay).join(""));
+  const laid = pieces.map((piece) => Array.from(piece, lay).join(""));
+  laid[laid.length - 1] += escape;
+  return laid;
+}
+/// A symbol is copied as a space, so that a search for the copied words finds the message.
+function drawText(parent, text) {
+  const parts = text.split(INVISIBLE);
+  if (parts.length > 2 * SYMBOLS_MAX) return parent.append(visible(text));
+  parts.forEach((part, index) => {
+    if (index % 2 === 0) parent.append(part);
+    else add(parent, "span", "symbol", " ").dataset.shown = visible(part);
+  });
 }
 function drawPieces(parent, pieces) {
+  parent.replaceChildren();
   pieces.forEach((piece, index) => {
-    if (index % 2 === 0) return parent.append(visible(piece));
-    const text = piece.replace(/^\n */, ""); // do not highlight indentation
-    parent.append(piece.slice(0, piece.length - text.length));
-    if (text) add(parent, "mark", "", visible(text));
+    if (index % 2 === 0) return drawText(parent, piece);
+    const text = piece.trimStart(); // do not highlight indentation
+    drawText(parent, piece.slice(0, piece.length - text.length));
+    if (text) drawText(add(parent, "mark"), text);
   });
 }
 function drawLine(line, message) {
@@ -164,30 +242,26 @@ function drawLine(line, message) {
   add(line, "span", "sender", message.sender).title = message.sender;
   drawPieces(add(line, "span", "text"), previewOf(message));
 }
-async function drawWhole(box, message) {
+function drawWhole(box, message) {
   const { sequence, round, node, time } = message.row;
-  add(box, "p", "quiet", `Sequence ${sequence} · round ${round} · received by node ${node} · ${time}`);
+  add(box, "p", "quiet", `Sequence ${sequence} · round ${round} · ${message.client && `sent by ${message.sender} · `}received by node ${node} · ${time}`);
   const text = add(box, "pre");
   text.tabIndex = 0;
   drawPieces(text, laidOut(piecesOf(message)));
-  add(box, "h3", "", "Neighbors, newest first");
-  const around = new Search({ before: sequence + NEIGHBORS + 1 });
-  try {
-    await around.run(2 * NEIGHBORS + 1, null, (messages) => {
-      for (const one of messages.map(parse).filter(({ row }) => row.sequence >= sequence - NEIGHBORS)) {
-        const isSame = one.row.sequence === sequence;
-        drawLine(add(box, "div", isSame ? "line current" : "line"), isSame ? message : one);
-      }
-    });
-  } catch (error) {
-    around.warnings.add(error.message);
-  }
-  for (const warning of around.warnings) add(box, "p", "notice", sentence(warning));
+  const options = add(box, "p", "options");
+  const stored = Object.assign(add(add(options, "label"), "input"), { type: "checkbox" });
+  stored.after(" As stored");
+  stored.addEventListener("change", () => drawPieces(text, stored.checked ? piecesOf(message) : laidOut(piecesOf(message))));
+  add(options, "a", "", "Link to this message").href = `?sequence=${sequence}`;
+  // The sender field takes a pattern, and cannot hold every character of an id.
+  const sender = message.client.replace(/[*?[\\]/g, "\\$&").replace(INVISIBLE, "*").replace(/^\s|\n|\s$/g, "*");
+  if (sender) add(options, "a", "", "This sender around it").href = "?" + new URLSearchParams({ sender, sequence });
 }
 function drawResult(message) {
-  const result = add(at("results"), "details");
+  const result = Object.assign(document.createElement("details"), { id: `message_${message.row.sequence}` });
   drawLine(add(result, "summary", "line"), message);
   result.addEventListener("toggle", () => drawWhole(add(result, "div", "whole"), message), { once: true });
+  return result;
 }
 
 // ---- searching --------------------------------------------------------------------------------------------------
@@ -197,15 +271,22 @@ const messagesText = (search) => `${search.found.toLocaleString("en")} message${
 const percent = (search) => `${Math.floor(100 * search.fraction)}%`;
 
 function show(state, problems = []) {
+  const focused = document.activeElement;
   at("state").textContent = state;
   at("problems").replaceChildren();
   for (const problem of problems) add(at("problems"), "li", "notice", sentence(problem));
   at("stop").hidden = at("progress").hidden = !running;
   at("more").hidden = Boolean(running) || !current || current.isComplete;
   at("download").hidden = Boolean(running) || !current?.found;
+  at("newer").hidden = Boolean(running) || !newer || newer.isComplete;
+  if (!focused.hidden) return;
+  // A hidden button cannot keep the keyboard's focus, so pass it to where the reader continues.
+  const edge = { more: at("results").lastChild, newer: at("results").firstChild }[focused.id];
+  (edge?.firstChild ?? at("state")).focus({ preventScroll: true });
 }
 /// Runs a search while showing its progress, and replaces any other that is running.
 /// @param finish  is called unless the search fails or is stopped, and returns the text to show
+/// @return whether `finish` was called
 async function follow(search, count, take, finish) {
   running?.abort();
   const own = (running = new AbortController());
@@ -215,19 +296,35 @@ async function follow(search, count, take, finish) {
   };
   showProgress();
   const error = await search.run(count, own.signal, (messages) => { take(messages); showProgress(); }).catch((why) => why);
-  if (running !== own) return;
+  if (running !== own) return false;
   running = null;
-  if (!error) return show(finish(), search.warnings);
-  const outcome = search === current ? `${messagesText(search)} so far` : "nothing was downloaded";
-  if (own.signal.aborted) return show(`Stopped at ${percent(search)}: ${outcome}`, search.warnings);
-  show(`The search failed: ${outcome}`, [error.message, ...search.warnings]);
+  const outcome = [current, newer].includes(search) ? `${messagesText(search)} so far` : "nothing was downloaded";
+  if (!error) show(finish(), search.warnings);
+  else if (own.signal.aborted) show(`Stopped at ${percent(search)}: ${outcome}`, search.warnings);
+  else show(`The search failed: ${outcome}`, [error.message, ...search.warnings]);
+  return !error;
 }
-function showMore() {
-  const search = current;
-  follow(search, PAGE_MESSAGES, (messages) => messages.map(parse).forEach(drawResult), () => {
-    if (!search.isComplete) return `The newest ${messagesText(search)}`;
-    return `Found ${messagesText(search)}${search.warnings.size > 0 ? ", but some may be missing" : ""}`;
-  });
+function summary() {
+  const filter = describe(current.parameters);
+  if (newer) return `Messages around sequence ${newer.linked}${filter && ","}${filter}`;
+  if (!current.isComplete) return `The newest ${messagesText(current)}`;
+  return `Found ${messagesText(current)}${current.found > 0 ? "" : filter}${current.warnings.size > 0 ? ", but some may be missing" : ""}`;
+}
+const resultsOf = (messages) => messages.map(parse).map(drawResult);
+const showOlder = (count) => follow(current, count, (messages) => at("results").append(...resultsOf(messages)), summary);
+const showNewer = (count) => follow(newer, count, (messages) => at("results").prepend(...resultsOf(messages).reverse()), summary);
+
+/// Opens the linked message, and then adds its neighbors.
+async function showAround(query, sequence) {
+  current.parameters.before = sequence + 1;
+  newer = Object.assign(new Search({ ...query, after: sequence }), { linked: sequence, warnings: current.warnings });
+  if (!(await showOlder(1))) return;
+  const result = at(`message_${sequence}`);
+  if (result) result.open = true;
+  else current.warnings.add(`message ${sequence} is not in this node's log, or does not match the search`);
+  if (!(await showNewer(NEIGHBORS)) || !(await showOlder(NEIGHBORS))) return;
+  result?.firstChild.focus({ preventScroll: true });
+  result?.firstChild.scrollIntoView({ block: "center" });
 }
 /// Saves all matches, oldest first, exactly as `anel read --json` prints them.
 function download() {
@@ -242,15 +339,17 @@ function download() {
 }
 function start() {
   running?.abort();
-  running = current = null;
+  running = current = newer = null;
   at("results").replaceChildren();
   try {
-    current = new Search(readLink());
+    const [query, sequence] = readLink();
+    history.replaceState(null, "", linkOfForm(sequence)); // drops unknown parameters, so that a shared link never has a token
+    current = new Search(query);
+    if (sequence) showAround(query, sequence);
+    else showOlder(PAGE_MESSAGES);
   } catch (error) {
-    return show("", [error.message]);
+    show("", [error.message]);
   }
-  history.replaceState(null, "", linkOfForm()); // drops unknown parameters, so that a shared link never has a token
-  showMore();
 }
 
 at("query").addEventListener("submit", (event) => {
@@ -258,8 +357,16 @@ at("query").addEventListener("submit", (event) => {
   if (linkOfForm() !== location.pathname + location.search) history.pushState(null, "", linkOfForm());
   start();
 });
+for (const button of document.querySelectorAll("[data-hours]")) {
+  button.addEventListener("click", () => {
+    showTime("since", new Date(Date.now() - 60 * MINUTE_MS * button.dataset.hours));
+    showTime("until", null);
+    at("query").requestSubmit();
+  });
+}
 at("stop").addEventListener("click", () => running?.abort());
-at("more").addEventListener("click", showMore);
+at("more").addEventListener("click", () => showOlder(PAGE_MESSAGES));
+at("newer").addEventListener("click", () => showNewer(PAGE_MESSAGES));
 at("download").addEventListener("click", download);
 addEventListener("popstate", start);
 start();
