@@ -7,6 +7,7 @@ import shutil
 import subprocess
 import tempfile
 import unittest
+import urllib.request
 
 from tests.nats.cluster import NatsCluster, NatsRing, find_server
 from tests.nats.judge import fail_at_random, finish
@@ -326,6 +327,16 @@ class NatsTest(unittest.TestCase):
             wait_picture(port, shows(True, True, True), "all three nodes are shown")
             ring.nodes[1].kill()
             wait_picture(port, shows(True, False, True), "node 1 is missed")
+
+    def test_each_machine_prints_only_the_links_that_its_token_opens(self):
+        with NatsRing(BINARIES, settings={"ANEL_READ_ACCESS": "restricted", "ANEL_HTTP_BIND": "127.0.0.2"}, http=True) as ring:
+            ring.wait_healthy()
+            for node, option in enumerate(("--search", "--page", "--search")):
+                told = ring.anel("status", option, ring.data_of(node), "--timeout", TIMEOUT)
+                link, = told.stdout.split()
+                self.assertIn(f":{ring.http[node]}/", link)
+                urllib.request.build_opener(urllib.request.HTTPCookieProcessor()).open(link, timeout=TIMEOUT).close()
+                self.assertEqual((told.returncode, told.stderr.count("run this command on its machine")), (0, 2))
 
     def test_a_nats_server_that_does_not_sync_writes_is_refused(self):
         with tempfile.TemporaryDirectory(prefix="anel-nats-") as folder:

@@ -151,6 +151,7 @@ nlohmann::ordered_json status_object(const Report& report, const ProcessInfo& pr
         {"time_ms", moment_now().wall_us / 1000},
         {"data", process.settings.data},
         {"http_port", process.settings.http_port},
+        {"http_bind", process.settings.http_bind},
     };
     if (node.view) {
         json["epoch"] = node.view->epoch.value;

@@ -7,13 +7,18 @@
 
 #include <algorithm>
 #include <chrono>
+#include <filesystem>
 #include <utility>
 
 #include "common/cli/print_json.hpp"
+#include "common/endpoint.hpp"
 #include "common/files/privilege.hpp"
 #include "common/limits.hpp"
 #include "common/lines.hpp"
+#include "common/os/address.hpp"
 #include "common/try.hpp"
+#include "ring/ledger/register_files.hpp"
+#include "ring/node/settings/own_address.hpp"
 #include "ring/services/keys/shared_key_files.hpp"
 #include "ring/tools/cli/commands.hpp"
 #include "ring/tools/status/ask_nodes.hpp"
@@ -178,22 +183,42 @@ int watch(const StatusOptions& options, const StatusAccess& access) {
     return exit_success;
 }
 
+/// On multiple machines, each data folder has its own tokens, unless a mounted secret overrides them.
+bool has_other_token(const NodeAnswer& node, const std::string& data, const HttpTokenFile& file) {
+    std::error_code ignored;
+    const bool is_replicated = node.status->contains("copies");
+    if (!is_replicated || std::filesystem::exists(file.secret, ignored)) return false;
+    return std::ranges::none_of(RegisterFiles::living_in(data), [&](const auto& own) {
+        return fmt::format("{:016x}", own.second.incarnation.value) == field_of(*node.status, "incarnation");
+    });
+}
+
 /// Prints the URL of each node's status page or its search view, including the token for remote access.
 int print_pages(const StatusOptions& options, const std::vector<NodeAnswer>& answers) {
     FileSystem files;
-    const auto token = http_token(files, options.data, options.search ? search_token_file : page_token_file);
+    const auto& file = options.search ? search_token_file : page_token_file;
+    const auto token = http_token(files, options.data, file);
     if (!token) return fail("status", token.error().message(), exit_usage);
     auto links = nlohmann::json::array();
     for (const auto& answer : answers) {
         const auto port = answer.status ? answer.status->value("http_port", 0) : 0;
         if (port == 0) continue;
-        const auto host = answer.address.substr(0, answer.address.rfind(':'));
-        links.push_back(fmt::format("http://{}:{}/{}?token={}", host, port, options.search ? "search" : "", *token));
+        if (has_other_token(answer, options.data, file)) {
+            fmt::print(stderr,
+                       "anel status: node {} has its own token; for its link, run this command on its machine\n",
+                       field_of(*answer.status, "node"));
+            continue;
+        }
+        const auto bind = answer.status->value("http_bind", "*");
+        const auto host =
+            is_any_host(bind) ? parse_endpoint(answer.address).value_or(Endpoint{}).host : host_nearby(bind);
+        links.push_back(fmt::format("http://{}/{}?token={}", to_text(Endpoint{host, static_cast<std::uint16_t>(port)}),
+                                    options.search ? "search" : "", *token));
         if (!options.json) fmt::print("{}\n", links.back().get<std::string>());
     }
     if (options.json) print_json({{"pages", links}});
     if (!links.empty()) return exit_success;
-    return fail("status", "no responding node has a status page; set ANEL_HTTP_PORT",
+    return fail("status", "no responding node of this data folder has a status page; set ANEL_HTTP_PORT",
                 std::max(exit_usage, exit_code_of(health_of(answers))));
 }
 
