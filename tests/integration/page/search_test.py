@@ -102,6 +102,7 @@ class SearchView(ReadingTest):
         self.open(self.ring.search_url(text=" alice\tFailed "), "Found 1 message")
         self.search("Found 11 messages", text="check 1", phrase=True, sender="orders ")
         self.search("Found 1 message", text="check 1", whole_words=True)
+        self.search("Found 2 messages", sender="gateway/app[1]")
         self.search("Found 3 messages", sender="sshd", exclude="needle alice")
         self.search("Found 0 messages with the phrase “Failed alice”, matching case", text="Failed alice", phrase=True)
         self.search("Found 0 messages with “a” and “b”, without “c” or “d”, as whole words, matching case, sent by “order”, "
@@ -110,13 +111,13 @@ class SearchView(ReadingTest):
         self.look("search-empty")
 
     def test_a_line_that_is_copied_from_the_view_finds_its_message(self):
-        for text, options in ("w98", {}), ("needle", {}), ('"order":59', {"phrase": True}), ("admin", {}):
+        for text, options in ("w98", {}), ("w0", {"whole_words": True}), ("needle", {}), ('"order":59', {"phrase": True}), ("admin", {}):
             self.open(self.ring.search_url(text=text), "Found 1 message")
             self.open_result(1)
             if text == "admin":
                 self.click(".whole input")
             sequence, = self.sequences()
-            for line in self.copy("summary"), *(self.copy(".whole pre").splitlines() if text != "needle" else ()):
+            for line in self.copy("summary"), *self.copy(".whole pre").splitlines():
                 self.search("", text=line, **options)
                 self.browser.until("!running", "the search ends")
                 self.assertIn(sequence, self.sequences(), line)

@@ -6,6 +6,8 @@ const PAGE_MESSAGES = 50;
 const NEIGHBORS = 10; // on each side of a linked message
 const PREVIEW_BYTES = 200;
 const PREVIEW_LEAD_BYTES = 60; // before the first match
+const WORD_BYTES_MAX = 64; // a preview grows by up to this much, so that it does not cut a word
+const TEXT_BYTES_MAX = 3500; // the node accepts 4096 for all fields together
 const INDENT_LEVELS_MAX = 20;
 const SYMBOLS_MAX = 2000; // an element for each one would make a large binary message slow
 const MINUTE_MS = 60000;
@@ -48,6 +50,11 @@ function timeOfForm(name) {
   const local = `${day || localTime(new Date()).slice(0, 10)}T${time || DEFAULT_TIMES[name]}`;
   return shownTimes[name] && localMinute(shownTimes[name]) === local ? shownTimes[name] : new Date(local);
 }
+/// A very long pasted line is searched by its first words. The box then shows only those.
+function shortened(text) {
+  const { read } = new TextEncoder().encodeInto(text, new Uint8Array(TEXT_BYTES_MAX));
+  return read === text.length ? text : text.slice(0, read).replace(/[^\p{L}\p{N}_][\p{L}\p{N}_]*$/u, "");
+}
 function filterOfForm() {
   const filter = {};
   for (const name of TEXTS) {
@@ -55,6 +62,7 @@ function filterOfForm() {
     const hasWords = name === "exclude" || (name === "text" && !fields.phrase.checked);
     if (value) filter[name] = hasWords ? value.replace(/\s+/g, " ") : value;
   }
+  if (filter.text) filter.text = shortened(filter.text);
   for (const name of OPTIONS.filter((one) => fields[one].checked)) filter[name] = 1;
   return filter;
 }
@@ -164,9 +172,16 @@ function previewOf(message) {
     for (let steps = 0; steps < 3 && offset > 0 && (payload[offset] & 0xc0) === 0x80; ++steps) --offset;
     return offset;
   };
+  const isLetter = (offset) => payload[offset] >= 0x80 || /\w/.test(String.fromCharCode(payload[offset]));
+  const wordEdge = (offset, step) => {
+    for (let edge = offset; Math.abs(edge - offset) <= WORD_BYTES_MAX; edge += step) {
+      if (!isLetter(edge - 1) || !isLetter(edge)) return edge;
+    }
+    return characterStart(offset);
+  };
   const [first, firstEnd] = marks[0] ?? [0, 0];
-  const begin = firstEnd <= PREVIEW_BYTES ? 0 : characterStart(Math.max(first - PREVIEW_LEAD_BYTES, 0));
-  const end = characterStart(Math.min(begin + PREVIEW_BYTES, payload.length));
+  const begin = firstEnd <= PREVIEW_BYTES ? 0 : wordEdge(Math.max(first - PREVIEW_LEAD_BYTES, 0), -1);
+  const end = wordEdge(Math.min(begin + PREVIEW_BYTES, payload.length), 1);
   const pieces = piecesOf(message, begin, end).map((piece) => piece.replaceAll("\n", LINE_BREAK));
   if (begin > 0) pieces[0] = ELLIPSIS + pieces[0];
   if (end < payload.length) pieces[pieces.length - 1] += ELLIPSIS;
@@ -197,6 +212,8 @@ function laidOut(pieces) {
     if (escape || (isInString && letter === "\\")) {
       const soFar = escape + letter;
       escape = /^\\(u[\da-fA-F]{0,3})?$/.test(soFar) ? soFar : "";
+      // Outside JSON, a quotation mark may be unpaired, so an escaped space or equals sign could pass for a new field.
+      if (!isJson && /^\\u00[2-7][\da-f]$/i.test(soFar)) return soFar;
       return escape ? "" : unescaped(soFar, newLine());
     }
     const isText = isInString || !isJson;
