@@ -122,11 +122,11 @@ class Results(ReadingTest):
             wait_until_opened()
             greedy = [search(f"198.51.100.{forged}, 192.0.2.1") for forged in range(10)]
             wait_until(lambda: sum(one.done() for one in greedy) == 7, "one visitor has only three waiting searches")
-            others = [search(f"192.0.2.{visitor}") for visitor in range(2, 24)]
-            wait_until(lambda: any(one.done() for one in others), "the queue is full")
+            others = [search(f"192.0.2.{visitor}") for visitor in range(2, 12)]
+            wait_until(lambda: any(one.done() for one in others), "one address has only half of the queue")
             wait_until(lambda: ring.get("/readyz")[0] == 200, "the node is ready")
             self.assertEqual(self.run_ok("read", ring.feed(0), "--grep", "e 14", "--sequence", 14, "--raw"), b"message 14\n")
-        self.assertCountEqual([one.result(TIMEOUT)[0] for one in (first, *others)], [200] * 22 + [503])
+        self.assertCountEqual([one.result(TIMEOUT)[0] for one in (first, *others)], [200] * 10 + [503])
 
 
 class Access(ReadingTest):

@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+
 #include "ring/services/status/report_text.hpp"
 
 namespace anel {
@@ -10,6 +12,8 @@ namespace {
 /// Each waiting search occupies a connection, and health checks need some too.
 constexpr std::size_t queued_searches_max = 24;
 constexpr std::size_t queued_searches_per_visitor_max = 3;
+/// A peer that is no proxy can invent any number of visitors.
+constexpr std::ptrdiff_t queued_searches_per_address_max = queued_searches_max / 2;
 
 }  // namespace
 
@@ -20,7 +24,10 @@ void SearchView::search(const std::string& address, std::string_view forwarded_f
     // Only the last address was added by the proxy. The visitor can choose the others.
     const auto visitor = fmt::format("{} {}", address, forwarded_for.substr(forwarded_for.rfind(',') + 1));
     const std::scoped_lock lock{mutex_};
-    if (thread_.queued() >= queued_searches_max || waiting_.count(visitor) >= queued_searches_per_visitor_max)
+    const auto is_from_peer = [&](const std::string& one) { return one.starts_with(address + ' '); };
+    if (thread_.queued() >= queued_searches_max ||
+        std::ranges::count_if(waiting_, is_from_peer) >= queued_searches_per_address_max ||
+        waiting_.count(visitor) >= queued_searches_per_visitor_max)
         return reply(retry_later("this node is busy with other searches"));
     thread_.submit(fmt::format("address {} at the status page", address),
                    [this, entry = waiting_.insert(visitor), asked = std::move(*parsed),
