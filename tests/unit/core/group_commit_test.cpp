@@ -62,7 +62,7 @@ struct SlowLoad {
     Duration mean_ack_time{};
 };
 
-/// A hundred rounds on a slow ledger. Each client sends its next message some time after the ack of the last one.
+/// Three hundred rounds on a slow ledger. Each client sends its next message some time after the ack of the last one.
 SlowLoad run_load(Commit commit, Duration takes, const std::vector<Duration>& pauses) {
     auto config = fast_config();
     config.remote_ledger = commit == Commit::append;
@@ -74,7 +74,7 @@ SlowLoad run_load(Commit commit, Duration takes, const std::vector<Duration>& pa
     Duration waited{};
     std::int64_t acked = 0;
     constexpr Duration step = 100us;
-    for (; ring.ledger.rounds.size() < before + 100; ring.run(step)) {
+    for (; ring.ledger.rounds.size() < before + 300; ring.run(step)) {
         for (std::size_t client = 0; client < pauses.size(); ++client) {
             auto& next = send_at[client];
             auto& replies = ring.hosts[{0}].replies[std::to_string(client)];
@@ -90,7 +90,7 @@ SlowLoad run_load(Commit commit, Duration takes, const std::vector<Duration>& pa
             if (!next) waited += step;
         }
     }
-    return {static_cast<double>(acked) / 100, waited / acked};
+    return {static_cast<double>(acked) / 300, waited / acked};
 }
 
 }  // namespace
@@ -227,6 +227,19 @@ BOOST_AUTO_TEST_CASE(waiting_clients_share_one_sync_of_a_slow_disk) {
 BOOST_AUTO_TEST_CASE(a_slow_disk_does_not_make_a_lone_client_or_pausing_clients_wait_longer) {
     BOOST_TEST(run_load(Commit::sync, 5ms, {100us}).mean_ack_time.count() <= Duration{5100us}.count());
     BOOST_TEST(run_load(Commit::sync, 5ms, {9ms, 13ms, 17ms, 23ms}).mean_ack_time.count() <= Duration{7500us}.count());
+}
+
+BOOST_AUTO_TEST_CASE(clients_that_are_prompt_only_by_chance_are_not_held_back) {
+    const Connection first{"a", {}}, second{"b", {}};
+    Gathering gathering;
+    Instant now{1s};
+    for (int turn = 0; turn < 100; ++turn) {
+        gathering.sync_took(5ms);
+        gathering.acks_sent({ReplyClient{first, Ack{}}, ReplyClient{second, Ack{}}}, now += 5ms);
+        gathering.request_came(now, &first);
+        gathering.request_came(now + (turn % 4 == 0 ? 4ms : 1ms), &second);
+        BOOST_REQUIRE(!gathering.joins_next_group(100));
+    }
 }
 
 BOOST_AUTO_TEST_CASE(a_round_does_not_wait_for_clients_slower_than_the_replicated_log) {

@@ -28,11 +28,12 @@ void Gathering::acks_sent(const Actions& actions, Instant now) {
     std::ranges::sort(acked_);
     acked_.erase(std::unique(acked_.begin(), acked_.end()), acked_.end());
     const bool is_alone = acked_.size() == 1 && (before.empty() || before == acked_);
-    if (returning_ > 0 || is_alone) are_prompt_ = false;
+    if (returning_ > 0) group_was_late();
+    if (is_alone) score_ = 0;
     acked_at_ = now;
     has_returned_.assign(acked_.size(), false);
     returning_ = is_alone ? 0 : acked_.size();
-    expected_ = are_prompt_ || acked_.size() > 1 ? returning_ : 0;
+    expected_ = are_prompt() || acked_.size() > 1 ? returning_ : 0;
 }
 
 void Gathering::request_came(Instant now, const Connection* from) {
@@ -41,11 +42,13 @@ void Gathering::request_came(Instant now, const Connection* from) {
     const auto at = static_cast<std::size_t>(std::ranges::lower_bound(acked_, *from) - acked_.begin());
     if (at == acked_.size() || acked_[at] != *from || has_returned_[at]) return;
     has_returned_[at] = true;
-    if (--returning_ == 0) are_prompt_ = now < acked_at_ + window_;
+    if (--returning_ > 0) return;
+    if (now < acked_at_ + window_) score_ = std::min(score_ + 1, 4 * prompt_score);
+    else group_was_late();
 }
 
 bool Gathering::waits(std::size_t bytes, Instant now) {
-    const Duration limit = are_prompt_ ? std::max(window_, short_wait_) : short_wait_;
+    const Duration limit = are_prompt() ? std::max(window_, short_wait_) : short_wait_;
     if (expected_ == 0 || limit == Duration{0} || bytes >= enough_bytes) return false;
     if (!until_ && now < acked_at_ + std::max(expected_for, limit)) until_ = now + limit;
     return until_ && now < *until_;

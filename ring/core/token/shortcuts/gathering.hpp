@@ -46,7 +46,7 @@ public:
     /// @param bytes  the total size of the queued requests
     [[nodiscard]] bool waits(std::size_t bytes, Instant now);
     /// Whether a round of this size should stay open until the commit in progress has ended.
-    [[nodiscard]] bool joins_next_group(std::size_t bytes) const { return are_prompt_ && bytes < enough_bytes; }
+    [[nodiscard]] bool joins_next_group(std::size_t bytes) const { return are_prompt() && bytes < enough_bytes; }
     /// Returns the deadline of the current wait, if any.
     [[nodiscard]] std::optional<Instant> until() const { return until_; }
     /// Stops waiting, because the round was closed or the token was forwarded.
@@ -56,12 +56,17 @@ public:
     }
 
 private:
+    /// Clients that pause at random are often prompt by chance, so it takes a run of prompt groups.
+    static constexpr int prompt_score = 12;
+    [[nodiscard]] bool are_prompt() const { return score_ >= prompt_score; }
+    void group_was_late() { score_ /= 2; }
+
     Duration window_ = wait_max;      ///< how soon a prompt client returns, and how long it is waited for
     Duration short_wait_ = wait_max;  ///< how long other clients are waited for
     std::vector<Connection> acked_;   ///< the last group, sorted
     std::vector<bool> has_returned_;  ///< for each of them
-    bool are_prompt_ = false;         ///< the last group to return did so within `window_`
-    std::size_t returning_ = 0;       ///< clients in the last acked group that have not pushed again yet
+    int score_ = 0;  ///< rises whenever a group returns within `window_`, and falls faster when one does not
+    std::size_t returning_ = 0;  ///< clients in the last acked group that have not pushed again yet
     std::size_t expected_ = 0;
     Instant acked_at_;
     std::optional<Instant> until_;
