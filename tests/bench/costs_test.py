@@ -8,7 +8,7 @@ import unittest
 import anel.aio
 from tests.bench import measure
 from tests.bench.rings import Ring, ports_of
-from tests.support.harness import BINARIES, check_memory, check_timing
+from tests.support.harness import BINARIES, check_memory, check_timing, try_until
 from tests.support.ring import Dealer
 
 
@@ -42,8 +42,9 @@ class Costs(unittest.TestCase):
             ring.wait_healthy()
             place = measure.Place(BINARIES, ring.folder)
             for load in {"clients": 5}, {"clients": 100}, {"clients": 100, "size": 256 * 1024, "window": 32}:
-                rate = measure.load(place, "bulk", 2, ports_of(ring), **{"batch": 256, "window": 4096} | load)["messages_per_second"]
-                self.assertGreater(rate, 0)
+                options = {"batch": 256, "window": 4096} | load
+                rate = try_until(lambda seconds: measure.load(place, "bulk", seconds, ports_of(ring), **options)["messages_per_second"],
+                                 "a run is long enough to count acks", 2)
                 check_memory(f"MiB at most, at {rate:.0f} messages a second of {load}",
                              max(measure.proc_field(node.pid, "status", "VmHWM") for node in ring.nodes) / 1024, 256)
 
