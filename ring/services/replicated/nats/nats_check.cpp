@@ -177,9 +177,8 @@ Result<void> check_connection(NatsConnection& connection, const EngineAddress& a
     // These probes have no effect: nodes cannot parse `{}`, and the servers reject it as a request.
     const auto stream = stream_of(address);
     ANEL_TRY(connection.try_subjects(
-        {register_subject_of(address), "$JS.API.STREAM.INFO." + stream, "$JS.API.STREAM.MSG.GET." + stream,
-         "$JS.API.CONSUMER.CREATE." + stream, "$JS.FC." + stream + ".none.none",
-         "$JS.API.STREAM.MSG.GET." + keys_stream_of(address)},
+        {register_subject_of(address), log_info_subject(address), "$JS.API.STREAM.MSG.GET." + stream,
+         "$JS.API.CONSUMER.CREATE." + stream, "$JS.FC." + stream + ".none.none", key_read_subject(address)},
         {register_subject_of(address), new_inbox(), new_inbox() + ".*"}));
     if (connection.payload_bytes_max() >= payload_bytes_least) return {};
     return wrong_ledger(fmt::format("the servers' max_payload is {} bytes; it must be at least {}",
