@@ -85,6 +85,7 @@ void Outbox::submit(PostedRequest request) {
 /// outage would store the messages again. The original connection is closed without a response, because two successful
 /// responses would imply that the messages were stored twice.
 bool Outbox::join(Sender& sender, PostedRequest& retry) {
+    if (retry.retry_key.empty()) return false;
     for (auto* list : {&sender.pushed, &sender.waiting}) {
         for (auto& held : *list) {
             auto& first = held.request;
