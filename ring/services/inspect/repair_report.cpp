@@ -35,9 +35,8 @@ std::string line_of(const AuditFinding& finding, const RepairReport& report, con
             if (!adopts) return of_bytes("lost, and too old to repair from the journal");
             return of_bytes(options.dry_run ? "lost, would be replaced with blanks" : "lost, replaced with blanks");
         case appended:
-            return of_bytes(fmt::format("after the last round, {}", adopts || !report.has_all_text() ? "kept"
-                                                                    : wrote                          ? "removed"
-                                                                            : "can be saved and removed"));
+            if (adopts || !report.has_all_text()) return of_bytes("after the last round, kept");
+            return of_bytes(wrote ? "after the last round, removed" : "after the last round, can be saved and removed");
         case trailing:
             return of_bytes(report.is_restored()
                                 ? "kept, although it follows the last round, so clients may resend some of it"
