@@ -49,7 +49,6 @@ PARTS = {
     "kubernetes": ["kubernetes"],
     "nats": ["nats"],
     "power": ["kernels.power_campaign", "kernels.power_nats", "kernels.io_errors", "kernels.shares"],
-    "arm64": ["kernels.arm64"],
     "chaos": ["chaos", "unit", "process", "simulation.many_large_rings", "simulation.more_months_of_one_epoch"],
     **{f"simulation-{number}": [f"simulation.campaign.{number}"] for number in (1, 2)},
     **{f"mutants-{number}": [f"mutants.all.{number}"] for number in (1, 2, 3, 4, 5)},

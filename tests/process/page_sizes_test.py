@@ -1,4 +1,4 @@
-"""Simulates the 16 KiB and 64 KiB memory pages of some arm64 kernels. kernels/arm64_test.py boots a real arm64 kernel."""
+"""Simulates the 16 KiB and 64 KiB memory pages of some arm64 kernels. dist.page_sizes boots a real arm64 kernel."""
 
 import os
 

@@ -73,7 +73,8 @@ build_programs() {
     # Static archives do not record their dependencies, so append those to every link line.
     quietly cmake -S "$root" --preset release -B "$build/anel" "${cross[@]}" -DANEL_TESTS=OFF -DANEL_PACKAGING=OFF \
         -DCMAKE_EXE_LINKER_FLAGS="$link_flags $build/lookups.o" -DNATS_LIBRARY="$prefix/lib/libnats_static.a" \
-        -DBoost_USE_STATIC_LIBS=ON -DCMAKE_CXX_STANDARD_LIBRARIES="-lsodium -lssl -lcrypto -lzstd -lz"
+        -DANEL_WERROR="${ANEL_WERROR:-OFF}" -DBoost_USE_STATIC_LIBS=ON \
+        -DCMAKE_CXX_STANDARD_LIBRARIES="-lsodium -lssl -lcrypto -lzstd -lz"
     rm -f "$build"/anel/bin/* # Ninja does not know that they depend on lookups.o
     quietly cmake --build "$build/anel" --target aneld anel
 }

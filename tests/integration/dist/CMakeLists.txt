@@ -11,6 +11,7 @@ endfunction()
 
 dist_test(files)
 dist_test(portability PACKAGES guest arm64)
+dist_test(page_sizes PACKAGES guest arm64)
 dist_test(programs)
 dist_test(speed TIMED NEEDS bench_load)
 dist_test(image LOCK docker PACKAGES containers)
