@@ -45,7 +45,7 @@ PRESETS = {"": "release", "asan:": "asan", "tsan:": "tsan", "limits:": "release"
 PARTS = {
     "compose": ["compose.audit", "compose.sidecars", "compose.campaign", "compose.share", "compose.secure",
                 "compose.three_machines", "compose.quick_start.classic_store"],
-    "images": ["compose.from_sources", "compose.quick_start.from_sources"],
+    "images": ["compose.quick_start.from_sources"],
     "kubernetes": ["kubernetes"],
     "nats": ["nats"],
     "power": ["kernels.power_campaign", "kernels.power_nats", "kernels.io_errors", "kernels.shares"],

@@ -7,10 +7,8 @@ foreach(name share secure three_machines)
 endforeach()
 anel_test(audit TIER release LOCK docker PACKAGES containers)
 anel_test(sidecars TIER release LOCK docker PACKAGES containers)
-set(demo ${CMAKE_CURRENT_SOURCE_DIR}/demo_test.sh)
-anel_test(from_sources TIER release COMPILES PACKAGES containers git COMMAND ${demo} --from-sources)
 anel_test(campaign TIER release LOCK docker PACKAGES containers
-          COMMAND ${demo} ${CMAKE_RUNTIME_OUTPUT_DIRECTORY} --chaos --seconds 120)
+          COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/demo_test.sh ${CMAKE_RUNTIME_OUTPUT_DIRECTORY} --chaos --seconds 120)
 
 # These use the latest Compose, and each starts its own Docker daemon.
 set(latest_docker ${CMAKE_CURRENT_SOURCE_DIR}/latest_docker.sh)

@@ -165,9 +165,9 @@ load_image() {
     [ -z "$own" ] || docker tag "$own" localhost/anel:local
 }
 
-# build_image FOLDER_OF_PROGRAMS | --from-sources: the stage, a Docker engine, and the image; that of $ANEL_IMAGE_FILE if it is set.
+# build_image FOLDER_OF_PROGRAMS: the stage, a Docker engine, and the image; that of $ANEL_IMAGE_FILE if it is set.
 build_image() {
-    local version compose_limit=1800 # compilers take their time on a busy machine
+    local compose_limit=1800 # installing the packages takes minutes on a busy machine
     stage_clone "$1"
     engine_start
     watch_exits
@@ -177,8 +177,6 @@ build_image() {
     else
         ring build
     fi >"$stage/build.log" 2>&1 || { tail -n 40 "$stage/build.log"; fail "build of the image"; }
-    version=$(docker run --rm "$ANEL_IMAGE" aneld --version) || fail "aneld does not run in the image"
-    [ "$1" != --from-sources ] || [[ $version == *"commit $(git -C "$stage" rev-parse --short=8 HEAD)"* ]] ||
-        fail "the image does not name the commit of its sources: $version"
+    docker run --rm "$ANEL_IMAGE" aneld --version >/dev/null || fail "aneld does not run in the image"
     say "image of $(docker image inspect -f '{{.Size}}' "$ANEL_IMAGE" | numfmt --to=iec) built"
 }

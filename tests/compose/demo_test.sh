@@ -4,13 +4,12 @@
 # demo must survive accidents with that file.
 #
 #   demo_test.sh BIN_DIR               the programs of BIN_DIR put into the image (target `prebuilt`)
-#   demo_test.sh --from-sources        the image as people build it (target `runtime`)
 #   demo_test.sh BIN_DIR --chaos ARGS  chaos alone, with these arguments of tests/verification/chaos/chaos.py
 #
 # Exit code 77: no Docker engine answers and we may not start one. Takes down whatever it started, and only that.
 set -euo pipefail
 
-[ $# -eq 1 ] || [ "${2:-}" = --chaos ] || { echo "usage: demo_test.sh BIN_DIR [--chaos ARGS] | --from-sources" >&2; exit 2; }
+[ $# -eq 1 ] || [ "${2:-}" = --chaos ] || { echo "usage: demo_test.sh BIN_DIR [--chaos ARGS]" >&2; exit 2; }
 # shellcheck source=common.sh
 . "$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")/common.sh"
 

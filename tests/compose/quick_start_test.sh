@@ -111,6 +111,9 @@ cd "$stage"
 first_command
 [ -f shared_data/.anel/ledger ] || fail "the ledger is not in shared_data"
 ! grep "cannot hold a ledger" "$log" || fail "it speaks of a volume"
+version=$(inside cluster_sync_1 aneld --version)
+[ "$1" != --from-sources ] || [[ $version == *"commit $(git rev-parse --short=8 HEAD)"* ]] ||
+    fail "the image does not name the commit of its sources: $version"
 stays_as_it_is
 page_of_node_1_goes_on_without_node_0
 press_ctrl_c
