@@ -76,6 +76,7 @@ class GuideTest(unittest.TestCase):
         self.sh(f"{' '.join(self.cluster.on_machine(1))} curl -fsS --retry 30 --retry-delay 1 --retry-all-errors -d posted "
                 f"-H 'Authorization: Bearer {token}' http://{self.address_of('anel-gateway')}:8090/message")
         self.scrape()
+        self.browse()
         self.follow("Back up")
 
     def scrape(self):
@@ -92,6 +93,18 @@ class GuideTest(unittest.TestCase):
         wait_until(lambda: scraped() == {f"anel-{node}": "1" for node in range(self.machines)}, "Prometheus has all nodes", step=1)
         prometheus.kill()
         prometheus.wait()
+
+    def browse(self):
+        """The link comes from the first pod. The Secret makes it valid for the last one, too."""
+        print_link, forward = blocks_of("Search in a browser")[0].splitlines()
+        forwarder = self.cluster.start("forwarder", *forward.replace("anel-0", f"anel-{self.machines - 1}").split(),
+                                       "--kubeconfig=user.kubeconfig")
+        for option in "--search", "--page":
+            link = self.sh(print_link.replace("--search", option)).splitlines()[0]
+            page = self.sh(f"curl -fsSL --retry 60 --retry-delay 1 --retry-connrefused --cookie '' '{link}'")
+            self.assertIn("<title>", page)
+        forwarder.kill()
+        forwarder.wait()
 
     @contextlib.contextmanager
     def writer(self):
