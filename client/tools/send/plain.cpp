@@ -12,7 +12,6 @@
 #include "client/tools/send/ack_timeout.hpp"
 #include "client/tools/send/decompressor.hpp"
 #include "client/tools/send/options.hpp"
-#include "client/tools/send/sequence_lines.hpp"
 #include "client/tools/send/summary.hpp"
 #include "client/tools/send/tally.hpp"
 #include "common/cli/console.hpp"
@@ -33,34 +32,29 @@ using std::chrono::steady_clock;
 
 class PlainSender {
 public:
-    /// @param lines  null without --sequences
-    PlainSender(const SendOptions& options, Client& client, Tally& tally, SequenceLines* lines, AckTimeout timeout)
+    PlainSender(const SendOptions& options, Client& client, Tally& tally, AckTimeout timeout)
         : options_{options},
           client_{client},
           tally_{tally},
-          lines_{lines},
           timeout_{timeout},
           terminal_{isatty(STDERR_FILENO) == 1 && !options.json && !options.sequences} {}
 
     /// Returns false if the sender gave up.
     bool push(std::span<const std::string_view> messages) {
         while (!messages.empty()) {
-            tally_.pushing(messages);
             const auto taken = client_.post(messages, options_.timestamp.value_or(moment_now().wall_us));
-            const auto count = taken ? taken->count() : 0;
-            tally_.take_back(messages.size() - count);
-            messages = messages.subspan(count);
             if (taken) {
-                if (lines_) lines_->taken(*taken);
+                tally_.taken(messages.first(taken->count()));
+                messages = messages.subspan(taken->count());
                 last_push_ = steady_clock::now();
                 continue;
             }
             if (taken.error().code == Code::would_block) {
                 if (wait_for_capacity()) continue;
-                for (const auto message : messages) not_taken(message, {Code::closed, "not sent"});
+                for (const auto message : messages) tally_.not_taken(message, {Code::closed, "not sent"});
                 return false;
             }
-            not_taken(messages.front(), taken.error());
+            tally_.not_taken(messages.front(), taken.error());
             if (taken.error().code != Code::too_large) return false;
             messages = messages.subspan(1);
         }
@@ -88,14 +82,15 @@ public:
     }
     /// Records an oversized message, given its first bytes and its total size.
     void refuse_as_too_large(std::string_view beginning, std::uint64_t bytes, std::size_t limit) {
-        not_taken(beginning, {Code::too_large, fmt::format("the message has {} bytes; the limit is {}", bytes, limit)});
+        tally_.not_taken(beginning,
+                         {Code::too_large, fmt::format("the message has {} bytes; the limit is {}", bytes, limit)});
     }
 
     [[nodiscard]] bool has_ended() const { return signalled() || client_.ended(); }
 
     /// Prints any --sequences output that is ready.
     void print_sequences() {
-        const auto text = lines_ ? lines_->take() : std::string{};
+        const auto text = tally_.take_lines();
         if (text.empty()) return;
         std::fputs(text.c_str(), stdout);
         std::fflush(stdout);
@@ -103,7 +98,7 @@ public:
     /// Returns how long to wait for input. The wait is short while --sequences output is pending, because the calling
     /// program may be waiting for that output before it writes more input. With nothing in flight, the timeout only
     /// serves to catch a signal that arrived just before the wait.
-    [[nodiscard]] int poll_ms() const { return lines_ && lines_->waits() ? 5 : client_.unsettled() > 0 ? 250 : 2000; }
+    [[nodiscard]] int poll_ms() const { return tally_.owes_lines() ? 5 : client_.unsettled() > 0 ? 250 : 2000; }
 
     void finish() {
         // The timeout runs from the last push or the last outcome, whichever is later.
@@ -112,10 +107,6 @@ public:
     }
 
 private:
-    void not_taken(std::string_view message, const Refused& refused) {
-        tally_.not_taken(message, refused);
-        if (lines_) lines_->not_taken();
-    }
     bool given_up() { return signalled() || timeout_.has_expired(std::max(tally_.last_progress(), last_push_)); }
     void show_progress() {
         print_sequences();
@@ -131,7 +122,6 @@ private:
     const SendOptions& options_;
     Client& client_;
     Tally& tally_;
-    SequenceLines* lines_;
     AckTimeout timeout_;
     bool terminal_;
     steady_clock::time_point begun_ = steady_clock::now();
@@ -234,11 +224,8 @@ int send_plainly(const SendOptions& options) {
     if (!common) return fail("send", common.error());
     auto& wanted = *common;
     Tally tally;
-    const auto lines = options.sequences ? std::make_unique<SequenceLines>() : nullptr;
-    wanted.on_settled = [&](const Settled& settled) {
-        tally.settled(settled);
-        if (lines) lines->settled(settled);
-    };
+    tally.lists_sequences = options.sequences;
+    wanted.on_settled = [&](const Settled& settled) { tally.settled(settled); };
     wanted.on_lost = [&](const client::Lost& lost) {
         tally.lost(lost);
         // Report the loss immediately, because the input may never end.
@@ -250,7 +237,7 @@ int send_plainly(const SendOptions& options) {
     if (!started) return fail("send", started.error().text, exit_usage);
     auto& client = *started;
 
-    PlainSender sender{options, client, tally, lines.get(), {options, reads_stdin ? STDIN_FILENO : file.get()}};
+    PlainSender sender{options, client, tally, {options, reads_stdin ? STDIN_FILENO : file.get()}};
     const auto pushed = push_all(options, file, sender);
     sender.finish();
     const std::chrono::duration<double> took = steady_clock::now() - begun;

@@ -85,12 +85,10 @@ private:
             exit_code_ = std::max(exit_code_, exit_send_refused);
         } else if (message->more()) {
             tally_.not_taken(text, {client::Code::malformed, "the message has several frames; send it as one"});
+        } else if (const auto taken = client_.post(text, options_.timestamp.value_or(client::timestamp_now()))) {
+            tally_.taken({&text, 1});
         } else {
-            tally_.pushing({&text, 1});
-            if (const auto taken = client_.post(text, options_.timestamp.value_or(client::timestamp_now())); !taken) {
-                tally_.take_back(1);
-                tally_.not_taken(text, taken.error());
-            }
+            tally_.not_taken(text, taken.error());
         }
         return true;
     }

@@ -5,6 +5,7 @@
 #include <chrono>
 #include <cstdint>
 #include <deque>
+#include <map>
 #include <mutex>
 #include <span>
 #include <string>
@@ -28,7 +29,8 @@ struct Failed {
     client::ClientError error;
 };
 
-/// Shared by the main thread, which pushes messages, and the client's thread, which reports outcomes.
+/// Shared by the main thread, which pushes messages, and the client's thread, which reports outcomes. An outcome
+/// can arrive out of order, or before taken() is called, so it is held until it can be counted in input order.
 class Tally {
 public:
     struct Result {
@@ -39,19 +41,20 @@ public:
         std::vector<client::Lost> lost;
     };
 
-    /// Call this before posting the messages, because their outcomes may arrive immediately.
-    void pushing(std::span<const std::string_view> texts) {
+    bool lists_sequences = false;  ///< whether to collect the output of `--sequences`; set it before the first push
+
+    /// Records that the client accepted the next messages.
+    void taken(std::span<const std::string_view> texts) {
         const std::lock_guard lock{mutex_};
         texts_.insert(texts_.end(), texts.begin(), texts.end());
+        count_in_order();
     }
-    /// Removes the last `count` messages, which the client did not accept.
-    void take_back(std::size_t count) {
-        const std::lock_guard lock{mutex_};
-        texts_.resize(texts_.size() - count);
-    }
+    /// Records that the next message was rejected immediately, and therefore has no ordinal.
     void not_taken(std::string_view text, const Refused& refused) {
         const std::lock_guard lock{mutex_};
         result_.refused.push_back({0, std::string{text}, refused});
+        if (lists_sequences) refused_after_.push_back({counted_.value + texts_.size()});
+        count_in_order();
     }
     void lost(const client::Lost& messages) {
         const std::lock_guard lock{mutex_};
@@ -59,24 +62,8 @@ public:
     }
     void settled(const Settled& run) {
         const std::lock_guard lock{mutex_};
-        for (auto ordinal = run.first.value; ordinal <= run.last.value; ++ordinal) {
-            auto& text = texts_[ordinal - 1 - dropped_];
-            if (const auto* refused = std::get_if<Refused>(&run.outcome)) {
-                result_.refused.push_back({ordinal, std::move(text), *refused});
-            } else if (const auto* unknown = std::get_if<Unknown>(&run.outcome)) {
-                result_.unknown.push_back({ordinal, std::move(text), *unknown});
-            } else {
-                ++result_.durable;
-                result_.last = std::get<Durable>(run.outcome_of({ordinal}));
-            }
-            text.clear();
-        }
-        settled_ += run.last.value - run.first.value + 1;
-        // Apart from individual rejections, outcomes arrive in message order, so texts can be dropped from the front.
-        while (dropped_ < run.last.value && settled_ >= run.last.value) {
-            texts_.pop_front();
-            ++dropped_;
-        }
+        runs_.emplace(run.first, run);
+        count_in_order();
         last_progress_ = std::chrono::steady_clock::now();
     }
 
@@ -101,12 +88,51 @@ public:
         const std::lock_guard lock{mutex_};
         return last_progress_;
     }
+    /// Returns the `--sequences` lines, one per message, that have become ready since the last call.
+    std::string take_lines() {
+        const std::lock_guard lock{mutex_};
+        return std::exchange(lines_, {});
+    }
+    /// Returns whether take_lines() has yet to report a message.
+    bool owes_lines() {
+        const std::lock_guard lock{mutex_};
+        return lists_sequences && (!texts_.empty() || !lines_.empty());
+    }
 
 private:
+    void count_in_order() {
+        while (true) {
+            for (; !refused_after_.empty() && refused_after_.front() <= counted_; refused_after_.pop_front())
+                lines_ += "refused\n";
+            if (texts_.empty() || runs_.empty() || runs_.begin()->first > counted_.next()) return;
+            const auto& run = runs_.begin()->second;
+            counted_ = counted_.next();
+            count(run.outcome_of(counted_), std::move(texts_.front()));
+            texts_.pop_front();
+            if (counted_ == run.last) runs_.erase(runs_.begin());
+        }
+    }
+    void count(const client::Outcome& outcome, std::string text) {
+        if (const auto* refused = std::get_if<Refused>(&outcome)) {
+            result_.refused.push_back({counted_.value, std::move(text), *refused});
+            if (lists_sequences) lines_ += "refused\n";
+        } else if (const auto* unknown = std::get_if<Unknown>(&outcome)) {
+            result_.unknown.push_back({counted_.value, std::move(text), *unknown});
+            if (lists_sequences) lines_ += "unknown\n";
+        } else {
+            ++result_.durable;
+            result_.last = std::get<Durable>(outcome);
+            const auto& sequence = result_.last.sequence;
+            if (lists_sequences) lines_ += sequence ? std::to_string(sequence->value) + "\n" : "stored\n";
+        }
+    }
+
     std::mutex mutex_;
-    std::deque<std::string> texts_;  ///< message texts in order; the first `dropped_` have been removed
-    std::uint64_t dropped_ = 0;
-    std::uint64_t settled_ = 0;
+    client::Ordinal counted_;                    ///< the last message that was counted
+    std::deque<std::string> texts_;              ///< the accepted messages after `counted_`
+    std::map<client::Ordinal, Settled> runs_;    ///< their outcomes, as far as they are known
+    std::deque<client::Ordinal> refused_after_;  ///< for each not_taken() call, the last message accepted before it
+    std::string lines_;
     Result result_;
     std::chrono::steady_clock::time_point last_progress_ = std::chrono::steady_clock::now();
 };
