@@ -59,7 +59,7 @@ void Dealer::close() {
     probe_.reset();
 }
 
-std::optional<Dealer::Event> Dealer::next_event() {
+std::optional<Input> Dealer::next_event() {
     zmq::message_t head;
     while (monitor_.recv(head, zmq::recv_flags::dontwait)) {
         zmq::message_t address;
@@ -101,22 +101,22 @@ Instant Dealer::deadline(Instant asked_at, Duration timeout) const {
     return std::clamp(heard_at + timeout, asked_at + timeout, asked_at + silences_max * timeout);
 }
 
-Dealer::Gone Dealer::why_gone(int event, int value) const {
+Disconnected Dealer::why_gone(int event, int value) const {
+    const auto rejected = [](const char* why) { return Disconnected{.why = why, .is_in_handshake = true}; };
     if (event == ZMQ_EVENT_DISCONNECTED) return {"the connection dropped"};
     if (event == ZMQ_EVENT_CLOSED || event == ZMQ_EVENT_CONNECT_RETRIED) return {"the connection was refused"};
-    if (event == ZMQ_EVENT_HANDSHAKE_FAILED_AUTH) return {"this key is not authorized", Gone::handshake};
+    if (event == ZMQ_EVENT_HANDSHAKE_FAILED_AUTH) return rejected("this key is not authorized");
     const bool no_detail = event == ZMQ_EVENT_HANDSHAKE_FAILED_NO_DETAIL;
     if (!no_detail && value == ZMQ_PROTOCOL_ERROR_ZMTP_MECHANISM_MISMATCH) return mismatch();
     if (no_detail && key_)
-        return {"the node ended the handshake: it has too many connections, or the key is for another ring",
-                Gone::handshake};
-    return {"the handshake failed: the node has too many connections, or this is not its client port", Gone::handshake};
+        return rejected("the node ended the handshake: it has too many connections, or the key is for another ring");
+    return rejected("the handshake failed: the node has too many connections, or this is not its client port");
 }
 
-Dealer::Gone Dealer::mismatch() const {
+Disconnected Dealer::mismatch() const {
     return {key_ ? "this ring has no keys: connect without one"
                  : "this ring needs a key: pass the file from anel key new (--key, ANEL_KEY)",
-            Gone::wrong_way};
+            Code::handshake, true};
 }
 
 }  // namespace anel::client

@@ -5,11 +5,11 @@
 #include <functional>
 #include <optional>
 #include <string>
-#include <variant>
 #include <zmq.hpp>
 
 #include "client/src/greeting.hpp"
 #include "client/src/key.hpp"
+#include "client/src/session/events.hpp"
 #include "common/instant.hpp"
 
 namespace anel::client {
@@ -38,28 +38,16 @@ public:
     /// returns -1.
     [[nodiscard]] int diagnosis() const { return probe_ ? probe_->descriptor() : -1; }
 
-    struct Accepted {};   ///< the TCP connection is established
-    struct Connected {};  ///< the handshake is complete
-    /// The connection was lost or could not be established.
-    struct Gone {
-        std::string why;
-        enum Kind {
-            connection,  ///< the TCP connection failed or dropped
-            handshake,   ///< the node rejected the handshake
-            wrong_way,   ///< the handshake failed because only one side uses keys
-        } kind = connection;
-    };
-    using Event = std::variant<Accepted, Connected, Gone>;
-    /// Returns the next connection event, if one is waiting. Never blocks.
-    [[nodiscard]] std::optional<Event> next_event();
+    /// Returns the next Accepted, Connected or Disconnected event, if one is waiting. Never blocks.
+    [[nodiscard]] std::optional<Input> next_event();
 
     /// Returns the deadline for a request. Every byte received restarts the timeout, up to a total of 20 times
     /// `timeout`, so a slow link is not mistaken for a frozen node. Drain next_event() before calling this.
     [[nodiscard]] Instant deadline(Instant asked_at, Duration timeout) const;
 
 private:
-    [[nodiscard]] Gone why_gone(int event, int value) const;
-    [[nodiscard]] Gone mismatch() const;
+    [[nodiscard]] Disconnected why_gone(int event, int value) const;
+    [[nodiscard]] Disconnected mismatch() const;
 
     zmq::context_t& context_;
     std::optional<Key> key_;

@@ -37,15 +37,6 @@ std::optional<zmq::message_t> receive_frame(zmq::socket_t& socket) {
     return frame;
 }
 
-std::optional<Input> next_event_of(Dealer& dealer) {
-    const auto event = dealer.next_event();
-    if (!event) return std::nullopt;
-    if (const auto* gone = std::get_if<Dealer::Gone>(&*event))
-        return Disconnected{gone->why, gone->kind == Dealer::Gone::wrong_way ? Code::handshake : Code::unreachable};
-    if (std::holds_alternative<Dealer::Accepted>(*event)) return Accepted{};
-    return Connected{};
-}
-
 }  // namespace
 
 Links::Links(zmq::context_t& context, std::optional<Key> key, void (*prepare)(zmq::socket_t&),
@@ -78,7 +69,7 @@ std::optional<Links::Arrival> Links::next() {
         if (dealer.is_open()) {
             if (auto frame = receive_frame(dealer.socket())) return Arrival{number, std::move(*frame)};
         }
-        if (auto event = dealer.is_open() ? next_event_of(dealer) : connect(link))
+        if (auto event = dealer.is_open() ? dealer.next_event() : connect(link))
             return Arrival{number, std::move(*event)};
         // Adding the descriptor again is harmless, and closing it removes it.
         epoll_event edge{.events = EPOLLIN | EPOLLET, .data = {}};

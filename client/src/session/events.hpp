@@ -25,6 +25,7 @@ struct Connected {};   ///< the handshake is complete
 struct Disconnected {  ///< the link dropped, was refused, or could not be made
     std::string why;
     Code code = Code::unreachable;  ///< `unreachable`, `handshake` or `unsupported`
+    bool is_in_handshake = false;   ///< the node accepted the TCP connection, but the handshake failed
 };
 struct Replied {
     ClientReply reply;

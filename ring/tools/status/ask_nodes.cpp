@@ -25,7 +25,7 @@ constexpr std::chrono::milliseconds diagnosis_interval{10};
 
 struct Asked {
     NodeAnswer answer;
-    bool wrong_way = false;  ///< only one side of the connection uses keys (see Dealer::Gone)
+    bool wrong_way = false;  ///< only one side of the connection uses keys
 };
 
 void read_answer(const Result<std::optional<ClientReply>>& reply, NodeAnswer& answer) {
@@ -64,13 +64,13 @@ Asked ask(zmq::context_t& context, const std::string& address, int timeout_ms, c
                 break;
             }
             while (const auto event = dealer.next_event()) {
-                if (std::holds_alternative<client::Dealer::Accepted>(*event)) continue;
-                const auto* gone = std::get_if<client::Dealer::Gone>(&*event);
+                if (std::holds_alternative<client::Accepted>(*event)) continue;
+                const auto* gone = std::get_if<client::Disconnected>(&*event);
                 if (gone == nullptr) (void)dealer.socket().send(zmq::buffer(request), zmq::send_flags::dontwait);
-                else if (gone->kind == client::Dealer::Gone::handshake)
-                    asked.answer = {address, std::nullopt, gone->why, key ? Cause::key : Cause::other};
-                else if (gone->kind == client::Dealer::Gone::wrong_way)
+                else if (gone->code == client::Code::handshake)
                     return {{address, std::nullopt, gone->why, Cause::key}, true};
+                else if (gone->is_in_handshake)
+                    asked.answer = {address, std::nullopt, gone->why, key ? Cause::key : Cause::other};
             }
         }
     } catch (const zmq::error_t& error) {
