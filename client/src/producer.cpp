@@ -3,9 +3,9 @@
 
 #include <fmt/format.h>
 
-#include <algorithm>
 #include <deque>
 
+#include "client/src/clock.hpp"
 #include "client/src/fork_guard.hpp"
 #include "client/src/key.hpp"
 #include "client/src/producer_state.hpp"
@@ -39,10 +39,9 @@ public:
     /// takes over the session with a new instance.
     tl::expected<std::uint64_t, ClientError> resume(std::chrono::milliseconds timeout) {
         if (is_inherited()) return tl::unexpected{ForkGuard::error()};
-        const auto begun = std::chrono::steady_clock::now();
+        const auto deadline = deadline_after(timeout);
         while (!failure && !next_number) {
-            const auto waited = std::chrono::floor<std::chrono::milliseconds>(std::chrono::steady_clock::now() - begun);
-            if (shell) ANEL_TRY(shell->wait_for_welcome(std::max(timeout, waited) - waited));
+            if (shell) ANEL_TRY(shell->wait_for_welcome(time_until(deadline)));
             const auto done = !shell ? connect() : probes_.empty() ? on_takeover() : on_probe();
             if (done) continue;
             failure = done.error();

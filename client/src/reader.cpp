@@ -44,25 +44,6 @@ Code code_of(ReadFault fault) {
     return fault == ReadFault::damaged ? Code::damaged : Code::malformed;
 }
 
-/// Tracks the time remaining until a timeout.
-class Countdown {
-public:
-    explicit Countdown(std::chrono::milliseconds timeout) : timeout_{timeout} {}
-    [[nodiscard]] bool is_over() const { return passed() >= timeout_; }
-    /// Returns the remaining time, capped at one hour to avoid overflow.
-    [[nodiscard]] std::chrono::milliseconds slice() const {
-        const auto gone = passed();
-        return std::min<std::chrono::milliseconds>(std::max(timeout_, gone) - gone, std::chrono::hours{1});
-    }
-
-private:
-    [[nodiscard]] std::chrono::milliseconds passed() const {
-        return std::chrono::floor<std::chrono::milliseconds>(now() - begun_);
-    }
-    std::chrono::milliseconds timeout_;
-    Instant begun_ = now();
-};
-
 }  // namespace
 
 class Reader::Body : public ForkGuard {
@@ -75,14 +56,14 @@ public:
 
     tl::expected<std::optional<ReadMessage>, Unreadable> next(std::chrono::milliseconds timeout) {
         if (is_inherited()) return tl::unexpected{Unreadable{ForkGuard::error(), {}}};
-        const Countdown countdown{timeout};
+        const auto deadline = deadline_after(timeout);
         do {
-            if (const auto stepped = step(countdown); !stepped) {
+            if (const auto stepped = step(deadline); !stepped) {
                 if (is_final(stepped.error().fault)) return tl::unexpected{unreadable(stepped.error())};
                 last_error_ = stepped.error().text;
             }
             outage_.update(last_error_, now());
-        } while (received_.empty() && !countdown.is_over());
+        } while (received_.empty() && time_until(deadline).count() > 0);
         if (received_.empty()) return std::nullopt;
         auto message = std::move(received_.front());
         received_.pop_front();
@@ -93,14 +74,14 @@ public:
     tl::expected<bool, Unreadable> done(std::chrono::milliseconds timeout) {
         if (is_inherited()) return tl::unexpected{Unreadable{ForkGuard::error(), {}}};
         if (!given_) return true;
-        const Countdown countdown{timeout};
+        const auto deadline = deadline_after(timeout);
         do {
-            const auto committed = named_->commit_cursor(*given_, countdown.slice());
+            const auto committed = named_->commit_cursor(*given_, time_until(deadline));
             if (!committed && is_final(committed.error().fault)) return tl::unexpected{unreadable(committed.error())};
             if (committed && !*committed) continue;
             last_error_ = committed ? "" : committed.error().text;
             if (committed) return true;
-        } while (!countdown.is_over());
+        } while (time_until(deadline).count() > 0);
         return false;
     }
 
@@ -112,12 +93,12 @@ public:
 
 private:
     /// Commits a named reader's cursor when due, and fetches more messages if the buffer is empty.
-    ReadResult<void> step(const Countdown& countdown) {
-        if (named_ && !given_ && !ANEL_TRY(take_name(countdown))) return {};
+    ReadResult<void> step(std::chrono::steady_clock::time_point deadline) {
+        if (named_ && !given_ && !ANEL_TRY(take_name(deadline))) return {};
         if (named_) ANEL_TRY(named_->commit_if_due(*given_, now()));
         if (!received_.empty()) return {};
         if (broken_) return tl::unexpected{*broken_};
-        const auto rounds = ANEL_TRY(tailer_->next(countdown.slice()));
+        const auto rounds = ANEL_TRY(tailer_->next(time_until(deadline)));
         if (!rounds.empty() || tailer_->has_caught_up()) last_error_.clear();
         for (const auto& round : rounds) take(round);
         if (received_.empty() && broken_) return tl::unexpected{*broken_};
@@ -126,14 +107,14 @@ private:
 
     /// Resumes a named reader from its committed cursor, or registers the reader if its name is new. Returns false on
     /// timeout.
-    ReadResult<bool> take_name(const Countdown& countdown) {
-        if (!ANEL_TRY(named_->fetch(countdown.slice()))) return false;
+    ReadResult<bool> take_name(std::chrono::steady_clock::time_point deadline) {
+        if (!ANEL_TRY(named_->fetch(time_until(deadline)))) return false;
         if (!tailer_) {
             selection_.resume(named_->committed());
             tailer_.emplace(*source_, selection_);
         }
-        if (!ANEL_TRY(tailer_->start(countdown.slice()))) return false;
-        if (!ANEL_TRY(named_->commit_cursor(tailer_->cursor(), countdown.slice()))) return false;
+        if (!ANEL_TRY(tailer_->start(time_until(deadline)))) return false;
+        if (!ANEL_TRY(named_->commit_cursor(tailer_->cursor(), time_until(deadline)))) return false;
         given_ = tailer_->cursor();
         return true;
     }

@@ -20,11 +20,6 @@
 namespace anel::client {
 namespace {
 
-/// Clamps the timeout, because callers pass `milliseconds::max()` to wait forever, which would overflow the clock.
-std::chrono::steady_clock::time_point after(std::chrono::milliseconds time) {
-    return std::chrono::steady_clock::now() + std::clamp<std::chrono::milliseconds>(time, {}, std::chrono::years{100});
-}
-
 /// A longer timeout would overflow the derived timeouts and ZeroMQ's timers.
 constexpr std::chrono::days answer_timeout_max{1};
 constexpr std::size_t replies_at_once = 256;
@@ -130,7 +125,7 @@ tl::expected<Taken, Refused> Shell::push(std::span<const std::string_view> paylo
     // Callbacks run on the client's thread, so waiting for capacity there would deadlock.
     const bool in_callback = is_own_thread();
     while (!taken && taken.error().code == Code::would_block && options_.when_full == WhenFull::block && !in_callback) {
-        const auto until = awaited_until.value_or(after(std::chrono::milliseconds::max()));
+        const auto until = awaited_until.value_or(deadline_after(std::chrono::milliseconds::max()));
         if (!changed_.wait_until(lock, until, [&] { return session_.has_capacity() || ended_; })) break;
         taken = add(timestamp, payloads, is_prompt);
     }
@@ -215,7 +210,7 @@ void Shell::await_ack(Duration at_most) {
 
 /// Returns the deadline for a wait. Inside a callback the timeout is 0, because waiting would deadlock.
 std::chrono::steady_clock::time_point Shell::end_of_wait(std::chrono::milliseconds deadline) const {
-    return after(is_own_thread() ? std::chrono::milliseconds{0} : deadline);
+    return deadline_after(is_own_thread() ? std::chrono::milliseconds{0} : deadline);
 }
 
 template <class Condition>
