@@ -13,7 +13,7 @@
 namespace anel::command {
 namespace {
 
-int run_send(const SendOptions& options) {
+Result<int> run_send(const SendOptions& options) {
     const auto usage = [](const char* text) { return fail("send", text, exit_usage); };
     if (!(options.grace_period_s >= 0.1 && options.grace_period_s <= 86400))
         return usage("--grace-period must be between 0.1 and 86400 seconds");
@@ -95,7 +95,8 @@ Command send_command(FindNodes find_nodes) {
     Command command{"send", "Send messages and wait until they are durable", [options, timeout] {
                         options->has_timeout = !std::isnan(*timeout);
                         if (options->has_timeout) options->timeout_s = *timeout;
-                        return run_send(*options);
+                        const auto status = run_send(*options);
+                        return status ? *status : fail("send", status.error());
                     }};
     command.add("messages", &options->messages, "Messages to send; - reads lines from standard input", "TEXT");
     command.add("--file", &options->file, "Send each line of this file, which may be compressed with gzip or zstd",

@@ -49,12 +49,12 @@ struct SendOptions {
 [[nodiscard]] Result<client::Options> client_options(const SendOptions& options);
 
 /// Sends the entire input, and returns the exit status.
-[[nodiscard]] int send_plainly(const SendOptions& options);
+[[nodiscard]] Result<int> send_plainly(const SendOptions& options);
 /// Implements `--pull`, which runs until a signal arrives. Returns the exit status.
-[[nodiscard]] int send_pulled(const SendOptions& options);
+[[nodiscard]] Result<int> send_pulled(const SendOptions& options);
 /// Implements `--resume` and `--follow`, which skip the lines sent by earlier runs. Returns the exit status.
-[[nodiscard]] int send_resuming(const SendOptions& options);
+[[nodiscard]] Result<int> send_resuming(const SendOptions& options);
 /// Prints what `--follow` would send, without saving state or contacting a node. Returns the exit status.
-[[nodiscard]] int print_dry_run(const SendOptions& options);
+[[nodiscard]] Result<int> print_dry_run(const SendOptions& options);
 
 }  // namespace anel::command

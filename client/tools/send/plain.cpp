@@ -205,7 +205,7 @@ Result<void> push_all(const SendOptions& options, const Descriptor& file, PlainS
 
 }  // namespace
 
-int send_plainly(const SendOptions& options) {
+Result<int> send_plainly(const SendOptions& options) {
     if (options.messages.empty() && options.file.empty()) {
         return fail("send", "nothing to send; pass messages as arguments, - for lines of standard input, or --file",
                     exit_usage);
@@ -220,9 +220,7 @@ int send_plainly(const SendOptions& options) {
         return fail("send", "--repeat: standard input or a pipe can be read only once; pass a regular file with --file",
                     exit_usage);
     }
-    auto common = client_options(options);
-    if (!common) return fail("send", common.error());
-    auto& wanted = *common;
+    auto wanted = ANEL_TRY(client_options(options));
     Tally tally;
     tally.lists_sequences = options.sequences;
     wanted.on_settled = [&](const Settled& settled) { tally.settled(settled); };

@@ -117,17 +117,16 @@ private:
 
 }  // namespace
 
-int send_pulled(const SendOptions& options) {
-    auto wanted = client_options(options);
-    if (!wanted) return fail("send", wanted.error());
+Result<int> send_pulled(const SendOptions& options) {
+    auto wanted = ANEL_TRY(client_options(options));
     catch_signals();
     zmq::context_t context;
     auto socket = bind_pull(context, options.pull);
     if (!socket) return fail("send", fmt::format("--pull {}: {}", options.pull, socket.error().message()), exit_usage);
     Tally tally;
-    wanted->on_settled = [&](const Settled& settled) { tally.settled(settled); };
-    wanted->on_lost = [&](const client::Lost& lost) { tally.lost(lost); };
-    auto client = client::Client::open(std::move(*wanted));
+    wanted.on_settled = [&](const Settled& settled) { tally.settled(settled); };
+    wanted.on_lost = [&](const client::Lost& lost) { tally.lost(lost); };
+    auto client = client::Client::open(std::move(wanted));
     if (!client) return fail("send", client.error().text, exit_usage);
     return Puller{options, std::move(*socket), *client, tally}.run();
 }

@@ -291,7 +291,9 @@ private:
     bool has_warned_ = false;
 };
 
-Result<int> send_with_state(const SendOptions& options) {
+}  // namespace
+
+Result<int> send_resuming(const SendOptions& options) {
     ANEL_TRY(client_options(options).and_then(client::check));
     auto file = ANEL_TRY(state_path(options).and_then(StateFile::open));
     auto saved = ANEL_TRY(read_state(file.name()));
@@ -308,7 +310,7 @@ Result<int> send_with_state(const SendOptions& options) {
 }
 
 /// Implements `--dry-run` by simulating a run in which every batch is acknowledged immediately.
-Result<int> list_unsent(const SendOptions& options) {
+Result<int> print_dry_run(const SendOptions& options) {
     const auto path = options.id.empty() && options.state.empty() ? "" : ANEL_TRY(state_path(options)).string();
     auto saved = ANEL_TRY(read_state(path));
     auto state = ANEL_TRY(initial_state(options, path, std::move(saved)));
@@ -331,18 +333,6 @@ Result<int> list_unsent(const SendOptions& options) {
         fmt::print("{}: from line {}, once it is written\n", file.name, file.counted.lines + 1);
     }
     return source->possible_losses() > 0 ? exit_send_unknown : exit_success;
-}
-
-}  // namespace
-
-int send_resuming(const SendOptions& options) {
-    const auto code = send_with_state(options);
-    return code ? *code : fail("send", code.error());
-}
-
-int print_dry_run(const SendOptions& options) {
-    const auto code = list_unsent(options);
-    return code ? *code : fail("send", code.error());
 }
 
 }  // namespace anel::command
