@@ -167,20 +167,28 @@ Result<Descriptor> replace_file(FileSystem& files, const std::filesystem::path& 
     return file.release();
 }
 
+Result<void> for_each_chunk(const ReadAt& read, const ByteRange& range,
+                            const std::function<Result<void>(Bytes&, std::uint64_t)>& visit) {
+    constexpr std::uint64_t chunk_bytes = 1024 * 1024;
+    Bytes chunk;
+    for (std::uint64_t at = range.begin; at < range.end; at += chunk.size()) {
+        chunk.resize(std::min(chunk_bytes, range.end - at));
+        chunk.resize(ANEL_TRY(read(chunk, at)));
+        if (chunk.empty()) break;
+        ANEL_TRY(visit(chunk, at));
+    }
+    return {};
+}
+
 Result<void> copy_bytes(FileSystem& files, const ReadAt& read, std::uint64_t end, BytesView first, int folder,
                         const std::string& name, mode_t permissions) {
     const mode_t mode = permissions | S_IRUSR | S_IWUSR;
     auto copy =
         ANEL_TRY(NewFile::create(files, folder, {.kind = "backup", .what = name, .mode = mode, .sweeps = false}));
-    constexpr std::uint64_t part_bytes = 1024 * 1024;
-    Bytes buffer;
-    for (std::uint64_t at = 0; at < end; at += buffer.size()) {
-        buffer.resize(std::min(part_bytes, end - at));
-        buffer.resize(ANEL_TRY(read(buffer, at)));
-        if (buffer.empty()) break;
-        if (at == 0) std::copy_n(first.begin(), std::min(first.size(), buffer.size()), buffer.begin());
-        ANEL_TRY(copy.append({buffer}));
-    }
+    ANEL_TRY(for_each_chunk(read, {0, end}, [&](Bytes& chunk, std::uint64_t at) {
+        if (at == 0) std::copy_n(first.begin(), std::min(first.size(), chunk.size()), chunk.begin());
+        return copy.append({chunk});
+    }));
     return copy.replace(name);
 }
 

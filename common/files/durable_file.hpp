@@ -6,6 +6,7 @@
 
 #include <filesystem>
 
+#include "common/files/byte_range.hpp"
 #include "common/files/files.hpp"
 
 namespace anel {
@@ -72,6 +73,9 @@ private:
 [[nodiscard]] Result<Descriptor> replace_file(FileSystem& files, const std::filesystem::path& path,
                                               std::string_view text);
 
+/// Passes a range to `visit` in chunks of up to 1 MiB, each with its offset. Stops early if `read` returns no bytes.
+[[nodiscard]] Result<void> for_each_chunk(const ReadAt& read, const ByteRange& range,
+                                          const std::function<Result<void>(Bytes&, std::uint64_t)>& visit);
 /// Copies up to `end` bytes from `read` to a file in a new folder. The start of the file is replaced with `first`.
 /// @param permissions  the mode of the source file. As with cp, it is applied to the copy subject to the umask
 [[nodiscard]] Result<void> copy_bytes(FileSystem& files, const ReadAt& read, std::uint64_t end, BytesView first,

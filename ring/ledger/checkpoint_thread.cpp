@@ -215,10 +215,6 @@ Result<void> CheckpointThread::check_folder() const {
     return {};
 }
 
-Result<std::optional<std::uint32_t>> CheckpointThread::crc_of_output(const ByteRange& bytes) {
-    return crc_of_text(ahead_, [this](auto into, auto at) { return output_.read(into, at); }, bytes);
-}
-
 Result<void> CheckpointThread::check_tail(const Walk& walk, const std::optional<CheckpointMark>& previous) {
     constexpr std::uint64_t checked_bytes = 2 * 1024 * 1024;
     const auto changed = [this](std::uint64_t bytes, std::uint64_t end) {
@@ -231,7 +227,7 @@ Result<void> CheckpointThread::check_tail(const Walk& walk, const std::optional<
     for (const auto& sum : walk.text) {
         const auto [begin, end] = sum.bytes;
         if (output_.is_rotated(begin) || end + checked_bytes <= walk.position.output_end) continue;
-        if (ANEL_TRY(crc_of_output(sum.bytes)) != sum.crc) return changed(end - begin, end);
+        if (ANEL_TRY(crc_of_text(ahead_, output_.text(), sum.bytes)) != sum.crc) return changed(end - begin, end);
     }
     // The new checkpoint stores a hash of the last 64 KiB of output. That range may begin before the previous
     // checkpoint, so verify the previous checkpoint's hash too.
@@ -265,7 +261,7 @@ Result<CheckpointThread::Walk> CheckpointThread::begin_walk(const std::optional<
     // Text that predates the ledger has no records, so compute its checksum from the file.
     if (const ByteRange adopted{0, view_.file.identity().adopted_bytes}; adopted.end > 0) {
         ahead_.forget();
-        walk.gaps.push_back({adopted, ANEL_TRY(crc_of_output(adopted)).value_or(0)});
+        walk.gaps.push_back({adopted, ANEL_TRY(crc_of_text(ahead_, output_.text(), adopted)).value_or(0)});
     }
     ANEL_TRY(take_gap(walk));
     return walk;

@@ -65,7 +65,6 @@ private:
     /// cannot record modified text as valid. Fails with `modified_externally` on a mismatch. Rotated files are checked
     /// only by readers and audits, since damage to old text must not block new writes.
     [[nodiscard]] Result<void> check_tail(const Walk& walk, const std::optional<CheckpointMark>& previous);
-    [[nodiscard]] Result<std::optional<std::uint32_t>> crc_of_output(const ByteRange& bytes);
     /// Reads back any text that an unreported write error could have affected (see OutputWriter::is_suspect). Returns
     /// true if the text on disk matches its checksums.
     [[nodiscard]] Result<bool> is_stored(const Walk& walk);

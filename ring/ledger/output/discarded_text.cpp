@@ -33,7 +33,7 @@ Result<std::optional<std::filesystem::path>> save_discarded_text(FileSystem& fil
     auto copy = ANEL_TRY(NewFile::create_like(original.get(), files, folder.get(),
                                               {.kind = "discarded", .what = "a copy of discarded text"}));
     std::uint32_t crc = 0;
-    ANEL_TRY(output.scan(range, [&](BytesView chunk) {
+    ANEL_TRY(for_each_chunk(output.text(), range, [&](BytesView chunk, std::uint64_t) {
         crc = crc32c(chunk, crc);
         return copy.append({chunk});
     }));

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <array>
 
+#include "common/files/durable_file.hpp"
 #include "common/files/errors.hpp"
 #include "common/hash/xxh3.hpp"
 #include "ring/ledger/output/text_state.hpp"
@@ -75,22 +76,10 @@ Result<std::size_t> OutputReader::read(std::span<std::byte> into, std::uint64_t 
     return done;
 }
 
-Result<void> OutputReader::scan(const ByteRange& range, const std::function<Result<void>(BytesView)>& visit) const {
-    constexpr std::uint64_t chunk_bytes = 256 * 1024;
-    Bytes chunk;
-    for (std::uint64_t at = range.begin; at < range.end; at += chunk.size()) {
-        chunk.resize(std::min(chunk_bytes, range.end - at));
-        chunk.resize(ANEL_TRY(read(chunk, at)));
-        if (chunk.empty()) break;
-        ANEL_TRY(visit(chunk));
-    }
-    return {};
-}
-
 Result<bool> OutputReader::is_blank(const ByteRange& range) const {
     using namespace std::string_view_literals;
     bool has_text = false;
-    ANEL_TRY(scan(range, [&](BytesView chunk) {
+    ANEL_TRY(for_each_chunk(text(), range, [&](BytesView chunk, std::uint64_t) {
         has_text = has_text || as_text(chunk).find_first_not_of(" \n\0"sv) != std::string_view::npos;
         return Result<void>{};
     }));

@@ -62,8 +62,10 @@ public:
     /// Returns the number of bytes read. Reading stops early at the end of the output, or if a file is missing,
     /// truncated or cannot be decompressed.
     [[nodiscard]] Result<std::size_t> read(std::span<std::byte> into, std::uint64_t offset) const;
-    /// Passes a range to `visit` in chunks. Stops early where read() does.
-    [[nodiscard]] Result<void> scan(const ByteRange& range, const std::function<Result<void>(BytesView)>& visit) const;
+    /// Returns a function that calls read(). It must not outlive this object.
+    [[nodiscard]] ReadAt text() const {
+        return [this](std::span<std::byte> into, std::uint64_t at) { return read(into, at); };
+    }
     /// Whether a range has nothing but spaces, line feeds and NUL bytes.
     [[nodiscard]] Result<bool> is_blank(const ByteRange& range) const;
     /// Whether the last line is complete. True for an empty output.

@@ -354,7 +354,7 @@ private:
     std::optional<bool> is_torn_;      ///< whether all mismatches could be lost writes; unset if there are none
     ReadAhead records_;
     ReadAhead text_;
-    ReadAt read_ = [this](std::span<std::byte> into, std::uint64_t at) { return output_.read(into, at); };
+    ReadAt read_ = output_.text();
 };
 
 AuditReport concluded(AuditReport report, const Result<void>& pass, const std::filesystem::path& folder) {

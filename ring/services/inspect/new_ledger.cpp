@@ -42,7 +42,7 @@ Result<void> flag_lost_rounds(FileSystem& files, const Folders& fresh, const Rea
 /// Accepts one file as it is, and appends the checksums of the text that belongs to no intact round to `gaps`.
 Result<void> accept_text(FileSystem& files, const Folders& fresh, const OutputReader& output, const OutputFile& file,
                          const TextEnd& end, std::span<const TextSum> old_gaps, std::vector<TextSum>& gaps) {
-    const ReadAt read = [&](std::span<std::byte> into, std::uint64_t at) { return output.read(into, at); };
+    const ReadAt read = output.text();
     ANEL_TRY(flag_lost_rounds(files, fresh, read, file, end));
     auto index = ANEL_TRY(IndexReader::open(files, fresh, file));
     ReadAhead ahead;

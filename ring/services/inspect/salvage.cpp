@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "common/files/durable_file.hpp"
 #include "ring/core/sessions.hpp"
 #include "ring/ledger/last_backup.hpp"
 #include "ring/ledger/markers.hpp"
@@ -21,7 +22,7 @@ Position position_of(const TextEnd& end) {
 Result<std::uint64_t> count_messages(const OutputReader& output, const ByteRange& range) {
     std::uint64_t messages = 0;
     char previous = '\n';
-    ANEL_TRY(output.scan(range, [&](BytesView chunk) -> Result<void> {
+    ANEL_TRY(for_each_chunk(output.text(), range, [&](BytesView chunk, std::uint64_t) -> Result<void> {
         for (const char byte : as_text(chunk)) {
             if (std::exchange(previous, byte) == '\n' && (byte == 'M' || byte == '{')) ++messages;
         }
@@ -213,7 +214,7 @@ private:
     std::uint64_t file_end_ = 0;  ///< the output offset at which that file actually ends
     Position at_;                 ///< the end of the last round that was kept
     ReadAhead ahead_;
-    ReadAt read_ = [this](std::span<std::byte> into, std::uint64_t at) { return output_.read(into, at); };
+    ReadAt read_ = output_.text();
 };
 
 }  // namespace

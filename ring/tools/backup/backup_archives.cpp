@@ -41,11 +41,8 @@ Result<bool> copy_archive(FileSystem& files, int archive, int data, std::uint64_
     const auto status = ANEL_TRY(status_of(archive, name));
     const mode_t mode = status.permissions | S_IRUSR | S_IWUSR;
     auto copy = ANEL_TRY(NewFile::create(files, data, {.kind = "backup", .what = name, .mode = mode, .sweeps = false}));
-    Bytes part(archive_frame_bytes);
-    for (std::uint64_t at = 0; at < status.bytes; at += part.size()) {
-        const auto got = ANEL_TRY(read_at(archive, part, at, name));
-        ANEL_TRY(copy.append({BytesView{part}.first(got)}));
-    }
+    const auto append = [&](BytesView chunk, std::uint64_t) { return copy.append({chunk}); };
+    ANEL_TRY(for_each_chunk(reader_of(archive, name), {0, status.bytes}, append));
     if (!ANEL_TRY(is_archive_of(copy.fd(), plain.get(), number))) return false;
     ANEL_TRY(copy.replace(name));
     return true;

@@ -80,17 +80,16 @@ private:
 
     /// Extends a file to `end` with data from `read`, and syncs it.
     Result<void> append(int folder, const std::string& name, const ReadAt& read, std::uint64_t end) {
-        constexpr std::uint64_t part_bytes = 1024 * 1024;
         const auto file = ANEL_TRY(open_existing(files_, folder, name, O_RDWR));
         const std::uint64_t begin = ANEL_TRY(status_of(file.get(), name)).bytes;
-        Bytes part;
-        for (std::uint64_t at = begin; at < end; at += part.size()) {
+        const auto read_source = [&](std::span<std::byte> into, std::uint64_t at) {
             progress_("copying", at - begin, end - begin);
-            part.resize(std::min(part_bytes, end - at));
-            part.resize(ANEL_TRY(with_permissions_for(from_.folders.path, [&] { return read(part, at); })));
-            if (part.empty()) break;  // the journal will supply the rest, or the audit will report it missing
-            ANEL_TRY(write_all(files_, file.get(), {part}, at, "backup.write", name));
-        }
+            return with_permissions_for(from_.folders.path, [&] { return read(into, at); });
+        };
+        // If the source ends early, the journal will supply the rest, or the audit will report it missing.
+        ANEL_TRY(for_each_chunk(read_source, {begin, end}, [&](BytesView chunk, std::uint64_t at) {
+            return write_all(files_, file.get(), {chunk}, at, "backup.write", name);
+        }));
         return files_.fdatasync(file.get()) == 0 ? Result<void>{} : sync_failure(name, errno);
     }
 

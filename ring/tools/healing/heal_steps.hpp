@@ -27,9 +27,6 @@ struct Healing {
         end.round = std::min(end.round, mark.round);
         return end;
     }
-    [[nodiscard]] ReadAt own_text() const {
-        return [this](std::span<std::byte> into, std::uint64_t at) { return output.read(into, at); };
-    }
 };
 
 /// Rewrites damaged index entries in place, and revokes the loss of each round whose text either copy has. That is safe
@@ -51,7 +48,7 @@ private:
                                                                const IndexEntry& before, const TextEnd& limit);
 
     const Healing& healing_;
-    TextCheck own_{healing_.own_text()};
+    TextCheck own_{healing_.output.text()};
     TextCheck theirs_{healing_.source.text()};
     std::optional<Round> common_;          ///< unset until the first damaged entry is found
     std::map<Round, IndexEntry> journal_;  ///< the rounds that are still in the journal

@@ -219,16 +219,6 @@ private:
     Damage damage_;
 };
 
-Result<void> copy_in_place(const HealSource& source, const ByteRange& bytes, OutputWriter& writer) {
-    Bytes text;
-    for (auto at = bytes.begin; at < bytes.end; at += archive_frame_bytes) {
-        text.resize(std::min<std::uint64_t>(archive_frame_bytes, bytes.end - at));
-        text.resize(ANEL_TRY(source.text()(text, at)));
-        ANEL_TRY(writer.write(as_text(text), at));
-    }
-    return {};
-}
-
 }  // namespace
 
 Result<void> heal_rotated(const Healing& healing, const OutputFile& file) { return RotatedHealer{healing, file}.run(); }
@@ -242,10 +232,11 @@ Result<void> heal_in_place(const Healing& healing, const OutputFile& file) {
     if (!damage.ranges.empty() && !healing.options.dry_run) {
         const auto& view = healing.view;
         auto writer = ANEL_TRY(OutputWriter::reopen(view.files, view.folders));
+        const auto write = [&](BytesView chunk, std::uint64_t at) { return writer.write(as_text(chunk), at); };
         for (const auto& bytes : damage.ranges) {
             const auto copy = ANEL_TRY(if_unreadable(save_discarded_text(view.files, view.folders, writer, bytes), {}));
             if (copy) healing.report.saved_text.push_back(copy->string());
-            ANEL_TRY(copy_in_place(healing.source, bytes, writer));
+            ANEL_TRY(for_each_chunk(healing.source.text(), bytes, write));
         }
         ANEL_TRY(writer.make_durable(file.base));
     }
