@@ -71,11 +71,6 @@ Result<bool> OutputRecovery::has_all_text(Segment& newest) {
     return compared && has_all && output_.is_stored_from(block.begin()).value_or(false);
 }
 
-Result<std::uint64_t> OutputRecovery::checkpointed_bytes() const {
-    const auto mark = ANEL_TRY(view_.newest_mark());
-    return mark ? mark->output_end : 0;
-}
-
 Result<void> OutputRecovery::rewrite_output(SegmentNumber last, Round end) {
     // Pages that failed to reach the disk must be dropped from the cache, or rewriting them has no effect.
     LastBlock block{view_.files, view_.folders, output_, ANEL_TRY(view_.newest_mark())};
@@ -96,7 +91,7 @@ Result<void> OutputRecovery::recover_agreed_text(Segment& last, std::uint64_t ag
     // Also repair the output if the segment is empty and earlier text is missing. The segment's creator may have died
     // before it called recover_last_text().
     if (may_lack_text_ || (slots == 0 && ANEL_TRY(output_.size()) < header.gap_begin)) {
-        const auto certain = ANEL_TRY(checkpointed_bytes());
+        const auto certain = ANEL_TRY(view_.newest_mark()).value_or(CheckpointMark{}).output_end;
         ANEL_TRY(view_.unless_superseded(last, output_.check(certain)));
         const Round end{header.base_round + agreed};
         if (!last.from_earlier_boot()) {

@@ -43,8 +43,6 @@ private:
     [[nodiscard]] Result<void> for_each_text(SegmentNumber last, Round end, const TextVisitor& visit);
     /// Whether the output contains the text of all rounds since the newest checkpoint.
     [[nodiscard]] Result<bool> has_all_text(Segment& newest);
-    /// Returns the length of the output at the newest checkpoint.
-    [[nodiscard]] Result<std::uint64_t> checkpointed_bytes() const;
     /// Writes any text that is missing between the newest checkpoint and round `end` in segment `last`.
     [[nodiscard]] Result<void> rewrite_output(SegmentNumber last, Round end);
 

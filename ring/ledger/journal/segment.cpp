@@ -245,7 +245,7 @@ Result<RecordHeader> Segment::header_at(std::uint64_t slot) {
     return header_in(bytes);
 }
 
-Result<RecordHeader> Segment::load(std::uint64_t slot, Bytes& buffer) {
+Result<Record> Segment::read(std::uint64_t slot, Bytes& buffer) {
     ANEL_ASSERT(slot >= 1);
     auto before = ANEL_TRY(position_at(slot - 1));
     auto after = ANEL_TRY(position_at(slot));
@@ -255,11 +255,6 @@ Result<RecordHeader> Segment::load(std::uint64_t slot, Bytes& buffer) {
     buffer.resize(std::min(got, buffer.size()));
     const RecordHeader header = header_in(buffer);
     if (const auto fault = fault_of(header, before)) return damaged(slot, before.file_offset, *fault);
-    return header;
-}
-
-Result<Record> Segment::read(std::uint64_t slot, Bytes& buffer) {
-    auto header = ANEL_TRY(load(slot, buffer));
     auto record = decode_record(header, buffer);
     if (!record) return damaged(slot, starts_[slot - 1], record.error());
     return std::move(*record);

@@ -156,9 +156,6 @@ private:
     [[nodiscard]] RecordHeader header_in(BytesView bytes) const {
         return toggle_tag(decode_header(bytes), header_.life);
     }
-    /// Reads a record into `buffer` and verifies only its header. If the file ends partway through the record, `buffer`
-    /// holds only the bytes that exist.
-    [[nodiscard]] Result<RecordHeader> load(std::uint64_t slot, Bytes& buffer);
     /// Counts the valid records, scanning from `at` up to slot `last`.
     [[nodiscard]] Result<std::uint64_t> count_from(Position at, std::uint64_t last, const ReadAt& read) const;
 
