@@ -42,6 +42,11 @@ NewFile::Options options_for(const std::filesystem::path& path, mode_t mode) {
 
 }  // namespace
 
+Result<void> remove_file(FileSystem& files, int folder, const std::string& name, const std::filesystem::path& where) {
+    if (files.unlink(folder, name.c_str()) == 0 || errno == ENOENT) return {};
+    return io_failure("remove " + (where / name).string(), errno);
+}
+
 bool is_hidden_name(std::string_view name) {
     if (!name.starts_with('.') || !name.ends_with(hidden_ending)) return false;
     name.remove_suffix(hidden_ending.size());

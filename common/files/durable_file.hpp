@@ -82,6 +82,11 @@ private:
                                       int folder, const std::string& name, mode_t permissions);
 [[nodiscard]] Result<void> copy_whole(FileSystem& files, int from, int folder, const std::string& name);
 
+/// Deletes a file, unless it is already gone. The folder is not synced.
+/// @param where  the folder's path, for the error message
+[[nodiscard]] Result<void> remove_file(FileSystem& files, int folder, const std::string& name,
+                                       const std::filesystem::path& where = {});
+
 /// Whether this name matches the pattern of NewFile's hidden names.
 [[nodiscard]] bool is_hidden_name(std::string_view name);
 /// Deletes temporary files of this kind that dead processes left behind. Errors are ignored.

@@ -224,9 +224,7 @@ Result<bool> open_inner_folders(Folders& folders) {
 Result<void> void_unfinished_ledger(FileSystem& files, const Folders& folders) {
     const auto unfinished = ANEL_TRY(open_folder(folders.data.get(), unfinished_ledger));
     if (!unfinished.valid()) return {};
-    if (files.unlink(unfinished.get(), "ledger") != 0 && errno != ENOENT) {
-        return io_failure(fmt::format("remove {}/ledger", unfinished_ledger), errno);
-    }
+    ANEL_TRY(remove_file(files, unfinished.get(), "ledger", unfinished_ledger));
     return fsync_folder(files, unfinished.get(), unfinished_ledger);
 }
 

@@ -5,7 +5,6 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <cerrno>
 
 #include "common/files/durable_file.hpp"
 #include "common/hash/xxh3.hpp"
@@ -72,8 +71,7 @@ Result<void> LastBlock::trim_older() {
     if (!folder.valid()) return {};
     const auto ends = ANEL_TRY(list_numbers(folder.get(), ".anel/tail"));
     for (const auto end : ends) {
-        if (end < end_ && files_.unlink(folder.get(), std::to_string(end).c_str()) != 0 && errno != ENOENT)
-            return io_failure(fmt::format("remove .anel/tail/{}", end), errno);
+        if (end < end_) ANEL_TRY(remove_file(files_, folder.get(), std::to_string(end), ".anel/tail"));
     }
     return {};
 }

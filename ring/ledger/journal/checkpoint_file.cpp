@@ -4,7 +4,6 @@
 #include <fmt/format.h>
 
 #include <array>
-#include <cerrno>
 
 #include "common/files/bytes.hpp"
 #include "common/files/durable_file.hpp"
@@ -145,9 +144,7 @@ Result<void> trim_below(FileSystem& files, const Folders& folders, const Checkpo
             if (number >= limit) continue;
             if (folder == folders.journal.get()) keep_as_spare(files, folders, {number});
             fail_points::pass("trim.unlink");
-            if (files.unlink(folder, std::to_string(number).c_str()) != 0 && errno != ENOENT) {
-                return io_failure(fmt::format("remove {}/{}", what, number), errno);
-            }
+            ANEL_TRY(remove_file(files, folder, std::to_string(number), what));
         }
         return {};
     };

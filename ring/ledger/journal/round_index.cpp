@@ -3,7 +3,6 @@
 #include <fcntl.h>
 
 #include <algorithm>
-#include <cerrno>
 
 #include "common/files/bytes.hpp"
 #include "common/files/durable_file.hpp"
@@ -28,11 +27,6 @@ Result<Descriptor> open_index(FileSystem& files, const Folders& folders, const s
 /// Returns an invalid descriptor if the folder does not exist yet.
 Result<Descriptor> open_index_folder(FileSystem& files, const Folders& folders) {
     return open_existing(files, folders.anel.get(), index_folder, O_RDONLY | O_DIRECTORY);
-}
-
-Result<void> remove_from_index_folder(FileSystem& files, int folder, const std::string& name) {
-    if (files.unlink(folder, name.c_str()) == 0 || errno == ENOENT) return {};
-    return io_failure("remove .anel/index/" + name, errno);
 }
 
 }  // namespace
@@ -177,7 +171,7 @@ Result<void> drop_index(FileSystem& files, const Folders& folders, const OutputF
     ANEL_TRY(create_file(files, folder.get(), last_name(file.number),
                          {.kind = last_kind, .what = ".anel/index", .sweeps = false},
                          {last ? bytes_of(*last) : BytesView{}}));
-    ANEL_TRY(remove_from_index_folder(files, folder.get(), std::to_string(file.number)));
+    ANEL_TRY(remove_file(files, folder.get(), std::to_string(file.number), ".anel/index"));
     return fsync_folder(files, folder.get(), ".anel/index");
 }
 
@@ -199,7 +193,7 @@ Result<void> trim_last_entries(FileSystem& files, const Folders& folders) {
     if (superseded.empty()) return {};
     // Another process may have created the newest file without syncing the folder yet.
     ANEL_TRY(fsync_folder(files, folder.get(), ".anel/index"));
-    for (const auto number : superseded) ANEL_TRY(remove_from_index_folder(files, folder.get(), last_name(number)));
+    for (const auto number : superseded) ANEL_TRY(remove_file(files, folder.get(), last_name(number), ".anel/index"));
     return fsync_folder(files, folder.get(), ".anel/index");
 }
 

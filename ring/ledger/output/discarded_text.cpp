@@ -3,7 +3,6 @@
 #include <fcntl.h>
 
 #include <algorithm>
-#include <cerrno>
 
 #include "common/files/durable_file.hpp"
 #include "common/hash/crc32c.hpp"
@@ -71,8 +70,7 @@ Result<void> clear_old_ledgers(FileSystem& files, const Folders& folders, std::u
             const auto folder = open_folder(old.get(), part);
             const auto names = folder.valid() ? ANEL_TRY(list_names(folder.get(), ledger)) : std::vector<std::string>{};
             for (const auto& name : names) {
-                if (files.unlink(folder.get(), name.c_str()) != 0 && errno != ENOENT)
-                    return io_failure(fmt::format("remove {}/{}/{}", ledger, part, name), errno);
+                ANEL_TRY(remove_file(files, folder.get(), name, fmt::format("{}/{}", ledger, part)));
             }
         }
     }
@@ -91,10 +89,7 @@ Result<void> remove_discarded_text(FileSystem& files, const Folders& folders, st
     std::erase_if(names, [&](const std::string& name) { return source_of_copy(name) > number; });
     if (names.empty()) return {};
     const auto folder = ANEL_TRY(open_discarded(files, folders));
-    for (const auto& name : names) {
-        if (files.unlink(folder.get(), name.c_str()) == 0 || errno == ENOENT) continue;
-        return io_failure(fmt::format("remove {}/{}", discarded_folder, name), errno);
-    }
+    for (const auto& name : names) ANEL_TRY(remove_file(files, folder.get(), name, discarded_folder));
     return fsync_folder(files, folder.get(), discarded_folder);
 }
 

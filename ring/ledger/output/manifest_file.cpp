@@ -7,6 +7,7 @@
 
 #include "common/assert.hpp"
 #include "common/files/bytes.hpp"
+#include "common/files/durable_file.hpp"
 #include "common/files/errors.hpp"
 #include "common/hash/crc32c.hpp"
 #include "common/lines.hpp"
@@ -183,7 +184,7 @@ Result<void> trim_manifest(FileSystem& files, int anel, std::uint64_t removed) {
     if (names.empty()) return {};
     ANEL_TRY(put_marker(files, anel, first));
     for (const auto& name : names) {
-        if (files.unlink(anel, name.c_str()) != 0 && errno != ENOENT) return io_failure("remove .anel/" + name, errno);
+        ANEL_TRY(remove_file(files, anel, name, ledger_folder));
     }
     return {};
 }

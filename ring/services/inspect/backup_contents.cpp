@@ -10,6 +10,7 @@
 #include <sstream>
 
 #include "common/certificate.hpp"
+#include "common/files/durable_file.hpp"
 #include "common/files/errors.hpp"
 #include "common/hash/crc32c.hpp"
 #include "common/reading/source.hpp"
@@ -81,7 +82,7 @@ Result<void> leave_out_keys_and_settings(FileSystem& files, const BackupContents
     }
     for (const auto& name : names) {
         if (name.starts_with(readers_prefix)) continue;
-        if (files.unlink(anel, name.c_str()) != 0 && errno != ENOENT) return io_failure("remove .anel/" + name, errno);
+        ANEL_TRY(remove_file(files, anel, name, ledger_folder));
     }
     // Either half of the ring's key pair keeps the ring closed. If the secret half is missing, nodes ask for a copy.
     if (names.contains(server_secret) && !ANEL_TRY(is_named(anel, server_public))) {

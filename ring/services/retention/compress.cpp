@@ -183,9 +183,7 @@ private:
         // While both files existed, someone may have deleted the archive, or replaced both with a new plain file.
         ANEL_TRY(check_named(archive_->fd(), archive_name_));
         ANEL_TRY(check_named(plain_.get(), plain_name_));
-        if (files_.unlink(data_, plain_name_.c_str()) != 0 && errno != ENOENT) {
-            return io_failure("remove " + plain_name_, errno);
-        }
+        ANEL_TRY(remove_file(files_, data_, plain_name_));
         ANEL_TRY(fsync_folder(files_, data_, "the data folder"));
         if (bytes_ <= free_step_bytes) return {};
         const auto pause = [this] {

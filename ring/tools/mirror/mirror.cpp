@@ -231,9 +231,7 @@ Result<void> Mirror::rotate() {
     const bool is_removed = ANEL_TRY(reader_.output().is_removed(reader_.manifest().file(state_->file)));
     const AsCaller caller;
     if (is_removed) {
-        if (files_.unlink(target_.get(), output_name) != 0 && errno != ENOENT) {
-            return io_failure("remove " + (path_ / output_name).string(), errno);
-        }
+        ANEL_TRY(remove_file(files_, target_.get(), output_name, path_));
         return sync(".");
     }
     ANEL_TRY(sync(output_name));
@@ -250,9 +248,7 @@ Result<void> Mirror::remove_before(std::uint64_t oldest) {
     for (const auto& name : ANEL_TRY(list_names(target_.get(), path_.native()))) {
         const auto number = rotated_number(name);
         if (!number || *number >= oldest || name != rotated_name(*number)) continue;
-        if (files_.unlink(target_.get(), name.c_str()) != 0 && errno != ENOENT) {
-            return io_failure("remove " + (path_ / name).string(), errno);
-        }
+        ANEL_TRY(remove_file(files_, target_.get(), name, path_));
     }
     oldest_ = oldest;
     return {};
