@@ -19,10 +19,6 @@ namespace {
 
 enum class CutText { dropped, kept };
 
-Result<bool> is_committed(const Folders& folders, const char* ledger) {
-    return is_named(folders.data.get(), fmt::format("{}/{}", ledger, name_of(Marker::backup)));
-}
-
 /// Renames a file and syncs both the file and its folder. On FAT, syncing the folder alone does not persist the file's
 /// location and size.
 Result<void> rename_durably(FileSystem& files, const Folders& folders, const std::string& from, const std::string& to) {
@@ -198,6 +194,10 @@ Result<void> settle(FileSystem& files, const std::filesystem::path& backup, CutT
 }
 
 }  // namespace
+
+Result<bool> is_committed(const Folders& folders, const char* ledger) {
+    return is_named(folders.data.get(), fmt::format("{}/{}", ledger, name_of(Marker::backup)));
+}
 
 bool has_no_links(int error) { return error == EPERM || error == EOPNOTSUPP || error == ENOSYS || error == EXDEV; }
 

@@ -20,6 +20,8 @@ inline constexpr const char* replaced_ledger = ".anel.replaced";
 /// The temporary name of an output file on its way from the staging folder into the backup.
 inline constexpr const char* moving_output = ".output.update";
 
+/// Whether the subfolder `ledger` has the marker of a complete backup.
+[[nodiscard]] Result<bool> is_committed(const Folders& folders, const char* ledger);
 /// Opens the backup so that Folders::anel refers to the staging folder. Creates any missing folders.
 [[nodiscard]] Result<Folders> open_staged_ledger(FileSystem& files, const std::filesystem::path& backup);
 

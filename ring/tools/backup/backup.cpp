@@ -168,8 +168,7 @@ void restrict_target(const Folders& original, const Folders& target) {
 }
 
 Result<bool> release_if_complete(FileSystem& files, const Folders& target) {
-    if (!ANEL_TRY(is_named(target.data.get(), fmt::format("{}/{}", ledger_folder, name_of(Marker::backup)))))
-        return false;
+    if (!ANEL_TRY(is_committed(target, ledger_folder))) return false;
     if (ANEL_TRY(marker_says(files, target, Marker::unfinished, unfinished_backup)))
         ANEL_TRY(remove_marker(files, target, Marker::unfinished));
     return true;
