@@ -213,7 +213,7 @@ void audit_word_indexes(const LedgerView& view, AuditScope scope, const Progress
     FolderReader reader{view.folders.path};
     for (std::size_t done = 0; const auto file : files) {
         progress("checking word indexes", done++, files.size());
-        if (!reader.refresh() || (scope == AuditScope::checksums && WordIndex::load(reader, file))) continue;
+        if (!reader.refresh() || (scope == AuditScope::checksums && read_word_index(reader, file))) continue;
         if (has_wrong_word_index(reader, file)) report.add({.kind = FindingKind::word_index, .file = file});
     }
 }

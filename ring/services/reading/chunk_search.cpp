@@ -58,19 +58,15 @@ ReadResult<SearchChunk> ChunkPlanner::plan(const Cursor& begin, Sequence last, c
 Sequence ChunkPlanner::skip_blocks(Cursor& cursor, Sequence last, const WordQuery& query) {
     if (!query.is_selective()) return last;
     for (int files = 0; files < skipped_files_max && cursor.sequence < last; ++files) {
-        auto& index = index_of(reader_.manifest().with_sequence(cursor.sequence.next()));
-        if (!index) return last;
-        const auto blocks = index->part_with(reader_, cursor.sequence.next());
-        if (blocks.empty()) return last;
-        const auto must_read = [&](const WordIndex::Block& one) {
-            return one.end.sequence > last || one.may_have(query);
-        };
+        const auto blocks = blocks_of(reader_.manifest().with_sequence(cursor.sequence.next()), query);
+        const auto must_read = [&](const WordBlock& one) { return one.end.sequence > last || one.may_match; };
         const auto next =
             std::ranges::partition_point(blocks, [&](const auto& one) { return one.end.sequence <= cursor.sequence; });
+        if (next == blocks.end()) return last;
         const auto first = std::find_if(next, blocks.end(), must_read);
         if (first != next) cursor = std::prev(first)->end;
         if (first == blocks.end()) continue;
-        if (!first->may_have(query)) {  // the search ends inside a block that cannot match
+        if (!first->may_match) {  // the search ends inside a block that cannot match
             if (const auto entry = reader_.round_of(last).value_or(std::nullopt))
                 cursor = {cursor.ledger, last, entry->hash};
             return last;
@@ -81,15 +77,15 @@ Sequence ChunkPlanner::skip_blocks(Cursor& cursor, Sequence last, const WordQuer
     return cursor.sequence;
 }
 
-std::optional<WordIndex>& ChunkPlanner::index_of(const OutputFile& file) {
+std::span<const WordBlock> ChunkPlanner::blocks_of(const OutputFile& file, const WordQuery& query) {
     // Do not keep using the index of a file that has since been deleted or truncated, because that would hide the gap.
     const bool is_rotated = file.number < reader_.manifest().back().number;
     const auto bytes = is_rotated ? reader_.output().size_of(file).value_or(std::nullopt) : std::nullopt;
-    if (indexed_.file != file.number || indexed_.bytes != bytes) {
-        close();  // never hold two indexes in memory
-        indexed_ = {file.number, bytes, WordIndex::load(reader_, file.number)};
+    if (indexed_.file != file.number || indexed_.bytes != bytes || indexed_.query != query) {
+        auto blocks = read_word_index(reader_, file.number, query).value_or(std::vector<WordBlock>{});
+        indexed_ = {file.number, bytes, query, std::move(blocks)};
     }
-    return indexed_.index;
+    return indexed_.blocks;
 }
 
 ReadResult<void> scan_chunk(FolderReader& reader, MessageFilter& filter, const SearchChunk& chunk, MatchList& found,

@@ -47,20 +47,21 @@ public:
     /// FolderReader::read(), or if the round index is incomplete. The caller should then read at `begin` instead.
     /// @param last  the durable message at which the search ends
     [[nodiscard]] ReadResult<SearchChunk> plan(const Cursor& begin, Sequence last, const WordQuery& query);
-    /// Frees the cached word index.
+    /// Forgets what was read from the last word index.
     void close() { indexed_ = {}; }
 
 private:
     struct Indexed {
         std::uint64_t file = 0;
         std::optional<std::uint64_t> bytes;  ///< the size of the file's text, if it was readable
-        std::optional<WordIndex> index;
+        WordQuery query;
+        std::vector<WordBlock> blocks;  ///< empty if the file has no usable index
     };
 
     /// Advances the cursor past blocks that cannot match. Returns the sequence number at which the next run of possibly
     /// matching blocks ends.
     [[nodiscard]] Sequence skip_blocks(Cursor& cursor, Sequence last, const WordQuery& query);
-    [[nodiscard]] std::optional<WordIndex>& index_of(const OutputFile& file);
+    [[nodiscard]] std::span<const WordBlock> blocks_of(const OutputFile& file, const WordQuery& query);
 
     FolderReader& reader_;
     Indexed indexed_;  ///< the most recently searched file

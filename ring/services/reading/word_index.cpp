@@ -72,6 +72,16 @@ void for_each_probe(WordKey key, std::size_t filter_bytes, const auto& each) {
     }
 }
 
+bool may_have(BytesView filter, const WordQuery& query) {
+    const auto has = [&](WordKey key) {
+        bool has_all = true;
+        for_each_probe(key, filter.size(),
+                       [&](std::size_t at, std::byte bit) { has_all = has_all && (filter[at] & bit) == bit; });
+        return has_all;
+    };
+    return std::ranges::all_of(query.all_of, has) && (query.any_of.empty() || std::ranges::any_of(query.any_of, has));
+}
+
 /// Builds a block's Bloom filter. Most words occur many times, so duplicate keys are removed with a hash table, which
 /// is several times faster than sorting.
 class FilterBuilder {
@@ -267,77 +277,40 @@ void WordQuery::require_one_client(std::span<const std::string> globs) {
 
 std::string word_index_name(std::uint64_t file) { return fmt::format("{}/{}/{}", ledger_folder, words_folder, file); }
 
-bool WordIndex::Block::may_have(const WordQuery& query) const {
-    const auto has = [&](WordKey key) {
-        bool has_all = true;
-        for_each_probe(key, filter.size(),
-                       [&](std::size_t at, std::byte bit) { has_all = has_all && (filter[at] & bit) == bit; });
-        return has_all;
-    };
-    return std::ranges::all_of(query.all_of, has) && (query.any_of.empty() || std::ranges::any_of(query.any_of, has));
-}
-
-std::optional<WordIndex::Part> WordIndex::read_part(int fd, std::uint64_t offset, std::uint64_t file_bytes,
-                                                    const Cursor& begin) {
-    blocks_.clear();
-    const std::uint64_t left = file_bytes - offset;
-    BlockHeader block;
-    if (left < sizeof block || !read_at(fd, std::as_writable_bytes(std::span{&block, 1}), offset, "a word index") ||
-        block.filter_bytes > left - sizeof block) {
-        return std::nullopt;
-    }
-    bytes_->resize(std::clamp<std::uint64_t>(part_bytes_, sizeof block + block.filter_bytes, left));
-    BytesView rest{*bytes_};
-    if (read_at(fd, *bytes_, offset, "a word index").value_or(0) != rest.size()) return std::nullopt;
-    Cursor end = begin;
-    while (rest.size() >= sizeof block) {
-        block = ByteReader{rest}.number<BlockHeader>();
-        if (block.filter_bytes == 0 || block.last <= end.sequence.value) return std::nullopt;
-        if (block.filter_bytes > rest.size() - sizeof block) break;
-        end = {end.ledger, {block.last}, block.hash};
-        blocks_.push_back({end, rest.subspan(sizeof block, block.filter_bytes)});
-        rest = rest.subspan(sizeof block + block.filter_bytes);
-    }
-    if (blocks_.empty()) return std::nullopt;
-    const auto used = BytesView{*bytes_}.first(bytes_->size() - rest.size());
-    return Part{offset, used.size(), crc32c(used), begin, end};
-}
-
-std::optional<WordIndex> WordIndex::load(FolderReader& reader, std::uint64_t file, std::size_t part_bytes) {
+std::optional<std::vector<WordBlock>> read_word_index(FolderReader& reader, std::uint64_t file,
+                                                      const WordQuery& query) {
     auto header = header_for(reader, file);
     const auto stored = header ? open_word_index(reader, file) : std::nullopt;
     if (!stored || stored->bytes < sizeof(WordsHeader)) return std::nullopt;
     header->crc = stored->header.crc;
     if (stored->header != *header) return std::nullopt;
-    WordIndex index;
-    index.file_ = file;
-    index.part_bytes_ = part_bytes;
-    Cursor end{{header->ledger}, {header->base_sequence}, 0};
     std::uint32_t crc = crc32c(bytes_of(*header).subspan(sizeof header->crc));
-    for (std::uint64_t at = sizeof(WordsHeader); at < stored->bytes; at += index.parts_.back().bytes) {
-        const auto part = index.read_part(stored->fd.get(), at, stored->bytes, end);
-        if (!part) return std::nullopt;
-        crc = crc32c(BytesView{*index.bytes_}.first(part->bytes), crc);
-        end = index.parts_.emplace_back(*part).end;
+    std::uint64_t at = sizeof(WordsHeader);
+    Bytes buffer;
+    const auto read_next = [&](std::uint64_t bytes) {
+        if (bytes == 0 || bytes > stored->bytes - at) return false;
+        buffer.resize(bytes);
+        if (read_at(stored->fd.get(), buffer, at, "a word index").value_or(0) != bytes) return false;
+        crc = crc32c(buffer, crc);
+        at += bytes;
+        return true;
+    };
+    std::vector<WordBlock> blocks;
+    Cursor end{{header->ledger}, {header->base_sequence}, 0};
+    while (at < stored->bytes) {
+        if (!read_next(sizeof(BlockHeader))) return std::nullopt;
+        const auto block = ByteReader{buffer}.number<BlockHeader>();
+        if (block.last <= end.sequence.value || !read_next(block.filter_bytes)) return std::nullopt;
+        end = {end.ledger, {block.last}, block.hash};
+        blocks.push_back({end, may_have(buffer, query)});
     }
     if (crc != header->crc || end.sequence != reader.manifest().after(file).base_sequence) return std::nullopt;
-    if (index.parts_.empty()) return index;
+    if (blocks.empty()) return blocks;
     // Check that the index was built from these messages. Comparing the last round's hash is enough, because it depends
     // on all earlier rounds.
     const auto last = reader.round_of(end.sequence).value_or(std::nullopt);
     if (!last || last->hash != end.hash) return std::nullopt;
-    return index;
-}
-
-std::span<const WordIndex::Block> WordIndex::part_with(const FolderReader& reader, Sequence sequence) {
-    const auto part =
-        std::ranges::partition_point(parts_, [&](const Part& one) { return one.end.sequence < sequence; });
-    if (part == parts_.end()) return {};
-    if (!blocks_.empty() && blocks_.back().end == part->end) return blocks_;
-    const auto stored = open_word_index(reader, file_);
-    if (!stored || read_part(stored->fd.get(), part->offset, part->offset + part->bytes, part->begin) != *part)
-        blocks_.clear();
-    return blocks_;
+    return blocks;
 }
 
 ReadResult<std::uint32_t> make_word_index(FolderReader& reader, std::uint64_t file,

@@ -5,7 +5,6 @@
 #pragma once
 
 #include <functional>
-#include <memory>
 #include <span>
 
 #include "ring/services/reading/folder_reader.hpp"
@@ -32,9 +31,10 @@ struct WordQuery {
     void require_one_client(std::span<const std::string> globs);
     /// Whether the query has any keys. If it has none, the index cannot be used to skip blocks.
     [[nodiscard]] bool is_selective() const { return !all_of.empty() || !any_of.empty(); }
+    friend bool operator==(const WordQuery&, const WordQuery&) = default;
 };
 
-/// An index is written and read in parts of about this size, so memory use does not depend on the size of the archive.
+/// An index is written in parts of about this size, so memory use does not depend on the size of the archive.
 inline constexpr std::size_t word_index_part_bytes = std::size_t{8} << 20U;
 
 /// The subfolder of `.anel` that contains the word indexes.
@@ -42,44 +42,15 @@ inline constexpr const char* words_folder = "words2";
 /// The path of a file's word index, relative to the data folder.
 [[nodiscard]] std::string word_index_name(std::uint64_t file);
 
-class WordIndex {
-public:
-    struct Block {
-        Cursor end;  ///< the position after the block's last message
-        BytesView filter;
-        /// Returns false if no message in the block can match.
-        [[nodiscard]] bool may_have(const WordQuery& query) const;
-    };
-
-    /// Loads a file's word index if it is intact and matches both the archive and the ledger. Returns nullopt
-    /// otherwise, including on any error or if the file is not compressed.
-    [[nodiscard]] static std::optional<WordIndex> load(FolderReader& reader, std::uint64_t file,
-                                                       std::size_t part_bytes = word_index_part_bytes);
-    /// Returns the blocks of the part that covers this message. They are valid until the next call. The result is empty
-    /// if the message comes after this file, or if the index has changed since load().
-    [[nodiscard]] std::span<const Block> part_with(const FolderReader& reader, Sequence sequence);
-
-private:
-    /// Consecutive whole blocks in the index file.
-    struct Part {
-        std::uint64_t offset = 0;
-        std::uint64_t bytes = 0;
-        std::uint32_t crc = 0;
-        Cursor begin;  ///< the position before the part's first message
-        Cursor end;
-        friend bool operator==(const Part&, const Part&) = default;
-    };
-    /// Loads as many blocks as fit in `part_bytes_`, but at least one. Returns nullopt if they are invalid.
-    /// @param file_bytes  the offset at which to stop reading
-    [[nodiscard]] std::optional<Part> read_part(int fd, std::uint64_t offset, std::uint64_t file_bytes,
-                                                const Cursor& begin);
-
-    std::uint64_t file_ = 0;
-    std::size_t part_bytes_ = 0;
-    std::vector<Part> parts_;
-    std::unique_ptr<Bytes> bytes_ = std::make_unique<Bytes>();  ///< backing storage for the blocks' filters
-    std::vector<Block> blocks_;                                 ///< the part that was read last
+struct WordBlock {
+    Cursor end;             ///< the position after the block's last message
+    bool may_match = true;  ///< false if no message in the block can match the query
 };
+
+/// Tests each block of a file against the query, if the file's word index is intact and matches both the archive and
+/// the ledger. Returns nullopt otherwise, including on any error or if the file is not compressed.
+[[nodiscard]] std::optional<std::vector<WordBlock>> read_word_index(FolderReader& reader, std::uint64_t file,
+                                                                    const WordQuery& query = {});
 
 /// Receives the next part of an encoded index.
 using TakeIndexPart = std::function<ReadResult<void>(BytesView)>;

@@ -76,7 +76,7 @@ ReadResult<bool> WordIndexer::index_one(FolderReader& reader, std::uint64_t file
     const auto& output = reader.output();
     // Skip files that the ledger does not manage.
     if (file == 0 || file >= output.newest().number || ANEL_TRY(output.is_expired(file))) return true;
-    if (WordIndex::load(reader, file)) return true;
+    if (read_word_index(reader, file)) return true;
 
     // The lock only keeps several nodes from building the same index. Lock the archive's round index file instead of
     // the archive itself, because an exclusive lock needs write access and the archive may be read-only.
@@ -86,7 +86,7 @@ ReadResult<bool> WordIndexer::index_one(FolderReader& reader, std::uint64_t file
         is_write_locked(lock.get(), compression_byte)) {
         return false;
     }
-    if (WordIndex::load(reader, file)) return true;  // the previous lock holder just created the index
+    if (read_word_index(reader, file)) return true;  // the previous lock holder just created the index
 
     const auto archive =
         ANEL_TRY(open_existing(files_, folders().data.get(), archive_name(file), O_RDONLY | O_NONBLOCK));

@@ -428,17 +428,19 @@ BOOST_AUTO_TEST_CASE(a_word_index_is_written_and_read_in_parts) {
     fs::create_directory(path.parent_path());
     std::ofstream{path} << bytes;
     BOOST_TEST(!has_wrong_word_index(reader, 1));
-    BOOST_TEST(WordIndex::load(reader, 1).value().part_with(reader, {2}).size() == 3U);
 
-    auto index = WordIndex::load(reader, 1, 1).value();
-    for (const std::uint64_t sequence : {2U, 3U, 1U}) {
-        const auto blocks = index.part_with(reader, {sequence});
-        BOOST_REQUIRE(blocks.size() == 1U);
-        BOOST_TEST(blocks.front().end.sequence.value == sequence);
+    WordQuery absent;
+    absent.require_text("absent", true);
+    for (const auto& query : {WordQuery{}, absent}) {
+        const auto blocks = read_word_index(reader, 1, query).value();
+        BOOST_REQUIRE(blocks.size() == 3U);
+        for (std::size_t at = 0; at < blocks.size(); ++at) {
+            BOOST_TEST(blocks[at].end.sequence.value == at + 1);
+            BOOST_TEST(blocks[at].may_match == !query.is_selective());
+        }
     }
     overwrite(path, bytes.size() - 1, std::string(1, static_cast<char>(~bytes.back())));
-    BOOST_TEST(index.part_with(reader, {3}).empty());
-    BOOST_TEST(!WordIndex::load(reader, 1, 1));
+    BOOST_TEST(!read_word_index(reader, 1));
     BOOST_TEST(has_wrong_word_index(reader, 1));
 }
 
