@@ -63,7 +63,7 @@ public:
     /// Becomes readable when the keys may have changed.
     [[nodiscard]] virtual int keys_descriptor() const = 0;
 
-    /// Checks that this node's folder may store the cursor of a named reader. Call only from the feed's CommitThread.
+    /// Checks that this node's folder may store the cursor of a named reader. Call only from the feed's commit thread.
     /// @return a lock to hold until the cursor is stored
     [[nodiscard]] virtual ReadResult<std::unique_lock<std::mutex>> admit_reader(const CommitCursor&) { return {}; }
 

@@ -8,11 +8,11 @@
 #include "common/client_protocol.hpp"
 #include "common/os/clock.hpp"
 #include "common/os/log.hpp"
+#include "common/os/worker.hpp"
 #include "common/thread_name.hpp"
 #include "common/try.hpp"
 #include "common/wrong_port.hpp"
 #include "ring/services/feed/bytes_in_flight.hpp"
-#include "ring/services/feed/commit_thread.hpp"
 #include "ring/services/feed/waiting_readers.hpp"
 #include "ring/services/reading/folder_reader.hpp"
 #include "ring/services/reading/node_search.hpp"
@@ -104,7 +104,7 @@ private:
         polled_.clear();
         port_.watch(polled_);
         polled_.add(news_.descriptor(), news);
-        polled_.add(commits_.results().descriptor(), committed);
+        polled_.add(committed_.descriptor(), committed);
         polled_.add(found_.descriptor(), searched);
         polled_.add(stop_.descriptor(), stop);
         auto wakeup = readers_.next_wakeup();
@@ -217,14 +217,24 @@ private:
         committing_ = readers_.oldest_commit();
         if (!committing_) return;
         const auto& sender = committing_->sender;
-        if (auto allowed = check_access(sender); !allowed) return commits_.results().put(forward_error(allowed));
-        commits_.start(std::get<CommitCursor>(committing_->request), name_user_of(sender));
+        if (auto allowed = check_access(sender); !allowed) return committed_.put(forward_error(allowed));
+        commits_.submit([this, request = std::get<CommitCursor>(committing_->request), user = name_user_of(sender)] {
+            committed_.put(commit(request, user));
+        });
+    }
+
+    /// Runs on the thread of `commits_`. A commit may wait for a sync or for the NATS servers, and the feed must keep
+    /// serving its other readers meanwhile.
+    ReadResult<CommittedCursor> commit(const CommitCursor& request, const NameUser& user) {
+        std::unique_lock<std::mutex> claim;
+        if (options_.admit_reader) claim = ANEL_TRY(options_.admit_reader(request));
+        return commit_reader_.commit_cursor(request, user);
     }
 
     /// Also answers the repeats of the request. A reader repeats a slow commit on a new connection, and would give up
     /// on that one too if the commit started over.
     void finish_commit() {
-        const auto results = commits_.results().take();
+        const auto results = committed_.take();
         if (results.empty() || !committing_) return;
         const auto& committed = results.front();
         for (const auto& reader : readers_.take_equal(*committing_)) {
@@ -337,7 +347,9 @@ private:
     FolderReader reader_;
     CursorsAhead ahead_;
     WaitingReaders readers_;
-    CommitThread commits_{options_};
+    Mailbox<ReadResult<CommittedCursor>> committed_;
+    FolderReader commit_reader_{options_.folder, options_.known_durable};  ///< used only by `commits_`
+    Worker commits_{"anel-commit", [this] { commit_reader_.close(); }};
     std::optional<WaitingReaders::Waiting> committing_;  ///< the request that `commits_` is working on
     Mailbox<ReadResult<MatchList>> found_;
     SearchThread searches_{options_.folder, options_.known_durable};
