@@ -7,6 +7,7 @@
 
 #include "common/assert.hpp"
 #include "common/msgpack/msgpack_writer.hpp"
+#include "common/msgpack/read_fields.hpp"
 #include "common/try.hpp"
 #include "common/wrong_port.hpp"
 
@@ -193,14 +194,12 @@ public:
     template <class Reply, class... Fields>
     Result<std::optional<ClientReply>> read(Fields Reply::*... fields) {
         Reply reply;
-        (take(reply.*fields), ...);
+        read_fields(reader_, reply.*fields...);
         return finish(std::move(reply));
     }
     Result<std::optional<ClientReply>> welcome() {
         Welcome reply;
-        take(reply.client_id);
-        take(reply.last);
-        take(reply.node);
+        read_fields(reader_, reply.client_id, reply.last, reply.node);
         const auto entries = reader_.map();
         for (std::uint32_t index = 0; entries && index < *entries; ++index) {
             const auto key = reader_.text();
@@ -215,15 +214,11 @@ public:
     }
     Result<std::optional<ClientReply>> ack(bool has_holder) {
         Ack reply;
-        take(reply.client_id);
-        take(reply.last);
-        take(reply.sequence);
-        take(reply.round);
+        read_fields(reader_, reply.client_id, reply.last, reply.sequence, reply.round);
         const auto numbers = reader_.array().value_or(0);
         while (reply.runs.size() < numbers / 2 && reader_.ok()) {
             auto& run = reply.runs.emplace_back();
-            take(run.first);
-            take(run.count);
+            read_fields(reader_, run.first, run.count);
         }
         if (numbers % 2 != 0 || !runs_fit(reply.runs, reply.last)) {
             return failure(ErrorCode::malformed, "the node sent an 'ack' with malformed sequence ranges");
@@ -231,16 +226,13 @@ public:
         const auto hash = parse_hash(reader_.text().value_or("none"));
         if (!hash) return failure(ErrorCode::malformed, "the node sent an 'ack' with a malformed hash");
         reply.hash = *hash;
-        if (has_holder) take(reply.holder);
+        if (has_holder) read_field(reader_, reply.holder);
         return finish(std::move(reply));
     }
     Result<std::optional<ClientReply>> reject() {
         Reject reply;
         std::string code;
-        take(reply.client_id);
-        take(reply.sequence);
-        take(code);
-        take(reply.text);
+        read_fields(reader_, reply.client_id, reply.sequence, code, reply.text);
         const auto known = reject_code_named(code);
         if (reader_.ok() && !known) return failure(ErrorCode::unsupported, code + ": " + reply.text);
         if (known) reply.code = *known;
@@ -248,20 +240,6 @@ public:
     }
 
 private:
-    void take(std::string& text) {
-        if (const auto read = reader_.text()) text = std::string{*read};
-    }
-    void take(std::uint64_t& number) {
-        if (const auto read = reader_.number()) number = *read;
-    }
-    template <class Tag>
-    void take(Strong<Tag>& number) {
-        take(number.value);
-    }
-    void take(std::vector<std::string>& texts) {
-        const auto count = reader_.array();
-        for (std::uint32_t index = 0; count && index < *count && reader_.ok(); ++index) take(texts.emplace_back());
-    }
     template <class Reply>
     Result<std::optional<ClientReply>> finish(Reply reply) {
         if (!reader_.skip(later_) || !reader_.done())

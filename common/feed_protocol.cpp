@@ -8,6 +8,7 @@
 #include "common/feed_search.hpp"
 #include "common/msgpack/field_reader.hpp"
 #include "common/msgpack/msgpack_writer.hpp"
+#include "common/msgpack/read_fields.hpp"
 #include "common/try.hpp"
 #include "common/wrong_port.hpp"
 
@@ -24,6 +25,24 @@ static void put(Packer& packer, const RoundText& round) {
     put(packer, Binary{round.text});
 }
 
+static bool read_hash(FieldReader& reader, std::uint64_t& hash) {
+    return set_field(hash, parse_hash(reader.text().value_or("none")));
+}
+static bool read_field(FieldReader& reader, std::optional<bool>& flag) { return read_field(reader, flag.emplace()); }
+static bool read_field(FieldReader& reader, Cursor& cursor) {
+    return set_field(cursor, parse_cursor(reader.text().value_or("")));
+}
+/// An empty string stands for no cursor.
+static bool read_field(FieldReader& reader, std::optional<Cursor>& cursor) {
+    const auto text = reader.text();
+    return text && (text->empty() || set_field(cursor, parse_cursor(*text)));
+}
+static bool read_field(FieldReader& reader, RoundText& round) {
+    if (!reader.array(6, 6) || !read_fields(reader, round.round, round.wall_us)) return false;
+    if (!read_hash(reader, round.hash) || !read_fields(reader, round.first, round.count, round.text)) return false;
+    return round.count > 0 && round.count <= round.text.size();
+}
+
 namespace {
 
 constexpr auto whole_number = "a whole number, 0 or more";
@@ -34,36 +53,22 @@ std::uint64_t one_if(bool is_true) { return is_true ? 1 : 0; }
 
 tl::unexpected<Error> bad_frame(std::string text) { return failure(ErrorCode::malformed, std::move(text)); }
 
-/// Reads one number into each argument. Returns false on the first failure.
-bool read_numbers(FieldReader& reader, std::same_as<std::uint64_t> auto&... numbers) {
-    const auto one = [&](std::uint64_t& number) {
-        const auto read = reader.number();
-        number = read.value_or(0);
-        return read.has_value();
-    };
-    return (one(numbers) && ...);
-}
-
 Result<FeedRequest> read_find(FieldReader& reader) {
-    const auto since = reader.timestamp();
-    if (!since) return reader.wrong("since", "microseconds since 1970, or 0");
-    const auto until = reader.timestamp();
-    if (!until) return reader.wrong("until", "microseconds since 1970, or 0");
-    const auto offset = reader.number();
-    if (!offset) return reader.wrong("the offset", whole_number);
-    return Search{*since, *until, *offset};
+    Search search;
+    if (!read_field(reader, search.since)) return reader.wrong("since", "microseconds since 1970, or 0");
+    if (!read_field(reader, search.until)) return reader.wrong("until", "microseconds since 1970, or 0");
+    if (!read_field(reader, search.offset)) return reader.wrong("the offset", whole_number);
+    return search;
 }
 
 Result<FeedRequest> read_commit(FieldReader& reader) {
-    const auto name = reader.text();
-    if (!name) return reader.wrong("the name", "a string");
-    const auto text = reader.text();
-    if (!text) return reader.wrong("the cursor", cursor_form);
-    const auto cursor = parse_cursor(*text);
-    if (!cursor && !text->empty()) return bad_frame(fmt::format("invalid cursor: must be empty, or {}", cursor_form));
-    const auto make = reader.number();
-    if (!make) return reader.wrong("make", "0 or 1");
-    return CommitCursor{std::string{*name}, cursor, *make != 0};
+    CommitCursor commit;
+    if (!read_field(reader, commit.name)) return reader.wrong("the name", "a string");
+    const bool is_valid = read_field(reader, commit.done);
+    if (!reader.ok()) return reader.wrong("the cursor", cursor_form);
+    if (!is_valid) return bad_frame(fmt::format("invalid cursor: must be empty, or {}", cursor_form));
+    if (!read_field(reader, commit.may_make)) return reader.wrong("make", "0 or 1");
+    return commit;
 }
 
 /// Reads `read`, `fetch` and `search`, which all start with a cursor.
@@ -73,78 +78,31 @@ Result<FeedRequest> read_read(FieldReader& reader, std::string_view kind, std::u
     const auto cursor = parse_cursor(*text);
     if (!cursor) return bad_frame(fmt::format("invalid cursor: must be {}", cursor_form));
     if (kind == "search") return ANEL_TRY(read_search(reader, *cursor, fields == 11));
-    const auto bytes = reader.number();
-    if (!bytes) return reader.wrong("bytes", whole_number);
-    const auto files = fields == 3 ? reader.number() : std::optional<std::uint64_t>{0};
-    if (!files) return reader.wrong("files", "0 or 1");
-    return FeedRead{*cursor, *bytes, *files != 0, kind == "fetch"};
+    FeedRead read{.cursor = *cursor, .asks_rows = kind == "fetch"};
+    if (!read_field(reader, read.bytes)) return reader.wrong("bytes", whole_number);
+    if (fields == 3 && !read_field(reader, read.asks_files)) return reader.wrong("files", "0 or 1");
+    return read;
 }
 
 std::optional<FeedAnswer> read_bounds(FieldReader& reader) {
     Bounds bounds;
-    const auto ledger = reader.text();
-    const auto format = reader.text();
-    std::uint64_t is_replica = 0;
-    if (!read_numbers(reader, bounds.oldest.value, bounds.end.value, bounds.first.value, bounds.last.value,
-                      bounds.unnumbered_bytes, is_replica)) {
-        return std::nullopt;
-    }
-    const auto id = parse_hash(*ledger);
-    if (!id || bounds.oldest.value == 0 || bounds.first.value == 0) return std::nullopt;
-    bounds.ledger = {*id};
+    std::string_view format;
+    if (!read_hash(reader, bounds.ledger.value)) return std::nullopt;
+    read_fields(reader, format, bounds.oldest, bounds.end, bounds.first, bounds.last, bounds.unnumbered_bytes,
+                bounds.is_replica);
+    if (!reader.ok() || bounds.oldest.value == 0 || bounds.first.value == 0) return std::nullopt;
     bounds.format = format == name_of(OutputFormat::jsonl) ? OutputFormat::jsonl : OutputFormat::classic;
     if (format != name_of(bounds.format))
         return ReadError{ReadFault::unreadable, "the output format is newer than this reader supports", {}};
-    bounds.is_replica = is_replica != 0;
     return bounds;
 }
 
-std::optional<RoundText> read_round(FieldReader& reader) {
-    RoundText round;
-    if (!reader.array(6, 6) || !read_numbers(reader, round.round.value)) return std::nullopt;
-    const auto time = reader.timestamp();
-    const auto hash = parse_hash(reader.text().value_or("none"));
-    if (!time || !hash || !read_numbers(reader, round.first.value, round.count)) return std::nullopt;
-    const auto text = reader.text();
-    if (!text || round.count == 0 || round.count > text->size()) return std::nullopt;
-    round.wall_us = *time;
-    round.hash = *hash;
-    round.text = *text;
-    return round;
-}
-
-std::optional<FeedAnswer> read_batch(FieldReader& reader, bool has_begins) {
-    ReadBatch batch;
-    const auto next = parse_cursor(reader.text().value_or(""));
-    const auto count = next && read_numbers(reader, batch.end.value) ? reader.array() : std::nullopt;
-    if (!count) return std::nullopt;
-    batch.next = *next;
-    while (batch.rounds.size() < *count) {
-        const auto round = read_round(reader);
-        if (!round) return std::nullopt;
-        batch.rounds.push_back(*round);
-    }
-    if (!has_begins) return batch;
-    const auto begins = reader.number();
-    if (!begins) return std::nullopt;
-    batch.begins_file = *begins != 0;
-    return batch;
-}
-
-std::optional<FeedAnswer> read_matches(FieldReader& reader) {
-    auto answer = read_batch(reader, false);
-    if (!answer) return std::nullopt;
-    auto& batch = std::get<ReadBatch>(*answer);
-    return Matches{std::move(batch.rounds), batch.next, batch.end};
-}
-
-std::optional<FeedAnswer> read_committed(FieldReader& reader) {
-    const auto text = reader.text();
-    const auto is_replica = reader.number();
-    if (!is_replica) return std::nullopt;
-    const auto cursor = parse_cursor(*text);
-    if (!cursor && !text->empty()) return std::nullopt;
-    return CommittedCursor{cursor, *is_replica != 0};
+/// Reads an answer that consists of these members.
+template <class Answer, class... Fields>
+std::optional<FeedAnswer> read_answer(FieldReader& reader, Fields Answer::*... fields) {
+    Answer answer;
+    if (!read_fields(reader, answer.*fields...)) return std::nullopt;
+    return answer;
 }
 
 /// Detects that the reader has connected to a client port by mistake. The second field of a rejection is a number in
@@ -318,10 +276,11 @@ Result<FeedAnswer> decode_feed_answer(BytesView frame) {
         return true;
     };
     if (is("bounds", 8)) answer = read_bounds(reader);
-    else if (is("batch", 4)) answer = read_batch(reader, true);
-    else if (is("batch", 3)) answer = read_batch(reader, false);
-    else if (is("matches", 3)) answer = read_matches(reader);
-    else if (is("committed", 2)) answer = read_committed(reader);
+    else if (is("batch", 4))
+        answer = read_answer(reader, &ReadBatch::next, &ReadBatch::end, &ReadBatch::rounds, &ReadBatch::begins_file);
+    else if (is("batch", 3)) answer = read_answer(reader, &ReadBatch::next, &ReadBatch::end, &ReadBatch::rounds);
+    else if (is("matches", 3)) answer = read_answer(reader, &Matches::next, &Matches::end, &Matches::parts);
+    else if (is("committed", 2)) answer = read_answer(reader, &CommittedCursor::cursor, &CommittedCursor::is_replica);
     else if (is("reject", 3)) answer = read_reject(reader);
     if (!answer || !reader.skip(later) || !reader.done())
         return bad_frame("invalid feed response; is this the node's ANEL_FEED_PORT?");

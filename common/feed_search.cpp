@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "common/msgpack/msgpack_writer.hpp"
+#include "common/msgpack/read_fields.hpp"
 #include "common/try.hpp"
 
 namespace anel {
@@ -26,12 +27,6 @@ Result<std::vector<std::string>> read_patterns(FieldReader& reader, std::string_
         patterns.emplace_back(*pattern);
     }
     return patterns;
-}
-
-Result<bool> read_flag(FieldReader& reader, std::string_view field) {
-    const auto flag = reader.number();
-    if (!flag) return reader.wrong(field, "0 or 1");
-    return *flag != 0;
 }
 
 }  // namespace
@@ -77,12 +72,12 @@ Result<FeedSearch> read_search(FieldReader& reader, const Cursor& cursor, bool h
     filter.excluded_texts = ANEL_TRY(read_patterns(reader, "exclude"));
     filter.clients = ANEL_TRY(read_patterns(reader, "client"));
     filter.excluded_clients = ANEL_TRY(read_patterns(reader, "exclude_client"));
-    filter.ignores_case = ANEL_TRY(read_flag(reader, "ignore_case"));
-    filter.whole_words = ANEL_TRY(read_flag(reader, "whole_words"));
-    filter.unicode_words = ANEL_TRY(read_flag(reader, "unicode_words"));
+    if (!read_field(reader, filter.ignores_case)) return reader.wrong("ignore_case", "0 or 1");
+    if (!read_field(reader, filter.whole_words)) return reader.wrong("whole_words", "0 or 1");
+    if (!read_field(reader, filter.unicode_words)) return reader.wrong("unicode_words", "0 or 1");
     if (has_options) {
-        search.follows = ANEL_TRY(read_flag(reader, "follow"));
-        search.asks_rows = ANEL_TRY(read_flag(reader, "rows"));
+        if (!read_field(reader, search.follows)) return reader.wrong("follow", "0 or 1");
+        if (!read_field(reader, search.asks_rows)) return reader.wrong("rows", "0 or 1");
     }
     ANEL_TRY(check_filter_limits(filter));
     return search;
