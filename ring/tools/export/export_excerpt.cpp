@@ -11,7 +11,6 @@
 #include "common/files/privilege.hpp"
 #include "ring/services/reading/folder_reader.hpp"
 #include "ring/tools/audit/read_exit_code.hpp"
-#include "ring/tools/backup/backup_steps.hpp"
 #include "ring/tools/backup/claim.hpp"
 #include "ring/tools/cli/commands.hpp"
 #include "ring/tools/cli/progress_line.hpp"
