@@ -8,6 +8,8 @@
 #include <sys/socket.h>
 
 #include <array>
+#include <cerrno>
+#include <cstring>
 
 #include "common/descriptor.hpp"
 #include "common/lines.hpp"
@@ -70,13 +72,35 @@ bool listens_on_network(const std::string& bind) { return bind != "localhost" &&
 
 bool is_any_host(const std::string& host) { return host == "*" || host == "0.0.0.0" || host == "::"; }
 
+int try_socket(const Endpoint& at, int type, const SocketTrial& trial) {
+    addrinfo hints{};
+    hints.ai_socktype = type;
+    hints.ai_flags = AI_NUMERICHOST | AI_NUMERICSERV;
+    addrinfo* found = nullptr;
+    if (getaddrinfo(at.host.c_str(), std::to_string(at.port).c_str(), &hints, &found) != 0) return EINVAL;
+    const Descriptor socket{::socket(found->ai_family, type | SOCK_CLOEXEC, 0)};
+    const int error = socket.valid() && trial(socket.get(), found->ai_addr, found->ai_addrlen) == 0 ? 0 : errno;
+    freeaddrinfo(found);
+    return error;
+}
+
+std::string listening_problem(const std::string& bind, std::uint16_t port) {
+    const auto listen_at = [](int socket, const sockaddr* address, socklen_t length) {
+        const int yes = 1;  // ignore connections in TIME_WAIT, as the nodes do
+        (void)::setsockopt(socket, SOL_SOCKET, SO_REUSEADDR, &yes, sizeof yes);
+        return ::bind(socket, address, length) == 0 ? ::listen(socket, 1) : -1;
+    };
+    // Ignore other errors of IPv6, because the machine may not support it.
+    if (bind == "*" && try_socket({"::", port}, SOCK_STREAM, listen_at) == EADDRINUSE) return std::strerror(EADDRINUSE);
+    for (const auto& host : listening_hosts(bind == "*" ? "0.0.0.0" : bind)) {
+        if (const int error = try_socket({host, port}, SOCK_STREAM, listen_at)) return std::strerror(error);
+    }
+    return {};
+}
+
 std::vector<std::string> listening_hosts(const std::string& bind) {
     if (bind != "localhost") return {bind};
-    sockaddr_in6 at{};
-    at.sin6_family = AF_INET6;
-    at.sin6_addr = in6addr_loopback;
-    const Descriptor trial{::socket(AF_INET6, SOCK_STREAM | SOCK_CLOEXEC, 0)};
-    const bool has_ipv6 = trial.valid() && ::bind(trial.get(), reinterpret_cast<const sockaddr*>(&at), sizeof at) == 0;
+    const bool has_ipv6 = try_socket({"::1", 0}, SOCK_STREAM, ::bind) == 0;
     return has_ipv6 ? std::vector<std::string>{"127.0.0.1", "::1"} : std::vector<std::string>{"127.0.0.1"};
 }
 

@@ -3,6 +3,7 @@
 
 #include <sys/socket.h>
 
+#include <functional>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -34,6 +35,14 @@ inline constexpr auto unknown_address = "-";
 [[nodiscard]] bool is_loopback(const std::string& numeric_host);
 /// Returns true if other machines can reach a port bound to `bind`, which is a numeric host, `*` or `localhost`.
 [[nodiscard]] bool listens_on_network(const std::string& bind);
+
+/// Binds or connects a socket to an address. Like bind(2), it returns 0, or -1 with errno set.
+using SocketTrial = std::function<int(int socket, const sockaddr* address, socklen_t length)>;
+/// Runs `trial` on a temporary socket of this type. Returns 0 or an errno value: EINVAL if the host is not numeric.
+[[nodiscard]] int try_socket(const Endpoint& at, int type, const SocketTrial& trial);
+/// Returns the error from listening on the port, or an empty string if it is free.
+/// @param bind  a numeric host, `*` or `localhost`
+[[nodiscard]] std::string listening_problem(const std::string& bind, std::uint16_t port);
 
 /// Expands a bind setting, which is a numeric host, `*` or `localhost`. `localhost` expands to 127.0.0.1 and, if
 /// available, ::1, because clients may resolve it to either.

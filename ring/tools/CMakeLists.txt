@@ -6,7 +6,7 @@ add_subdirectory(healing)
 add_subdirectory(signing)
 
 add_library(anel_tools STATIC
-  cli/command_line.cpp cli/commands.cpp cli/files_of_root.cpp cli/listening.cpp cli/this_machine.cpp
+  cli/command_line.cpp cli/commands.cpp cli/files_of_root.cpp cli/this_machine.cpp
   doctor/clock.cpp doctor/keys.cpp doctor/network.cpp doctor/running.cpp doctor/volume.cpp
   status/ask_nodes.cpp status/status_view.cpp
   up/children.cpp up/local_ring.cpp)

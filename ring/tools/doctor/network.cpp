@@ -1,6 +1,5 @@
 #include <fcntl.h>
 #include <fmt/format.h>
-#include <netdb.h>
 #include <sys/socket.h>
 #include <sys/time.h>
 #include <unistd.h>
@@ -9,7 +8,6 @@
 #include <cerrno>
 #include <cstring>
 
-#include "common/descriptor.hpp"
 #include "common/files/privilege.hpp"
 #include "common/lines.hpp"
 #include "common/os/address.hpp"
@@ -19,7 +17,6 @@
 #include "ring/node/settings/own_address.hpp"
 #include "ring/services/keys/key_files.hpp"
 #include "ring/services/replicated/own_log.hpp"
-#include "ring/tools/cli/listening.hpp"
 #include "ring/tools/doctor/checks.hpp"
 #include "ring/tools/doctor/running.hpp"
 #include "ring/tools/status/ask_nodes.hpp"
@@ -31,20 +28,13 @@ namespace {
 /// nodes.
 std::string connecting_problem(const std::string& numeric_address, int timeout_ms) {
     const auto endpoint = parse_endpoint(numeric_address);
-    addrinfo hints{};
-    hints.ai_socktype = SOCK_STREAM;
-    hints.ai_flags = AI_NUMERICHOST | AI_NUMERICSERV;
-    addrinfo* at = nullptr;
-    if (!endpoint || getaddrinfo(endpoint->host.c_str(), std::to_string(endpoint->port).c_str(), &hints, &at) != 0) {
-        return "no address";
-    }
-    const Descriptor socket{::socket(at->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0)};
-    const timeval timeout{timeout_ms / 1000, timeout_ms % 1000 * 1000};
-    (void)::setsockopt(socket.get(), SOL_SOCKET, SO_SNDTIMEO, &timeout, sizeof timeout);
-    const bool connected = ::connect(socket.get(), at->ai_addr, at->ai_addrlen) == 0;
-    const auto problem = connected ? "" : errno == EINPROGRESS ? "no answer" : std::strerror(errno);
-    freeaddrinfo(at);
-    return problem;
+    if (!endpoint || !is_numeric_host(endpoint->host)) return "no address";
+    const int error = try_socket(*endpoint, SOCK_STREAM, [&](int socket, const sockaddr* address, socklen_t length) {
+        const timeval timeout{timeout_ms / 1000, timeout_ms % 1000 * 1000};
+        (void)::setsockopt(socket, SOL_SOCKET, SO_SNDTIMEO, &timeout, sizeof timeout);
+        return ::connect(socket, address, length);
+    });
+    return error == 0 ? "" : error == EINPROGRESS ? "no answer" : std::strerror(error);
 }
 
 /// @param is_elsewhere  the node uses a different folder, so it may not accept this folder's status key

@@ -8,11 +8,11 @@
 
 #include "anel/options.hpp"
 #include "common/lines.hpp"
+#include "common/os/address.hpp"
 #include "common/os/clock.hpp"
 #include "common/reading/named_reader.hpp"
 #include "common/try.hpp"
 #include "ring/tools/cli/commands.hpp"
-#include "ring/tools/cli/listening.hpp"
 #include "ring/tools/read/chosen_source.hpp"
 #include "ring/tools/read/time_text.hpp"
 

@@ -8,8 +8,8 @@
 #include "anel/options.hpp"
 #include "common/limits.hpp"
 #include "common/lines.hpp"
+#include "common/os/address.hpp"
 #include "ring/tools/cli/commands.hpp"
-#include "ring/tools/cli/listening.hpp"
 #include "ring/tools/status/ask_nodes.hpp"
 
 namespace anel::command {
