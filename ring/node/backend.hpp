@@ -20,6 +20,7 @@
 
 namespace anel {
 
+class HealthMonitor;
 struct MonitorParts;
 
 /// Call open() first; only space_check() works without it. Unless noted otherwise, call only from the main thread.
@@ -30,10 +31,6 @@ public:
         NodeId self;          ///< the id that this node has claimed
         OutputFormat format;  ///< the ledger's format, which overrides the configured one
         OutputRotation rotation;
-    };
-    /// The backend's background threads. The destructor stops them.
-    struct Threads {
-        virtual ~Threads() = default;
     };
 
     virtual ~Backend() = default;
@@ -46,7 +43,8 @@ public:
         return {};
     }
     /// Completes startup. From now on, the main loop handles signals.
-    [[nodiscard]] virtual std::unique_ptr<Threads> start_threads(const MonitorParts& monitor) = 0;
+    /// @return null unless the ring has servers to monitor
+    [[nodiscard]] virtual std::unique_ptr<HealthMonitor> finish_startup(const MonitorParts& monitor) = 0;
 
     [[nodiscard]] virtual Ledger& ledger() = 0;
     [[nodiscard]] virtual NodeRegister& nodes() = 0;

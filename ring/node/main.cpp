@@ -51,7 +51,13 @@ Result<std::string> find_own_host(const Settings& settings, const std::string& l
     const ExitOnSignal meanwhile{signals};
     for (const auto until = steady_now() + own_name_timeout;;) {
         auto host = resolve_host(name);
-        if (host || steady_now() > until) return host;
+        if (host) return host;
+        if (steady_now() > until) {
+            return failure(ErrorCode::bad_configuration,
+                           fmt::format("advertise (ANEL_ADVERTISE): {}; set it to a name or address at which other "
+                                       "nodes can reach this node",
+                                       host.error().message()));
+        }
         std::this_thread::sleep_for(std::chrono::milliseconds{200});
     }
 }
@@ -122,26 +128,6 @@ LedgerOptions ledger_options_of(const Settings& settings, FileSystem& files, Sha
     return options;
 }
 
-/// This node's advertised address, and the server address that was used to determine it.
-struct OwnAddress {
-    std::string host;
-    std::string landmark;
-};
-Result<OwnAddress> find_own_address(const Settings& settings, Signals& signals) {
-    const bool finds_address = is_any_host(settings.bind) && settings.advertise.empty();
-    const auto landmark = finds_address ? landmark_of(settings) : std::string{};
-    const auto host = find_own_host(settings, landmark, signals);
-    if (!host) {
-        return failure(
-            ErrorCode::bad_configuration,
-            fmt::format(
-                "advertise (ANEL_ADVERTISE): {}; set it to a name or address at which other nodes can reach this node",
-                host.error().message()));
-    }
-    ANEL_TRY(check_advertise(settings, *host));
-    return OwnAddress{*host, landmark};
-}
-
 /// Owns a node's components until it exits or restarts. They stop in reverse declaration order.
 class RunningNode {
 public:
@@ -156,7 +142,7 @@ public:
         ANEL_TRY(open_backend());
         ANEL_TRY(open_ports());
         const auto history = ANEL_TRY(backend_->ledger().read(Round{}));
-        threads_ = backend_->start_threads({settings_.node.self, report_requests_, context_, key_, health_});
+        monitor_ = backend_->finish_startup({settings_.node.self, report_requests_, context_, key_, health_});
         ledger_queue_.emplace(backend_->ledger(), [this](Result<Input> answer) { answers_.put(std::move(answer)); });
         if (settings_.feed_port != 0) feed_ = ANEL_TRY(OutputFeed::start(context_, feed_options()));
         return run_loop(history);
@@ -183,7 +169,10 @@ private:
     /// Opens the ports. Also starts retention, because the status page shows its state.
     Result<void> open_ports() {
         ANEL_TRY(fit_connections(settings_));
-        const auto address = ANEL_TRY(find_own_address(settings_, signals_));
+        const bool finds_address = is_any_host(settings_.bind) && settings_.advertise.empty();
+        const auto landmark = finds_address ? landmark_of(settings_) : std::string{};
+        const auto own_host = ANEL_TRY(find_own_host(settings_, landmark, signals_));
+        ANEL_TRY(check_advertise(settings_, own_host));
         retention_.emplace(settings_.data, [this, own = settings_](const OutputSettings& stored) mutable {
             own.node.rotation = backend_->rotation_for(stored);
             return warnings_about(own, stored);
@@ -191,10 +180,10 @@ private:
         process_.emplace(ProcessInfo{settings_, Incarnation{random_number()}, moment_now(), sync_us_, feed_metrics_,
                                      [this] { return backend_->warnings(); }, health_, *retention_, power_cut_risk_});
         key_ = ANEL_TRY(new_key_pair());
-        auto options = transport_options(settings_, process_->incarnation, key_, address.host);
+        auto options = transport_options(settings_, process_->incarnation, key_, own_host);
         options.client_keys = backend_->read_keys();
         note_keys(options.client_keys);
-        options.landmark = address.landmark;
+        options.landmark = landmark;
         bind_host_ = options.bind_host;
         transport_ = ANEL_TRY(Transport::open(context_, options));
         ANEL_TRY(backend_->record_address(bind_host_, transport_->registration()));
@@ -325,7 +314,7 @@ private:
     std::unique_ptr<Transport> transport_;
     Mailbox<ReportRequest> report_requests_;
     std::optional<StatusPage> page_;
-    std::unique_ptr<Backend::Threads> threads_;
+    std::unique_ptr<HealthMonitor> monitor_;
     std::optional<LedgerQueue> ledger_queue_;
     std::unique_ptr<OutputFeed> feed_;
 };

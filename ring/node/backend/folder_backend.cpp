@@ -3,6 +3,7 @@
 #include "ring/ledger/register_files.hpp"
 #include "ring/node/backend/backends.hpp"
 #include "ring/services/keys/client_folder.hpp"
+#include "ring/services/status/health_monitor.hpp"
 
 namespace anel {
 namespace {
@@ -18,7 +19,7 @@ public:
         clients_.emplace(options.folder);
         return Opened{self, ledger_->format(), ledger_->rotation()};
     }
-    std::unique_ptr<Threads> start_threads(const MonitorParts&) override { return std::make_unique<Threads>(); }
+    std::unique_ptr<HealthMonitor> finish_startup(const MonitorParts&) override { return nullptr; }
 
     Ledger& ledger() override { return *ledger_; }
     NodeRegister& nodes() override { return *nodes_; }

@@ -35,15 +35,6 @@ Result<OutputRotation> rotation_of_ring(SharedValue& value, const Folders& folde
     return read_rotation(files, folders);
 }
 
-class ReplicatedThreads final : public Backend::Threads {
-public:
-    ReplicatedThreads(const MonitorParts& parts, AskReplicas ask_replicas, AskServers ask_servers)
-        : monitor_{parts, std::move(ask_replicas), std::move(ask_servers)} {}
-
-private:
-    HealthMonitor monitor_;
-};
-
 class ReplicatedBackend final : public Backend {
 public:
     explicit ReplicatedBackend(Settings settings) : settings_{std::move(settings)} {}
@@ -73,10 +64,10 @@ public:
         return in_folder_->register_node(nearby);
     }
 
-    std::unique_ptr<Threads> start_threads(const MonitorParts& monitor) override {
+    std::unique_ptr<HealthMonitor> finish_startup(const MonitorParts& monitor) override {
         exit_on_signal_.reset();
         slow_.reset();
-        return std::make_unique<ReplicatedThreads>(monitor, ask_replicas_, ask_servers_);
+        return std::make_unique<HealthMonitor>(monitor, ask_replicas_, ask_servers_);
     }
 
     Ledger& ledger() override { return *ledger_; }
