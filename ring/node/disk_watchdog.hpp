@@ -23,7 +23,7 @@ public:
     void exit_if_hung(const ExitStatus& status);
 
 private:
-    void run(const std::stop_token& stop);
+    void poll();
 
     DiskWatch watch_;
     std::atomic<bool> is_hung_ = false;

@@ -2,15 +2,16 @@
 // a replica in its data folder.
 #include <fmt/format.h>
 
+#include <atomic>
 #include <future>
 
 #include "common/endpoint.hpp"
 #include "common/os/log.hpp"
+#include "common/os/periodic_thread.hpp"
 #include "common/os/worker.hpp"
 #include "common/try.hpp"
 #include "ring/ledger/register_files.hpp"
 #include "ring/node/backend/backends.hpp"
-#include "ring/node/backend/slow_start.hpp"
 #include "ring/node/settings/own_address.hpp"
 #include "ring/services/replicated/engine.hpp"
 #include "ring/services/replicated/key_sync.hpp"
@@ -41,14 +42,17 @@ public:
 
     Result<Opened> open(const LedgerOptions& options, Signals& signals) override {
         exit_on_signal_.emplace(signals);
-        slow_.emplace("its data folder to be read");
+        const auto log_wait = [this](const std::stop_token&) {
+            log_info("still starting: waiting for {}", awaited_.load());
+        };
+        startup_log_ = periodic_thread("anel-startup", std::chrono::seconds{5}, std::chrono::seconds{30}, log_wait);
         const auto format = ANEL_TRY(open_ledger(options));
-        slow_->waits_for("the servers of ANEL_LEDGER to confirm its node id");
+        awaited_ = "the servers of ANEL_LEDGER to confirm its node id";
         self_ = ANEL_TRY(nodes_->take_id(settings_.id));
-        slow_->waits_for("the ring's keys, from the servers of ANEL_LEDGER");
+        awaited_ = "the ring's keys, from the servers of ANEL_LEDGER";
         key_sync_ = ANEL_TRY(KeySync::start(*keys_, {.folder = settings_.data, .self = self_, .warnings = warnings_}));
         reader_homes_.emplace(*readers_, replica_->folders(), self_);
-        slow_->waits_for("the rest of the log, from the servers of ANEL_LEDGER");
+        awaited_ = "the rest of the log, from the servers of ANEL_LEDGER";
         return Opened{self_, format, rotation_};
     }
 
@@ -66,7 +70,7 @@ public:
 
     std::unique_ptr<HealthMonitor> finish_startup(const MonitorParts& monitor) override {
         exit_on_signal_.reset();
-        slow_.reset();
+        startup_log_ = {};
         return std::make_unique<HealthMonitor>(monitor, ask_replicas_, ask_servers_);
     }
 
@@ -119,7 +123,7 @@ private:
     Result<void> refetch_damaged(const LedgerOptions& options, LedgerId own) {
         std::optional<Engine> engine;
         const auto connect = [&]() -> Result<ReplicatedLog*> {
-            slow_->waits_for("the servers of ANEL_LEDGER, to replace a damaged journal record");
+            awaited_ = "the servers of ANEL_LEDGER, to replace a damaged journal record";
             auto opened = open_engine(*parse_engine_address(settings_.ledger), std::nullopt, options.format);
             if (!opened && opened.error().code != ErrorCode::log_missing) return forward_error(opened);
             return opened && opened->start.id == own ? engine.emplace(std::move(*opened)).log.get() : nullptr;
@@ -150,14 +154,14 @@ private:
         if (own) ANEL_TRY(refetch_damaged(options, *own));
         std::unique_ptr<LocalReplica> replica;
         if (own) replica = ANEL_TRY(LocalReplica::open(replica_options).map_error(with_hint_for_replica));
-        slow_->waits_for("the servers of ANEL_LEDGER");
+        awaited_ = "the servers of ANEL_LEDGER";
         auto engine = ANEL_TRY(open_own_log(*parse_engine_address(settings_.ledger), replica.get(), options.format));
         replica_options.id = engine.start.id;
         replica_options.format = engine.format;
         if (!replica) replica = ANEL_TRY(LocalReplica::open(replica_options));
         rotation_ = ANEL_TRY(rotation_of_ring(*engine.rotation, replica->folders()));
         replica_ = replica.get();
-        slow_->waits_for("the servers of ANEL_LEDGER to accept an entry and return earlier entries");
+        awaited_ = "the servers of ANEL_LEDGER to accept an entry and return earlier entries";
         ledger_ = ANEL_TRY(LogLedger::open(std::move(engine.log), std::move(replica), engine.start,
                                            {.rotation = rotation_, .durable = options.durable}));
         nodes_ = std::move(engine.nodes);
@@ -174,7 +178,8 @@ private:
     NodeId self_{};
     OutputRotation rotation_{};
     std::optional<ExitOnSignal> exit_on_signal_;  ///< active until the main loop starts
-    std::optional<SlowStart> slow_;               ///< active until the main loop starts
+    std::atomic<const char*> awaited_ = "its data folder to be read";
+    std::jthread startup_log_;  ///< logs `awaited_` until the main loop starts
     std::unique_ptr<LogLedger> ledger_;
     LocalReplica* replica_ = nullptr;  ///< owned by the ledger
     std::unique_ptr<NodeRegister> nodes_;

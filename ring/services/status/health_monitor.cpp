@@ -5,7 +5,7 @@
 #include <future>
 
 #include "common/os/log.hpp"
-#include "common/thread_name.hpp"
+#include "common/os/periodic_thread.hpp"
 #include "ring/core/version.hpp"
 #include "ring/transport/metrics_asker.hpp"
 
@@ -35,30 +35,22 @@ HealthMonitor::HealthMonitor(MonitorParts parts, AskReplicas ask_replicas, AskSe
     : parts_{std::move(parts)},
       ask_replicas_{std::move(ask_replicas)},
       ask_servers_{std::move(ask_servers)},
-      thread_{[this](const std::stop_token& stop) { run(stop); }} {}
+      thread_{periodic_thread("anel-health", {}, poll_period, [this](const std::stop_token& stop) { poll(stop); })} {}
 
-void HealthMonitor::run(const std::stop_token& stop) {
-    name_this_thread("anel-health");
-    std::mutex mutex;
-    std::unique_lock lock{mutex};
-    std::condition_variable_any never;
-    while (!stop.stop_requested()) {
-        const auto next_poll = std::chrono::steady_clock::now() + poll_period;
-        const auto before = health_.warnings();
-        health_.saw(ask_replicas_());
-        ask_servers();
-        if (const auto report = ask_loop(stop)) {
-            health_.saw(report->node.durable);
-            ask_outsiders(*report);
-        }
-        parts_.shown.set(health_);
-        const auto warnings = health_.warnings();
-        for (const auto& line : warnings) {
-            if (std::ranges::find(before, line) == before.end()) log_warning("{}", line);
-        }
-        if (warnings.empty() && !before.empty()) log_info("all warnings about servers and other nodes have cleared");
-        never.wait_until(lock, stop, next_poll, [] { return false; });
+void HealthMonitor::poll(const std::stop_token& stop) {
+    const auto before = health_.warnings();
+    health_.saw(ask_replicas_());
+    ask_servers();
+    if (const auto report = ask_loop(stop)) {
+        health_.saw(report->node.durable);
+        ask_outsiders(*report);
     }
+    parts_.shown.set(health_);
+    const auto warnings = health_.warnings();
+    for (const auto& line : warnings) {
+        if (std::ranges::find(before, line) == before.end()) log_warning("{}", line);
+    }
+    if (warnings.empty() && !before.empty()) log_info("all warnings about servers and other nodes have cleared");
 }
 
 std::optional<Report> HealthMonitor::ask_loop(const std::stop_token& stop) const {

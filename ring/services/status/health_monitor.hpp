@@ -2,9 +2,7 @@
 // probes any running nodes that are outside the ring. Each warning is logged when it first appears.
 #pragma once
 
-#include <condition_variable>
 #include <future>
-#include <mutex>
 #include <optional>
 #include <stop_token>
 #include <thread>
@@ -30,7 +28,7 @@ public:
     HealthMonitor(MonitorParts parts, AskReplicas ask_replicas, AskServers ask_servers);
 
 private:
-    void run(const std::stop_token& stop);
+    void poll(const std::stop_token& stop);
     [[nodiscard]] std::optional<Report> ask_loop(const std::stop_token& stop) const;
     /// Asks now and then, and continually while there is a problem. This runs in the background, so that a silent server
     /// does not delay the other polls.
