@@ -18,13 +18,6 @@ constexpr std::uint64_t mib = 1024 * kib;
 constexpr std::uint64_t gib = 1024 * mib;
 constexpr std::uint64_t port_max = 65'535;
 
-template <class Number>
-bool set_number(string_view text, Number& number) {
-    const auto read = parse_number<Number>(text);
-    if (read) number = *read;
-    return read.has_value();
-}
-
 struct Names {
     const char* name;
     const char* environment;
@@ -134,24 +127,22 @@ Setting one_of(Names names, std::vector<std::pair<string_view, Value>> choices, 
     return {names.name, names.environment, std::move(allowed), std::move(help), set, show};
 }
 
-/// Defines a listen address.
-Setting address(Names names, std::string Settings::* field, std::string help) {
-    const auto set = [field](Settings& settings, string_view text) {
+/// Defines a setting that is stored as it was given.
+Setting verbatim(Names names, std::string Settings::* field, bool (*is_valid)(const std::string&), const char* allowed,
+                 const char* help) {
+    const auto set = [field, is_valid](Settings& settings, string_view text) {
         settings.*field = text;
-        return text == "*" || text == "localhost" || is_numeric_host(settings.*field);
+        return is_valid(settings.*field);
     };
     const auto show = [field](const Settings& settings) { return settings.*field; };
-    constexpr auto allowed = "an IP address of this machine, localhost, or * for all interfaces";
-    return {names.name, names.environment, allowed, std::move(help), set, show};
+    return {names.name, names.environment, allowed, help, set, show};
 }
 
-bool set_data(Settings& settings, string_view text) {
-    settings.data = text;
-    return !text.empty() && text.find('\0') == string_view::npos;
-}
+bool is_folder_name(const std::string& text) { return !text.empty() && text.find('\0') == text.npos; }
+bool is_bind_host(const std::string& text) { return text == "*" || text == "localhost" || is_numeric_host(text); }
+bool is_single_host(const std::string& text) { return !is_any_host(text) && parse_endpoint(to_text({text, 1})); }
 
-std::string show_data(const Settings& settings) { return settings.data; }
-
+constexpr auto bind_form = "an IP address of this machine, localhost, or * for all interfaces";
 constexpr auto ledger_form =
     "nats:// or tls://host:port,.../name[?ca=/FILE&cert=/FILE&key=/FILE&creds=/FILE&unchecked]";
 constexpr auto ledger_help =
@@ -163,15 +154,12 @@ bool set_ledger(Settings& settings, string_view text) {
     return address && has_engine(*address);
 }
 
-bool set_advertise(Settings& settings, string_view text) {
-    settings.advertise = text;
-    return !is_any_host(settings.advertise) && parse_endpoint(to_text({settings.advertise, 1})).has_value();
-}
-
 bool set_link_ports(Settings& settings, string_view text) {
     if (text == "0") return true;
     auto& [first, last] = settings.link_ports;
-    return set_number(take_until('-', text), first) && set_number(text, last) && first != 0 && first <= last;
+    first = parse_number<std::uint16_t>(take_until('-', text)).value_or(0);
+    last = parse_number<std::uint16_t>(text).value_or(0);
+    return first != 0 && first <= last;
 }
 
 std::string show_link_ports(const Settings& settings) {
@@ -204,22 +192,22 @@ const std::vector<Setting>& setting_table() {
                "Port for clients; defaults to the first free port from 5000 up"),
         number({"cluster_port", "CLUSTER_PORT"}, {1, port_max}, at(&S::cluster_port),
                "Port for other nodes; defaults to any free port"),
-        {"advertise", "ANEL_ADVERTISE", "a host name or an IP address, without a port",
-         "Address announced to other nodes and clients; defaults to the listen address", set_advertise,
-         [](const Settings& settings) { return settings.advertise; }},
+        verbatim({"advertise", "ANEL_ADVERTISE"}, &S::advertise, is_single_host,
+                 "a host name or an IP address, without a port",
+                 "Address announced to other nodes and clients; defaults to the listen address"),
         number(
             {"nodes_expected", "ANEL_NODES_EXPECTED"}, {0, limits::nodes_max}, at(&S::nodes_expected),
             "Expected number of nodes. With fewer, the ring works but is reported as degraded; 0 disables the check"),
-        {"data", "ANEL_DATA", "a folder", "Data folder, which contains output.txt and the journal", set_data,
-         show_data},
+        verbatim({"data", "ANEL_DATA"}, &S::data, is_folder_name, "a folder",
+                 "Data folder, which contains output.txt and the journal"),
         {"ledger", "ANEL_LEDGER", ledger_form, ledger_help, set_ledger,
          [](const Settings& settings) { return hide_passwords(settings.ledger); }},
-        address({"bind", "ANEL_BIND"}, &S::bind,
-                "Listen address; defaults to localhost, or to all interfaces if --advertise is not local"),
+        verbatim({"bind", "ANEL_BIND"}, &S::bind, is_bind_host, bind_form,
+                 "Listen address; defaults to localhost, or to all interfaces if --advertise is not local"),
         number({"http_port", "ANEL_HTTP_PORT"}, {0, port_max}, at(&S::http_port),
                "HTTP port for the status page, metrics and health checks; 0 disables it"),
-        address({"http_bind", "ANEL_HTTP_BIND"}, &S::http_bind,
-                "HTTP listen address; change it to allow remote access"),
+        verbatim({"http_bind", "ANEL_HTTP_BIND"}, &S::http_bind, is_bind_host, bind_form,
+                 "HTTP listen address; change it to allow remote access"),
         one_of<bool>({"http_search", "ANEL_HTTP_SEARCH"}, {{"on", true}, {"off", false}}, at(&S::http_search),
                      "Whether the status page has a search view"),
         number({"feed_port", "ANEL_FEED_PORT"}, {0, port_max}, at(&S::feed_port),
