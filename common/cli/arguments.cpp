@@ -1,6 +1,7 @@
 #include "common/cli/arguments.hpp"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <boost/program_options/options_description.hpp>
@@ -25,12 +26,6 @@ bool is_long(const Option& option) { return option.name.starts_with("--"); }
 bool is_flag(const Option& option) { return std::holds_alternative<bool*>(option.destination); }
 bool is_list(const Option& option) { return std::holds_alternative<std::vector<std::string>*>(option.destination); }
 tl::unexpected<Error> usage_error(std::string cause) { return failure(ErrorCode::bad_configuration, std::move(cause)); }
-
-std::string choices_of(const Option& option) {
-    std::string list;
-    for (const auto& choice : option.one_of) list += (list.empty() ? "" : ",") + choice;
-    return "{" + list + "}";
-}
 
 /// Consumes leading arguments that Boost would refuse: the operand -5, and the values in `--grep -i` and `--id=`.
 std::vector<po::option> take_verbatim(std::span<const Option> options, std::vector<std::string>& rest) {
@@ -145,7 +140,7 @@ std::string default_of(const Option& option) {
 std::string synopsis_of(const Option& option) {
     auto text = option.name;
     // Omit the value placeholder for aneld's settings, because the next line describes their values.
-    if (!option.one_of.empty()) text += " " + choices_of(option);
+    if (!option.one_of.empty()) text += fmt::format(" {{{}}}", fmt::join(option.one_of, ","));
     else if (!is_flag(option) && option.heading == "Options") text += " " + value_name_of(option);
     return is_list(option) ? text + " ..." : text;
 }

@@ -6,14 +6,14 @@
 #include <algorithm>
 #include <array>
 #include <atomic>
-#include <chrono>
 #include <cstdio>
-#include <ctime>
 #include <mutex>
 
+#include "common/os/clock.hpp"
 #include "common/os/log_writer.hpp"
 #include "common/os/systemd.hpp"
 #include "common/plural.hpp"
+#include "common/utc_time.hpp"
 
 namespace anel {
 namespace {
@@ -32,13 +32,8 @@ const LevelNames& names_of(LogLevel level) { return level_names.at(static_cast<s
 
 /// For example, "2026-03-01T09:30:00.125Z".
 std::string log_time() {
-    const auto now = std::chrono::system_clock::now().time_since_epoch();
-    const auto seconds = std::chrono::floor<std::chrono::seconds>(now);
-    const std::time_t whole = seconds.count();
-    std::tm utc{};
-    ::gmtime_r(&whole, &utc);
-    return fmt::format("{}-{:02}-{:02}T{:02}:{:02}:{:02}.{:03}Z", utc.tm_year + 1900, utc.tm_mon + 1, utc.tm_mday,
-                       utc.tm_hour, utc.tm_min, utc.tm_sec, (now - seconds) / std::chrono::milliseconds{1});
+    const auto text = utc_text(moment_now().wall_us);
+    return text.substr(0, text.find('.') + 4) + 'Z';
 }
 
 std::atomic<std::size_t> lowest_log_level{static_cast<std::size_t>(LogLevel::info)};

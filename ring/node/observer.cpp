@@ -277,22 +277,13 @@ std::optional<std::uint64_t> LogLimit::may_log(Instant now) {
 }
 
 bool Observer::may_change_view(const Input& input) const {
-    return std::visit(
-        Overloaded{
-            [](const ControlArrived& arrived) { return !std::holds_alternative<DurableNotice>(arrived.message); },
-            [&](const LinkArrived& arrived) {
-                const auto* token = std::get_if<Token>(&arrived.message);
-                return token == nullptr ? !std::holds_alternative<HopAck>(arrived.message)
-                                        : phase_ != Phase::operational || epoch_ != token->epoch;
-            },
-            [](const ClientArrived&) { return false; },
-            [](const BecameDurable&) { return false; },
-            [](const FreeSpaceFound&) { return false; },
-            [](const OutputFull&) { return false; },
-            [](const RoundWritten&) { return false; },
-            [](const auto&) { return true; },
-        },
-        input);
+    if (const auto* control = std::get_if<ControlArrived>(&input)) return !is_one_of<DurableNotice>(control->message);
+    if (const auto* link = std::get_if<LinkArrived>(&input)) {
+        const auto* token = std::get_if<Token>(&link->message);
+        if (token == nullptr) return !is_one_of<HopAck>(link->message);
+        return phase_ != Phase::operational || epoch_ != token->epoch;
+    }
+    return !is_one_of<ClientArrived, BecameDurable, FreeSpaceFound, OutputFull, RoundWritten>(input);
 }
 
 void Observer::after(const NodeStatus& status, Moment now) {

@@ -6,6 +6,8 @@
 #include <algorithm>
 #include <limits>
 
+#include "common/descriptor_limit.hpp"
+
 namespace anel {
 namespace {
 
@@ -60,12 +62,9 @@ Result<void> share_memory(Settings& settings) {
 }
 
 Result<std::size_t> connections_that_fit() {
+    allow_all_descriptors();
     rlimit files{};
     getrlimit(RLIMIT_NOFILE, &files);
-    if (files.rlim_cur < files.rlim_max) {
-        files.rlim_cur = files.rlim_max;
-        if (setrlimit(RLIMIT_NOFILE, &files) != 0) getrlimit(RLIMIT_NOFILE, &files);
-    }
     if (files.rlim_cur == RLIM_INFINITY) return std::numeric_limits<std::size_t>::max();
     if (files.rlim_cur < own_files + connections_least) {
         return failure(ErrorCode::bad_configuration,
