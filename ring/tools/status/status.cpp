@@ -215,7 +215,8 @@ int print_pages(const StatusOptions& options, const std::vector<NodeAnswer>& ans
 /// normally learn of that problem from the other nodes. If no node responds, we check the keys in the data folder
 /// directly.
 std::string warnings_of(const std::vector<NodeAnswer>& answers, const std::string& data) {
-    auto lines = warning_of(answers);
+    std::string lines;
+    for (const auto& risk : risks_of(answers)) lines += fmt::format("warning: {}\n", risk);
     if (std::ranges::any_of(answers, [](const NodeAnswer& one) { return one.status.has_value(); })) return lines;
     for (const auto& warning : key_warnings_in(data)) lines += fmt::format("warning: {}\n", warning);
     return lines;

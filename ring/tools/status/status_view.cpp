@@ -236,7 +236,7 @@ static std::vector<std::string> reader_lines(const std::vector<NodeAnswer>& answ
     return lines;
 }
 
-std::string warning_of(const std::vector<NodeAnswer>& answers) {
+std::set<std::string> risks_of(const std::vector<NodeAnswer>& answers) {
     std::set<std::string> warnings;
     for (const auto& answer : answers) {
         if (!answer.status) continue;
@@ -244,9 +244,7 @@ std::string warning_of(const std::vector<NodeAnswer>& answers) {
             warnings.insert("anyone on the network can write; create a key with anel key new");
         if (const auto risk = field_of(*answer.status, "power_cut_risk"); risk != "-") warnings.insert(risk);
     }
-    std::string lines;
-    for (const auto& warning : warnings) lines += fmt::format("warning: {}\n", warning);
-    return lines;
+    return warnings;
 }
 
 std::vector<std::string> table_of(const std::vector<NodeAnswer>& answers) {

@@ -3,6 +3,7 @@
 
 #include <nlohmann/json.hpp>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -53,7 +54,7 @@ struct Health {
 [[nodiscard]] Health health_of(const std::vector<NodeAnswer>& answers);
 /// Returns the table's heading and one row per node, followed by versions, settings, named readers and warnings.
 [[nodiscard]] std::vector<std::string> table_of(const std::vector<NodeAnswer>& answers);
-/// Returns a warning if any node accepts remote clients without a key, and otherwise an empty string.
-[[nodiscard]] std::string warning_of(const std::vector<NodeAnswer>& answers);
+/// Returns the warnings that do not affect health: an open port, or a folder that is unsafe on power loss.
+[[nodiscard]] std::set<std::string> risks_of(const std::vector<NodeAnswer>& answers);
 
 }  // namespace anel::command

@@ -7,7 +7,6 @@
 
 #include "anel/options.hpp"
 #include "common/limits.hpp"
-#include "common/lines.hpp"
 #include "common/os/address.hpp"
 #include "ring/tools/cli/commands.hpp"
 #include "ring/tools/status/ask_nodes.hpp"
@@ -101,7 +100,6 @@ std::string LocalRing::start_node(std::uint64_t node) {
         {"ANEL_HOP_DELAY_MS", std::to_string(options_.hop_delay_ms)}};
     if (!options_.format.empty()) environment["ANEL_FORMAT"] = options_.format;
     if (!options_.mode.empty()) environment["ANEL_MODE"] = options_.mode;
-    if (options_.output_bytes != 0) environment["ANEL_OUTPUT_BYTES"] = std::to_string(options_.output_bytes);
     return children_.start({fmt::format("node {}", node),
                             {(program_folder() / "aneld").string()},
                             environment,
@@ -122,11 +120,9 @@ bool LocalRing::wait_serving(std::chrono::milliseconds timeout,
 
 std::set<std::string> LocalRing::warnings() const {
     const auto answers = ask_all(*client::parse_nodes(addresses()), 300, {options_.data});
-    std::set<std::string> lines;
-    const auto risks = warning_of(answers);
-    for (std::string_view rest = risks; !rest.empty();) lines.emplace(take_until('\n', rest));
+    auto lines = risks_of(answers);
     for (const auto& answer : answers) {
-        for (const auto& line : warnings_of(answer)) lines.insert("warning: " + line);
+        for (const auto& line : warnings_of(answer)) lines.insert(line);
     }
     return lines;
 }

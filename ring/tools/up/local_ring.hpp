@@ -31,8 +31,7 @@ public:
         std::filesystem::path data{};
         std::filesystem::path logs{};
         std::uint64_t hop_delay_ms = 0;
-        std::uint64_t output_bytes = 0;  ///< the rotation size; if 0, taken from the environment
-        std::string mode{};              ///< if empty, taken from the environment
+        std::string mode{};  ///< if empty, taken from the environment
     };
     LocalRing(Options options, Children& children);
 
@@ -44,7 +43,7 @@ public:
     /// Returns true once every node accepts pushes. Gives up on a signal, on timeout, or if all nodes exit. Calls
     /// `ended` for each child that exits in the meantime.
     bool wait_serving(std::chrono::milliseconds timeout, const std::function<void(const Children::Child&)>& ended);
-    /// Returns the nodes' current warnings, each as a line that begins with "warning: ".
+    /// Returns the nodes' current warnings.
     [[nodiscard]] std::set<std::string> warnings() const;
     /// Returns the client addresses, for example "127.0.0.1:5001..5005".
     [[nodiscard]] std::string addresses() const;

@@ -247,7 +247,7 @@ private:
     /// Prints each warning of the nodes once.
     void show_warnings() {
         if (steady_clock::now() < check_warnings_at_) return;
-        for (const auto& line : ring_.warnings()) notices_.show(line);
+        for (const auto& line : ring_.warnings()) notices_.show("warning: " + line);
         check_warnings_at_ = steady_clock::now() + warnings_interval;
     }
 
