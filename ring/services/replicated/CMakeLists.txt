@@ -1,5 +1,5 @@
 # The engines that can store a log on several machines. Each folder adds its own files and libraries to this target.
-add_library(ring_engines STATIC engine.cpp engine_address.cpp warnings.cpp)
+add_library(ring_engines STATIC engine_address.cpp warnings.cpp)
 target_link_libraries(ring_engines PUBLIC anel_common ring_core PRIVATE fmt::fmt)
 add_subdirectory(nats)
 

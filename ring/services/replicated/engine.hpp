@@ -42,7 +42,9 @@ struct Engine {
 };
 
 /// Whether an engine supports the address's scheme.
-[[nodiscard]] bool has_engine(const EngineAddress& address);
+[[nodiscard]] inline bool has_engine(const EngineAddress& address) {
+    return address.scheme == "nats" || address.scheme == "tls";
+}
 
 struct ServersFound {
     std::string warnings;            ///< empty if there are no problems

@@ -1,4 +1,4 @@
-// The entry points and shared constants of the NATS JetStream engine.
+// The names and limits of the NATS JetStream engine.
 #pragma once
 
 #include <fmt/format.h>
@@ -33,12 +33,5 @@ inline constexpr auto how_to_free_space =
 [[nodiscard]] inline tl::unexpected<Error> wrong_ledger(const std::string& cause, Hint hint = {}) {
     return failure(ErrorCode::bad_configuration, "ledger (ANEL_LEDGER): " + cause, std::move(hint));
 }
-
-/// Implements check_servers().
-[[nodiscard]] Result<ServersFound> check_nats_servers(const EngineAddress& address);
-
-/// Implements open_engine().
-[[nodiscard]] Result<Engine> open_nats(const EngineAddress& address, const std::optional<LogStart>& new_log,
-                                       OutputFormat format);
 
 }  // namespace anel

@@ -65,7 +65,7 @@ Result<void> try_new_stream(NatsConnection& connection, const EngineAddress& add
 
 }  // namespace
 
-Result<ServersFound> check_nats_servers(const EngineAddress& address) {
+Result<ServersFound> check_servers(const EngineAddress& address) {
     ANEL_TRY(check_hosts(address));
     NatsConnection connection{address, std::make_shared<Warnings>(), doctor_timeout};
     ANEL_TRY(check_connection(connection, address));

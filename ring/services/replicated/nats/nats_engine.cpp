@@ -139,7 +139,7 @@ private:
 
 }  // namespace
 
-Result<Engine> open_nats(const EngineAddress& address, const std::optional<LogStart>& new_log, OutputFormat format) {
+Result<Engine> open_engine(const EngineAddress& address, const std::optional<LogStart>& new_log, OutputFormat format) {
     ANEL_TRY(check_hosts(address));
     Engine engine;
     engine.warnings =

@@ -9,9 +9,9 @@ constexpr auto built_without =
 
 }  // namespace
 
-Result<ServersFound> check_nats_servers(const EngineAddress&) { return wrong_ledger(built_without); }
+Result<ServersFound> check_servers(const EngineAddress&) { return wrong_ledger(built_without); }
 
-Result<Engine> open_nats(const EngineAddress&, const std::optional<LogStart>&, OutputFormat) {
+Result<Engine> open_engine(const EngineAddress&, const std::optional<LogStart>&, OutputFormat) {
     return wrong_ledger(built_without);
 }
 
