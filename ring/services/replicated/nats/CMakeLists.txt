@@ -1,4 +1,4 @@
-target_sources(ring_engines PRIVATE nats_replicas.cpp nats_text.cpp)
+target_sources(ring_engines PRIVATE nats_text.cpp)
 target_link_libraries(ring_engines PUBLIC nlohmann_json::nlohmann_json)
 
 find_path(NATS_INCLUDE_DIR nats/nats.h)

@@ -13,7 +13,6 @@
 #include "common/thread_name.hpp"
 #include "common/try.hpp"
 #include "ring/services/replicated/nats/nats.hpp"
-#include "ring/services/replicated/nats/nats_replicas.hpp"
 
 namespace anel {
 namespace {
@@ -73,12 +72,12 @@ std::optional<Error> fault_of(const ServerFacts& server) {
 }
 
 std::optional<Error> lack_of_replicas(const EngineAddress& address, const std::optional<StreamFacts>& stream) {
-    if ((stream ? stream->replicas : replicas_for(address)) >= nats_servers_least) return {};
+    if ((stream ? stream->copies.wanted : replicas_for(address)) >= nats_servers_least) return {};
     if (!stream) {
         return unsafe("the ledger would be stored on only one disk",
                       fmt::format("specify at least {} servers, {}", nats_servers_least, unless));
     }
-    return unsafe(fmt::format("the stream {} has too few replicas ({})", stream_of(address), stream->replicas),
+    return unsafe(fmt::format("the stream {} has too few replicas ({})", stream_of(address), stream->copies.wanted),
                   fmt::format("it needs at least {}", nats_servers_least));
 }
 
@@ -97,8 +96,9 @@ ServersVerdict judge_servers(NatsPages& pages, const EngineAddress& address, con
     read.add(pages, address.servers);
     std::set<std::string> that_matter;
     std::vector<std::string> unknown;
-    if (stream && !stream->copies.empty()) {
-        for (const auto& copy : stream->copies) that_matter.insert(copy.server);
+    if (stream && !stream->copies.leader.empty()) {
+        that_matter.insert(stream->copies.leader);
+        for (const auto& replica : stream->copies.replicas) that_matter.insert(replica.server);
     } else {
         for (const auto& one : read.by_name) that_matter.insert(one.first);
         if (!read.silent.empty()) unknown.emplace_back("some servers in ANEL_LEDGER");
@@ -153,7 +153,7 @@ ServerHealth ServerSurvey::ask_one(const std::string& server, NatsLogin& login) 
     if (const auto refusal = socket.refusal(); !refusal.empty())
         health.keys_hidden = "the replicas of the key stream cannot be checked, because " + refusal;
     else if (const auto info = response->pop_answer(std::chrono::steady_clock::now() + timeout))
-        health.keys = log_replicas_of(info->body);
+        health.keys = log_replicas_of(*info);
     return health;
 }
 

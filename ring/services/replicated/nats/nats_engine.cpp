@@ -11,7 +11,6 @@
 #include "ring/services/replicated/nats/nats_check.hpp"
 #include "ring/services/replicated/nats/nats_log.hpp"
 #include "ring/services/replicated/nats/nats_register.hpp"
-#include "ring/services/replicated/nats/nats_replicas.hpp"
 #include "ring/services/replicated/nats/nats_value.hpp"
 #include "ring/services/replicated/nats/nats_watch.hpp"
 
@@ -169,7 +168,7 @@ Result<Engine> open_engine(const EngineAddress& address, const std::optional<Log
     engine.watch = std::make_shared<NatsWatch>(second, address);
     engine.ask_replicas = [second] {
         const auto info = second->recent_log_info();
-        return info ? log_replicas_of(info->body) : std::nullopt;
+        return info ? log_replicas_of(*info) : std::nullopt;
     };
     engine.ask_servers = [second, survey = std::make_shared<ServerSurvey>(*second, address)] { return survey->ask(); };
     return engine;

@@ -1,7 +1,6 @@
 #include "ring/services/replicated/nats/nats_probe.hpp"
 
 #include "ring/services/replicated/nats/nats.hpp"
-#include "ring/services/replicated/nats/nats_replicas.hpp"
 
 namespace anel {
 
@@ -44,7 +43,7 @@ NatsProbe::Response NatsProbe::ask(NatsSocket& socket, const NatsOutgoing& reque
 NatsReach NatsProbe::result(NatsQueue::Time until) {
     NatsReach reach;
     if (const auto info = log_(until)) {
-        const auto replicas = log_replicas_of(info->body);
+        const auto replicas = log_replicas_of(*info);
         reach.log = replicas ? replicas->has_quorum() : info->error_code == JetStreamAnswer::no_such_stream;
         reach.leader = replicas ? replicas->leader + " " + replicas->leader_since : "";
     }

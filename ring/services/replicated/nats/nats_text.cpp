@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <array>
+#include <chrono>
 #include <sstream>
 
 #include "common/base64.hpp"
@@ -49,6 +50,18 @@ std::vector<std::string> lossy_settings_in(const nlohmann::json& config) {
             found.push_back(fmt::format("{} = {}", name, value));
     }
     return found;
+}
+
+LogReplicas::Replica replica_in(const nlohmann::json& peer) {
+    // The leader polls each replica once a second, but takes much longer than this to report it as `offline`.
+    constexpr std::chrono::milliseconds replica_silent_max{2500};
+    // `active` is 0 for a replica that this leader has never heard from.
+    const std::chrono::nanoseconds silent{number_in(peer, "active")};
+    const bool is_current = member(peer, "current") == true;
+    const bool is_unheard = silent > replica_silent_max || (silent.count() == 0 && !is_current);
+    return {.server = text_in(peer, "name"),
+            .is_away = member(peer, "offline") == true || is_unheard,
+            .lack = is_current ? 0 : std::max<std::uint64_t>(number_in(peer, "lag"), 1)};
 }
 
 /// Empty if there is no such header.
@@ -147,16 +160,23 @@ std::optional<StreamFacts> stream_facts_of(const JetStreamAnswer& info) {
     if (!info.error.empty() || !config.is_object() || !state.is_object()) return std::nullopt;
     StreamFacts stream;
     stream.description = text_in(config, "description");
-    stream.replicas = number_in(config, "num_replicas");
     stream.lossy_settings = lossy_settings_in(config);
     stream.range = {std::max<std::uint64_t>(number_in(state, "first_seq"), 1), number_in(state, "last_seq")};
-    const auto leader = text_in(cluster, "leader");
-    stream.has_leader = !leader.empty() || stream.replicas == 1;
-    if (!leader.empty()) stream.copies.push_back({leader, true});
-    for (const auto& other : member(cluster, "replicas")) {
-        stream.copies.push_back({text_in(other, "name"), member(other, "current") == true});
-    }
+    stream.copies.wanted = number_in(config, "num_replicas");
+    stream.copies.last = stream.range.last;
+    stream.copies.stream = text_in(config, "name");
+    stream.copies.leader = text_in(cluster, "leader");
+    stream.copies.leader_since = text_in(cluster, "leader_since");
+    for (const auto& peer : member(cluster, "replicas")) stream.copies.replicas.push_back(replica_in(peer));
+    stream.has_leader = !stream.copies.leader.empty() || stream.copies.wanted == 1;
     return stream;
+}
+
+std::optional<LogReplicas> log_replicas_of(const JetStreamAnswer& info) {
+    const auto stream = stream_facts_of(info);
+    if (!stream || !stream->has_leader) return std::nullopt;
+    if (stream->copies.wanted != 1) return stream->copies;
+    return LogReplicas{.wanted = 1, .last = stream->copies.last, .replicas = {}, .stream = stream->copies.stream};
 }
 
 Result<StreamDescription> description_of(const StreamFacts& stream, const EngineAddress& address) {

@@ -56,20 +56,17 @@ struct JetStreamAnswer {
 
 /// A STREAM.INFO response.
 struct StreamFacts {
-    struct Copy {
-        std::string server;    ///< the server's name
-        bool current = false;  ///< the replica was recently active and has all entries
-    };
     std::string description;
-    std::uint64_t replicas = 0;  ///< the configured number of replicas
     ReplicatedLog::Range range;
-    bool has_leader = false;   ///< if false, the range may be stale and the replica list incomplete
-    std::vector<Copy> copies;  ///< the leader comes first; empty on a standalone server
+    bool has_leader = false;  ///< if false, the range may be stale and the replica list incomplete
+    LogReplicas copies;
     /// Settings that discard entries sooner than Anel's defaults, such as "max_msgs = 1000".
     std::vector<std::string> lossy_settings;
 };
 /// Returns nullopt for an error response.
 [[nodiscard]] std::optional<StreamFacts> stream_facts_of(const JetStreamAnswer& info);
+/// Returns nullopt for an error response, or if the stream has no leader.
+[[nodiscard]] std::optional<LogReplicas> log_replicas_of(const JetStreamAnswer& info);
 
 /// Fails with `bad_configuration` if the stream is not a ledger or has a different layout version.
 [[nodiscard]] Result<StreamDescription> description_of(const StreamFacts& stream, const EngineAddress& address);
