@@ -33,12 +33,18 @@ struct PagesRead {
     std::vector<std::string> silent;  ///< an error message for each page that could not be read
 
     void add(NatsPages& pages, const std::vector<std::string>& servers) {
-        std::vector<Endpoint> endpoints;
+        std::vector<std::future<Result<ServerFacts>>> answers;
         for (const auto& server : servers) {
             const auto endpoint = endpoint_of(server);
-            if (endpoint && asked.insert(to_text(*endpoint)).second) endpoints.push_back(*endpoint);
+            if (!endpoint || !asked.insert(to_text(*endpoint)).second) continue;
+            // If no thread can be started, the request runs on the calling thread.
+            answers.push_back(std::async([&pages, at = *endpoint] {
+                name_this_thread("anel-nats-check");
+                return pages.facts_of(at);
+            }));
         }
-        for (const auto& facts : pages.ask(endpoints)) {
+        for (auto& answer : answers) {
+            const auto facts = answer.get();
             if (facts) by_name.emplace(facts->name, *facts);
             else silent.push_back(facts.error().message());
         }

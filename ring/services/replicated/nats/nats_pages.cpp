@@ -2,9 +2,6 @@
 
 #include <fmt/format.h>
 
-#include <future>
-
-#include "common/thread_name.hpp"
 #include "common/try.hpp"
 #include "ring/services/replicated/nats/nats_connection.hpp"
 
@@ -21,20 +18,6 @@ Endpoint monitoring_port_of(const Endpoint& server) {
 }
 
 }  // namespace
-
-std::vector<Result<ServerFacts>> NatsPages::ask(const std::vector<Endpoint>& servers) {
-    std::vector<std::future<Result<ServerFacts>>> asked;
-    for (const auto& server : servers) {
-        // If no thread can be started, the request runs on the calling thread.
-        asked.push_back(std::async([this, &server] {
-            name_this_thread("anel-nats-check");
-            return facts_of(server);
-        }));
-    }
-    std::vector<Result<ServerFacts>> answers;
-    for (auto& one : asked) answers.push_back(one.get());
-    return answers;
-}
 
 Result<ServerFacts> NatsPages::facts_of(const Endpoint& server) {
     const auto at = monitoring_port_of(server);

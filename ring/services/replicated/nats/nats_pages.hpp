@@ -4,7 +4,6 @@
 #include <mutex>
 #include <set>
 #include <string>
-#include <vector>
 
 #include "common/endpoint.hpp"
 #include "common/http/client.hpp"
@@ -23,21 +22,20 @@ public:
     /// @param connection  provides the servers' latency; must outlive this object
     NatsPages(std::string ca, const NatsConnection& connection) : http_{std::move(ca)}, connection_{connection} {}
 
-    /// Queries all servers in parallel, which takes at most a few seconds. Returns one result per server.
-    /// @param servers  their client addresses
-    [[nodiscard]] std::vector<Result<ServerFacts>> ask(const std::vector<Endpoint>& servers);
+    /// Reads `/jsz` and `/varz`, which takes at most a few seconds.
+    /// @param server  its client address
+    [[nodiscard]] Result<ServerFacts> facts_of(const Endpoint& server);
     /// Reads `/healthz`, and the name from `/varz`.
     [[nodiscard]] ServerHealth health_of(const Endpoint& server);
 
 private:
-    [[nodiscard]] Result<ServerFacts> facts_of(const Endpoint& server);
     [[nodiscard]] Result<HttpResponse> fetch(const Endpoint& at, const char* path);
     /// Returns the page's body if its status is 200.
     [[nodiscard]] Result<std::string> get(const Endpoint& at, const char* path);
 
     HttpClient http_;
     const NatsConnection& connection_;
-    std::mutex mutex_;  ///< guards `with_tls_`, because ask() has a thread for each server
+    std::mutex mutex_;  ///< guards `with_tls_`, because the servers are queried in parallel
     std::set<std::string> with_tls_;
 };
 
