@@ -70,71 +70,61 @@ Result<void> check_no_node_lives(NatsRegister& nodes, const EngineAddress& addre
                    "see reference/machines.md, \"If the servers lose the log\"");
 }
 
-/// Polls until the stream exists and passes the safety checks.
-class StreamSearch {
-public:
-    /// @param new_log  the description for a new stream, or nullopt if the stream must already exist
-    /// @param may_make  called before the stream is created; return an error to prevent that
-    StreamSearch(NatsConnection& connection, const EngineAddress& address, std::optional<StreamDescription> new_log,
-                 std::function<Result<void>()> may_make)
-        : connection_{connection},
-          address_{address},
-          new_log_{new_log},
-          may_make_{std::move(may_make)},
-          pages_{address.ca, connection} {}
+/// @param denials  the number of consecutive "not found" responses
+tl::unexpected<Error> stream_not_found(const EngineAddress& address, int denials) {
+    const auto text = fmt::format("the servers have no ledger {}", address.name);
+    if (denials < denials_to_believe) return failure(ErrorCode::unreachable, text);
+    return failure(ErrorCode::log_missing,
+                   fmt::format("ledger (ANEL_LEDGER): {}, but this node's folder belongs to a replicated ledger", text),
+                   fmt::format("check the name. If it is correct, {}", keep_this_folder));
+}
 
-    Result<StreamDescription> refresh() {
-        const auto denials = std::exchange(denials_, 0);
-        ANEL_TRY(check_connection(connection_, address_));
-        const auto stream = ANEL_TRY(ask_for_stream(connection_, address_));
-        if (!stream && !new_log_) return denied(denials + 1);
-        if (!address_.unchecked) {
-            const auto verdict = judge_servers(pages_, address_, stream);
+/// Asks the servers to create the stream. Always returns an error so that the caller polls again, because another
+/// node may have created the stream first with a different ledger.
+tl::unexpected<Error> make_stream(NatsConnection& connection, const EngineAddress& address,
+                                  const StreamDescription& about) {
+    const nlohmann::json config{{"name", stream_of(address)},
+                                {"description", to_text(about)},
+                                {"subjects", nlohmann::json::array({log_subject_of(address, about.start.id)})},
+                                {"storage", "file"},
+                                {"num_replicas", replicas_for(address)},
+                                {"max_bytes", nats_log_bytes},
+                                {"discard", "old"},
+                                {"deny_delete", true},
+                                {"deny_purge", true}};
+    const auto answer = connection.ask("STREAM.CREATE." + stream_of(address), config, 2s);
+    if (answer && answer->is_refusal()) return tl::unexpected{refusal_in(*answer)};
+    const auto permitted = connection.try_subjects({"$JS.API.STREAM.CREATE." + stream_of(address)}, {});
+    if (!permitted) return tl::unexpected{permitted.error()};
+    return failure(ErrorCode::unreachable, "the servers have not created the ledger's stream yet");
+}
+
+/// Polls until the stream exists and passes the safety checks.
+/// @param new_log  the description for a new stream, or nullopt if the stream must already exist
+/// @param may_make  called before the stream is created; return an error to prevent that
+Result<StreamDescription> find_stream(NatsConnection& connection, const EngineAddress& address,
+                                      const std::optional<StreamDescription>& new_log,
+                                      const std::function<Result<void>()>& may_make) {
+    NatsPages pages{address.ca, connection};
+    int denials = 0;
+    return keep_trying(connection.warnings(), [&]() -> Result<StreamDescription> {
+        const auto earlier_denials = std::exchange(denials, 0);
+        ANEL_TRY(check_connection(connection, address));
+        const auto stream = ANEL_TRY(ask_for_stream(connection, address));
+        if (!stream && !new_log) {
+            denials = earlier_denials + 1;
+            return stream_not_found(address, denials);
+        }
+        if (!address.unchecked) {
+            const auto verdict = judge_servers(pages, address, stream);
             if (verdict.unsafe) return wrong_ledger(verdict.unsafe->cause, verdict.unsafe->hint);
             if (verdict.none_says) return failure(ErrorCode::unreachable, verdict.unknown);
         }
-        if (stream) return description_of(*stream, address_);
-        ANEL_TRY(may_make_());
-        return make_stream();
-    }
-
-private:
-    tl::unexpected<Error> denied(int denials) {
-        denials_ = denials;
-        const auto text = fmt::format("the servers have no ledger {}", address_.name);
-        if (denials < denials_to_believe) return failure(ErrorCode::unreachable, text);
-        return failure(
-            ErrorCode::log_missing,
-            fmt::format("ledger (ANEL_LEDGER): {}, but this node's folder belongs to a replicated ledger", text),
-            fmt::format("check the name. If it is correct, {}", keep_this_folder));
-    }
-
-    /// Asks the servers to create the stream. Always returns an error so that the caller polls again, because another
-    /// node may have created the stream first with a different ledger.
-    tl::unexpected<Error> make_stream() {
-        const nlohmann::json config{{"name", stream_of(address_)},
-                                    {"description", to_text(*new_log_)},
-                                    {"subjects", nlohmann::json::array({log_subject_of(address_, new_log_->start.id)})},
-                                    {"storage", "file"},
-                                    {"num_replicas", replicas_for(address_)},
-                                    {"max_bytes", nats_log_bytes},
-                                    {"discard", "old"},
-                                    {"deny_delete", true},
-                                    {"deny_purge", true}};
-        const auto answer = connection_.ask("STREAM.CREATE." + stream_of(address_), config, 2s);
-        if (answer && answer->is_refusal()) return tl::unexpected{refusal_in(*answer)};
-        const auto permitted = connection_.try_subjects({"$JS.API.STREAM.CREATE." + stream_of(address_)}, {});
-        if (!permitted) return tl::unexpected{permitted.error()};
-        return failure(ErrorCode::unreachable, "the servers have not created the ledger's stream yet");
-    }
-
-    NatsConnection& connection_;
-    const EngineAddress& address_;
-    std::optional<StreamDescription> new_log_;
-    std::function<Result<void>()> may_make_;
-    NatsPages pages_;
-    int denials_ = 0;  ///< consecutive "not found" responses
-};
+        if (stream) return description_of(*stream, address);
+        ANEL_TRY(may_make());
+        return make_stream(connection, address, *new_log);
+    });
+}
 
 }  // namespace
 
@@ -151,8 +141,7 @@ Result<Engine> open_engine(const EngineAddress& address, const std::optional<Log
         return open_second().and_then([&] { return check_no_node_lives(*other.nodes, address); });
     };
     const auto described = new_log ? std::optional{StreamDescription{*new_log, format}} : std::nullopt;
-    StreamSearch search{*for_log, address, described, may_make};
-    const auto about = ANEL_TRY(keep_trying(*engine.warnings, [&] { return search.refresh(); }));
+    const auto about = ANEL_TRY(find_stream(*for_log, address, described, may_make));
     engine.format = about.format;
     engine.start = about.start;
     ANEL_TRY(keep_trying(*engine.warnings, open_second));
@@ -165,7 +154,7 @@ Result<Engine> open_engine(const EngineAddress& address, const std::optional<Log
     engine.keys = std::make_unique<NatsValue>(second, address, about.start.id, "");
     engine.rotation = std::make_unique<NatsValue>(second, address, about.start.id, "-rotation");
     engine.readers = std::make_unique<NatsValue>(second, address, about.start.id, "-readers");
-    engine.watch = std::make_shared<NatsWatch>(second, address);
+    engine.watch = std::make_shared<std::jthread>(watch_servers, second, address);
     engine.ask_replicas = [second] {
         const auto info = second->recent_log_info();
         return info ? log_replicas_of(*info) : std::nullopt;

@@ -3,26 +3,14 @@
 #pragma once
 
 #include <memory>
-#include <thread>
+#include <stop_token>
 
 #include "ring/services/replicated/nats/nats_check.hpp"
 
 namespace anel {
 
-/// Reports problems through the connection's warnings.
-class NatsWatch {
-public:
-    NatsWatch(std::shared_ptr<NatsConnection> connection, EngineAddress address);
-
-private:
-    void run(const std::stop_token& stop);
-    void refresh();
-
-    std::shared_ptr<NatsConnection> connection_;
-    EngineAddress address_;
-    NatsPages pages_;
-    bool all_said_ = true;  ///< whether all servers reported their settings in the last poll
-    std::jthread thread_;   ///< declared last because it uses the other members
-};
+/// Runs until it is stopped, and reports problems through the connection's warnings.
+void watch_servers(const std::stop_token& stop, const std::shared_ptr<NatsConnection>& connection,
+                   const EngineAddress& address);
 
 }  // namespace anel
