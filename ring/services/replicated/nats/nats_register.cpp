@@ -33,26 +33,16 @@ NatsRegister::NatsRegister(std::shared_ptr<NatsConnection> connection, std::stri
 void NatsRegister::run(const std::stop_token& stop) {
     name_this_thread("anel-register");
     auto announced_at = Clock::time_point{};
-    std::unique_lock lock{mutex_};
     while (!stop.stop_requested()) {
         const auto now = Clock::now();
-        if (self_ && (has_news_ || now >= announced_at + announce_interval)) {
-            has_news_ = false;
+        if (has_news_.exchange(false) || now >= announced_at + announce_interval) {
             announced_at = now;
-            lock.unlock();
             announce("lives");
-            lock.lock();
         }
-        if (std::exchange(beats_now_, false) && self_) {
-            lock.unlock();
-            announce("beats");
-            lock.lock();
-        }
-        lock.unlock();
-        const auto came = subscriber_.next(news_within);
-        lock.lock();
-        if (came) take(text_of(came.get()));
+        if (beats_now_.exchange(false)) announce("beats");
+        if (const auto came = subscriber_.next(news_within)) take(text_of(came.get()));
     }
+    std::unique_lock lock{mutex_};
     own_.incarnation = {};  // clear the incarnation, so that other nodes do not mistake this for a graceful exit
     lock.unlock();
     announce("leaves");
@@ -72,6 +62,7 @@ void NatsRegister::take(std::string_view text) {
     const auto announcement = parse_announcement(text);
     if (!announcement) return;
     const auto& [what, node, number, registration, ledger] = *announcement;
+    const std::lock_guard lock{mutex_};
     if (ledger_ && ledger != *ledger_) return;
     heard_something_.notify_all();
     if (what == "beats") {
@@ -152,7 +143,7 @@ Result<void> NatsRegister::register_node(const Registration& own) {
     if (!self_) return {};  // this node has deregistered
     if (lost_)
         return failure(ErrorCode::id_taken, fmt::format("id = {}: also used by another running node", self_->value));
-    has_news_ = has_news_ || !(own_ == own);
+    if (own_ != own) has_news_ = true;
     own_ = own;
     return {};
 }
@@ -176,16 +167,6 @@ const Registrations& NatsRegister::refresh() {
     }
     if (self_ && !own_.nodes.empty()) known_.emplace(*self_, own_);
     return known_;
-}
-
-void NatsRegister::heartbeat() {
-    const std::lock_guard lock{mutex_};
-    beats_now_ = true;
-}
-
-std::uint64_t NatsRegister::beats() const {
-    const std::lock_guard lock{mutex_};
-    return beats_;
 }
 
 }  // namespace anel

@@ -2,6 +2,7 @@
 // seconds of silence. Its ring neighbours detect a failure much sooner through their links.
 #pragma once
 
+#include <atomic>
 #include <condition_variable>
 #include <mutex>
 #include <thread>
@@ -35,8 +36,8 @@ public:
     [[nodiscard]] const Registrations& known() const override { return known_; }
     [[nodiscard]] int descriptor() const override { return changes_.descriptor(); }
     [[nodiscard]] bool take_changes() override { return !changes_.take().empty(); }
-    void heartbeat() override;
-    [[nodiscard]] std::uint64_t beats() const override;
+    void heartbeat() override { beats_now_ = true; }
+    [[nodiscard]] std::uint64_t beats() const override { return beats_; }
 
 private:
     using Clock = std::chrono::steady_clock;
@@ -57,7 +58,7 @@ private:
     std::shared_ptr<NatsConnection> connection_;
     NatsSubscriber subscriber_;
     Mailbox<std::monostate> changes_;  ///< another node has registered, come back, or left
-    mutable std::mutex mutex_;         ///< guards all members except `known_`
+    mutable std::mutex mutex_;         ///< guards all members except `known_` and the atomics
     std::condition_variable heard_something_;
     std::map<NodeId, Heard> heard_;       ///< announcements from other nodes
     std::map<NodeId, Incarnation> left_;  ///< the last incarnation of each id to deregister
@@ -67,11 +68,11 @@ private:
     std::optional<std::uint64_t> heard_all_on_;
     std::optional<NodeId> self_;
     Registration own_;
-    bool has_news_ = false;   ///< an announcement is due immediately
-    bool beats_now_ = false;  ///< a heartbeat is due immediately
-    bool claimed_ = false;    ///< the server has echoed our claim for the id
-    bool lost_ = false;       ///< another node claimed the same id and won
-    std::uint64_t beats_ = 0;
+    std::atomic<bool> has_news_ = false;   ///< an announcement is due immediately
+    std::atomic<bool> beats_now_ = false;  ///< a heartbeat is due immediately
+    bool claimed_ = false;                 ///< the server has echoed our claim for the id
+    bool lost_ = false;                    ///< another node claimed the same id and won
+    std::atomic<std::uint64_t> beats_ = 0;
     Registrations known_;  ///< used only by the main loop
     std::jthread thread_;  ///< declared last because it uses the other members
 };
