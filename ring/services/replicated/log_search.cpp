@@ -71,33 +71,20 @@ MaybeFound LogSearch::find_entry(std::uint64_t position, std::uint64_t end, cons
     return std::nullopt;
 }
 
-Result<bool> LogSearch::is_continued(const LogLink& link, std::uint64_t end) {
-    const auto continues = [&](const FoundEntry& found) { return found.entry.continues(link); };
-    return ANEL_TRY(find_entry(link.position + 1, end, continues)).has_value();
-}
-
-Result<bool> LogSearch::counts(const FoundEntry& found) {
-    const auto& link = found.entry.after;
-    if (link.position >= found.position) return false;
-    if (link.position > 0) {
-        const auto named = ANEL_TRY(decode_at(link.position, log_.read(link.position)));
-        if (named && link_to(named->position, named->bytes) != link) return false;
-    }
-    return !ANEL_TRY(is_continued(link, found.position));
-}
-
 Result<bool> LogSearch::holds(const LogLink& link, std::uint64_t position) {
     if (link.position > 0) {
         const auto named = ANEL_TRY(decode_at(link.position, log_.read(link.position)));
         if (named && link_to(named->position, named->bytes) != link) return false;
     }
-    return !ANEL_TRY(is_continued(link, position + 1));
+    const auto continues = [&](const FoundEntry& found) { return found.entry.continues(link); };
+    return !ANEL_TRY(find_entry(link.position + 1, position + 1, continues)).has_value();
 }
 
 MaybeFound LogSearch::last_anchor(ReplicatedLog::Range within, const std::function<bool(const LogEntry&)>& is_known) {
     const auto is_anchor = [&](const FoundEntry& found) -> Result<bool> {
-        if (!found.entry.is_anchor()) return false;
-        return counts(found);
+        if (!found.entry.is_anchor() || found.entry.after.position >= found.position) return false;
+        // An entry is valid if it links to the last valid entry before it.
+        return holds(found.entry.after, found.position - 1);
     };
     std::optional<FoundEntry> known;
     for (std::uint64_t low = within.first, high = within.last + 1; low < high;) {

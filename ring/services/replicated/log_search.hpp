@@ -65,10 +65,6 @@ private:
     [[nodiscard]] MaybeFound decode_at(std::uint64_t position, std::optional<ReplicatedLog::Entry> read);
     /// Returns the first entry in [position, end) that satisfies `wanted`.
     [[nodiscard]] MaybeFound find_entry(std::uint64_t position, std::uint64_t end, const Wanted& wanted);
-    /// Whether any entry before position `end` has `link` as its predecessor.
-    [[nodiscard]] Result<bool> is_continued(const LogLink& link, std::uint64_t end);
-    /// Whether this entry is valid: its predecessor is in the log, and no earlier entry links to the same predecessor.
-    [[nodiscard]] Result<bool> counts(const FoundEntry& found);
 
     ReplicatedLog& log_;
     Node node_;
