@@ -29,14 +29,11 @@ Result<KeyPair> matching_pair(const Certificate& stored, const std::filesystem::
 
 /// The key pair that identifies all nodes to clients with keys. The first process that needs it creates it.
 Result<KeyPair> own_pair(FileSystem& files, const Folders& folders) {
-    const auto fresh = ANEL_TRY(new_key_pair());
-    return matching_pair(ANEL_TRY(server_certificate(files, folders, {fresh.public_key, fresh.secret, {}})),
-                         server_secret_path(folders));
+    return matching_pair(ANEL_TRY(server_certificate(files, folders)), server_secret_path(folders));
 }
 
 Result<std::string> status_key(FileSystem& files, const Folders& folders) {
-    const auto fresh = ANEL_TRY(new_key_pair());
-    const auto stored = ANEL_TRY(status_certificate(files, folders, {fresh.public_key, fresh.secret, {}}));
+    const auto stored = ANEL_TRY(status_certificate(files, folders));
     return ANEL_TRY(matching_pair(stored, folders.path / ledger_folder / status_key_file)).public_key;
 }
 

@@ -11,6 +11,7 @@
 
 #include "common/files/privilege.hpp"
 #include "common/random_number.hpp"
+#include "ring/transport/key_pair.hpp"
 
 namespace anel {
 namespace {
@@ -22,6 +23,11 @@ constexpr std::size_t token_letters = 32;
 Result<void> write_missing_key(FileSystem& files, int folder, const std::string& name, std::string_view text) {
     if (!ANEL_TRY(is_named(folder, name))) ANEL_TRY(write_key_file(files, folder, name, text));
     return {};
+}
+
+Result<void> write_missing_pair(FileSystem& files, int folder, const std::string& name) {
+    const auto fresh = ANEL_TRY(new_key_pair());
+    return write_missing_key(files, folder, name, text_of(Certificate{fresh.public_key, fresh.secret, {}}));
 }
 
 Result<void> copy_key(FileSystem& files, int from, const Folders& to, int folder, const std::string& name) {
@@ -165,12 +171,12 @@ std::filesystem::path server_secret_path(const Folders& folders) {
                                                              : folders.path / ledger_folder / server_secret;
 }
 
-Result<Certificate> server_certificate(FileSystem& files, const Folders& folders, const Certificate& fresh) {
+Result<Certificate> server_certificate(FileSystem& files, const Folders& folders) {
     const auto path = server_secret_path(folders);
     // Generate a key pair only if there is no public key yet. Clients rely on the existing public key, so replacing it
     // would lock them all out.
     if (path != secret_ring_key && !ANEL_TRY(is_named(folders.anel.get(), server_public)))
-        ANEL_TRY(write_missing_key(files, folders.anel.get(), server_secret, text_of(fresh)));
+        ANEL_TRY(write_missing_pair(files, folders.anel.get(), server_secret));
     auto pair = ANEL_TRY(read_stored_certificate(path));
     if (pair.secret_key.empty()) {
         return failure(ErrorCode::malformed, fmt::format("{} has no secret-key", path.string()));
@@ -179,8 +185,8 @@ Result<Certificate> server_certificate(FileSystem& files, const Folders& folders
     return pair;
 }
 
-Result<Certificate> status_certificate(FileSystem& files, const Folders& folders, const Certificate& fresh) {
-    ANEL_TRY(write_missing_key(files, folders.anel.get(), status_key_file, text_of(fresh)));
+Result<Certificate> status_certificate(FileSystem& files, const Folders& folders) {
+    ANEL_TRY(write_missing_pair(files, folders.anel.get(), status_key_file));
     return read_client(folders.path / ledger_folder / status_key_file, false);
 }
 

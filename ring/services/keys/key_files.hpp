@@ -62,14 +62,12 @@ inline constexpr const char* nobody_has_a_key =
 
 /// Returns the local path of the ring's key pair, whether or not the file exists.
 [[nodiscard]] std::filesystem::path server_secret_path(const Folders& folders);
-/// Returns the key pair that all nodes of a ring present to clients. If there is none yet, `fresh` is stored. If
+/// Returns the key pair that all nodes of a ring present to clients. If there is none yet, it is created. If
 /// several processes create one concurrently, all get the same pair.
-[[nodiscard]] Result<Certificate> server_certificate(FileSystem& files, const Folders& folders,
-                                                     const Certificate& fresh);
+[[nodiscard]] Result<Certificate> server_certificate(FileSystem& files, const Folders& folders);
 
-/// Returns the status key pair. If none exists, stores and returns `fresh`.
-[[nodiscard]] Result<Certificate> status_certificate(FileSystem& files, const Folders& folders,
-                                                     const Certificate& fresh);
+/// Returns the status key pair, and creates it on first use.
+[[nodiscard]] Result<Certificate> status_certificate(FileSystem& files, const Folders& folders);
 /// Reads the status key for use by a client, with the ring's public key as `server`. Returns nullopt if there is no
 /// ledger, the ring has no keys, or no node has run since the first key was created.
 [[nodiscard]] std::optional<Certificate> read_status_certificate(const std::filesystem::path& data);

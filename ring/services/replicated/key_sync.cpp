@@ -23,13 +23,6 @@ constexpr int key_writes_per_hold = 6;
 constexpr std::size_t holders_bytes = 32 * 1024;
 constexpr std::chrono::seconds start_quietly_for{2};
 
-/// Returns the public key of one of the folder's key pairs, creating the pair if necessary.
-template <class Find>
-Result<std::string> public_key_by(Find find, FileSystem& files, const Folders& folders) {
-    const auto fresh = ANEL_TRY(new_key_pair());
-    return ANEL_TRY(find(files, folders, Certificate{fresh.public_key, fresh.secret, {}})).public_key;
-}
-
 /// Returns the key of this node's entry in SharedKeys::nodes. The key stays the same when the node restarts, so the
 /// node overwrites its old entry and nobody has to wait for that entry to expire. Nodes get different keys even if they
 /// have the same id, or run on clones of the same folder or disk.
@@ -101,8 +94,7 @@ Result<void> KeySync::read_folder() {
     }
     if (!ANEL_TRY(keys_are_needed(folders_))) return {};
     const auto published = read_certificate(folders_.path / ledger_folder / server_public);
-    const auto server =
-        published ? published->public_key : ANEL_TRY(public_key_by(server_certificate, files_, folders_));
+    const auto server = published ? published->public_key : ANEL_TRY(server_certificate(files_, folders_)).public_key;
     brought_.entries[server] = {std::string{closing_entry}, server};
     const auto clients = ANEL_TRY(client_files(folders_));
     for (const auto& file : clients) {
@@ -183,9 +175,9 @@ void KeySync::add_changes(SharedKeys& keys, const std::map<std::string, KeySet>&
     }
     if (secrets.empty() || keys.set.is_closed()) return;
     // Keys from mounted secrets are not shared, but they enable authentication for the whole ring.
-    const auto server = public_key_by(server_certificate, files_, folders_);
+    const auto server = server_certificate(files_, folders_);
     if (const auto fresh = new_key_pair(); fresh && server)
-        keys.set.entries[fresh->public_key] = {std::string{closing_entry}, *server};
+        keys.set.entries[fresh->public_key] = {std::string{closing_entry}, server->public_key};
 }
 
 /// Drops the nodes whose lease on the keys has expired. A node reports the newest version whenever it renews its lease.
@@ -210,7 +202,7 @@ KeyHolder KeySync::own_line(const SharedKeys& keys) {
     KeyHolder own{options_.self.value, keys.version};
     if (pair_ && pair_->public_key != keys.set.server()) pair_.reset();
     if (keys.set.is_closed()) {
-        own.status_key = public_key_by(status_certificate, files_, folders_).value_or("");
+        own.status_key = status_certificate(files_, folders_).value_or(Certificate{}).public_key;
         auto pair = read_ring_pair(folders_, keys.set.server());
         // As on a single machine, keep using the loaded pair if its file becomes unreadable.
         if (pair) pair_ = std::move(*pair);

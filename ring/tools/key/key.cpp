@@ -120,8 +120,7 @@ Result<SharedKeys> add_key_to_ring(FileSystem& files, const Folders& folders, co
 
 Result<std::string> server_key_of(FileSystem& files, const Folders& folders, const std::optional<KeySet>& ring) {
     if (ring && ring->is_closed()) return ring->server();
-    const auto fresh = ANEL_TRY(new_key_pair());
-    auto server = server_certificate(files, folders, {fresh.public_key, fresh.secret, {}});
+    auto server = server_certificate(files, folders);
     if (server) return server->public_key;
     if (ring) server.error().hint = "run the command on a machine that has the ring's secret key";
     return forward_error(server);

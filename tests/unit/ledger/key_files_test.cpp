@@ -64,23 +64,23 @@ BOOST_AUTO_TEST_CASE(nodes_that_create_the_key_pair_concurrently_end_up_sharing_
     for (std::size_t maker = 0; maker < keys.size(); ++maker) {
         makers.emplace_back([&, maker] {
             FileSystem files;
-            const auto pair = server_certificate(files, folders, pair_of(static_cast<char>('a' + maker)));
-            if (pair) keys.at(maker) = pair->secret_key;
+            const auto pair = server_certificate(files, folders);
+            if (pair) keys.at(maker) = pair->public_key + pair->secret_key;
         });
     }
     for (auto& maker : makers) maker.join();
-    BOOST_TEST(keys.front().size() == 40);
+    BOOST_TEST(keys.front().size() == 80);
     for (const auto& key : keys) BOOST_TEST(key == keys.front());
     const auto shown = read_certificate(folder.path() / ".anel/server.key");
     BOOST_REQUIRE_MESSAGE(shown, error_text(shown));
-    BOOST_TEST((*shown == Certificate{keys.front(), {}, {}}));
+    BOOST_TEST((*shown == Certificate{keys.front().substr(0, 40), {}, {}}));
 }
 
 BOOST_AUTO_TEST_CASE(only_the_owner_of_the_folder_can_read_the_secret_key) {
     const Folder folder;
     const Folders folders = open(folder);
     FileSystem files;
-    BOOST_REQUIRE(server_certificate(files, folders, pair_of('a')).has_value());
+    BOOST_REQUIRE(server_certificate(files, folders).has_value());
     BOOST_REQUIRE(add_key(files, folders, "alice", {pair_of('b').public_key}).value());
     const auto secret = status_of(folder.path() / ".anel/server.key_secret");
     BOOST_TEST((secret.st_mode & 0777U) == 0600U);
@@ -108,7 +108,7 @@ BOOST_AUTO_TEST_CASE(keys_survive_a_backup_and_the_creation_of_a_new_ledger) {
     const auto ledger = must_open(options_for(folder));
     const Folders folders = open(folder);
     FileSystem files;
-    const auto pair = server_certificate(files, folders, pair_of('s'));
+    const auto pair = server_certificate(files, folders);
     BOOST_REQUIRE(add_key(files, folders, "alice", {pair_of('a').public_key}).value());
 
     const auto copied = backup(folder.path(), copy.path());
@@ -119,7 +119,7 @@ BOOST_AUTO_TEST_CASE(keys_survive_a_backup_and_the_creation_of_a_new_ledger) {
     BOOST_TEST(adopted->adopted);
     const Folders restored = open(copy);
     BOOST_TEST((clients_with_keys(restored).value() == std::vector<std::string>{"alice"}));
-    BOOST_TEST((server_certificate(files, restored, pair_of('x')).value() == *pair));
+    BOOST_TEST((server_certificate(files, restored).value() == *pair));
     BOOST_TEST((status_of(copy.path() / ".anel/server.key_secret").st_mode & 0777U) == 0600U);
 }
 
