@@ -12,7 +12,6 @@
 namespace anel::client {
 namespace {
 
-constexpr std::chrono::milliseconds look_up_pause{10};
 constexpr std::size_t committer_links_max = 4;  ///< these are in addition to the links for reading
 
 constexpr auto wrong_response = "the response does not match the request";
@@ -60,7 +59,7 @@ Result<std::unique_ptr<FeedSource>> FeedSource::open(const std::vector<std::stri
 
 FeedSource::FeedSource(std::vector<std::string> feeds, std::optional<Key> key, std::size_t links_max)
     : key_{std::move(key)},
-      links_{context_, key_, set_reader_heartbeats, nullptr},
+      links_{context_, key_, set_reader_heartbeats},
       asker_{Dialer{std::move(feeds), 0, Timing{}, random_number(), links_max},
              std::bind_front(&Links::deadline, &links_)} {}
 
@@ -127,7 +126,7 @@ ReadResult<std::optional<FeedAnswer>> FeedSource::ask(const FeedRequest& request
             ANEL_TRY(perform_actions());
             if (links_.can_receive()) continue;
             if (now() >= until) return std::nullopt;
-            if (links_.is_looking_up()) due = std::min<Instant>(due, now() + look_up_pause);
+            if (links_.is_looking_up()) due = std::min<Instant>(due, now() + Links::look_up_pause);
             const auto left = std::chrono::ceil<std::chrono::milliseconds>(due - now());
             pollfd waited{links_.descriptor(), POLLIN, 0};
             if (::poll(&waited, 1, std::max(static_cast<int>(left.count()), 0)) < 0) throw zmq::error_t{};

@@ -8,6 +8,8 @@
 #include <array>
 #include <utility>
 
+#include "client/src/checks.hpp"
+
 namespace anel::client {
 namespace {
 
@@ -39,13 +41,8 @@ std::optional<zmq::message_t> receive_frame(zmq::socket_t& socket) {
 
 }  // namespace
 
-Links::Links(zmq::context_t& context, std::optional<Key> key, void (*prepare)(zmq::socket_t&),
-             std::function<void()> looked_up)
-    : context_{context},
-      key_{std::move(key)},
-      prepare_{prepare},
-      epoll_{::epoll_create1(EPOLL_CLOEXEC)},
-      resolver_{std::move(looked_up)} {
+Links::Links(zmq::context_t& context, std::optional<Key> key, void (*prepare)(zmq::socket_t&))
+    : context_{context}, key_{std::move(key)}, prepare_{prepare}, epoll_{::epoll_create1(EPOLL_CLOEXEC)} {
     if (!epoll_.valid()) throw zmq::error_t{};  // takes its text from errno
 }
 
@@ -82,18 +79,19 @@ std::optional<Links::Arrival> Links::next() {
 std::optional<Input> Links::connect(Link& link) {
     const auto address = parse_address(link.node);
     if (!address) return Disconnected{address.error().message()};
-    const auto endpoint = resolver_.endpoint_of(*address);
-    if (std::exchange(link.is_looking_up, !endpoint) && !endpoint) return std::nullopt;
-    if (!endpoint) return LookingUp{address->host};
-    if (!*endpoint) return Disconnected{endpoint->error().message()};
+    const auto host = resolver_.resolve(address->host);
+    if (std::exchange(link.is_looking_up, !host) && !host) return std::nullopt;
+    if (!host) return LookingUp{address->host};
+    if (!*host) return Disconnected{host->error().message()};
+    const auto endpoint = tcp_address(**host, address->port);
     auto& dealer = link.dealer;
     try {
-        dealer.open(**endpoint, prepare_);
+        dealer.open(endpoint, prepare_);
         if (!watch(EPOLL_CTL_ADD, dealer.socket(), EPOLLIN) || !watch(EPOLL_CTL_ADD, dealer.monitor(), EPOLLIN))
             throw zmq::error_t{};
     } catch (const zmq::error_t& error) {
         close(dealer);
-        return Disconnected{fmt::format("the address cannot be used: {}: {}", **endpoint, error.what())};
+        return Disconnected{fmt::format("the address cannot be used: {}: {}", endpoint, error.what())};
     }
     return LookedUp{};
 }

@@ -2,7 +2,6 @@
 #pragma once
 
 #include <chrono>
-#include <functional>
 #include <map>
 #include <optional>
 #include <string>
@@ -26,9 +25,7 @@ public:
 
     /// Throws zmq::error_t if the process has run out of file descriptors.
     /// @param prepare  sets the options of each new socket
-    /// @param looked_up  called on another thread when a DNS lookup completes; the owner should then call next()
-    Links(zmq::context_t& context, std::optional<Key> key, void (*prepare)(zmq::socket_t&),
-          std::function<void()> looked_up);
+    Links(zmq::context_t& context, std::optional<Key> key, void (*prepare)(zmq::socket_t&));
 
     /// Performs an OpenLink, a CloseLink or a SendFrame, and ignores other actions. Failures are reported by next().
     void perform(const Action& action);
@@ -41,7 +38,9 @@ public:
     /// Returns true if next() has something to return. Check this before polling descriptor(), which does not signal
     /// data that arrived while a socket was in use.
     [[nodiscard]] bool can_receive();
+    /// descriptor() does not signal the end of a DNS lookup, so call next() every `look_up_pause` while one is running.
     [[nodiscard]] bool is_looking_up() const;
+    static constexpr std::chrono::milliseconds look_up_pause{5};
     /// See Dealer::deadline().
     [[nodiscard]] Instant deadline(LinkNumber link, Instant asked_at, Duration timeout) const {
         return links_.at(link).dealer.deadline(asked_at, timeout);

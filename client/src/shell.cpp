@@ -99,7 +99,7 @@ Shell::Shell(Options options, std::optional<Key> key, const std::optional<Claim>
     : options_{std::move(options)},
       context_{shared_context()},
       wake_fd_{::eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC)},
-      links_{*context_, std::move(key), set_client_options, [this] { wake(); }},
+      links_{*context_, std::move(key), set_client_options},
       session_{options_, [] { return Instance{random_number()}; }, claim} {
     if (!wake_fd_.valid()) throw std::system_error{errno, std::generic_category()};
     thread_ = std::thread{[this] {
@@ -284,6 +284,7 @@ int Shell::poll_milliseconds(bool was_woken) {
     // After recent activity, sleep no longer than the probe interval. A user thread can then send a message without
     // waking this thread, which will still be up in time to check that the node is responding.
     if (was_woken) asleep_until_ = std::min(asleep_until_, time + options_.timing.probe_after());
+    if (links_.is_looking_up()) asleep_until_ = std::min<Instant>(asleep_until_, time + Links::look_up_pause);
     if (asleep_until_ == Instant::max()) return -1;
     const auto wait = std::chrono::ceil<std::chrono::milliseconds>(asleep_until_ - time).count();
     return static_cast<int>(std::clamp<std::int64_t>(wait, 0, 60'000));

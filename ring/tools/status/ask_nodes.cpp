@@ -7,7 +7,6 @@
 
 #include "client/src/checks.hpp"
 #include "client/src/dealer.hpp"
-#include "client/src/resolver.hpp"
 #include "common/client_protocol.hpp"
 #include "common/files/privilege.hpp"
 #include "common/lines.hpp"
@@ -44,11 +43,13 @@ void read_answer(const Result<std::optional<ClientReply>>& reply, NodeAnswer& an
 /// connection.
 Asked ask(zmq::context_t& context, const std::string& address, int timeout_ms, const std::optional<client::Key>& key) {
     Asked asked{{address, std::nullopt, "no answer", Cause::silence}};
-    const auto endpoint = client::resolve_now(*client::parse_address(address));
-    if (!endpoint) return {{address, std::nullopt, endpoint.error().message()}};
+    const auto at = *client::parse_address(address);
+    const auto host = resolve_host(at.host);
+    if (!host) return {{address, std::nullopt, host.error().message()}};
     try {
         client::Dealer dealer{context, key};
-        dealer.open(*endpoint, [](zmq::socket_t& socket) { socket.set(zmq::sockopt::reconnect_ivl, 100); });
+        dealer.open(tcp_address(*host, at.port),
+                    [](zmq::socket_t& socket) { socket.set(zmq::sockopt::reconnect_ivl, 100); });
         const auto request = encode(StatusRequest{});
         const auto asked_at = steady_now();
         const std::chrono::milliseconds timeout{timeout_ms};

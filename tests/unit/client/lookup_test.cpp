@@ -48,9 +48,9 @@ std::atomic<bool> may_end{false};
 std::atomic<bool> never_let_end{false};  ///< the test did not get as far as to set `may_end`
 
 /// The answer to one question, however long it takes.
-Result<std::string> ask(Resolver& resolver, const Endpoint& address) {
+Result<std::string> ask(Resolver& resolver, const std::string& host) {
     std::optional<Result<std::string>> answer;
-    testing::wait_until([&] { return (answer = resolver.endpoint_of(address)).has_value(); });
+    testing::wait_until([&] { return (answer = resolver.resolve(host)).has_value(); });
     return *answer;
 }
 
@@ -76,17 +76,17 @@ extern "C" int getaddrinfo(const char* host, const char* service, const addrinfo
 BOOST_AUTO_TEST_SUITE(lookups)
 
 BOOST_AUTO_TEST_CASE(a_host_name_is_resolved_again_for_each_connection) {
-    Resolver resolver{[] {}};
-    const Endpoint node{"moving.example", 5000};
-    names.set(node.host, "127.0.0.11");
-    BOOST_TEST(ask(resolver, node).value() == "tcp://127.0.0.11:5000");
-    names.set(node.host, "127.0.0.12");
-    BOOST_TEST(ask(resolver, node).value() == "tcp://127.0.0.12:5000");
+    Resolver resolver;
+    const std::string host = "moving.example";
+    names.set(host, "127.0.0.11");
+    BOOST_TEST(ask(resolver, host).value() == "127.0.0.11");
+    names.set(host, "127.0.0.12");
+    BOOST_TEST(ask(resolver, host).value() == "127.0.0.12");
 }
 
 BOOST_AUTO_TEST_CASE(an_unknown_host_name_is_reported_with_the_reason) {
-    Resolver resolver{[] {}};
-    const auto answer = ask(resolver, {"nobody.example", 5000});
+    Resolver resolver;
+    const auto answer = ask(resolver, "nobody.example");
     BOOST_REQUIRE(!answer);
     BOOST_TEST(answer.error().message() == "the name 'nobody.example' cannot be resolved: Name or service not known");
 }
