@@ -27,12 +27,7 @@ void Batch::append(Timestamp timestamp, std::string_view payload) {
     put(packer.pack_array(2).pack_fix_int64(timestamp), Binary{payload});
     *bytes_ = std::move(sink.bytes);
     ++count_;
-}
-
-std::size_t Batch::largest_payload() const {
-    std::size_t largest = 0;
-    for_each([&](Timestamp, std::string_view payload) { largest = std::max(largest, payload.size()); });
-    return largest;
+    largest_payload_ = std::max(largest_payload_, payload.size());
 }
 
 Blob Batch::frame(Instance instance, ClientSequence first) {
@@ -52,9 +47,11 @@ Batch Batch::split_after(std::uint32_t count) {
     ANEL_ASSERT(count < count_);
     Batch head{client_id_};
     Batch tail{client_id_};
-    for_each([&](Timestamp timestamp, std::string_view payload) {
+    const PushRequest push{{}, {}, {}, count_, BytesView{*bytes_}.subspan(head_bytes_)};
+    for (MessageReader reader{push}; reader.more();) {
+        const auto [timestamp, payload] = reader.next();
         (head.count() < count ? head : tail).append(timestamp, payload);
-    });
+    }
     *this = std::move(head);
     return tail;
 }

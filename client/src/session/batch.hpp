@@ -24,8 +24,7 @@ public:
     [[nodiscard]] std::size_t frame_bytes() const { return bytes_->size(); }
     /// Returns the encoded size of the messages, excluding the header.
     [[nodiscard]] std::size_t messages_bytes() const { return bytes_->size() - head_bytes_; }
-    /// Returns the size of the largest payload, which requires scanning the whole batch.
-    [[nodiscard]] std::size_t largest_payload() const;
+    [[nodiscard]] std::size_t largest_payload() const { return largest_payload_; }
     /// Returns an upper bound on the bytes that append() adds for a payload of this size.
     [[nodiscard]] static std::size_t bytes_for(std::size_t payload_bytes) { return payload_bytes + 15; }
 
@@ -35,20 +34,11 @@ public:
     /// Keeps the first `count` messages, and returns the rest as a new batch. Requires 0 < count < count().
     [[nodiscard]] Batch split_after(std::uint32_t count);
 
-    /// Calls `each(timestamp, payload)` for every message.
-    template <class Each>
-    void for_each(Each each) const {
-        const PushRequest push{{}, {}, {}, count_, BytesView{*bytes_}.subspan(head_bytes_)};
-        for (MessageReader reader{push}; reader.more();) {
-            const auto [timestamp, payload] = reader.next();
-            each(timestamp, payload);
-        }
-    }
-
 private:
     std::string client_id_;
     std::size_t head_bytes_;
     std::uint32_t count_ = 0;
+    std::size_t largest_payload_ = 0;
     bool given_out_ = false;  ///< libzmq may still be sending bytes_
     std::shared_ptr<Bytes> bytes_;
 };

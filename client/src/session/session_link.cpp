@@ -23,8 +23,7 @@ constexpr std::chrono::minutes confirm_after{1};
 std::optional<std::string> why_too_large(const Batch& batch, const limits::ClientLimits& node) {
     if (batch.frame_bytes() > node.batch_bytes)
         return fmt::format("the node accepts frames of at most {} bytes", node.batch_bytes);
-    if (batch.messages_bytes() <= node.message_bytes || batch.largest_payload() <= node.message_bytes)
-        return std::nullopt;
+    if (batch.largest_payload() <= node.message_bytes) return std::nullopt;
     return fmt::format("the message has {} bytes; the limit is {}", batch.largest_payload(), node.message_bytes);
 }
 
