@@ -121,20 +121,25 @@ tl::expected<Taken, Refused> Shell::push(std::span<const std::string_view> paylo
     if (is_inherited()) return tl::unexpected{Refused{ForkGuard::error()}};
     if (payloads.empty()) return Taken{.first = {1}, .last = {0}};
     std::unique_lock lock{mutex_};
-    auto taken = add(timestamp, payloads, is_prompt);
+    auto refused = session_.refusal(payloads.front());
     // Callbacks run on the client's thread, so waiting for capacity there would deadlock.
     const bool in_callback = is_own_thread();
-    while (!taken && taken.error().code == Code::would_block && options_.when_full == WhenFull::block && !in_callback) {
+    while (refused && refused->code == Code::would_block && options_.when_full == WhenFull::block && !in_callback) {
         const auto until = awaited_until.value_or(deadline_after(std::chrono::milliseconds::max()));
         if (!changed_.wait_until(lock, until, [&] { return session_.has_capacity() || ended_; })) break;
-        taken = add(timestamp, payloads, is_prompt);
+        refused = session_.refusal(payloads.front());
     }
-    if (!taken) return taken;
-    if (callback) callbacks_.push_back({taken->last, std::move(callback)});
+    if (refused) return tl::unexpected{std::move(*refused)};
+    Taken taken{session_.last_ordinal().next(), {}};
+    for (const auto payload : payloads) {
+        if (!session_.fits(payload)) break;
+        taken.last = session_.add(timestamp, payload, is_prompt);
+    }
+    if (callback) callbacks_.emplace_hint(callbacks_.end(), taken.last, std::move(callback));
     const bool wanted = session_.wants_step();
     const bool alone = wanted && !in_callback && session_.sends_alone();
     lock.unlock();
-    if (wanted && !(alone && send_alone(taken->last, awaited_until))) wake();
+    if (wanted && !(alone && send_alone(taken.last, awaited_until))) wake();
     return taken;
 }
 
@@ -152,17 +157,6 @@ Outcome Shell::send(std::string_view payload, Timestamp timestamp, std::chrono::
     returned_at = now();
     if (status == std::future_status::ready) return future.get();
     return Unknown{last_error().value_or(ClientError{Code::timeout, "no ack arrived in time"})};
-}
-
-tl::expected<Taken, Refused> Shell::add(Timestamp timestamp, std::span<const std::string_view> payloads,
-                                        bool is_prompt) {
-    if (auto refused = session_.refusal(payloads.front())) return tl::unexpected{std::move(*refused)};
-    const auto fits = [this](std::string_view payload) { return session_.fits(payload); };
-    const auto count = std::find_if_not(payloads.begin(), payloads.end(), fits) - payloads.begin();
-    payloads = payloads.first(static_cast<std::size_t>(count));
-    Taken taken{session_.last_ordinal().next(), {}};
-    for (const auto payload : payloads) taken.last = session_.add(timestamp, payload, is_prompt);
-    return taken;
 }
 
 /// Sends a message directly from the user's thread if nothing else is in flight, which avoids waking the client's
@@ -336,11 +330,9 @@ void Shell::receive() {
 
 /// @param lock  must hold `mutex_`, and is released before the actions are performed
 void Shell::step(const Input& input, LinkNumber link, std::unique_lock<std::mutex> lock) {
-    auto actions = std::exchange(spare_actions_, {});
+    Actions actions;
     session_.step(input, link, session_time(), actions);
     perform_all(actions, std::move(lock));
-    actions.clear();
-    spare_actions_ = std::move(actions);
 }
 
 /// @param lock  holds `mutex_`, which must not have been released since the session produced these actions
@@ -378,22 +370,16 @@ void Shell::deliver_loss(const Lost& lost) {
 }
 
 void Shell::deliver(const Settled& run) {
-    std::vector<Waiting> due;
+    std::map<Ordinal, Callback> due;
     {
         const std::lock_guard lock{mutex_};
         if (std::holds_alternative<Unknown>(run.outcome)) any_unknown_ = true;
-        const auto first = std::lower_bound(callbacks_.begin(), callbacks_.end(), run.first,
-                                            [](const Waiting& one, Ordinal ordinal) { return one.ordinal < ordinal; });
-        for (auto one = first; one != callbacks_.end() && one->ordinal <= run.last; ++one) {
-            due.push_back({one->ordinal, std::exchange(one->callback, {})});
-        }
-        while (!callbacks_.empty() && !callbacks_.front().callback) callbacks_.pop_front();
+        for (auto one = callbacks_.lower_bound(run.first); one != callbacks_.end() && one->first <= run.last;)
+            due.insert(due.end(), callbacks_.extract(one++));
     }
     const auto begun = now();
     if (options_.on_settled) options_.on_settled(run);
-    for (const auto& one : due) {
-        if (one.callback) one.callback(run.outcome_of(one.ordinal));
-    }
+    for (const auto& [ordinal, callback] : due) callback(run.outcome_of(ordinal));
     in_callbacks_ += now() - begun;
     const std::lock_guard lock{mutex_};
     ANEL_ASSERT(undelivered_ > 0);

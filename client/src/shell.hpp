@@ -3,7 +3,7 @@
 
 #include <atomic>
 #include <condition_variable>
-#include <deque>
+#include <map>
 #include <memory>
 #include <mutex>
 #include <optional>
@@ -62,11 +62,6 @@ public:
     SessionState session_state() { return get(&Session::snapshot); }
 
 private:
-    struct Waiting {
-        Ordinal ordinal;
-        Callback callback;  ///< cleared once it has been called
-    };
-
     template <class Condition>
     Expected<void> wait_for(std::chrono::milliseconds deadline, Condition condition);
     void run();
@@ -81,7 +76,6 @@ private:
     void perform(const Action& action);
     void deliver(const Settled& run);
     void deliver_loss(const Lost& lost);
-    tl::expected<Taken, Refused> add(Timestamp timestamp, std::span<const std::string_view> payloads, bool is_prompt);
     void wake();
     int poll_milliseconds(bool was_woken);
     [[nodiscard]] Instant session_time() const;
@@ -99,13 +93,12 @@ private:
     /// A reply that await_ack() read, but that the client's background thread must handle.
     std::optional<Input> pending_input_;
     OutageWarning outage_{options_.on_warning};
-    Actions spare_actions_;  ///< reused between steps to avoid allocations
 
     std::mutex mutex_;  ///< guards everything below
     std::condition_variable changed_;
     Session session_;
-    std::deque<Waiting> callbacks_;  ///< sorted by ordinal
-    std::size_t undelivered_ = 0;    ///< Settled ranges that have not yet been passed to callbacks
+    std::map<Ordinal, Callback> callbacks_;
+    std::size_t undelivered_ = 0;  ///< Settled ranges that have not yet been passed to callbacks
     bool leave_requested_ = false;
     bool stopping_ = false;
     bool ended_ = false;
