@@ -82,11 +82,10 @@ Result<GatewayOptions> gateway_options(const GatewayArguments& given) {
         return gateway_usage("--bind " + given.bind + " would let anybody on the network write",
                              "add --tokens FILE, or --allow-anonymous");
 
-    GatewayOptions options{.bind = given.bind,
-                           .port = static_cast<std::uint16_t>(given.port),
-                           .certificate_file = given.tls_cert,
-                           .private_key_file = given.tls_key,
-                           .body_bytes = body_bytes};
+    GatewayOptions options{
+        .bind = given.bind,
+        .port = static_cast<std::uint16_t>(given.port),
+        .http = {.body_bytes_max = body_bytes, .certificate_file = given.tls_cert, .private_key_file = given.tls_key}};
     options.client.nodes = ANEL_TRY(given.find_nodes(given.nodes));
     options.client.client_id = ANEL_TRY(client_id_prefix(given.key_file));
     options.client.ephemeral = true;
@@ -103,7 +102,7 @@ int run_gateway(GatewayArguments given) {
     const auto sockets = activated_sockets();
     auto options = take_address_of(sockets, given).and_then([&] { return gateway_options(given); });
     if (!options) return fail("gateway", options.error());
-    options->sockets = sockets;
+    options->http.sockets = sockets;
     const auto address = to_text(Endpoint{options->bind, options->port});
     Gateway gateway;
     if (const auto started = gateway.start(std::move(*options)); !started) return fail("gateway", started.error());

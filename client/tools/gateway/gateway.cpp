@@ -37,19 +37,16 @@ Result<void> Gateway::start(GatewayOptions options) {
     ::mallopt(M_MMAP_THRESHOLD, 128 * 1024);
     // Leave half of the descriptors for the ring clients, which must be able to reconnect.
     const auto connections = std::min(gateway_connections_max, static_cast<std::size_t>(::sysconf(_SC_OPEN_MAX)) / 2);
-    body_bytes_ = options.body_bytes;
+    auto& http = options.http;
+    body_bytes_ = http.body_bytes_max;
     uploads_bytes_ = std::max(uploads_bytes_min, 4 * body_bytes_);
-    HttpOptions http{.connections_max = connections,
-                     .timeout = peer_timeout,
-                     .body_bytes_max = options.body_bytes,
-                     .uploads_bytes_max = uploads_bytes_,
-                     .accepts_upload = std::bind_front(&Gateway::accepts_upload, this),
-                     .sockets = options.sockets,
-                     .keep_alive = true,
-                     .certificate_file = options.certificate_file,
-                     .private_key_file = options.private_key_file,
-                     .on_answer = std::bind_front(&Gateway::count_answer, this),
-                     .on_failed_handshake = std::bind_front(&Gateway::count_failed_handshake, this)};
+    http.connections_max = connections;
+    http.timeout = peer_timeout;
+    http.uploads_bytes_max = uploads_bytes_;
+    http.accepts_upload = std::bind_front(&Gateway::accepts_upload, this);
+    http.keep_alive = true;
+    http.on_answer = std::bind_front(&Gateway::count_answer, this);
+    http.on_failed_handshake = std::bind_front(&Gateway::count_failed_handshake, this);
     tokens_ = std::move(options.tokens);
     server_ = ANEL_TRY(HttpServer::listen(listening_hosts(options.bind), options.port, std::move(http),
                                           std::bind_front(&Gateway::route, this)));
@@ -63,7 +60,7 @@ Result<void> Gateway::start(GatewayOptions options) {
 }
 
 void Gateway::run() {
-    (void)outbox_->probe(anonymous_sender);  // connect now, so that an unreachable ring is logged at startup
+    (void)outbox_->is_ready();  // connect now, so that an unreachable ring is logged at startup
     server_->post([this] { tick(); });
     server_->run();
     outbox_->close();
@@ -89,26 +86,24 @@ HttpRoute Gateway::route(const HttpRequest& request) {
     if (!sender) return {sender.error(), name};
     if (parse_number(request.header("Content-Length").value_or("")) > small_body_bytes && !accepts_upload(name))
         return {retry_later("too many requests are waiting for the ring"), name};
-    return {handler_of(request, std::move(*format), name), name};
+    HttpHandler submit = [this, name, format, key = retry_key_of(request, *format),
+                          wants_all = wants_all_sequences(request)](std::string text,
+                                                                    std::shared_ptr<HttpExchange> exchange) {
+        auto body = Body::parse(std::move(text), *format, body_bytes_);
+        if (body) return outbox_->submit({name, key, std::move(*body), wants_all, std::move(exchange)});
+        exchange->answer(plain_answer(body.error().code == ErrorCode::too_large ? 413 : 400, body.error().message()));
+    };
+    return {std::move(submit), name};
 }
 
 HttpResponse Gateway::page(const HttpRequest& request) {
     if (request.method != "GET" && request.method != "HEAD")
         return plain_answer(405, "this URL accepts only GET and HEAD", {{"Allow", "GET, HEAD"}});
     if (request.path == "/healthz") return plain_answer(200, "ok");
-    if (request.path == "/readyz") return readiness();
+    if (request.path == "/readyz")  // unauthenticated, so only the log gives the reason, which may name node addresses
+        return outbox_->is_ready() ? plain_answer(200, "ready") : plain_answer(503, "the ring is not reachable");
     const auto sender = sender_of(request);
     return sender ? metrics() : sender.error();
-}
-
-HttpHandler Gateway::handler_of(const HttpRequest& request, BodyFormat format, std::string sender) {
-    auto key = retry_key_of(request, format);
-    return [this, sender = std::move(sender), format = std::move(format), wants_all = wants_all_sequences(request),
-            key = std::move(key)](std::string text, std::shared_ptr<HttpExchange> exchange) {
-        auto body = Body::parse(std::move(text), format, body_bytes_);
-        if (body) return outbox_->submit({sender, key, std::move(*body), wants_all, std::move(exchange)});
-        exchange->answer(plain_answer(body.error().code == ErrorCode::too_large ? 413 : 400, body.error().message()));
-    };
 }
 
 /// Returns whether to start receiving a large body. We stop well before the outbox is full, to leave room for uploads
@@ -130,13 +125,6 @@ tl::expected<std::string, HttpResponse> Gateway::sender_of(const HttpRequest& re
     // Offer Basic authentication too. Given a URL with a password, some clients send it only after this challenge.
     return tl::unexpected{
         plain_answer(401, why, {{"WWW-Authenticate", R"(Basic realm="anel")"}, {"WWW-Authenticate", "Bearer"}})};
-}
-
-/// Handles /readyz. The reason for a failure appears only in the log, because it may contain node addresses and this
-/// endpoint is unauthenticated.
-HttpResponse Gateway::readiness() {
-    return outbox_->probe(anonymous_sender) ? plain_answer(503, "the ring is not reachable")
-                                            : plain_answer(200, "ready");
 }
 
 HttpResponse Gateway::metrics() {
@@ -177,7 +165,7 @@ HttpResponse Gateway::metrics() {
     family("connections", MetricType::Gauge, "Open HTTP connections");
     sample(server_->connections());
     family("ring_up", MetricType::Gauge, "1 if the ring serves this gateway");
-    sample(outbox_->probe(anonymous_sender) ? 0 : 1);
+    sample(outbox_->is_ready() ? 1 : 0);
     return {200, prometheus_content_type, prometheus::TextSerializer{}.Serialize(families)};
 }
 

@@ -6,16 +6,10 @@
 
 namespace anel::command {
 
-/// The sender name used when the gateway has no tokens.
-inline constexpr const char* anonymous_sender = "anonymous";
-
 struct GatewayOptions {
     std::string bind = "localhost";
     std::uint16_t port = 0;
-    std::vector<int> sockets{};  ///< listening sockets that override `bind` and `port`
-    std::string certificate_file{};
-    std::string private_key_file{};
-    std::size_t body_bytes = 0;
+    HttpOptions http{};              ///< the sockets, the certificate and the body limit; start() sets the rest
     std::optional<Tokens> tokens{};  ///< if unset, anyone can post
     client::Options client{};        ///< passed to Outbox
 };
@@ -36,10 +30,8 @@ private:
 
     [[nodiscard]] HttpRoute route(const HttpRequest& request);
     [[nodiscard]] HttpResponse page(const HttpRequest& request);
-    [[nodiscard]] HttpHandler handler_of(const HttpRequest& request, BodyFormat format, std::string sender);
     [[nodiscard]] bool accepts_upload(const std::string& sender) const;
     [[nodiscard]] tl::expected<std::string, HttpResponse> sender_of(const HttpRequest& request);
-    [[nodiscard]] HttpResponse readiness();
     [[nodiscard]] HttpResponse metrics();
     void count_answer(const std::string& address, const std::string& sender, const HttpResponse& answer);
     void count_stored(const PostedRequest& request, std::uint64_t messages);

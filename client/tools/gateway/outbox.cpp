@@ -24,10 +24,10 @@ std::string error_text_of(const client::Outcome& outcome) {
     return {};
 }
 
-/// Returns the client's error if the ring is unavailable. A rate limit is not an outage.
-std::optional<client::ClientError> outage_of(const client::Client& client) {
-    auto error = client.last_error();
-    return error && error->code == client::Code::busy ? std::nullopt : error;
+/// A rate limit is not an outage.
+bool has_outage(const client::Client& client) {
+    const auto error = client.last_error();
+    return error && error->code != client::Code::busy;
 }
 
 }  // namespace
@@ -114,7 +114,7 @@ void Outbox::push_waiting(Sender& sender) {
             break;
         }
         const auto next = sender.waiting.begin();
-        const bool is_outage = outage_of(client).has_value();
+        const bool is_outage = has_outage(client);
         if (const auto kept = find_receipt(client, *next)) {
             if (is_outage) {  // the ring may return from a backup that lacks the messages
                 poll_later();
@@ -218,15 +218,11 @@ void Outbox::release(HeldList& list, HeldList::iterator held, const HttpResponse
     list.erase(held);
 }
 
-std::optional<std::string> Outbox::probe(const std::string& sender) {
-    const auto own = sender_named(sender);
-    if (!own) return to_text(own.error());
+bool Outbox::is_ready() {
+    const auto own = sender_named(anonymous_sender);
+    if (!own || (*own)->client.max_message_bytes() == unknown_limit) return false;
     // Check the other clients too, because an idle client does not learn about errors such as a full disk.
-    for (const auto& [name, other] : senders_) {
-        if (const auto error = outage_of(other.client)) return to_text(*error);
-    }
-    if ((*own)->client.max_message_bytes() == unknown_limit) return "no node has answered yet";
-    return std::nullopt;
+    return std::ranges::none_of(senders_, [](const auto& named) { return has_outage(named.second.client); });
 }
 
 std::chrono::seconds Outbox::longest_wait() const {

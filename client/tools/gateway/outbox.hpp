@@ -16,6 +16,9 @@
 
 namespace anel::command {
 
+/// The sender name used when the gateway has no tokens.
+inline constexpr const char* anonymous_sender = "anonymous";
+
 struct PostedRequest {
     std::string sender;     ///< the name of the bearer token that authenticated the request
     std::string retry_key;  ///< see retry_key_of()
@@ -46,8 +49,8 @@ public:
     void submit(PostedRequest request);
     /// Whether this sender's next request could be a retry of a pending one.
     [[nodiscard]] bool expects_retry(const std::string& sender) const;
-    /// Starts the sender's client if necessary. Returns an error message if the ring is currently unavailable.
-    [[nodiscard]] std::optional<std::string> probe(const std::string& sender);
+    /// Returns whether the ring is available. Starts the anonymous sender's client if necessary.
+    [[nodiscard]] bool is_ready();
     /// Stops the clients of senders that have no pending requests and are no longer needed.
     void drop_senders(const std::function<bool(const std::string& sender)>& is_needed);
     /// Ends the sessions of all clients, so that the ring can forget them. There must be no pending requests.
