@@ -2,10 +2,11 @@
 
 #include <algorithm>
 #include <bit>
-#include <charconv>
 #include <cstdint>
 #include <cstring>
 #include <string>
+
+#include "common/escape.hpp"
 
 namespace anel::command {
 namespace {
@@ -82,22 +83,15 @@ bool JsonScanner::take_number() {
     return take_digits();
 }
 
-bool JsonScanner::take_code_unit(unsigned& unit) {
-    if (!take('u') || text_.size() < 4) return false;
-    if (std::from_chars(text_.data(), text_.data() + 4, unit, 16).ptr != text_.data() + 4) return false;
-    text_.remove_prefix(4);
-    return true;
-}
-
 /// Call this after consuming the backslash.
 bool JsonScanner::take_escape() {
     if (take_one_of(R"("\/bfnrt)")) return true;
-    unsigned unit = 0;
-    if (!take_code_unit(unit)) return false;
+    const auto unit = take('u') ? take_hex(text_, 4) : std::nullopt;
+    if (!unit) return false;
     if (rules_.is_lenient) return true;
-    const auto is_surrogate_from = [&](unsigned first) { return unit >= first && unit < first + 0x400; };
-    if (is_surrogate_from(0xdc00)) return false;
-    return !is_surrogate_from(0xd800) || (take('\\') && take_code_unit(unit) && is_surrogate_from(0xdc00));
+    const auto is_low_surrogate = [](unsigned code) { return code >= 0xdc00 && code < 0xe000; };
+    if (*unit < 0xd800 || *unit >= 0xdc00) return !is_low_surrogate(*unit);
+    return take("\\u") && is_low_surrogate(take_hex(text_, 4).value_or(0));
 }
 
 inline bool JsonScanner::take_string() {

@@ -36,7 +36,6 @@ private:
     void skip_whitespace();
     bool take_digits();
     bool take_number();
-    bool take_code_unit(unsigned& unit);
     bool take_escape();
     bool take_string();
     bool take_scalar();

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "client/src/clock.hpp"
 #include "common/limits.hpp"
 #include "common/os/log.hpp"
 #include "common/random_number.hpp"
@@ -249,11 +250,8 @@ void Outbox::drop_senders(const std::function<bool(const std::string&)>& is_need
 }
 
 void Outbox::close() {
-    const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds{2};
-    for (auto& [name, sender] : senders_) {
-        const auto left = std::chrono::ceil<std::chrono::milliseconds>(deadline - std::chrono::steady_clock::now());
-        sender.client.close(left, client::OnClose::end_session);
-    }
+    const auto until = client::deadline_after(std::chrono::seconds{2});
+    for (auto& [name, sender] : senders_) sender.client.close(client::time_until(until), client::OnClose::end_session);
 }
 
 }  // namespace anel::command
