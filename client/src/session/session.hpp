@@ -84,7 +84,6 @@ public:
     /// Returns the active link, or 0 while connecting.
     [[nodiscard]] LinkNumber link() const { return dialer_.link(); }
     [[nodiscard]] std::size_t unsettled_messages() const { return unsettled_messages_; }
-    [[nodiscard]] std::size_t unsettled_bytes() const { return unsettled_bytes_; }
     [[nodiscard]] bool has_capacity() const;
     /// Returns the ordinal of the most recently added message.
     [[nodiscard]] Ordinal last_ordinal() const { return last_ordinal_; }

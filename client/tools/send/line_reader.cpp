@@ -254,14 +254,6 @@ Result<bool> LineReader::skip_to(std::uint64_t bytes) {
     return true;
 }
 
-/// Skips to the end of `prefix`, and returns whether the hash matches. The line count is copied from `prefix`, because
-/// counting lines is slower than hashing them.
-Result<bool> LineReader::pass(const Prefix& prefix) {
-    if (!ANEL_TRY(skip_to(prefix.bytes))) return false;
-    position_.lines = prefix.lines;
-    return position_ == prefix;
-}
-
 /// Skips the stored messages of a partially stored batch. The whole batch is verified, because only its final hash is
 /// known.
 Result<bool> LineReader::pass_begun(const SavedBatch& batch, std::uint64_t messages) {
@@ -273,9 +265,10 @@ Result<bool> LineReader::pass_begun(const SavedBatch& batch, std::uint64_t messa
 
 Result<bool> LineReader::pass_counted(const FileEntry& file) {
     for (const auto& prefix : {file.first_batch, file.counted}) {
-        if (position_.bytes <= prefix.bytes && !ANEL_TRY(pass(prefix))) return false;
+        if (position_.bytes > prefix.bytes) continue;
+        if (!ANEL_TRY(skip_to(prefix.bytes)) || position_.hash != prefix.hash) return false;
     }
-    position_.lines = file.counted.lines;
+    position_.lines = file.counted.lines;  // counting the lines would be slower than hashing them
     return file.begun_messages == 0 ? Result<bool>{position_ == file.counted}
                                     : pass_begun(file.begun, file.begun_messages);
 }

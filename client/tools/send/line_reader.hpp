@@ -102,7 +102,6 @@ private:
     [[nodiscard]] Result<bool> fill_from_file();
     [[nodiscard]] Result<bool> fill_from_stream(std::chrono::milliseconds wait);
     [[nodiscard]] Result<bool> need(std::size_t bytes);
-    [[nodiscard]] Result<bool> pass(const Prefix& prefix);
     [[nodiscard]] Result<bool> pass_begun(const SavedBatch& batch, std::uint64_t messages);
     [[nodiscard]] Result<ReadLines> give(ReadLines lines, std::size_t bytes, std::uint64_t whole_lines);
     [[nodiscard]] bool is_after_piece() const;

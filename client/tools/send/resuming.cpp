@@ -270,7 +270,7 @@ private:
             Tally::Result result;
             result.durable = durable;
             if (durable != 0) result.last.sequence = last_sequence_;
-            print_send_json(options_.id, result, seconds_since(begun_), {lines, source_.possible_losses()});
+            print_send_json(options_.id, result, seconds_since(begun_), lines, source_.possible_losses());
         } else if (!options_.quiet) {
             print_stored(durable, fmt::format("up to line {}", lines), seconds_since(begun_));
         }

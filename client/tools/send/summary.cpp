@@ -110,15 +110,15 @@ void print_stored(std::uint64_t messages, const std::string& position, double se
 }
 
 void print_send_json(const std::string& client_id, const Tally::Result& result, double seconds,
-                     const SourceSummary& source) {
+                     std::optional<std::uint64_t> last_line, std::uint64_t possible_losses) {
     const auto& sequence = result.last.sequence;
     nlohmann::json json{{"durable", result.durable},
                         {"last_sequence", sequence ? nlohmann::json(sequence->value) : nlohmann::json()},
-                        {"last_line", source.last_line ? nlohmann::json(*source.last_line) : nlohmann::json()},
+                        {"last_line", last_line ? nlohmann::json(*last_line) : nlohmann::json()},
                         {"refused", failed_as_json(result.refused)},
                         {"unknown", failed_as_json(result.unknown)},
                         {"lost", lost_as_json(result.lost)},
-                        {"possible_losses", source.possible_losses},
+                        {"possible_losses", possible_losses},
                         {"seconds", seconds}};
     add_exactly(json, "client", client_id);
     print_json_line(json);
@@ -127,7 +127,7 @@ void print_send_json(const std::string& client_id, const Tally::Result& result, 
 int print_send_summary(const SendOptions& options, const Client& client, const Tally::Result& result, double seconds) {
     const auto& sequence = result.last.sequence;
     if (options.json) {
-        print_send_json(client.client_id(), result, seconds, {});
+        print_send_json(client.client_id(), result, seconds);
     } else {
         if (!options.quiet && !options.sequences && result.durable > 0) {
             const auto number = sequence ? std::to_string(sequence->value) : "unknown";
