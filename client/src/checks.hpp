@@ -2,6 +2,7 @@
 #pragma once
 
 #include <string>
+#include <utility>
 
 #include "anel/options.hpp"
 #include "common/endpoint.hpp"
@@ -12,6 +13,9 @@ namespace anel::client {
 [[nodiscard]] Result<Endpoint> parse_address(const std::string& text);
 [[nodiscard]] Result<void> check(const Options& options);
 
+[[nodiscard]] inline tl::unexpected<Error> bad_option(std::string cause, Hint hint = {}) {
+    return failure(ErrorCode::bad_configuration, std::move(cause), std::move(hint));
+}
 /// Converts an internal error to the one that open() returns.
 [[nodiscard]] inline ClientError cannot_start(const Error& error) { return {Code::cannot_start, error.message()}; }
 

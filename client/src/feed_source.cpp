@@ -43,8 +43,7 @@ void set_reader_heartbeats(zmq::socket_t& socket) {
 
 Result<std::unique_ptr<FeedSource>> FeedSource::open(const std::vector<std::string>& feeds,
                                                      const std::optional<std::filesystem::path>& key_file) {
-    if (feeds.empty())
-        return failure(ErrorCode::bad_configuration, "no feeds were specified", "provide at least one host:port");
+    if (feeds.empty()) return bad_option("no feeds were specified", "provide at least one host:port");
     for (const auto& feed : feeds) {
         ANEL_TRY(parse_address(feed));
     }

@@ -10,25 +10,18 @@
 #include "common/random_number.hpp"
 
 namespace anel::client {
-namespace {
-
-tl::unexpected<Error> unusable(std::string cause, Hint hint = {}) {
-    return failure(ErrorCode::bad_configuration, std::move(cause), std::move(hint));
-}
-
-}  // namespace
 
 Result<Key> read_key(const std::filesystem::path& file) {
-    if (zmq_has("curve") == 0) return unusable("keys require a libzmq with CURVE support (built with libsodium)");
+    if (zmq_has("curve") == 0) return bad_option("keys require a libzmq with CURVE support (built with libsodium)");
     auto certificate = read_certificate(file);
-    if (!certificate) return unusable(certificate.error().message());
+    if (!certificate) return bad_option(certificate.error().message());
     const auto server = certificate->metadata["server"];
     if (certificate->secret_key.empty() || !is_key(server)) {
-        return unusable(fmt::format("{} is incomplete", file.string()),
-                        "use the file that anel key new created for this client");
+        return bad_option(fmt::format("{} is incomplete", file.string()),
+                          "use the file that anel key new created for this client");
     }
     const auto rights = rights_of(*certificate, file.stem().string());
-    if (!rights) return unusable(fmt::format("{}: {}", file.string(), rights.error().message()));
+    if (!rights) return bad_option(fmt::format("{}: {}", file.string(), rights.error().message()));
     const auto many = std::find_if(rights->ids.begin(), rights->ids.end(), [](auto& id) { return id.ends_with('*'); });
     return Key{certificate->public_key, certificate->secret_key, server,
                many == rights->ids.end() ? rights->ids.front() : *many};

@@ -15,10 +15,6 @@ std::optional<std::uint16_t> parse_port(std::string_view text) {
     return port == 0 ? std::nullopt : port;
 }
 
-tl::unexpected<Error> bad(std::string cause, Hint hint = {}) {
-    return failure(ErrorCode::bad_configuration, std::move(cause), std::move(hint));
-}
-
 }  // namespace
 
 Result<Endpoint> parse_address(const std::string& text) {
@@ -27,7 +23,7 @@ Result<Endpoint> parse_address(const std::string& text) {
     auto host = text.substr(0, colon == std::string::npos ? 0 : colon);
     if (host.size() > 2 && host.front() == '[' && host.back() == ']') host = host.substr(1, host.size() - 2);
     if (!port || host.empty() || host.find_first_of(" \t/") != std::string::npos) {
-        return bad(fmt::format("'{}' is not host:port with a port from 1 to 65535", text));
+        return bad_option(fmt::format("'{}' is not host:port with a port from 1 to 65535", text));
     }
     return Endpoint{std::move(host), *port};
 }
@@ -43,14 +39,14 @@ static Result<std::vector<std::string>> nodes_in(const std::string& text) {
         auto last = std::optional{address.port};
         if (dots != std::string::npos) last = parse_port(std::string_view{one}.substr(dots + 2));
         if (!last || *last < address.port || *last >= address.port + limits::nodes_max) {
-            return bad(fmt::format("'{}' is not a range of ports such as 127.0.0.1:5000..5004", one));
+            return bad_option(fmt::format("'{}' is not a range of ports such as 127.0.0.1:5000..5004", one));
         }
         const auto host = address.host.find(':') == std::string::npos ? address.host : "[" + address.host + "]";
         for (unsigned port = address.port; port <= *last; ++port) nodes.push_back(fmt::format("{}:{}", host, port));
     }
     if (nodes.empty())
-        return bad(fmt::format("'{}' contains no node address", text),
-                   "provide a comma-separated list of host:port addresses");
+        return bad_option(fmt::format("'{}' contains no node address", text),
+                          "provide a comma-separated list of host:port addresses");
     return nodes;
 }
 
@@ -59,25 +55,25 @@ Expected<std::vector<std::string>> parse_nodes(const std::string& text) {
 }
 
 Result<void> check(const Options& options) {
-    if (options.nodes.empty()) return bad("no nodes were specified", "provide at least one host:port");
+    if (options.nodes.empty()) return bad_option("no nodes were specified", "provide at least one host:port");
     for (const auto& node : options.nodes) {
         ANEL_TRY(parse_address(node));
     }
     if (options.client_id.size() > limits::client_id_bytes_max) {
-        return bad(fmt::format("the client id has {} bytes; it must have 1 to {}", options.client_id.size(),
-                               limits::client_id_bytes_max));
+        return bad_option(fmt::format("the client id has {} bytes; it must have 1 to {}", options.client_id.size(),
+                                      limits::client_id_bytes_max));
     }
     if (options.client_id.starts_with(anonymous_prefix)) {
-        return bad(fmt::format("client id '{}': ids that begin with '{}' are reserved for the nodes", options.client_id,
-                               anonymous_prefix));
+        return bad_option(fmt::format("client id '{}': ids that begin with '{}' are reserved for the nodes",
+                                      options.client_id, anonymous_prefix));
     }
     if (options.batch_messages == 0 || options.batch_messages > limits::batch_messages_max) {
-        return bad(fmt::format("the batch size is {} messages; it must be 1 to {}", options.batch_messages,
-                               limits::batch_messages_max));
+        return bad_option(fmt::format("the batch size is {} messages; it must be 1 to {}", options.batch_messages,
+                                      limits::batch_messages_max));
     }
-    if (options.message_bytes == 0) return bad("the message size limit must be above 0");
-    if (options.window_messages == 0 || options.window_bytes == 0) return bad("the window must be above 0");
-    if (options.timing.answer_timeout.count() <= 0) return bad("the answer timeout must be above 0");
+    if (options.message_bytes == 0) return bad_option("the message size limit must be above 0");
+    if (options.window_messages == 0 || options.window_bytes == 0) return bad_option("the window must be above 0");
+    if (options.timing.answer_timeout.count() <= 0) return bad_option("the answer timeout must be above 0");
     return {};
 }
 

@@ -26,10 +26,7 @@ Result<Selection> selection_of(const ReaderOptions& options) {
     }
     if (const auto* given = std::get_if<from::Cursor>(&options.start)) {
         const auto cursor = parse_cursor(given->text);
-        if (!cursor) {
-            return failure(ErrorCode::bad_configuration,
-                           fmt::format("'{}' is not a valid message cursor", given->text));
-        }
+        if (!cursor) return bad_option(fmt::format("'{}' is not a valid message cursor", given->text));
         selection.start = *cursor;
     }
     return selection;

@@ -32,17 +32,13 @@ struct GatewayArguments {
     std::string key_file;
 };
 
-tl::unexpected<Error> gateway_usage(std::string cause, Hint hint = {}) {
-    return failure(ErrorCode::bad_configuration, std::move(cause), std::move(hint));
-}
-
 /// Returns the prefix of the gateway's client ids.
 Result<std::string> client_id_prefix(const std::string& key_file) {
     if (key_file.empty()) return "gateway/";
     auto ids = ANEL_TRY(client::read_key(key_file)).id_template;
     if (!ids.ends_with('*') || Outbox::name_bytes_max(ids) < std::string_view{anonymous_sender}.size())
-        return gateway_usage(key_file + " does not allow client ids of the form NAME/*",
-                             "create a suitable key with 'anel key new gateway'");
+        return client::bad_option(key_file + " does not allow client ids of the form NAME/*",
+                                  "create a suitable key with 'anel key new gateway'");
     ids.pop_back();
     return ids;
 }
@@ -59,8 +55,8 @@ Result<void> take_address_of(const std::vector<int>& sockets, GatewayArguments& 
         if (::getsockopt(socket, SOL_SOCKET, SO_ACCEPTCONN, &listens, &flag_size) != 0 || listens == 0 ||
             ::getsockname(socket, address, &size) != 0 ||
             (storage.ss_family != AF_INET && storage.ss_family != AF_INET6))
-            return gateway_usage("systemd passed a socket that is not a TCP listener",
-                                 "use ListenStream=PORT and Accept=no");
+            return client::bad_option("systemd passed a socket that is not a TCP listener",
+                                      "use ListenStream=PORT and Accept=no");
         if (socket != sockets.front() && listens_on_network(given.bind)) continue;
         given.bind = numeric_host_of(address);
         given.port = ntohs(storage.ss_family == AF_INET ? reinterpret_cast<sockaddr_in*>(address)->sin_port
@@ -77,10 +73,10 @@ Result<GatewayOptions> gateway_options(const GatewayArguments& given) {
     if (body_bytes < 1024 || body_bytes > std::uint64_t{1} << 30U)
         return invalid_value("--body-bytes", given.body_bytes, "between 1KiB and 1GiB");
     if (given.tls_cert.empty() != given.tls_key.empty())
-        return gateway_usage("--tls-cert and --tls-key must be used together");
+        return client::bad_option("--tls-cert and --tls-key must be used together");
     if (listens_on_network(given.bind) && given.tokens.empty() && !given.allow_anonymous)
-        return gateway_usage("--bind " + given.bind + " would let anybody on the network write",
-                             "add --tokens FILE, or --allow-anonymous");
+        return client::bad_option("--bind " + given.bind + " would let anybody on the network write",
+                                  "add --tokens FILE, or --allow-anonymous");
 
     GatewayOptions options{
         .bind = given.bind,
