@@ -158,10 +158,6 @@ std::string Body::take_piece(std::size_t message_bytes) {
     return message;
 }
 
-bool Body::is_same(const Body& other) const {
-    return json_hash_ == other.json_hash_ && format_.headers == other.format_.headers && text_ == other.text_;
-}
-
 std::pair<std::string, std::string_view> Body::identity() const {
     return {fmt::format("\n{} {}\n", json_hash_, format_.headers), text_};
 }

@@ -47,9 +47,7 @@ public:
     [[nodiscard]] Result<Batch> take(std::size_t message_bytes);
     [[nodiscard]] bool is_taken() const { return taken_ == text_.size() && split_.event.empty(); }
 
-    /// Whether the decompressed bodies and the headers to store are equal.
-    [[nodiscard]] bool is_same(const Body& other) const;
-    /// Returns what is_same() compares, as two strings of which the first shows where it ends.
+    /// Returns the stored headers and the decompressed body, as two strings of which the first shows where it ends.
     [[nodiscard]] std::pair<std::string, std::string_view> identity() const;
     [[nodiscard]] std::size_t bytes() const { return text_.size() + format_.headers.size(); }
     [[nodiscard]] const Irregular& irregular() const { return irregular_; }

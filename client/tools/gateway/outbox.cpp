@@ -87,10 +87,11 @@ void Outbox::submit(PostedRequest request) {
 /// responses would imply that the messages were stored twice.
 bool Outbox::join(Sender& sender, PostedRequest& retry) {
     if (retry.retry_key.empty()) return false;
+    const auto identity = retry.body.identity();
     for (auto* list : {&sender.pushed, &sender.waiting}) {
         for (auto& held : *list) {
             auto& first = held.request;
-            if (first.retry_key != retry.retry_key || !first.body.is_same(retry.body) || !first.awaits_retry())
+            if (first.retry_key != retry.retry_key || first.body.identity() != identity || !first.awaits_retry())
                 continue;
             std::exchange(first.exchange, std::move(retry.exchange))->hang_up();
             ++joined_requests_;
