@@ -224,11 +224,7 @@ Result<int> send_plainly(const SendOptions& options) {
     Tally tally;
     tally.lists_sequences = options.sequences;
     wanted.on_settled = [&](const Settled& settled) { tally.settled(settled); };
-    wanted.on_lost = [&](const client::Lost& lost) {
-        tally.lost(lost);
-        // Report the loss immediately, because the input may never end.
-        std::fputs(fmt::format("lost: {}\n", lost.text).c_str(), stderr);
-    };
+    wanted.on_lost = [&](const client::Lost& lost) { tally.lost(lost); };
     catch_signals();
     const auto begun = steady_clock::now();
     auto started = Client::open(std::move(wanted));

@@ -103,7 +103,6 @@ private:
 
     void report(const Tally::Result& result, double seconds) {
         if (result.durable == 0 && result.refused.empty() && result.unknown.empty() && result.lost.empty()) return;
-        for (const auto& lost : result.lost) fmt::print(stderr, "lost: {}\n", lost.text);
         exit_code_ = std::max(exit_code_, print_send_summary(options_, client_, result, seconds));
     }
 

@@ -4,6 +4,7 @@
 
 #include <chrono>
 #include <cstdint>
+#include <cstdio>
 #include <deque>
 #include <map>
 #include <mutex>
@@ -56,7 +57,9 @@ public:
         if (lists_sequences) refused_after_.push_back({counted_.value + texts_.size()});
         count_in_order();
     }
+    /// Also reports the loss immediately, because the input may never end.
     void lost(const client::Lost& messages) {
+        std::fputs(("lost: " + messages.text + "\n").c_str(), stderr);
         const std::lock_guard lock{mutex_};
         result_.lost.push_back(messages);
     }
