@@ -14,25 +14,25 @@ constexpr std::size_t damaged_messages_max = 16;
 
 bool is_signer(const ReaderName& reader) { return reader.name.starts_with(signer_name_prefix); }
 
-bool has_cursor(const std::map<std::string, Sequence>& cursors, const ReaderName& reader) {
-    const auto found = cursors.find(reader.name);
-    return found != cursors.end() && found->second == reader.committed_to;
-}
-
 }  // namespace
 
 void FolderChecks::run(const std::vector<ReaderName>& readers, Sequence damaged) {
     if (damaged.value != 0 && damage_.size() < damaged_messages_max) damage_.try_emplace(damaged);
-    if (damage_.empty() && std::ranges::none_of(readers, is_signer)) return;
+    if (damage_.empty() && std::ranges::none_of(readers, is_signer)) return warnings_.clear();
     FolderReader messages{folder_};
     if (!messages.refresh()) return;
 
     const auto before = std::exchange(behind_, {});
-    stopped_.clear();
+    warnings_.clear();
     for (const auto& reader : readers) {
         if (!is_signer(reader) || reader.committed_to >= messages.end()) continue;
         behind_.emplace(reader.name, reader.committed_to);
-        if (has_cursor(before, reader)) stopped_.emplace(reader.name, reader.committed_to);
+        if (!before.contains({reader.name, reader.committed_to})) continue;
+        warnings_.push_back(
+            fmt::format("the reader {} has stopped or is slow, so messages after {} are not signed yet: restart anel "
+                        "sign. If you sign rarely on purpose, remove this reader and choose a name that does not begin "
+                        "with 'signer', which turns off this warning",
+                        reader.name, reader.committed_to.value));
     }
 
     for (auto& [sequence, why] : damage_) {
@@ -40,20 +40,7 @@ void FolderChecks::run(const std::vector<ReaderName>& readers, Sequence damaged)
         why = !read && read.error().fault == ReadFault::damaged ? read.error().text : "";
     }
     std::erase_if(damage_, [](const auto& one) { return one.second.empty(); });
-}
-
-std::vector<std::string> FolderChecks::warnings(const std::vector<ReaderName>& readers) const {
-    std::vector<std::string> lines;
-    for (const auto& reader : readers) {
-        if (!has_cursor(stopped_, reader)) continue;
-        lines.push_back(
-            fmt::format("the reader {} has stopped or is slow, so messages after {} are not signed yet: restart anel "
-                        "sign. If you sign rarely on purpose, remove this reader and choose a name that does not begin "
-                        "with 'signer', which turns off this warning",
-                        reader.name, reader.committed_to.value));
-    }
-    if (!damage_.empty()) lines.push_back("a reader found damaged data: " + damage_.begin()->second);
-    return lines;
+    if (!damage_.empty()) warnings_.push_back("a reader found damaged data: " + damage_.begin()->second);
 }
 
 }  // namespace anel

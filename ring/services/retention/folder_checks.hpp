@@ -3,7 +3,9 @@
 
 #include <filesystem>
 #include <map>
+#include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "common/reading/source.hpp"
@@ -20,17 +22,14 @@ public:
     /// @param damaged  a sequence that could not be read since the last call, or 0
     void run(const std::vector<ReaderName>& readers, Sequence damaged);
 
-    /// Returns the warnings, each with a suggested fix.
-    /// @param readers  the current named readers
-    [[nodiscard]] std::vector<std::string> warnings(const std::vector<ReaderName>& readers) const;
+    /// Returns the warnings of the last run, each with a suggested fix.
+    [[nodiscard]] const std::vector<std::string>& warnings() const { return warnings_; }
 
 private:
-    using Cursors = std::map<std::string, Sequence>;  ///< keyed by signer name
-
     std::filesystem::path folder_;
-    Cursors behind_;                          ///< signers that were behind at the last call
-    Cursors stopped_;                         ///< signers that did not advance between the last two calls
-    std::map<Sequence, std::string> damage_;  ///< the read error of each damaged message
+    std::vector<std::string> warnings_;
+    std::set<std::pair<std::string, Sequence>> behind_;  ///< the names and cursors of the signers that were behind
+    std::map<Sequence, std::string> damage_;             ///< the read error of each damaged message
 };
 
 }  // namespace anel

@@ -111,7 +111,7 @@ Result<void> RetentionThread::inspect(Seen& seen) {
     });
 
     seen.warnings = check_settings_(settings_);
-    std::ranges::move(checks_.warnings(seen.readers), std::back_inserter(seen.warnings));
+    std::ranges::copy(checks_.warnings(), std::back_inserter(seen.warnings));
     if (const auto missing = inventory_.find_missing(folders); missing != 0) {
         seen.warnings.push_back(
             fmt::format("{} is missing, although older and newer files exist: run anel repair {} --from BACKUP",
