@@ -102,8 +102,6 @@ private:
         report_.last_sequence = at_.sequence;
         report_.output_bytes = at_.output_end;
         report_.checked_from = report_.exact_from = std::max(journal_begin_.offset, retained_from_);
-        report_.sessions = sessions.sessions();
-        report_.counted_rounds = sessions.counted_rounds();
         report_.awaits_recovery = newest != nullptr && (newest->from_earlier_boot() || is_torn_.value_or(false));
         if (untrimmed_.mark && at_.round < untrimmed_.mark->round) {
             return ledger_damaged(
@@ -277,8 +275,6 @@ private:
 
     Result<void> check_filler(const SegmentHeader& header, bool perhaps_unwritten) {
         if (header.gap_begin == header.base_offset || header.gap_begin < retained_from_) return {};
-        ++report_.filler_lines;
-        report_.filler_bytes += header.base_offset - header.gap_begin;
         const auto compare = [&](std::string_view part, std::uint64_t offset) -> Result<void> {
             if (const auto found = ANEL_TRY(difference(part, offset))) {
                 is_torn_ = is_torn_.value_or(true) && offset >= untrimmed_.mark.value_or(CheckpointMark{}).output_end;

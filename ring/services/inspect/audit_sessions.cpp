@@ -59,10 +59,8 @@ std::optional<std::string> SessionAudit::take(Round round, Sequence first, std::
         }
         table_[change.client_id] = change.session;
     }
-    if (all_known) {
-        ++counted_rounds_;
-        if (written != count)
-            return fmt::format("it has {}, but the client sessions account for {}", plural(count, "message"), written);
+    if (all_known && written != count) {
+        return fmt::format("it has {}, but the client sessions account for {}", plural(count, "message"), written);
     }
     return std::nullopt;
 }

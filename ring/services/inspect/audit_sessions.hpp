@@ -20,13 +20,9 @@ public:
     /// Compares the sessions with a checkpoint of the same round, and adds any sessions not seen so far.
     [[nodiscard]] std::optional<std::string> compare(const Snapshot& snapshot);
 
-    [[nodiscard]] std::uint64_t sessions() const { return table_.size(); }
-    [[nodiscard]] std::uint64_t counted_rounds() const { return counted_rounds_; }
-
 private:
     bool complete_;
     std::map<std::string, std::optional<SessionEntry>, std::less<>> table_;
-    std::uint64_t counted_rounds_ = 0;
 };
 
 }  // namespace anel

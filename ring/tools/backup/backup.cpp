@@ -86,15 +86,12 @@ Result<BackupReport> report_on(const LedgerSnapshot& snapshot, const LedgerView&
         last = index_entry(ANEL_TRY(snapshot.segments[at]->header_at(snapshot.ends[at].slots)), {});
         last->rising_from = last->round;
     }
-    return BackupReport{
-        .checkpoint = snapshot.untrimmed.mark ? std::optional{snapshot.untrimmed.mark->round} : std::nullopt,
-        .segments = snapshot.segments.size(),
-        .last_round = snapshot.end.round,
-        .last_sequence = snapshot.end.sequence,
-        .output_bytes = snapshot.end.output_end,
-        .is_of_replica = is_of_replica,
-        .check = std::move(check),
-        .last_entry = last};
+    return BackupReport{.last_round = snapshot.end.round,
+                        .last_sequence = snapshot.end.sequence,
+                        .output_bytes = snapshot.end.output_end,
+                        .is_of_replica = is_of_replica,
+                        .check = std::move(check),
+                        .last_entry = last};
 }
 
 Result<OpenedLedger> open_source(FileSystem& files, const std::filesystem::path& folder) {

@@ -8,8 +8,6 @@
 namespace anel {
 
 struct BackupReport {
-    std::optional<Round> checkpoint;  ///< where the backup's journal starts; unset if it starts at round 1
-    std::uint64_t segments = 0;
     Round last_round;
     Sequence last_sequence;
     std::uint64_t output_bytes = 0;

@@ -67,8 +67,6 @@ void print_report(const BackupReport& report, const BackupFlags& flags, bool is_
                            {"last_round", report.last_round.value},
                            {"last_sequence", report.last_sequence.value},
                            {"output_bytes", report.output_bytes},
-                           {"segments", report.segments},
-                           {"checkpoint", json_of(report.checkpoint)},
                            {"updated_from", report.updated_from ? nlohmann::json(report.updated_from->value) : nullptr},
                            {"checked_from", report.check.checked_from},
                            {"findings", json_of(report.check.findings)}});
@@ -85,9 +83,8 @@ void print_report(const BackupReport& report, const BackupFlags& flags, bool is_
         if (!advice.empty()) fmt::print("{}\n", advice);
         return;
     }
-    fmt::print("copied: {}, {}, {} of output, {} of the journal\n", plural(report.last_round.value, "round"),
-               plural(report.last_sequence.value, "message"), plural(report.output_bytes, "byte"),
-               plural(report.segments, "segment"));
+    fmt::print("copied: {}, {}, {} of output\n", plural(report.last_round.value, "round"),
+               plural(report.last_sequence.value, "message"), plural(report.output_bytes, "byte"));
     if (!report.sound()) return;
     const auto* state =
         report.check.has(FindingKind::file_missing) ? "has all the files that still exist" : "is complete";

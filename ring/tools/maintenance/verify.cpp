@@ -42,7 +42,6 @@ nlohmann::json report_as_json(const AuditReport& report) {
             {"output_bytes", report.output_bytes},
             {"files", report.files},
             {"archives", report.archives},
-            {"archives_without_seek_table", report.slow_archives},
             {"removed_files", report.removed_files},
             {"removed_bytes", report.removed_bytes},
             {"exact_from", report.exact_from},
@@ -53,10 +52,6 @@ nlohmann::json report_as_json(const AuditReport& report) {
             {"messages", report.messages},
             {"first_round", report.first_round.value},
             {"checkpoint", json_of(report.checkpoint)},
-            {"filler_lines", report.filler_lines},
-            {"filler_bytes", report.filler_bytes},
-            {"sessions", report.sessions},
-            {"counted_rounds", report.counted_rounds},
             {"backup", report.is_backup},
             {"last_round_pending", report.last_round_pending}};
 }

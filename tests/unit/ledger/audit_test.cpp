@@ -53,8 +53,6 @@ BOOST_AUTO_TEST_CASE(a_running_ledger_passes_the_audit) {
     BOOST_TEST(!report.difference);
     BOOST_TEST(report.rounds == 3U);
     BOOST_TEST(report.messages == 3U);
-    BOOST_TEST(report.sessions == 1U);
-    BOOST_TEST(report.counted_rounds == 3U);
     BOOST_TEST(report.exact_from == 0U);
     BOOST_TEST(report.output_bytes == folder.output().size());
     BOOST_TEST(describe(report).back() == "clean: output and ledger agree");

@@ -127,7 +127,6 @@ BOOST_AUTO_TEST_CASE(after_a_reboot_unacked_trailing_text_is_overwritten_with_sp
     BOOST_TEST(folder.output() == text_of(1) + blank + text_of(2, "new"));
     auto report = audit(folder.path());
     BOOST_TEST(!report->difference);
-    BOOST_TEST(report->filler_lines == 1U);
     must_checkpoint(*ledger, 2);
     report = audit(folder.path());
     BOOST_TEST(!report->difference);
