@@ -49,7 +49,7 @@ public:
                                "stop it, and try again");
             ANEL_TRY(output_.cut_off(bytes.begin));
         }
-        ANEL_TRY(unpack({}));
+        ANEL_TRY(unpack_archives(view_.files, view_.folders, output_, report_));
         const auto end = ANEL_TRY(write_journal());
         return report_.has(FindingKind::index_differs) ? end.index.write(view_.files, view_.folders) : Result<void>{};
     }
@@ -58,11 +58,8 @@ public:
     /// @param salvage  what is left of a damaged ledger, or null if the journal is intact
     Result<void> adopt(LedgerId id, const Salvage* salvage = nullptr) {
         using enum FindingKind;
-        std::vector<ByteRange> in_doubt;
-        for (const auto kind : {lost, changed, unchecked})
-            std::ranges::copy(report_.ranges(kind), back_inserter(in_doubt));
         ANEL_TRY(save_foreign_text());
-        ANEL_TRY(unpack(in_doubt));
+        ANEL_TRY(unpack_archives(view_.files, view_.folders, output_, report_));
         ANEL_TRY(clear_bad_blocks());
         // Replace lost text with spaces, and sync them before writing anything further on. Otherwise, a power cut could
         // leave a range of zeros that a later repair would accept as text.
@@ -90,16 +87,6 @@ private:
     Result<void> save(const ByteRange& bytes) {
         if (const auto copy = ANEL_TRY(save_discarded_text(view_.files, view_.folders, output_, bytes)))
             report_.saved_text.push_back(copy->string());
-        return {};
-    }
-
-    Result<void> unpack(const std::vector<ByteRange>& in_doubt) {
-        std::vector<std::uint64_t> too_long;
-        for (const auto& finding : report_.findings) {
-            if (finding.kind == FindingKind::file_extra) too_long.push_back(finding.file);
-        }
-        report_.archives_put_aside = ANEL_TRY(unpack_archives(
-            view_.files, view_.folders, output_, report_.ranges(FindingKind::differs), in_doubt, too_long));
         return {};
     }
 

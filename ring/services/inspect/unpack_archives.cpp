@@ -12,10 +12,6 @@
 namespace anel {
 namespace {
 
-bool overlaps_any(const ByteRange& text, const std::vector<ByteRange>& ranges) {
-    return std::ranges::any_of(ranges, [&](const auto& one) { return one.begin < text.end && text.begin < one.end; });
-}
-
 /// Calls `take` with the text and file offset of each frame. Returns whether every frame was readable.
 Result<bool> for_each_frame(const OutputReader& output, const ByteRange& text, const auto& take) {
     bool is_whole = true;
@@ -31,17 +27,18 @@ Result<bool> for_each_frame(const OutputReader& output, const ByteRange& text, c
 
 }  // namespace
 
-Result<std::vector<std::string>> unpack_archives(FileSystem& files, const Folders& folders, OutputReader& output,
-                                                 const std::vector<ByteRange>& to_write,
-                                                 const std::vector<ByteRange>& in_doubt,
-                                                 const std::vector<std::uint64_t>& too_long) {
+Result<void> unpack_archives(FileSystem& files, const Folders& folders, OutputReader& output, RepairReport& report) {
+    using enum FindingKind;
     const int data = folders.data.get();
-    std::vector<std::string> put_aside;
     for (const auto& file : output.manifest()) {
         const ByteRange text{file.base, output.end_of(file.number)};
-        const bool has_extra = std::ranges::count(too_long, file.number) > 0;
-        const bool is_written = has_extra || overlaps_any(text, to_write);
-        if (!(is_written || overlaps_any(text, in_doubt)) || !(has_extra || output.archive_of(file))) continue;
+        const auto has = [&](FindingKind kind) {
+            return std::ranges::any_of(report.findings,
+                                       [&](const auto& one) { return one.kind == kind && one.file == file.number; });
+        };
+        const bool is_written = has(file_extra) || has(differs);
+        const bool is_in_doubt = report.adopted && (has(lost) || has(changed) || has(unchecked));
+        if (!(is_written || is_in_doubt) || !(has(file_extra) || output.archive_of(file))) continue;
         const auto only_read = [](BytesView, std::uint64_t) { return Result<void>{}; };
         if (!is_written && ANEL_TRY(for_each_frame(output, text, only_read))) continue;
 
@@ -53,7 +50,7 @@ Result<std::vector<std::string>> unpack_archives(FileSystem& files, const Folder
             return write_all(files, plain.fd(), {part}, at, "repair.write", name);
         };
         ANEL_TRY(for_each_frame(output, text, write_part));
-        put_aside.push_back(ANEL_TRY(set_aside(files, folders, old_name)));
+        report.archives_put_aside.push_back(ANEL_TRY(set_aside(files, folders, old_name)));
         // Overwriting is safe. If a complete plain file existed, we would not be reading the archive.
         ANEL_TRY(plain.replace(name));
         if (old_name != name && files.unlink(data, old_name.c_str()) != 0)
@@ -62,7 +59,7 @@ Result<std::vector<std::string>> unpack_archives(FileSystem& files, const Folder
         ANEL_TRY(fsync_folder(files, data, "the data folder"));
         output.forget_rotated();
     }
-    return put_aside;
+    return {};
 }
 
 }  // namespace anel
