@@ -7,7 +7,7 @@
 #include <algorithm>
 #include <bit>
 #include <cerrno>
-#include <cstring>
+#include <unordered_set>
 
 #include "common/files/bytes.hpp"
 #include "common/hash/crc32c.hpp"
@@ -45,23 +45,6 @@ struct BlockHeader {
     std::uint64_t filter_bytes = 0;
 };
 
-/// Returns a mask that shows which of the next 64 bytes are word characters.
-std::uint64_t word_mask(const char* text) {
-    using Vector = std::uint8_t __attribute__((vector_size(16)));
-    std::uint64_t mask = 0;
-    for (unsigned at = 0; at < 64; at += sizeof(Vector)) {
-        Vector bytes;
-        std::memcpy(&bytes, text + at, sizeof bytes);
-        const auto is_word = (bytes - '0' < 10) | ((bytes | 0x20) - 'a' < 26) | (bytes == '_');
-        std::array<std::uint64_t, 2> halves{};
-        std::memcpy(halves.data(), &is_word, sizeof halves);
-        // The multiplication packs the lowest bit of each of the eight bytes into the top byte.
-        const auto bits_of = [](std::uint64_t half) { return (half & 0x0101010101010101) * 0x0102040810204080 >> 56U; };
-        mask |= (bits_of(halves[0]) | bits_of(halves[1]) << 8U) << at;
-    }
-    return mask;
-}
-
 /// Calls `each(byte, mask)` for every Bloom filter bit that represents `key`. The bits are chosen by double hashing
 /// (Kirsch and Mitzenmacher, 2006).
 void for_each_probe(WordKey key, std::size_t filter_bytes, const auto& each) {
@@ -82,40 +65,16 @@ bool may_have(BytesView filter, const WordQuery& query) {
     return std::ranges::all_of(query.all_of, has) && (query.any_of.empty() || std::ranges::any_of(query.any_of, has));
 }
 
-/// Builds a block's Bloom filter. Most words occur many times, so duplicate keys are removed with a hash table, which
-/// is several times faster than sorting.
-class FilterBuilder {
-public:
-    void add(WordKey key) {
-        if (2 * keys_.size() >= slots_.size()) {
-            slots_.assign(std::max<std::size_t>(4 * slots_.size(), 16 * 1024), 0);
-            for (const auto known : keys_) slot_of(known) = known;
-        }
-        if (std::exchange(slot_of(key), key) == 0) keys_.push_back(key);
-    }
-
-    /// Appends the block's header and filter to `index`, and resets the builder for the next block.
-    void finish(Bytes& index, const RoundText& last) {
-        const std::size_t bytes = keys_.size() * filter_bits_per_key / 8 + 8;
-        ByteWriter{index}.number(BlockHeader{last.last().value, last.hash, bytes});
-        index.resize(index.size() + bytes);
-        const auto filter = std::span{index}.last(bytes);
-        for (const auto key : keys_)
-            for_each_probe(key, bytes, [&](std::size_t at, std::byte bit) { filter[at] |= bit; });
-        keys_.clear();
-        std::ranges::fill(slots_, 0);
-    }
-
-private:
-    WordKey& slot_of(WordKey key) {
-        const std::size_t mask = slots_.size() - 1;
-        std::size_t at = key >> 1U & mask;
-        while (slots_[at] != 0 && slots_[at] != key) at = (at + 1) & mask;
-        return slots_[at];
-    }
-    std::vector<WordKey> keys_;
-    std::vector<WordKey> slots_;  ///< a hash table with linear probing, where 0 marks a free slot
-};
+/// Returns a block's header, followed by the Bloom filter of its keys.
+Bytes encode_block(const std::unordered_set<WordKey>& keys, const RoundText& last) {
+    const std::size_t bytes = keys.size() * filter_bits_per_key / 8 + 8;
+    Bytes block;
+    ByteWriter{block}.number(BlockHeader{last.last().value, last.hash, bytes});
+    block.resize(block.size() + bytes);
+    const auto filter = std::span{block}.last(bytes);
+    for (const auto key : keys) for_each_probe(key, bytes, [&](std::size_t at, std::byte bit) { filter[at] |= bit; });
+    return block;
+}
 
 enum class KeyKind { word, client, address_core };
 WordKey key_of(std::string_view text, KeyKind kind) {
@@ -129,22 +88,10 @@ std::string_view without_last_word(std::string_view text) {
 
 /// Short words are not indexed, because they would double the size of the index.
 void append_word_keys(std::vector<WordKey>& keys, std::string_view text) {
-    std::size_t begin = 0;
-    std::uint64_t carry = 0;  // whether the previous 64-byte chunk ended with a word character
-    for (std::size_t at = 0; at <= text.size(); at += 64) {
-        std::array<char, 64> part{};
-        text.copy(part.data(), part.size(), at);
-        const std::uint64_t mask = word_mask(part.data());
-        const std::uint64_t before = mask << 1U | carry;
-        const std::uint64_t begins = mask & ~before;
-        for (auto ends = ~mask & before; ends != 0; ends &= ends - 1) {
-            const auto earlier = begins & ((ends & -ends) - 1);
-            if (earlier != 0) begin = at + std::bit_width(earlier) - 1;
-            const std::size_t size = at + static_cast<std::size_t>(std::countr_zero(ends)) - begin;
-            if (size >= word_bytes_min) keys.push_back(key_of(text.substr(begin, size), KeyKind::word));
-        }
-        if (begins != 0) begin = at + std::bit_width(begins) - 1;
-        carry = mask >> 63U;
+    for (std::size_t begin = 0, end = 0; end <= text.size(); ++end) {
+        if (end < text.size() && is_word_byte(text[end])) continue;
+        if (end - begin >= word_bytes_min) keys.push_back(key_of(text.substr(begin, end - begin), KeyKind::word));
+        begin = end + 1;
     }
 }
 
@@ -181,7 +128,7 @@ void append_client_keys(std::vector<WordKey>& keys, std::string_view id) {
     keys.push_back(key_of(id, KeyKind::client));
 }
 
-ReadResult<void> add_round(FilterBuilder& filter, const RoundText& round) {
+ReadResult<void> add_round(std::unordered_set<WordKey>& block_keys, const RoundText& round) {
     std::vector<WordKey> keys;
     std::optional<std::string> client;
     MessageParser parser{round};
@@ -192,7 +139,7 @@ ReadResult<void> add_round(FilterBuilder& filter, const RoundText& round) {
         if (const auto decoded = without_json_escapes(payload)) append_text_keys(keys, *decoded);
         if (message->client && message->client->client_id != client)
             append_client_keys(keys, client.emplace(message->client->client_id));
-        for (const auto key : keys) filter.add(key);
+        for (const auto key : keys) block_keys.insert(key);
     }
     if (!parser.is_whole()) return tl::unexpected{not_messages(round)};
     return {};
@@ -232,19 +179,6 @@ std::optional<StoredIndex> open_word_index(const FolderReader& reader, std::uint
     index.bytes = status->bytes <= 2 * text_bytes + 4096 ? status->bytes : 0;
     if (!read_at(index.fd.get(), std::as_writable_bytes(std::span{&index.header, 1}), 0, name)) return std::nullopt;
     return index;
-}
-
-/// Returns nullopt if the file cannot be read.
-std::optional<bool> is_intact(const StoredIndex& index) {
-    if (index.bytes < sizeof(WordsHeader)) return false;
-    std::uint32_t crc = 0;
-    Bytes part(std::min<std::uint64_t>(index.bytes, word_index_part_bytes));
-    for (std::uint64_t at = sizeof crc; at < index.bytes; at += part.size()) {
-        const auto got = read_at(index.fd.get(), part, at, "a word index");
-        if (!got) return std::nullopt;
-        crc = crc32c(BytesView{part}.first(*got), crc);
-    }
-    return crc == index.header.crc;
 }
 
 /// Returns an invalid descriptor if the folder does not exist yet.
@@ -314,15 +248,13 @@ std::optional<std::vector<WordBlock>> read_word_index(FolderReader& reader, std:
 }
 
 ReadResult<std::uint32_t> make_word_index(FolderReader& reader, std::uint64_t file,
-                                          const std::function<bool()>& should_continue, const TakeIndexPart& take,
-                                          std::size_t part_bytes) {
+                                          const std::function<bool()>& should_continue, const TakeIndexPart& take) {
     const auto header = header_for(reader, file);
     if (!header) return read_failure(ReadFault::removed, archive_name(file) + " is missing");
     const Sequence last = reader.manifest().after(file).base_sequence;
     ANEL_TRY(take(bytes_of(*header)));
     std::uint32_t crc = crc32c(bytes_of(*header).subspan(sizeof header->crc));
-    Bytes part;
-    FilterBuilder filter;
+    std::unordered_set<WordKey> keys;
     std::size_t text_bytes = 0;
     for (Cursor cursor{{header->ledger}, {header->base_sequence}, 0}; cursor.sequence < last;) {
         if (!should_continue()) return read_failure(ReadFault::shutting_down, "cancelled by shutdown");
@@ -330,38 +262,39 @@ ReadResult<std::uint32_t> make_word_index(FolderReader& reader, std::uint64_t fi
         if (batch.rounds.empty())
             return read_failure(ReadFault::unreadable, "a compressed file has more text than the ledger accounts for");
         for (const auto& round : batch.rounds) {
-            ANEL_TRY(add_round(filter, round));
+            ANEL_TRY(add_round(keys, round));
             text_bytes += round.text.size();
             if (text_bytes < word_block_bytes && round.last() < last) continue;
-            filter.finish(part, round);
+            const auto block = encode_block(keys, round);
+            ANEL_TRY(take(block));
+            crc = crc32c(block, crc);
+            keys.clear();
             text_bytes = 0;
         }
         cursor = batch.next;
-        if (part.size() < part_bytes && cursor.sequence < last) continue;
-        ANEL_TRY(take(part));
-        crc = crc32c(part, crc);
-        part.clear();
     }
     return crc;
 }
 
 bool has_wrong_word_index(FolderReader& reader, std::uint64_t file) {
     const auto stored = header_for(reader, file) ? open_word_index(reader, file) : std::nullopt;
-    const auto intact = stored ? is_intact(*stored) : std::nullopt;
-    if (!intact || !*intact) return intact.has_value();
+    if (!stored) return false;
+    std::uint32_t crc = 0;
     std::uint64_t at = 0;
     bool differs = false;
     Bytes found;
     const auto compare = [&](BytesView right) -> ReadResult<void> {
         found.resize(right.size());
         ANEL_TRY(read_at(stored->fd.get(), found, at, word_index_name(file)));
+        crc = crc32c(BytesView{found}.subspan(at == 0 ? sizeof crc : 0), crc);
         // The start of the header describes the archive, which may have been recompressed.
         const std::size_t skipped = at == 0 ? offsetof(WordsHeader, magic) : 0;
         differs = differs || as_text(found).substr(skipped) != as_text(right).substr(skipped);
         at += right.size();
         return {};
     };
-    return make_word_index(reader, file, [] { return true; }, compare) && (differs || at != stored->bytes);
+    if (!make_word_index(reader, file, [] { return true; }, compare)) return false;
+    return differs || at != stored->bytes || crc != stored->header.crc;
 }
 
 Result<std::vector<std::uint64_t>> list_word_indexes(FileSystem& files, const Folders& folders) {

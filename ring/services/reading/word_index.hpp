@@ -11,8 +11,7 @@
 
 namespace anel {
 
-/// The hash of a word, an address, a client id or a client id prefix. The lowest bit is always set, so that 0 can mark
-/// an empty hash table slot.
+/// The hash of a word, an address, a client id or a client id prefix. The lowest bit is always set.
 using WordKey = std::uint64_t;
 
 /// Whether the index treats this byte as part of a word: an ASCII letter, a digit or `_`.
@@ -34,9 +33,6 @@ struct WordQuery {
     friend bool operator==(const WordQuery&, const WordQuery&) = default;
 };
 
-/// An index is written in parts of about this size, so memory use does not depend on the size of the archive.
-inline constexpr std::size_t word_index_part_bytes = std::size_t{8} << 20U;
-
 /// The subfolder of `.anel` that contains the word indexes.
 inline constexpr const char* words_folder = "words2";
 /// The path of a file's word index, relative to the data folder.
@@ -52,15 +48,14 @@ struct WordBlock {
 [[nodiscard]] std::optional<std::vector<WordBlock>> read_word_index(FolderReader& reader, std::uint64_t file,
                                                                     const WordQuery& query = {});
 
-/// Receives the next part of an encoded index.
+/// Receives the next part of an encoded index: its header, or one block.
 using TakeIndexPart = std::function<ReadResult<void>(BytesView)>;
 /// Reads all messages in an archive and encodes their index. Fails like FolderReader::read() or `take`.
 /// @param should_continue  polled every few milliseconds; returning false aborts with `shutting_down`
 /// @return the index's checksum. The caller must store it in the first four bytes, which `take` received as zeros.
 [[nodiscard]] ReadResult<std::uint32_t> make_word_index(FolderReader& reader, std::uint64_t file,
                                                         const std::function<bool()>& should_continue,
-                                                        const TakeIndexPart& take,
-                                                        std::size_t part_bytes = word_index_part_bytes);
+                                                        const TakeIndexPart& take);
 
 /// Whether an archive's word index is damaged or does not match its messages. This reads the whole archive. Returns
 /// false if the messages are unreadable, or if the archive was merely recompressed.

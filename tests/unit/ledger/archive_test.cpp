@@ -420,7 +420,7 @@ BOOST_AUTO_TEST_CASE(a_word_index_is_written_and_read_in_parts) {
         ++parts;
         return {};
     };
-    const auto crc = make_word_index(reader, 1, [] { return true; }, take, 1).value();
+    const auto crc = make_word_index(reader, 1, [] { return true; }, take).value();
     BOOST_TEST(parts == 4);  // the header and three blocks
     std::memcpy(bytes.data(), &crc, sizeof crc);
     const auto path = ledger.folder.path() / word_index_name(1);
