@@ -114,6 +114,13 @@ using ReadResult = tl::expected<T, ReadError>;
 [[nodiscard]] std::string sequences_text(Sequence first, Sequence last);
 /// Returns the error to report when MessageParser cannot parse a round.
 [[nodiscard]] ReadError not_messages(const RoundText& round);
+/// Calls `each(message)` for the messages of a round. Fails with not_messages() if the text contains anything else.
+[[nodiscard]] ReadResult<void> for_each_message(const RoundText& round, const auto& each) {
+    MessageParser parser{round};
+    while (const auto* message = parser.next()) each(*message);
+    if (!parser.is_whole()) return tl::unexpected{not_messages(round)};
+    return {};
+}
 
 /// Every method returns nullopt if it times out or is interrupted by a signal. In that case, repeat the same call.
 class MessageSource {

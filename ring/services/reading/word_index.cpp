@@ -131,18 +131,15 @@ void append_client_keys(std::vector<WordKey>& keys, std::string_view id) {
 ReadResult<void> add_round(std::unordered_set<WordKey>& block_keys, const RoundText& round) {
     std::vector<WordKey> keys;
     std::optional<std::string> client;
-    MessageParser parser{round};
-    while (const auto* message = parser.next()) {
+    return for_each_message(round, [&](const ParsedMessage& message) {
         keys.clear();
-        const auto payload = message->payload().value_or("");
+        const auto payload = message.payload().value_or("");
         append_text_keys(keys, payload);
         if (const auto decoded = without_json_escapes(payload)) append_text_keys(keys, *decoded);
-        if (message->client && message->client->client_id != client)
-            append_client_keys(keys, client.emplace(message->client->client_id));
+        if (message.client && message.client->client_id != client)
+            append_client_keys(keys, client.emplace(message.client->client_id));
         for (const auto key : keys) block_keys.insert(key);
-    }
-    if (!parser.is_whole()) return tl::unexpected{not_messages(round)};
-    return {};
+    });
 }
 
 /// Returns the expected header for this file's index, without its `crc`, or nullopt if the file is not an archive.

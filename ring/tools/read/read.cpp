@@ -33,12 +33,6 @@ constexpr auto save_cursor_every = 200ms;
 constexpr auto command_backoff_min = 100ms;
 constexpr std::chrono::milliseconds command_backoff_max = 30s;
 
-bool can_be_parsed(const RoundText& round) {
-    MessageParser parser{round};
-    while (parser.next() != nullptr) continue;
-    return parser.is_whole();
-}
-
 class Reading {
 public:
     explicit Reading(ReadOptions options)
@@ -401,7 +395,8 @@ private:
             messages_ += round.count;
             return examine(round.last());
         }
-        if (source_.is_exact() && !can_be_parsed(whole)) return tl::unexpected{not_messages(whole)};
+        // A node does not filter a round that it cannot parse, so print nothing of it.
+        if (source_.is_exact()) ANEL_TRY(for_each_message(whole, [](const ParsedMessage&) {}));
         MessageParser parser{whole};
         while (const auto* message = parser.next()) {
             if (!passes(*message)) continue;

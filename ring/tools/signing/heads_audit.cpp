@@ -143,9 +143,9 @@ private:
         const auto time = is_jsonl ? utc_text(round.wall_us) : "";
         const auto stamp = is_jsonl ? fmt::format(R"("round":{},"time":"{}")", round.round.value, time) : "";
         bool agrees = true;
-        ANEL_TRY(for_each_leaf(round, [&](Sequence, std::string_view leaf) {
-            tree_->add(leaf_hash(leaf));
-            agrees = agrees && leaf.substr(leaf.find(',') + 1).starts_with(stamp);
+        ANEL_TRY(for_each_message(round, [&](const ParsedMessage& message) {
+            tree_->add(leaf_hash(message.text));
+            agrees = agrees && message.text.substr(message.text.find(',') + 1).starts_with(stamp);
         }));
         if (agrees) return {};
         return differs(fmt::format(

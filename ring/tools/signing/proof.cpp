@@ -111,9 +111,9 @@ std::optional<Prover::Range> Prover::next_range() {
 }
 
 ReadResult<void> Prover::take(const RoundText& round) {
-    return for_each_leaf(round, [&](Sequence sequence, std::string_view leaf) {
-        if (sequence == proof_.sequence()) proof_.leaf = leaf;
-        finder_.add(leaf_hash(leaf));
+    return for_each_message(round, [&](const ParsedMessage& message) {
+        if (message.sequence == proof_.sequence()) proof_.leaf = message.text;
+        finder_.add(leaf_hash(message.text));
     });
 }
 

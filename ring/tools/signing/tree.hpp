@@ -15,18 +15,9 @@ namespace anel::signing {
 
 using Hash = Sha256;
 
+/// A leaf is a message as it appears in the output: one line in `jsonl`, two in `classic`, with their line feeds.
 [[nodiscard]] Hash leaf_hash(std::string_view leaf);
 [[nodiscard]] Hash node_hash(const Hash& left, const Hash& right);
-
-/// Calls `each(sequence, leaf)` for the messages of a round. A leaf is the message as it appears in the output: one
-/// line in `jsonl`, two in `classic`, with their line feeds. Fails with `damaged` if the text contains anything besides
-/// messages and the `#` line.
-[[nodiscard]] ReadResult<void> for_each_leaf(const RoundText& round, const auto& each) {
-    MessageParser parser{round};
-    while (const auto* message = parser.next()) each(message->sequence, message->text);
-    if (!parser.is_whole()) return tl::unexpected{not_messages(round)};
-    return {};
-}
 
 /// A tree represented only by its frontier: the roots of its full subtrees, largest first. That is enough to add leaves
 /// and to compute the root. For example, a tree of 13 leaves has a frontier of three hashes: those of the first 8
