@@ -5,7 +5,6 @@
 #include <algorithm>
 #include <iterator>
 #include <thread>
-#include <vector>
 
 namespace anel {
 
@@ -104,19 +103,13 @@ ReadResult<std::optional<ReadBatch>> ExcerptSource::read(const Cursor& cursor, s
         return batch;
     }
     ANEL_TRY(seek(cursor.sequence.next()));
-    text_.clear();
-    std::vector<std::size_t> ends;  // of each round in `text_`
-    while (message_ && message_->first == batch.next.sequence.next() && text_.size() < bytes) {
-        if (!batch.rounds.empty() && batch.rounds.back().round == message_->round) ++batch.rounds.back().count;
-        else batch.rounds.push_back(*message_);
-        text_ += message_->text;
-        ends.resize(batch.rounds.size());
-        ends.back() = text_.size();
+    texts_.clear();
+    for (std::size_t size = 0; message_ && message_->first == batch.next.sequence.next() && size < bytes;) {
+        batch.rounds.emplace_back(*message_).text = texts_.emplace_back(message_->text);
+        size += message_->text.size();
         batch.next.sequence = message_->first;
         static_cast<void>(advance());  // deliver this batch first; the next seek() runs into the same error
     }
-    for (std::size_t at = 0, begin = 0; at < ends.size(); begin = ends[at++])
-        batch.rounds[at].text = std::string_view{text_}.substr(begin, ends[at] - begin);
     return batch;
 }
 

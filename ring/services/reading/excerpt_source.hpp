@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstddef>
+#include <deque>
 #include <map>
 #include <optional>
 #include <string>
@@ -41,9 +42,8 @@ private:
     std::optional<std::pair<Search, Bounds>> found_;  ///< the last search by time
     std::size_t file_ = 0;
     std::optional<ExcerptLines> lines_;
-    std::optional<RoundText>
-        message_;       ///< the current line of `lines_`; unset at the end of the file, or after an error
-    std::string text_;  ///< the text of the last batch
+    std::optional<RoundText> message_;  ///< the current line of `lines_`; unset at the end, or after an error
+    std::deque<std::string> texts_;     ///< the lines of the last batch, each of which is a separate part of its round
 };
 
 }  // namespace anel

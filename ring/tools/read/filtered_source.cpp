@@ -28,7 +28,7 @@ ReadResult<std::optional<ReadBatch>> FilteredSource::read(const Cursor& cursor, 
     if (cursor.sequence >= last_ && !is_exact()) {
         // The search is complete. Close its files, because `anel watch` keeps running, and the disk space of a deleted
         // file is not freed while the file is open.
-        searcher_->close();
+        if (pass_ == Pass::final) searcher_.reset();
         return source_.read(cursor, bytes, wait);
     }
     auto found = ANEL_TRY(searcher_->search(cursor, last_, wait));

@@ -33,16 +33,7 @@ Result<Descriptor> input_with(std::string_view rows) {
     return input;
 }
 
-Result<pid_t> start_shell(std::string command, std::vector<std::string> variables, int input) {
-    std::vector<char*> environment;
-    for (auto& variable : variables) environment.push_back(variable.data());
-    for (char** inherited = environ; *inherited != nullptr; ++inherited) {
-        const auto has_same_name = [&](std::string_view own) {
-            return std::string_view{*inherited}.starts_with(own.substr(0, own.find('=') + 1));
-        };
-        if (std::ranges::none_of(variables, has_same_name)) environment.push_back(*inherited);
-    }
-    environment.push_back(nullptr);
+Result<pid_t> start_shell(std::string command, int input) {
     std::string shell = "/bin/sh";
     std::string option = "-c";
     const std::array<char*, 4> arguments{shell.data(), option.data(), command.data(), nullptr};
@@ -55,8 +46,7 @@ Result<pid_t> start_shell(std::string command, std::vector<std::string> variable
     ::posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETSID);
     pid_t child = 0;
     int error = ::posix_spawn_file_actions_adddup2(&actions, input, STDIN_FILENO);
-    if (error == 0)
-        error = ::posix_spawn(&child, shell.c_str(), &actions, &attributes, arguments.data(), environment.data());
+    if (error == 0) error = ::posix_spawn(&child, shell.c_str(), &actions, &attributes, arguments.data(), environ);
     ::posix_spawnattr_destroy(&attributes);
     ::posix_spawn_file_actions_destroy(&actions);
     if (error != 0) return io_failure("start " + shell, error);
@@ -160,10 +150,10 @@ Result<int> Forwarder::run_command(const Batch& batch) const {
     // terminate_group() would then wait for the zombies forever.
     ::prctl(PR_SET_CHILD_SUBREAPER, 1);
     const auto input = ANEL_TRY(input_with(batch.text));
-    std::vector variables{fmt::format("ANEL_BATCH_FIRST={}", batch.rows.front().after.sequence.value),
-                          fmt::format("ANEL_BATCH_LAST={}", batch.rows.back().after.sequence.value),
-                          fmt::format("ANEL_BATCH_COUNT={}", batch.rows.size())};
-    const pid_t child = ANEL_TRY(start_shell(options_.command, std::move(variables), input.get()));
+    const auto variables =
+        fmt::format("export ANEL_BATCH_FIRST={} ANEL_BATCH_LAST={} ANEL_BATCH_COUNT={}; ",
+                    batch.rows.front().after.sequence.value, batch.rows.back().after.sequence.value, batch.rows.size());
+    const pid_t child = ANEL_TRY(start_shell(variables + options_.command, input.get()));
     const auto status = wait_for_shell(child);
     // Do not trust the exit status after a signal. For example, kcat 1.7.1 exits with 0 on SIGTERM even if it has
     // unsent messages.

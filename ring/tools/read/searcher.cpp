@@ -29,13 +29,6 @@ public:
         return found;
     }
 
-    void close() override {
-        tasks_.clear();
-        readers_.clear();
-        planner_.close();
-        planning_.close();
-    }
-
 private:
     struct Task {
         Cursor begin;

@@ -22,8 +22,6 @@ public:
     /// Whether nodes do the filtering. The caller then never reads for itself, and a search that starts at or after `last`
     /// waits for new messages.
     [[nodiscard]] virtual bool is_remote() const { return false; }
-    /// Releases all files and threads until the next search.
-    virtual void close() {}
 };
 
 /// Returns a searcher that uses all cores for a folder, or that lets the nodes search. Returns null if all messages
