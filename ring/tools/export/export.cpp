@@ -14,7 +14,6 @@
 #include "common/cli/print_json.hpp"
 #include "common/file_watch.hpp"
 #include "common/files/privilege.hpp"
-#include "common/os/clock.hpp"
 #include "common/plural.hpp"
 #include "common/reading/named_reader.hpp"
 #include "ring/services/reading/folder_reader.hpp"
@@ -229,15 +228,9 @@ private:
     ProgressLine progress_{"export"};
 };
 
-Result<WallTime> period_end(const char* option, const std::optional<std::string>& text) {
-    if (!text) return 0;
-    if (const auto time = parse_time(*text, moment_now().wall_us)) return *time;
-    return invalid_value(option, *text, fmt::format("a time such as {}", time_forms));
-}
-
 int run_with_heads(const ExportFlags& flags) {
-    const auto since = period_end("--since", flags.since);
-    const auto until = period_end("--until", flags.until);
+    const auto since = choose_time("--since", flags.since);
+    const auto until = choose_time("--until", flags.until);
     if (!since || !until) return fail("export", (since ? until : since).error());
     if (const auto folder = open_folder_to_read(flags.folder); !folder) return fail("export", folder.error());
     restrict_umask_to(flags.folder);

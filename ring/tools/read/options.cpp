@@ -9,7 +9,6 @@
 #include "anel/options.hpp"
 #include "common/lines.hpp"
 #include "common/os/address.hpp"
-#include "common/os/clock.hpp"
 #include "common/reading/named_reader.hpp"
 #include "common/try.hpp"
 #include "ring/tools/cli/commands.hpp"
@@ -60,14 +59,6 @@ Result<void> choose_sequences(std::string_view text, Selection& selection) {
     selection.start = Sequence{static_cast<std::uint64_t>(first)};
     if (!rest.empty()) selection.last = Sequence{static_cast<std::uint64_t>(last)};
     return {};
-}
-
-Result<WallTime> choose_time(const char* option, const std::optional<std::string>& text) {
-    if (!text) return 0;
-    if (const auto time = parse_time(*text, moment_now().wall_us)) return *time;
-    return invalid_value(
-        option, *text,
-        fmt::format("a time such as {}{}", time_forms, parse_number(*text) ? "; to count rounds, use --rounds" : ""));
 }
 
 Result<void> choose_messages(const ReadFlags& flags, ReadOptions& options) {

@@ -2,22 +2,10 @@
 
 #include <fmt/format.h>
 
-#include <ctime>
-
 #include "ring/tools/cli/commands.hpp"
+#include "ring/tools/read/time_text.hpp"
 
 namespace anel::command {
-namespace {
-
-std::string local_time_text(WallTime time_us) {
-    const std::time_t seconds = time_us / 1'000'000;
-    std::tm fields{};
-    ::localtime_r(&seconds, &fields);
-    std::array<char, 32> text{};
-    return {text.data(), std::strftime(text.data(), text.size(), "%F %T", &fields)};
-}
-
-}  // namespace
 
 ShortRows::ShortRows(const MessageFilter& filter, bool marks_gaps)
     : filter_{filter}, marks_gaps_{marks_gaps}, highlights_{output_has_colors()} {}

@@ -3,10 +3,11 @@
 #include <algorithm>
 #include <chrono>
 #include <ctime>
-#include <string>
 
+#include "common/cli/arguments.hpp"
 #include "common/cli/quantity.hpp"
 #include "common/lines.hpp"
+#include "common/os/clock.hpp"
 
 namespace anel::command {
 namespace {
@@ -22,15 +23,7 @@ std::optional<WallTime> parse_ago(std::string_view text, WallTime now) {
     return now - std::min(static_cast<WallTime>(*seconds), now / second_us) * second_us;
 }
 
-std::string local_date(WallTime now, int days_ago) {
-    const std::time_t seconds = now / second_us;
-    std::tm fields{};
-    ::localtime_r(&seconds, &fields);
-    fields.tm_mday -= days_ago;
-    ::timegm(&fields);  // only to normalize the date
-    std::array<char, 16> text{};
-    return {text.data(), std::strftime(text.data(), text.size(), "%F", &fields)};
-}
+std::string local_date(WallTime time) { return local_time_text(time).substr(0, std::string_view{"2026-12-26"}.size()); }
 
 /// Consumes and returns a prefix of `text` that matches `shape`, where 0 stands for any digit.
 std::string_view take(std::string_view& text, std::string_view shape) {
@@ -86,13 +79,29 @@ std::optional<WallTime> parse_date(std::string_view text) {
 
 }  // namespace
 
+std::string local_time_text(WallTime time) {
+    const std::time_t seconds = time / second_us;
+    std::tm fields{};
+    ::localtime_r(&seconds, &fields);
+    std::array<char, 32> text{};
+    return {text.data(), std::strftime(text.data(), text.size(), "%F %T", &fields)};
+}
+
 std::optional<WallTime> parse_time(std::string_view text, WallTime now) {
     if (text == "now") return now;
-    if (text == "today" || text == "yesterday") return parse_time(local_date(now, text == "today" ? 0 : 1), now);
-    if (text.find(':') == 2) return parse_time((local_date(now, 0) + ' ').append(text), now);
+    if (text == "today") return parse_time(local_date(now), now);
+    // Go back from noon, because not every day has 24 hours.
+    if (text == "yesterday") return parse_time("today", parse_time("12:00", now).value_or(now) - 86'400 * second_us);
+    if (text.find(':') == 2) return parse_time((local_date(now) + ' ').append(text), now);
     auto time = parse_ago(text, now);
     if (!time) time = parse_date(text);
     return time ? std::optional{std::max<WallTime>(*time, 1)} : std::nullopt;
+}
+
+Result<WallTime> choose_time(const char* option, const std::optional<std::string>& text) {
+    if (!text) return 0;
+    if (const auto time = parse_time(*text, moment_now().wall_us)) return *time;
+    return invalid_value(option, *text, std::string{"a time such as "}.append(time_forms));
 }
 
 }  // namespace anel::command
