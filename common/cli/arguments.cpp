@@ -101,6 +101,7 @@ Result<void> store_value(const Option& option, const std::string& text) {
                           [&]<std::integral Number>(Number* value) { integer(Number{}, *value); },
                           [&]<class Number>(std::optional<Number>* value) { integer(Number{}, *value); },
                           [&](std::string* value) { *value = text; },
+                          [&](std::optional<std::string>* value) { *value = text; },
                           [&](std::vector<std::string>* values) { values->push_back(text); },
                           [&](const std::function<void(const std::string&)>& take) { take(text); }},
                option.destination);

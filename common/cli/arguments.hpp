@@ -19,9 +19,9 @@ namespace anel {
 
 /// The variable that receives an option's value. Use a bool for a flag, and a vector for a repeatable option. A
 /// std::optional stays empty if the option is not given.
-using Destination =
-    std::variant<bool*, std::string*, std::vector<std::string>*, int*, double*, std::uint64_t*,
-                 std::optional<std::uint64_t>*, std::optional<std::int64_t>*, std::function<void(const std::string&)>>;
+using Destination = std::variant<bool*, std::string*, std::vector<std::string>*, int*, double*, std::uint64_t*,
+                                 std::optional<std::uint64_t>*, std::optional<std::int64_t>*,
+                                 std::optional<std::string>*, std::function<void(const std::string&)>>;
 
 /// An option, a flag or a positional argument.
 struct Option {

@@ -286,17 +286,14 @@ Command export_command() {
     command.add("--reader", &flags->reader, "Register a named reader in FOLDER, so that retention waits for the export",
                 "NAME");
     command.add("--json", &flags->json, "Print one JSON object per exported file");
-    const auto text_into = [](std::optional<std::string>& value) -> std::function<void(const std::string&)> {
-        return [&value](const std::string& text) { value = text; };
-    };
     command
-        .add("--heads", text_into(flags->heads),
+        .add("--heads", &flags->heads,
              "Copy the files unchanged, along with the signed heads in DIR that are needed to audit them", "DIR")
         .excludes = {"--format", "--parse-json", "--follow", "--reader", "--json"};
-    command.add("--since", text_into(flags->since), "Copy only files with messages at or after this time", "TIME")
-        .needs = "--heads";
-    command.add("--until", text_into(flags->until), "Copy only files with messages at or before this time", "TIME")
-        .needs = "--heads";
+    command.add("--since", &flags->since, "Copy only files with messages at or after this time", "TIME").needs =
+        "--heads";
+    command.add("--until", &flags->until, "Copy only files with messages at or before this time", "TIME").needs =
+        "--heads";
     command.footer =
         "Each rotated file (output.NNNNNN.txt, or its archive) becomes one file in TARGET, with the same rows as\n"
         "anel read --json. A file appears only once it is complete and durable. Existing files are never changed.\n"

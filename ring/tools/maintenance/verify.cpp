@@ -209,8 +209,7 @@ Command verify_command() {
         command.add("--proof", &flags->proof, "Check only this proof from anel prove, and print its message", "FILE");
     proof.needs = "--public-key";
     proof.excludes = {"folder", "--journal", "--heads"};
-    const std::function<void(const std::string&)> take_head = [flags](const std::string& head) { flags->from = head; };
-    command.add("--from", take_head, "The older head, for a proof from anel prove --from", "HEAD").needs = "--proof";
+    command.add("--from", &flags->from, "The older head, for a proof from anel prove --from", "HEAD").needs = "--proof";
     command.footer =
         "Read-only, so it is safe while the ring runs. Checksums detect corruption; only signed heads detect "
         "tampering.\n"

@@ -164,11 +164,6 @@ int run(ReadFlags& flags) {
     return chosen ? read_messages(std::move(options)) : fail(options.command, chosen.error());
 }
 
-/// Use this for options that distinguish an empty value from a missing one.
-std::function<void(const std::string&)> into(std::optional<std::string>& value) {
-    return [&value](const std::string& text) { value = text; };
-}
-
 void add_filter_options(Command& command, ReadFlags& flags) {
     auto& filter = flags.options.filter;
     command.add("--client", &filter.clients,
@@ -221,7 +216,7 @@ void add_output_options(Command& command, ReadFlags& flags) {
     command.add("--show-cursor", &flags.options.show_cursor,
                 "Include each message's key and cursor; requires --json or --parse-json");
     command
-        .add("--exec", into(flags.exec),
+        .add("--exec", &flags.exec,
              "Pipe each batch to this shell command, and advance the cursor only if it exits with 0. Sets "
              "ANEL_BATCH_FIRST, ANEL_BATCH_LAST and ANEL_BATCH_COUNT. JSON rows get a key for deduplication",
              "COMMAND")
@@ -246,10 +241,10 @@ Command reading_command(const char* name, const char* summary, bool follow) {
     options.retries_command = follow;
     Command command{name, summary, [flags] { return run(*flags); }};
     add_where_option(command, flags->where);
-    command.add("--sequence", into(flags->sequence), "Select messages by sequence number", "N|N..M|N..");
-    command.add("--since", into(flags->since),
+    command.add("--sequence", &flags->sequence, "Select messages by sequence number", "N|N..M|N..");
+    command.add("--since", &flags->since,
                 fmt::format("Start at this time, by the ring's clock. Examples: {}", time_forms), "TIME");
-    command.add("--until", into(flags->until), "Stop after this time, by the ring's clock", "TIME");
+    command.add("--until", &flags->until, "Stop after this time, by the ring's clock", "TIME");
     command.add("-n", &options.last_messages, "Start with the last N matching messages", "N");
     add_filter_options(command, *flags);
     command.add("--offset", &flags->offset, "Start at the first message at or after this byte offset", "BYTES");
@@ -258,12 +253,12 @@ Command reading_command(const char* name, const char* summary, bool follow) {
         fmt::format("Start at the oldest message, or after the newest (default: {})", follow ? "end" : "start"));
     from.one_of = {"start", "end"};
     from.excludes = {"--sequence", "--since", "-n", "--offset"};
-    command.add("--cursor", into(flags->cursor), "Start after this cursor, overriding other options", "CURSOR");
+    command.add("--cursor", &flags->cursor, "Start after this cursor, overriding other options", "CURSOR");
     command
-        .add("--cursor-file", into(flags->cursor_file), "Save the cursor in this file, and resume from it if it exists",
+        .add("--cursor-file", &flags->cursor_file, "Save the cursor in this file, and resume from it if it exists",
              "FILE")
         .excludes = {"--cursor"};
-    command.add("--reader", into(flags->reader),
+    command.add("--reader", &flags->reader,
                 "Resume from the cursor committed under this name; retention keeps its unread messages. A new name "
                 "starts at the oldest message, unless other options say otherwise",
                 "NAME");
