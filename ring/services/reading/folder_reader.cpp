@@ -201,7 +201,15 @@ Result<Sequence> FolderReader::end_of_chunk(Sequence first, std::uint64_t bytes)
 }
 
 Result<std::optional<Round>> FolderReader::first_round_out_of_order() {
-    return anel::first_round_out_of_order(*rounds_);
+    std::optional<IndexEntry> before;
+    Round went_back_after;  // the round before the latest backward jump in time, or 0
+    while (const auto entry = ANEL_TRY(rounds_->first_intact(before ? before->round.next() : Round{1}, last_round()))) {
+        if (before && entry->wall_us < before->wall_us) went_back_after = before->round;
+        const bool hides_step = went_back_after.value != 0 && entry->rising_from <= went_back_after;
+        if (hides_step || (before && entry->first <= before->last())) return entry->round;
+        before = entry;
+    }
+    return std::nullopt;
 }
 
 Result<void> FolderReader::load(const IndexEntry& first, std::size_t bytes) {

@@ -74,7 +74,7 @@ public:
     /// Returns the last sequence number in a chunk of roughly `bytes` bytes. The chunk starts with the round that
     /// contains message `first`. A chunk consists of whole rounds from one file.
     [[nodiscard]] Result<Sequence> end_of_chunk(Sequence first, std::uint64_t bytes);
-    /// See search.hpp.
+    /// Returns the first round whose sequence number or timestamp is not ordered as search.hpp expects, if any.
     [[nodiscard]] Result<std::optional<Round>> first_round_out_of_order();
 
 private:

@@ -15,7 +15,6 @@ public:
                                                             std::chrono::milliseconds wait) override;
     [[nodiscard]] ReadResult<std::optional<CommittedCursor>> commit_cursor(const CommitCursor& request,
                                                                            std::chrono::milliseconds wait) override;
-    [[nodiscard]] const FolderReader& reader() const { return reader_; }
 
 private:
     [[nodiscard]] ReadResult<ReadBatch> read_or_wait(const Cursor& cursor, std::size_t bytes,

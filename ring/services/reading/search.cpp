@@ -44,17 +44,4 @@ Result<std::optional<SequenceRange>> find_by_time(DurableRounds& rounds, const S
     return found;
 }
 
-Result<std::optional<Round>> first_round_out_of_order(DurableRounds& rounds) {
-    std::optional<IndexEntry> before;
-    Round went_back_after;  // the round before the latest backward jump in time, or 0
-    while (const auto entry =
-               ANEL_TRY(rounds.first_intact(before ? before->round.next() : Round{1}, rounds.last_round()))) {
-        if (before && entry->wall_us < before->wall_us) went_back_after = before->round;
-        const bool hides_step = went_back_after.value != 0 && entry->rising_from <= went_back_after;
-        if (hides_step || (before && entry->first <= before->last())) return entry->round;
-        before = entry;
-    }
-    return std::nullopt;
-}
-
 }  // namespace anel

@@ -27,8 +27,4 @@ struct SequenceRange {
 /// Returns the first and last message whose round falls within the search's time range, or nullopt if there are none.
 [[nodiscard]] Result<std::optional<SequenceRange>> find_by_time(DurableRounds& rounds, const Search& search);
 
-/// Checks that sequence numbers and timestamps are ordered as these searches expect. Returns the first round that is
-/// out of order, if any.
-[[nodiscard]] Result<std::optional<Round>> first_round_out_of_order(DurableRounds& rounds);
-
 }  // namespace anel

@@ -422,10 +422,9 @@ private:
 
     MatchContext::Print context_printer(RowWriter& writer) {
         return [this, &writer](const RoundText& round) -> ReadResult<bool> {
-            MessageParser parser{round};
-            while (const auto* message = parser.next()) append_row(writer, round, *message);
+            auto appended = for_each_message(round, [&](const ParsedMessage& one) { append_row(writer, round, one); });
             write(std::exchange(rows_, {}));
-            if (!parser.is_whole()) return tl::unexpected{not_messages(round)};
+            if (!appended) return forward_error(appended);
             is_cut_ = must_stop();
             return !is_cut_;
         };

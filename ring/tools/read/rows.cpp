@@ -68,12 +68,8 @@ ReadResult<void> RowWriter::append(std::string& rows, const RoundText& round) {
         rows.append(round.text);
         return {};
     }
-    MessageParser parser{round};
-    while (const auto* message = parser.next()) {
-        if (!append(rows, round, *message)) break;
-    }
-    if (!parser.is_whole()) return tl::unexpected{not_messages(round)};
-    return {};
+    // A payload that cannot be decoded ends the loop with an error.
+    return for_each_message(round, [&](const ParsedMessage& message) { (void)append(rows, round, message); });
 }
 
 bool RowWriter::append(std::string& rows, const RoundText& round, const ParsedMessage& message) {

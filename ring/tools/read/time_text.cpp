@@ -25,19 +25,16 @@ std::optional<WallTime> parse_ago(std::string_view text, WallTime now) {
 
 std::string local_date(WallTime time) { return local_time_text(time).substr(0, std::string_view{"2026-12-26"}.size()); }
 
-/// Consumes and returns a prefix of `text` that matches `shape`, where 0 stands for any digit.
-std::string_view take(std::string_view& text, std::string_view shape) {
-    const auto start = text.substr(0, shape.size());
+/// Consumes and returns a prefix of `text` that matches one of the shapes, where 0 stands for any digit.
+std::string_view take(std::string_view& text, std::initializer_list<std::string_view> shapes) {
     const auto fits = [](char wanted, char found) {
         return wanted == '0' ? found >= '0' && found <= '9' : found == wanted;
     };
-    if (!std::ranges::equal(shape, start, fits)) return {};
-    text.remove_prefix(start.size());
-    return start;
-}
-std::string_view take_any(std::string_view& text, std::initializer_list<std::string_view> shapes) {
     for (const auto shape : shapes) {
-        if (const auto taken = take(text, shape); !taken.empty()) return taken;
+        const auto start = text.substr(0, shape.size());
+        if (!std::ranges::equal(shape, start, fits)) continue;
+        text.remove_prefix(start.size());
+        return start;
     }
     return {};
 }
@@ -48,15 +45,15 @@ int digits_at(std::string_view part, std::size_t at, std::size_t count = 2) {
 
 /// Parses an RFC 3339 timestamp. The seconds, time and zone are optional, and the default zone is local time.
 std::optional<WallTime> parse_date(std::string_view text) {
-    const auto date = take(text, "0000-00-00");
-    const auto time = take_any(text, {"T00:00", "t00:00", " 00:00"});
-    const auto second = time.empty() ? time : take(text, ":00");
-    std::string fraction{second.empty() ? second : take(text, ".0")};
+    const auto date = take(text, {"0000-00-00"});
+    const auto time = take(text, {"T00:00", "t00:00", " 00:00"});
+    const auto second = time.empty() ? time : take(text, {":00"});
+    std::string fraction{second.empty() ? second : take(text, {".0"})};
     while (!fraction.empty() && fraction.size() < 10 && text.find_first_of("0123456789") == 0)
-        fraction += take(text, "0");
-    take(text, " ");
-    const auto offset = take_any(text, {"+00:00", "-00:00", "+0000", "-0000"});
-    const bool has_zone = !offset.empty() || !take_any(text, {"Z", "z", "UTC"}).empty();
+        fraction += take(text, {"0"});
+    take(text, {" "});
+    const auto offset = take(text, {"+00:00", "-00:00", "+0000", "-0000"});
+    const bool has_zone = !offset.empty() || !take(text, {"Z", "z", "UTC"}).empty();
     if (date.empty() || !text.empty()) return std::nullopt;
 
     std::tm fields{};

@@ -11,18 +11,6 @@
 #include "ring/tools/signing/heads_folder.hpp"
 
 namespace anel::signing {
-namespace {
-
-/// Returns the permanent heads, keyed by their last sequence.
-std::map<Sequence, std::filesystem::path> permanent_among(const std::vector<std::filesystem::path>& paths) {
-    std::map<Sequence, std::filesystem::path> permanent;
-    for (const auto& path : paths) {
-        if (const auto named = last_by_name(path)) permanent.emplace(*named, path);
-    }
-    return permanent;
-}
-
-}  // namespace
 
 bool Proof::holds() const { return root_by_path(leaf_hash(leaf), index, head.size, path) == head.root; }
 
@@ -54,12 +42,12 @@ Prover::Prover(const Head& head, Permanent permanent, Sequence wanted)
       first_{head.origin.first.value + finder_.size()} {}
 
 Result<std::optional<Prover>> Prover::open(const std::filesystem::path& heads, Sequence wanted) {
-    const auto paths = ANEL_TRY(list_heads(heads));
+    std::map<Sequence, std::filesystem::path> permanent;  // keyed by their last sequence
     std::optional<std::filesystem::path> covering;
-    for (const auto& path : paths) {
+    for (const auto& path : ANEL_TRY(list_heads(heads))) {
+        if (const auto last = last_by_name(path)) permanent.emplace(*last, path);
         if (path == heads || path == heads / newest_head_name) covering = path;
     }
-    const auto permanent = permanent_among(paths);
     if (const auto after = permanent.lower_bound(wanted); after != permanent.end()) covering = after->second;
     if (!covering) return std::nullopt;
     const auto head = ANEL_TRY(read_head(*covering, nullptr));
@@ -74,9 +62,10 @@ Result<std::optional<Prover>> Prover::open(const std::filesystem::path& heads, S
 
 Result<Prover> Prover::open(const std::filesystem::path& heads, Sequence wanted, const Head& head) {
     Permanent permanent;
-    for (const auto& [last, path] : permanent_among(ANEL_TRY(list_heads(heads)))) {
+    for (const auto& path : ANEL_TRY(list_heads(heads))) {
+        const Sequence last = last_by_name(path).value_or(Sequence{});
         if (last >= head.origin.first && last <= head.last())
-            permanent[last.value - head.origin.first.value + 1] = path;
+            permanent.emplace(last.value - head.origin.first.value + 1, path);
     }
     return Prover{head, std::move(permanent), wanted};
 }
