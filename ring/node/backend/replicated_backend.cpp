@@ -46,14 +46,15 @@ public:
             log_info("still starting: waiting for {}", awaited_.load());
         };
         startup_log_ = periodic_thread("anel-startup", std::chrono::seconds{5}, std::chrono::seconds{30}, log_wait);
-        const auto format = ANEL_TRY(open_ledger(options));
+        ANEL_TRY(open_ledger(options));
         awaited_ = "the servers of ANEL_LEDGER to confirm its node id";
-        self_ = ANEL_TRY(nodes_->take_id(settings_.id));
+        self_ = ANEL_TRY(engine_.nodes->take_id(settings_.id));
         awaited_ = "the ring's keys, from the servers of ANEL_LEDGER";
-        key_sync_ = ANEL_TRY(KeySync::start(*keys_, {.folder = settings_.data, .self = self_, .warnings = warnings_}));
-        reader_homes_.emplace(*readers_, replica_->folders(), self_);
+        key_sync_ = ANEL_TRY(
+            KeySync::start(*engine_.keys, {.folder = settings_.data, .self = self_, .warnings = engine_.warnings}));
+        reader_homes_.emplace(*engine_.readers, replica_->folders(), self_);
         awaited_ = "the rest of the log, from the servers of ANEL_LEDGER";
-        return Opened{self_, format, rotation_};
+        return Opened{self_, engine_.format, rotation_};
     }
 
     /// Registers the node in its data folder as well as on the servers, because `anel doctor` looks for nodes in the
@@ -71,11 +72,11 @@ public:
     std::unique_ptr<HealthMonitor> finish_startup(const MonitorParts& monitor) override {
         exit_on_signal_.reset();
         startup_log_ = {};
-        return std::make_unique<HealthMonitor>(monitor, ask_replicas_, ask_servers_);
+        return std::make_unique<HealthMonitor>(monitor, engine_.ask_replicas, engine_.ask_servers);
     }
 
     Ledger& ledger() override { return *ledger_; }
-    NodeRegister& nodes() override { return *nodes_; }
+    NodeRegister& nodes() override { return *engine_.nodes; }
 
     /// Checks in the background and returns the previous result, because the main loop must be able to report a hung
     /// disk. The delay is safe, since the log has all acked messages.
@@ -99,8 +100,9 @@ public:
         auto keys = key_sync_->read();
         for (NodeId node{0}; node.value < limits::nodes_max; node = node.next()) {
             const auto warning = keys.warnings.find(node.value);
-            const bool applies = warning != keys.warnings.end() && node != self_ && nodes_->known().contains(node);
-            warnings_->set(
+            const bool applies =
+                warning != keys.warnings.end() && node != self_ && engine_.nodes->known().contains(node);
+            engine_.warnings->set(
                 fmt::format("keys of {}", node.value),
                 applies ? std::optional{Error{ErrorCode::bad_configuration, warning->second}} : std::nullopt);
         }
@@ -116,7 +118,7 @@ public:
     std::optional<ReplicaProgress> replica_progress() const override {
         return ReplicaProgress{ledger_->received(), replica_->stored()};
     }
-    std::vector<std::string> warnings() const override { return warnings_->all(); }
+    std::vector<std::string> warnings() const override { return engine_.warnings->all(); }
 
 private:
     /// Connects to the servers only if a record is damaged.
@@ -138,8 +140,7 @@ private:
     }
 
     /// Opens the replica, connects to the servers, and catches up with the log.
-    /// @return the ledger's format
-    Result<OutputFormat> open_ledger(const LedgerOptions& options) {
+    Result<void> open_ledger(const LedgerOptions& options) {
         const auto own = ANEL_TRY(LocalReplica::id_of(options.folder).map_error(with_hint_for_replica));
         LocalReplica::Options replica_options{.folder = options.folder,
                                               .id = own.value_or(LedgerId{}),
@@ -155,23 +156,16 @@ private:
         std::unique_ptr<LocalReplica> replica;
         if (own) replica = ANEL_TRY(LocalReplica::open(replica_options).map_error(with_hint_for_replica));
         awaited_ = "the servers of ANEL_LEDGER";
-        auto engine = ANEL_TRY(open_own_log(*parse_engine_address(settings_.ledger), replica.get(), options.format));
-        replica_options.id = engine.start.id;
-        replica_options.format = engine.format;
+        engine_ = ANEL_TRY(open_own_log(*parse_engine_address(settings_.ledger), replica.get(), options.format));
+        replica_options.id = engine_.start.id;
+        replica_options.format = engine_.format;
         if (!replica) replica = ANEL_TRY(LocalReplica::open(replica_options));
-        rotation_ = ANEL_TRY(rotation_of_ring(*engine.rotation, replica->folders()));
+        rotation_ = ANEL_TRY(rotation_of_ring(*engine_.rotation, replica->folders()));
         replica_ = replica.get();
         awaited_ = "the servers of ANEL_LEDGER to accept an entry and return earlier entries";
-        ledger_ = ANEL_TRY(LogLedger::open(std::move(engine.log), std::move(replica), engine.start,
+        ledger_ = ANEL_TRY(LogLedger::open(std::move(engine_.log), std::move(replica), engine_.start,
                                            {.rotation = rotation_, .durable = options.durable}));
-        nodes_ = std::move(engine.nodes);
-        warnings_ = engine.warnings;
-        watch_ = engine.watch;
-        ask_replicas_ = engine.ask_replicas;
-        ask_servers_ = engine.ask_servers;
-        keys_ = std::move(engine.keys);
-        readers_ = std::move(engine.readers);
-        return engine.format;
+        return {};
     }
 
     Settings settings_;
@@ -182,14 +176,8 @@ private:
     std::jthread startup_log_;  ///< logs `awaited_` until the main loop starts
     std::unique_ptr<LogLedger> ledger_;
     LocalReplica* replica_ = nullptr;  ///< owned by the ledger
-    std::unique_ptr<NodeRegister> nodes_;
-    std::shared_ptr<Warnings> warnings_;
-    std::shared_ptr<void> watch_;  ///< keeps the warnings about the servers up to date
-    AskReplicas ask_replicas_;
-    AskServers ask_servers_;
-    std::unique_ptr<SharedValue> keys_;
+    Engine engine_;                    ///< without its log, which the ledger has taken
     std::unique_ptr<KeySync> key_sync_;
-    std::unique_ptr<SharedValue> readers_;
     std::optional<ReaderHomes> reader_homes_;
     std::optional<RegisterFiles> in_folder_;
     std::future<Result<void>> path_check_;
