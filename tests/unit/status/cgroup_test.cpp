@@ -18,24 +18,21 @@ struct Container {
     [[nodiscard]] std::uint64_t limit() const { return anel::cgroup_memory_limit(top.path()).value_or(0); }
 
     anel::testing::TemporaryFolder top{"cgroup"};
-    std::string mount = (top.path() / "fs").string();
 };
 
 }  // namespace
 
 BOOST_FIXTURE_TEST_CASE(the_lowest_memory_limit_among_the_ancestors_applies_in_cgroup_v2, Container) {
-    write("cgroup", "0::/pod/node");
-    write("mountinfo", "35 24 0:30 / " + mount + " rw - cgroup2 cgroup2 rw");
-    write("fs/pod/node/memory.max", "max");
+    write("proc/self/cgroup", "0::/pod/node");
+    write("sys/fs/cgroup/pod/node/memory.max", "max");
     BOOST_TEST(limit() == 0U);
-    write("fs/pod/memory.max", "268435456");
+    write("sys/fs/cgroup/pod/memory.max", "268435456");
     BOOST_TEST(limit() == 268435456U);
 }
 
 BOOST_FIXTURE_TEST_CASE(the_memory_limit_is_found_in_a_partly_mounted_cgroup_v1_tree, Container) {
-    write("cgroup", "5:cpu:/other\n4:memory:/docker/4f2a");
-    write("mountinfo", "40 36 0:36 /docker/4f2a " + mount + " ro - cgroup cgroup rw,memory");
-    write("fs/memory.limit_in_bytes", "268435456");
+    write("proc/self/cgroup", "5:cpu:/other\n4:memory:/docker/4f2a");
+    write("sys/fs/cgroup/memory/memory.limit_in_bytes", "268435456");
     BOOST_TEST(limit() == 268435456U);
 }
 
