@@ -48,7 +48,7 @@ Result<std::string> find_own_host(const Settings& settings, const std::string& l
     const auto name = own_name_of(settings);
     if (const auto routed = address_towards(landmark)) return *routed;
     if (name.empty()) return is_any_host(settings.bind) ? address_in_network() : "127.0.0.1";
-    const ExitOnSignal meanwhile{signals};
+    const auto meanwhile = exit_on_signal(signals);
     for (const auto until = steady_now() + own_name_timeout;;) {
         auto host = resolve_host(name);
         if (host) return host;
@@ -286,7 +286,7 @@ private:
 
     /// Stopping the other threads waits for the disk, so make sure that the process can end even if the disk hangs.
     ExitStatus begin_shutdown(ExitStatus status) {
-        if (status.exit_code == exit_code_restart) exit_on_signal_.emplace(signals_);
+        if (status.exit_code == exit_code_restart) exit_on_signal_ = exit_on_signal(signals_);
         else if (disk_) disk_->exit_if_hung(status);
         return status;
     }
@@ -295,7 +295,7 @@ private:
     Signals signals_;  ///< must be constructed before any thread starts
     /// Null unless the folder is a replica. After a restart, it learns the disk's speed anew from the startup's syncs.
     std::unique_ptr<DiskWatchdog> disk_;
-    std::optional<ExitOnSignal> exit_on_signal_;
+    std::jthread exit_on_signal_;
     SharedHistogram sync_us_;
     Mailbox<Result<Input>> answers_;
     TimedFiles files_{[this](Duration took) { answers_.put(Input{SyncEnded{took}}); }};
@@ -322,7 +322,7 @@ private:
 /// Waits for free disk space after a startup that failed on a full disk.
 void wait_for_space(const Settings& settings, const SpaceCheck& space_check) {
     Signals signals;
-    const ExitOnSignal meanwhile{signals};
+    const auto meanwhile = exit_on_signal(signals);
     do {
         // Keep trying to delete old files, since the operator may have lowered the retention limit or removed a reader
         // that needed them. Ignore errors, because the next startup reports them.

@@ -58,30 +58,19 @@ private:
     Descriptor descriptor_;
 };
 
-/// Exits on a signal while the main loop is not yet running. This is safe because the node has not accepted any
-/// requests yet.
-class ExitOnSignal {
-public:
-    explicit ExitOnSignal(Signals& signals)
-        : thread_{[this, &signals] {
-              name_this_thread("anel-signals");
-              std::array<pollfd, 2> either{pollfd{signals.descriptor(), POLLIN, 0},
-                                           pollfd{over_.descriptor(), POLLIN, 0}};
-              while (poll(either.data(), either.size(), -1) < 0) {
-              }
-              if (either[0].revents == 0) return;
-              std::_Exit(report_exit({0, "stopping on " + signals.take() + " during startup"}));
-          }} {}
-    ExitOnSignal(const ExitOnSignal&) = delete;
-    ExitOnSignal& operator=(const ExitOnSignal&) = delete;
-    ~ExitOnSignal() {
-        over_.put({});
-        thread_.join();
-    }
-
-private:
-    Mailbox<std::monostate> over_;
-    std::thread thread_;
-};
+/// Exits on a signal until the result is destroyed. This is safe while the main loop is not running, because the node
+/// has not accepted any requests yet.
+[[nodiscard]] inline std::jthread exit_on_signal(Signals& signals) {
+    return std::jthread{[&signals](const std::stop_token& stop) {
+        name_this_thread("anel-signals");
+        Mailbox<std::monostate> stopped;
+        const std::stop_callback wake{stop, [&] { stopped.put({}); }};
+        std::array either{pollfd{signals.descriptor(), POLLIN, 0}, pollfd{stopped.descriptor(), POLLIN, 0}};
+        while (poll(either.data(), either.size(), -1) < 0) {
+        }
+        if (either[0].revents == 0) return;
+        std::_Exit(report_exit({0, "stopping on " + signals.take() + " during startup"}));
+    }};
+}
 
 }  // namespace anel

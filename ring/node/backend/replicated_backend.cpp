@@ -41,7 +41,7 @@ public:
     explicit ReplicatedBackend(Settings settings) : settings_{std::move(settings)} {}
 
     Result<Opened> open(const LedgerOptions& options, Signals& signals) override {
-        exit_on_signal_.emplace(signals);
+        exit_on_signal_ = exit_on_signal(signals);
         const auto log_wait = [this](const std::stop_token&) {
             log_info("still starting: waiting for {}", awaited_.load());
         };
@@ -70,7 +70,7 @@ public:
     }
 
     std::unique_ptr<HealthMonitor> finish_startup(const MonitorParts& monitor) override {
-        exit_on_signal_.reset();
+        exit_on_signal_ = {};
         startup_log_ = {};
         return std::make_unique<HealthMonitor>(monitor, engine_.ask_replicas, engine_.ask_servers);
     }
@@ -171,7 +171,7 @@ private:
     Settings settings_;
     NodeId self_{};
     OutputRotation rotation_{};
-    std::optional<ExitOnSignal> exit_on_signal_;  ///< active until the main loop starts
+    std::jthread exit_on_signal_;  ///< active until the main loop starts
     std::atomic<const char*> awaited_ = "its data folder to be read";
     std::jthread startup_log_;  ///< logs `awaited_` until the main loop starts
     std::unique_ptr<LogLedger> ledger_;
