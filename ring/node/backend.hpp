@@ -53,8 +53,6 @@ public:
     [[nodiscard]] virtual Result<void> check_path() = 0;
     /// Applies the current rotation policy to the ledger, and returns that policy.
     [[nodiscard]] virtual OutputRotation reload_rotation() = 0;
-    /// Returns this node's effective rotation policy, given the settings stored in the ledger. Thread-safe.
-    [[nodiscard]] virtual OutputRotation rotation_for(const OutputSettings& stored) const = 0;
 
     /// Returns the current client keys.
     [[nodiscard]] virtual ClientKeys read_keys() = 0;

@@ -20,13 +20,12 @@ constexpr std::chrono::seconds check_folder_every{1};
 
 }  // namespace
 
-Daemon::Daemon(Parts parts, NodeId self, limits::ClientLimits limits, Texts texts)
+Daemon::Daemon(Parts parts, NodeId self, limits::ClientLimits limits)
     : parts_{parts},
       nodes_{parts.backend.nodes()},
       space_check_{parts.backend.space_check()},
       self_{self},
       limits_{limits},
-      texts_{std::move(texts)},
       observer_{self, [this](const Member& member) { return nodes_.has_left(member.id, member.incarnation); }} {}
 
 ExitStatus Daemon::run() {
@@ -88,7 +87,7 @@ void Daemon::run_cycle() {
     if (ready_.refusals) {
         for (const auto& line : parts_.transport.refusals().take_lines()) log_warning("{}", line);
     }
-    if (parts_.transport.metrics_asked()) parts_.transport.send_metrics(texts_.metrics(report()));
+    if (parts_.transport.metrics_asked()) parts_.transport.send_metrics(parts_.metrics(report()));
     if (ready_.report_requests) {
         // Refresh the list of live nodes for the report, because we are not notified when a node dies.
         read_register();
@@ -213,7 +212,7 @@ void Daemon::take_clients() {
     }
     // Building the status is expensive, so do it only once for all clients that requested it in this cycle.
     if (status_asked_.empty()) return;
-    const auto text = texts_.status(report());
+    const auto text = parts_.status(report());
     for (const auto& client : std::exchange(status_asked_, {})) {
         parts_.transport.perform(ReplyClient{client, StatusReply{text}});
     }

@@ -49,13 +49,10 @@ public:
         bool may_change_id;                             ///< true if the node's id was chosen automatically
         std::function<void(const char* why)> on_pause;  ///< receives a string literal
         std::function<std::string()> space_held;        ///< returns why old files cannot be deleted, or an empty string
-    };
-    /// The functions that convert a report to text.
-    struct Texts {
         std::function<std::string(const Report&)> status;   ///< builds the reply to a client's `status` request
         std::function<std::string(const Report&)> metrics;  ///< builds the metrics for another node's status page
     };
-    Daemon(Parts parts, NodeId self, limits::ClientLimits limits, Texts texts);
+    Daemon(Parts parts, NodeId self, limits::ClientLimits limits);
 
     /// Runs until the node leaves the ring, fails, or needs to restart.
     [[nodiscard]] ExitStatus run();
@@ -139,7 +136,6 @@ private:
     std::optional<SpaceCheck> space_check_;  ///< decides when a pause ends; unset if the node never pauses
     NodeId self_;
     limits::ClientLimits limits_;
-    Texts texts_;
     Observer observer_;
     /// When to reload the keys. Set only if the last reload failed, or if we cannot be notified of changes.
     std::optional<Instant> reload_keys_at_;

@@ -3,6 +3,7 @@
 #include <malloc.h>
 
 #include <atomic>
+#include <functional>
 #include <random>
 #include <thread>
 
@@ -173,10 +174,7 @@ private:
         const auto landmark = finds_address ? landmark_of(settings_) : std::string{};
         const auto own_host = ANEL_TRY(find_own_host(settings_, landmark, signals_));
         ANEL_TRY(check_advertise(settings_, own_host));
-        retention_.emplace(settings_.data, [this, own = settings_](const OutputSettings& stored) mutable {
-            own.node.rotation = backend_->rotation_for(stored);
-            return warnings_about(own, stored);
-        });
+        retention_.emplace(settings_.data, std::bind_front(warnings_about, settings_));
         process_.emplace(ProcessInfo{settings_, Incarnation{random_number()}, moment_now(), sync_us_, feed_metrics_,
                                      [this] { return backend_->warnings(); }, health_, *retention_, power_cut_risk_});
         key_ = ANEL_TRY(new_key_pair());
@@ -240,7 +238,6 @@ private:
     }
 
     ExitStatus run_loop(const History& history) {
-        const auto self = settings_.node.self;
         HopDelay hop_delay{settings_.hop_delay};
         Node node{hop_delay.allowed_in(settings_.node), process_->incarnation, history,
                   std::mt19937_64{random_number()}, moment_now()};
@@ -270,11 +267,11 @@ private:
                        .report_requests = report_requests_,
                        .may_change_id = !settings_.id,
                        .on_pause = [this](const char* why) { why_paused_ = why; },
-                       .space_held = [this] { return retention_->seen().held; }},
-                      self,
-                      settings_.node.client_limits,
-                      {.status = [this](const Report& report) { return status_json(report, *process_); },
-                       .metrics = [this](const Report& report) { return metrics_json(report, *process_); }}};
+                       .space_held = [this] { return retention_->seen().held; },
+                       .status = [this](const Report& report) { return as_text(status_object(report, *process_)); },
+                       .metrics = [this](const Report& report) { return metrics_json(report, *process_); }},
+                      settings_.node.self,
+                      settings_.node.client_limits};
         notify_ready();
         auto status = begin_shutdown(daemon.run());
         if (status.exit_code != 0 || why_paused_ != nullptr) return status;

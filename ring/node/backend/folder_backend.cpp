@@ -28,10 +28,10 @@ public:
     OutputRotation reload_rotation() override {
         FileSystem files;
         // Ignore unreadable settings here, because the retention thread reports them.
-        if (const auto stored = read_settings(files, ledger_->folders())) ledger_->set_rotation(rotation_for(*stored));
+        if (const auto stored = read_settings(files, ledger_->folders()))
+            ledger_->set_rotation(stored->rotation_in_force());
         return ledger_->rotation();
     }
-    OutputRotation rotation_for(const OutputSettings& stored) const override { return stored.rotation_in_force(); }
 
     ClientKeys read_keys() override { return clients_->read(); }
     int keys_descriptor() const override { return clients_->descriptor(); }

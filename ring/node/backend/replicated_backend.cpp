@@ -92,7 +92,6 @@ public:
     }
     /// A node reads the ring's rotation policy only at startup.
     OutputRotation reload_rotation() override { return rotation_; }
-    OutputRotation rotation_for(const OutputSettings&) const override { return rotation_; }
 
     /// Also collects other nodes' warnings about their keys. A node with a key problem rejects all clients, so the
     /// other nodes must report the problem on its behalf.

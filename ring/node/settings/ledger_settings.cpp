@@ -66,7 +66,7 @@ std::vector<std::string> warnings_about(const Settings& node, const OutputSettin
                         name_of(node.format), name_of(node.node.format)));
     }
     if (auto line = difference_text(node, stored); !line.empty()) lines.push_back(std::move(line));
-    if (stored.rotation_in_force() != node.node.rotation) {
+    if (node.node.remote_ledger && stored.rotation_in_force() != node.node.rotation) {
         lines.emplace_back("the ledger's rotation was changed, but this node still uses the old settings: restart it");
     }
     return lines;

@@ -15,7 +15,7 @@ namespace anel {
 [[nodiscard]] std::string summary_of(OutputFormat format, const OutputSettings& settings);
 
 /// Returns warnings if the node's configuration differs from the ledger's, or if the node must restart to apply a new
-/// rotation policy.
+/// rotation policy, as on several machines.
 /// @param node  the node's settings after opening the ledger
 [[nodiscard]] std::vector<std::string> warnings_about(const Settings& node, const OutputSettings& stored);
 

@@ -56,11 +56,6 @@ Result<void> check_ports(const Settings& settings) {
     return {};
 }
 
-/// Redacts an invalid value so that it is safe to print in an error message.
-std::string to_show(const Setting& setting, std::string_view value) {
-    return setting.name == "ledger" ? hide_passwords(value) : std::string{value};
-}
-
 }  // namespace
 
 Result<Settings> resolve_settings(const std::vector<Source>& sources, Settings settings) {
@@ -69,8 +64,9 @@ Result<Settings> resolve_settings(const std::vector<Source>& sources, Settings s
             const auto value = source.values.find(setting.name);
             if (value == source.values.end()) continue;
             if (!setting.set(settings, value->second)) {
-                return wrong(fmt::format("invalid {} '{}' (from {}): must be {}", setting.name,
-                                         to_show(setting, value->second), source.name, setting.allowed));
+                const auto shown = setting.name == "ledger" ? hide_passwords(value->second) : value->second;
+                return wrong(fmt::format("invalid {} '{}' (from {}): must be {}", setting.name, shown, source.name,
+                                         setting.allowed));
             }
             settings.given.insert(setting.name);
             break;

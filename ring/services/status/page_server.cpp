@@ -57,7 +57,13 @@ Result<std::unique_ptr<PageServer>> PageServer::start(const std::vector<std::str
 HttpHandler PageServer::queue_for_handler(std::string path, MessageText text) {
     return [this, path = std::move(path), text](const std::string&, std::shared_ptr<HttpExchange> exchange) {
         worker_.submit([this, path, text, exchange = std::move(exchange)]() mutable {
-            run_handler(path, text, std::move(exchange));
+            HttpResponse answer;
+            try {
+                answer = handler_(path, text);
+            } catch (const std::exception& error) {  // a failed request must not crash the node
+                answer = plain_answer(500, error.what());
+            }
+            server_->post([exchange = std::move(exchange), answer = std::move(answer)] { exchange->answer(answer); });
         });
     };
 }
@@ -72,16 +78,6 @@ HttpHandler PageServer::pass_to_search(const HttpRequest& request) {
                         [exchange = std::move(exchange), answer = std::move(answer)] { exchange->answer(answer); });
                 });
         };
-}
-
-void PageServer::run_handler(const std::string& path, MessageText text, std::shared_ptr<HttpExchange> exchange) {
-    HttpResponse response;
-    try {
-        response = handler_(path, text);
-    } catch (const std::exception& error) {  // a failed request must not crash the node
-        response = plain_answer(500, error.what());
-    }
-    server_->post([exchange = std::move(exchange), response = std::move(response)] { exchange->answer(response); });
 }
 
 }  // namespace anel

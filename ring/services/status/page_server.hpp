@@ -34,7 +34,6 @@ public:
 private:
     [[nodiscard]] HttpHandler queue_for_handler(std::string path, MessageText text);
     [[nodiscard]] HttpHandler pass_to_search(const HttpRequest& request);
-    void run_handler(const std::string& path, MessageText text, std::shared_ptr<HttpExchange> exchange);
 
     std::unique_ptr<HttpServer> server_;
     std::unique_ptr<SearchView> search_;  ///< destroyed after `serving_`, which calls it, and before `server_`

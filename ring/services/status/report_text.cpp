@@ -173,8 +173,4 @@ std::string as_text(const nlohmann::ordered_json& json) {
     return json.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace);
 }
 
-std::string status_json(const Report& report, const ProcessInfo& process) {
-    return as_text(status_object(report, process));
-}
-
 }  // namespace anel

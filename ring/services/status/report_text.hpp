@@ -54,7 +54,6 @@ struct ProcessInfo {
 /// Returns the node's warnings. A node with warnings may still accept messages.
 [[nodiscard]] std::vector<std::string> warnings_of(const Report& report, const ProcessInfo& process);
 [[nodiscard]] nlohmann::ordered_json status_object(const Report& report, const ProcessInfo& process);
-[[nodiscard]] std::string status_json(const Report& report, const ProcessInfo& process);
 /// Serializes JSON on one line, replacing invalid UTF-8 with U+FFFD.
 [[nodiscard]] std::string as_text(const nlohmann::ordered_json& json);
 

@@ -72,7 +72,9 @@ BOOST_AUTO_TEST_CASE(a_node_warns_only_about_explicit_settings_that_have_no_effe
     const auto said = warnings({{"retention_days", "0"}, {"retention_bytes", "1G"}, {"compress", "off"}});
     BOOST_REQUIRE(said.size() == 1U);
     BOOST_TEST(said[0].ends_with("anel settings shared_data --retention-bytes 1GiB --retention-days 0"), said[0]);
-    BOOST_TEST(warnings_about({}, stored).at(0).ends_with("restart it"));
+    Settings on_nats;
+    on_nats.node.remote_ledger = true;
+    BOOST_TEST(warnings_about(on_nats, stored).at(0).ends_with("restart it"));
     BOOST_TEST(!with_values(stored, {"flag", {{"output_seconds", "1w"}}}));
 }
 
