@@ -8,7 +8,6 @@
 #include <bit>
 #include <cstddef>
 #include <cstdint>
-#include <mutex>
 
 namespace anel {
 
@@ -47,23 +46,6 @@ private:
     std::array<std::uint64_t, bucket_count> counts_{};
     std::uint64_t count_ = 0;
     std::uint64_t sum_ = 0;
-};
-
-/// A histogram that one thread fills while others read it.
-class SharedHistogram {
-public:
-    void observe(std::uint64_t value) {
-        const std::scoped_lock guard{mutex_};
-        histogram_.observe(value);
-    }
-    [[nodiscard]] Histogram now() const {
-        const std::scoped_lock guard{mutex_};
-        return histogram_;
-    }
-
-private:
-    mutable std::mutex mutex_;
-    Histogram histogram_;
 };
 
 }  // namespace anel

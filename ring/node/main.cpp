@@ -112,7 +112,7 @@ void keep_freed_memory() {
     mallopt(M_TRIM_THRESHOLD, 64 * 1024 * 1024);
 }
 
-LedgerOptions ledger_options_of(const Settings& settings, FileSystem& files, SharedHistogram& sync_us,
+LedgerOptions ledger_options_of(const Settings& settings, FileSystem& files, Synchronized<Histogram>& sync_us,
                                 Mailbox<Result<Input>>& answers) {
     LedgerOptions options;
     options.folder = settings.data;
@@ -120,7 +120,7 @@ LedgerOptions ledger_options_of(const Settings& settings, FileSystem& files, Sha
     options.format = settings.format;
     options.settings = settings.output;
     options.sync_took = [&](std::chrono::microseconds took) {
-        sync_us.observe(static_cast<std::uint64_t>(took.count()));
+        sync_us.update([&](Histogram& all) { all.observe(static_cast<std::uint64_t>(took.count())); });
     };
     options.warn = [](const std::string& text) { log_warning("{}", text); };
     options.durable = [&](const Result<Round>& durable) {
@@ -293,13 +293,13 @@ private:
     /// Null unless the folder is a replica. After a restart, it learns the disk's speed anew from the startup's syncs.
     std::unique_ptr<DiskWatchdog> disk_;
     std::jthread exit_on_signal_;
-    SharedHistogram sync_us_;
+    Synchronized<Histogram> sync_us_;
     Mailbox<Result<Input>> answers_;
     TimedFiles files_{[this](Duration took) { answers_.put(Input{SyncEnded{took}}); }};
     std::unique_ptr<Backend> backend_;
     std::string power_cut_risk_;
     FeedMetrics feed_metrics_;
-    SharedHealth health_;
+    Synchronized<ClusterHealth> health_;
     std::atomic<const char*> why_paused_ = nullptr;
     std::atomic<Round> known_durable_ = unknown_round;
     std::atomic<std::chrono::steady_clock::time_point> open_until_{};  ///< see note_keys()

@@ -45,7 +45,7 @@ void HealthMonitor::poll(const std::stop_token& stop) {
         health_.saw(report->node.durable);
         ask_outsiders(*report);
     }
-    parts_.shown.set(health_);
+    parts_.shown.update([this](ClusterHealth& shown) { shown = health_; });
     const auto warnings = health_.warnings();
     for (const auto& line : warnings) {
         if (std::ranges::find(before, line) == before.end()) log_warning("{}", line);

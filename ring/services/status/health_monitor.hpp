@@ -20,7 +20,7 @@ struct MonitorParts {
     Mailbox<ReportRequest>& report_requests;
     zmq::context_t& context;
     KeyPair key;  ///< this node's key, which authenticates it to its peers
-    SharedHealth& shown;
+    Synchronized<ClusterHealth>& shown;
 };
 
 class HealthMonitor {

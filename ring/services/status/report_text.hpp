@@ -2,12 +2,12 @@
 #pragma once
 
 #include <functional>
-#include <mutex>
 #include <nlohmann/json.hpp>
 #include <optional>
 #include <string>
 #include <vector>
 
+#include "common/os/synchronized.hpp"
 #include "ring/node/report.hpp"
 #include "ring/node/settings/settings.hpp"
 #include "ring/services/feed/feed_metrics.hpp"
@@ -16,33 +16,16 @@
 
 namespace anel {
 
-/// Makes HealthMonitor's latest results available to other threads.
-class SharedHealth {
-public:
-    void set(const ClusterHealth& health) {
-        const std::lock_guard lock{mutex_};
-        health_ = health;
-    }
-    [[nodiscard]] ClusterHealth now() const {
-        const std::lock_guard lock{mutex_};
-        return health_;
-    }
-
-private:
-    mutable std::mutex mutex_;
-    ClusterHealth health_;
-};
-
 /// Settings and references that remain valid for the lifetime of the node.
 struct ProcessInfo {
     Settings settings;
     Incarnation incarnation;
     Moment started;
-    const SharedHistogram& sync_us;  ///< journal sync durations
+    const Synchronized<Histogram>& sync_us;  ///< journal sync durations
     const FeedMetrics& output_feed;
     /// Returns the current warnings about the NATS servers that store the ledger.
     std::function<std::vector<std::string>()> warnings;
-    const SharedHealth& health;  ///< empty unless the ledger is replicated
+    const Synchronized<ClusterHealth>& health;  ///< empty unless the ledger is replicated
     const RetentionThread& retention;
     std::string power_cut_risk;  ///< why the data folder is unsafe on power loss; empty if no risk is known
 };
