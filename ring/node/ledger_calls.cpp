@@ -64,19 +64,16 @@ LedgerCalls::Outcome LedgerCalls::perform(LedgerAction action) {
 
 LedgerCalls::Outcome LedgerCalls::grant(const AskGrant& action) {
     const auto granted = ledger_.grant(action.highest_named);
-    const bool disk_full = !granted && granted.error().code == ErrorCode::disk_full;
-    if (disk_full) {
-        log_refusal("cannot start a new epoch", granted.error());
-    } else if (!granted && granted.error().code != ErrorCode::newer_epoch && !ends_epoch(granted.error())) {
-        return tl::unexpected{granted.error()};
+    if (granted) {
+        auto history = ANEL_TRY(read(action.applied, granted->epoch));
+        return Granted{*granted, std::move(history)};
     }
-    // Log the error only if it has a hint, which indicates that the operator needs to act.
-    if (!granted && !disk_full && !granted.error().hint.text.empty()) {
-        log_refusal("cannot start a new epoch", granted.error());
-    }
-    if (!granted) return GrantRefused{ANEL_TRY(ledger_.read_until(action.applied, {})).tip.epoch, disk_full};
-    auto history = ANEL_TRY(read(action.applied, granted->epoch));
-    return Granted{*granted, std::move(history)};
+    const auto& why = granted.error();
+    const bool disk_full = why.code == ErrorCode::disk_full;
+    if (!disk_full && why.code != ErrorCode::newer_epoch && !ends_epoch(why)) return tl::unexpected{why};
+    // A hint indicates that the operator needs to act.
+    if (disk_full || !why.hint.text.empty()) log_refusal("cannot start a new epoch", why);
+    return GrantRefused{ANEL_TRY(ledger_.read_until(action.applied, {})).tip.epoch, disk_full};
 }
 
 Result<History> LedgerCalls::read(Round applied, Epoch epoch) {

@@ -18,11 +18,8 @@ constexpr double seconds_per_us = 1e-6;
 
 class Families {
 public:
-    void gauge(const char* name, const char* help, double value) {
-        add(name, help, MetricType::Gauge).gauge.value = value;
-    }
-    void gauge(const char* name, const char* help, std::uint64_t value) {
-        gauge(name, help, static_cast<double>(value));
+    void gauge(const char* name, const char* help, auto value) {
+        add(name, help, MetricType::Gauge).gauge.value = static_cast<double>(value);
     }
     void counter(const char* name, const char* help, std::uint64_t value) {
         add(name, help, MetricType::Counter).counter.value = static_cast<double>(value);
@@ -88,12 +85,11 @@ void put_state(Families& out, const Report& report, const ProcessInfo& process) 
     out.gauge("time_seconds", "Current time on this node, in Unix seconds.",
               static_cast<double>(moment_now().wall_us) * seconds_per_us);
     out.labelled("state", "The state of this node, as a label; the value is always 1.", "state", state_of(node));
-    out.gauge("taking_pushes", "1 while this node accepts messages from clients.",
-              std::uint64_t{is_ready(node.readiness)});
+    out.gauge("taking_pushes", "1 while this node accepts messages from clients.", is_ready(node.readiness));
     out.gauge("epoch", "The current epoch.", node.view ? node.view->epoch.value : node.tip.epoch.value);
     out.gauge("members", "Number of nodes currently in the ring.", node.view ? node.view->members.size() : 0);
     out.gauge("nodes_expected", "Expected number of nodes, or 0 if not set.", process.settings.nodes_expected);
-    out.gauge("holder", "1 while this node holds the token.", std::uint64_t{node.holder});
+    out.gauge("holder", "1 while this node holds the token.", node.holder);
     out.gauge("round", "The latest written round known to this node.", node.tip.round.value);
     out.gauge("durable_round", "The highest round known to be durable.", node.durable.value);
     out.gauge("sequence", "Sequence number of the last message written.", node.tip.sequence.value);
@@ -117,7 +113,7 @@ void put_warnings(Families& out, const Report& report, const ProcessInfo& proces
     out.gauge("warnings", "Number of active warnings; run anel status to list them.",
               warnings_of(report, process).size());
     out.gauge("slow_acks", "1 if acks at this node have been taking over 0.5 s for about half a minute.",
-              std::uint64_t{report.slow_acks});
+              report.slow_acks);
     out.gauge("log_copies", "Number of up-to-date replicas of the NATS stream, or 0 if unknown.", health.copies());
     out.gauge("log_copies_wanted", "Configured number of replicas of the NATS stream, or 0 without NATS.",
               health.copies_wanted());
@@ -132,18 +128,18 @@ void put_folder(Families& out, const RetentionThread::Seen& seen, const NodeConf
     out.gauge("retention_bytes", "Retention size limit, or 0 if unlimited.", seen.settings.retention.bytes);
     out.gauge("retention_seconds", "Retention period, or 0 if unlimited.",
               seen.settings.retention.days * seconds_of_day);
-    out.gauge("compress", "1 if rotated files are compressed.", std::uint64_t{seen.settings.compress != Compress::off});
+    out.gauge("compress", "1 if rotated files are compressed.", seen.settings.compress != Compress::off);
     out.gauge("disk_size_bytes", "Size of the data folder's file system, or 0 if unknown.", seen.disk.size);
     out.gauge("disk_available_bytes", "Free space on the data folder's file system.", seen.disk.available);
     if (seen.backup_age) {
         out.gauge("backup_age_seconds",
                   "Time since the start of the last successful anel backup --update of this folder.",
-                  static_cast<double>(seen.backup_age->count()));
+                  seen.backup_age->count());
     }
     if (seen.upload_age) {
         out.gauge("upload_age_seconds",
                   "Time since the start of the last successful off-site upload, or since 1970 if all have failed.",
-                  static_cast<double>(seen.upload_age->count()));
+                  seen.upload_age->count());
     }
 }
 

@@ -40,13 +40,13 @@ Json quantile_ms(std::span<const std::uint64_t> buckets, double part) {
 
 void RingPicture::draw_node(NodeId id, const Json& document, Sample& sample, Json& picture) {
     const auto& status = document.at("status");
-    NodeTotals totals{status.at("incarnation").get<std::string>(), {}};
+    std::map<std::string, Buckets> totals;
     for (const auto* name : histograms) {
-        auto& buckets = totals.histograms[name];
+        auto& buckets = totals[name];
         for (const auto& pair : document.at(name))
             buckets.at(pair.at(0).get<std::size_t>()) = pair.at(1).get<std::uint64_t>();
     }
-    sample.nodes[id] = std::move(totals);
+    sample.nodes[{id, status.at("incarnation").get<std::string>()}] = std::move(totals);
     sample.sequence = std::max(sample.sequence, status.at("sequence").get<std::uint64_t>());
     const auto& token = document.at("token");
     const auto epoch = token.at("epoch").get<std::uint64_t>();
@@ -94,9 +94,9 @@ RingPicture::Buckets RingPicture::increase_of(const std::string& histogram) cons
     for (const auto& [id, node] : recent_.back().nodes) {
         for (const auto& earlier : recent_) {
             const auto old = earlier.nodes.find(id);
-            if (old == earlier.nodes.end() || old->second.incarnation != node.incarnation) continue;
-            const auto& has = node.histograms.at(histogram);
-            const auto& had = old->second.histograms.at(histogram);
+            if (old == earlier.nodes.end()) continue;
+            const auto& has = node.at(histogram);
+            const auto& had = old->second.at(histogram);
             for (std::size_t bucket = 0; bucket < sum.size(); ++bucket)
                 sum[bucket] += has[bucket] - std::min(has[bucket], had[bucket]);
             break;  // compare with the oldest sample that includes this node

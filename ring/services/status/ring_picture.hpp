@@ -32,15 +32,11 @@ public:
 private:
     using Json = nlohmann::ordered_json;
     using Buckets = std::array<std::uint64_t, Histogram::bucket_count>;
-    /// A node's cumulative histograms.
-    struct NodeTotals {
-        std::string incarnation;
-        std::map<std::string, Buckets> histograms;
-    };
     /// The counters at one point in time, kept for computing rates.
     struct Sample {
         Instant at{};
-        std::map<NodeId, NodeTotals> nodes;
+        /// Cumulative histograms by name, for each node and incarnation.
+        std::map<std::pair<NodeId, std::string>, std::map<std::string, Buckets>> nodes;
         std::uint64_t sequence = 0;
         std::uint64_t epoch = 0;
         std::uint64_t hop = 0;
