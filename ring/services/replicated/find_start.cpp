@@ -11,37 +11,27 @@ namespace {
 
 constexpr std::chrono::milliseconds ask_again_after{20};
 
-/// The rounds of a replica, as readers see them.
-class ReplicaRounds {
-public:
-    explicit ReplicaRounds(const std::filesystem::path& folder) {
-        auto opened = open_to_read(files_, folder);
-        if (opened && !rounds_.emplace(files_, std::move(*opened)).refresh()) rounds_.reset();
-    }
-    /// Returns the last sequence of this round, if the replica is known to contain the round with this hash.
-    [[nodiscard]] std::optional<Sequence> sequence_at(Round round, std::uint64_t hash) {
-        if (round.value == 0) return Sequence{};
-        if (!rounds_) return std::nullopt;
-        const auto entry = rounds_->first_intact(round, round).value_or(std::nullopt);
-        if (!entry || entry->hash != hash) return std::nullopt;
-        return entry->last();
-    }
-
-private:
-    FileSystem files_;
-    std::optional<DurableRounds> rounds_;  ///< unset if the rounds cannot be read
-};
-
 /// Returns the last sequence up to which the log is known to match the replica.
 Result<Sequence> last_shared(LogSearch& search, ReplicatedLog::Range range, const LogStart& start,
                              const ReplicaEnd& replica) {
-    ReplicaRounds own{replica.folder};
-    const auto sequence_at = [&](const LogEntry& entry) { return own.sequence_at(round_before(entry), entry.hash); };
+    FileSystem files;
+    auto opened = open_to_read(files, replica.folder);
+    if (!opened) return Sequence{};
+    DurableRounds rounds{files, std::move(*opened)};
+    if (!rounds.refresh()) return Sequence{};
+    // Returns the last sequence of this round, if the replica is known to contain the round with this hash.
+    const auto end_of = [&](Round round, std::uint64_t hash) -> std::optional<Sequence> {
+        if (round.value == 0) return Sequence{};
+        const auto entry = rounds.first_intact(round, round).value_or(std::nullopt);
+        if (!entry || entry->hash != hash) return std::nullopt;
+        return entry->last();
+    };
+    const auto sequence_at = [&](const LogEntry& entry) { return end_of(round_before(entry), entry.hash); };
     const auto anchor =
         ANEL_TRY(search.last_anchor(range, [&](const LogEntry& entry) { return sequence_at(entry).has_value(); }));
-    if (!anchor) return own.sequence_at(start.round, start.hash).value_or(Sequence{});
+    if (!anchor) return end_of(start.round, start.hash).value_or(Sequence{});
     if (anchor->entry.kind == LogEntry::Kind::part && ANEL_TRY(search.last_part(*anchor, range.last))) {
-        if (const auto whole = own.sequence_at(anchor->entry.round, anchor->entry.writer)) return *whole;
+        if (const auto whole = end_of(anchor->entry.round, anchor->entry.writer)) return *whole;
     }
     return sequence_at(anchor->entry).value_or(Sequence{});
 }

@@ -44,21 +44,6 @@ auto keep_trying(Warnings& warnings, Attempt attempt) {
     }
 }
 
-/// Everything except the log uses a second connection, so that large appends do not delay the registry's heartbeats.
-struct SecondConnection {
-    std::shared_ptr<NatsConnection> connection;
-    std::unique_ptr<NatsRegister> nodes;
-    std::shared_ptr<RecentAnswers> recent = std::make_shared<RecentAnswers>();
-
-    /// Safe to call repeatedly. See NatsConnection::wait_until_tried() for the errors.
-    Result<void> open(const EngineAddress& address, const std::shared_ptr<Warnings>& warnings) {
-        if (!connection) connection = std::make_shared<NatsConnection>(address, warnings, 0ms, recent);
-        ANEL_TRY(connection->wait_until_tried());
-        if (!nodes) nodes = std::make_unique<NatsRegister>(connection, register_subject_of(address));
-        return {};
-    }
-};
-
 /// Fails if other nodes are running although the stream does not exist. Nodes register only after they have found the
 /// stream, so the servers must have lost it.
 Result<void> check_no_node_lives(NatsRegister& nodes, const EngineAddress& address) {
@@ -134,21 +119,26 @@ Result<Engine> open_engine(const EngineAddress& address, const std::optional<Log
     engine.warnings =
         std::make_shared<Warnings>([](const std::string& text) { log_warning("ledger (ANEL_LEDGER): {}", text); },
                                    [](const std::string& text) { log_info("resolved: {}", text); });
-    SecondConnection other;
-    auto for_log = std::make_unique<NatsConnection>(address, engine.warnings, 0ms, other.recent);
-    const auto open_second = [&] { return other.open(address, engine.warnings); };
-    const auto may_make = [&] {
-        return open_second().and_then([&] { return check_no_node_lives(*other.nodes, address); });
+    const auto recent = std::make_shared<RecentAnswers>();
+    auto for_log = std::make_unique<NatsConnection>(address, engine.warnings, 0ms, recent);
+    // Everything except the log uses a second connection, so that large appends do not delay the registry's heartbeats.
+    std::shared_ptr<NatsConnection> second;
+    std::unique_ptr<NatsRegister> nodes;
+    const auto open_second = [&]() -> Result<void> {
+        if (!second) second = std::make_shared<NatsConnection>(address, engine.warnings, 0ms, recent);
+        ANEL_TRY(second->wait_until_tried());
+        if (!nodes) nodes = std::make_unique<NatsRegister>(second, register_subject_of(address));
+        return {};
     };
+    const auto may_make = [&] { return open_second().and_then([&] { return check_no_node_lives(*nodes, address); }); };
     const auto described = new_log ? std::optional{StreamDescription{*new_log, format}} : std::nullopt;
     const auto about = ANEL_TRY(find_stream(*for_log, address, described, may_make));
     engine.format = about.format;
     engine.start = about.start;
     ANEL_TRY(keep_trying(*engine.warnings, open_second));
-    const auto second = other.connection;
     engine.warnings->end_reported();
-    other.nodes->belong_to(about.start.id);
-    engine.nodes = std::move(other.nodes);
+    nodes->belong_to(about.start.id);
+    engine.nodes = std::move(nodes);
     engine.log =
         std::make_unique<NatsLog>(std::move(for_log), stream_of(address), log_subject_of(address, about.start.id));
     engine.keys = std::make_unique<NatsValue>(second, address, about.start.id, "");
