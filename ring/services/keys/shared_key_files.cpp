@@ -3,7 +3,6 @@
 #include <fmt/format.h>
 
 #include <array>
-#include <cerrno>
 #include <chrono>
 
 #include "common/files/privilege.hpp"
@@ -91,9 +90,7 @@ Result<std::map<std::string, KeySet>> key_changes(const Folders& folders) {
 
 Result<void> remove_key_change(FileSystem& files, const Folders& folders, const std::string& name) {
     // No sync is needed. If the change reappears after a power loss, merging it again has no effect.
-    const auto path = path_of_change(name);
-    if (files.unlink(folders.anel.get(), path.c_str()) != 0) return io_failure("remove .anel/" + path, errno);
-    return {};
+    return remove_file(files, folders.anel.get(), path_of_change(name), ledger_folder);
 }
 
 Result<KeyPair> read_ring_pair(const Folders& folders, const std::string& server) {

@@ -55,10 +55,10 @@ Result<std::unique_ptr<KeySync>> KeySync::start(SharedValue& value, Options opti
     auto pause = made->turn();
     for (; made->renew_at_ == Clock::time_point{}; pause = made->turn()) std::this_thread::sleep_for(pause);
     made->started_ = true;
-    made->thread_ = std::thread{[&self = *made, pause]() mutable {
+    made->thread_ = std::thread{[&self = *made, stop = made->stop_.get_token(), pause]() mutable {
         name_this_thread("anel-keys");
         std::unique_lock lock{self.mutex_};
-        while (!self.moved_.wait_for(lock, pause, [&] { return self.stopped_; })) {
+        while (!self.moved_.wait_for(lock, stop, pause, [&] { return stop.stop_requested(); })) {
             lock.unlock();
             pause = self.turn();
             lock.lock();
@@ -69,11 +69,7 @@ Result<std::unique_ptr<KeySync>> KeySync::start(SharedValue& value, Options opti
 
 KeySync::~KeySync() {
     if (!thread_.joinable()) return;
-    {
-        const std::lock_guard lock{mutex_};
-        stopped_ = true;
-    }
-    moved_.notify_all();
+    stop_.request_stop();
     thread_.join();
     if (engine_answers_) leave();
 }
@@ -243,8 +239,7 @@ bool KeySync::hand_over(const SharedKeys& keys, const std::vector<ClientFile>& s
     served_ = std::move(next);
     taken_ = !started_;
     news_.put({});
-    moved_.wait(lock, [this] { return taken_ || stopped_; });
-    return taken_;
+    return moved_.wait(lock, stop_.get_token(), [this] { return taken_; });
 }
 
 void KeySync::hold_until(Clock::time_point until) {

@@ -15,6 +15,7 @@
 #include <map>
 #include <memory>
 #include <mutex>
+#include <stop_token>
 #include <thread>
 #include <variant>
 
@@ -94,11 +95,11 @@ private:
     bool started_ = false;
 
     Mailbox<std::monostate> news_;
-    std::mutex mutex_;  ///< guards the next three members
+    std::mutex mutex_;  ///< guards the next two members
     ClientKeys served_;
     bool taken_ = true;
-    bool stopped_ = false;
-    std::condition_variable moved_;
+    std::stop_source stop_;
+    std::condition_variable_any moved_;
     std::thread thread_;
 };
 
