@@ -173,7 +173,10 @@ std::uint16_t listen_at(Socket& socket, const Endpoint& at) {
     auto port = at.port;
     for (const auto& host : listening_hosts(at.host)) {
         socket.raw().bind(tcp_address(host, port));
-        port = bound_port(socket.raw());
+        const auto bound = socket.raw().get(zmq::sockopt::last_endpoint);
+        const auto endpoint = parse_endpoint(std::string_view{bound}.substr(bound.find("//") + 2));
+        ANEL_ASSERT(endpoint.has_value());
+        port = endpoint->port;
     }
     return port;
 }
@@ -200,13 +203,6 @@ std::optional<Traffic> traffic_of(int descriptor) {
     socklen_t size = sizeof info;
     if (getsockopt(descriptor, IPPROTO_TCP, TCP_INFO, &info, &size) != 0) return std::nullopt;
     return Traffic{info.tcpi_bytes_received, info.tcpi_bytes_acked};
-}
-
-std::uint16_t bound_port(const zmq::socket_t& socket) {
-    const auto bound = socket.get(zmq::sockopt::last_endpoint);
-    const auto endpoint = parse_endpoint(std::string_view{bound}.substr(bound.find("//") + 2));
-    ANEL_ASSERT(endpoint.has_value());
-    return endpoint->port;
 }
 
 Monitor::Monitor(zmq::context_t& context, zmq::socket_t& of)
@@ -250,18 +246,12 @@ std::optional<MonitorEvent> Monitor::next() {
     }
 }
 
-bool PollSet::ask_undrained() {
-    bool found = false;
+void PollSet::wait(std::optional<std::chrono::microseconds> at_most) {
     for (const auto& [socket, ready] : waiters_) {
         if (socket == nullptr || socket->drained_) continue;
         *ready = socket->has_message();
-        found = found || *ready;
+        if (*ready) at_most.emplace(0);
     }
-    return found;
-}
-
-void PollSet::wait(std::optional<std::chrono::microseconds> at_most) {
-    if (ask_undrained()) at_most.emplace(0);
     const auto us = std::max<std::int64_t>(at_most ? at_most->count() : 0, 0);
     const timespec timeout{.tv_sec = us / 1'000'000, .tv_nsec = us % 1'000'000 * 1000};
     const int found = ::ppoll(descriptors_.data(), descriptors_.size(), at_most ? &timeout : nullptr, nullptr);

@@ -118,9 +118,6 @@ std::uint16_t listen_at(Socket& socket, const Endpoint& at);
 /// The error for an address that cannot be bound: `address_in_use`, or `bad_configuration` for other reasons.
 [[nodiscard]] tl::unexpected<Error> cannot_listen(std::string_view where, const zmq::error_t& error);
 
-/// The port of a bound socket, which the system may have chosen.
-[[nodiscard]] std::uint16_t bound_port(const zmq::socket_t& socket);
-
 /// Closes a TCP connection to one of this node's ports. libzmq owns the descriptor, and may have just closed and reused
 /// it. To avoid closing an unrelated connection, this does nothing unless the descriptor still belongs to `port`.
 void cut_connection(int descriptor, std::uint16_t port);
@@ -187,8 +184,6 @@ private:
         waiters_.push_back(waiter);
         *waiter.ready = false;
     }
-    /// Queries the sockets that are not drained, and returns whether any has a message.
-    [[nodiscard]] bool ask_undrained();
 
     std::vector<pollfd> descriptors_;
     std::vector<Waiter> waiters_;
