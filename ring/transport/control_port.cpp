@@ -39,19 +39,16 @@ void ControlPort::receive(std::vector<Input>& inputs) {
             // Drop messages that were meant for an earlier process at this address.
             if (envelope->to != incarnation_ || envelope->from == self_) continue;
             inputs.push_back(ControlArrived{envelope->from, envelope->incarnation, std::move(envelope->message)});
-        } else if (const auto* ask = std::get_if<AskMetrics>(&*frame)) {
-            metrics_asked_.push_back({std::string{received->frames[0].text()}, ask->nonce});
+        } else if (std::holds_alternative<AskMetrics>(*frame)) {
+            metrics_asked_.push_back(received->frames[0]);
         }
     }
 }
 
 void ControlPort::send_metrics(const std::string& json) {
-    const auto blob = Blob::copy(json);
-    for (const auto& [connection, nonce] : std::exchange(metrics_asked_, {})) {
-        // Ignore failures, since the requester may have disconnected.
-        std::ignore =
-            send_frames(socket_, {Blob::copy(connection), Blob::of(encode_control(Metrics{nonce, self_, blob}))});
-    }
+    const auto response = Blob::of(encode_control(Metrics{.id = self_, .json = Blob::copy(json)}));
+    // Ignore failures, since the requester may have disconnected.
+    for (const auto& asker : std::exchange(metrics_asked_, {})) std::ignore = send_frames(socket_, {asker, response});
 }
 
 }  // namespace anel

@@ -28,18 +28,13 @@ public:
     [[nodiscard]] std::uint16_t port() const { return guarded_.port(); }
 
 private:
-    struct MetricsAsked {
-        std::string connection;
-        std::uint64_t nonce = 0;
-    };
-
     NodeId self_;
     Incarnation incarnation_;
     Socket socket_;
     Guard& guard_;
     GuardedPort guarded_;
     bool readable_ = false;
-    std::vector<MetricsAsked> metrics_asked_;  ///< bounded by the per-cycle receive limit
+    std::vector<Blob> metrics_asked_;  ///< routing ids; bounded by the per-cycle receive limit
     ControlCounters& counters_;
 };
 

@@ -26,7 +26,7 @@ struct ControlEnvelope {
 };
 /// A request for a node's metrics, sent by a node whose status page is being viewed.
 struct AskMetrics {
-    std::uint64_t nonce = 0;
+    std::uint64_t nonce = 0;  ///< always 0, also in the response
     friend bool operator==(const AskMetrics&, const AskMetrics&) = default;
 };
 /// A JSON document, used only for display.
