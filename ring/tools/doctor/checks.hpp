@@ -4,7 +4,6 @@
 #include <string>
 #include <vector>
 
-#include "common/instant.hpp"
 #include "ring/node/settings/settings.hpp"
 #include "ring/tools/status/ask_nodes.hpp"
 
@@ -44,8 +43,7 @@ using Findings = std::vector<Finding>;
 /// @param address  the value of ANEL_LEDGER
 [[nodiscard]] Finding check_ledger(const std::string& address, const std::string& data);
 
-/// Checks that this machine's clock runs steadily, and is not behind the last change of output.txt in this data folder.
-/// @param before  the time at which the command started
-[[nodiscard]] Finding check_clock(const Moment& before, const Moment& after, const std::string& folder);
+/// Checks that this machine's clock is not behind the last change of output.txt in this data folder.
+[[nodiscard]] Finding check_clock(const std::string& folder);
 
 }  // namespace anel::command::doctor

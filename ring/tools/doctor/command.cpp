@@ -10,7 +10,6 @@
 #include "common/cli/print_json.hpp"
 #include "common/files/folder.hpp"
 #include "common/files/privilege.hpp"
-#include "common/os/clock.hpp"
 #include "common/plural.hpp"
 #include "common/try.hpp"
 #include "ring/node/settings/command_line.hpp"
@@ -128,7 +127,6 @@ int run(const DoctorOptions& options) {
     if (!clients) return fail("doctor", "--nodes: " + clients.error().text, exit_usage);
     const auto access = status_access(settings->data, options.key_file);
     if (!access) return fail("doctor", access.error().message(), exit_usage);
-    const auto before = moment_now();
     auto findings = doctor::check_volume(*settings);
     for (auto& one : check_package(*settings)) findings.push_back(std::move(one));
     std::set<std::string> unknown;
@@ -142,7 +140,7 @@ int run(const DoctorOptions& options) {
         findings.push_back(std::move(one));
     }
     if (!settings->ledger.empty()) findings.push_back(doctor::check_ledger(settings->ledger, settings->data));
-    findings.push_back(doctor::check_clock(before, moment_now(), settings->data));
+    findings.push_back(doctor::check_clock(settings->data));
     return report(findings, options);
 }
 

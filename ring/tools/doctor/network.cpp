@@ -105,10 +105,6 @@ Finding judge_versions(const std::vector<NodeAnswer>& answers) {
     return {Level::warn, "versions", "all nodes", versions + "; finish the upgrade"};
 }
 
-/// The minimum number of link ports. A node needs spare ports, because an old link keeps its port for a while after
-/// being replaced.
-constexpr unsigned link_ports_min = 8;
-
 /// Returns the advertised address, which matters only if `bind` is unset.
 Result<std::string> own_host_of(const Settings& settings) {
     return settings.advertise.empty() ? "127.0.0.1" : resolve_host(settings.advertise);
@@ -173,14 +169,6 @@ Findings check_ports(const Settings& settings, const std::optional<std::string>&
     check("http port", settings.http_bind, settings.http_port);
     check("feed port", listens_at, settings.feed_port);
     if (auto keys = judge_keys(settings.data, listens_at)) findings.push_back(std::move(*keys));
-    const auto& links = settings.link_ports;
-    if (links.first != 0 && links.last - links.first + 1U < link_ports_min) {
-        findings.push_back(
-            {Level::warn, "link ports", fmt::format("{}-{}", links.first, links.last),
-             fmt::format(
-                 "fewer than {}, which leaves few spare ports while old connections are closing; widen ANEL_LINK_PORTS",
-                 link_ports_min)});
-    }
     return findings;
 }
 
