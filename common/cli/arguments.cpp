@@ -120,15 +120,6 @@ Result<void> check_combination(const Option& option, const GivenValues& given) {
     return {};
 }
 
-std::string value_name_of(const Option& option) {
-    if (!option.value_name.empty() || is_flag(option)) return option.value_name;
-    return std::visit(
-        Overloaded{[](int*) { return "INT"; }, [](std::optional<std::int64_t>*) { return "INT"; },
-                   [](std::uint64_t*) { return "UINT"; }, [](std::optional<std::uint64_t>*) { return "UINT"; },
-                   [](double*) { return "FLOAT"; }, [](const auto&) { return "TEXT"; }},
-        option.destination);
-}
-
 std::string default_of(const Option& option) {
     return std::visit(
         Overloaded{[](std::string* value) { return *value; }, [](double* value) { return fmt::format("{}", *value); },
@@ -142,7 +133,8 @@ std::string synopsis_of(const Option& option) {
     auto text = option.name;
     // Omit the value placeholder for aneld's settings, because the next line describes their values.
     if (!option.one_of.empty()) text += fmt::format(" {{{}}}", fmt::join(option.one_of, ","));
-    else if (!is_flag(option) && option.heading == "Options") text += " " + value_name_of(option);
+    else if (!is_flag(option) && option.heading == "Options")
+        text += " " + (option.value_name.empty() ? "VALUE" : option.value_name);
     return is_list(option) ? text + " ..." : text;
 }
 

@@ -107,7 +107,7 @@ Command send_command(FindNodes find_nodes) {
     command.add("--timestamp", &options->timestamp, "Timestamp of each message (default: now, in microseconds)", "T");
     add_nodes_option(command, options->nodes);
     add_key_option(command, options->key_file);
-    command.add("--first-node", &options->first_node, "Index of the node to try first, counting from 0");
+    command.add("--first-node", &options->first_node, "Index of the node to try first, counting from 0", "N");
     command.add("--stay", &options->stay, "Stay connected to that node instead of switching to the token holder");
     command.add("--timeout", timeout.get(),
                 "Give up after waiting this long for an ack (default: 30, but never while the input is an open pipe)",

@@ -122,7 +122,7 @@ Command demo_command() {
     command.add("--client", &options->client, "Client number to show in its messages", "K");
     add_nodes_option(command, options->nodes);
     add_key_option(command, options->key_file);
-    command.add("--first-node", &options->first_node, "Index of the node to try first, counting from 0");
+    command.add("--first-node", &options->first_node, "Index of the node to try first, counting from 0", "N");
     command.add("--id", &options->id, "Client id (default: client-K, or one that the key allows)", "ID");
     command.add("--count", &options->count, "Stop after this many messages (default: never)", "N");
     command

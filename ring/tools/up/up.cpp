@@ -327,15 +327,19 @@ Command up_command() {
     command.add("--nodes", &options->ring.nodes, "Number of nodes", "N").show_default = true;
     command.add("--clients", &options->clients, "Number of demo clients", "N").show_default = true;
     command.add("folder", &options->data, "The data folder, created if missing", "FOLDER").show_default = true;
-    command.add("--base-port", &options->ring.base_port, "Client port of node 0; node N uses this port plus N")
+    command.add("--base-port", &options->ring.base_port, "Client port of node 0; node N uses this port plus N", "PORT")
         .show_default = true;
-    command.add("--http-base-port", &options->ring.http_base_port, "First status page port, or 0 to disable the page")
+    command
+        .add("--http-base-port", &options->ring.http_base_port, "First status page port, or 0 to disable the page",
+             "PORT")
         .show_default = true;
     command
         .add("--feed-base-port", &options->feed_base_port,
-             "First feed port, or 0 to disable feeds (default: 7001 if it is free and --base-port is 5001)")
+             "First feed port, or 0 to disable feeds (default: 7001 if it is free and --base-port is 5001)", "PORT")
         .variable = "ANEL_FEED_PORT";
-    command.add("--pull-port", &options->pull_port, "Port for PUSH sockets, or 0 for none; a ring with keys has none")
+    command
+        .add("--pull-port", &options->pull_port, "Port for PUSH sockets, or 0 for none; a ring with keys has none",
+             "PORT")
         .show_default = true;
     command
         .add("--format", &options->ring.format,
