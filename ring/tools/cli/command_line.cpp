@@ -50,8 +50,6 @@ std::string explain_usage(const Command& command, const std::string& error) {
     return error;
 }
 
-std::vector<Option> program_options(bool& version) { return {{"--version", &version, "Print the version and exit"}}; }
-
 /// If you change this layout, update docs/manual/manual.sh and manual.awk, which parse it.
 void print_program_help(const std::vector<Command>& commands) {
     std::string rows;
@@ -60,8 +58,8 @@ void print_program_help(const std::vector<Command>& commands) {
         rows += help_row(command.name, command.summary);
     }
     bool version = false;
-    fmt::print("{}\n{}{}\n{}\n", program_summary, options_help("anel", program_options(version), "COMMAND"), rows,
-               program_examples);
+    const std::vector<Option> options{{"--version", &version, "Print the version and exit"}};
+    fmt::print("{}\n{}{}\n{}\n", program_summary, options_help("anel", options, "COMMAND"), rows, program_examples);
 }
 
 /// Handles `anel` without a subcommand.
@@ -70,10 +68,8 @@ int run_without_command(const std::vector<Command>& commands, std::span<const st
         print_program_help(commands);
         return exit_usage;
     }
-    bool version = false;
-    const auto request = parse_arguments(program_options(version), arguments.first(1));
-    if (request && *request == Request::help) return print_help(commands, "");
-    if (!version) return report_usage("anel", "the first argument must be a command");
+    if (arguments[0] == "-h" || arguments[0] == "--help") return print_help(commands, "");
+    if (arguments[0] != "--version") return report_usage("anel", "the first argument must be a command");
     fmt::print("anel {}\n", version_text());
     return exit_success;
 }

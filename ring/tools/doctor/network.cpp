@@ -105,11 +105,6 @@ Finding judge_versions(const std::vector<NodeAnswer>& answers) {
     return {Level::warn, "versions", "all nodes", versions + "; finish the upgrade"};
 }
 
-/// Returns the advertised address, which matters only if `bind` is unset.
-Result<std::string> own_host_of(const Settings& settings) {
-    return settings.advertise.empty() ? "127.0.0.1" : resolve_host(settings.advertise);
-}
-
 /// Reports whether clients need a key, and whether the keys are usable. Returns nullopt if the ledger is missing or
 /// unreadable, because check_volume() reports those cases.
 std::optional<Finding> judge_keys(const std::string& data, const std::string& listens_at) {
@@ -139,7 +134,8 @@ std::optional<Finding> judge_keys(const std::string& data, const std::string& li
 /// Checks that each of this node's ports is either free or used by a node of the same ring.
 /// @param running  the name of that node, if it is already running
 Findings check_ports(const Settings& settings, const std::optional<std::string>& running) {
-    const auto host = own_host_of(settings);
+    // The advertised address matters only if `bind` is unset.
+    const Result<std::string> host = settings.advertise.empty() ? "127.0.0.1" : resolve_host(settings.advertise);
     if (!host) {
         return {{Level::fail, "own name", settings.advertise,
                  host.error().message() + ": correct ANEL_ADVERTISE, or make the name resolvable"}};

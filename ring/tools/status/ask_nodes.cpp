@@ -27,16 +27,12 @@ struct Asked {
     bool wrong_way = false;  ///< only one side of the connection uses keys
 };
 
-void read_answer(const Result<std::optional<ClientReply>>& reply, NodeAnswer& answer) {
-    answer.cause = Cause::other;
-    const auto* status = reply && *reply ? std::get_if<StatusReply>(&**reply) : nullptr;
-    if (status == nullptr) {
-        answer.problem = reply ? "the response is not a status report" : reply.error().message();
-        return;
-    }
+NodeAnswer answer_of(const std::string& address, const ClientReply& reply) {
+    const auto* status = std::get_if<StatusReply>(&reply);
+    if (status == nullptr) return {address, std::nullopt, "the response is not a status report"};
     auto json = nlohmann::json::parse(std::string_view{status->json}, nullptr, false);
-    if (json.is_object()) answer.status = std::move(json);
-    else answer.problem = "its status is not a JSON object";
+    if (!json.is_object()) return {address, std::nullopt, "its status is not a JSON object"};
+    return {address, std::make_optional(std::move(json)), {}};
 }
 
 /// Requests one node's status. libzmq keeps reconnecting until the timeout expires, and we resend the request on each
@@ -60,9 +56,9 @@ Asked ask(zmq::context_t& context, const std::string& address, int timeout_ms, c
             zmq::poll(items, dealer.diagnosis() < 0 ? left : std::min(left, diagnosis_interval));
             if (zmq::message_t frame; dealer.socket().recv(frame, zmq::recv_flags::dontwait)) {
                 const auto reply = decode_reply({frame.data<std::byte>(), frame.size()});
-                if (reply && !*reply) continue;  // ignore reply types added by newer releases
-                read_answer(reply, asked.answer);
-                break;
+                if (!reply) return {{address, std::nullopt, reply.error().message()}};
+                if (!*reply) continue;  // ignore reply types added by newer releases
+                return {answer_of(address, **reply)};
             }
             while (const auto event = dealer.next_event()) {
                 if (std::holds_alternative<client::Accepted>(*event)) continue;

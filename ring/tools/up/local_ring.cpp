@@ -82,28 +82,25 @@ std::string LocalRing::page() const {
 
 std::string LocalRing::start() {
     for (std::uint64_t node = 0; node < options_.nodes; ++node) {
-        if (auto problem = start_node(node); !problem.empty()) return problem;
+        std::map<std::string, std::string> environment{
+            {"ID", std::to_string(node)},
+            {"PORT", std::to_string(options_.base_port + node)},
+            {"CLUSTER_PORT", ""},  // use any free port, even if our own environment sets this variable
+            {"ANEL_ADVERTISE", ""},
+            {"ANEL_NODES_EXPECTED", std::to_string(options_.nodes)},
+            {"ANEL_DATA", options_.data.string()},
+            {"ANEL_HTTP_PORT", std::to_string(page_ports_[node])},
+            {"ANEL_FEED_PORT", std::to_string(options_.feed_base_port == 0 ? 0 : options_.feed_base_port + node)},
+            {"ANEL_HOP_DELAY_MS", std::to_string(options_.hop_delay_ms)}};
+        if (!options_.format.empty()) environment["ANEL_FORMAT"] = options_.format;
+        if (!options_.mode.empty()) environment["ANEL_MODE"] = options_.mode;
+        auto problem = children_.start({fmt::format("node {}", node),
+                                        {(program_folder() / "aneld").string()},
+                                        environment,
+                                        options_.logs / fmt::format("node_{}.log", node)});
+        if (!problem.empty()) return problem;
     }
     return {};
-}
-
-std::string LocalRing::start_node(std::uint64_t node) {
-    std::map<std::string, std::string> environment{
-        {"ID", std::to_string(node)},
-        {"PORT", std::to_string(options_.base_port + node)},
-        {"CLUSTER_PORT", ""},  // use any free port, even if our own environment sets this variable
-        {"ANEL_ADVERTISE", ""},
-        {"ANEL_NODES_EXPECTED", std::to_string(options_.nodes)},
-        {"ANEL_DATA", options_.data.string()},
-        {"ANEL_HTTP_PORT", std::to_string(page_ports_[node])},
-        {"ANEL_FEED_PORT", std::to_string(options_.feed_base_port == 0 ? 0 : options_.feed_base_port + node)},
-        {"ANEL_HOP_DELAY_MS", std::to_string(options_.hop_delay_ms)}};
-    if (!options_.format.empty()) environment["ANEL_FORMAT"] = options_.format;
-    if (!options_.mode.empty()) environment["ANEL_MODE"] = options_.mode;
-    return children_.start({fmt::format("node {}", node),
-                            {(program_folder() / "aneld").string()},
-                            environment,
-                            options_.logs / fmt::format("node_{}.log", node)});
 }
 
 bool LocalRing::wait_serving(std::chrono::milliseconds timeout,

@@ -39,7 +39,6 @@ public:
     [[nodiscard]] static std::string problem_of(const Options& options);
     /// Returns an error message, or an empty string on success.
     [[nodiscard]] std::string start();
-    [[nodiscard]] std::string start_node(std::uint64_t node);
     /// Returns true once every node accepts pushes. Gives up on a signal, on timeout, or if all nodes exit. Calls
     /// `ended` for each child that exits in the meantime.
     bool wait_serving(std::chrono::milliseconds timeout, const std::function<void(const Children::Child&)>& ended);
