@@ -25,8 +25,6 @@ std::size_t printable_length(std::string_view text) {
     return length;
 }
 
-std::size_t plain_length(std::string_view text) { return text_scan().plain_length(text); }
-
 /// Quotes are escaped and unescaped in chunks of this size, using a stack buffer.
 constexpr std::size_t quoted_part_bytes = 2048;
 

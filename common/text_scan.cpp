@@ -14,23 +14,6 @@ namespace {
 
 namespace portable {
 
-std::size_t plain_length(std::string_view text) {
-    using Vector = std::uint8_t __attribute__((vector_size(16)));  // GCC and Clang support this on every processor
-    constexpr std::uint8_t first = ' ';
-    constexpr std::uint8_t last = '~';
-    std::size_t length = 0;
-    for (; length + sizeof(Vector) <= text.size(); length += sizeof(Vector)) {
-        Vector bytes;
-        std::memcpy(&bytes, text.data() + length, sizeof bytes);
-        const auto special = (bytes - first > last - first) | (bytes == '\\');
-        std::array<std::uint64_t, 2> halves{};
-        std::memcpy(halves.data(), &special, sizeof halves);
-        if ((halves[0] | halves[1]) != 0) break;
-    }
-    while (length < text.size() && is_plain(text[length])) ++length;
-    return length;
-}
-
 // These two loops are written without a branch for quotes. About one in seven bytes of JSON is a quote, so such a
 // branch would often be mispredicted.
 
@@ -112,18 +95,6 @@ ANEL_AVX2 inline char* copy_marked(const char* input, unsigned marks, char* outp
     return output;
 }
 
-ANEL_AVX2 std::size_t plain_length(std::string_view text) {
-    std::size_t length = 0;
-    for (; length + 32 <= text.size(); length += 32) {
-        const auto bytes = load(text.data() + length);
-        // The comparison is signed, so it also matches non-ASCII bytes.
-        const auto below_space = _mm256_movemask_epi8(_mm256_cmpgt_epi8(_mm256_set1_epi8(' '), bytes));
-        const unsigned special = static_cast<unsigned>(below_space) | mask_of(bytes, '\\') | mask_of(bytes, '\x7f');
-        if (special != 0) return length + static_cast<std::size_t>(std::countr_zero(special));
-    }
-    return length + portable::plain_length(text.substr(length));
-}
-
 ANEL_AVX2 char* escape_quotes(std::string_view text, char* output) {
     for (; text.size() >= 32; text.remove_prefix(32))
         output = copy_marked<1>(text.data(), mask_of(load(text.data()), '"'), output);
@@ -182,21 +153,37 @@ ANEL_AVX2 std::size_t find(std::string_view text, const Needle& needle) {
 
 #undef ANEL_AVX2
 
-constexpr TextScan scan{plain_length, escape_quotes, unescape_quotes, find};
+constexpr TextScan scan{escape_quotes, unescape_quotes, find};
 
 }  // namespace avx2
 #endif
 
 }  // namespace
 
-const TextScan portable_text_scan{portable::plain_length, portable::escape_quotes, portable::unescape_quotes,
-                                  portable::find};
+const TextScan portable_text_scan{portable::escape_quotes, portable::unescape_quotes, portable::find};
 
 const TextScan& text_scan() {
 #if defined(__x86_64__)
     if (__builtin_cpu_supports("avx2") != 0) return avx2::scan;
 #endif
     return portable_text_scan;
+}
+
+std::size_t plain_length(std::string_view text) {
+    using Vector = std::uint8_t __attribute__((vector_size(16)));  // GCC and Clang support this on every processor
+    constexpr std::uint8_t first = ' ';
+    constexpr std::uint8_t last = '~';
+    std::size_t length = 0;
+    for (; length + sizeof(Vector) <= text.size(); length += sizeof(Vector)) {
+        Vector bytes;
+        std::memcpy(&bytes, text.data() + length, sizeof bytes);
+        const auto special = (bytes - first > last - first) | (bytes == '\\');
+        std::array<std::uint64_t, 2> halves{};
+        std::memcpy(halves.data(), &special, sizeof halves);
+        if ((halves[0] | halves[1]) != 0) break;
+    }
+    while (length < text.size() && is_plain(text[length])) ++length;
+    return length;
 }
 
 std::string ascii_lower(std::string_view text) {

@@ -1,4 +1,4 @@
-// The inner loops of escaping and searching. Each has a portable version, and one for AVX2 that gives the same results.
+// The inner loops of escaping and searching. TextScan has a portable and an AVX2 version, with the same results.
 #pragma once
 
 #include <array>
@@ -14,6 +14,8 @@ namespace anel {
 
 /// Printable ASCII other than the backslash.
 [[nodiscard]] constexpr bool is_plain(char byte) { return byte >= ' ' && byte <= '~' && byte != '\\'; }
+/// Returns the length of the longest prefix whose bytes all satisfy is_plain().
+[[nodiscard]] std::size_t plain_length(std::string_view text);
 
 /// A literal string to search for.
 struct Needle {
@@ -32,8 +34,6 @@ struct TextScan {
     /// The functions below may write this many bytes past the end of their output.
     static constexpr std::size_t slack_bytes = 16;
 
-    /// Returns the length of the longest prefix whose bytes all satisfy is_plain().
-    std::size_t (*plain_length)(std::string_view text);
     /// Copies `text`, replacing each `"` with `\"`. Returns the end of the output.
     char* (*escape_quotes)(std::string_view text, char* output);
     /// Reverses escape_quotes(), consuming `text` up to the first backslash that is not followed by `"`. Returns the

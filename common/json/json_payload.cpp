@@ -16,7 +16,7 @@ bool is_json_object(std::string_view payload) {
 
 void append_json_object(std::string& row, std::string_view object) {
     while (true) {
-        const auto usual = text_scan().plain_length(object);
+        const auto usual = plain_length(object);
         row.append(object.substr(0, usual));
         object.remove_prefix(usual);
         if (object.empty()) return;

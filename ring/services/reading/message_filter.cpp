@@ -10,7 +10,7 @@ namespace {
 std::string_view longest_plain_part(std::string_view text) {
     std::string_view longest;
     while (!text.empty()) {
-        const auto size = text_scan().plain_length(text);
+        const auto size = plain_length(text);
         if (size > longest.size()) longest = text.substr(0, size);
         text.remove_prefix(std::min(size + 1, text.size()));
     }

@@ -105,7 +105,7 @@ std::string fold_case(std::string_view text) {
     const locale_t unicode = unicode_locale();
     auto folded = ascii_lower(text);
     for (std::size_t at = 0; unicode != nullptr && at < text.size(); ++at) {
-        at += text_scan().plain_length(text.substr(at));
+        at += plain_length(text.substr(at));
         const auto size = utf8_length(text.substr(at));
         if (size < 2) continue;
         std::string letter;

@@ -1,6 +1,8 @@
 // Fuzzes network messages: client requests and replies, the feed, messages between nodes, and replicated log entries.
 #include <nlohmann/json.hpp>
 
+#include <algorithm>
+
 #include "common/client_protocol.hpp"
 #include "common/escape.hpp"
 #include "common/feed_protocol.hpp"
@@ -67,8 +69,7 @@ void compare_text_scans(BytesView input) {
         std::vector<char> shorter(text.size() + TextScan::slack_bytes);
         auto rest = text;
         const std::string unescaped{shorter.data(), scan.unescape_quotes(rest, shorter.data())};
-        return std::tuple{scan.plain_length(text),
-                          std::string{longer.data(), scan.escape_quotes(text, longer.data())},
+        return std::tuple{std::string{longer.data(), scan.escape_quotes(text, longer.data())},
                           unescaped,
                           rest,
                           scan.find(text, Needle{needle}),
@@ -76,6 +77,8 @@ void compare_text_scans(BytesView input) {
                           scan.find(text, Needle{ascii_lower(needle)})};
     };
     require(results_of(text_scan()) == results_of(portable_text_scan), "vector code and portable code agree");
+    require(text.begin() + plain_length(text) == std::ranges::find_if_not(text, is_plain),
+            "the plain prefix ends at the first special byte");
 }
 std::vector<Bytes> scanned_texts() {
     return inputs(
