@@ -1,12 +1,8 @@
 #include "common/escape.hpp"
 
-#include <algorithm>
 #include <array>
 #include <charconv>
-#include <cstdint>
-#include <cstring>
 #include <optional>
-#include <utility>
 
 #include "common/base64.hpp"
 #include "common/text_scan.hpp"
@@ -28,42 +24,26 @@ std::size_t printable_length(std::string_view text) {
 /// Quotes are escaped and unescaped in chunks of this size, using a stack buffer.
 constexpr std::size_t quoted_part_bytes = 2048;
 
-constexpr std::string_view hex = "0123456789abcdef";
-
-/// Buffers small appends. Binary data produces a long series of short escapes, and appending each one separately would
-/// slow down the thread that handles the token.
-class Pieces {
-public:
-    explicit Pieces(std::string& text) : text_{text} {}
-    Pieces(const Pieces&) = delete;
-    Pieces& operator=(const Pieces&) = delete;
-    ~Pieces() { flush(); }
-    void add(std::string_view piece) {
-        if (used_ + piece.size() > buffer_.size()) flush();
-        for (const char character : piece) buffer_[used_++] = character;
+/// Removes and returns the text before the first character that must be escaped.
+std::string_view take_printable(std::string_view& text) {
+    const auto whole = text;
+    while (!text.empty()) {
+        const std::size_t length = is_plain(text.front()) ? plain_length(text) : printable_length(text);
+        if (length == 0) break;
+        text.remove_prefix(length);
     }
-    void add_hex(unsigned byte) { add(std::array{'\\', 'x', hex[byte >> 4U], hex[byte & 0xfU]}); }
-    /// Adds the JSON escape for a code point below U+10000.
-    void add_code_point(unsigned point) {
-        add(std::array{'\\', 'u', hex[point >> 12U], hex[point >> 8U & 0xfU], hex[point >> 4U & 0xfU],
-                       hex[point & 0xfU]});
-    }
+    return whole.substr(0, whole.size() - text.size());
+}
 
-private:
-    template <std::size_t size>
-    void add(const std::array<char, size>& piece) {
-        if (used_ + size > buffer_.size()) flush();
-        std::memcpy(buffer_.data() + used_, piece.data(), size);
-        used_ += size;
-    }
-    void flush() { text_.append(buffer_.data(), std::exchange(used_, 0)); }
+/// Appends an escape such as `\n`, followed by `digits` hexadecimal digits of `number`.
+void append_escape(std::string& text, char kind, unsigned number = 0, unsigned digits = 0) {
+    constexpr std::string_view hex = "0123456789abcdef";
+    text += '\\';
+    text += kind;
+    while (digits-- > 0) text += hex[number >> (4 * digits) & 0xfU];
+}
 
-    std::string& text_;
-    std::array<char, 256> buffer_;
-    std::size_t used_ = 0;
-};
-
-/// Appends plain ASCII to a JSON string, where only the quotation mark needs an escape.
+/// Appends printable text to a JSON string, where only the quotation mark needs an escape.
 void append_json_plain(std::string& text, std::string_view plain) {
     std::array<char, 2 * quoted_part_bytes + TextScan::slack_bytes> buffer;
     while (plain.find('"') != plain.npos) {
@@ -74,75 +54,18 @@ void append_json_plain(std::string& text, std::string_view plain) {
     text.append(plain);
 }
 
-/// Encodes the first character of `raw` for JSON. The character must not satisfy is_plain().
-/// @return the number of bytes consumed, or 0 if the input is not valid UTF-8.
-std::size_t add_json_special(Pieces& pieces, std::string_view raw) {
-    const auto at = [&](std::size_t index) { return static_cast<unsigned>(static_cast<unsigned char>(raw[index])); };
-    if (const std::size_t length = printable_length(raw); length > 0) {
-        pieces.add(raw.substr(0, length));
-        return length;
-    }
-    if (at(0) == '\\') {
-        pieces.add(R"(\\)");
-        return 1;
-    }
-    // Escape an unprintable character. All such characters are below U+FFFF.
-    switch (const std::size_t length = utf8_length(raw)) {
-        case 1: pieces.add_code_point(at(0)); return length;
-        case 2: pieces.add_code_point((at(0) & 0x1fU) << 6U | (at(1) & 0x3fU)); return length;
-        case 3: pieces.add_code_point((at(0) & 0x0fU) << 12U | (at(1) & 0x3fU) << 6U | (at(2) & 0x3fU)); return length;
-        default: return 0;
-    }
-}
-
-/// Like add_json_special(), for the classic format.
-std::size_t add_special(Pieces& pieces, std::string_view raw) {
-    const auto byte = static_cast<unsigned char>(raw.front());
-    if (const std::size_t length = byte < 0x80 ? 0 : printable_length(raw); length > 0) {
-        pieces.add(raw.substr(0, length));
-        return length;
-    }
-    switch (byte) {
-        case '\n': pieces.add(R"(\n)"); break;
-        case '\r': pieces.add(R"(\r)"); break;
-        case '\t': pieces.add(R"(\t)"); break;
-        case '\\': pieces.add(R"(\\)"); break;
-        default: pieces.add_hex(byte);
-    }
-    return 1;
-}
-
-/// The slow path, which escapes one character at a time. It returns to the fast path after eight consecutive plain
-/// characters.
-void append_mixed(std::string& text, std::string_view& payload) {
-    constexpr int plain_again = 8;
-    Pieces pieces{text};
-    for (int streak = 0; !payload.empty() && streak < plain_again;) {
-        if (is_plain(payload.front())) {
-            pieces.add(payload.substr(0, 1));
-            payload.remove_prefix(1);
-            ++streak;
-        } else {
-            payload.remove_prefix(add_special(pieces, payload));
-            streak = 0;
-        }
-    }
-}
-
 /// Appends the contents of a JSON string. Returns false, leaving partial output, if `raw` is not valid UTF-8.
 bool append_json_text(std::string& text, std::string_view raw) {
     while (!raw.empty()) {
-        const std::size_t plain = plain_length(raw);
-        append_json_plain(text, raw.substr(0, plain));
-        raw.remove_prefix(plain);
-        // Encode special characters one at a time. Leave plain ASCII to append_json_plain(), which escapes quotation
-        // marks.
-        Pieces pieces{text};
-        while (!raw.empty() && !is_plain(raw.front())) {
-            const std::size_t length = add_json_special(pieces, raw);
-            if (length == 0) return false;
-            raw.remove_prefix(length);
-        }
+        append_json_plain(text, take_printable(raw));
+        if (raw.empty()) break;
+        const std::size_t length = utf8_length(raw);
+        if (length == 0) return false;
+        // A control character's code point equals its last byte. Only U+2028 and U+2029 have three bytes.
+        const unsigned last = static_cast<unsigned char>(raw[length - 1]);
+        if (last == '\\') append_escape(text, '\\');
+        else append_escape(text, 'u', length < 3 ? last : 0x2000U | (last & 0x3fU), 4);
+        raw.remove_prefix(length);
     }
     return true;
 }
@@ -210,10 +133,16 @@ bool is_utf8(std::string_view text) {
 
 void append_escaped(std::string& text, std::string_view payload) {
     while (!payload.empty()) {
-        const std::size_t plain = plain_length(payload);
-        text.append(payload.substr(0, plain));
-        payload.remove_prefix(plain);
-        if (!payload.empty()) append_mixed(text, payload);
+        if (const auto printable = take_printable(payload); !printable.empty()) text += printable;
+        if (payload.empty()) break;
+        switch (payload.front()) {
+            case '\n': append_escape(text, 'n'); break;
+            case '\r': append_escape(text, 'r'); break;
+            case '\t': append_escape(text, 't'); break;
+            case '\\': append_escape(text, '\\'); break;
+            default: append_escape(text, 'x', static_cast<unsigned char>(payload.front()), 2);
+        }
+        payload.remove_prefix(1);
     }
 }
 
