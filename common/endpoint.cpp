@@ -22,12 +22,8 @@ Result<std::string> numeric_address(const std::string& host, int flags) {
     if (const int error = getaddrinfo(host.c_str(), nullptr, &hints, &found); error != 0) return failed(error);
     // Prefer IPv4, because IPv6 is often only partly configured, especially in containers.
     const addrinfo* best = found;
-    for (const auto* one = found; one != nullptr; one = one->ai_next) {
-        if (one->ai_family == AF_INET) {
-            best = one;
-            break;
-        }
-    }
+    while (best != nullptr && best->ai_family != AF_INET) best = best->ai_next;
+    if (best == nullptr) best = found;
     std::array<char, NI_MAXHOST> text{};
     const int error =
         getnameinfo(best->ai_addr, best->ai_addrlen, text.data(), text.size(), nullptr, 0, NI_NUMERICHOST);

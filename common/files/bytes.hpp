@@ -7,22 +7,24 @@
 
 namespace anel {
 
+/// Returns the raw bytes of a struct that has no padding.
+template <class Plain>
+[[nodiscard]] BytesView bytes_of(const Plain& plain) {
+    static_assert(std::has_unique_object_representations_v<Plain>);
+    return {reinterpret_cast<const std::byte*>(&plain), sizeof plain};
+}
+
 class ByteWriter {
 public:
     explicit ByteWriter(Bytes& into) : into_{into} {}
     /// @param value  a number, or a struct of numbers without padding
-    template <class Number>
-    void number(Number value) {
-        static_assert(std::has_unique_object_representations_v<Number>);
-        const auto* at = reinterpret_cast<const std::byte*>(&value);
-        into_.insert(into_.end(), at, at + sizeof value);
-    }
+    void number(const auto& value) { append(bytes_of(value)); }
     /// The text must not exceed 255 bytes.
     void short_text(std::string_view text) {
         number(static_cast<std::uint8_t>(text.size()));
-        const auto bytes = as_bytes(text);
-        into_.insert(into_.end(), bytes.begin(), bytes.end());
+        append(as_bytes(text));
     }
+    void append(BytesView bytes) { into_.insert(into_.end(), bytes.begin(), bytes.end()); }
 
 private:
     Bytes& into_;
@@ -59,12 +61,5 @@ private:
     BytesView rest_;
     bool ok_ = true;
 };
-
-/// Returns the raw bytes of a struct that has no padding.
-template <class Plain>
-[[nodiscard]] BytesView bytes_of(const Plain& plain) {
-    static_assert(std::has_unique_object_representations_v<Plain>);
-    return {reinterpret_cast<const std::byte*>(&plain), sizeof plain};
-}
 
 }  // namespace anel

@@ -145,7 +145,7 @@ Result<Folders> open_data_folder(const std::filesystem::path& path, std::optiona
                 return unusable(fmt::format("data folder {} is missing: create it, or specify another folder", name));
             case ENOTDIR:
                 return unusable(fmt::format("data folder {} is not a folder", name), "specify a folder instead");
-            case EACCES: return tl::unexpected<Error>{explain(folders, {}, EACCES)};
+            case EACCES: return explain(folders, {}, EACCES);
             default:
                 return unusable(fmt::format("cannot open data folder {}: {}", name, std::strerror(errno)),
                                 "check its path and its disk");
@@ -170,8 +170,8 @@ Result<Folders> open_data_folder(const std::filesystem::path& path, std::optiona
             fmt::format("{} is the target of anel mirror, not a data folder", name),
             fmt::format("specify another folder, or stop the mirror and remove {}/{}", name, mirror_state_name));
     }
-    if ((mount.f_flag & ST_RDONLY) != 0) return tl::unexpected<Error>{explain(folders, {}, EROFS)};
-    if (::faccessat(fd, ".", W_OK | X_OK, AT_EACCESS) != 0) return tl::unexpected<Error>{explain(folders, {}, errno)};
+    if ((mount.f_flag & ST_RDONLY) != 0) return explain(folders, {}, EROFS);
+    if (::faccessat(fd, ".", W_OK | X_OK, AT_EACCESS) != 0) return explain(folders, {}, errno);
     ANEL_TRY(check_parts(folders));
     return folders;
 }
@@ -193,7 +193,7 @@ Result<Descriptor> make_folder(FileSystem& files, const Folders& folders, int pa
         auto failed = io_failure(fmt::format("create the folder {}", name), error);
         // Return `disk_full` unchanged, so that a running ring can wait for free space instead of exiting.
         if (failed.value().code == ErrorCode::disk_full) return failed;
-        return tl::unexpected<Error>{explain(folders, failed.value(), error)};
+        return explain(folders, failed.value(), error);
     }
     // Sync even if another node created the folder, because that node may not have synced it yet.
     ANEL_TRY(fsync_folder(files, parent, name));
@@ -238,7 +238,7 @@ Result<void> try_file_system(FileSystem& files, const Folders& folders) {
     auto trial = NewFile::create(files, folders.anel.get(), {.kind = "probe", .what = "a trial file"});
     if (!trial) {
         if (errno == EACCES || errno == EPERM || errno == EROFS) {
-            return tl::unexpected<Error>{explain(folders, {}, errno)};
+            return explain(folders, {}, errno);
         }
         return lacks("make a file", errno);
     }

@@ -70,47 +70,41 @@ std::string command_to_open(const std::string& folder, const struct stat& owned)
                        owned.st_gid);
 }
 
-Error unusable_folder(std::string cause, std::string hint) {
-    return {ErrorCode::folder_unusable, std::move(cause), std::move(hint)};
-}
-
-Error not_allowed(const std::filesystem::path& folder) {
+tl::unexpected<Error> not_allowed(const std::filesystem::path& folder) {
     const auto name = folder.string();
     struct stat status{};
     if (::stat(reachable(folder).c_str(), &status) != 0) {
-        return unusable_folder(
+        return unusable(
             fmt::format("data folder {} cannot be reached by uid {}", name, ::geteuid()),
             "a parent folder is not accessible to that user (chmod o+x), or SELinux denies access (give the volume "
             "the suffix :z)");
     }
     const auto closed = closed_part(folder);
     if (!closed) {
-        return unusable_folder(
-            fmt::format("data folder {} cannot be written by uid {}, although its owner and mode allow it", name,
-                        ::geteuid()),
-            fmt::format("with SELinux, give the volume the suffix :z (-v FOLDER:{}:z)", name));
+        return unusable(fmt::format("data folder {} cannot be written by uid {}, although its owner and mode allow it",
+                                    name, ::geteuid()),
+                        fmt::format("with SELinux, give the volume the suffix :z (-v FOLDER:{}:z)", name));
     }
-    return unusable_folder(fmt::format("{}{} (owner uid {}, mode {:o}) cannot be written by uid {}",
-                                       closed->name == name ? "data folder " : "", closed->name, closed->status.st_uid,
-                                       closed->status.st_mode & 07777U, ::geteuid()),
-                           command_to_open(name, closed->status));
+    return unusable(fmt::format("{}{} (owner uid {}, mode {:o}) cannot be written by uid {}",
+                                closed->name == name ? "data folder " : "", closed->name, closed->status.st_uid,
+                                closed->status.st_mode & 07777U, ::geteuid()),
+                    command_to_open(name, closed->status));
 }
 
 }  // namespace
 
-Error explain(const Folders& folders, Error error, int error_number) {
+tl::unexpected<Error> explain(const Folders& folders, Error error, int error_number) {
     const auto name = "data folder " + folders.path.string();
     switch (error_number) {
         case EACCES:
         case EPERM: return not_allowed(folders.path);
-        case EROFS:
-            return unusable_folder(name + " is mounted read-only", "mount it writable (only readers can use :ro)");
-        case EDQUOT: return unusable_folder(name + " has used up its disk quota", "raise the quota, or remove files");
+        case EROFS: return unusable(name + " is mounted read-only", "mount it writable (only readers can use :ro)");
+        case EDQUOT: return unusable(name + " has used up its disk quota", "raise the quota, or remove files");
         case ENOSPC:
             return no_inodes_left(folders.data.get())
-                       ? unusable_folder(name + " is on a disk without free inodes", "remove files")
-                       : unusable_folder(name + " is on a full disk", "free some space");
-        default: return error;
+                       ? unusable(name + " is on a disk without free inodes", "remove files")
+                       : unusable(name + " is on a full disk", "free some space");
+        default: return tl::unexpected{std::move(error)};
     }
 }
 

@@ -61,8 +61,8 @@ Result<void> restore_and_check(FileSystem& files, const Folders& folders, const 
 /// Adds an explanation to the error if the disk is full or access to the folder was denied.
 Error as_of_folder(const Folders& folders, Error error) {
     const int number = error.error_number;
-    if (number == EACCES || number == EDQUOT) return explain(folders, std::move(error), number);
-    return error.code == ErrorCode::disk_full ? explain(folders, std::move(error), ENOSPC) : error;
+    if (number == EACCES || number == EDQUOT) return explain(folders, std::move(error), number).value();
+    return error.code == ErrorCode::disk_full ? explain(folders, std::move(error), ENOSPC).value() : error;
 }
 
 }  // namespace

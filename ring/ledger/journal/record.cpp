@@ -30,11 +30,6 @@ static_assert(sizeof in_order == 8 * sizeof(std::uint64_t));
 /// A session as stored in a record. The hash is omitted, because it equals the record's own hash.
 using RecordedSession = std::array<std::byte, offsetof(SessionEntry, hash)>;
 
-RecordedSession recorded_part(const SessionEntry& session) {
-    RecordedSession recorded{};
-    std::memcpy(recorded.data(), &session, recorded.size());
-    return recorded;
-}
 SessionEntry session_of(const RecordedSession& recorded) {
     SessionEntry session;
     std::memcpy(static_cast<void*>(&session), recorded.data(), recorded.size());
@@ -56,10 +51,9 @@ void encode_changes(const std::vector<SessionChange>& changes, Bytes& into) {
         ANEL_ASSERT(change.client_id.size() <= 255);
         writer.short_text(change.client_id);
         writer.number(static_cast<std::uint8_t>(change.session ? 1 : 0));
-        if (change.session) writer.number(recorded_part(*change.session));
+        if (change.session) writer.append(bytes_of(*change.session).first(sizeof(RecordedSession)));
         writer.number(static_cast<std::uint32_t>(change.runs.size()));
-        const auto runs = std::as_bytes(std::span{change.runs});
-        into.insert(into.end(), runs.begin(), runs.end());
+        writer.append(std::as_bytes(std::span{change.runs}));
     }
 }
 
@@ -78,10 +72,7 @@ std::optional<std::vector<SessionChange>> decode_changes(BytesView bytes) {
         const auto runs = reader.number<std::uint32_t>();
         if (runs > reader.left() / (2 * sizeof(std::uint64_t))) return std::nullopt;
         change.runs.resize(runs);
-        for (auto& run : change.runs) {
-            run.first.value = reader.number<std::uint64_t>();
-            run.count = reader.number<std::uint64_t>();
-        }
+        for (auto& run : change.runs) run = reader.number<SequenceRun>();
         changes.push_back(std::move(change));
     }
     if (!reader.done()) return std::nullopt;

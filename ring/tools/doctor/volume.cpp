@@ -34,7 +34,7 @@ Finding free_space_of(const std::string& folder, FileSystem& files, const Folder
     }
     // Try an actual allocation, because the user's disk quota may be exhausted even if the disk has free space.
     if (try_free_space(files, folders.data.get(), free_bytes_min) == EDQUOT) {
-        return {Level::fail, "space", folder, explain(folders, {}, EDQUOT).message()};
+        return {Level::fail, "space", folder, explain(folders, {}, EDQUOT).value().message()};
     }
     const std::uint64_t bytes = mount.f_bavail * mount.f_frsize;
     const auto free = fmt::format("{} MiB free", bytes / mib);
