@@ -7,7 +7,6 @@
 #include "common/files/durable_file.hpp"
 #include "common/files/errors.hpp"
 #include "common/files/file_header.hpp"
-#include "common/files/file_lock.hpp"
 #include "common/files/privilege.hpp"
 
 namespace anel {
@@ -75,10 +74,6 @@ Result<void> seed_settings(FileSystem& files, const Folders& folders, const Outp
     ANEL_TRY(create_file(files, folders.anel.get(), settings_name, {.kind = settings_name, .what = settings_path},
                          {bytes_of(file)}));
     return {};
-}
-
-Result<Descriptor> lock_settings(FileSystem& files, const Folders& folders) {
-    return lock_out_other_writers(files, folders.anel.get());
 }
 
 Result<void> replace_settings(FileSystem& files, const Folders& folders, const OutputSettings& settings) {

@@ -47,11 +47,8 @@ struct OutputSettings {
 /// Writes and syncs a new ledger's settings, unless another node already has.
 [[nodiscard]] Result<void> seed_settings(FileSystem& files, const Folders& folders, const OutputSettings& settings);
 
-/// Acquires the write lock for the settings, waiting if necessary. Close the returned descriptor to release the lock.
-/// Readers do not need it.
-[[nodiscard]] Result<Descriptor> lock_settings(FileSystem& files, const Folders& folders);
-
 /// Durably replaces the settings. The new file always gets the owner and permissions of `.anel/ledger`.
+/// Writers exclude each other with lock_out_other_writers(). Readers need no lock.
 [[nodiscard]] Result<void> replace_settings(FileSystem& files, const Folders& folders, const OutputSettings& settings);
 
 [[nodiscard]] Result<void> copy_settings(FileSystem& files, const Folders& from, const Folders& to);

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "common/files/file_lock.hpp"
 #include "common/lines.hpp"
 #include "ring/ledger/markers.hpp"
 
@@ -24,7 +25,7 @@ std::optional<OutputRotation> parse_rotation(std::string_view text) {
 
 Result<void> share_rotation(SharedValue& value, const Folders& folders) {
     FileSystem files;
-    const auto lock = ANEL_TRY(lock_settings(files, folders));
+    const auto lock = ANEL_TRY(lock_out_other_writers(files, folders.anel.get()));
     const auto own = ANEL_TRY(read_settings(files, folders));
     const bool is_new = ANEL_TRY(has_marker(folders, Marker::new_rotation));
     for (int attempt = 0; attempt < attempts_max; ++attempt) {

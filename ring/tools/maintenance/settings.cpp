@@ -2,6 +2,7 @@
 #include <fmt/format.h>
 
 #include "common/cli/print_json.hpp"
+#include "common/files/file_lock.hpp"
 #include "common/files/folder_lock.hpp"
 #include "common/os/clock.hpp"
 #include "common/plural.hpp"
@@ -59,7 +60,7 @@ Result<SettingsChange> change_settings(const SettingsFlags& flags) {
     if (!flags.values.empty()) {
         ANEL_TRY(check_not_backup(folders));
         ANEL_TRY(share_folder_lock(folders.data.get(), folders));
-        lock = ANEL_TRY(lock_settings(files, folders));
+        lock = ANEL_TRY(lock_out_other_writers(files, folders.anel.get()));
     }
     SettingsChange change{.format = ledger.file.identity().format, .is_replica = ANEL_TRY(is_replica(folders))};
     change.after = change.before = ANEL_TRY(read_settings(files, folders));
