@@ -5,17 +5,9 @@
 #include <array>
 
 #include "common/escape.hpp"
-#include "common/limits.hpp"
 
 namespace anel {
 namespace {
-
-/// The precomputed message prefix for each node.
-const auto classic_heads = [] {
-    std::array<std::string, limits::nodes_max> heads;
-    for (std::size_t id = 0; id < heads.size(); ++id) heads[id] = fmt::format("Container {} \nMensagem: ", id);
-    return heads;
-}();
 
 /// Formats into a stack buffer and appends the result in one call. This runs millions of times per second, and is much
 /// faster than appending each part separately.
@@ -30,7 +22,7 @@ void append(std::string& text, auto format, std::integral auto... numbers) {
 
 void append_message(std::string& text, OutputFormat format, const OutputLine& line) {
     if (format == OutputFormat::classic) {
-        text += classic_heads.at(line.node.value);
+        append(text, FMT_COMPILE("Container {} \nMensagem: "), line.node.value);
         append_escaped(text, line.message.payload);
         text += '\n';
         return;
