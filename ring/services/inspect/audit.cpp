@@ -366,8 +366,10 @@ AuditReport concluded(AuditReport report, const Result<void>& pass, const std::f
     return report;
 }
 
-Result<AuditReport> audit_from(const LedgerView& view, OutputReader& output, AuditScope scope, const TextEnd& from,
-                               const Progress& progress) {
+}  // namespace
+
+Result<AuditReport> audit(const LedgerView& view, OutputReader& output, AuditScope scope, const Progress& progress,
+                          const TextEnd& from) {
     constexpr int attempts = 20;
     for (int attempt = 0; attempt < attempts; ++attempt) {
         BadBlocks::take_files();  // a repair may have replaced those blocks since
@@ -381,8 +383,6 @@ Result<AuditReport> audit_from(const LedgerView& view, OutputReader& output, Aud
     return failure(ErrorCode::io_failed, "the journal changes faster than it can be read", "try again");
 }
 
-}  // namespace
-
 Result<AuditReport> audit(const std::filesystem::path& folder, AuditScope scope, const Progress& progress) {
     FileSystem files;
     auto opened = open_to_read(files, folder);
@@ -390,15 +390,6 @@ Result<AuditReport> audit(const std::filesystem::path& folder, AuditScope scope,
     const auto code = opened.error().code;
     if (code == ErrorCode::folder_unusable || code == ErrorCode::unsupported) return forward_error(opened);
     return concluded({}, forward_error(opened), folder);
-}
-
-Result<AuditReport> audit(const LedgerView& view, OutputReader& output, AuditScope scope, const Progress& progress) {
-    return audit_from(view, output, scope, {}, progress);
-}
-
-Result<AuditReport> audit_copy_from(const LedgerView& view, OutputReader& output, const TextEnd& from,
-                                    const Progress& progress) {
-    return audit_from(view, output, AuditScope::all_of_any_copy, from, progress);
 }
 
 }  // namespace anel

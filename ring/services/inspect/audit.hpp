@@ -110,12 +110,10 @@ enum class AuditScope {
 [[nodiscard]] Result<AuditReport> audit(const std::filesystem::path& folder, AuditScope scope = AuditScope::all,
                                         const Progress& progress = no_progress);
 /// Audits an open ledger, which the ring may have extended since it was opened.
+/// @param from  the end of a round; the text before it is skipped unless it is still in the journal
 [[nodiscard]] Result<AuditReport> audit(const LedgerView& view, OutputReader& output,
-                                        AuditScope scope = AuditScope::all, const Progress& progress = no_progress);
-/// Audits with AuditScope::all_of_any_copy, but skips text before `from` unless it is still in the journal.
-/// @param from  must be the end of a round
-[[nodiscard]] Result<AuditReport> audit_copy_from(const LedgerView& view, OutputReader& output, const TextEnd& from,
-                                                  const Progress& progress);
+                                        AuditScope scope = AuditScope::all, const Progress& progress = no_progress,
+                                        const TextEnd& from = {});
 
 /// Returns the enumerator's name.
 [[nodiscard]] std::string_view name_of(FindingKind kind);

@@ -231,7 +231,8 @@ private:
         const auto ledger = ANEL_TRY(LedgerFile::open(files_, to_, false));
         auto output = ANEL_TRY(OutputReader::open(files_, to_));
         if (!ledger || !output) return modified_externally("the staged files were deleted during the update");
-        return audit_copy_from({files_, to_, *ledger, from_.boot}, *output, checked_from_, progress_);
+        return audit({files_, to_, *ledger, from_.boot}, *output, AuditScope::all_of_any_copy, progress_,
+                     checked_from_);
     }
 
     FileSystem& files_;
