@@ -55,15 +55,6 @@ Result<void> check_no_node_lives(NatsRegister& nodes, const EngineAddress& addre
                    "see reference/machines.md, \"If the servers lose the log\"");
 }
 
-/// @param denials  the number of consecutive "not found" responses
-tl::unexpected<Error> stream_not_found(const EngineAddress& address, int denials) {
-    const auto text = fmt::format("the servers have no ledger {}", address.name);
-    if (denials < denials_to_believe) return failure(ErrorCode::unreachable, text);
-    return failure(ErrorCode::log_missing,
-                   fmt::format("ledger (ANEL_LEDGER): {}, but this node's folder belongs to a replicated ledger", text),
-                   fmt::format("check the name. If it is correct, {}", keep_this_folder));
-}
-
 /// Asks the servers to create the stream. Always returns an error so that the caller polls again, because another
 /// node may have created the stream first with a different ledger.
 tl::unexpected<Error> make_stream(NatsConnection& connection, const EngineAddress& address,
@@ -98,7 +89,8 @@ Result<StreamDescription> find_stream(NatsConnection& connection, const EngineAd
         const auto stream = ANEL_TRY(ask_for_stream(connection, address));
         if (!stream && !new_log) {
             denials = earlier_denials + 1;
-            return stream_not_found(address, denials);
+            return failure(denials < denials_to_believe ? ErrorCode::unreachable : ErrorCode::log_missing,
+                           fmt::format("the servers have no ledger {}", address.name));
         }
         if (!address.unchecked) {
             const auto verdict = judge_servers(pages, address, stream);

@@ -233,10 +233,6 @@ std::string field_of_page(std::string_view page, const char* name) {
     return text_in(nlohmann::json::parse(page, nullptr, false), name);
 }
 
-bool has_jetstream(std::string_view jsz) {
-    return !text_in(member(nlohmann::json::parse(jsz, nullptr, false), "config"), "store_dir").empty();
-}
-
 std::optional<ServerFacts> parse_server_facts(std::string_view varz, std::string_view jsz) {
     const auto server = nlohmann::json::parse(varz, nullptr, false);
     const auto jetstream = nlohmann::json::parse(jsz, nullptr, false);
@@ -246,7 +242,7 @@ std::optional<ServerFacts> parse_server_facts(std::string_view varz, std::string
                       member(config, "sync_always") == true,
                       left_of(number_in(config, "max_storage"), number_in(jetstream, "reserved_storage")),
                       {}};
-    if (facts.version.empty() || !has_jetstream(jsz)) return std::nullopt;
+    if (facts.version.empty() || text_in(config, "store_dir").empty()) return std::nullopt;
     for (const auto& other : member(server, "connect_urls")) {
         if (other.is_string()) facts.cluster.push_back(other.get<std::string>());
     }

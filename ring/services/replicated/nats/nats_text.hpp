@@ -103,8 +103,6 @@ struct ServerFacts {
 };
 /// Returns a top-level string of a monitoring page, or an empty string if the page lacks it.
 [[nodiscard]] std::string field_of_page(std::string_view page, const char* name);
-/// Whether `/jsz` contains the JetStream settings. They are missing while the server is starting.
-[[nodiscard]] bool has_jetstream(std::string_view jsz);
 /// Returns nullopt if the pages are incomplete or are not from a NATS server. We need `/jsz` because `/varz`
 /// permanently omits the JetStream settings if it is first requested during startup (seen with nats-server 2.15.1).
 [[nodiscard]] std::optional<ServerFacts> parse_server_facts(std::string_view varz, std::string_view jsz);
