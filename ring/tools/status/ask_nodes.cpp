@@ -39,12 +39,13 @@ NodeAnswer answer_of(const std::string& address, const ClientReply& reply) {
 /// connection.
 Asked ask(zmq::context_t& context, const std::string& address, int timeout_ms, const std::optional<client::Key>& key) {
     Asked asked{{address, std::nullopt, "no answer", Cause::silence}};
-    const auto at = *client::parse_address(address);
-    const auto host = resolve_host(at.host);
+    const auto at = client::parse_address(address);
+    if (!at) return {{address, std::nullopt, at.error().message()}};
+    const auto host = resolve_host(at->host);
     if (!host) return {{address, std::nullopt, host.error().message()}};
     try {
         client::Dealer dealer{context, key};
-        dealer.open(tcp_address(*host, at.port),
+        dealer.open(tcp_address(*host, at->port),
                     [](zmq::socket_t& socket) { socket.set(zmq::sockopt::reconnect_ivl, 100); });
         const auto request = encode(StatusRequest{});
         const auto asked_at = steady_now();
