@@ -92,7 +92,7 @@ enum class ReadFault {
 struct ReadError {
     ReadFault fault;
     std::string text;               ///< a one-line description of the cause and the affected sequences
-    Sequence resume;                ///< the next readable message for `removed` and `damaged`, otherwise 0
+    Sequence resume;                ///< the next readable message for `removed` and `damaged` if known, otherwise 0
     bool is_accepted_loss = false;  ///< the messages were `removed` by an adoption, so no repair can bring them back
 
     ReadError(ReadFault kind, std::string why, Sequence next = {}) : fault{kind}, text{std::move(why)}, resume{next} {}

@@ -59,6 +59,10 @@ class Excerpts(WithExcerpt):
         self.assertEqual(self.assert_caught(self.excerpt, "lack sequences 13 to 18", self.excerpt / "heads"),
                          {"vouched": [(7, 12), (19, 24)], "unvouched": [(1, 6)], "differing": [(13, 18)]})
 
+    def test_read_suggests_no_position_if_it_knows_none(self):
+        (self.excerpt / "output.000003.txt").write_text("{not a message}\n")
+        self.assert_fails(run("read", self.excerpt), 1, "out-of-order line at its start$")
+
     def test_export_reports_files_that_it_cannot_copy(self):
         self.assert_fails(run(*self.exporting(self.excerpt)), 2, "is not empty")
         self.assert_fails(run(*self.exporting(self.workdir / "none", "--until", "2001-01-01")), 1, "no messages in this period")

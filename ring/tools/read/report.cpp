@@ -10,12 +10,12 @@ namespace anel::command {
 int report_read_error(const ReadOptions& options, const ReadError& error, bool has_begun) {
     auto forget = options.cursor_file ? fmt::format("remove {} and ", options.cursor_file->name()) : "";
     if (!options.reader.empty()) forget += fmt::format("run anel reader remove {} and ", options.reader);
-    const bool is_gap = error.fault == ReadFault::removed || error.fault == ReadFault::damaged;
+    const bool can_skip = error.resume.value != 0;
     auto text = error.text;
-    if (is_gap && !options.reader.empty() && !options.cursor_file) {
+    if (can_skip && !options.reader.empty() && !options.cursor_file) {
         text += fmt::format(". To continue past this point, run the command once with --cursor :{}:",
                             error.resume.value - 1);
-    } else if (is_gap) {
+    } else if (can_skip) {
         text += fmt::format(". To continue past this point, {}use --sequence {}..", forget, error.resume.value);
     } else if (error.fault == ReadFault::other_ledger || error.fault == ReadFault::other_history) {
         text += fmt::format(". To continue, {}choose a position with --sequence or --since", forget);
