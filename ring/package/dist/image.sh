@@ -23,7 +23,7 @@ gather_files() {
     # A node needs this locale to search for text outside ASCII.
     unpack "$build/locale" "$release/$processor" libc-bin
     install -D -m 644 {"$build/locale","$files"}/usr/lib/locale/C.utf8/LC_CTYPE
-    mkdir -m 1777 "$files/tmp"
+    install -d -m 1777 "$files"/{tmp,var/tmp}
     printf '%s\n' root:x:0:0::/:/bin/sh anel:x:1000:1000::/:/bin/false >"$files/etc/passwd"
     printf '%s\n' root:x:0: anel:x:1000: >"$files/etc/group"
 
