@@ -130,9 +130,10 @@ services:
       - -euc
       - |
         give() { chown ${ANEL_UID:-1000}:${ANEL_GID:-1000} "$$1"; }
+        take_from_root() { find "$$1" -user 0 -exec chown -h ${ANEL_UID:-1000}:${ANEL_GID:-1000} {} + || true; }
         can_hold_ledger() { anel doctor --file-system /shared_data && give /shared_data; } >/dev/null 2>&1
         if [ "$$(stat -c %u /shared_data/.anel 2>/dev/null)" = 0 ]; then  # root has run ./dev up here
-          chown -R --from=0 ${ANEL_UID:-1000}:${ANEL_GID:-1000} /shared_data || true
+          take_from_root /shared_data
         fi
         if [ -n "$$(ls -A /shared_data/.anel 2>/dev/null)" ] || can_hold_ledger; then
           ln -sfn /shared_data /ring/shared_data
@@ -143,7 +144,7 @@ services:
           echo "shared_data cannot hold a ledger here, so that lies on this project's volume 'ring', which 'down -v' removes; shared_data gets a live copy of output.txt"
         fi
         # Undo accidents with output.txt. If that is refused, the nodes decide whether they can start.
-        chown -h --from=0 ${ANEL_UID:-1000}:${ANEL_GID:-1000} /ring/shared_data/output.txt 2>/dev/null || true
+        take_from_root /ring/shared_data/output.txt 2>/dev/null
         run="docker compose stop && docker compose run --rm --no-deps cluster_sync_1"
         if ! repaired=$$(anel repair --auto "$$(readlink -f /ring/shared_data)"); then
           echo "To run such a command: $$run anel ..." >&2

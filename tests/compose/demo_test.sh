@@ -139,6 +139,9 @@ nodes_have_stopped() { [ "$(state '{{.State.Running}} {{.State.ExitCode}}' "${no
 # ends_with SERVICE WORDS: they are in the last two lines of its log.
 ends_with() { grep -q "$2" <(docker logs --tail 2 "$(containers "$1")" 2>&1) || fail "$1 does not say '$2'"; }
 
+# Like an editor that saves a new file, which belongs to whoever ran it.
+edit_output() { sed "1i my note" "$output" >"$output.new" && mv "$output.new" "$output"; }
+
 # survives WORDS COMMAND...: the command stops the nodes, and the next `up` repairs the file and says WORDS.
 survives() {
     cp "$output" "$stage/before.txt"
@@ -155,7 +158,7 @@ survives() {
 may_exit=12
 start
 pushes "before the accidents"
-survives "output.txt was replaced" sed -i "1i my note" "$output"
+survives "output.txt was replaced" edit_output
 grep -rq "my note" "$ANEL_SHARED_DATA/.anel.discarded" || fail "the note is not saved"
 survives "output.txt was deleted" rm "$output"
 stop
