@@ -89,8 +89,6 @@ void Daemon::run_cycle() {
     }
     if (parts_.transport.metrics_asked()) parts_.transport.send_metrics(parts_.metrics(report()));
     if (ready_.report_requests) {
-        // Refresh the list of live nodes for the report, because we are not notified when a node dies.
-        read_register();
         const auto for_all = report();
         for (auto& request : parts_.report_requests.take()) request.set_value(for_all);
     }
@@ -244,7 +242,8 @@ bool Daemon::answer_question(const ClientArrived& arrived) {
     return true;
 }
 
-Report Daemon::report() const {
+Report Daemon::report() {
+    read_register();  // we are not notified when a node dies
     auto node = parts_.node.status();
     if (is_ready(node.readiness) && !serves_keys_) node.readiness = Readiness::no_keys;
     if (is_ready(node.readiness) && parts_.transport.has_stale_keys()) node.readiness = Readiness::no_ledger;

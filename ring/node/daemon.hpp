@@ -94,7 +94,7 @@ private:
     /// Handles `nodes` and `status` requests, which do not involve the core. `status` is answered at the end of the
     /// cycle. Returns false for any other request.
     [[nodiscard]] bool answer_question(const ClientArrived& arrived);
-    [[nodiscard]] Report report() const;
+    [[nodiscard]] Report report();
 
     /// Passes one input to the core, followed by any immediate results of its actions.
     void step(Input input);

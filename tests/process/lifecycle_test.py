@@ -147,6 +147,16 @@ class Lifecycle(unittest.TestCase):
             push_text(ring, holder, "awake")
             self.check_output(ring, [b"while it sleeps", b"awake"])
 
+    def test_the_status_forgets_a_node_that_dies_outside_the_ring(self):
+        with Ring(BINARIES, nodes=3, settings=FAST_FAILOVER) as ring:
+            ring.wait_healthy()
+            ring.nodes[2].pause()
+            push_text(ring, 0, "while it sleeps")
+            ring.wait_healthy([0, 1])
+            ring.nodes[2].kill()
+            for node in 0, 1:
+                self.assertEqual([one["node"] for one in ring.status(node)["living"]], [0, 1])
+
     def test_any_single_node_is_enough_to_keep_the_ring_running(self):
         with Ring(BINARIES) as ring:
             ring.wait_healthy()
