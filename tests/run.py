@@ -54,7 +54,7 @@ PARTS = {
     **{f"mutants-{number}": [f"mutants.all.{number}"] for number in (1, 2, 3, 4, 5)},
     "model": ["model"],
     "fuzz": ["fuzz"],
-    "programs": ["package", "interop", "docs", "bench", "compatibility"],
+    "programs": ["package", "interop", "docs", "bench"],
     "newest": ["install"],
     "other-debian": ["systems.other_debian"],
     "conda": ["systems.conda"],

@@ -51,6 +51,11 @@ class Runner(unittest.TestCase):
             parts = [part for part, names in run.PARTS.items() if run.is_chosen(test["name"], names)]
             self.assertEqual(len(parts), 1, f"{test['name']} is in these PARTS of tests/run.py: {parts}")
 
+    def test_each_name_in_a_part_selects_a_release_test(self):
+        tests = [test["name"] for test in labelled("release")]
+        for name in (name for names in run.PARTS.values() for name in names if not run.prefix_of(name)):
+            self.assertTrue(any(run.is_chosen(test, [name]) for test in tests), name)
+
 
 if __name__ == "__main__":
     unittest.main()
