@@ -173,8 +173,9 @@ class Scripts(unittest.TestCase):
                                    "--base-port", str(clients), "--http-base-port", str(http)], stderr=subprocess.PIPE, text=True)
             self.addCleanup(up.wait)
             self.addCleanup(up.send_signal, signal.SIGINT)
-            told = [up.stderr.readline(), up.stderr.readline()]
-            self.assertEqual(told[1], f"anel up: status page: http://127.0.0.1:{http}/\n")
+            told = (line for line in up.stderr if "warning: " not in line)  # warnings depend on the machine
+            self.assertIn("2 nodes on", next(told))
+            self.assertEqual(next(told), f"anel up: status page: http://127.0.0.1:{http}/\n")
             for node in range(2):
                 with urllib.request.urlopen(f"http://127.0.0.1:{http + node}/status", timeout=20) as answer:
                     self.assertEqual(json.load(answer)["node"], node)

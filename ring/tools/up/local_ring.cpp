@@ -108,7 +108,8 @@ bool LocalRing::wait_serving(std::chrono::milliseconds timeout,
     const auto nodes = client::parse_nodes(addresses());
     const auto until = std::chrono::steady_clock::now() + timeout;
     while (!signalled() && std::chrono::steady_clock::now() < until && children_.any_running("node")) {
-        if (health_of(ask_all(*nodes, 300, {options_.data})) == Health::healthy) return true;
+        // Give the nodes time to start. If we hang up during a handshake, the node warns about a misconfigured client.
+        if (health_of(ask_all(*nodes, 2000, {options_.data})) == Health::healthy) return true;
         std::this_thread::sleep_for(std::chrono::milliseconds{20});
         children_.reap(ended);
     }
