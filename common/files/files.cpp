@@ -388,10 +388,10 @@ Result<std::vector<std::uint64_t>> list_numbers(int folder, std::string_view wha
 
 Result<void> Reservation::ensure(FileSystem& files, int fd, std::uint64_t from, std::uint64_t end,
                                  std::string_view point, std::string_view what) {
-    if (end <= end_) return {};
+    from = std::max(from, end_);
+    if (end <= from) return {};  // fallocate() rejects an empty range
     // Preallocate less for small files, because unused space is not released when a file is rotated.
     const std::uint64_t chunk = std::clamp<std::uint64_t>(end / 4, 16 * 1024, 4 * 1024 * 1024);
-    from = std::max(from, end_);
     for (const std::uint64_t wanted : {end + chunk, end}) {
         const auto effect = fail_points::pass(point);
         int result = 0;

@@ -318,6 +318,21 @@ BOOST_AUTO_TEST_CASE(a_full_disk_rejects_the_round_and_decides_nothing) {
     BOOST_TEST(folder.output() == text_of(1) + text_of(2));
 }
 
+// Regression: on a full disk, the node fell back to reserving zero bytes, got EINVAL, and exited.
+BOOST_AUTO_TEST_CASE(a_round_without_text_needs_no_space_in_the_output) {
+    const Folder folder;
+    auto first = must_open(options_for(folder));
+    must_append(*first, must_grant(*first, 0).segment, make_round(1));
+    auto second = must_open(options_for(folder));
+    const auto grant = must_grant(*second, 1);
+    const ArmedFailPoints armed{"output.reserve=error:ENOSPC"};
+    auto hello = make_round(2);
+    hello.count = 0;
+    hello.text.clear();
+    must_append(*second, grant.segment, hello);
+    BOOST_TEST(folder.output() == text_of(1));
+}
+
 BOOST_AUTO_TEST_CASE(a_grant_on_a_full_disk_does_not_seal_the_segment) {
     const Folder folder;
     auto ledger = must_open(options_for(folder));
