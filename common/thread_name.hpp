@@ -2,6 +2,7 @@
 #pragma once
 
 #include <pthread.h>
+#include <sys/syscall.h>  // gettid() needs glibc 2.30
 #include <unistd.h>
 
 namespace anel {
@@ -10,7 +11,7 @@ namespace anel {
 /// the name of the process: std::async and the simulator may run a background task there.
 /// @param name  at most 15 bytes, starting with "anel-"
 inline void name_this_thread(const char* name) {
-    if (::gettid() != ::getpid()) ::pthread_setname_np(::pthread_self(), name);
+    if (::syscall(SYS_gettid) != ::getpid()) ::pthread_setname_np(::pthread_self(), name);
 }
 
 }  // namespace anel
