@@ -63,8 +63,10 @@ Result<GivenValues> split_arguments(std::span<const Option> options, std::span<c
     for (const auto& found : parser.run().options) {
         auto name = found.string_key.starts_with('-') ? found.string_key : "--" + found.string_key;
         const auto& typed = found.original_tokens;
-        // Boost reports an option without a name, such as --=x, as the operand x.
-        if (found.unregistered || (found.string_key.empty() && !typed.empty() && typed != found.value)) {
+        // Boost 1.74 reads --=x as the operand x, and ---h as the option -h.
+        const bool is_misread =
+            !typed.empty() && (found.string_key.empty() ? typed != found.value : typed.front().starts_with("---"));
+        if (found.unregistered || is_misread) {
             const bool has_positionals = std::ranges::any_of(options, is_positional);
             return usage_error((typed.empty() ? name : typed.front()) + " is not an option" +
                                (has_positionals ? " (put -- before arguments that begin with a dash)" : ""));

@@ -85,7 +85,7 @@ class Command(unittest.TestCase):
         pieces = ["a", " ", "+", "++", "%%", "-", "--", "-z", "-h", "-1", "--nope", "=", ",", "[", "]", "[1,2]", "{}", '"', "'",
                   "send", "status", "@", "/", ";", ""]
         chance = random.Random(SEED)
-        lists = [["a", piece, "b"] for piece in pieces]
+        lists = [["a", piece, "b"] for piece in [*pieces, "---h", "---z"]]
         lists += [["".join(chance.choices(pieces, k=chance.randint(1, 3))) for _ in range(3)] for _ in range(60)]
         written = []
         for texts in lists:
