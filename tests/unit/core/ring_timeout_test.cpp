@@ -109,10 +109,11 @@ BOOST_AUTO_TEST_CASE(a_node_suspects_token_loss_while_it_waits_for_a_frozen_hold
         BOOST_REQUIRE(ring.status(2).holder);
         BOOST_REQUIRE(ring.replies_at<Ack>(1, "c").empty());
         ring.isolated.insert({2});
+        ring.isolated.insert({3});  // the holder's successor, whose pings would detect the freeze first
         ring.run(450ms);
         BOOST_TEST(ring.replies_at<Ack>(1, "c").size() == 1U);
         BOOST_REQUIRE(ring.status(1).view);
-        BOOST_TEST(ring.status(1).view->members.size() == 4U);
+        BOOST_TEST(ring.status(1).view->members.size() == 3U);
         BOOST_TEST((ring.status(1).phase == Phase::operational));
     }
 }
