@@ -349,7 +349,11 @@ BOOST_FIXTURE_TEST_CASE(a_spare_is_not_reused_if_another_node_has_just_taken_it,
     late_files.before = [&] {
         is_opened.set_value();
         segment = granting.get().value().segment;
-        say(*first);
+        // The first node exits before it writes the round's text. The late node would notice that text, and give up
+        // before it touches the spare.
+        BOOST_REQUIRE(first->write_record(segment, make_round(++round)).has_value());
+        BOOST_REQUIRE(first->decide(segment, {round}).has_value());
+        text += text_of(round);
         first.reset();
     };
     BOOST_TEST(!late->grant({1}).has_value());
