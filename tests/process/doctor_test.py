@@ -2,6 +2,7 @@
 
 import json
 import os
+import re
 import socket
 import subprocess
 import tempfile
@@ -77,6 +78,19 @@ class Doctor(unittest.TestCase):
             code, found, _ = self.ask("--timeout", "0.5", **environment)
             self.assertNotIn("node 2", found)
             self.assert_finding(found["node 0"], "fail", "does not answer", "paused")
+            self.assertEqual(code, 3)
+
+    def test_doctor_fails_on_an_invalid_address_in_a_registration(self):
+        with Ring(BINARIES, nodes=1) as ring:
+            ring.wait_healthy()
+            ring.nodes[0].pause()  # so that it cannot rewrite its registration
+            wait_until(lambda: is_stopped(ring.nodes[0]), "node 0 is stopped")
+            with open(os.path.join(ring.data, ".anel", "nodes", "0"), "r+", encoding="ascii") as file:
+                registration = file.read()
+                file.seek(0)
+                file.write(re.sub(r"(?m)^(clients .*):", r"\1;", registration))
+            code, found, _ = self.ask(ANEL_DATA=ring.data)
+            self.assert_finding(found["node 0"], "fail", f";{ring.nodes[0].port}", "host:port")
             self.assertEqual(code, 3)
 
     def test_doctor_fails_on_a_port_that_another_program_uses(self):
