@@ -1,6 +1,5 @@
 #include "client/tools/gateway/command.hpp"
 
-#include <fmt/format.h>
 #include <netinet/in.h>
 #include <sys/socket.h>
 

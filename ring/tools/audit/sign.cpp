@@ -2,8 +2,6 @@
 #include <fcntl.h>
 #include <fmt/format.h>
 
-#include <cerrno>
-
 #include "common/cli/print_json.hpp"
 #include "common/files/durable_file.hpp"
 #include "common/files/privilege.hpp"

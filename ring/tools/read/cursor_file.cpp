@@ -5,7 +5,6 @@
 #include <unistd.h>
 
 #include <array>
-#include <cerrno>
 
 #include "common/files/durable_file.hpp"
 #include "common/files/file_lock.hpp"
