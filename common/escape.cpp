@@ -2,7 +2,9 @@
 
 #include <array>
 #include <charconv>
+#include <cstring>
 #include <optional>
+#include <utility>
 
 #include "common/base64.hpp"
 #include "common/text_scan.hpp"
@@ -35,12 +37,45 @@ std::string_view take_printable(std::string_view& text) {
     return whole.substr(0, whole.size() - text.size());
 }
 
-/// Appends an escape such as `\n`, followed by `digits` hexadecimal digits of `number`.
-void append_escape(std::string& text, char kind, unsigned number = 0, unsigned digits = 0) {
-    constexpr std::string_view hex = "0123456789abcdef";
-    text += '\\';
-    text += kind;
-    while (digits-- > 0) text += hex[number >> (4 * digits) & 0xfU];
+/// The text that stands for one character in the output.
+struct Spelling {
+    std::array<char, 6> text{};
+    unsigned char size = 0;
+};
+using Spellings = std::array<Spelling, 256>;
+
+/// Returns an escape such as `\n`, followed by `digits` hexadecimal digits of `number`.
+constexpr Spelling escape(char kind, unsigned number = 0, unsigned digits = 0) {
+    Spelling result{{'\\', kind}, 2};
+    while (digits-- > 0) result.text[result.size++] = "0123456789abcdef"[number >> (4 * digits) & 0xfU];
+    return result;
+}
+
+/// Returns how a format writes each byte. The `named` bytes have short escapes, and other special ones are numbered.
+constexpr Spellings spellings_of(char kind, unsigned digits, std::initializer_list<std::pair<char, char>> named) {
+    Spellings all;
+    for (unsigned byte = 0; byte < all.size(); ++byte) {
+        const auto character = static_cast<char>(byte);
+        all[byte] = is_plain(character) ? Spelling{{character}, 1} : escape(kind, byte, digits);
+    }
+    for (const auto& [byte, name] : named) all[static_cast<unsigned char>(byte)] = escape(name);
+    return all;
+}
+constexpr auto classic_spellings = spellings_of('x', 2, {{'\n', 'n'}, {'\r', 'r'}, {'\t', 't'}, {'\\', '\\'}});
+constexpr auto json_spellings = spellings_of('u', 4, {{'"', '"'}, {'\\', '\\'}});
+
+/// Moves a few bytes from `raw` to `text`, and stops early at a byte for which `stops` returns true. Binary data needs
+/// millions of escapes, and appending them one by one could exceed the token timeout.
+void append_bytes(std::string& text, std::string_view& raw, const Spellings& spellings, auto stops) {
+    std::array<char, 64> buffer;
+    std::size_t used = 0;
+    for (; !raw.empty() && used + sizeof(Spelling) <= buffer.size(); raw.remove_prefix(1)) {
+        const auto byte = static_cast<unsigned char>(raw.front());
+        if (stops(byte)) break;
+        std::memcpy(&buffer[used], &spellings[byte], sizeof(Spelling));
+        used += spellings[byte].size;
+    }
+    text.append(buffer.data(), used);
 }
 
 /// Appends printable text to a JSON string, where only the quotation mark needs an escape.
@@ -58,13 +93,14 @@ void append_json_plain(std::string& text, std::string_view plain) {
 bool append_json_text(std::string& text, std::string_view raw) {
     while (!raw.empty()) {
         append_json_plain(text, take_printable(raw));
-        if (raw.empty()) break;
+        append_bytes(text, raw, json_spellings, [](unsigned byte) { return byte >= 0x80; });
+        if (raw.empty() || static_cast<unsigned char>(raw.front()) < 0x80 || printable_length(raw) > 0) continue;
         const std::size_t length = utf8_length(raw);
         if (length == 0) return false;
         // A control character's code point equals its last byte. Only U+2028 and U+2029 have three bytes.
         const unsigned last = static_cast<unsigned char>(raw[length - 1]);
-        if (last == '\\') append_escape(text, '\\');
-        else append_escape(text, 'u', length < 3 ? last : 0x2000U | (last & 0x3fU), 4);
+        const auto spelling = length < 3 ? json_spellings[last] : escape('u', 0x2000U | (last & 0x3fU), 4);
+        text.append(spelling.text.data(), spelling.size);
         raw.remove_prefix(length);
     }
     return true;
@@ -133,16 +169,9 @@ bool is_utf8(std::string_view text) {
 
 void append_escaped(std::string& text, std::string_view payload) {
     while (!payload.empty()) {
-        if (const auto printable = take_printable(payload); !printable.empty()) text += printable;
-        if (payload.empty()) break;
-        switch (payload.front()) {
-            case '\n': append_escape(text, 'n'); break;
-            case '\r': append_escape(text, 'r'); break;
-            case '\t': append_escape(text, 't'); break;
-            case '\\': append_escape(text, '\\'); break;
-            default: append_escape(text, 'x', static_cast<unsigned char>(payload.front()), 2);
-        }
-        payload.remove_prefix(1);
+        text += take_printable(payload);
+        append_bytes(text, payload, classic_spellings,
+                     [&](unsigned byte) { return byte >= 0xc2 && printable_length(payload) > 0; });
     }
 }
 

@@ -1,13 +1,15 @@
 """Large messages in which every byte needs escaping do not delay the token, and are stored correctly."""
 
 import ctypes
+import json
 import mmap
 import os
 import subprocess
-import threading
 import unittest
+from concurrent.futures import ThreadPoolExecutor
 
 from tests.support.process import BINARIES, Dealer, Ring, check_timing, main, wait_until
+from tests.support.ring import output_bytes
 
 MIB = 1024 * 1024
 BATCHES = 4
@@ -44,37 +46,43 @@ class LargeMessages(unittest.TestCase):
             # 64 MiB are not yet trimmed, and up to 32 have come since the last checkpoint.
             wait_until(lambda: cached_bytes(os.path.join(ring.data, "output.txt")) < 128 * MIB, "the rest has left")
 
+    def push_from_all_nodes(self, ring, payloads):
+        """Pushes BATCHES batches of these payloads to each of three nodes, and checks the time that a round takes."""
+        batch = [[1, payload] for payload in payloads]
+        ring.wait_healthy()
+        before = sum(map(seconds_with_the_token, ring.nodes))
+
+        def push_all(node):
+            with Dealer(ring, node, f"client {node}", 7) as client:
+                self.assertEqual(client.hello()[0], "welcome")
+                for number in range(BATCHES):
+                    client.push(1 + number * len(batch), batch)
+                    client.receive_ack((number + 1) * len(batch))
+
+        with ThreadPoolExecutor(3) as pool:
+            list(pool.map(push_all, range(3)))
+        spent = sum(map(seconds_with_the_token, ring.nodes)) - before
+        check_timing("seconds of the largest round", spent / (3 * BATCHES * len(batch)) * ROUND_MIB, TOKEN_TIMEOUT_S)
+
     def test_a_round_with_megabytes_of_binary_data_finishes_within_the_token_timeout(self):
         payloads = [bytes([control]) * MIB for control in (0x01, 0x80, 0x7f)]
-        batch = [[1, payload] for payload in payloads]
         with Ring(BINARIES, nodes=3) as ring:
-            ring.wait_healthy()
-            before = sum(map(seconds_with_the_token, ring.nodes))
-            failed = []
-
-            def push_all(node):
-                try:
-                    with Dealer(ring, node, f"client {node}", 7) as client:
-                        self.assertEqual(client.hello()[0], "welcome")
-                        for number in range(BATCHES):
-                            client.push(1 + number * len(batch), batch)
-                            client.receive_ack((number + 1) * len(batch))
-                except AssertionError as error:
-                    failed.append(error)
-
-            threads = [threading.Thread(target=push_all, args=(node,)) for node in range(3)]
-            for thread in threads:
-                thread.start()
-            for thread in threads:
-                thread.join()
-            self.assertEqual(failed, [])
-            spent = sum(map(seconds_with_the_token, ring.nodes)) - before
-            check_timing("seconds of the largest round", spent / (3 * BATCHES * len(batch)) * ROUND_MIB, TOKEN_TIMEOUT_S)
+            self.push_from_all_nodes(ring, payloads)
             for node in range(3):
                 written = [payload for one in ring.output().rounds for container, payload in one if container == node]
-                self.assertEqual(len(written), BATCHES * len(batch))
+                self.assertEqual(len(written), BATCHES * len(payloads))
                 for at, payload in enumerate(written):
                     self.assertTrue(payload == b"\\x%02x" % payloads[at % 3][0] * MIB, f"message {at} of node {node}")
+            self.assertEqual(ring.stop(), [0] * 3)
+
+    def test_a_jsonl_round_with_megabytes_of_control_characters_finishes_within_the_token_timeout(self):
+        payloads = [b"\x01" * MIB, b"a\0" * (MIB // 2), b"\x7f" * MIB]  # the second is UTF-16 text
+        with Ring(BINARIES, nodes=3, settings={"ANEL_FORMAT": "jsonl"}) as ring:
+            self.push_from_all_nodes(ring, payloads)
+            rows = [json.loads(line) for line in output_bytes(ring.data).splitlines()]
+            for node in range(3):
+                written = [row["message"].encode() for row in rows if row["client"] == f"client {node}"]
+                self.assertTrue(written == payloads * BATCHES, f"messages of node {node}")
             self.assertEqual(ring.stop(), [0] * 3)
 
 
