@@ -103,9 +103,12 @@ def untested_change(root=ROOT):
     return change_since(recorded.read_text(encoding="ascii").strip(), root) if recorded.exists() else None
 
 
+def row_of(path):
+    return next((row for pattern, row in AFFECTED.items() if fnmatch.fnmatchcase(path, pattern)), "*")
+
+
 def affected(tests, paths):
-    rows = (next((row for pattern, row in AFFECTED.items() if fnmatch.fnmatchcase(path, pattern)), "*") for path in paths)
-    return {test for pattern in set(" ".join([ALWAYS, *rows]).split()) for test in fnmatch.filter(tests, pattern)}
+    return {test for pattern in set(" ".join([ALWAYS, *map(row_of, paths)]).split()) for test in fnmatch.filter(tests, pattern)}
 
 
 def rotating_share(tests, commit):
@@ -118,7 +121,8 @@ def select(tests, root=ROOT):
     if not (change := untested_change(root)):
         return set(tests), "cannot tell what changed (ANEL_BASE, upstream branch, .ci/last-green), so nothing is left out"
     needed = affected(tests, change.paths)
-    if is_wide := len(change.paths) > WIDE_FILES:
+    # The two sanitizer builds take over 20 minutes on two cores, which does not fit beside all other tests.
+    if is_wide := len(change.paths) > WIDE_FILES or "*" in map(row_of, change.paths):
         needed = {test for test in needed if not test.startswith(NOT_IF_WIDE)}
     advice = f"; too wide for CI, so also run ./dev test full {' '.join(NOT_IF_WIDE)}" * is_wide
     extra = rotating_share(tests, git("rev-parse", "HEAD", root=root)) - needed

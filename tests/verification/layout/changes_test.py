@@ -61,12 +61,20 @@ class Finding(unittest.TestCase):
 
     def test_a_large_change_skips_the_tests_that_need_a_separate_build(self):
         self.clone()
-        tests = {*TESTS, "tsan:unit.feed"}
+        tests = {"layout.lint", "unit.feed", "asan:unit.feed", "tsan:unit.feed"}
+        (folder := self.root / "tests" / "unit").mkdir(parents=True)
         for number in range(changes.WIDE_FILES):
-            (self.root / str(number)).touch()
+            (folder / str(number)).touch()
         self.assertEqual(changes.select(tests, self.root)[0], tests)
-        (self.root / "one more").touch()
+        (folder / "one more").touch()
         selected, why = changes.select(tests, self.root)
+        self.assertEqual(selected, {"layout.lint", "unit.feed"})
+        self.assertIn("also run ./dev test full tsan:", why)
+
+    def test_a_change_that_affects_all_tests_skips_those_that_need_a_separate_build(self):
+        self.clone()
+        (self.root / "dev").touch()
+        selected, why = changes.select({*TESTS, "tsan:unit.feed"}, self.root)
         self.assertEqual(selected, {test for test in TESTS if not test.startswith("asan:")})
         self.assertIn("also run ./dev test full tsan:", why)
 
