@@ -98,8 +98,8 @@ def finding(output):
     one = len(row["message"]) + 1
     seconds = in_turn(LOOK_UPS, {
         "by_sequence": lambda: seconds_of(output.read("--sequence", sequence, "--raw"), one),
-        "by_time": lambda: seconds_of(output.read("--since", row["time"], "--count", 1, "--raw"), one)})
-    seconds |= in_turn(TURNS, {"grep": lambda: seconds_of(["grep", "-m1", f"order {sequence:012}", output.path])})
+        "by_time": lambda: seconds_of(output.read("--since", row["time"], "--count", 1, "--raw"), one),
+        "grep": lambda: seconds_of(["grep", "-m1", f"order {sequence:012}", output.path])})
     return {f"{name}_ms": 1000 * took for name, took in seconds.items()}
 
 
