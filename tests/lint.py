@@ -16,11 +16,36 @@ import re
 import shlex
 import subprocess
 import sys
+from dataclasses import dataclass
 
-from tests import changes
-from tests.changes import ROOT
-
+ROOT = pathlib.Path(__file__).resolve().parents[1]
 BUILD = ROOT / "build/lint"
+
+
+def git(*words, root=ROOT):
+    """@return its output, or None if it failed"""
+    # Root may be checking another user's clone.
+    trust = {"GIT_CONFIG_COUNT": "1", "GIT_CONFIG_KEY_0": "safe.directory", "GIT_CONFIG_VALUE_0": str(root)}
+    if not (root / ".git").exists():
+        return None
+    done = subprocess.run(["git", *words], cwd=root, env=os.environ | trust, capture_output=True, text=True, errors="replace",
+                          check=False)
+    return done.stdout.strip() if done.returncode == 0 else None
+
+
+@dataclass
+class Change:
+    base: str  # a commit
+    paths: list  # that differ from it, whether committed or not
+
+
+def change_since(commit, root=ROOT):
+    """@return the Change since this branch and that commit diverged, or None if git does not know the commit"""
+    if not (base := git("merge-base", "HEAD", commit, root=root)):
+        return None
+    lists = (git("diff", "-z", "--name-only", "--no-renames", base, root=root),
+             git("ls-files", "-z", "--others", "--exclude-standard", root=root))
+    return None if None in lists else Change(base, sorted(filter(None, "\0".join(lists).split("\0"))))
 
 
 @functools.cache
@@ -80,7 +105,7 @@ def code_in(text):
 def has_new_code(path, base):
     file = ROOT / path
     return (file.suffix in (".cpp", ".hpp") and file.exists()
-            and code_in(file.read_text(encoding="utf-8")) != code_in(changes.git("show", f"{base}:{path}") or ""))
+            and code_in(file.read_text(encoding="utf-8")) != code_in(git("show", f"{base}:{path}") or ""))
 
 
 def commands_for(change):
@@ -94,10 +119,8 @@ def commands_for(change):
             for source in sources_of(unit) & changed:
                 compilers.setdefault(source, [source if word == str(unit) else word for word in compilers[unit]])
         lost_includes = {file for file in changed
-                         if file.suffix == ".hpp" and "\n-#include" in changes.git("diff", change.base, "--", file)}
-        compiled = cover(compilers, changed)
-        if len(change.paths) <= changes.WIDE_FILES:
-            compiled |= units_to_compile(compilers, changed, lost_includes)
+                         if file.suffix == ".hpp" and "\n-#include" in git("diff", change.base, "--", file)}
+        compiled = cover(compilers, changed) | units_to_compile(compilers, changed, lost_includes)
         if ".clang-tidy" not in change.paths:
             tidied = cover(tidied, changed)
     print(f"== files to compile: {len(compiled)}, for clang-tidy: {len(tidied)}", flush=True)
@@ -113,15 +136,11 @@ def passes(command):
 
 def main():
     parser = argparse.ArgumentParser(prog="./dev lint", description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    scope = parser.add_mutually_exclusive_group()
-    scope.add_argument("base", nargs="?", metavar="BASE", help="only what has changed since this commit")
-    scope.add_argument("--changed", action="store_true", help="only what has changed since CI last passed")
+    parser.add_argument("base", nargs="?", metavar="BASE", help="only what has changed since this commit")
     options = parser.parse_args()
     change = None
-    if options.base and not (change := changes.change_since(options.base)):
+    if options.base and not (change := change_since(options.base)):
         parser.error(f"'{options.base}' is not a commit or branch of this repository")
-    if options.changed and not (change := changes.untested_change()):
-        print("== cannot tell what changed, so every file is checked")
     with concurrent.futures.ThreadPoolExecutor(len(os.sched_getaffinity(0))) as pool:
         return 0 if all(list(pool.map(passes, commands_for(change)))) else 1
 

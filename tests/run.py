@@ -14,6 +14,7 @@ Exit codes: 0 no test failed, 1 a test or the build failed, or --strict met a sk
 import argparse
 import contextlib
 import ctypes
+import datetime
 import fnmatch
 import itertools
 import json
@@ -26,14 +27,11 @@ import signal
 import subprocess
 import sys
 import tempfile
-import textwrap
 import time
 import xml.etree.ElementTree as xml
 from dataclasses import dataclass
 
-from tests import changes
-from tests.changes import ROOT
-
+ROOT = pathlib.Path(__file__).resolve().parents[1]
 BUILD = ROOT / "build"
 ALLOWED_SKIPS = ROOT / "tests" / "allowed_skips.txt"
 LEFT_BEHIND = BUILD / "failed"  # the folders of tests that failed
@@ -41,6 +39,15 @@ TIERS = ["quick", "full", "release"]  # each adds the tests with its label
 ALL_TIERS = ["-C", "AllTiers"]  # without this, ctest has only the tiers up to ANEL_TIER
 # The ways to run a test, by the prefix of its name, and the preset that each builds.
 PRESETS = {"": "release", "asan:": "asan", "tsan:": "tsan", "limits:": "release"}
+# What `full` adds, in parts. .ci/run runs the first two, and the others are jobs of .github/workflows/ci.yml.
+FULL_PARTS = {
+    "asan": ["asan:"],
+    "smoke": ["compose.demo", "nats.failover", "page.browser", "chaos.processes", "interop.python_faults",
+              "interop.producer_Python", "interop.reader", "interop.node", "compatibility.releases", "layout.layering"],
+    "tsan": ["tsan:"],
+    "lint": ["layout.lint", "layout.style"],
+    "others": [],  # all tests that no other part names
+}
 # What `release` adds, in parts that are meant to take half an hour at most on two cores.
 PARTS = {
     "compose": ["compose.audit", "compose.sidecars", "compose.campaign", "compose.share", "compose.secure",
@@ -63,8 +70,7 @@ PARTS = {
     "tsan": ["tsan:"],
     "limits": ["limits:"],
 }
-FOR_TESTS = ("ANEL_SEED", "ANEL_TURNS", "ANEL_WERROR", "ANEL_ENGINE_DIR", "ANEL_REWRITE", "ANEL_BASE",
-             "ANEL_POWER_CUT_SAMPLES")
+FOR_TESTS = ("ANEL_SEED", "ANEL_TURNS", "ANEL_WERROR", "ANEL_ENGINE_DIR", "ANEL_REWRITE", "ANEL_POWER_CUT_SAMPLES")
 
 
 @dataclass
@@ -152,13 +158,15 @@ def choose(options):
     return chosen
 
 
-def narrow_to_change(chosen):
-    """@return the first tier and the slow tests that the change selects, and the closing lines that name the others"""
-    slow = [test for test, labels in chosen.items() if "quick" not in labels]
-    selected, why = changes.select(slow)
-    left_out = sorted(set(slow) - selected)
-    lines = [f"== {why}", *textwrap.wrap(" ".join(left_out), 120, initial_indent="  ", subsequent_indent="  ")]
-    return {test: labels for test, labels in chosen.items() if test not in left_out}, lines
+def without_named_parts(chosen):
+    """Leaves the tests of the part `others`. @return {name: labels}"""
+    named = [name for names in FULL_PARTS.values() for name in names]
+    return {test: labels for test, labels in chosen.items() if not is_chosen(test, named)}
+
+
+def part_of_day(day):
+    """The parts of `release` take turns, one each day."""
+    return list(PARTS)[day.toordinal() % len(PARTS)]
 
 
 def needs(kind, tests):
@@ -289,7 +297,7 @@ def start_load():
         subprocess.Popen([sys.executable, "-c", f"import os\nwhile os.getppid() == {os.getpid()}: pass"], stderr=subprocess.DEVNULL)
 
 
-def close(results, tier, seconds, selection):
+def close(results, tier, seconds):
     """Prints the closing lines."""
     print("== the slowest")
     for result in sorted(results, key=lambda one: -one.seconds)[:10]:
@@ -303,8 +311,6 @@ def close(results, tier, seconds, selection):
         print("== skipped")
         for what, why in dict.fromkeys(skips):
             print(f"  {what}: {why}")
-    for line in selection:
-        print(line)
     if failed := [result for result in results if result.verdict == "failed"]:
         print(f"== failed; their folders are in {LEFT_BEHIND.relative_to(ROOT)}, and each command runs one again")
         seed = f"ANEL_SEED={os.environ['ANEL_SEED']} " if "ANEL_SEED" in os.environ else ""
@@ -322,9 +328,10 @@ def parse():
                                      description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("names", nargs="*", help=argparse.SUPPRESS)
     parser.add_argument("--rest", action="store_true", help="only what this tier adds to the one before")
-    parser.add_argument("--changed", action="store_true", help="of `full`, only what the change may affect, as in CI")
     parser.add_argument("--list", action="store_true", help="prints the names of the tests")
-    parser.add_argument("--part", choices=PARTS, metavar="NAME", help="one part of `release`: " + ", ".join(PARTS))
+    parser.add_argument("--part", metavar="NAME",
+                        help=f"one part of what `full` adds ({', '.join(FULL_PARTS)}), or of what `release` adds "
+                             f"({', '.join(PARTS)}; `nightly` is another one of these each day)")
     parser.add_argument("--strict", action="store_true", help="a skip fails, unless tests/allowed_skips.txt has it")
     parser.add_argument("--repeat", type=int, metavar="N", help="runs the named tests N times under CPU load, or until they fail")
     parser.add_argument("--preset", choices=["release", "dev"], default="release",
@@ -333,19 +340,23 @@ def parse():
     PRESETS[""] = options.preset
     options.tier = options.names.pop(0) if options.names and options.names[0] in TIERS else "quick"
     if options.part:
-        options.tier, options.rest, options.names = "release", True, PARTS[options.part]
+        options.tier, parts = ("full", FULL_PARTS) if options.tier == "full" else ("release", PARTS)
+        if (options.tier, options.part) == ("release", "nightly"):
+            options.part = part_of_day(datetime.date.today())
+            print(f"== today's part is {options.part}", file=sys.stderr)
+        if options.part not in parts:
+            parser.error(f"`{options.tier}` has no part '{options.part}'; its parts are {', '.join(parts)}")
+        options.rest, options.names = True, parts[options.part]
     if options.repeat is not None and (options.repeat < 1 or not options.names):
         parser.error("--repeat needs a count of 1 or more and the name of a test, as in: --repeat 20 process.lifecycle")
-    if options.changed and (options.tier != "full" or options.names):
-        parser.error("--changed selects from the whole second tier: ./dev test full --changed")
     return options
 
 
 def main():
     begun, options = time.monotonic(), parse()
-    chosen, selection = choose(options), []
-    if options.changed:
-        chosen, selection = narrow_to_change(chosen)
+    chosen = choose(options)
+    if options.part == "others":
+        chosen = without_named_parts(chosen)
     if options.list:
         print(*chosen, sep="\n")
         return 0
@@ -368,7 +379,7 @@ def main():
         has_failed = any(result.verdict == "failed" for result in results)
         if has_failed:
             subprocess.run(["cp", "-a", "--one-file-system", folder, LEFT_BEHIND], check=False)
-    close(results, options.tier, time.monotonic() - begun, selection)
+    close(results, options.tier, time.monotonic() - begun)
     return 1 if has_failed else 0
 
 

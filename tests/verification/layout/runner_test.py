@@ -1,11 +1,14 @@
-"""Tests the test runner, tests/run.py. It must fail on unlisted skips, cover the whole release tier with its parts, and
+"""Tests the test runner, tests/run.py. It must fail on unlisted skips, cover the slow tiers with their parts, and
 build only what the selected tests need."""
 
+import datetime
 import json
 import pathlib
 import re
 import subprocess
 import unittest
+
+import yaml
 
 from tests import run
 from tests.support.harness import BINARIES, REPOSITORY
@@ -55,6 +58,24 @@ class Runner(unittest.TestCase):
         tests = [test["name"] for test in labelled("release")]
         for name in (name for names in run.PARTS.values() for name in names if not run.prefix_of(name)):
             self.assertTrue(any(run.is_chosen(test, [name]) for test in tests), name)
+
+    def test_each_release_part_has_its_night(self):
+        nights = [datetime.date(2027, 12, 25) + datetime.timedelta(days) for days in range(len(run.PARTS))]
+        self.assertCountEqual(map(run.part_of_day, nights), run.PARTS)
+
+    def test_the_parts_of_the_second_tier_contain_each_of_its_tests_once(self):
+        tests = {test["name"]: set() for test in labelled("full")}
+        named = []
+        for name in (name for names in run.FULL_PARTS.values() for name in names if not run.prefix_of(name)):
+            chosen = [test for test in tests if run.is_chosen(test, [name])]
+            self.assertTrue(chosen, f"{name} is no test of the second tier")
+            named += chosen
+        self.assertCountEqual([*named, *run.without_named_parts(tests)], tests)
+
+    def test_continuous_integration_runs_each_part_of_the_second_tier_once(self):
+        script = re.findall(r"dev test full --part (\w+)", (REPOSITORY / ".ci/run").read_text(encoding="utf-8"))
+        jobs = yaml.safe_load((REPOSITORY / ".github/workflows/ci.yml").read_text(encoding="utf-8"))["jobs"]
+        self.assertCountEqual(script + jobs["second-tier"]["strategy"]["matrix"]["part"], run.FULL_PARTS)
 
 
 if __name__ == "__main__":
