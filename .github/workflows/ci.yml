@@ -1,21 +1,27 @@
-# Runs .ci/run on both releases of Debian. A part of the last tier runs on request.
+# Every change gets .ci/run on both releases of Debian, and the rest of the second tier beside it. Each night they run again,
+# with one part of the tier `release`.
 name: CI
 
 on:
   push:
     branches: [main]
   pull_request:
+  schedule:
+    - cron: "17 2 * * *"
   workflow_dispatch:
     inputs:
       part:
-        description: A part of the tier `release` (./dev test --help lists them); empty for the usual run
-        default: ""
+        description: A part of the tier `release` (./dev test --help lists them)
+        default: nightly
 
 permissions:
   contents: read
 
+env:
+  ANEL_WERROR: "ON"
+
 jobs:
-  test:
+  checks:
     runs-on: ubuntu-latest
     timeout-minutes: 90
     strategy:
@@ -29,16 +35,42 @@ jobs:
     steps:
       - run: apt-get update && apt-get install -y --no-install-recommends ca-certificates curl git
       - uses: actions/checkout@v4
+      - uses: ./.github/actions/prepare
         with:
-          fetch-depth: 0
-      - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
-      - uses: mamba-org/setup-micromamba@v2
-      - if: ${{ !inputs.part }}
-        run: .ci/run
+          cache: checks-${{ matrix.debian }}
+      - run: .ci/run
+
+  second-tier:
+    runs-on: ubuntu-latest
+    timeout-minutes: 120
+    strategy:
+      fail-fast: false
+      matrix:
+        part: [others, tsan, lint]
+    container:
+      image: debian:bookworm
+      options: --privileged --init --shm-size 2g
+    steps:
+      - run: apt-get update && apt-get install -y --no-install-recommends ca-certificates curl git
+      - uses: actions/checkout@v4
+      - uses: ./.github/actions/prepare
+        with:
+          cache: ${{ matrix.part }}
+      - run: ./dev test full --part ${{ matrix.part }} --strict
+
+  release-part:
+    if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
+    runs-on: ubuntu-latest
+    timeout-minutes: 300
+    container:
+      image: debian:bookworm
+      options: --privileged --init --shm-size 2g
+    steps:
+      - run: apt-get update && apt-get install -y --no-install-recommends ca-certificates curl git
+      - uses: actions/checkout@v4
+      - uses: ./.github/actions/prepare
+        with:
+          cache: release
+      - run: ./dev test release --part "$PART" --strict
         env:
-          ANEL_BASE: ${{ github.event.pull_request.base.sha || github.event.before }}
-      - if: ${{ inputs.part }}
-        run: ./dev test release --strict --part "$PART"
-        env:
-          PART: ${{ inputs.part }}
-          ANEL_WERROR: "ON"
+          PART: ${{ inputs.part || 'nightly' }}
