@@ -184,7 +184,7 @@ void FileLedger::sync(SegmentNumber number, Round round, bool is_idle) {
 void FileLedger::checkpoint(Snapshot snapshot) {
     if (snapshot.round.value == 0 || newest() == nullptr || newest()->from_earlier_boot()) return;
     auto known = enter_output(*newest());
-    if (known && held_output_) {
+    if (known && handover_.is_holding()) {
         known = go_to_newest();
     }
     if (!known) {

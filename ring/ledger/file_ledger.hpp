@@ -16,6 +16,7 @@
 #include "ring/ledger/journal/spares.hpp"
 #include "ring/ledger/journal/sync_thread.hpp"
 #include "ring/ledger/journal/untrimmed_journal.hpp"
+#include "ring/ledger/output_handover.hpp"
 #include "ring/ledger/output_recovery.hpp"
 #include "ring/ledger/output_settings.hpp"
 
@@ -136,7 +137,7 @@ private:
     /// Whether this segment can no longer accept rounds.
     [[nodiscard]] bool is_closed(const Segment& segment) const;
     /// Calls open_newest(), and then asks the checkpoint thread to do any postponed rewriting of output text (see
-    /// CheckpointThread::begin_catch_up). Use this when the node may write the next checkpoint.
+    /// OutputHandover). Use this when the node may write the next checkpoint.
     [[nodiscard]] Result<void> go_to_newest();
     /// Advances to the newest segment in the journal.
     [[nodiscard]] Result<void> open_newest();
@@ -192,10 +193,7 @@ private:
     bool is_replica_ = false;  ///< LedgerOptions::replica_of
     WarningCallback warn_;
     OutputRecovery recovery_{view(), output_};
-    /// A newly opened output file for the checkpoint thread. It stays here until open_newest() has worked out which
-    /// rounds may already have been written to it.
-    std::optional<OutputWriter> held_output_;
-    bool needs_catch_up_ = false;  ///< the checkpoint thread has not yet been asked to rewrite those rounds
+    OutputHandover handover_;
     std::map<SegmentNumber, std::unique_ptr<Segment>> segments_;  ///< the two newest segments
     Reservation reservation_;                                     ///< space reserved in the newest segment
     Bytes head_;                                                  ///< the last record, encoded without its text

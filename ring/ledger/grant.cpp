@@ -225,7 +225,7 @@ Result<SegmentNumber> FileLedger::link_next(PreparedSegment prepared, SegmentHea
     if (!segment) return epoch_must_end("segment {} has already been trimmed", name);
     ANEL_TRY(switch_to(std::move(segment), true));
     ANEL_TRY(output_.write_filler(header.gap_begin, header.base_offset));
-    if (held_output_) ANEL_TRY(go_to_newest());
+    if (handover_.is_holding()) ANEL_TRY(go_to_newest());
     return number;
 }
 

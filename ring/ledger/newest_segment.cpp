@@ -1,6 +1,5 @@
 // Finds the newest segment, no matter how long this node was paused or how many segments were trimmed in the meantime.
 #include <limits>
-#include <utility>
 
 #include "ring/ledger/file_ledger.hpp"
 
@@ -13,19 +12,17 @@ bool FileLedger::is_closed(const Segment& segment) const {
 
 Result<void> FileLedger::go_to_newest() {
     ANEL_TRY(open_newest());
-    if (newest() != nullptr && std::exchange(needs_catch_up_, false)) checkpoints_->begin_catch_up(newest()->number());
+    if (newest() != nullptr && handover_.needs_catch_up()) handover_.begin_catch_up(*checkpoints_, newest()->number());
     return {};
 }
 
 Result<void> FileLedger::open_newest() {
     ANEL_TRY(walk_segments());
-    if (held_output_ && newest() != nullptr) {
+    if (handover_.is_holding() && newest() != nullptr) {
         // We are now at the newest segment, so its last round is the latest one that could have been written before the
         // output file was opened.
         auto slots = ANEL_TRY(newest()->count_records());
-        held_output_->opened_before({newest()->base_round().value + slots});
-        checkpoints_->take_output(std::move(*std::exchange(held_output_, std::nullopt)));
-        needs_catch_up_ = true;
+        handover_.hand_over(*checkpoints_, {newest()->base_round().value + slots});
     }
     return {};
 }
@@ -86,9 +83,7 @@ Result<void> FileLedger::enter_output(const Segment& segment) {
     if (is_starting()) return output_.show_move();
     // Open the file as early as possible, because Linux does not report write errors that occurred before the
     // descriptor was opened.
-    auto opened = ANEL_TRY(OutputWriter::reopen(files_, folders_));
-    if (held_output_) held_output_->take(std::move(opened));
-    else held_output_ = std::move(opened);
+    handover_.hold(ANEL_TRY(OutputWriter::reopen(files_, folders_)));
     return output_.show_move();
 }
 
