@@ -102,7 +102,7 @@ Result<std::unique_ptr<HttpServer>> HttpServer::listen(const std::vector<std::st
                                                        HttpOptions options, HttpRouter router) {
     std::optional<web::ServerCertificate> certificate;
     if (!options.certificate_file.empty())
-        ANEL_TRY(certificate.emplace(options.certificate_file, options.private_key_file).reload());
+        certificate.emplace(ANEL_TRY(web::ServerCertificate::load(options.certificate_file, options.private_key_file)));
     const auto sockets = options.sockets;
     auto server = std::make_unique<web::Server>(std::move(options), std::move(router), std::move(certificate));
     for (const int socket : sockets) server->take_over(socket);

@@ -5,6 +5,12 @@
 
 namespace anel::web {
 
+Result<ServerCertificate> ServerCertificate::load(const std::string& chain_file, const std::string& key_file) {
+    ServerCertificate certificate{chain_file, key_file};
+    ANEL_TRY(certificate.reload());
+    return certificate;
+}
+
 asio::ssl::context& ServerCertificate::current() {
     if (const auto loaded = reload(); !loaded)
         log_warning("{}; the previous certificate stays in use", loaded.error().message());
