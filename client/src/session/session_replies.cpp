@@ -15,9 +15,29 @@ namespace {
 constexpr std::size_t hellos_in_row_max = 3;
 constexpr auto busy_text = "the node is temporarily not accepting messages";
 
-/// Code begins with the values of RejectCode, in the same order. A unit test compares their names.
-ClientError error_of(const Reject& reject) { return {static_cast<Code>(reject.code), reject.text}; }
-static_assert(static_cast<Code>(RejectCode::unknown) == Code::unsupported);
+Code code_of(RejectCode code) {
+    switch (code) {
+        case RejectCode::too_large: return Code::too_large;
+        case RejectCode::malformed: return Code::malformed;
+        case RejectCode::conflict: return Code::conflict;
+        case RejectCode::session_retired: return Code::session_retired;
+        case RejectCode::wrong_name: return Code::wrong_name;
+        case RejectCode::other_ledger: return Code::other_ledger;
+        case RejectCode::other_history: return Code::other_history;
+        case RejectCode::gap: return Code::gap;
+        case RejectCode::hello_first: return Code::hello_first;
+        case RejectCode::no_ring: return Code::no_ring;
+        case RejectCode::too_many_sessions: return Code::too_many_sessions;
+        case RejectCode::shutting_down: return Code::shutting_down;
+        case RejectCode::disk_full: return Code::disk_full;
+        case RejectCode::ledger_away: return Code::ledger_away;
+        case RejectCode::busy: return Code::busy;
+        case RejectCode::unknown: break;
+    }
+    return Code::unsupported;
+}
+
+ClientError error_of(const Reject& reject) { return {code_of(reject.code), reject.text}; }
 
 }  // namespace
 

@@ -41,10 +41,3 @@ BOOST_AUTO_TEST_CASE(a_session_tries_the_next_node_while_a_name_lookup_is_pendin
 }
 
 BOOST_AUTO_TEST_SUITE_END()
-
-BOOST_AUTO_TEST_CASE(public_error_codes_begin_with_the_reject_codes) {
-    for (int code = 0; code < static_cast<int>(anel::RejectCode::unknown); ++code) {
-        BOOST_TEST(anel::client::name_of(static_cast<anel::client::Code>(code)) ==
-                   anel::name_of(static_cast<anel::RejectCode>(code)));
-    }
-}
