@@ -41,6 +41,17 @@ struct StatusOptions {
     int interval_ms = 1000;
 };
 
+/// Returns the machine-readable name. See name_of() for the display name.
+const char* code_of(Health health) {
+    switch (health) {
+        case Health::healthy: return "healthy";
+        case Health::degraded: return "degraded";
+        case Health::no_ring: return "no_ring";
+        case Health::no_answer: return "no_answer";
+    }
+    return "";
+}
+
 nlohmann::json answers_as_json(const std::vector<NodeAnswer>& answers, Health health) {
     auto nodes = nlohmann::json::array();
     for (const auto& answer : answers) {
@@ -49,7 +60,7 @@ nlohmann::json answers_as_json(const std::vector<NodeAnswer>& answers, Health he
         else one["error"] = answer.problem;
         nodes.push_back(std::move(one));
     }
-    nlohmann::json json{{"ring", health.code}, {"nodes", nodes}};
+    nlohmann::json json{{"ring", code_of(health)}, {"nodes", nodes}};
     if (const auto line = two_rings_of(answers); !line.empty()) json["two_rings"] = line.substr(0, line.size() - 1);
     return json;
 }
@@ -79,7 +90,7 @@ public:
             print_line(table[line], table[line].starts_with("warning") ? yellow : nullptr);
         }
         print_line(
-            fmt::format("ring: {}{}   {} messages/s   {:%H:%M:%S} UTC", health.name,
+            fmt::format("ring: {}{}   {} messages/s   {:%H:%M:%S} UTC", name_of(health),
                         two_rings_of(answers).empty() ? "" : " (two rings)", next_rate(answers), fmt::gmtime(time)),
             health == Health::healthy    ? green
             : health == Health::degraded ? yellow
@@ -208,7 +219,7 @@ int print_pages(const StatusOptions& options, const std::vector<NodeAnswer>& ans
     if (options.json) print_json({{"pages", links}});
     if (!links.empty()) return exit_success;
     return fail("status", "no responding node of this data folder has a status page; set ANEL_HTTP_PORT",
-                std::max(exit_usage, health_of(answers).exit_code));
+                std::max(exit_usage, exit_code_of(health_of(answers))));
 }
 
 /// Returns the warnings to print below the table. A node that lacks the ring's secret key cannot respond, so we
@@ -249,8 +260,8 @@ int run(const StatusOptions& options) {
     if (options.json) print_json(answers_as_json(answers, health));
     else
         fmt::print("{}\n{}ring: {}\n", fmt::join(table_of(answers), "\n"),
-                   two_rings_of(answers) + warnings_of(answers, options.data), health.name);
-    return options.healthy && all_serve(options, answers) ? exit_success : health.exit_code;
+                   two_rings_of(answers) + warnings_of(answers, options.data), name_of(health));
+    return options.healthy && all_serve(options, answers) ? exit_success : exit_code_of(health);
 }
 
 }  // namespace

@@ -113,11 +113,6 @@ bool misses_nodes(const nlohmann::json& status) {
     return size_of(status, "members") < parse_number(field_of(status, "nodes_expected")).value_or(0);
 }
 
-const Health Health::healthy{"healthy", "healthy", 0};
-const Health Health::degraded{"degraded", "degraded", 1};
-const Health Health::no_ring{"no ring", "no_ring", 3};
-const Health Health::no_answer{"no node answered", "no_answer", 4};
-
 Health health_of(const std::vector<NodeAnswer>& answers) {
     bool answered = false;
     bool ring = false;
@@ -137,6 +132,26 @@ Health health_of(const std::vector<NodeAnswer>& answers) {
     if (!answered) return Health::no_answer;
     if (!ring) return Health::no_ring;
     return complete ? Health::healthy : Health::degraded;
+}
+
+int exit_code_of(Health health) {
+    switch (health) {
+        case Health::healthy: return 0;
+        case Health::degraded: return 1;
+        case Health::no_ring: return 3;
+        case Health::no_answer: return 4;
+    }
+    return 4;
+}
+
+std::string name_of(Health health) {
+    switch (health) {
+        case Health::healthy: return "healthy";
+        case Health::degraded: return "degraded";
+        case Health::no_ring: return "no ring";
+        case Health::no_answer: return "no node answered";
+    }
+    return {};
 }
 
 /// A warning that several nodes report is listed once.

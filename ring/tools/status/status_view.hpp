@@ -5,7 +5,6 @@
 #include <optional>
 #include <set>
 #include <string>
-#include <string_view>
 #include <vector>
 
 namespace anel::command {
@@ -22,18 +21,11 @@ struct NodeAnswer {
     std::int64_t clock_ahead_s = 0;  ///< how far the node's clock is ahead of this machine's
 };
 
-/// The state of the whole ring, as `anel status` reports it.
-struct Health {
-    std::string_view name;  ///< for people
-    std::string_view code;  ///< for --json
-    int exit_code = 0;
-    friend bool operator==(const Health&, const Health&) = default;
-
-    static const Health healthy;  ///< every queried node accepts pushes and sees the expected number of members
-    /// The ring works, but a node is missing, belongs to another ring, or has a warning or clock skew.
-    static const Health degraded;
-    static const Health no_ring;    ///< nodes answer, but none is in a view
-    static const Health no_answer;  ///< no node answers
+enum class Health {
+    healthy,    ///< every queried node accepts pushes and sees the expected number of members
+    degraded,   ///< the ring works, but a node is missing, belongs to another ring, or has a warning or clock skew
+    no_ring,    ///< nodes answer, but none is in a view
+    no_answer,  ///< no node answers
 };
 
 /// Returns a status field as text, or "-" if it is missing.
@@ -52,6 +44,8 @@ struct Health {
 /// Returns an empty string if all nodes run the same build as this program.
 [[nodiscard]] std::string versions_of(const std::vector<NodeAnswer>& answers);
 [[nodiscard]] Health health_of(const std::vector<NodeAnswer>& answers);
+[[nodiscard]] int exit_code_of(Health health);
+[[nodiscard]] std::string name_of(Health health);
 /// Returns the table's heading and one row per node, followed by versions, settings, named readers and warnings.
 [[nodiscard]] std::vector<std::string> table_of(const std::vector<NodeAnswer>& answers);
 /// Returns the warnings that do not affect health: an open port, or a folder that is unsafe on power loss.
