@@ -88,7 +88,7 @@ class Archives(ReadingTest):
         zstd("--rm", ring.file(1), ring.file(2), ring.file(3))
         archive(ring, 4).write_bytes(zstd("-c", ring.file(4))[:20])  # zstd is still writing
         zstd("-k", ring.file(5))
-        self.assertIn(b"archives: 3 of these files", self.run_ok("verify", ring.data))
+        self.assertIn(b"archives: 3 of these files, 3 without a seek table", self.run_ok("verify", ring.data))
         by_hand = archive(ring, 1).read_bytes()
         ring.file(2).write_bytes(texts[2][:20])  # unzstd is still writing
         zstd("-d", archive(ring, 3))
@@ -101,10 +101,7 @@ class Archives(ReadingTest):
         wait_for_archives(ring, 4)
         self.assertEqual((archive(ring, 1).read_bytes(), ring.file(3).read_bytes()), (by_hand, texts[3]))
         self.assert_reads(ring, [], numbered(1, 32))
-        self.assertIn(b"archives: 4 of these files", self.run_ok("verify", ring.data))
-        seek_table_magic = (0x8F92EAB1).to_bytes(4, "little")
-        archives = ring.file(1).parent.glob("*.zst")
-        self.assertEqual(sum(path.read_bytes().endswith(seek_table_magic) for path in archives), 2)
+        self.assertIn(b"archives: 4 of these files, 2 without", self.run_ok("verify", ring.data))
 
     def test_an_archive_with_one_large_zstd_frame_is_readable_from_any_position(self):
         ring = self.enterContext(SingleNodeRing())

@@ -92,7 +92,8 @@ Result<void> ArchiveReader::read_table(int fd) {
         next.in_text += table.number<std::uint32_t>();
         if (has_checksums) table.number<std::uint32_t>();
     }
-    if (next.in_file == file_bytes_ - table_bytes && next.in_text == text_bytes_) starts_ = std::move(starts);
+    has_table_ = next.in_file == file_bytes_ - table_bytes && next.in_text == text_bytes_;
+    if (has_table_) starts_ = std::move(starts);
     return {};
 }
 
@@ -164,7 +165,7 @@ Result<std::size_t> ArchiveReader::read(int fd, std::span<std::byte> into, std::
 Result<ArchiveEnd> ArchiveReader::end(int fd) {
     if (!end_) {
         ANEL_TRY(reach(fd, text_bytes_, text_bytes_));
-        end_ = ArchiveEnd{.text_bytes = position(), .is_clean = stream_ == Stream::ended};
+        end_ = ArchiveEnd{.text_bytes = position(), .is_clean = stream_ == Stream::ended, .has_table = has_table_};
     }
     return *end_;
 }

@@ -47,6 +47,7 @@ struct ArchiveEnd {
     /// The uncompressed size. Counting stops once it exceeds the expected size.
     std::uint64_t text_bytes = 0;
     bool is_clean = false;  ///< the file ends with a whole frame
+    bool has_table = false;
 };
 
 /// Provides random access to an archive's text. The reader does not keep the archive open, so each call takes a
@@ -91,6 +92,7 @@ private:
     std::uint64_t file_bytes_ = 0;
     std::uint64_t text_bytes_ = 0;
     std::vector<Start> starts_{Start{}};  ///< without a seek table, only the first frame is known
+    bool has_table_ = false;
     bool has_met_damage_ = false;
     std::optional<ArchiveEnd> end_;
 

@@ -275,6 +275,8 @@ private:
 
     Result<void> check_filler(const SegmentHeader& header, bool perhaps_unwritten) {
         if (header.gap_begin == header.base_offset || header.gap_begin < retained_from_) return {};
+        ++report_.filler_lines;
+        report_.filler_bytes += header.base_offset - header.gap_begin;
         const auto compare = [&](std::string_view part, std::uint64_t offset) -> Result<void> {
             if (const auto found = ANEL_TRY(difference(part, offset))) {
                 is_torn_ = is_torn_.value_or(true) && offset >= untrimmed_.mark.value_or(CheckpointMark{}).output_end;

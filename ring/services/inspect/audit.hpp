@@ -71,10 +71,13 @@ struct AuditReport {
     std::uint64_t adopted_bytes = 0;  ///< the size of the text that predates the ledger
     std::uint64_t files = 1;          ///< the number of existing output files
     std::uint64_t archives = 0;       ///< the number of compressed files
+    std::uint64_t slow_archives = 0;  ///< the number of archives without a seek table
     std::uint64_t removed_files = 0;  ///< the number of files deleted from the start of the output
     std::uint64_t removed_bytes = 0;  ///< the total size of the deleted files
     std::uint64_t checked_from = 0;   ///< the output was verified from this offset onward
     std::uint64_t exact_from = 0;     ///< from this offset onward, it was compared byte for byte with the journal
+    std::uint64_t filler_lines = 0;   ///< blank lines left by power cuts
+    std::uint64_t filler_bytes = 0;   ///< the total size of those lines
     bool is_backup = false;           ///< the folder is a backup, so it is expected to be a copy
     bool has_contents = false;        ///< the backup has a list of contents (backup_contents.hpp)
     bool is_of_replica = false;       ///< the backup may have been taken from a replica

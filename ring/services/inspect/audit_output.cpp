@@ -141,6 +141,7 @@ Result<void> audit_manifest(const Folders& folders, const OutputReader& output, 
         // Check only for files that are too long. Short files are reported later, when their contents are checked.
         if (const auto end = ANEL_TRY(output.archive_end(file))) {
             ++report.archives;
+            report.slow_archives += end->has_table ? 0 : 1;
             if (*size < bytes || (*size == bytes && end->is_clean)) continue;
             add_extra(archive_name(file.number) +
                       " contains more text than the ring wrote, or is damaged after its text");

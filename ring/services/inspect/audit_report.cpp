@@ -70,7 +70,10 @@ std::vector<std::string> describe(const AuditReport& report) {
     if (report.files > 1 || report.removed_files > 0) {
         say(fmt::format("output files: {}, the newest is output.txt", report.files));
     }
-    if (report.archives > 0) say(fmt::format("archives: {} of these files", report.archives));
+    if (report.archives > 0) {
+        const auto slow = fmt::format(", {} without a seek table and slow to search", report.slow_archives);
+        say(fmt::format("archives: {} of these files{}", report.archives, report.slow_archives > 0 ? slow : ""));
+    }
     if (report.removed_files > 0) {
         say(fmt::format("removed: the {} oldest, with output from byte 0 to {}", report.removed_files,
                         report.removed_bytes));
@@ -84,6 +87,10 @@ std::vector<std::string> describe(const AuditReport& report) {
     }
     if (report.adopted_bytes > 0) {
         say(fmt::format("adopted: {} from before this folder's journal began", plural(report.adopted_bytes, "byte")));
+    }
+    if (report.filler_lines > 0) {
+        say(fmt::format("blank filler: {} ({}) left by power cuts", plural(report.filler_lines, "line"),
+                        plural(report.filler_bytes, "byte")));
     }
     say("sessions: those in the journal are in order");
     if (report.last_round_pending) {

@@ -42,6 +42,7 @@ nlohmann::json report_as_json(const AuditReport& report) {
             {"output_bytes", report.output_bytes},
             {"files", report.files},
             {"archives", report.archives},
+            {"archives_without_seek_table", report.slow_archives},
             {"removed_files", report.removed_files},
             {"removed_bytes", report.removed_bytes},
             {"exact_from", report.exact_from},
@@ -52,6 +53,8 @@ nlohmann::json report_as_json(const AuditReport& report) {
             {"messages", report.messages},
             {"first_round", report.first_round.value},
             {"checkpoint", json_of(report.checkpoint)},
+            {"filler_lines", report.filler_lines},
+            {"filler_bytes", report.filler_bytes},
             {"backup", report.is_backup},
             {"last_round_pending", report.last_round_pending}};
 }

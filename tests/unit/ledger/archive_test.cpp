@@ -150,6 +150,7 @@ BOOST_AUTO_TEST_CASE(any_range_of_an_archive_can_be_read_with_or_without_its_see
     ledger.check_whole();
     const auto report = audit(ledger.folder.path()).value();
     BOOST_TEST(report.archives == 2U);
+    BOOST_TEST(report.slow_archives == 1U);
 }
 
 // Regression: a sequential check finds the right text, but a reader that seeks to a frame gets different text.

@@ -127,6 +127,9 @@ BOOST_AUTO_TEST_CASE(after_a_reboot_unacked_trailing_text_is_overwritten_with_sp
     BOOST_TEST(folder.output() == text_of(1) + blank + text_of(2, "new"));
     auto report = audit(folder.path());
     BOOST_TEST(!report->difference);
+    BOOST_TEST(report->filler_lines == 1U);
+    const auto explanation = "blank filler: 1 line (" + std::to_string(blank.size()) + " bytes) left by power cuts";
+    BOOST_TEST(std::ranges::count(describe(*report), explanation) == 1);
     must_checkpoint(*ledger, 2);
     report = audit(folder.path());
     BOOST_TEST(!report->difference);
