@@ -22,6 +22,9 @@ struct PortRange {
     std::uint16_t last = 0;
     friend bool operator==(const PortRange&, const PortRange&) = default;
 };
+/// The number of link ports to allow for each node. A node needs spare ports, because an old link keeps its port for a
+/// while after being replaced.
+inline constexpr unsigned link_ports_per_node = 8;
 /// The client ports that a node tries, in order, if none is configured.
 inline constexpr PortRange usual_client_ports{5000, 5000 + limits::nodes_max - 1};
 

@@ -55,6 +55,22 @@ class Doctor(unittest.TestCase):
         self.assertEqual((code, told["worst"]), (0, "ok"))
         self.assertEqual(os.listdir(self.folder.name), [], "it left something behind")
 
+    def test_doctor_reports_the_type_owner_and_mode_of_the_volume(self):
+        os.chmod(self.folder.name, 0o750)
+        volume = self.ask()[1]["volume"]
+        self.assertEqual(volume["level"], "ok")
+        self.assertRegex(volume["text"], rf"^\w[\w ]*, owner uid {os.geteuid()}, mode 750$")
+        with tempfile.TemporaryDirectory(prefix="anel-doctor-", dir="/dev/shm") as in_memory:
+            self.assert_finding(self.ask(in_memory)[1]["volume"], "ok", "tmpfs, owner uid")
+
+    def test_doctor_warns_of_too_few_link_ports(self):
+        code, found, _ = self.ask(ANEL_LINK_PORTS="6100-6106")
+        self.assert_finding(found["link ports"], "warn", "6100-6106", "widen ANEL_LINK_PORTS to at least 8 ports")
+        self.assertEqual(code, 1)
+        code, found, _ = self.ask(ANEL_LINK_PORTS="6100-6107")
+        self.assertNotIn("link ports", found)
+        self.assertEqual(code, 0)
+
     def test_doctor_reports_the_state_of_each_node_of_a_running_ring(self):
         with Ring(BINARIES, nodes=3) as ring:
             ring.wait_healthy()

@@ -165,6 +165,13 @@ Findings check_ports(const Settings& settings, const std::optional<std::string>&
     check("http port", settings.http_bind, settings.http_port);
     check("feed port", listens_at, settings.feed_port);
     if (auto keys = judge_keys(settings.data, listens_at)) findings.push_back(std::move(*keys));
+    const auto& links = settings.link_ports;
+    if (links.first != 0 && links.last - links.first + 1U < link_ports_per_node) {
+        findings.push_back({Level::warn, "link ports", fmt::format("{}-{}", links.first, links.last),
+                            fmt::format("too few, because old links keep their ports for a while; widen "
+                                        "ANEL_LINK_PORTS to at least {} ports per node",
+                                        link_ports_per_node)});
+    }
     return findings;
 }
 

@@ -1,6 +1,8 @@
 #include <fcntl.h>
 #include <fmt/format.h>
+#include <sys/stat.h>
 #include <sys/statvfs.h>
+#include <sys/vfs.h>
 
 #include <cerrno>
 #include <cstring>
@@ -26,6 +28,31 @@ constexpr std::uint64_t free_files_min = 16;
 /// Warn if there is free space for fewer than this many journal segments. A node preallocates space, and deletes a
 /// segment only once a checkpoint covers it.
 constexpr std::uint64_t free_segments_min = 4;
+
+/// The numbers come from linux/magic.h. The name is only for display; unsupported file systems are rejected elsewhere.
+std::string file_system_named(long magic) {
+    switch (static_cast<std::uint64_t>(magic) & 0xffffffffU) {
+        case 0xef53: return "ext4";
+        case 0x58465342: return "xfs";
+        case 0x9123683e: return "btrfs";
+        case 0x01021994: return "tmpfs";
+        case 0x794c7630: return "overlayfs";
+        case 0x2fc12fc1: return "zfs";
+        case 0xf2f52010: return "f2fs";
+        default: return fmt::format("file system {:#x}", static_cast<std::uint64_t>(magic) & 0xffffffffU);
+    }
+}
+
+Finding kind_of(const std::string& folder, const Folders& folders) {
+    struct statfs system{};
+    struct stat status{};
+    if (::fstatfs(folders.data.get(), &system) != 0 || ::fstat(folders.data.get(), &status) != 0) {
+        return {Level::fail, "volume", folder, fmt::format("cannot be examined: {}", std::strerror(errno))};
+    }
+    const auto kind = file_system_named(static_cast<long>(system.f_type));
+    const auto owner = fmt::format("{}, owner uid {}, mode {:o}", kind, status.st_uid, status.st_mode & 07777U);
+    return {Level::ok, "volume", folder, owner};
+}
 
 Finding free_space_of(const std::string& folder, FileSystem& files, const Folders& folders, const Settings& settings) {
     struct statvfs mount{};
@@ -120,8 +147,7 @@ Findings check_volume(const Settings& settings) {
     const auto& folder = settings.data;
     auto folders = open_data_folder(folder, std::nullopt);
     if (!folders) return {{Level::fail, "volume", folder, folders.error().message()}};
-    Findings findings{{Level::ok, "volume", folder, "can be opened"},
-                      free_space_of(folder, files, *folders, settings),
+    Findings findings{kind_of(folder, *folders), free_space_of(folder, files, *folders, settings),
                       trial_in(folder, files, *folders)};
     if (const auto risk = power_cut_risk(folder); !risk.empty())
         findings.push_back({Level::warn, "power cut", folder, risk});
