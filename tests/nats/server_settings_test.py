@@ -1,10 +1,13 @@
 """Tests NATS servers with production settings: authentication, TLS, permissions, limits, and configuration reloads."""
 
+import functools
+import http.server
 import json
 import os
 import random
 import re
 import subprocess
+import threading
 import time
 import unittest
 
@@ -149,6 +152,23 @@ class ServersTest(unittest.TestCase):
                        monitoring="https")
             ring.use()
             self.assertRegex(ring.doctor(), "a monitoring page is needed .*unable to get local issuer certificate")
+
+    def test_a_server_without_jetstream_is_told_apart_from_another_program_on_the_monitoring_port(self):
+        with OneNode() as ring:
+            ring.serve(monitoring="#")  # comments the setting out, so that the test can serve the pages
+            ring.use()
+            handler = functools.partial(http.server.SimpleHTTPRequestHandler, directory=ring.folder)
+            with http.server.HTTPServer((ring.nats.hosts[0], 8222), handler) as pages:
+                threading.Thread(target=pages.serve_forever, daemon=True).start()
+                try:
+                    ring.write("varz", "<html>Welcome</html>")
+                    ring.write("jsz", "<html>Welcome</html>")
+                    self.assertIn(":8222: this is not a nats-server monitoring page)", ring.doctor())
+                    ring.write("varz", '{"version": "2.15.1", "server_name": "s0"}')
+                    ring.write("jsz", '{"disabled": true, "config": {"max_storage": 0}}')
+                    self.assertIn(":8222: JetStream is not running there)", ring.doctor())
+                finally:
+                    pages.shutdown()
 
     def test_a_node_authenticates_with_an_nkey(self):
         with OneNode() as ring:

@@ -22,9 +22,10 @@ Endpoint monitoring_port_of(const Endpoint& server) {
 Result<ServerFacts> NatsPages::facts_of(const Endpoint& server) {
     const auto at = monitoring_port_of(server);
     const auto jsz = ANEL_TRY(get(at, "/jsz"));
-    const auto facts = parse_server_facts(ANEL_TRY(get(at, "/varz")), jsz);
-    if (!facts)
-        return unknown_facts(at, "JetStream is not running there, or this is not a nats-server monitoring page");
+    const auto varz = ANEL_TRY(get(at, "/varz"));
+    if (field_of_page(varz, "version").empty()) return unknown_facts(at, "this is not a nats-server monitoring page");
+    const auto facts = parse_server_facts(varz, jsz);
+    if (!facts) return unknown_facts(at, "JetStream is not running there");
     return *facts;
 }
 
