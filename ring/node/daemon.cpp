@@ -254,6 +254,7 @@ Report Daemon::report() {
         warnings.push_back(pause_->why);
     } else {
         std::ranges::copy(parts_.progress.warnings(), std::back_inserter(warnings));
+        if (const auto& warning = observer_.link_port_warning()) warnings.push_back(*warning);
     }
     if (!keys_error_.empty()) warnings.push_back("this node cannot serve clients: " + keys_error_);
     return {std::move(node),
@@ -368,7 +369,11 @@ std::string Daemon::with_slow_reader(std::string text) const {
     const auto held = parts_.space_held();
     return held.empty() ? text : text + "; " + held;
 }
-void Daemon::perform(const BindLink& action) { pending_.emplace_back(parts_.transport.perform(action, steady_now())); }
+void Daemon::perform(const BindLink& action) {
+    auto bound = parts_.transport.perform(action, steady_now());
+    if (bound.address.empty()) observer_.link_bind_failed(parts_.transport.link_bind_error(), steady_now());
+    pending_.emplace_back(std::move(bound));
+}
 void Daemon::perform(const ReadRegister&) { pending_.emplace_back(register_and_read()); }
 void Daemon::perform(const SendHeartbeat&) { nodes_.heartbeat(); }
 void Daemon::perform(const Deregister&) { nodes_.deregister(); }

@@ -267,6 +267,13 @@ void Observer::saw(const TransportCounters& counters, Instant now) {
     }
 }
 
+void Observer::link_bind_failed(const Error& error, Instant now) {
+    link_port_warning_ = fmt::format("node {} cannot join the ring, because {}", self_.value, error.message());
+    if (has_logged_link_port_ || !link_port_log_.may_log(now)) return;
+    has_logged_link_port_ = true;
+    log_warning("{}", *link_port_warning_);
+}
+
 std::optional<std::uint64_t> LogLimit::may_log(Instant now) {
     if (logged_at_ && now - *logged_at_ < log_interval) {
         ++held_back_;
@@ -292,6 +299,10 @@ void Observer::after(const NodeStatus& status, Moment now) {
     if (epoch_ && epoch != epoch_) {
         reason_ = why_ended(now.steady);
         log_info("epoch {} ends: {}", epoch_->value, reason_);
+    }
+    if (status.view) {
+        link_port_warning_.reset();
+        if (std::exchange(has_logged_link_port_, false)) log_info("this node has a link port again");
     }
     if (status.view && epoch != epoch_) {
         ++counters_.views;

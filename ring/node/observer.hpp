@@ -10,6 +10,7 @@
 #include <string>
 #include <vector>
 
+#include "common/result.hpp"
 #include "ring/core/io.hpp"
 #include "ring/core/node.hpp"
 #include "ring/node/ack_timer.hpp"
@@ -82,6 +83,11 @@ public:
     void saw(const Action& action, Moment now);
     /// Logs how many connections were closed and how many messages were dropped since the last report.
     void saw(const TransportCounters& counters, Instant now);
+    /// Raises link_port_warning(), and logs it once for as long as it lasts.
+    void link_bind_failed(const Error& error, Instant now);
+    /// Explains why this node has no link port. The warning lasts until the node enters a view. One successful bind is
+    /// not enough to clear it, because nodes that compete for too few ports take turns at getting one.
+    [[nodiscard]] const std::optional<std::string>& link_port_warning() const { return link_port_warning_; }
     /// Call this after a step if may_change_view() returned true for its input.
     void after(const NodeStatus& status, Moment now);
     /// Whether this input can change the view. Most inputs cannot, so the caller can usually skip after().
@@ -132,6 +138,9 @@ private:
     LogLimit unread_log_;
     LogLimit refused_log_;
     LogLimit slow_log_;
+    LogLimit link_port_log_;
+    std::optional<std::string> link_port_warning_;
+    bool has_logged_link_port_ = false;         ///< the current warning is in the log
     std::string reason_;                        ///< the reason to log for the next view change
     std::map<NodeId, SuspectReason> reported_;  ///< the problem reported for each member of the last view, if any
     std::optional<Epoch> epoch_;

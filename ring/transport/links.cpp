@@ -1,5 +1,9 @@
 #include "ring/transport/links.hpp"
 
+#include <fmt/format.h>
+
+#include <cerrno>
+
 #include "ring/transport/frames.hpp"
 #include "ring/transport/guard/guarded_port.hpp"
 #include "ring/transport/wire/codec.hpp"
@@ -11,6 +15,14 @@ namespace {
 constexpr int link_messages_per_cycle = 64;
 /// Allows one connection for the peer, plus 16 for handshakes in progress.
 constexpr std::size_t link_connections_max = 17;
+
+Error bind_error_of(const zmq::error_t& error, PortRange ports) {
+    if (error.num() != EADDRINUSE || ports.first == 0)
+        return {ErrorCode::io_failed, fmt::format("it cannot open a link port ({})", error.what())};
+    return {ErrorCode::address_in_use, fmt::format("no link port is free in {}-{}", ports.first, ports.last),
+            fmt::format("widen ANEL_LINK_PORTS to at least {} free ports per node, and restart the nodes",
+                        link_ports_per_node)};
+}
 
 }  // namespace
 
@@ -43,33 +55,32 @@ Links::Links(zmq::context_t& context, Guard& guard, LinkOptions options)
     : context_{context}, guard_{guard}, options_{std::move(options)}, next_port_{options_.ports.first} {}
 Links::~Links() = default;
 
-std::optional<std::uint16_t> Links::bind_to_any_port(Link& link, const std::string& own_host) {
+std::uint16_t Links::bind_to_any_port(Link& link, const std::string& own_host) {
     // For "localhost", bind only the advertised address instead of both 127.0.0.1 and ::1, since the peer uses only
     // that address.
     const auto& host = options_.bind_host == "localhost" ? own_host : options_.bind_host;
     const auto [first, last] = options_.ports;
-    for (int attempt = first; attempt <= last; ++attempt) {
+    for (int attempt = first;; ++attempt) {
         const auto port = next_port_;
         next_port_ = port == last ? first : static_cast<std::uint16_t>(port + 1);
         try {
             return link.port.emplace(guard_, context_, link.socket, Endpoint{host, port}, link_connections_max, nullptr)
                 .port();
         } catch (const zmq::error_t&) {
-            // This port is in use, but the next one may be free.
+            if (attempt >= last) throw;  // otherwise, the next port may be free
         }
     }
-    return std::nullopt;
 }
 
 std::string Links::bind(LinkId id, const std::string& own_host) {
     try {
         auto link = std::make_unique<Link>(context_, SocketKind::link_in, options_);
         const auto port = bind_to_any_port(*link, own_host);
-        if (!port) return {};
         links_[id] = std::move(link);
-        return tcp_address(own_host, *port) + " " + options_.key.public_key;
-    } catch (const zmq::error_t&) {
-        return {};  // the socket could not be created; the core will retry
+        return tcp_address(own_host, port) + " " + options_.key.public_key;
+    } catch (const zmq::error_t& error) {
+        bind_error_ = bind_error_of(error, options_.ports);
+        return {};  // the core will retry
     }
 }
 

@@ -10,6 +10,7 @@
 #include <string>
 #include <vector>
 
+#include "common/result.hpp"
 #include "ring/core/io.hpp"
 #include "ring/transport/counters.hpp"
 #include "ring/transport/guard/guard.hpp"
@@ -45,6 +46,8 @@ public:
     /// @param own_host  this node's numeric address
     /// @return the address and key to send to the peer, or an empty string if no port is free and no link was created
     [[nodiscard]] std::string bind(LinkId link, const std::string& own_host);
+    /// Explains why bind() last returned an empty string.
+    [[nodiscard]] const Error& bind_error() const { return bind_error_; }
     /// @param address  the result of the successor's bind(). An unusable address results in LinkDropped.
     void connect(LinkId link, const std::string& address);
     void close(LinkId link);
@@ -59,8 +62,8 @@ public:
 
 private:
     struct Link;
-    /// Returns the port, or nullopt if none is free.
-    [[nodiscard]] std::optional<std::uint16_t> bind_to_any_port(Link& link, const std::string& own_host);
+    /// Returns the port. If none can be bound, throws the zmq::error_t of the last attempt.
+    [[nodiscard]] std::uint16_t bind_to_any_port(Link& link, const std::string& own_host);
     void receive_from(Link& link, LinkId id, std::vector<Input>& inputs);
 
     zmq::context_t& context_;
@@ -73,6 +76,7 @@ private:
     std::map<LinkId, std::unique_ptr<Link>> links_;
     std::set<LinkId> dropped_;  ///< links that failed while sending or connecting. The next receive() reports them
     std::uint16_t next_port_ = 0;
+    Error bind_error_;
     LinkCounters counters_;
 };
 

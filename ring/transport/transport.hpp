@@ -76,6 +76,8 @@ public:
 
     void perform(const SendControl& action) { peers_.send(action.to, action.message); }
     [[nodiscard]] LinkBound perform(const BindLink& action, Instant now);
+    /// Explains the last LinkBound that had no address.
+    [[nodiscard]] const Error& link_bind_error() const { return links_.bind_error(); }
     void perform(const ConnectLink& action) { links_.connect(action.link, action.address); }
     void perform(const CloseLink& action) { links_.close(action.link); }
     /// Closes all links, so that the neighbors react as if this node had exited.

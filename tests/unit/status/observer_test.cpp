@@ -3,6 +3,7 @@
 #include <unistd.h>
 
 #include <boost/test/unit_test.hpp>
+#include <functional>
 #include <string>
 
 #include "ring/node/observer.hpp"
@@ -16,6 +17,20 @@ static SendControl report(Epoch epoch, SuspectReason reason, std::uint64_t about
     SendControl send;
     send.message = Suspect{epoch, reason, NodeId{about}};
     return send;
+}
+
+/// Returns what `work` writes to the log.
+static std::string log_of(const std::function<void()>& work) {
+    const int usual = ::dup(STDERR_FILENO);
+    const int captured = ::memfd_create("log", 0);
+    BOOST_REQUIRE(::dup2(captured, STDERR_FILENO) >= 0);
+    work();
+    std::string log(static_cast<std::size_t>(::lseek(captured, 0, SEEK_END)), ' ');
+    BOOST_TEST(::pread(captured, log.data(), log.size(), 0) == std::ssize(log));
+    ::dup2(usual, STDERR_FILENO);
+    ::close(usual);
+    ::close(captured);
+    return log;
 }
 
 BOOST_AUTO_TEST_CASE(a_repeated_log_line_is_suppressed_for_a_few_seconds) {
@@ -44,9 +59,6 @@ BOOST_AUTO_TEST_CASE(only_permanently_invalid_requests_are_counted_as_unusable) 
 }
 
 BOOST_AUTO_TEST_CASE(the_reason_for_the_end_of_each_epoch_is_logged_once) {
-    const int usual = ::dup(STDERR_FILENO);
-    const int captured = ::memfd_create("log", 0);
-    BOOST_REQUIRE(::dup2(captured, STDERR_FILENO) >= 0);
     Observer observer{NodeId{0}};
     const auto now_in = [&](Phase phase, std::optional<Epoch> epoch) {
         NodeStatus status;
@@ -54,17 +66,14 @@ BOOST_AUTO_TEST_CASE(the_reason_for_the_end_of_each_epoch_is_logged_once) {
         if (epoch) status.view = View{*epoch, NodeId{0}, {}, {Member{}}};
         observer.after(status, {});
     };
-    now_in(Phase::operational, Epoch{1});
-    observer.saw(Action{report(Epoch{1}, SuspectReason::token_overdue, 0)}, Moment{});
-    now_in(Phase::seeking, std::nullopt);
-    now_in(Phase::calling, std::nullopt);
-    now_in(Phase::entering, Epoch{2});
-    now_in(Phase::seeking, std::nullopt);
-    std::string log(static_cast<std::size_t>(::lseek(captured, 0, SEEK_END)), ' ');
-    BOOST_TEST(::pread(captured, log.data(), log.size(), 0) == std::ssize(log));
-    ::dup2(usual, STDERR_FILENO);
-    ::close(usual);
-    ::close(captured);
+    const auto log = log_of([&] {
+        now_in(Phase::operational, Epoch{1});
+        observer.saw(Action{report(Epoch{1}, SuspectReason::token_overdue, 0)}, Moment{});
+        now_in(Phase::seeking, std::nullopt);
+        now_in(Phase::calling, std::nullopt);
+        now_in(Phase::entering, Epoch{2});
+        now_in(Phase::seeking, std::nullopt);
+    });
     BOOST_TEST(log ==
                "epoch 1: nodes 0, coordinator 0; why: node 0 started\n"
                "epoch 1 ends: node 0 timed out waiting for the token\n"
@@ -113,6 +122,35 @@ BOOST_AUTO_TEST_CASE(a_node_that_was_paused_does_not_blame_its_neighbour) {
     why_after_a_gap_of(0s);
     BOOST_TEST(why_after_a_gap_of(4s) == "node 0 was paused");
     BOOST_TEST(why_after_a_gap_of(150ms) == "node 0 lost its connection to node 1");
+}
+
+BOOST_AUTO_TEST_CASE(a_missing_link_port_is_logged_once_and_reported_until_the_node_enters_a_view) {
+    Observer observer{NodeId{2}};
+    const std::string warning = "node 2 cannot join the ring, because no link port is free: widen the range";
+    const auto logs_failure_at = [&](Duration time) {
+        const Error error{ErrorCode::address_in_use, "no link port is free", "widen the range"};
+        return log_of([&] { observer.link_bind_failed(error, Instant{time}); }).find(warning) != std::string::npos;
+    };
+    const auto logs_recovery_in = [&](std::optional<Epoch> epoch) {
+        NodeStatus status;
+        if (epoch) status.view = View{*epoch, NodeId{2}, {}, {Member{}}};
+        return log_of([&] { observer.after(status, {}); }).find("has a link port again") != std::string::npos;
+    };
+    BOOST_TEST(logs_failure_at(0s));
+    BOOST_TEST(!logs_recovery_in(std::nullopt));
+    BOOST_TEST(!logs_failure_at(60s));
+    BOOST_TEST(observer.link_port_warning().value_or("") == warning);
+    BOOST_TEST(logs_recovery_in(Epoch{1}));
+    BOOST_TEST(!observer.link_port_warning().has_value());
+
+    // A node that keeps gaining and losing a port does not flood the log, but a lasting failure is still logged.
+    BOOST_TEST(logs_failure_at(61s));
+    BOOST_TEST(logs_recovery_in(Epoch{2}));
+    BOOST_TEST(!logs_failure_at(62s));
+    BOOST_TEST(!logs_recovery_in(Epoch{3}));
+    BOOST_TEST(!logs_failure_at(63s));
+    BOOST_TEST(observer.link_port_warning().has_value());
+    BOOST_TEST(logs_failure_at(66s));
 }
 
 BOOST_AUTO_TEST_SUITE_END()

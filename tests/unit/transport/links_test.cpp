@@ -331,6 +331,7 @@ BOOST_AUTO_TEST_CASE(links_bind_only_within_their_configured_port_range) {
         for (const auto port : ports) BOOST_TEST((port == first || port == first + 1));
         if (ports.size() < 2) continue;  // somebody else on this machine has one of the two
         BOOST_TEST(ranged.bind(LinkId{0}, "127.0.0.1").empty());
+        BOOST_TEST((ranged.bind_error().code == ErrorCode::address_in_use));
         return;
     }
     BOOST_FAIL("no two neighbouring ports are free");
@@ -343,6 +344,7 @@ BOOST_AUTO_TEST_CASE(binding_a_link_fails_if_there_are_too_few_sockets) {
         const zmq::socket_t taken{small, zmq::socket_type::pair};
         Links few{small, guard, options(key_here)};
         BOOST_TEST(few.bind(LinkId{1}, "127.0.0.1").empty());
+        BOOST_TEST(few.bind_error().message().starts_with("it cannot open a link port ("));
     }
 }
 
