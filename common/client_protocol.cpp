@@ -382,7 +382,7 @@ Bytes encode(const ClientReply& reply) {
                 return message(protocol, "reject", reject.client_id, reject.sequence, name_of(reject.code),
                                reject.text);
             },
-            [](const Byed& byed) { return message(protocol, "bye", byed.client_id); },
+            [](const ByeReply& bye_reply) { return message(protocol, "bye", bye_reply.client_id); },
             [](const StatusReply& status) { return message(protocol, "status", status.json); },
             [](const NodesReply& list) { return message(protocol, "nodes", list.ledger, list.nodes); },
             [&](const TextOk& ok) { return plain(fmt::format("OK {}", ok.sequence.value)); },
@@ -410,7 +410,7 @@ Result<std::optional<ClientReply>> decode_reply(BytesView frame) {
     if (auto fields = reader; *kind == "reject" && fields.text() && fields.text())
         return failure(ErrorCode::malformed, is_a_feed_port);
     if (is("reject", 4)) return first(4).reject();
-    if (is("bye", 1)) return first(1).read(&Byed::client_id);
+    if (is("bye", 1)) return first(1).read(&ByeReply::client_id);
     if (is("nodes", 2)) return first(2).read(&NodesReply::ledger, &NodesReply::nodes);
     if (is("status", 1)) return first(1).read(&StatusReply::json);
     constexpr std::array known{"ack", "welcome", "busy", "reject", "bye", "nodes", "status"};

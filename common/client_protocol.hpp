@@ -185,9 +185,9 @@ struct Reject {
     std::string text;
     friend bool operator==(const Reject&, const Reject&) = default;
 };
-struct Byed {
+struct ByeReply {
     std::string client_id;
-    friend bool operator==(const Byed&, const Byed&) = default;
+    friend bool operator==(const ByeReply&, const ByeReply&) = default;
 };
 /// Replies to plain text messages: `OK <sequence>` or `ERR <code> <text>`.
 struct TextOk {
@@ -210,7 +210,7 @@ struct StatusReply {
     friend bool operator==(const StatusReply&, const StatusReply&) = default;
 };
 
-using ClientReply = std::variant<Welcome, Ack, Busy, Reject, Byed, TextOk, TextError, StatusReply, NodesReply>;
+using ClientReply = std::variant<Welcome, Ack, Busy, Reject, ByeReply, TextOk, TextError, StatusReply, NodesReply>;
 
 [[nodiscard]] Bytes encode(const ClientReply& reply);
 /// Decodes a msgpack reply. Returns nullopt for an unknown kind of reply, which the client must ignore.

@@ -29,8 +29,8 @@ inline constexpr std::uint64_t feed_catch_up_bytes_max = 4 * 1024 * 1024;
 inline constexpr std::size_t feed_readers_max = 1024;  ///< waiting readers per node
 /// The maximum total size of the responses that a node has in flight. A node with little memory uses a lower limit. A
 /// stalled reader ties up one response until its connection is closed.
-inline constexpr std::size_t feed_bytes_under_way_max = 64 * 1024 * 1024;
-static_assert(16 * feed_answer_bytes_max <= feed_bytes_under_way_max);
+inline constexpr std::size_t feed_bytes_in_flight_max = 64 * 1024 * 1024;
+static_assert(16 * feed_answer_bytes_max <= feed_bytes_in_flight_max);
 
 }  // namespace limits
 

@@ -29,8 +29,8 @@ struct FileCall {
         write,
         reserve,  ///< preallocates space without changing the file size
         extend,
-        shorten,  ///< truncates to `offset`
-        sync,     ///< syncs `bytes` bytes at `offset`, or everything if `bytes` is 0
+        truncate,  ///< truncates to `offset`
+        sync,      ///< syncs `bytes` bytes at `offset`, or everything if `bytes` is 0
         sync_all,
         link,  ///< links `fd` as `name`
         unlink,

@@ -8,8 +8,8 @@
 namespace anel::fail_points {
 
 struct Effect {
-    int error = 0;         ///< the errno to inject, or 0 for no error
-    bool shorten = false;  ///< simulate a short write
+    int error = 0;             ///< the errno to inject, or 0 for no error
+    bool short_write = false;  ///< simulate a short write
 };
 
 /// The test's callback for each fail point. Null outside of tests.

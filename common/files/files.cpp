@@ -32,7 +32,7 @@ std::optional<FileStatus> status_at(int fd, const char* name) {
     if (env().status(fd, name, AT_EMPTY_PATH, STATX_TYPE | STATX_MODE | STATX_NLINK | STATX_INO | STATX_SIZE, got) != 0)
         return {};
     return FileStatus{.bytes = got.stx_size,
-                      .names = got.stx_nlink,
+                      .link_count = got.stx_nlink,
                       .inode = got.stx_ino,
                       .device = makedev(got.stx_dev_major, got.stx_dev_minor),
                       .is_regular = S_ISREG(got.stx_mode),
@@ -106,13 +106,13 @@ int FileSystem::rename(int folder, const char* from, const char* name) {
     return file_call({.kind = FileCall::rename, .folder = folder, .name = name, .from = from},
                      [&] { return ::renameat(folder, from, folder, name); });
 }
-int FileSystem::shorten(int fd, off_t bytes) {
-    return file_call({.kind = FileCall::shorten, .fd = fd, .offset = bytes}, [&] { return ::ftruncate(fd, bytes); });
+int FileSystem::truncate(int fd, off_t bytes) {
+    return file_call({.kind = FileCall::truncate, .fd = fd, .offset = bytes}, [&] { return ::ftruncate(fd, bytes); });
 }
 int FileSystem::sync_all(int fd) {
     return file_call({.kind = FileCall::sync_all, .fd = fd}, [&] { return ::syncfs(fd); });
 }
-bool FileSystem::has_alone(int fd) {
+bool FileSystem::is_sole_opener(int fd) {
     // The kernel grants a write lease only if no one else has the file open. That is all we need to know, so we release
     // the lease immediately. If the file is opened in between, the kernel signals us. We request SIGURG, which is
     // ignored, because the default SIGIO would kill the process.
@@ -165,14 +165,14 @@ Result<void> write_all(FileSystem& files, int fd, std::initializer_list<BytesVie
     const auto effect = fail_points::pass(point);
     if (effect.error != 0) return io_failure(fmt::format("write {}", what), effect.error);
     std::size_t first = 0;
-    bool shorten = effect.shorten && left > 1;
+    bool is_short = effect.short_write && left > 1;
     BadBlocks* bad_blocks = BadBlocks::current();
     while (left > 0) {
         iovec cut = vectors[first];
         cut.iov_len = (cut.iov_len + 1) / 2;
-        const iovec* from = shorten ? &cut : &vectors[first];
-        const int number = shorten ? 1 : static_cast<int>(count - first);
-        shorten = false;
+        const iovec* from = is_short ? &cut : &vectors[first];
+        const int number = is_short ? 1 : static_cast<int>(count - first);
+        is_short = false;
         const ssize_t written = files.write(fd, from, number, static_cast<off_t>(offset));
         if (written < 0 && errno == EINTR) continue;
         if (written < 0 && errno == EIO && bad_blocks != nullptr) {

@@ -77,13 +77,13 @@ public:
     virtual void start_write_back(int fd, off_t offset, off_t bytes);
     virtual int link(int fd, int folder, const char* name);  ///< creates a hard link to an open file
     virtual int unlink(int folder, const char* name);
-    virtual int shorten(int fd, off_t bytes);  ///< ftruncate
+    virtual int truncate(int fd, off_t bytes);  ///< ftruncate
     /// Renames a file within one folder, replacing any existing file.
     virtual int rename(int folder, const char* from, const char* name);
     virtual int sync_all(int fd);  ///< syncs the entire file system that contains `fd`
     /// Returns true if `fd` is known to be the only descriptor or mapping of this file in any process. Sets errno to
     /// EAGAIN if the file is known to be open elsewhere.
-    virtual bool has_alone(int fd);
+    virtual bool is_sole_opener(int fd);
 };
 
 /// Whether the file system of `fd` has run out of inodes.
@@ -153,7 +153,7 @@ private:
 /// to 112 us.
 struct FileStatus {
     std::uint64_t bytes = 0;
-    std::uint32_t names = 0;  ///< the hard link count; 0 if the file was deleted
+    std::uint32_t link_count = 0;  ///< the number of hard links; 0 if the file was deleted
     std::uint64_t inode = 0;
     dev_t device = 0;
     bool is_regular = false;

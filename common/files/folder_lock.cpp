@@ -53,7 +53,7 @@ Result<void> share_folder_lock(int fd, const Folders& folders) {
     return {};
 }
 
-Result<void> take_folder_lock_alone(int fd, const Folders& folders) {
+Result<void> take_exclusive_folder_lock(int fd, const Folders& folders) {
     const auto lock = lock_file(fd, LockKind::exclusive);
     if (lock == Lock::taken) return {};
     const std::string where = folders.path.string();

@@ -15,6 +15,6 @@ namespace anel {
 
 /// Holds the exclusive lock for as long as `fd` is open. On a conflict, fails with `folder_unusable` and lists the
 /// holders.
-[[nodiscard]] Result<void> take_folder_lock_alone(int fd, const Folders& folders);
+[[nodiscard]] Result<void> take_exclusive_folder_lock(int fd, const Folders& folders);
 
 }  // namespace anel

@@ -39,7 +39,7 @@ void AckTimer::replied(const ReplyClient& reply, Instant now, Histogram& latenci
                    [&](const Busy& busy) { forget(hash_of(busy.client_id)); },
                    [&](const Reject& reject) { forget(hash_of(reject.client_id)); },
                    [&](const TextError&) { forget(hash_of(reply.connection.routing_id)); },
-                   [](const Byed&) {},
+                   [](const ByeReply&) {},
                    [](const NodesReply&) {},
                    [](const StatusReply&) {},
                },

@@ -83,7 +83,7 @@ void Daemon::run_cycle() {
     publish_durable_round();
     parts_.progress.update(steady_now());
     if (check_progress_at_ <= steady_now()) check_progress();
-    observer_.saw(parts_.transport.counters(), steady_now());
+    observer_.observe(parts_.transport.counters(), steady_now());
     if (ready_.refusals) {
         for (const auto& line : parts_.transport.refusals().take_lines()) log_warning("{}", line);
     }
@@ -280,12 +280,12 @@ void Daemon::step(Input input) {
         pending_.pop_front();
         const auto now = moment_now();
         observer_.awake(now.steady);
-        observer_.saw(next, now);
+        observer_.observe(next, now);
         const bool may_change_view = observer_.may_change_view(next);
         auto actions = parts_.node.step(next, now);
         parts_.progress.update(now.steady);
         for (auto& action : actions) {
-            observer_.saw(action, now);
+            observer_.observe(action, now);
             std::visit([this](auto& one) { perform(one); }, action);
             if (exit_) break;
         }

@@ -220,21 +220,22 @@ private:
         CursorsAhead::AskLog ask_log;
         if (auto* ledger = remote_ledger())
             ask_log = [ledger](auto found) { ledger->submit(FindLastRound{std::move(found)}); };
-        return {.folder = settings_.data,
-                .at = {bind_host_, settings_.feed_port},
-                .now = steady_now,
-                .connections = settings_.connections / readers_part,
-                .bytes_under_way = std::min<std::size_t>(limits::feed_bytes_under_way_max, settings_.unread_bytes / 2),
-                .ask_log = ask_log,
-                .keys = backend_->read_keys(),
-                .needs_key = settings_.read_access == ReadAccess::restricted,
-                .metrics = feed_metrics_,
-                .guard = transport_->guard(),
-                .known_durable = known_durable_,
-                .known_round = [this] { return known_round(); },
-                .why_stale = [this] { return why_stale(); },
-                .found_damage = [this](Sequence first) { retention_->check_again(first); },
-                .admit_reader = [this](const CommitCursor& request) { return backend_->admit_reader(request); }};
+        return {
+            .folder = settings_.data,
+            .at = {bind_host_, settings_.feed_port},
+            .now = steady_now,
+            .connections = settings_.connections / readers_part,
+            .bytes_in_flight_max = std::min<std::size_t>(limits::feed_bytes_in_flight_max, settings_.unread_bytes / 2),
+            .ask_log = ask_log,
+            .keys = backend_->read_keys(),
+            .needs_key = settings_.read_access == ReadAccess::restricted,
+            .metrics = feed_metrics_,
+            .guard = transport_->guard(),
+            .known_durable = known_durable_,
+            .known_round = [this] { return known_round(); },
+            .why_stale = [this] { return why_stale(); },
+            .found_damage = [this](Sequence first) { retention_->check_again(first); },
+            .admit_reader = [this](const CommitCursor& request) { return backend_->admit_reader(request); }};
     }
 
     ExitStatus run_loop(const History& history) {

@@ -132,7 +132,7 @@ void Observer::extend_written_range() {
     counters_.written_last = {deciding_.first.value + deciding_.messages - 1};
 }
 
-void Observer::saw(const Input& input, Moment now) {
+void Observer::observe(const Input& input, Moment now) {
     std::visit(Overloaded{
                    [&](const ControlArrived& arrived) {
                        if (const auto* suspect = std::get_if<Suspect>(&arrived.message)) {
@@ -180,7 +180,7 @@ void Observer::saw(const Input& input, Moment now) {
                input);
 }
 
-void Observer::saw(const Action& action, Moment now) {
+void Observer::observe(const Action& action, Moment now) {
     std::visit(Overloaded{
                    [&](const SendControl& send) {
                        if (const auto* suspect = std::get_if<Suspect>(&send.message)) {
@@ -243,7 +243,7 @@ void Observer::token_goes(const Token& token, Instant now) {
     token_.observe(token);
 }
 
-void Observer::saw(const TransportCounters& counters, Instant now) {
+void Observer::observe(const TransportCounters& counters, Instant now) {
     const auto& [links, control, clients, guard, connections] = counters;
     const auto refused = guard.refused - logged_.guard.refused;
     const auto cut = guard.cut - logged_.guard.cut;

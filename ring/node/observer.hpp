@@ -79,10 +79,10 @@ public:
         : self_{self}, has_left_{std::move(has_left)} {}
     /// The main loop must call this at least twice per `stall` interval. A longer gap is treated as a pause.
     void awake(Instant now);
-    void saw(const Input& input, Moment now);
-    void saw(const Action& action, Moment now);
+    void observe(const Input& input, Moment now);
+    void observe(const Action& action, Moment now);
     /// Logs how many connections were closed and how many messages were dropped since the last report.
-    void saw(const TransportCounters& counters, Instant now);
+    void observe(const TransportCounters& counters, Instant now);
     /// Raises link_port_warning(), and logs it once for as long as it lasts.
     void link_bind_failed(const Error& error, Instant now);
     /// Explains why this node has no link port. The warning lasts until the node enters a view. One successful bind is

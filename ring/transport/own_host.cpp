@@ -23,7 +23,7 @@ void OwnHost::found(const std::string& numeric) {
 }
 
 void OwnHost::look_up(Instant now) {
-    if (under_way_ || (last_ && now - *last_ < again_after)) return;
+    if (in_flight_ || (last_ && now - *last_ < again_after)) return;
     last_ = now;
     if (name_.empty() && !landmark_.empty()) return found(address_towards(landmark_).value_or(""));
     if (name_.empty()) return found(is_loopback(numeric_) ? numeric_ : address_in_network());
@@ -33,7 +33,7 @@ void OwnHost::look_up(Instant now) {
             name_this_thread("anel-resolver");
             answers->put(resolve_host(name).value_or(std::string{}));
         }}.detach();
-        under_way_ = true;
+        in_flight_ = true;
     } catch (const std::system_error&) {
         // The thread could not be started. Retry when the next link is opened.
     }
@@ -42,7 +42,7 @@ void OwnHost::look_up(Instant now) {
 void OwnHost::receive() {
     if (!ready_) return;
     for (const auto& numeric : answers_->take()) found(numeric);
-    under_way_ = false;
+    in_flight_ = false;
 }
 
 }  // namespace anel

@@ -37,7 +37,7 @@ private:
     std::string landmark_;
     // A DNS lookup cannot be cancelled, so its thread may outlive this object and must share ownership of the mailbox.
     std::shared_ptr<Mailbox<std::string>> answers_ = std::make_shared<Mailbox<std::string>>();
-    bool under_way_ = false;
+    bool in_flight_ = false;
     std::optional<Instant> last_;
     bool ready_ = false;
 };

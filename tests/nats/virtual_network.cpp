@@ -85,12 +85,12 @@ int main(int argc, char** argv) {
     std::fflush(stdout);
 
     std::vector<bool> is_cut(places.size());
-    std::deque<Packet> under_way;
+    std::deque<Packet> in_flight;
     std::vector<char> buffer(packet_bytes_max);
     while (true) {
         timespec wait{3600, 0};
-        if (!under_way.empty()) {
-            const auto left = std::max(Clock::duration{0}, under_way.front().due - Clock::now());
+        if (!in_flight.empty()) {
+            const auto left = std::max(Clock::duration{0}, in_flight.front().due - Clock::now());
             wait = {left / std::chrono::seconds{1}, (left % std::chrono::seconds{1}).count()};
         }
         if (ppoll(places.data(), places.size(), &wait, nullptr) < 0) end("ppoll");
@@ -107,10 +107,10 @@ int main(int argc, char** argv) {
             if (got <= 0) continue;
             Packet packet{now + delay, from, 0, {buffer.begin(), buffer.begin() + got}};
             packet.to = target(packet.bytes);
-            if (packet.to > 0 && packet.to < places.size()) under_way.push_back(std::move(packet));
+            if (packet.to > 0 && packet.to < places.size()) in_flight.push_back(std::move(packet));
         }
-        for (; !under_way.empty() && under_way.front().due <= now; under_way.pop_front()) {
-            const auto& packet = under_way.front();
+        for (; !in_flight.empty() && in_flight.front().due <= now; in_flight.pop_front()) {
+            const auto& packet = in_flight.front();
             if (is_cut[packet.from] || is_cut[packet.to]) continue;
             // What a machine cannot take now is lost, as in any network.
             [[maybe_unused]] const auto taken = write(places[packet.to].fd, packet.bytes.data(), packet.bytes.size());

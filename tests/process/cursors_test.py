@@ -31,13 +31,13 @@ class Cursors(unittest.TestCase):
         self.said = done.stderr
         return done.returncode
 
-    def go_on(self):
+    def restart_at_acked(self):
         self.assertEqual(self.send(options=("--restart-at", "acked")), 0)
 
     def is_told_of_a_loss(self, line, words):
         self.assertEqual(self.send(line), 3, self.said)
         self.assertRegex(self.said, f"^anel send: lost: .*{words}")
-        self.go_on()
+        self.restart_at_acked()
         self.assertEqual(self.send(), 0, self.said)
 
     def backup(self, name):
@@ -119,7 +119,7 @@ class Cursors(unittest.TestCase):
         self.assertEqual(self.send("2"), 0)
         stays_away_from(second)
         stays_away_from(first)
-        self.go_on()
+        self.restart_at_acked()
         self.assertEqual(self.send("next"), 0)
         self.assertEqual(self.ring.output().messages, [b"other", b"kept", b"kept", b"next"])
 
@@ -162,7 +162,7 @@ class Cursors(unittest.TestCase):
             there = ("--nodes", theirs.addresses())
             refused = self.send("moved", options=(*there, "--timeout", "1"))
             self.assertEqual((refused, theirs.output().messages), (1, []), self.said)
-            self.go_on()
+            self.restart_at_acked()
             self.assertEqual(self.send(options=there), 0)
             both = f"{self.ring.addresses()},{theirs.addresses()}"
             self.assertEqual(self.send("stays", options=("--nodes", both)), 0)

@@ -76,7 +76,7 @@ class ExternalChanges(unittest.TestCase):
                 client.receive_ack(number)
         return [b"%d" % number for number in range(1, known + count + 1)]
 
-    def goes_on(self, ring, known):
+    def check_continues(self, ring, known):
         """All nodes start again: nothing is missing, sequences and sessions go on."""
         for node in ring.nodes:
             if not node.running:
@@ -118,25 +118,25 @@ class ExternalChanges(unittest.TestCase):
         for ring in self.hands_while_it_runs("output.txt", cut(100), "output.txt was shortened to 100 bytes",
                                              "anel repair /"):
             self.assertIn("rewritten from the journal: the output from byte 100 to ", self.repair(ring))
-            self.goes_on(ring, 20)
+            self.check_continues(ring, 20)
 
     def test_anel_repair_adopt_recovers_from_a_removed_output(self):
         for ring in self.hands_while_it_runs("output.txt", os.remove, "output.txt was removed or replaced",
                                              "anel repair --adopt /"):
             self.assertIn("no messages are lost", self.repair(ring, code=1))
             self.assertIn("adopted: a new ledger continues after round", self.repair(ring, "--adopt"))
-            self.goes_on(ring, 20)
+            self.check_continues(ring, 20)
 
     def test_anel_repair_adopt_recovers_from_an_output_saved_by_an_editor(self):
         for ring in self.hands_while_it_runs("output.txt", replace, "output.txt was removed or replaced",
                                              "anel repair --adopt /"):
             self.assertIn("adopted: a new ledger continues after round", self.repair(ring, "--adopt"))
-            self.goes_on(ring, 20)
+            self.check_continues(ring, 20)
 
     def test_anel_repair_sets_aside_text_that_was_appended_to_the_output(self):
         for ring in self.hands_while_it_runs("output.txt", append, "another program appended to the file", "anel repair /"):
             self.assertEqual(copy_of(re.search(r"replaced is saved in (\S+)", self.repair(ring))[1]), b"mine\n")
-            self.goes_on(ring, 20)
+            self.check_continues(ring, 20)
 
     def test_anel_repair_rewrites_an_edited_output(self):
         """The next checkpoint would vouch for it, so the node that makes it checks the output."""
@@ -183,7 +183,7 @@ class ExternalChanges(unittest.TestCase):
         for ring in self.hands_while_it_runs(".anel", lambda path: os.rename(path, path + ".old"),
                                              "while the ring was running", "move it back"):
             os.rename(path_in(ring, ".anel.old"), path_in(ring, ".anel"))
-            self.goes_on(ring, 20)
+            self.check_continues(ring, 20)
 
     def test_a_node_exits_and_reports_why_when_the_anel_folder_is_removed(self):
         for _ in self.hands_while_it_runs(".anel", remove_folder, "while the ring was running", "move it back"):
@@ -196,7 +196,7 @@ class ExternalChanges(unittest.TestCase):
             self.push(ring, 20)
             remove_folder(path_in(ring, ".anel", "nodes"))
             ring.nodes[2].kill()  # it finds nobody at its start, and the others find it
-            self.goes_on(ring, 20)
+            self.check_continues(ring, 20)
 
     # Regression: a file is shortened while it is mapped, and the process that reads it gets a signal (SIGBUS). A node that
     # checks the file first names it. One that comes upon it by its map can only say that there is such a file.
@@ -220,7 +220,7 @@ class ExternalChanges(unittest.TestCase):
                     self.assertIn(node.exit_code, (None, -9), line)
                     node.kill()
             put_back(kept, place)
-            self.goes_on(ring, 20)
+            self.check_continues(ring, 20)
 
     def test_the_ring_continues_once_an_emptied_segment_is_restored(self):
         def write(ring):
@@ -286,7 +286,7 @@ class ExternalChanges(unittest.TestCase):
             ring.wait_healthy()
             known = len(ring.output().messages)
             self.assertGreaterEqual(known, acked)
-            self.goes_on(ring, known)
+            self.check_continues(ring, known)
 
     def test_anel_repair_refuses_to_run_while_a_node_is_paused(self):
         with Ring(BINARIES, nodes=3) as ring:
@@ -300,7 +300,7 @@ class ExternalChanges(unittest.TestCase):
             self.assertIn("nothing to do", self.repair(ring, "--dry-run"))
             ring.nodes[1].kill()
             self.assertIn("nothing to do", self.repair(ring))
-            self.goes_on(ring, 3)
+            self.check_continues(ring, 3)
 
     # --- between runs -------------------------------------------------------------------------------
     def test_a_node_refuses_to_start_after_ledger_files_were_changed(self):
@@ -349,7 +349,7 @@ class ExternalChanges(unittest.TestCase):
                         with open(os.path.join(kept, "bytes"), "rb") as old, open(place, "r+b") as file:
                             file.write(old.read())
                     shutil.rmtree(kept)
-            self.goes_on(ring, 20)
+            self.check_continues(ring, 20)
 
     # --- backup -------------------------------------------------------------------------------------
     def test_a_backup_of_a_busy_ring_is_restored(self):

@@ -63,7 +63,7 @@ class HostileInput(unittest.TestCase):
         with contextlib.suppress(zmq.Again):
             stranger.send_multipart(frames, zmq.NOBLOCK)
 
-    def assert_goes_on(self, epoch=None):
+    def assert_continues(self, epoch=None):
         self.ring.wait_healthy()
         for node in range(3):
             push_text(self.ring, node, f"still here {node} {self.random.random()}")
@@ -81,7 +81,7 @@ class HostileInput(unittest.TestCase):
                 for port in ports:
                     data = self.random.randbytes(self.random.randrange(1, 2000))
                     self.throw(port, greeting[1:] + data if self.random.random() < 0.3 else data)
-        self.assert_goes_on(epoch)
+        self.assert_continues(epoch)
 
     def test_foreign_zeromq_peers_on_the_control_port_do_not_disturb_the_ring(self):
         epoch = self.ring.status(0)["epoch"]
@@ -98,7 +98,7 @@ class HostileInput(unittest.TestCase):
                     for fields in ([], [0, 1], [0, 1, 2, 3, "x"], [64, 1, 1], [-1, "a"], [0, 0, 1]):
                         self.say(stranger, msgpack.packb([1, kind, *fields]))
                 self.say(stranger, b"\0" * 100_000)  # more than a control message may have
-        self.assert_goes_on(epoch)
+        self.assert_continues(epoch)
 
     def registered(self, node):
         """What a node says of itself to the others: {word: value}."""
@@ -123,7 +123,7 @@ class HostileInput(unittest.TestCase):
                 self.assertTrue(events.poll(TIMEOUT_MS), "the node keeps the connection of a stranger")
                 stranger.disable_monitor()
                 events.close(0)
-        self.assert_goes_on(epoch)
+        self.assert_continues(epoch)
 
     def test_malformed_requests_are_rejected(self):
         good = msgpack.packb([1, "push", "client", 1, 1, [[1, "text"]]])
@@ -138,7 +138,7 @@ class HostileInput(unittest.TestCase):
             for _ in range(200):
                 client.socket.send_multipart([b"x"] * self.random.randrange(2, 20))
             client.socket.send(b"")
-        self.assert_goes_on()
+        self.assert_continues()
 
     def test_a_node_refuses_oversized_messages(self):
         with Dealer(self.ring, 1, "large", 5) as client:
@@ -159,7 +159,7 @@ class HostileInput(unittest.TestCase):
             client.hello()
             client.push(1, [[1, b"fits"]])
             client.receive_ack(1)
-        self.assert_goes_on()
+        self.assert_continues()
     # For this test alone: a sanitizer's own memory is more than such a node may use, so the node cuts innocent clients.
     test_a_node_refuses_oversized_messages.limits = {
         **LIMITS, "ANEL_MEMORY_BYTES": "200MiB"}
@@ -179,7 +179,7 @@ class HostileInput(unittest.TestCase):
                 push_text(self.ring, 0, f"beside the lazy one {number}")
                 slowest = max(slowest, time.monotonic() - start)
             check_timing("seconds of the slowest push beside a client that never reads", slowest, 3)
-        self.assert_goes_on()
+        self.assert_continues()
 
     def test_clients_that_disconnect_before_the_reply_do_not_disturb_the_ring(self):
         for number in range(200):
@@ -188,7 +188,7 @@ class HostileInput(unittest.TestCase):
                 client.setsockopt(zmq.IDENTITY, b"same name")  # a connection takes the name over from the one before
                 client.connect(self.ring.address(number % 3))
                 client.send(b"gone before the answer %d" % number)
-        self.assert_goes_on()
+        self.assert_continues()
 
 
 if __name__ == "__main__":

@@ -45,13 +45,13 @@ class User(threading.Thread):
         order = ring.nodes[first:] + ring.nodes[:first]
         self.nodes, self.feeds = (",".join(f"127.0.0.1:{node.environment[port]}" for node in order)
                                   for port in ("PORT", "ANEL_FEED_PORT"))
-        self.ring, self.number, self.sent, self.read, self.served_at, self.goes_on = ring, number, [], [], [], True
+        self.ring, self.number, self.sent, self.read, self.served_at, self.is_active = ring, number, [], [], [], True
         self.kind = (self.python, self.command, self.gateway, self.python_reader, self.command_reader)[number % 5]
         self.start()
 
     def run(self):
         with contextlib.closing(self.kind()) as steps:
-            for _ in itertools.takewhile(lambda _: self.goes_on, steps):
+            for _ in itertools.takewhile(lambda _: self.is_active, steps):
                 self.served_at.append(time.monotonic())
 
     def texts(self):
@@ -150,7 +150,7 @@ class Outages(unittest.TestCase):
                 with frozen([ring.nodes[1]]):
                     check_waits("after the next freeze", 4, in_flight=PAUSE)
             for user in sorted(users, key=lambda one: bool(one.sent)):  # a reader stops only when it gets a message
-                user.goes_on = False
+                user.is_active = False
                 user.join(TIMEOUT)
             written = [message.decode() for message in ring.output().messages]
             for user in users:

@@ -275,7 +275,7 @@ Term term_of(const ClientReply& reply) {
                 return Term{"reject"}("client", reject.client_id)("sequence", reject.sequence)(
                     "code", Term{std::string{anel::name_of(reject.code)}})("text", reject.text);
             },
-            [](const Byed& byed) { return Term{"byed"}("client", byed.client_id); },
+            [](const ByeReply& bye_reply) { return Term{"byed"}("client", bye_reply.client_id); },
             [](const TextOk& ok) { return Term{"ok"}("sequence", ok.sequence); },
             [](const TextError& error) {
                 return Term{"err"}("code", Term{std::string{anel::name_of(error.code)}})("text", error.text);

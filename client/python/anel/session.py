@@ -161,7 +161,7 @@ class Session(SessionLink):
                 self._on_busy(reply, now)
             case wire.Reject():
                 self._on_reject(reply, now)
-            case wire.Byed():
+            case wire.ByeReply():
                 if self.state is State.LEAVING:
                     self._end(self.refusal, self.refusal)
 

@@ -85,7 +85,7 @@ class Reject(NamedTuple):
     text: str
 
 
-class Byed(NamedTuple):
+class ByeReply(NamedTuple):
     client_id: str
 
 
@@ -100,7 +100,7 @@ class Other(NamedTuple):
     kind: str
 
 
-Reply = Union[Welcome, Ack, Busy, Reject, Byed, Nodes, Other]
+Reply = Union[Welcome, Ack, Busy, Reject, ByeReply, Nodes, Other]
 
 
 class Unreadable(ValueError):
@@ -189,7 +189,7 @@ def _reply(kind: str, fields: list[Any]) -> Reply:
         case "reject", [str(), str(), *_]:
             raise Unreadable("this is a feed port, which only serves readers; use the node's client port")
         case "bye", [str() as client_id, *_]:
-            return Byed(client_id)
+            return ByeReply(client_id)
         case "nodes", [ledger, list(nodes), *_] if _is_integer(ledger) and all(isinstance(node, str) for node in nodes):
             return Nodes(ledger, nodes)
         case ("ack" | "welcome" | "busy" | "reject" | "bye" | "nodes"), _:

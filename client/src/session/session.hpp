@@ -165,7 +165,7 @@ private:
     void on_reply(const Ack& ack, Instant now, Actions& actions);
     void on_reply(const Busy& busy, Instant now, Actions& actions);
     void on_reply(const Reject& reject, Instant now, Actions& actions);
-    void on_reply(const Byed&, Instant now, Actions& actions);
+    void on_reply(const ByeReply&, Instant now, Actions& actions);
     template <class Other>
     void on_reply(const Other&, Instant, Actions&) {}  // ignore unsolicited replies, such as a status
     void learn_nodes(const std::vector<std::string>& living);

@@ -234,8 +234,8 @@ void Session::lose_session(const Reject& reject, Instant now, Actions& actions) 
 /// Reports the unacked messages as Unknown. Opens a new session if the old one simply expired and there are no such
 /// messages, or if it was ephemeral, because those can expire within seconds. Otherwise, stops the client.
 void Session::leave_session(const ClientError& error, Instant now, Actions& actions) {
-    const bool goes_on = error.code == Code::session_retired && !claim_ && (options_.ephemeral || !has_numbered());
-    if (!goes_on) return end(error, actions);
+    const bool can_continue = error.code == Code::session_retired && !claim_ && (options_.ephemeral || !has_numbered());
+    if (!can_continue) return end(error, actions);
     settle_unknown(error, actions);
     renew_instance(now, actions);
 }
@@ -357,7 +357,7 @@ void Session::retry_elsewhere(const ClientError& error, Instant now, Actions& ac
     else fail_over(error, now, actions);
 }
 
-void Session::on_reply(const Byed&, Instant, Actions& actions) {
+void Session::on_reply(const ByeReply&, Instant, Actions& actions) {
     if (state_ == LinkState::leaving) finish_leaving(actions);
 }
 

@@ -97,11 +97,11 @@ std::vector<Blob> OwnClient::replied(const ClientReply& reply) {
                        // rejected.
                        const bool push_only = reject.code == RejectCode::disk_full || reject.code == RejectCode::gap ||
                                               reject.code == RejectCode::too_large;
-                       const bool goes_on = push_only && reject.sequence.value != 0;
-                       refuse_from(goes_on ? reject.sequence : ClientSequence{}, reject.code, reject.text);
-                       if (!goes_on) greeting_ = Greeting::none;
+                       const bool can_continue = push_only && reject.sequence.value != 0;
+                       refuse_from(can_continue ? reject.sequence : ClientSequence{}, reject.code, reject.text);
+                       if (!can_continue) greeting_ = Greeting::none;
                    },
-                   [&](const Byed&) {},
+                   [&](const ByeReply&) {},
                    [&](const NodesReply&) {},
                    [&](const TextOk&) {},
                    [&](const TextError&) {},

@@ -185,7 +185,7 @@ bool Pushes::answer_if_decided(const Pending& pending) {
     if (session && session->session_epoch == pending.session_epoch) return false;
     client.greeting = NodeClient::Greeting::none;
     client.session_epoch = {};
-    answers_.owe(client, context_.tip.round, Byed{client.client_id});
+    answers_.owe(client, context_.tip.round, ByeReply{client.client_id});
     return true;
 }
 

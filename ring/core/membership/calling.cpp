@@ -43,7 +43,7 @@ void Calling::living_nodes(const LivingNodes& found) {
     if (std::exchange(beats_, found.beats) != found.beats) ring_lives();
 }
 
-void Calling::go_on() {
+void Calling::advance() {
     if (!std::exchange(reads_register_, false) || phase_ == Phase::granting) return;
     const auto now = context_.now.steady;
     if (phase_ == Phase::calling) {

@@ -52,7 +52,7 @@ public:
     void living_nodes(const LivingNodes& found);
     /// Called after the list of live nodes has been refreshed. Depending on the phase, keeps waiting for this node's
     /// turn, sends a call, or stops collecting answers.
-    void go_on();
+    void advance();
     /// Handles another candidate's call while this node is not in an epoch.
     void call_arrived(NodeId from, const Call& call);
     void answer_arrived(NodeId from, Incarnation incarnation, const Answer& answer);

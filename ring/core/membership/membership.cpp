@@ -59,7 +59,7 @@ void Membership::seek() {
 
 void Membership::living_nodes(const LivingNodes& found) {
     calling_.living_nodes(found);
-    if (stage_ == Stage::searching) calling_.go_on();
+    if (stage_ == Stage::searching) calling_.advance();
     else if (stage_ == Stage::operational && coordinates()) check_missing();
 }
 

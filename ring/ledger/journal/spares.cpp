@@ -28,8 +28,8 @@ std::vector<std::uint64_t> spares_in(const Descriptor& folder) {
     return list_numbers(folder.get(), ".anel/spare").value_or(std::vector<std::uint64_t>{});
 }
 
-/// FileSystem::has_alone() briefly takes a lease on the file. If a node is paused while holding that lease, opening the
-/// file without O_NONBLOCK would block for 45 seconds.
+/// FileSystem::is_sole_opener() briefly takes a lease on the file. If a node is paused while holding that lease,
+/// opening the file without O_NONBLOCK would block for 45 seconds.
 Descriptor open_without_waiting(FileSystem& files, int folder, const std::string& name) {
     return Descriptor{files.open(folder, name.c_str(), O_RDWR | O_NONBLOCK | O_NOFOLLOW | O_CLOEXEC, 0)};
 }
@@ -39,7 +39,7 @@ Descriptor open_without_waiting(FileSystem& files, int folder, const std::string
 /// mistake another link for ours.
 bool has_only_this_name(int fd, int folder, const std::string& name) {
     const auto status = status_at(fd, "");
-    return status && status->names == 1 && status_if_same(folder, name.c_str(), status->inode);
+    return status && status->link_count == 1 && status_if_same(folder, name.c_str(), status->inode);
 }
 
 /// Whether the spare still has the header of segment `number`. If so, it has not been reused, because a node replaces
@@ -85,7 +85,7 @@ std::optional<Spare> take_spare(FileSystem& files, const Folders& folders) {
         const auto name = std::to_string(*number);
         auto fd = open_without_waiting(files, folder.get(), name);
         if (!fd.valid() || !has_only_this_name(fd.get(), folder.get(), name)) continue;
-        if (!files.has_alone(fd.get())) continue;
+        if (!files.is_sole_opener(fd.get())) continue;
         // No other node can take the spare while we have it open. However, a node may have reused it earlier and exited
         // before removing it from the spare folder.
         if (!is_still_segment(fd.get(), *number)) continue;

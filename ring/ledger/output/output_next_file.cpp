@@ -59,7 +59,7 @@ Result<void> OutputWriter::name_rotated(const OutputFile& next) {
     auto bytes = size();
     if (*linked && bytes && *bytes == next.base) {
         // Truncating the file to its current size frees the space that was reserved for more text.
-        files_->shorten(fd, static_cast<off_t>(next.base - newest().base));
+        files_->truncate(fd, static_cast<off_t>(next.base - newest().base));
     }
     return fsync_folder(*files_, data_, "the data folder");
 }

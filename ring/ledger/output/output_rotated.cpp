@@ -33,7 +33,7 @@ Result<OutputReader::OpenFile> OutputReader::open_text(std::uint64_t number) con
         // Prefer the archive if the plain file was deleted or is too short, for example because `unzstd` is still
         // writing it.
         const auto status = ANEL_TRY(status_of(plain.fd.get(), rotated_name(number)));
-        if (status.names > 0 && status.bytes >= bytes_of_file(number)) return plain;
+        if (status.link_count > 0 && status.bytes >= bytes_of_file(number)) return plain;
     }
     OpenFile archive;
     archive.fd = ANEL_TRY(open_rotated(archive_name(number), O_RDONLY));

@@ -31,7 +31,7 @@ constexpr milliseconds close_linger{200};
 constexpr std::chrono::seconds open_again_after{1};
 
 /// Drops messages from the end of a batch, keeping just enough of them to total at least `bytes` bytes.
-void shorten(ReadBatch& batch, std::size_t bytes) {
+void truncate_batch(ReadBatch& batch, std::size_t bytes) {
     for (auto round = batch.rounds.begin(); round != batch.rounds.end(); ++round) {
         if (round->text.size() >= bytes) {
             *round = round->front(round->messages_before(bytes));
@@ -175,7 +175,7 @@ private:
         WaitingReaders::BytesOf in_flight;
         std::size_t used = 0;
         for (const auto& [sender, bytes] : in_flight_) used += in_flight[sender] = *bytes;
-        const auto capacity = options_.bytes_under_way - std::min(used, options_.bytes_under_way);
+        const auto capacity = options_.bytes_in_flight_max - std::min(used, options_.bytes_in_flight_max);
         refuse(readers_.serve_due(end_, capacity, in_flight, options_.now(),
                                   [this](const auto& one) { return respond(one, answer_to(one)); }));
     }
@@ -313,7 +313,7 @@ private:
         const auto& [cursor, bytes, asks_files, asks_rows] = std::get<FeedRead>(reader.request);
         auto batch = ANEL_TRY(read_batch(cursor, bytes));
         if (batch.rounds.empty()) ANEL_TRY(check_end_is_known(reader));
-        shorten(batch, bytes);
+        truncate_batch(batch, bytes);
         if (!asks_files) batch.begins_file.reset();
         count_answer(batch.rounds);
         if (asks_rows) return encode_rows(batch);

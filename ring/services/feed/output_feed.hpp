@@ -24,16 +24,16 @@
 namespace anel {
 
 struct FeedOptions {
-    std::filesystem::path folder;    ///< the data folder
-    Endpoint at;                     ///< the address to listen on; see listening_hosts()
-    std::function<Instant()> now;    ///< called on the feed's thread
-    std::size_t connections;         ///< maximum number of connections
-    std::size_t bytes_under_way;     ///< maximum bytes in flight to all readers
-    CursorsAhead::AskLog ask_log{};  ///< empty unless the folder is a replica
-    ClientKeys keys;                 ///< the initial keys; see clients_are()
-    bool needs_key = false;          ///< require a key even if none has been created
-    FeedMetrics& metrics;            ///< must outlive the feed
-    Guard& guard;                    ///< must outlive the feed
+    std::filesystem::path folder;     ///< the data folder
+    Endpoint at;                      ///< the address to listen on; see listening_hosts()
+    std::function<Instant()> now;     ///< called on the feed's thread
+    std::size_t connections;          ///< maximum number of connections
+    std::size_t bytes_in_flight_max;  ///< maximum bytes in flight to all readers
+    CursorsAhead::AskLog ask_log{};   ///< empty unless the folder is a replica
+    ClientKeys keys;                  ///< the initial keys; see clients_are()
+    bool needs_key = false;           ///< require a key even if none has been created
+    FeedMetrics& metrics;             ///< must outlive the feed
+    Guard& guard;                     ///< must outlive the feed
     /// See FolderReader's constructor. Must outlive the feed.
     const std::atomic<Round>& known_durable;
     /// Returns the last round that a replica must have to be current, or 0. Called on the feed's thread.

@@ -139,11 +139,11 @@ Result<std::string> auto_repair(const std::filesystem::path& folder) {
         ANEL_TRY(check_inner_folders(folders));
         const auto file = ANEL_TRY(LedgerFile::open(files, folders, true));
         if (!file) return "";
-        const bool is_alone =
-            take_folder_lock_alone(folders.data.get(), folders) && take_folder_lock_alone(file->fd(), folders);
+        const bool has_exclusive_locks =
+            take_exclusive_folder_lock(folders.data.get(), folders) && take_exclusive_folder_lock(file->fd(), folders);
         const auto boot = ANEL_TRY(this_boot());
         const LedgerView view{files, folders, *file, boot};
-        plan = ANEL_TRY(plan_repair(view, is_alone ? nullptr : "other nodes are using it"));
+        plan = ANEL_TRY(plan_repair(view, has_exclusive_locks ? nullptr : "other nodes are using it"));
         if (!plan) return "";
         copy = ANEL_TRY(cut_output(view, *plan));
     }

@@ -68,7 +68,7 @@ Result<void> cut_off(FileSystem& files, int folder, const std::string& name, std
     const auto file = ANEL_TRY(open_existing(files, folder, name, O_RDWR));
     if (!file.valid()) return {};
     if (ANEL_TRY(status_of(file.get(), name)).bytes > bytes &&
-        files.shorten(file.get(), static_cast<off_t>(bytes)) != 0)
+        files.truncate(file.get(), static_cast<off_t>(bytes)) != 0)
         return io_failure("shorten " + name, errno);
     return files.fsync(file.get()) == 0 ? Result<void>{} : sync_failure(name, errno);
 }
@@ -216,7 +216,7 @@ Result<void> settle_restored_backup(FileSystem& files, const std::filesystem::pa
     const bool has_ledger = ANEL_TRY(is_committed(folders, ledger_folder));
     if (!has_ledger && !ANEL_TRY(is_committed(folders, unfinished_ledger))) return {};
     ANEL_TRY(check_not_newer(folders));
-    ANEL_TRY(take_folder_lock_alone(folders.data.get(), folders));
+    ANEL_TRY(take_exclusive_folder_lock(folders.data.get(), folders));
     if (has_ledger) ANEL_TRY(make_inner_folders(files, folders));
     return settle(files, backup, CutText::kept);
 }

@@ -73,7 +73,7 @@ public:
     }
 
 private:
-    /// Saves the text that the journal's is about to replace, in one copy for each output file.
+    /// Saves the text that differs from the journal, because the repair will overwrite it. Makes one copy per file.
     Result<void> save_foreign_text() {
         std::map<std::uint64_t, ByteRange> spans;
         for (const auto& finding : report_.findings) {
@@ -300,7 +300,7 @@ Result<RepairReport> repair(const RepairOptions& options) {
                                             : open_data_folder(options.folder, std::nullopt));
     if (!options.dry_run) {
         ANEL_TRY(settle_restored_backup(files, options.folder));
-        ANEL_TRY(take_folder_lock_alone(folders.data.get(), folders));
+        ANEL_TRY(take_exclusive_folder_lock(folders.data.get(), folders));
         ANEL_TRY(finish_replacement(files, folders));
     }
     const bool inner = ANEL_TRY(open_inner_folders(folders));
@@ -327,7 +327,7 @@ Result<RepairReport> repair(const RepairOptions& options) {
             ANEL_TRY(check_no_remains(files, folders));
             return adopt_without_ledger(files, folders, options);
         }
-        if (!options.dry_run) ANEL_TRY(take_folder_lock_alone(ledger->fd(), folders));
+        if (!options.dry_run) ANEL_TRY(take_exclusive_folder_lock(ledger->fd(), folders));
         ANEL_TRY(check_inner_folders(folders));
         return repair_ledger({files, folders, *ledger, boot}, options);
     });

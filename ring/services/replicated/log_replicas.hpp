@@ -18,8 +18,8 @@ namespace anel {
 struct LogReplicas {
     struct Replica {
         std::string server;
-        bool is_away = false;    ///< the leader has not heard from this replica for a few seconds
-        std::uint64_t lack = 0;  ///< how many entries the replica is behind
+        bool is_away = false;   ///< the leader has not heard from this replica for a few seconds
+        std::uint64_t lag = 0;  ///< how many entries the replica is behind
     };
     std::size_t wanted = 0;  ///< the configured number of replicas, including the leader
     std::uint64_t last = 0;  ///< the position of the last entry

@@ -32,11 +32,12 @@ constexpr std::chrono::seconds backoff_min{2};
 /// One attempt to compress one file. Its steps fail with `cancelled` if the work is no longer needed.
 class Compression {
 public:
-    Compression(FileSystem& files, const OpenedLedger& ledger, std::uint64_t number, const std::function<bool()>& go_on)
+    Compression(FileSystem& files, const OpenedLedger& ledger, std::uint64_t number,
+                const std::function<bool()>& should_continue)
         : files_{files},
           folders_{ledger.folders},
           data_{ledger.folders.data.get()},
-          go_on_{go_on},
+          should_continue_{should_continue},
           file_{ledger.output.manifest().file(number)},
           end_{end_before(ledger.output.manifest().after(number))},
           gaps_{ledger.mark->gaps},
@@ -188,7 +189,7 @@ private:
         if (bytes_ <= free_step_bytes) return {};
         const auto pause = [this] {
             env().sleep(std::chrono::milliseconds{10});
-            return go_on_();
+            return should_continue_();
         };
         free_in_steps(files_, std::move(plain_), pause, waits_for_others);
         return {};
@@ -196,7 +197,7 @@ private:
 
     /// Checks that the compression should continue.
     Result<void> check_wanted() {
-        if (!go_on_()) return cancelled("cancelled by shutdown");
+        if (!should_continue_()) return cancelled("cancelled by shutdown");
         // Stop if the file was deleted, because keeping it open wastes disk space.
         return check_named(plain_.get(), plain_name_);
     }
@@ -214,7 +215,7 @@ private:
     FileSystem& files_;
     const Folders& folders_;
     int data_;
-    const std::function<bool()>& go_on_;
+    const std::function<bool()>& should_continue_;
     OutputFile file_;
     TextEnd end_;
     const std::vector<TextSum>& gaps_;
@@ -249,7 +250,7 @@ Result<std::set<std::uint64_t, std::greater<>>> list_plain_files(FileSystem& fil
 }  // namespace
 
 Result<CompressReport> compress_rotated(FileSystem& files, const std::filesystem::path& folder, Backoff& backoff,
-                                        const std::function<bool()>& go_on) {
+                                        const std::function<bool()>& should_continue) {
     const auto folders = ANEL_TRY(open_folder_to_read(folder));
     const auto plain = ANEL_TRY(list_plain_files(files, folders.data.get()));
     std::erase_if(backoff, [&](const auto& one) { return !plain.contains(one.first) || one.second <= env().now(); });
@@ -261,9 +262,9 @@ Result<CompressReport> compress_rotated(FileSystem& files, const std::filesystem
     for (const auto number : plain) {
         const bool is_due = number < manifest.back().number && !ANEL_TRY(ledger.output.is_expired(number)) &&
                             ledger.mark && ledger.mark->segment.value >= manifest.after(number).segment;
-        if (!is_due || backoff.contains(number) || !go_on()) continue;
+        if (!is_due || backoff.contains(number) || !should_continue()) continue;
         const auto begun = env().now();
-        const auto done = Compression{files, ledger, number, go_on}.run(waits_for_others);
+        const auto done = Compression{files, ledger, number, should_continue}.run(waits_for_others);
         if (done) report.archived.push_back(number);
         if (done || done.error().code == ErrorCode::cancelled) continue;
         // Ignore the error if the file was deleted while we were compressing it.

@@ -23,9 +23,9 @@ struct CompressReport {
 /// the newest file, because it will be retained longest, and skips files that another process is compressing. Fails if
 /// the folder or ledger cannot be opened.
 /// @param backoff  the retry times of files that have failed. Pass the same map to every call.
-/// @param go_on  called every few milliseconds; return false to cancel and leave the file unchanged
+/// @param should_continue  called every few milliseconds; return false to cancel and leave the file unchanged
 [[nodiscard]] Result<CompressReport> compress_rotated(
     FileSystem& files, const std::filesystem::path& folder, Backoff& backoff,
-    const std::function<bool()>& go_on = [] { return true; });
+    const std::function<bool()>& should_continue = [] { return true; });
 
 }  // namespace anel

@@ -21,15 +21,15 @@ inline constexpr std::uint64_t free_step_bytes = 4 << 20;
 inline bool free_in_steps(FileSystem& files, Descriptor file, const std::function<bool()>& pause, bool& waits) {
     constexpr int pauses_for_others = 120;
     if (!file.valid()) return true;
-    for (int pauses = 0; !files.has_alone(file.get()); ++pauses) {
+    for (int pauses = 0; !files.is_sole_opener(file.get()); ++pauses) {
         if (pauses == pauses_for_others) waits = false;
         if (errno != EAGAIN || !waits) return true;
         if (!pause()) return false;
     }
     const auto status = status_at(file.get(), "");
-    for (auto bytes = status && status->names == 0 ? status->bytes : 0; bytes > free_step_bytes;) {
+    for (auto bytes = status && status->link_count == 0 ? status->bytes : 0; bytes > free_step_bytes;) {
         bytes -= free_step_bytes;
-        if (files.shorten(file.get(), static_cast<off_t>(bytes)) != 0) break;
+        if (files.truncate(file.get(), static_cast<off_t>(bytes)) != 0) break;
         if (!pause()) return false;
     }
     return true;

@@ -12,7 +12,7 @@ int RemovedFiles::unlink(int folder, const char* name) {
     // Watch the file to find out when the kernel frees its space. Skip files with another hard link, because someone is
     // keeping them on purpose.
     int watch = -1;
-    if (status && status->names == 1) {
+    if (status && status->link_count == 1) {
         if (!watch_) watch_.emplace();
         watch = ::inotify_add_watch(watch_->descriptor(), fmt::format("/proc/self/fd/{}/{}", folder, name).c_str(),
                                     IN_DELETE_SELF | IN_DONT_FOLLOW);

@@ -233,13 +233,13 @@ void RetentionThread::publish(Seen seen) {
 void RetentionThread::make_word_indexes(const std::stop_token& stop) {
     if (Clock::now() < index_at_) return;
     index_at_ = Clock::now() + rest_max;
-    const auto go_on = [&] {
+    const auto should_continue = [&] {
         tend(stop);
         make_archives(stop);  // compression frees space, so it must not wait for a long indexing backlog
         return !stop.stop_requested();
     };
     indexer_.add(inventory_.take_unindexed());
-    examine(indexer_.run(inventory_.range().first, go_on));
+    examine(indexer_.run(inventory_.range().first, should_continue));
 }
 
 void RetentionThread::make_archives(const std::stop_token& stop) {

@@ -15,7 +15,7 @@
 
 namespace anel {
 
-FileNumbers WordIndexer::run(std::uint64_t first, const std::function<bool()>& go_on) {
+FileNumbers WordIndexer::run(std::uint64_t first, const std::function<bool()>& should_continue) {
     FileNumbers finished;
     if (due_.empty()) return finished;
     auto folders = open_folder_to_read(folder_);  // the retention thread reports any error
@@ -27,7 +27,7 @@ FileNumbers WordIndexer::run(std::uint64_t first, const std::function<bool()>& g
     }
     FolderReader reader{folder_};
     for (const auto file : std::exchange(due_, {})) {
-        (check(reader, *folders, file, go_on) ? finished : due_).insert(file);
+        (check(reader, *folders, file, should_continue) ? finished : due_).insert(file);
     }
     return finished;
 }
@@ -43,7 +43,7 @@ Result<void> WordIndexer::sweep(const Folders& folders, std::uint64_t first) {
 }
 
 bool WordIndexer::check(FolderReader& reader, const Folders& folders, std::uint64_t file,
-                        const std::function<bool()>& go_on) {
+                        const std::function<bool()>& should_continue) {
     if (const auto failed = failed_.find(file); failed != failed_.end() && env().now() < failed->second.retry_at)
         return false;
     const auto status_of_name = [&](const std::string& name) { return status_at(folders.data.get(), name.c_str()); };
@@ -61,8 +61,8 @@ bool WordIndexer::check(FolderReader& reader, const Folders& folders, std::uint6
     };
     // While the plain file exists, readers use it instead of the archive.
     if (status_of_name(rotated_name(file)) || done_[file] == version()) return true;
-    if (!go_on()) return false;
-    const auto indexed = index_one(reader, file, go_on);
+    if (!should_continue()) return false;
+    const auto indexed = index_one(reader, file, should_continue);
     if (indexed && *indexed) done_[file] = version();
     if (!indexed && indexed.error().fault != ReadFault::shutting_down && status_of_name(archive_name(file))) {
         back_off(file, fmt::format("{} has no word index, so searches read all of it: {}", archive_name(file),
@@ -71,7 +71,8 @@ bool WordIndexer::check(FolderReader& reader, const Folders& folders, std::uint6
     return indexed.value_or(false);
 }
 
-ReadResult<bool> WordIndexer::index_one(FolderReader& reader, std::uint64_t file, const std::function<bool()>& go_on) {
+ReadResult<bool> WordIndexer::index_one(FolderReader& reader, std::uint64_t file,
+                                        const std::function<bool()>& should_continue) {
     ANEL_TRY(reader.refresh());
     const auto& output = reader.output();
     // Skip files that the ledger does not manage.
@@ -102,7 +103,7 @@ ReadResult<bool> WordIndexer::index_one(FolderReader& reader, std::uint64_t file
         ANEL_TRY(made.append({part}));
         return {};
     };
-    const auto crc = ANEL_TRY(make_word_index(reader, file, go_on, append));
+    const auto crc = ANEL_TRY(make_word_index(reader, file, should_continue, append));
     ANEL_TRY(write_all(files_, made.fd(), {bytes_of(crc)}, 0, "words.write", word_index_name(file)));
     ANEL_TRY(made.replace(std::to_string(file)));
     return true;

@@ -23,9 +23,9 @@ public:
     /// Checks the scheduled files, newest first. Builds missing or unusable indexes, and deletes orphaned ones. A file
     /// that cannot be finished now stays scheduled. Each failure is logged once per file.
     /// @param first  the number of the oldest file in the manifest
-    /// @param go_on  called every few milliseconds; return false to cancel. It may call add().
+    /// @param should_continue  called every few milliseconds; return false to cancel. It may call add().
     /// @return the files that were finished
-    [[nodiscard]] FileNumbers run(std::uint64_t first, const std::function<bool()>& go_on);
+    [[nodiscard]] FileNumbers run(std::uint64_t first, const std::function<bool()>& should_continue);
 
 private:
     /// Changes whenever the archive or its index is replaced.
@@ -38,10 +38,10 @@ private:
     [[nodiscard]] Result<void> sweep(const Folders& folders, std::uint64_t first);
     /// @return whether the file is finished
     [[nodiscard]] bool check(FolderReader& reader, const Folders& folders, std::uint64_t file,
-                             const std::function<bool()>& go_on);
+                             const std::function<bool()>& should_continue);
     /// @return whether the archive has a usable index now
     [[nodiscard]] ReadResult<bool> index_one(FolderReader& reader, std::uint64_t file,
-                                             const std::function<bool()>& go_on);
+                                             const std::function<bool()>& should_continue);
     void back_off(std::uint64_t file, const std::string& why);
 
     FileSystem& files_;

@@ -16,7 +16,7 @@ constexpr unsigned polls_to_blame_links = 3 * ClusterHealth::polls_before_warnin
 
 }  // namespace
 
-void ClusterHealth::Stream::saw(const std::optional<LogReplicas>& status) {
+void ClusterHealth::Stream::observe(const std::optional<LogReplicas>& status) {
     const bool has_grown = status && std::exchange(last_position, status->last) < status->last;
     if (!status || !status->has_quorum()) {
         // A leader hears from no replica during a slow sync, but the stream cannot grow without a majority.
@@ -27,7 +27,7 @@ void ClusterHealth::Stream::saw(const std::optional<LogReplicas>& status) {
     const auto usual_lag = status->last == last.last ? 0 : lag_under_load;
     auto before = std::exchange(polls_behind, {});
     for (const auto& replica : status->replicas) {
-        if (replica.is_away || replica.lack > usual_lag) polls_behind[replica.server] = before[replica.server] + 1;
+        if (replica.is_away || replica.lag > usual_lag) polls_behind[replica.server] = before[replica.server] + 1;
     }
     last = *status;
 }
@@ -44,14 +44,14 @@ std::size_t ClusterHealth::Stream::copies() const {
     return 1 + static_cast<std::size_t>(current);
 }
 
-void ClusterHealth::saw(const std::optional<LogReplicas>& copies) {
+void ClusterHealth::observe(const std::optional<LogReplicas>& copies) {
     if (!log_.is_suspect() && keys_.polls_behind.empty()) {
         for (auto& server : servers_) server.error.clear();  // it must not be blamed for the next problem
     }
-    log_.saw(copies);
+    log_.observe(copies);
 }
 
-void ClusterHealth::saw(const std::vector<ServerHealth>& servers) {
+void ClusterHealth::observe(const std::vector<ServerHealth>& servers) {
     servers_ = servers;
     auto before = std::exchange(failed_logins_, {});
     std::optional<LogReplicas> keys;
@@ -61,7 +61,7 @@ void ClusterHealth::saw(const std::vector<ServerHealth>& servers) {
         else if (server.keys_hidden.empty()) has_asked = true;
         if (server.keys && !(keys && keys->has_quorum())) keys = server.keys;
     }
-    if (has_asked) keys_.saw(keys);
+    if (has_asked) keys_.observe(keys);
     else keys_ = {};
 }
 
@@ -69,12 +69,12 @@ bool ClusterHealth::suspects_servers() const {
     return log_.is_suspect() || keys_.is_suspect() || has_fewer_key_replicas() || !failed_logins_.empty();
 }
 
-void ClusterHealth::saw(Round durable) {
+void ClusterHealth::observe(Round durable) {
     if (std::exchange(durable_, durable) < durable) log_.failed_polls = 0;
 }
 
-void ClusterHealth::saw(const std::map<NodeId, NodeOutsideView>& outsiders, const std::set<NodeId>& unheard,
-                        const std::string& own_address, bool lacks_ring) {
+void ClusterHealth::observe(const std::map<NodeId, NodeOutsideView>& outsiders, const std::set<NodeId>& unheard,
+                            const std::string& own_address, bool lacks_ring) {
     std::erase_if(polls_unheard_, [&](const auto& one) { return !unheard.contains(one.first); });
     for (const auto node : unheard) ++polls_unheard_[node];
     auto before = std::exchange(polls_unreached_, {});

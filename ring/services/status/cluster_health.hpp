@@ -27,17 +27,17 @@ public:
         bool answers = false;    ///< whether it responds at that address
         bool reaches_us = true;  ///< false if it reports that it cannot reach this node
     };
-    void saw(const std::optional<LogReplicas>& copies);
+    void observe(const std::optional<LogReplicas>& copies);
     /// A new durable round proves that there is a working leader, even if it is too slow to answer our poll.
-    void saw(Round durable);
+    void observe(Round durable);
     /// Whether the last poll found a problem that the servers themselves might explain.
     [[nodiscard]] bool suspects_servers() const;
-    void saw(const std::vector<ServerHealth>& servers);
+    void observe(const std::vector<ServerHealth>& servers);
     /// @param unheard  nodes that are missing from our register, although they are members or an outsider lists them
     /// @param own_address  this node's advertised address
     /// @param lacks_ring  whether this node is rejecting clients because it is not in a ring
-    void saw(const std::map<NodeId, NodeOutsideView>& outsiders, const std::set<NodeId>& unheard,
-             const std::string& own_address, bool lacks_ring);
+    void observe(const std::map<NodeId, NodeOutsideView>& outsiders, const std::set<NodeId>& unheard,
+                 const std::string& own_address, bool lacks_ring);
 
     /// Each warning describes a problem and suggests a fix.
     [[nodiscard]] std::vector<std::string> warnings() const;
@@ -62,7 +62,7 @@ private:
         /// The number of consecutive polls in which each server was lagging or unreachable.
         std::map<std::string, unsigned> polls_behind;
 
-        void saw(const std::optional<LogReplicas>& status);
+        void observe(const std::optional<LogReplicas>& status);
         [[nodiscard]] bool has_leader() const { return failed_polls < polls_before_warning; }
         [[nodiscard]] bool is_suspect() const { return failed_polls > 0 || !polls_behind.empty() || lacks_server(); }
         [[nodiscard]] bool lacks_server() const { return last.replicas.size() + 1 < last.wanted; }

@@ -39,10 +39,10 @@ HealthMonitor::HealthMonitor(MonitorParts parts, AskReplicas ask_replicas, AskSe
 
 void HealthMonitor::poll(const std::stop_token& stop) {
     const auto before = health_.warnings();
-    health_.saw(ask_replicas_());
+    health_.observe(ask_replicas_());
     ask_servers();
     if (const auto report = ask_loop(stop)) {
-        health_.saw(report->node.durable);
+        health_.observe(report->node.durable);
         ask_outsiders(*report);
     }
     parts_.shown.update([this](ClusterHealth& shown) { shown = health_; });
@@ -67,7 +67,7 @@ void HealthMonitor::ask_servers() {
     if (servers_.valid()) {
         if (servers_.wait_for(std::chrono::seconds{0}) == std::future_status::timeout) return;
         const auto servers = servers_.get();
-        health_.saw(servers);
+        health_.observe(servers);
         for (const auto& server : servers) {
             if (!server.keys_hidden.empty() && !std::exchange(has_logged_permission_, true))
                 log_warning("{}", server.keys_hidden);
@@ -82,7 +82,7 @@ void HealthMonitor::ask_servers() {
 void HealthMonitor::ask_outsiders(const Report& report) {
     const auto own = report.living.find(parts_.self);
     // Skip the probes if this node has deregistered, because its peers no longer recognize it.
-    if (own == report.living.end()) return health_.saw({}, {}, {}, false);
+    if (own == report.living.end()) return health_.observe({}, {}, {}, false);
     std::set<NodeId> members;
     if (report.node.phase == Phase::operational && report.node.view) {
         for (const auto& member : report.node.view->members) members.insert(member.id);
@@ -101,7 +101,7 @@ void HealthMonitor::ask_outsiders(const Report& report) {
         unheard.merge(nodes_listed(metrics, "/living"));
     }
     std::erase_if(unheard, [&](NodeId node) { return report.living.contains(node); });
-    health_.saw(outsiders, unheard, own->second.nodes, report.node.readiness == Readiness::no_ring);
+    health_.observe(outsiders, unheard, own->second.nodes, report.node.readiness == Readiness::no_ring);
 }
 
 }  // namespace anel

@@ -16,7 +16,7 @@ constexpr std::size_t messages_shown = 10;
 Json message_json(const ParsedMessage& message) {
     Json json{{"sequence", message.sequence.value},
               {"node", message.node.value},
-              {"text", shortened_for_page(message.payload().value_or(""))}};
+              {"text", truncated_for_page(message.payload().value_or(""))}};
     // The timestamp is sent as a string, because JavaScript rounds large integers.
     if (message.client) json["timestamp"] = std::to_string(message.client->timestamp);
     return json;

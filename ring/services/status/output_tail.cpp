@@ -17,7 +17,7 @@ constexpr const char* ellipsis = "\u2026";
 
 }  // namespace
 
-std::string shortened_for_page(std::string_view text) {
+std::string truncated_for_page(std::string_view text) {
     if (text.size() <= line_bytes_max) return std::string{text};
     auto end = line_bytes_max;
     // Avoid splitting a UTF-8 character.
@@ -36,7 +36,7 @@ OutputTail read_output_tail(const std::string& path, std::size_t lines_max) {
     // Skip the first line, which may be partial, and any unterminated line at the end.
     std::size_t at = from == 0 ? 0 : text.find('\n') + 1;
     for (auto end = text.find('\n', at); end != std::string::npos; end = text.find('\n', at)) {
-        tail.lines.push_back(shortened_for_page(text.substr(at, end - at)));
+        tail.lines.push_back(truncated_for_page(text.substr(at, end - at)));
         at = end + 1;
     }
     if (tail.lines.size() > lines_max) {

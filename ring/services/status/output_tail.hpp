@@ -16,6 +16,6 @@ struct OutputTail {
 /// Reads only the last few KiB of the file.
 [[nodiscard]] OutputTail read_output_tail(const std::string& path, std::size_t lines_max);
 /// Truncates long text to a few hundred bytes, followed by an ellipsis.
-[[nodiscard]] std::string shortened_for_page(std::string_view text);
+[[nodiscard]] std::string truncated_for_page(std::string_view text);
 
 }  // namespace anel

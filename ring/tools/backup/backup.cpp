@@ -178,7 +178,7 @@ Result<BackupReport> create_backup(FileSystem& files, const Folders& original, c
     ANEL_TRY(release_if_complete(files, claimed));
     auto marker = ANEL_TRY(claim_target(files, claimed, unfinished_backup));
     // A network share cannot delete the marker while it is open, so hold the folder's lock in its place.
-    ANEL_TRY(take_folder_lock_alone(claimed.data.get(), claimed));
+    ANEL_TRY(take_exclusive_folder_lock(claimed.data.get(), claimed));
     marker = {};
     restrict_target(original, claimed);
     auto report = copy().and_then([&](BackupReport copied) -> Result<BackupReport> {

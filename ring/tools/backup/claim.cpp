@@ -43,7 +43,7 @@ Result<void> create_target(FileSystem& files, const std::filesystem::path& path,
 Result<Descriptor> claim_target(FileSystem& files, const Folders& target, std::string_view owner) {
     const auto path = target.path.string();
     const auto locked = ANEL_TRY(open_folder_to_read(target.path));
-    ANEL_TRY(take_folder_lock_alone(locked.data.get(), locked));
+    ANEL_TRY(take_exclusive_folder_lock(locked.data.get(), locked));
     auto names = ANEL_TRY(list_names(target.data.get(), path));
     std::erase_if(names, [](const auto& name) { return is_placeholder(name) || is_hidden_name(name); });
     // The ledger is copied first and deleted last. Output without a ledger is therefore the user's.

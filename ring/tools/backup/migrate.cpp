@@ -57,7 +57,7 @@ Result<MigrationReport> migrate(const std::filesystem::path& folder, const std::
                                 const Progress& progress) {
     FileSystem files;
     const auto locked = ANEL_TRY(open_folder_to_read(folder));
-    ANEL_TRY(take_folder_lock_alone(locked.data.get(), locked));
+    ANEL_TRY(take_exclusive_folder_lock(locked.data.get(), locked));
     ANEL_TRY(check_not_closed(locked));
     const auto source = ANEL_TRY(open_to_read(files, folder));
     for (const auto& target : targets) ANEL_TRY(add_target_folder(target));

@@ -40,7 +40,7 @@ Descriptor open_entry(int folder, const std::string& name) {
 struct Visitor {
     struct stat owner{};
     const Visit& visit;
-    bool trusts_name_count = are_hard_links_protected();
+    bool trusts_link_count = are_hard_links_protected();
 
     /// Walks the tree, visiting each folder after its contents. If a folder were chowned first, its new owner could
     /// swap its entries during the walk.
@@ -56,7 +56,7 @@ struct Visitor {
                 walk(open_entry(file, name).get(), status, is_restored && is_closed_to_others(status));
         }
         if (status.st_uid != 0 || !(is_folder || (S_ISREG(status.st_mode) && status.st_nlink == 1))) return;
-        visit(file, owner, may_give && (is_folder || trusts_name_count || is_closed_to_others(parent)));
+        visit(file, owner, may_give && (is_folder || trusts_link_count || is_closed_to_others(parent)));
     }
 };
 

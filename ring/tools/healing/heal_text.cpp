@@ -32,7 +32,7 @@ Result<void> for_each_part(const Healing& healing, const OutputFile& file,
     return {};
 }
 
-void report_lack(const Healing& healing, const std::string& name, const OutputFile& file, const TextPart& part) {
+void report_unhealable(const Healing& healing, const std::string& name, const OutputFile& file, const TextPart& part) {
     const auto what = part.entry && part.entry->count > 0
                           ? sequences_text(part.entry->first, part.entry->last())
                           : fmt::format("bytes {} to {}", part.bytes.begin - file.base, part.bytes.end - file.base);
@@ -43,10 +43,10 @@ void report_lack(const Healing& healing, const std::string& name, const OutputFi
 
 /// What one output file lacks or has wrong.
 struct Damage {
-    std::vector<ByteRange> ranges;  ///< what the source can supply, in ascending order
-    std::optional<TextPart> lack;   ///< the first damaged part that it cannot supply
-    std::vector<bool> is_intact;    ///< for each part, whether it will match its checksum after healing
-    bool replaces_gap = false;      ///< some range is not a round's messages
+    std::vector<ByteRange> ranges;       ///< what the source can supply, in ascending order
+    std::optional<TextPart> unhealable;  ///< the first damaged part that it cannot supply
+    std::vector<bool> is_intact;         ///< for each part, whether it will match its checksum after healing
+    bool replaces_gap = false;           ///< some range is not a round's messages
 };
 
 /// Compares both copies with the checksums.
@@ -68,7 +68,7 @@ Result<Damage> find_damage(const Healing& healing, const OutputFile& file, std::
         // Never write past missing text. The hole would hide the loss from later checks.
         if (part.bytes.begin > end || !theirs.has(part)) {
             damage.is_intact.back() = false;
-            if (!damage.lack) damage.lack = part;
+            if (!damage.unhealable) damage.unhealable = part;
             return {};
         }
         damage.replaces_gap = damage.replaces_gap || !part.entry || part.entry->count == 0;
@@ -94,8 +94,8 @@ public:
             if (settings.compress != Compress::off) name_ = archive_name(file_.number);
         }
         damage_ = ANEL_TRY(find_damage(healing_, file_));
-        if (damage_.lack && !ANEL_TRY(is_gone())) report_lack(healing_, name_, file_, *damage_.lack);
-        if (damage_.ranges.empty() && (damage_.lack || (!is_missing_ && !has_extra()))) return {};
+        if (damage_.unhealable && !ANEL_TRY(is_gone())) report_unhealable(healing_, name_, file_, *damage_.unhealable);
+        if (damage_.ranges.empty() && (damage_.unhealable || (!is_missing_ && !has_extra()))) return {};
         const auto healed = healing_.options.dry_run ? true : replace();
         if (!healed && ANEL_TRY(is_gone())) return {};
         if (ANEL_TRY(healed)) healing_.report.healed.push_back(name_);
@@ -125,7 +125,7 @@ private:
         ANEL_TRY(check_copy(copy.fd()));
         // Keep the original unless checksums prove that the copy has everything of value. A gap's checksum does not,
         // because it may describe an accepted loss. A round that the copy lacks may have moved within the original.
-        if (!is_missing_ && (has_extra() || damage_.replaces_gap || damage_.lack))
+        if (!is_missing_ && (has_extra() || damage_.replaces_gap || damage_.unhealable))
             ANEL_TRY(set_aside(files_, healing_.view.folders, name_));
         if (!healing_.is_backup) return is_missing_ ? fill_gap(copy) : exchange(copy);
         // A network share can neither exchange two files nor replace one that is open.
@@ -241,7 +241,8 @@ Result<void> heal_in_place(const Healing& healing, const OutputFile& file) {
         ANEL_TRY(writer.make_durable(file.base));
     }
     if (!damage.ranges.empty()) healing.report.healed.push_back(name);
-    if (damage.lack && !ANEL_TRY(healing.output.is_removed(file))) report_lack(healing, name, file, *damage.lack);
+    if (damage.unhealable && !ANEL_TRY(healing.output.is_removed(file)))
+        report_unhealable(healing, name, file, *damage.unhealable);
     return {};
 }
 

@@ -77,7 +77,7 @@ class Story:
         self.shown, self.over = False, False
         self.begun = {}  # by node: the note of a step at the ledger that has not ended
         self.peers, self.lines = {}, {}
-        self.under_way, self.spans = [], {}
+        self.in_flight, self.spans = [], {}
         self.said, self.hops = set(), {}  # what the picture has already, and every token; the highest hop a node saw
         for event in events:
             if not self.over:
@@ -116,12 +116,12 @@ class Story:
         arrow = Arrow(lane, to, self.row(event), label, kind) if self.shown and not is_repeat else None
         if arrow:
             self.items.append(arrow)
-        self.under_way.append((lane, to, key, arrow))
+        self.in_flight.append((lane, to, key, arrow))
 
     def receive(self, event, lane, from_, key):
-        for index, (sender, to, what, arrow) in enumerate(self.under_way):
+        for index, (sender, to, what, arrow) in enumerate(self.in_flight):
             if (sender, to, what) == (from_, lane, key):
-                del self.under_way[index]
+                del self.in_flight[index]
                 if arrow and self.shown:
                     arrow.end = self.row(event)
                 return

@@ -69,8 +69,8 @@ class Player(World):
             case "reject", sequence, code:
                 self.step(wire.decode(msgpack.packb([1, "reject", "tea", int(sequence), code, "why"])))
             case ["accept" | "drop" | "leave" | "byed" | "give_up"]:
-                self.step({"accept": Accepted(), "drop": Disconnected("gone"), "leave": Leave(), "byed": wire.Byed("tea"),
-                           "give_up": Abandon(session.reason_code, "gave up")}[verb], link)
+                self.step({"accept": Accepted(), "drop": Disconnected("gone"), "leave": Leave(),
+                           "byed": wire.ByeReply("tea"), "give_up": Abandon(session.reason_code, "gave up")}[verb], link)
             case "silence", milliseconds:
                 end = self.now + int(milliseconds) / 1000
                 while self.now < end:

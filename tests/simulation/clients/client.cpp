@@ -329,7 +329,7 @@ void Client::on(const Reject& reject) {
             throw Violation{
                 fmt::format("{}: a good request was refused: {} {}", id_, name_of(reject.code), reject.text)};
         case RejectCode::conflict:
-        case RejectCode::session_retired: return go_on_anew(reject.sequence);
+        case RejectCode::session_retired: return start_new_session(reject.sequence);
         case RejectCode::gap:
         case RejectCode::hello_first: return hello();
         case RejectCode::busy:
@@ -347,7 +347,7 @@ void Client::on(const Reject& reject) {
 /// The session is over. What became of the messages that were pushed is unknown, and they are given up; but where a
 /// push was refused, all that was written is acked by now, and the rest goes out once more.
 /// @param unwritten  the first number that is not written; 0: a hello was refused
-void Client::go_on_anew(ClientSequence unwritten) {
+void Client::start_new_session(ClientSequence unwritten) {
     const std::size_t pushed = may_push();
     if ((unwritten.value == 0 || probing_) && pushed > 0) {
         world_.count("messages given up");
@@ -361,8 +361,8 @@ void Client::go_on_anew(ClientSequence unwritten) {
     new_instance();
 }
 
-void Client::on(const Byed& byed) {
-    if (byed.client_id != id_) throw Violation{"a bye for another client"};
+void Client::on(const ByeReply& bye_reply) {
+    if (bye_reply.client_id != id_) throw Violation{"a bye for another client"};
     if (!leaving_) return;
     judge_.bye_confirmed(id_, instance_);
     world_.count("byes answered");

@@ -49,7 +49,7 @@ private:
     void new_instance();
     void take_over();
     void settle_in_doubt(const Welcome& welcome);
-    void go_on_anew(ClientSequence unwritten);
+    void start_new_session(ClientSequence unwritten);
     [[nodiscard]] std::size_t may_push() const;
     void connect();
     void hello();
@@ -69,7 +69,7 @@ private:
     void on(const Ack& ack);
     void on(const Busy& busy);
     void on(const Reject& reject);
-    void on(const Byed& byed);
+    void on(const ByeReply& bye_reply);
     void on(const NodesReply&) { throw Violation{"nobody asked for nodes"}; }
     void on(const TextOk&) { throw Violation{"a client of msgpack was answered in plain text"}; }
     void on(const TextError&) { throw Violation{"a client of msgpack was answered in plain text"}; }

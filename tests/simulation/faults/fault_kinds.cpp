@@ -54,7 +54,7 @@ std::string_view name_of(Fault fault) {
         case Fault::fenced: return "fenced";
         case Fault::number_relinked: return "trimmed number linked again";
         case Fault::rotated: return "rotated";
-        case Fault::output_goes_on: return "output goes on in a new file";
+        case Fault::output_continues: return "output goes on in a new file";
         case Fault::trimmed: return "trimmed";
         case Fault::overtaken_by_trimming: return "overtaken by trimming";
         case Fault::segment_used_again: return "segment used again";

@@ -62,7 +62,7 @@ enum class Fault : std::size_t {
     fenced,
     number_relinked,
     rotated,
-    output_goes_on,
+    output_continues,
     trimmed,
     overtaken_by_trimming,
     segment_used_again,

@@ -42,7 +42,7 @@ Bytes HostileClient::bad_frame() {
 }
 
 void HostileClient::heard(const ClientReply& reply) {
-    if (std::holds_alternative<Ack>(reply) || std::holds_alternative<Byed>(reply) ||
+    if (std::holds_alternative<Ack>(reply) || std::holds_alternative<ByeReply>(reply) ||
         std::holds_alternative<TextOk>(reply) || std::holds_alternative<Welcome>(reply)) {
         throw Violation{"the hostile client got a reply that only a valid request should get"};
     }

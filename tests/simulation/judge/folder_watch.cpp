@@ -99,7 +99,7 @@ void FolderWatch::pruned(std::uint64_t number) {
 /// Counts notable events, to show that the simulation actually exercises them.
 void FolderWatch::count_events(const FileCall& call, const SharedFile& folder) {
     if (call.kind == FileCall::rename && std::string_view{call.name} == "output.txt") {
-        world_.strike(Fault::output_goes_on);
+        world_.strike(Fault::output_continues);
     }
     if (call.kind == FileCall::unlink && std::string_view{call.name}.starts_with("manifest.")) {
         world_.strike(Fault::manifest_trimmed);

@@ -243,7 +243,7 @@ std::int64_t Disk::perform(const FileCall& call, const std::function<std::int64_
             ANEL_ASSERT(at == offset + static_cast<std::size_t>(result));
             break;
         }
-        case FileCall::shorten:
+        case FileCall::truncate:
             if (offset < file->bytes.size()) mark_dirty(*file, offset, file->bytes.size());
             file->bytes.resize(offset);
             file->stuck.erase(file->stuck.lower_bound(sectors_for(offset)), file->stuck.end());

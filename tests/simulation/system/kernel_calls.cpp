@@ -19,7 +19,7 @@ bool is_sync(const FileCall& call) { return call.kind == FileCall::sync || call.
 /// Whether other processes can see what the call does.
 bool is_change(const FileCall& call) {
     return call.kind == FileCall::write || call.kind == FileCall::exchange || call.kind == FileCall::link ||
-           call.kind == FileCall::unlink || call.kind == FileCall::rename || call.kind == FileCall::shorten;
+           call.kind == FileCall::unlink || call.kind == FileCall::rename || call.kind == FileCall::truncate;
 }
 
 std::string describe_call(const FileCall& call, const std::string& file) {
@@ -34,7 +34,7 @@ std::string describe_call(const FileCall& call, const std::string& file) {
         case FileCall::write: return fmt::format("write {}, {} bytes at {}", file, bytes_to_write(call), call.offset);
         case FileCall::reserve:
         case FileCall::extend: return fmt::format("reserve {}, {} bytes at {}", file, call.bytes, call.offset);
-        case FileCall::shorten: return fmt::format("shorten {} to {}", file, call.offset);
+        case FileCall::truncate: return fmt::format("shorten {} to {}", file, call.offset);
         case FileCall::sync: return "sync " + file;
         case FileCall::sync_all: return "sync everything";
         case FileCall::link: return "link " + path;

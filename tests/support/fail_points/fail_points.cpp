@@ -15,7 +15,7 @@
 namespace anel::fail_points {
 namespace {
 
-enum class Kind { stop, exit, error, shorten };
+enum class Kind { stop, exit, error, short_write };
 struct Entry {
     Kind kind = Kind::stop;
     int error = 0;
@@ -42,7 +42,7 @@ std::optional<Entry> parse_action(std::string_view text) {
     static const std::map<std::string_view, std::pair<Kind, int>> actions{
         {"stop", {Kind::stop, 0}},
         {"exit", {Kind::exit, 0}},
-        {"short", {Kind::shorten, 0}},
+        {"short", {Kind::short_write, 0}},
         {"error:ENOSPC", {Kind::error, ENOSPC}},
         {"error:EDQUOT", {Kind::error, EDQUOT}},
         {"error:EIO", {Kind::error, EIO}},
@@ -72,8 +72,8 @@ Effect reach(std::string_view name) {
                 ::_exit(77);
             }
             return {};
-        case Kind::error: return {.error = hit >= entry.at ? entry.error : 0, .shorten = false};
-        case Kind::shorten: return {.error = 0, .shorten = hit >= entry.at};
+        case Kind::error: return {.error = hit >= entry.at ? entry.error : 0, .short_write = false};
+        case Kind::short_write: return {.error = 0, .short_write = hit >= entry.at};
     }
     return {};
 }

@@ -150,7 +150,8 @@ BOOST_AUTO_TEST_CASE(close_fails_if_it_cannot_tell_whether_a_message_was_stored)
 }
 
 BOOST_AUTO_TEST_CASE(close_reports_whether_the_bye_is_durable) {
-    for (const auto& answer : std::vector<ClientReply>{Byed{"tea"}, Reject{"tea", {0}, RejectCode::conflict, "why"}}) {
+    for (const auto& answer :
+         std::vector<ClientReply>{ByeReply{"tea"}, Reject{"tea", {0}, RejectCode::conflict, "why"}}) {
         auto client = Client::open(wanted).value();
         BOOST_REQUIRE(client.post("a", 1));
         auto closed =
@@ -159,7 +160,7 @@ BOOST_AUTO_TEST_CASE(close_reports_whether_the_bye_is_durable) {
         node.ack(1);
         node.await<ByeRequest>();
         node.say(answer);
-        BOOST_TEST(testing::await_value(closed) == std::holds_alternative<Byed>(answer));
+        BOOST_TEST(testing::await_value(closed) == std::holds_alternative<ByeReply>(answer));
     }
 }
 

@@ -75,7 +75,7 @@ private:
         else if (verb == "busy") note(world_.reply(Busy{"tea", {step.number(1)}, step.number(2)}));
         else if (verb == "reject") reject(step);
         else if (verb == "leave") note(world_.step(LeaveRequested{}));
-        else if (verb == "byed") note(world_.reply(Byed{"tea"}));
+        else if (verb == "byed") note(world_.reply(ByeReply{"tea"}));
         else if (verb == "give_up") give_up();
         else if (verb != "connect" && verb != "nodes") log_.push_back(answer(step));
     }

@@ -213,7 +213,7 @@ BOOST_AUTO_TEST_CASE(our_parser_accepts_a_mutated_reply_only_if_it_is_valid_msgp
     const std::vector<Bytes> replies{encode(ClientReply{Welcome{"id", {1}, {2}, {}}}),
                                      encode(ClientReply{Ack{"id", {1}, {2}, {3}}}),
                                      encode(ClientReply{Busy{"id", {1}, 5}}),
-                                     encode(ClientReply{Byed{"id"}}),
+                                     encode(ClientReply{ByeReply{"id"}}),
                                      encode(ClientReply{NodesReply{{1}, {"a:1"}}}),
                                      encode(ClientReply{Reject{"id", {1}, RejectCode::gap, "why"}})};
     for (int turn = 0; turn < 50'000; ++turn) {

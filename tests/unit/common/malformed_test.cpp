@@ -167,7 +167,7 @@ BOOST_AUTO_TEST_CASE(a_decoding_error_identifies_the_client_as_far_as_possible) 
 BOOST_AUTO_TEST_CASE(truncated_overlong_and_malformed_replies_are_rejected) {
     for (const auto& reply : std::vector<ClientReply>{Welcome{"id", {1}, {2}, {}}, Welcome{"id", {1}, {2}, {}, {3}},
                                                       Ack{"id", {1}, {2}, {3}}, Busy{"id", {1}, 5},
-                                                      Reject{"id", {1}, RejectCode::gap, "why"}, Byed{"id"},
+                                                      Reject{"id", {1}, RejectCode::gap, "why"}, ByeReply{"id"},
                                                       StatusReply{"{}"}, NodesReply{{1}, {"a:1"}}}) {
         const auto bytes = encode(reply);
         for (std::size_t length = 0; length < bytes.size(); ++length)
@@ -196,7 +196,7 @@ BOOST_AUTO_TEST_CASE(reply_fields_from_a_newer_release_are_ignored) {
     Ack ack{"id", {1}, {2}, {3}};
     ack.holder = "a:1";
     for (const auto& reply : std::vector<ClientReply>{Welcome{"id", {1}, {2}, {}, {3}}, ack, Busy{"id", {1}, 5},
-                                                      Reject{"id", {1}, RejectCode::gap, "why"}, Byed{"id"},
+                                                      Reject{"id", {1}, RejectCode::gap, "why"}, ByeReply{"id"},
                                                       StatusReply{"{}"}, NodesReply{{1}, {"a:1"}}}) {
         auto frame = std::string{as_text(encode(reply))} + "\x07\x81\xa1x\x92\xc0\xc3";  // 7, {"x": [nil, true]}
         frame[0] = static_cast<char>(frame[0] + 2);

@@ -118,7 +118,7 @@ BOOST_AUTO_TEST_CASE(every_reply_round_trips) {
         check_reply(Ack{id, {UINT64_MAX}, {9}, {9}, {{{dice.number() | 1U}, 1 + dice.roll(70'000)}, {{9}, 1}}});
         check_reply(Busy{id, {dice.number()}, dice.number()});
         check_reply(Reject{id, {dice.number()}, all_codes[dice.roll(std::size(all_codes))], text});
-        check_reply(Byed{id});
+        check_reply(ByeReply{id});
         check_reply(NodesReply{{UINT64_MAX}, {id, "[::1]:5000"}});
         check_reply(StatusReply{text});
     }

@@ -165,7 +165,7 @@ BOOST_FIXTURE_TEST_CASE(a_full_table_with_no_idle_session_rejects_hellos_until_a
     BOOST_TEST((only_reply<Reject>().code == RejectCode::hello_first));
     arrive("b", bye("b", 7));
     run();
-    BOOST_TEST(take_replies_of<Byed>().size() == 1U);
+    BOOST_TEST(take_replies_of<ByeReply>().size() == 1U);
     open_session("d", "d", 7);
     BOOST_TEST(context.sessions.size() == few_sessions);
 }
@@ -202,13 +202,13 @@ BOOST_AUTO_TEST_CASE(memory_stays_bounded_with_ten_times_more_client_ids_than_se
     std::size_t most_sessions = 0;
     std::size_t welcomed = 0;
     std::size_t acked = 0;
-    std::size_t byed = 0;
+    std::size_t bye_replies = 0;
     const auto turn = [&] {
         fixture.run();
         for (const auto& said : fixture.take_replies()) {
             welcomed += std::holds_alternative<Welcome>(said.reply) ? 1 : 0;
             acked += std::holds_alternative<Ack>(said.reply) ? 1 : 0;
-            byed += std::holds_alternative<Byed>(said.reply) ? 1 : 0;
+            bye_replies += std::holds_alternative<ByeReply>(said.reply) ? 1 : 0;
         }
         fixture.context.actions.clear();
         fixture.actions_read = 0;
@@ -233,7 +233,7 @@ BOOST_AUTO_TEST_CASE(memory_stays_bounded_with_ten_times_more_client_ids_than_se
     }
     BOOST_TEST(welcomed == ids);
     BOOST_TEST(acked == ids);
-    BOOST_TEST(byed == ids / 2);
+    BOOST_TEST(bye_replies == ids / 2);
     BOOST_TEST(most_known <= config.clients);
     BOOST_TEST(most_sessions <= config.sessions);
     BOOST_TEST(most_sessions > config.sessions / 2);  // the limit was in the way of somebody

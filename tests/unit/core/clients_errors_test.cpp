@@ -34,15 +34,15 @@ BOOST_AUTO_TEST_CASE(a_push_and_a_bye_in_the_same_bid_are_both_acked) {
     fixture.arrive("c", bye("id", 7));
     fixture.run();
     bool acked = false;
-    bool byed = false;
+    bool has_bye_reply = false;
     for (const auto& reply : fixture.take_replies()) {
         acked |= std::holds_alternative<Ack>(reply.reply);
-        byed |= std::holds_alternative<Byed>(reply.reply);
+        has_bye_reply |= std::holds_alternative<ByeReply>(reply.reply);
         BOOST_TEST(!std::holds_alternative<Reject>(reply.reply));
     }
     BOOST_TEST(fixture.context.tip.sequence.value == 1U);  // it is in the file, so no answer may say that it is not
     BOOST_TEST(acked);
-    BOOST_TEST(byed);
+    BOOST_TEST(has_bye_reply);
 }
 
 BOOST_AUTO_TEST_CASE(a_batch_that_is_decided_after_a_no_ring_reject_does_not_block_later_batches) {

@@ -344,7 +344,7 @@ BOOST_AUTO_TEST_CASE(a_bye_ends_the_session_and_is_confirmed_once_it_is_durable)
     fixture.round();
     BOOST_TEST(fixture.has_no_replies());
     fixture.make_durable();
-    BOOST_TEST((fixture.only_reply<Byed>() == Byed{"id"}));
+    BOOST_TEST((fixture.only_reply<ByeReply>() == ByeReply{"id"}));
     BOOST_TEST(!fixture.context.sessions.find("id"));
     fixture.arrive("c", push("id", 7, 1, {"x"}));
     BOOST_TEST((fixture.only_reply<Reject>().code == RejectCode::hello_first));

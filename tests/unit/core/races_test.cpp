@@ -30,7 +30,7 @@ std::uint64_t parked_at(const SmallRing& ring) {
 }
 
 template <class Kind>
-std::size_t under_way(const SmallRing& ring) {
+std::size_t count_in_flight(const SmallRing& ring) {
     std::size_t count = 0;
     for (const auto& in_flight : ring.in_flight) {
         const auto* control = std::get_if<ControlArrived>(&in_flight.input);

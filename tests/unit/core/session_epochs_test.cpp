@@ -116,7 +116,7 @@ BOOST_AUTO_TEST_CASE(a_client_may_start_a_new_session_on_the_same_connection_aft
     fixture.open_session("c", "id", 7);
     fixture.arrive("c", bye("id", 7));
     fixture.run();
-    BOOST_TEST((fixture.only_reply<Byed>() == Byed{"id"}));
+    BOOST_TEST((fixture.only_reply<ByeReply>() == ByeReply{"id"}));
     fixture.open_session("c", "id", 7);
 }
 

@@ -51,7 +51,7 @@ BOOST_AUTO_TEST_CASE(a_bye_with_a_negative_instance_ends_the_session) {
                               "bye\xc4\x03tea\xfb"));
     bid_by(fixture);
     fixture.make_durable();
-    BOOST_TEST((fixture.only_reply<Byed>() == Byed{"tea"}));
+    BOOST_TEST((fixture.only_reply<ByeReply>() == ByeReply{"tea"}));
 }
 
 BOOST_AUTO_TEST_SUITE_END()

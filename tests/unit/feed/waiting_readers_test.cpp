@@ -12,7 +12,7 @@ BOOST_AUTO_TEST_SUITE(waiting_readers)
 
 namespace {
 
-constexpr auto plenty = limits::feed_bytes_under_way_max;
+constexpr auto plenty = limits::feed_bytes_in_flight_max;
 
 /// Answers are told as text: "a:100 " is at most 100 bytes for reader a, and "b:removed " a refusal of b.
 std::string told(const Refusal& refusal) {
@@ -204,13 +204,13 @@ BOOST_FIXTURE_TEST_CASE(responses_grow_only_for_a_distant_prompt_reader_while_th
         now += std::chrono::milliseconds{milliseconds};
         in_flight[Sender::at("b")] = used;
         must_ask("a", 10, UINT64_MAX);
-        return std::stoi(due(30, limits::feed_bytes_under_way_max - used).substr(2)) / 1024;
+        return std::stoi(due(30, limits::feed_bytes_in_flight_max - used).substr(2)) / 1024;
     };
     for (const int pause : {1, 1, 500, 500}) BOOST_TEST(kib_after(pause) == 256);
     for (const int kib : {512, 1024, 2048, 4096, 4096}) BOOST_TEST(kib_after(20) == kib);
     BOOST_TEST(kib_after(500) == 256);
     BOOST_TEST(kib_after(20) == 512);
-    BOOST_TEST(kib_after(20, limits::feed_bytes_under_way_max / 8) == 256);
+    BOOST_TEST(kib_after(20, limits::feed_bytes_in_flight_max / 8) == 256);
 }
 
 BOOST_FIXTURE_TEST_CASE(a_search_does_not_run_while_there_is_no_capacity_for_its_response, WaitingReadersFixture) {

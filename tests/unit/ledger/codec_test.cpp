@@ -138,7 +138,7 @@ BOOST_AUTO_TEST_CASE(invalid_fail_point_specifications_are_refused) {
     }
     BOOST_TEST(fail_points::arm("a=stop@3,b=error:EIO,c=short").has_value());
     BOOST_TEST(fail_points::pass("b").error == EIO);
-    BOOST_TEST(fail_points::pass("c").shorten);
+    BOOST_TEST(fail_points::pass("c").short_write);
     BOOST_TEST(fail_points::arm("").has_value());
     BOOST_TEST(fail_points::pass("b").error == 0);
 }

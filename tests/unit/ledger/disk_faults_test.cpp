@@ -118,18 +118,18 @@ private:
     }
     bool durable() {
         node_->sync(segment_, {fixture_.model.rounds()}, false);
-        std::optional<bool> goes_on;
+        std::optional<bool> can_continue;
         testing::wait_until([&] {
             if (sync_failed_) {
-                goes_on = ended(sync_error_);
+                can_continue = ended(sync_error_);
             } else if (auto words = node_->segment_state(segment_); !words) {
-                goes_on = ended(words.error());
+                can_continue = ended(words.error());
             } else if (words->durable.value == fixture_.model.rounds()) {
-                goes_on = true;
+                can_continue = true;
             }
-            return goes_on.has_value();
+            return can_continue.has_value();
         });
-        return goes_on.value();
+        return can_continue.value();
     }
     bool checkpoint() {
         node_->checkpoint(fixture_.model.snapshot());

@@ -26,7 +26,7 @@ public:
 
     void run() {
         first_epoch();
-        goes_on_while_disks_are_busy();
+        continues_while_disks_are_busy();
         fenced();
         restarted();
         uses_a_file_again();
@@ -50,7 +50,7 @@ private:
         say("two");
         sync();
     }
-    void goes_on_while_disks_are_busy() {
+    void continues_while_disks_are_busy() {
         say("one");
         disk_.hold(".anel/journal/1");
         node_->sync(segment_, {fixture_.model.rounds()}, false);

@@ -66,8 +66,9 @@ AuditReport must_be_clean(const Folder& folder) {
     BOOST_TEST(!report->difference, report->difference.value_or(""));
     return *report;
 }
-/// A new epoch writes one more round behind what there is.
-void go_on(const Folder& folder, std::uint64_t round, const std::string& before, std::optional<BootId> boot_id = {}) {
+/// Starts a new epoch, which appends one more round.
+void write_next_round(const Folder& folder, std::uint64_t round, const std::string& before,
+                      std::optional<BootId> boot_id = {}) {
     auto options = options_for(folder);
     options.boot = boot_id;
     auto ledger = must_open(options);
@@ -132,7 +133,7 @@ BOOST_AUTO_TEST_CASE(repairing_an_intact_folder_does_nothing) {
         BOOST_TEST(describe(report, options_of(folder, mode)).back() == "nothing to do");
     }
     BOOST_TEST(!fs::exists(folder.path() / ".anel.old-1"));
-    go_on(folder, 5, long_output());
+    write_next_round(folder, 5, long_output());
 }
 
 BOOST_AUTO_TEST_CASE(a_repair_restores_text_from_the_journal_and_reports_the_bytes) {
@@ -153,7 +154,7 @@ BOOST_AUTO_TEST_CASE(a_repair_restores_text_from_the_journal_and_reports_the_byt
     BOOST_TEST((report.ranges(differs) == dry->ranges(differs)));
     BOOST_TEST(!report.needs_adoption());
     BOOST_TEST((folder.output() == long_output()));
-    go_on(folder, 5, long_output());
+    write_next_round(folder, 5, long_output());
 }
 
 BOOST_AUTO_TEST_CASE(a_repair_and_a_node_cannot_run_at_the_same_time) {
@@ -171,7 +172,7 @@ BOOST_AUTO_TEST_CASE(a_repair_and_a_node_cannot_run_at_the_same_time) {
     }
     static_cast<void>(must_repair(folder));
     auto folders = open_data_folder(folder.path(), std::nullopt);
-    BOOST_REQUIRE(take_folder_lock_alone(folders->data.get(), *folders).has_value());
+    BOOST_REQUIRE(take_exclusive_folder_lock(folders->data.get(), *folders).has_value());
     const auto error = refusal(folder);
     BOOST_TEST((error.code == ErrorCode::folder_unusable));
     BOOST_TEST(error.message().find("anel repair or migrate is running") != std::string::npos, error.message());
@@ -195,9 +196,9 @@ BOOST_AUTO_TEST_CASE(an_adopted_copy_of_a_folder_continues_its_sequence_numbers)
     BOOST_TEST(fs::exists(copy.path() / ".anel.old-1/ledger"));
     BOOST_TEST(must_be_clean(copy).adopted_bytes == long_output().size());
     BOOST_TEST(!must_repair(copy, RepairMode::adopt).adopted);
-    go_on(copy, 5, long_output());
+    write_next_round(copy, 5, long_output());
     // The original is not touched by that, and goes on by itself.
-    go_on(original, 5, long_output());
+    write_next_round(original, 5, long_output());
 }
 
 BOOST_AUTO_TEST_CASE(a_repair_can_accept_edits_of_text_older_than_the_journal) {
@@ -216,7 +217,7 @@ BOOST_AUTO_TEST_CASE(a_repair_can_accept_edits_of_text_older_than_the_journal) {
     BOOST_TEST(report.adopted);
     must_be_clean(folder);
     text.replace(700'000, 6, "edited");
-    go_on(folder, 5, text);
+    write_next_round(folder, 5, text);
     put(folder, 700'000, "again!");
     BOOST_TEST(audit(folder.path())->difference->starts_with("output.txt was changed in bytes 600082 to 1200164"));
     BOOST_TEST((must_repair(folder).ranges(changed) == std::vector<ByteRange>{{third / 3, 2 * third / 3}}));
@@ -240,7 +241,7 @@ BOOST_AUTO_TEST_CASE(a_repair_replaces_permanently_lost_text_with_spaces) {
     text.replace(1'000'000, begin - 1'000'000, std::string(begin - 1'000'001, ' ') + "\n");
     BOOST_TEST((folder.output() == text));
     must_be_clean(folder);
-    go_on(folder, 5, text);
+    write_next_round(folder, 5, text);
 }
 
 BOOST_AUTO_TEST_CASE(a_repair_recreates_a_missing_output_if_the_journal_has_all_of_it) {
@@ -260,7 +261,7 @@ BOOST_AUTO_TEST_CASE(a_repair_recreates_a_missing_output_if_the_journal_has_all_
     const auto report = must_repair(folder, RepairMode::adopt);
     BOOST_TEST(report.ranges(lost).empty());
     BOOST_TEST(folder.output() == text_of(1) + text_of(2));
-    go_on(folder, 3, text_of(1) + text_of(2));
+    write_next_round(folder, 3, text_of(1) + text_of(2));
 }
 
 BOOST_AUTO_TEST_CASE(a_repair_keeps_output_text_that_is_newer_than_a_restored_ledger) {
@@ -273,8 +274,8 @@ BOOST_AUTO_TEST_CASE(a_repair_keeps_output_text_that_is_newer_than_a_restored_le
         BOOST_TEST((report.ranges(trailing) == std::vector{ByteRange{long_output().size(), before.size()}}));
         const auto whole = before + (end.empty() ? "\n" : "");
         BOOST_TEST(folder.output() == whole);
-        go_on(folder, 5, whole);
-        go_on(folder, 6, whole + text_of(5, "b"));
+        write_next_round(folder, 5, whole);
+        write_next_round(folder, 6, whole + text_of(5, "b"));
     }
 }
 
@@ -293,7 +294,7 @@ BOOST_AUTO_TEST_CASE(a_second_adoption_preserves_the_text_that_the_first_one_kep
             BOOST_TEST(report->adopted);
             BOOST_TEST(folder.output() == before);
         }
-        go_on(folder, 5, before, later);
+        write_next_round(folder, 5, before, later);
     }
 }
 
@@ -315,7 +316,7 @@ BOOST_AUTO_TEST_CASE(a_repair_detects_changes_to_adopted_text_before_the_ring_ha
     text.replace(text.size() - 8, 8, "e      \n");
     BOOST_TEST((folder.output() == text));
     must_be_clean(folder);
-    go_on(folder, 5, text);
+    write_next_round(folder, 5, text);
 }
 
 BOOST_AUTO_TEST_CASE(a_repair_keeps_every_session) {
@@ -345,7 +346,7 @@ BOOST_AUTO_TEST_CASE(a_repair_keeps_externally_appended_text_on_request) {
     make_long_ledger(folder);
     std::ofstream{folder.path() / "output.txt", std::ios::app} << "a note\n";
     BOOST_TEST(must_repair(folder, RepairMode::adopt).ranges(appended).at(0).begin == long_output().size());
-    go_on(folder, 5, long_output() + "a note\n");
+    write_next_round(folder, 5, long_output() + "a note\n");
 }
 
 BOOST_AUTO_TEST_CASE(a_repair_does_not_cut_off_messages_that_an_insertion_has_moved) {
@@ -366,14 +367,14 @@ BOOST_AUTO_TEST_CASE(a_repair_that_was_interrupted_while_swapping_ledgers_can_be
     const auto error = refusal(folder);
     BOOST_TEST(error.message().find("was interrupted") != std::string::npos, error.message());
     BOOST_TEST(must_repair(folder).ranges(differs).empty());
-    go_on(folder, 5, long_output());
+    write_next_round(folder, 5, long_output());
 }
 
 BOOST_AUTO_TEST_CASE(an_unfinished_repair_is_ignored_once_the_ring_has_resumed) {
     const Folder folder;
     make_long_ledger(folder);
     fs::copy(folder.path() / ".anel", folder.path() / ".anel.new", fs::copy_options::recursive);
-    go_on(folder, 5, long_output());
+    write_next_round(folder, 5, long_output());
     BOOST_TEST(!fs::exists(folder.path() / ".anel.new/ledger"));
     // Without its ledger a folder is not taken for one that the interrupted repair left.
     fs::rename(folder.path() / ".anel", folder.path() / "moved");
@@ -421,7 +422,7 @@ BOOST_AUTO_TEST_CASE(a_backup_right_after_a_repair_includes_the_trailing_text) {
     BOOST_TEST(target.output() == before);
     BOOST_TEST(copied->check.ranges(lost).empty());
     BOOST_TEST(must_repair(target, RepairMode::adopt).adopted);
-    go_on(target, 5, before);
+    write_next_round(target, 5, before);
 }
 
 BOOST_AUTO_TEST_CASE(an_adoption_gives_the_same_ledger_with_or_without_a_reboot) {
@@ -455,7 +456,7 @@ BOOST_AUTO_TEST_CASE(an_adoption_gives_the_same_ledger_with_or_without_a_reboot)
         BOOST_REQUIRE_MESSAGE(report, error_text(report));
         BOOST_TEST(report->adopted);
         BOOST_TEST((copy.output() == before));
-        go_on(copy, 3, before, started_in);
+        write_next_round(copy, 3, before, started_in);
     }
 }
 
@@ -466,7 +467,7 @@ BOOST_AUTO_TEST_CASE(a_repair_continues_if_the_checksums_were_deleted) {
     BOOST_TEST((must_repair(folder).ranges(unchecked) == std::vector{ByteRange{0, 2 * third / 3}}));
     BOOST_TEST(must_repair(folder, RepairMode::adopt).adopted);
     must_be_clean(folder);
-    go_on(folder, 5, long_output());
+    write_next_round(folder, 5, long_output());
     put(folder, 20, "edited");
     BOOST_TEST(audit(folder.path())->difference.has_value());
 }
@@ -513,7 +514,7 @@ BOOST_AUTO_TEST_CASE(a_crashed_repair_is_finished_by_the_next_repair) {
                 BOOST_TEST(fs::exists(folder.path() / ".anel.old-1"));
                 BOOST_TEST(!fs::exists(folder.path() / ".anel.old-2"));
                 BOOST_TEST(!fs::exists(folder.path() / ".anel.new"));
-                go_on(folder, 5, text);
+                write_next_round(folder, 5, text);
             }
         }
     }

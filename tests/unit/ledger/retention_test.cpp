@@ -110,15 +110,15 @@ void check_backups(const std::function<std::function<void()>(RetentionFixture&)>
         BOOST_TEST_INFO_SCOPE("before open " << open);
         RetentionFixture committed;
         const Folder target;
-        const auto go_on = prepare(committed);
+        const auto interfere = prepare(committed);
         int left = open;
         before_open.action = [&] {
-            if (--left == 0) go_on();
+            if (--left == 0) interfere();
         };
         const auto report = backup(committed.folder.path(), target.path(), [&](auto...) {
             if (std::exchange(left, 0) <= 0) return;
             copies = true;
-            go_on();
+            interfere();
         });
         before_open.action = {};
         BOOST_REQUIRE_MESSAGE(report, error_text(report));

@@ -29,14 +29,14 @@ public:
         const auto record = make_round(++round, "a", filler);
         auto written = ledger->write_record(segment_, RoundRecord{record});
         if (!written && written.error().code == ErrorCode::output_full) {
-            go_on_in_new_file();
+            continue_in_new_file();
             written = ledger->write_record(segment_, RoundRecord{record});
         }
         BOOST_REQUIRE_MESSAGE(written.has_value(), error_text(written));
         BOOST_REQUIRE(ledger->decide(segment_, record.round).has_value());
         BOOST_REQUIRE(ledger->write_output(record.round).has_value());
     }
-    void go_on_in_new_file() {
+    void continue_in_new_file() {
         auto next = ledger->rotate(segment_, {round - 1}, 1000);
         BOOST_REQUIRE_MESSAGE(next.has_value(), error_text(next));
         segment_ = *next;

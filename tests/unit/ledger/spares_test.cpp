@@ -325,9 +325,9 @@ BOOST_AUTO_TEST_CASE(a_paused_node_never_corrupts_a_segment_that_reuses_its_file
 BOOST_FIXTURE_TEST_CASE(a_spare_is_not_reused_if_another_node_has_just_taken_it, SparesFixture) {
     struct LeaseHook : QuickDisk {
         std::function<void()> before;
-        bool has_alone(int fd) override {
+        bool is_sole_opener(int fd) override {
             std::exchange(before, [] {})();
-            return QuickDisk::has_alone(fd);
+            return QuickDisk::is_sole_opener(fd);
         }
     } late_files;
     leave_a_spare();
@@ -357,7 +357,7 @@ BOOST_FIXTURE_TEST_CASE(a_spare_is_not_reused_if_another_node_has_just_taken_it,
         first.reset();
     };
     BOOST_TEST(!late->grant({1}).has_value());
-    // If the grant skipped has_alone(), release the first node, so that the test fails instead of hanging.
+    // If the grant skipped is_sole_opener(), release the first node, so that the test fails instead of hanging.
     late_files.before();
     BOOST_TEST(life() != 0U);
     check();
@@ -406,7 +406,7 @@ BOOST_FIXTURE_TEST_CASE(on_a_full_disk_spares_are_deleted_until_there_is_space, 
 
 BOOST_FIXTURE_TEST_CASE(spares_that_cannot_be_reused_are_deleted_to_make_space_for_a_new_segment, SparesFixture) {
     struct WithoutLeases : FillingDisk {
-        bool has_alone(int) override { return false; }
+        bool is_sole_opener(int) override { return false; }
     } files;
     const auto node = granted(&files);
     work(*node, 4);

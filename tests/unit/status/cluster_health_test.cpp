@@ -15,7 +15,7 @@ LogReplicas with_second(LogReplicas::Replica second, std::uint64_t last = 7) {
 
 template <class... Seen>
 void see_often(ClusterHealth& health, const Seen&... seen) {
-    for (unsigned refresh = 0; refresh < 3 * ClusterHealth::polls_before_warning; ++refresh) health.saw(seen...);
+    for (unsigned refresh = 0; refresh < 3 * ClusterHealth::polls_before_warning; ++refresh) health.observe(seen...);
 }
 
 bool says(const ClusterHealth& health, const char* words) {
@@ -28,19 +28,19 @@ bool says(const ClusterHealth& health, const char* words) {
 BOOST_AUTO_TEST_CASE(a_replica_counts_as_missing_only_after_a_while) {
     ClusterHealth health;
     for (unsigned refresh = 1; refresh < ClusterHealth::polls_before_warning; ++refresh)
-        health.saw(with_second({"b", true, 0}));
+        health.observe(with_second({"b", true, 0}));
     BOOST_TEST(health.warnings().empty());
-    health.saw(with_second({"b", true, 0}));
+    health.observe(with_second({"b", true, 0}));
     BOOST_TEST(says(health, "The server b is not replicating"));
     BOOST_TEST(health.copies() == 2U);
-    health.saw(with_second({"b", false, 0}));
+    health.observe(with_second({"b", false, 0}));
     BOOST_TEST(health.warnings().empty());
     BOOST_TEST(health.copies() == 3U);
 }
 
 BOOST_AUTO_TEST_CASE(a_replica_may_lag_by_a_few_entries_only_while_the_log_grows) {
     ClusterHealth health;
-    for (std::uint64_t last = 1; last < 10; ++last) health.saw(with_second({"b", false, 2}, last));
+    for (std::uint64_t last = 1; last < 10; ++last) health.observe(with_second({"b", false, 2}, last));
     BOOST_TEST(health.warnings().empty());
     see_often(health, with_second({"b", false, 2}));
     BOOST_TEST(says(health, "The server b is behind"));
@@ -48,7 +48,7 @@ BOOST_AUTO_TEST_CASE(a_replica_may_lag_by_a_few_entries_only_while_the_log_grows
 
 BOOST_AUTO_TEST_CASE(a_removed_server_counts_as_a_missing_replica) {
     ClusterHealth health;
-    health.saw(LogReplicas{.wanted = 3, .last = 1, .replicas = {{"a", false, 0}}});
+    health.observe(LogReplicas{.wanted = 3, .last = 1, .replicas = {{"a", false, 0}}});
     BOOST_TEST(says(health, "was removed"));
 }
 
@@ -56,7 +56,7 @@ BOOST_AUTO_TEST_CASE(a_leading_server_without_followers_does_not_count_as_a_quor
     const LogReplicas alone{.wanted = 3, .last = 1, .replicas = {{"a", true, 0}, {"b", true, 0}}};
     for (const auto& answer : {std::optional{alone}, std::optional<LogReplicas>{}}) {
         ClusterHealth health;
-        health.saw(answer);
+        health.observe(answer);
         BOOST_TEST(health.reaches_quorum());
         see_often(health, answer);
         BOOST_TEST(!health.reaches_quorum());
@@ -68,14 +68,14 @@ BOOST_AUTO_TEST_CASE(a_server_is_unreachable_only_if_it_does_not_answer) {
     using Servers = std::vector<ServerHealth>;
     ClusterHealth health;
     see_often(health, with_second({"b", true, 0}));
-    health.saw(Servers{{"a:4222", true, "a"}, {"b:4222", false}});
+    health.observe(Servers{{"a:4222", true, "a"}, {"b:4222", false}});
     BOOST_TEST(says(health, "The server b is unreachable"));
     for (const auto& servers :
          {Servers{{"a:4222", true}, {"b:4222", true}}, Servers{{"a:4222", false}, {"b:4222", true, "b"}}}) {
-        health.saw(servers);
+        health.observe(servers);
         BOOST_TEST(says(health, "The server b is not replicating"));
     }
-    health.saw(Servers{{"b:4222", true, "b", "write error"}});
+    health.observe(Servers{{"b:4222", true, "b", "write error"}});
     BOOST_TEST(
         health.warnings().front().starts_with("the server b is running, but its /healthz reports \"write error\""));
     see_often(health, with_second({"b", false, 0}));
@@ -86,7 +86,7 @@ BOOST_AUTO_TEST_CASE(a_server_is_unreachable_only_if_it_does_not_answer) {
 BOOST_AUTO_TEST_CASE(a_healthy_log_does_not_hide_a_weak_key_stream_or_an_unusable_server) {
     const auto whole = with_second({"b", false, 0});
     ClusterHealth health;
-    health.saw(whole);
+    health.observe(whole);
     const auto survey = [&](const std::optional<LogReplicas>& keys, const ServerHealth& second = {"b:4222", true}) {
         see_often(health, std::vector<ServerHealth>{{.address = "a:4222", .answers = true, .keys = keys}, second});
         BOOST_TEST(health.suspects_servers() == !health.warnings().empty());
@@ -98,14 +98,14 @@ BOOST_AUTO_TEST_CASE(a_healthy_log_does_not_hide_a_weak_key_stream_or_an_unusabl
     BOOST_TEST(says(survey(whole, {"b:4222"}), "the server at b:4222 does not answer"));
     BOOST_TEST(says(survey(whole, {.address = "b:4222", .answers = true, .refusal = "expired"}), "expired"));
     BOOST_TEST(survey(whole).warnings().empty());
-    health.saw(std::vector<ServerHealth>{{.address = "a:4222", .answers = true, .keys = whole}});
+    health.observe(std::vector<ServerHealth>{{.address = "a:4222", .answers = true, .keys = whole}});
     BOOST_TEST(says(health, "lists too few servers"));
 }
 
 BOOST_AUTO_TEST_CASE(a_growing_log_proves_that_the_servers_have_a_quorum) {
     ClusterHealth health;
     for (std::uint64_t poll = 0; poll < 12; ++poll) {
-        health.saw(LogReplicas{.wanted = 3, .last = poll / 2, .replicas = {{"a", true, 0}, {"b", true, 0}}});
+        health.observe(LogReplicas{.wanted = 3, .last = poll / 2, .replicas = {{"a", true, 0}, {"b", true, 0}}});
         BOOST_TEST(health.reaches_quorum());
     }
 }
@@ -114,12 +114,12 @@ BOOST_AUTO_TEST_CASE(a_leading_server_counts_as_working_while_it_stores_rounds) 
     const std::optional<LogReplicas> no_response;
     ClusterHealth health;
     for (std::uint64_t poll = 0; poll < 12; ++poll) {
-        health.saw(no_response);
-        health.saw(Round{poll / 2});
+        health.observe(no_response);
+        health.observe(Round{poll / 2});
         BOOST_TEST(health.warnings().empty());
     }
     see_often(health, no_response);
-    health.saw(Round{5});
+    health.observe(Round{5});
     BOOST_TEST(says(health, "cannot find a working leader"));
 }
 
@@ -134,7 +134,7 @@ BOOST_AUTO_TEST_CASE(the_warning_blames_the_link_ports_only_if_the_nodes_reach_e
     BOOST_TEST(says(health, "cannot reach this one at 10.0.0.1:6"));
     see_often(health, Outsiders{{NodeId{2}, {"10.0.0.3:6", true, true}}}, none, own, true);
     BOOST_TEST(says(health, "ANEL_LINK_PORTS"));
-    health.saw(Outsiders{}, none, own, false);
+    health.observe(Outsiders{}, none, own, false);
     BOOST_TEST(health.warnings().empty());
 }
 
@@ -142,11 +142,11 @@ BOOST_AUTO_TEST_CASE(the_warning_blames_the_nats_servers_if_heartbeats_are_missi
     const std::map<NodeId, ClusterHealth::NodeOutsideView> outsiders{{NodeId{2}, {"10.0.0.3:6", true, true}}};
     const std::set unheard{NodeId{0}};
     ClusterHealth health;
-    health.saw(outsiders, unheard, "", true);
+    health.observe(outsiders, unheard, "", true);
     BOOST_TEST(health.warnings().empty());
     for (int turn = 0; turn < 2; ++turn) see_often(health, outsiders, unheard, "", true);
     BOOST_TEST(says(health, "receives no heartbeats from node 0 through the NATS servers"));
-    health.saw(outsiders, {}, "", false);
+    health.observe(outsiders, {}, "", false);
     BOOST_TEST(health.warnings().empty());
 }
 

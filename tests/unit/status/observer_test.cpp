@@ -46,14 +46,14 @@ BOOST_AUTO_TEST_CASE(a_repeated_log_line_is_suppressed_for_a_few_seconds) {
 BOOST_AUTO_TEST_CASE(only_permanently_invalid_requests_are_counted_as_unusable) {
     Observer observer{NodeId{0}};
     const auto answer = [&](ClientReply reply) {
-        observer.saw(Action{ReplyClient{{"c", {}}, std::move(reply)}}, Moment{Instant{1000s}, 0});
+        observer.observe(Action{ReplyClient{{"c", {}}, std::move(reply)}}, Moment{Instant{1000s}, 0});
     };
     answer(Reject{"id", {1}, RejectCode::too_large, "a message of 9 bytes, 5 are allowed"});
     answer(Reject{"id", {1}, RejectCode::malformed, "the request is a map"});
     answer(TextError{RejectCode::malformed, "plain text must be UTF-8"});
     answer(Reject{"id", {1}, RejectCode::gap, "expected client sequence 1"});
     answer(TextError{RejectCode::busy, "try again in a moment"});
-    answer(Byed{"id"});
+    answer(ByeReply{"id"});
     BOOST_TEST(observer.counters().unusable == 3U);
     BOOST_TEST(observer.counters().rejects == 3U);
 }
@@ -68,7 +68,7 @@ BOOST_AUTO_TEST_CASE(the_reason_for_the_end_of_each_epoch_is_logged_once) {
     };
     const auto log = log_of([&] {
         now_in(Phase::operational, Epoch{1});
-        observer.saw(Action{report(Epoch{1}, SuspectReason::token_overdue, 0)}, Moment{});
+        observer.observe(Action{report(Epoch{1}, SuspectReason::token_overdue, 0)}, Moment{});
         now_in(Phase::seeking, std::nullopt);
         now_in(Phase::calling, std::nullopt);
         now_in(Phase::entering, Epoch{2});
@@ -93,7 +93,7 @@ BOOST_AUTO_TEST_CASE(the_log_explains_why_each_node_left_the_view) {
         return observer.views().back().why;
     };
     const auto hear = [&](SuspectReason reason, std::uint64_t about) {
-        observer.saw(Action{report(epoch, reason, about)}, Moment{});
+        observer.observe(Action{report(epoch, reason, about)}, Moment{});
     };
     enter({0, 1, 2, 3, 4});
     hear(SuspectReason::token_overdue, 0);  // the node that waits does not know where the token is stuck
@@ -105,7 +105,7 @@ BOOST_AUTO_TEST_CASE(the_log_explains_why_each_node_left_the_view) {
     BOOST_TEST(enter({0, 1}) == "node 2 was dropped because its connection was lost; node 3 left gracefully");
     hear(SuspectReason::link_failed, 1);
     BOOST_TEST(enter({0, 3}) == "node 1 was dropped because its link did not come up; node 3 joined");
-    observer.saw(Action{report(Epoch{2}, SuspectReason::leave, 3)}, Moment{});  // a report from an earlier epoch
+    observer.observe(Action{report(Epoch{2}, SuspectReason::leave, 3)}, Moment{});  // a report from an earlier epoch
     BOOST_TEST(enter({0}) == "node 3 was dropped because it stopped responding");
 }
 
@@ -113,7 +113,7 @@ BOOST_AUTO_TEST_CASE(a_node_that_was_paused_does_not_blame_its_neighbour) {
     Observer observer{NodeId{0}};
     auto why_after_a_gap_of = [&, now = Moment{}, epoch = Epoch{}](Duration gap) mutable {
         observer.awake(now.steady += gap);
-        observer.saw(Action{report(epoch, SuspectReason::link_dropped, 1)}, now);
+        observer.observe(Action{report(epoch, SuspectReason::link_dropped, 1)}, now);
         NodeStatus status;
         status.view = View{epoch = epoch.next(), NodeId{0}, {}, {Member{}}};
         observer.after(status, now);

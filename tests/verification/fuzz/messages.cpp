@@ -99,7 +99,7 @@ std::vector<Bytes> replies() {
             encode(ClientReply{Ack{"alice", {3}, {9}, {4}, {{{5}, 2}, {{9}, 1}}}}),
             encode(ClientReply{Busy{"alice", {3}, 100}}),
             encode(ClientReply{Reject{"alice", {3}, RejectCode::gap, "why"}}),
-            encode(ClientReply{Byed{"alice"}}),
+            encode(ClientReply{ByeReply{"alice"}}),
             encode(ClientReply{StatusReply{"{}"}}),
             encode(ClientReply{NodesReply{{5}, {"127.0.0.1:5000"}}})};
 }

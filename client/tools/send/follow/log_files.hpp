@@ -85,7 +85,7 @@ struct FollowedFile {
     std::optional<LineReader> reader{};  ///< positioned after the sent data, once that position is known
 
     [[nodiscard]] std::string name() const { return file.path.string(); }
-    [[nodiscard]] bool is_removed() const { return file.names == 0; }
+    [[nodiscard]] bool is_removed() const { return file.link_count == 0; }
     void wake() {
         due_at = {};
         holds_back = true;

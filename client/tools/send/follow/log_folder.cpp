@@ -65,7 +65,7 @@ Result<bool> LogFile::stat(int descriptor) {
         return io_failure("read " + path.string(), errno);
     }
     stamp = {status.stx_size, nanoseconds_of(status.stx_mtime)};
-    names = status.stx_nlink;
+    link_count = status.stx_nlink;
     device = makedev(status.stx_dev_major, status.stx_dev_minor);
     const bool knows_creation = (status.stx_mask & STATX_BTIME) != 0;
     if (created_ns == 0) created_ns = knows_creation ? nanoseconds_of(status.stx_btime) : stamp.written_ns;

@@ -40,7 +40,7 @@ struct LogFile {
     std::uint64_t device = 0;
     std::uint64_t created_ns = 0;  ///< the birth time, or the mtime if the file system does not record one
     FileStamp stamp{};
-    std::uint64_t names = 0;       ///< the hard link count, which is 0 after deletion
+    std::uint64_t link_count = 0;  ///< the number of hard links, which is 0 after deletion
     std::filesystem::path link{};  ///< the symbolic link that led to the file's folder, if any
 
     [[nodiscard]] FileId id() const { return {identity.inode, identity.created_ns, device}; }

@@ -61,7 +61,7 @@ LogReplicas::Replica replica_in(const nlohmann::json& peer) {
     const bool is_unheard = silent > replica_silent_max || (silent.count() == 0 && !is_current);
     return {.server = text_in(peer, "name"),
             .is_away = member(peer, "offline") == true || is_unheard,
-            .lack = is_current ? 0 : std::max<std::uint64_t>(number_in(peer, "lag"), 1)};
+            .lag = is_current ? 0 : std::max<std::uint64_t>(number_in(peer, "lag"), 1)};
 }
 
 /// Empty if there is no such header.
