@@ -65,7 +65,7 @@ public:
         if (kind == "hello") return read_hello(fields);
         if (kind == "bye") return read_bye(fields);
         if (kind == "find" || kind == "fetch" || kind == "read" || kind == "commit")
-            return bad(is_a_client_port, ErrorCode::unsupported);
+            return bad(client_port_error_text, ErrorCode::unsupported);
         if (kind != "status" && kind != "nodes") {
             return bad("unknown request kind; it must be hello, push, bye, status or nodes", ErrorCode::unsupported);
         }
@@ -408,7 +408,7 @@ Result<std::optional<ClientReply>> decode_reply(BytesView frame) {
     if (is("busy", 3)) return first(3).read(&Busy::client_id, &Busy::first, &Busy::retry_after_ms);
     // Detect a rejection from a feed port. Its fields are [code, text, resume], so the second field is a string.
     if (auto fields = reader; *kind == "reject" && fields.text() && fields.text())
-        return failure(ErrorCode::malformed, is_a_feed_port);
+        return failure(ErrorCode::malformed, feed_port_error_text);
     if (is("reject", 4)) return first(4).reject();
     if (is("bye", 1)) return first(1).read(&ByeReply::client_id);
     if (is("nodes", 2)) return first(2).read(&NodesReply::ledger, &NodesReply::nodes);

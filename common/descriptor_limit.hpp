@@ -6,7 +6,7 @@
 namespace anel {
 
 /// Raises the soft limit on open files, which is usually only 1024, to the hard limit.
-inline void allow_all_descriptors() {
+inline void raise_descriptor_limit() {
     rlimit limit{};
     if (::getrlimit(RLIMIT_NOFILE, &limit) != 0) return;
     limit.rlim_cur = limit.rlim_max;

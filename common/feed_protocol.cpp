@@ -78,9 +78,9 @@ Result<FeedRequest> read_read(FieldReader& reader, std::string_view kind, std::u
     const auto cursor = parse_cursor(*text);
     if (!cursor) return bad_frame(fmt::format("invalid cursor: must be {}", cursor_form));
     if (kind == "search") return ANEL_TRY(read_search(reader, *cursor, fields == 11));
-    FeedRead read{.cursor = *cursor, .asks_rows = kind == "fetch"};
+    FeedRead read{.cursor = *cursor, .wants_rows = kind == "fetch"};
     if (!read_field(reader, read.bytes)) return reader.wrong("bytes", whole_number);
-    if (fields == 3 && !read_field(reader, read.asks_files)) return reader.wrong("files", "0 or 1");
+    if (fields == 3 && !read_field(reader, read.wants_file_starts)) return reader.wrong("files", "0 or 1");
     return read;
 }
 
@@ -191,9 +191,9 @@ ReadResult<Bytes> encode_rows(const ReadBatch& batch) {
 Bytes encode(const FeedRequest& request) {
     if (const auto* read = std::get_if<FeedRead>(&request)) {
         const auto cursor = to_text(read->cursor);
-        if (read->asks_rows) return message(feed_protocol_version, "fetch", cursor, read->bytes);
-        return read->asks_files ? message(feed_protocol_version, "read", cursor, read->bytes, std::uint64_t{1})
-                                : message(feed_protocol_version, "read", cursor, read->bytes);
+        if (read->wants_rows) return message(feed_protocol_version, "fetch", cursor, read->bytes);
+        return read->wants_file_starts ? message(feed_protocol_version, "read", cursor, read->bytes, std::uint64_t{1})
+                                       : message(feed_protocol_version, "read", cursor, read->bytes);
     }
     if (const auto* commit_cursor = std::get_if<CommitCursor>(&request)) {
         return message(feed_protocol_version, "commit", commit_cursor->name, text_if_any(commit_cursor->done),
@@ -237,7 +237,7 @@ Result<FeedRequest> decode_feed_request(BytesView frame) {
     }
     const auto [kind, fields] = ANEL_TRY(head);
     if (kind == "hello" || kind == "push" || kind == "bye" || kind == "nodes" || kind == "status")
-        return bad_frame(is_a_feed_port);
+        return bad_frame(feed_port_error_text);
     if (kind != "find" && kind != "fetch" && kind != "read" && kind != "search" && kind != "commit")
         return bad_frame("unknown request kind; the feed accepts find, fetch, read, search and commit");
     if (kind == "search" && fields != 9 && fields != 11) {
@@ -267,7 +267,7 @@ Result<FeedRequest> decode_feed_request(BytesView frame) {
 Result<FeedAnswer> decode_feed_answer(BytesView frame) {
     FieldReader reader{frame};
     const auto [kind, fields] = ANEL_TRY(reader.head(feed_protocol_version, "a feed message"));
-    if (kind == "reject" && is_reject_of_client_port(reader)) return bad_frame(is_a_client_port);
+    if (kind == "reject" && is_reject_of_client_port(reader)) return bad_frame(client_port_error_text);
     std::optional<FeedAnswer> answer;
     std::uint32_t later = 0;
     const auto is = [&, actual = kind, count = fields](std::string_view name, std::uint32_t known) {

@@ -41,9 +41,9 @@ inline constexpr std::chrono::seconds feed_heartbeat{1};
 /// Asks for a ReadBatch.
 struct FeedRead {
     Cursor cursor;
-    std::uint64_t bytes = 0;  ///< the requested batch size; 0 only validates the cursor and returns immediately
-    bool asks_files = false;  ///< requests ReadBatch::begins_file for non-empty batches
-    bool asks_rows = false;   ///< true for a `fetch` request, which returns parsed messages instead of raw text
+    std::uint64_t bytes = 0;         ///< the requested batch size; 0 only validates the cursor and returns immediately
+    bool wants_file_starts = false;  ///< requests ReadBatch::begins_file for non-empty batches
+    bool wants_rows = false;         ///< true for a `fetch` request, which returns parsed messages instead of raw text
     friend bool operator==(const FeedRead&, const FeedRead&) = default;
 };
 /// Asks for the Matches of the next step of a search.
@@ -51,8 +51,8 @@ struct FeedSearch {
     Cursor cursor;
     Sequence last;  ///< the search ends after this message, or at the end of the ledger
     FilterOptions filter;
-    bool follows = false;    ///< wait for new messages like a FeedRead, and filter one batch without queuing for a turn
-    bool asks_rows = false;  ///< respond with parsed messages, as to a `fetch`
+    bool follows = false;  ///< wait for new messages like a FeedRead, and filter one batch without queuing for a turn
+    bool wants_rows = false;  ///< respond with parsed messages, as to a `fetch`
     friend bool operator==(const FeedSearch&, const FeedSearch&) = default;
 };
 using FeedRequest = std::variant<Search, FeedRead, CommitCursor, FeedSearch>;

@@ -60,7 +60,7 @@ Bytes encode_search(const FeedSearch& search) {
                    as_binaries(filter.excluded_texts), as_binaries(filter.clients),
                    as_binaries(filter.excluded_clients), std::uint64_t{filter.ignores_case},
                    std::uint64_t{filter.whole_words}, std::uint64_t{filter.unicode_words},
-                   std::uint64_t{search.follows}, std::uint64_t{search.asks_rows});
+                   std::uint64_t{search.follows}, std::uint64_t{search.wants_rows});
 }
 
 Result<FeedSearch> read_search(FieldReader& reader, const Cursor& cursor, bool has_options) {
@@ -77,7 +77,7 @@ Result<FeedSearch> read_search(FieldReader& reader, const Cursor& cursor, bool h
     if (!read_field(reader, filter.unicode_words)) return reader.wrong("unicode_words", "0 or 1");
     if (has_options) {
         if (!read_field(reader, search.follows)) return reader.wrong("follow", "0 or 1");
-        if (!read_field(reader, search.asks_rows)) return reader.wrong("rows", "0 or 1");
+        if (!read_field(reader, search.wants_rows)) return reader.wrong("rows", "0 or 1");
     }
     ANEL_TRY(check_filter_limits(filter));
     return search;

@@ -20,9 +20,9 @@ void FileWatch::clear() const {
     }
 }
 
-void FileWatch::wait(std::chrono::milliseconds most) const {
+void FileWatch::wait(std::chrono::milliseconds timeout) const {
     pollfd events{inotify_.get(), POLLIN, 0};
-    if (::poll(&events, inotify_.valid() ? 1 : 0, static_cast<int>(most.count())) > 0) clear();
+    if (::poll(&events, inotify_.valid() ? 1 : 0, static_cast<int>(timeout.count())) > 0) clear();
 }
 
 }  // namespace anel

@@ -21,7 +21,7 @@ public:
     /// Discards all pending events.
     void clear() const;
     /// Waits for an event, a signal or the timeout, and then discards all pending events.
-    void wait(std::chrono::milliseconds most) const;
+    void wait(std::chrono::milliseconds timeout) const;
 
 private:
     Descriptor inotify_;

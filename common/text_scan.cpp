@@ -195,13 +195,13 @@ std::string ascii_lower(std::string_view text) {
 Needle::Needle(std::string_view wanted, bool any_case)
     : text{any_case ? ascii_lower(wanted) : std::string{wanted}}, ignores_case{any_case} {
     if (text.empty()) return;
-    constexpr std::string_view commonest_first = R"("\ e:t0a,on1i2srdcl.-u3456789mfp)";
+    constexpr std::string_view bytes_by_frequency = R"("\ e:t0a,on1i2srdcl.-u3456789mfp)";
     // Pick the rarest byte from each third of the needle. Spreading these bytes out reduces false matches, because
     // adjacent bytes often belong to a common word such as a JSON key.
     for (std::size_t third = 0; third < probes.size(); ++third) {
         auto& probe = probes[third] = third * text.size() / 3;
         for (auto at = probe; at < (third + 1) * text.size() / 3; ++at) {
-            if (commonest_first.find(text[at]) > commonest_first.find(text[probe])) probe = at;
+            if (bytes_by_frequency.find(text[at]) > bytes_by_frequency.find(text[probe])) probe = at;
         }
     }
 }

@@ -5,7 +5,8 @@
 
 namespace anel {
 
-inline constexpr auto is_a_feed_port = "this is a feed port, which only serves readers; use the node's client port";
-inline constexpr auto is_a_client_port = "this is a client port; readers need the node's ANEL_FEED_PORT";
+inline constexpr auto feed_port_error_text =
+    "this is a feed port, which only serves readers; use the node's client port";
+inline constexpr auto client_port_error_text = "this is a client port; readers need the node's ANEL_FEED_PORT";
 
 }  // namespace anel

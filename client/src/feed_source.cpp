@@ -72,7 +72,7 @@ ReadResult<std::optional<Bounds>> FeedSource::find(const Search& search, std::ch
 ReadResult<std::optional<ReadBatch>> FeedSource::read(const Cursor& cursor, std::size_t bytes,
                                                       std::chrono::milliseconds wait) {
     if (bytes >= limits::feed_answer_bytes_max) bytes = limits::feed_catch_up_bytes_max;  // the node picks the size
-    auto answer = ANEL_TRY(ask(FeedRead{.cursor = cursor, .bytes = bytes, .asks_files = true}, wait));
+    auto answer = ANEL_TRY(ask(FeedRead{.cursor = cursor, .bytes = bytes, .wants_file_starts = true}, wait));
     if (!answer) return std::nullopt;
     return std::get<ReadBatch>(std::move(*answer));
 }

@@ -54,7 +54,7 @@ Result<void> remove_marker(FileSystem& files, const Folders& folders, Marker mar
     return fsync_folder(files, folder, name_of(marker));
 }
 
-Result<bool> marker_says(FileSystem& files, const Folders& folders, Marker marker, std::string_view text) {
+Result<bool> marker_has_text(FileSystem& files, const Folders& folders, Marker marker, std::string_view text) {
     if (!ANEL_TRY(has_marker(folders, marker))) return false;
     const auto file = ANEL_TRY(open_existing(files, folder_with(folders, marker).get(), name_of(marker), O_RDONLY));
     Bytes there(text.size() + 1);

@@ -36,7 +36,8 @@ inline constexpr std::string_view unfinished_restore = "restore\n";
                                       std::string_view text = {});
 [[nodiscard]] Result<void> remove_marker(FileSystem& files, const Folders& folders, Marker marker);
 /// Whether the marker exists and has exactly this text.
-[[nodiscard]] Result<bool> marker_says(FileSystem& files, const Folders& folders, Marker marker, std::string_view text);
+[[nodiscard]] Result<bool> marker_has_text(FileSystem& files, const Folders& folders, Marker marker,
+                                           std::string_view text);
 /// Copies any replication markers (`replica`, `newcomer` and `founder`).
 [[nodiscard]] Result<void> copy_markers(FileSystem& files, const Folders& from, const Folders& to);
 

@@ -101,7 +101,7 @@ bool CursorChecks::takes(const ClientArrived& arrived) {
 }
 
 void CursorChecks::judge_waiting() {
-    if (!reader_) reader_.emplace(folder_, Reach::decided);
+    if (!reader_) reader_.emplace(folder_, ReadLevel::decided);
     std::unique_lock lock{mutex_};
     auto hellos = std::exchange(waiting_, {});
     lock.unlock();

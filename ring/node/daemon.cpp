@@ -125,7 +125,7 @@ void Daemon::check_progress() {
 
 void Daemon::reload_keys() {
     const auto keys = parts_.backend.read_keys();
-    const auto for_clients = parts_.transport.clients_are(keys);
+    const auto for_clients = parts_.transport.set_client_keys(keys);
     parts_.set_feed_keys(keys);
     serves_keys_ = for_clients && (!keys.needed || !keys.clients.empty());
     const auto error = for_clients ? "" : for_clients.error().message();

@@ -248,7 +248,7 @@ private:
         CursorChecks cursor_checks{settings_.data, backend_->ledger().id(), remote_ledger()};
         const auto set_feed_keys = [this](const ClientKeys& keys) {
             note_keys(keys);
-            if (feed_) feed_->clients_are(keys);
+            if (feed_) feed_->set_client_keys(keys);
         };
         std::function<std::string()> slow_servers;
         if (remote_ledger() != nullptr) slow_servers = [this] { return health_.now().slow_leader_text(); };
@@ -268,7 +268,7 @@ private:
                        .report_requests = report_requests_,
                        .may_change_id = !settings_.id,
                        .on_pause = [this](const char* why) { why_paused_ = why; },
-                       .space_held = [this] { return retention_->seen().held; },
+                       .space_held = [this] { return retention_->last_scan().held; },
                        .status = [this](const Report& report) { return as_text(status_object(report, *process_)); },
                        .metrics = [this](const Report& report) { return metrics_json(report, *process_); }},
                       settings_.node.self,

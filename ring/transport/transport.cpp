@@ -53,9 +53,9 @@ Registration Transport::registration() const {
             this_build().protocols};
 }
 
-Result<void> Transport::clients_are(const ClientKeys& keys) {
-    admission_.clients_are(keys);
-    return clients_.clients_are(keys);
+Result<void> Transport::set_client_keys(const ClientKeys& keys) {
+    admission_.set_client_keys(keys);
+    return clients_.set_client_keys(keys);
 }
 
 const TransportCounters& Transport::counters() {

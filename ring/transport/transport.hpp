@@ -32,7 +32,7 @@ struct TransportOptions {
     std::size_t link_frame_bytes_max = 0;
     KeyPair key;  ///< authenticates this incarnation to the other nodes
     Heartbeat heartbeat{};
-    ClientKeys client_keys{};  ///< used until the first call to clients_are()
+    ClientKeys client_keys{};  ///< used until the first call to set_client_keys()
     std::string landmark{};    ///< see OwnHost
 };
 
@@ -55,7 +55,7 @@ public:
     [[nodiscard]] bool newcomer_waits() const { return admission_.waits_for_register(); }
 
     /// Updates the client keys. After an error, the client port stays closed until a later call succeeds.
-    [[nodiscard]] Result<void> clients_are(const ClientKeys& keys);
+    [[nodiscard]] Result<void> set_client_keys(const ClientKeys& keys);
 
     /// Whether clients without a key are refused.
     [[nodiscard]] bool keys_needed() const { return clients_.keys_needed(); }

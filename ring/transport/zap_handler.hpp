@@ -27,7 +27,7 @@ public:
     void nodes_are(const Registrations& nodes);
 
     /// Updates the keys that can connect as clients or readers.
-    void clients_are(ClientKeys keys) { clients_ = std::move(keys); }
+    void set_client_keys(ClientKeys keys) { clients_ = std::move(keys); }
 
     void watch(PollSet& set) { set.add(socket_, readable_); }
     /// Responds to pending authentication requests.

@@ -31,7 +31,7 @@ constexpr const char* unknown_sender = "(unknown)";
 }  // namespace
 
 Result<void> Gateway::start(GatewayOptions options) {
-    allow_all_descriptors();
+    raise_descriptor_limit();
     // Boost.Beast allocates the full Content-Length before the body arrives. Make glibc use mmap for large allocations,
     // so that pages consume no memory until they are written.
     ::mallopt(M_MMAP_THRESHOLD, 128 * 1024);

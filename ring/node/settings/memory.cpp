@@ -62,7 +62,7 @@ Result<void> share_memory(Settings& settings) {
 }
 
 Result<std::size_t> connections_that_fit() {
-    allow_all_descriptors();
+    raise_descriptor_limit();
     rlimit files{};
     getrlimit(RLIMIT_NOFILE, &files);
     if (files.rlim_cur == RLIM_INFINITY) return std::numeric_limits<std::size_t>::max();

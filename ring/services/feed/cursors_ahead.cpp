@@ -7,9 +7,9 @@ namespace {
 
 constexpr std::size_t cursors_ahead_max = 4096;
 /// Limits how often the log is queried. Each query appends an entry, and readers must not slow down the ring.
-constexpr std::chrono::seconds questions_apart{1};
+constexpr std::chrono::seconds query_interval_min{1};
 
-bool has_come(const std::shared_future<Round>& answer) {
+bool is_answered(const std::shared_future<Round>& answer) {
     return answer.valid() && answer.wait_for(std::chrono::seconds{0}) == std::future_status::ready;
 }
 
@@ -19,9 +19,9 @@ bool CursorsAhead::is_lost(const Cursor& cursor, Round last, Instant now) {
     if (!ask_ || cursor.hash == 0) return false;  // a cursor without a hash may refer to a future message
     if (shown_.size() >= cursors_ahead_max) shown_.clear();
     const auto& known = shown_[{cursor.sequence, cursor.hash}];
-    if (known.valid()) return has_come(known) && last >= known.get();
-    if (now < ask_at_ || (answer_.valid() && !has_come(answer_))) return false;
-    ask_at_ = now + questions_apart;
+    if (known.valid()) return is_answered(known) && last >= known.get();
+    if (now < ask_at_ || (answer_.valid() && !is_answered(answer_))) return false;
+    ask_at_ = now + query_interval_min;
     asked_ = std::make_shared<std::promise<Round>>();
     answer_ = asked_->get_future().share();
     for (auto& one : shown_) {

@@ -26,9 +26,9 @@ namespace {
 using std::chrono::milliseconds;
 
 /// How long to wait before retrying after a failure to read the folder.
-constexpr milliseconds refresh_again_after{80};
+constexpr milliseconds refresh_retry_delay{80};
 constexpr milliseconds close_linger{200};
-constexpr std::chrono::seconds open_again_after{1};
+constexpr std::chrono::seconds reopen_interval{1};
 
 /// Drops messages from the end of a batch, keeping just enough of them to total at least `bytes` bytes.
 void truncate_batch(ReadBatch& batch, std::size_t bytes) {
@@ -68,7 +68,7 @@ public:
         thread_.join();
     }
 
-    void clients_are(const ClientKeys& keys) override { news_.put(keys); }
+    void set_client_keys(const ClientKeys& keys) override { key_updates_.put(keys); }
 
 private:
     void run() {
@@ -98,12 +98,12 @@ private:
     bool wait() {
         bool stop = false;
         bool woken = false;
-        bool news = false;
+        bool has_update = false;
         bool committed = false;
         bool searched = false;
         polled_.clear();
         port_.watch(polled_);
-        polled_.add(news_.descriptor(), news);
+        polled_.add(key_updates_.descriptor(), has_update);
         polled_.add(committed_.descriptor(), committed);
         polled_.add(found_.descriptor(), searched);
         polled_.add(stop_.descriptor(), stop);
@@ -118,19 +118,19 @@ private:
             polled_.add(watch_.descriptor(), woken);
         }
         if (!wakeup) wakeup = close_at_;
-        std::optional<milliseconds> at_most;
-        if (wakeup) at_most = std::max(milliseconds{0}, std::chrono::ceil<milliseconds>(*wakeup - options_.now()));
-        if (!last_error_.empty() && !at_most) at_most = open_again_after;
-        polled_.wait(at_most);
-        if (news || !last_error_.empty()) take_news();
+        std::optional<milliseconds> timeout;
+        if (wakeup) timeout = std::max(milliseconds{0}, std::chrono::ceil<milliseconds>(*wakeup - options_.now()));
+        if (!last_error_.empty() && !timeout) timeout = reopen_interval;
+        polled_.wait(timeout);
+        if (has_update || !last_error_.empty()) take_updates();
         if (committed) finish_commit();
         if (searched) finish_search();
         return !stop;
     }
 
-    void take_news() {
-        for (auto& keys : news_.take()) options_.keys = std::move(keys);
-        const auto open = port_.clients_are(options_.keys);
+    void take_updates() {
+        for (auto& keys : key_updates_.take()) options_.keys = std::move(keys);
+        const auto open = port_.set_client_keys(options_.keys);
         if (!open && open.error().message() != last_error_)
             log_error("this node cannot serve readers: {}", open.error().message());
         last_error_ = open ? "" : open.error().message();
@@ -145,7 +145,7 @@ private:
             }
             if (is_plain_text(request->frame.bytes())) {
                 ++options_.metrics.refused;
-                send(request->connection, encode(ClientReply{TextError{RejectCode::malformed, is_a_feed_port}}));
+                send(request->connection, encode(ClientReply{TextError{RejectCode::malformed, feed_port_error_text}}));
                 continue;
             }
             const auto reader = client != nullptr ? Sender::with_key(client->name) : Sender::at(address);
@@ -161,12 +161,12 @@ private:
         // Do not wait for the replica's next sync if a reader needs rounds that it may already have written.
         const Sequence needed{readers_.is_folder_behind(options_.now()) ? UINT64_MAX : 0};
         if (const auto refreshed = reader_.refresh(needed); !refreshed) {
-            refresh_at_ = options_.now() + refresh_again_after;
+            refresh_at_ = options_.now() + refresh_retry_delay;
             return refuse(readers_.refuse_all(refreshed.error()));
         }
         readers_.folder_ends_with(reader_.last_round());
         options_.metrics.round = reader_.last_round().value;
-        if (reader_.end() != end_) refresh_at_ = options_.now() + RoundWatch::refreshes_apart;
+        if (reader_.end() != end_) refresh_at_ = options_.now() + RoundWatch::refresh_interval_min;
         end_ = reader_.end();
     }
 
@@ -204,8 +204,8 @@ private:
     }
 
     NameUser name_user_of(const Sender& sender) const {
-        if (!sender.is_key) return {.is_at_feed = true};
-        NameUser user{.is_at_feed = true, .key = sender.name};
+        if (!sender.is_key) return {.is_feed_client = true};
+        NameUser user{.is_feed_client = true, .key = sender.name};
         for (const auto& [public_key, client] : options_.keys.clients) {
             if (client.name == sender.name) user.ids = client.rights.ids;
         }
@@ -271,7 +271,7 @@ private:
 
     ReadResult<Bytes> encode_matches(const FeedSearch& search, const Matches& found) {
         count_answer(found.parts);
-        if (search.asks_rows) return encode_rows({found.parts, found.next, found.end});
+        if (search.wants_rows) return encode_rows({found.parts, found.next, found.end});
         return encode(FeedAnswer{found});
     }
 
@@ -310,13 +310,13 @@ private:
             if (search->follows) return follow(reader, *search);
             return encode_matches(*search, {.next = search->cursor, .end = end_});  // its step has not finished in time
         }
-        const auto& [cursor, bytes, asks_files, asks_rows] = std::get<FeedRead>(reader.request);
+        const auto& [cursor, bytes, wants_file_starts, wants_rows] = std::get<FeedRead>(reader.request);
         auto batch = ANEL_TRY(read_batch(cursor, bytes));
         if (batch.rounds.empty()) ANEL_TRY(check_end_is_known(reader));
         truncate_batch(batch, bytes);
-        if (!asks_files) batch.begins_file.reset();
+        if (!wants_file_starts) batch.begins_file.reset();
         count_answer(batch.rounds);
-        if (asks_rows) return encode_rows(batch);
+        if (wants_rows) return encode_rows(batch);
         return encode(FeedAnswer{std::move(batch)});
     }
 
@@ -343,7 +343,7 @@ private:
     }
 
     FeedOptions options_;
-    Mailbox<ClientKeys> news_;
+    Mailbox<ClientKeys> key_updates_;
     FolderReader reader_;
     CursorsAhead ahead_;
     WaitingReaders readers_;

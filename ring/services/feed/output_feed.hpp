@@ -30,7 +30,7 @@ struct FeedOptions {
     std::size_t connections;          ///< maximum number of connections
     std::size_t bytes_in_flight_max;  ///< maximum bytes in flight to all readers
     CursorsAhead::AskLog ask_log{};   ///< empty unless the folder is a replica
-    ClientKeys keys;                  ///< the initial keys; see clients_are()
+    ClientKeys keys;                  ///< the initial keys; see set_client_keys()
     bool needs_key = false;           ///< require a key even if none has been created
     FeedMetrics& metrics;             ///< must outlive the feed
     Guard& guard;                     ///< must outlive the feed
@@ -52,7 +52,7 @@ public:
     /// Returns `address_in_use` if the port is taken.
     [[nodiscard]] static Result<std::unique_ptr<OutputFeed>> start(zmq::context_t& context, const FeedOptions& options);
     /// Updates the set of authorized client keys. Thread-safe.
-    virtual void clients_are(const ClientKeys& keys) = 0;
+    virtual void set_client_keys(const ClientKeys& keys) = 0;
     /// Rejects all waiting readers, so that they fail over to another node immediately.
     virtual ~OutputFeed() = default;
     OutputFeed(const OutputFeed&) = delete;

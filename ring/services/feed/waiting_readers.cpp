@@ -35,11 +35,11 @@ std::optional<Refusal> WaitingReaders::add_request(const Connection& from, const
 }
 
 std::uint64_t WaitingReaders::size_for(const Connection& reader, Instant now) const {
-    constexpr std::chrono::milliseconds nearby{5};  // such a reader gains nothing from larger responses
+    constexpr std::chrono::milliseconds nearby_delay_max{5};  // such a reader gains nothing from larger responses
     const auto last = served_.find(reader);
-    if (last == served_.end() || now > last->second.at + prompt_within) return limits::feed_answer_bytes_max;
+    if (last == served_.end() || now > last->second.at + growth_window) return limits::feed_answer_bytes_max;
     const auto& [at, allowed, sent] = last->second;
-    return std::clamp(std::max(allowed, now < at + nearby ? 0 : 2 * sent), limits::feed_answer_bytes_max,
+    return std::clamp(std::max(allowed, now < at + nearby_delay_max ? 0 : 2 * sent), limits::feed_answer_bytes_max,
                       limits::feed_catch_up_bytes_max);
 }
 
@@ -56,7 +56,7 @@ std::vector<Refusal> WaitingReaders::serve_due(Sequence end, std::uint64_t capac
                                                const Serve& serve) {
     std::vector<Refusal> refused;
     lacks_capacity_ = false;
-    std::erase_if(served_, [&](const auto& last) { return now > last.second.at + prompt_within; });
+    std::erase_if(served_, [&](const auto& last) { return now > last.second.at + growth_window; });
     // Large responses may use only the first eighth of the budget, so stalled readers cannot tie up much more with them.
     std::uint64_t budget = capacity;
     for (const auto& [sender, bytes] : in_flight) budget += bytes;
@@ -64,14 +64,15 @@ std::vector<Refusal> WaitingReaders::serve_due(Sequence end, std::uint64_t capac
     for (auto& one : std::exchange(waiting_, {})) {
         auto* read = std::get_if<FeedRead>(&one.request);
         const auto* search = std::get_if<FeedSearch>(&one.request);
-        const std::uint64_t room = std::max(capacity - std::min(capacity, reserved), limits::feed_answer_bytes_max);
-        if (read != nullptr) read->bytes = std::min(read->bytes, room);
+        const std::uint64_t free_capacity =
+            std::max(capacity - std::min(capacity, reserved), limits::feed_answer_bytes_max);
+        if (read != nullptr) read->bytes = std::min(read->bytes, free_capacity);
         const bool is_search = search != nullptr && !search->follows;
         const std::uint64_t bytes = search != nullptr ? limits::feed_answer_bytes_max
                                     : read != nullptr ? read->bytes
                                                       : 0;
-        const bool has_news = is_search || (bytes > 0 && one.cursor().sequence < end);
-        const bool can_send = bytes == 0 || (has_news && bytes + in_flight[one.sender] <= capacity);
+        const bool has_data = is_search || (bytes > 0 && one.cursor().sequence < end);
+        const bool can_send = bytes == 0 || (has_data && bytes + in_flight[one.sender] <= capacity);
         one.may_search = is_search && can_send;
         if (one.is_commit() || (now < one.until && (one.may_search || is_folder_behind(one, now)))) {
             waiting_.push_back(std::move(one));
@@ -81,9 +82,9 @@ std::vector<Refusal> WaitingReaders::serve_due(Sequence end, std::uint64_t capac
             in_flight[one.sender] += sent;
             if (2 * sent > limits::feed_answer_bytes_max) served_[one.from] = {now, bytes, sent};
         } else if (now < one.until) {
-            lacks_capacity_ = lacks_capacity_ || has_news;
+            lacks_capacity_ = lacks_capacity_ || has_data;
             waiting_.push_back(std::move(one));
-        } else if (has_news) {
+        } else if (has_data) {
             refused.push_back({std::move(one.from),
                                {ReadFault::too_many_readers,
                                 "this node's send buffers are full because other readers are slow: read from another "

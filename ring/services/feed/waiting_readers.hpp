@@ -89,7 +89,7 @@ public:
 
 private:
     /// A reader that asks again within this time may get twice as much, which still arrives well before its timeout.
-    static constexpr std::chrono::milliseconds prompt_within{400};
+    static constexpr std::chrono::milliseconds growth_window{400};
     struct Served {
         Instant at;
         std::uint64_t allowed = 0;  ///< in bytes, like `sent`

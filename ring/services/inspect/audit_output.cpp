@@ -25,10 +25,10 @@ public:
     /// @param must_have_sum  whether to report a missing checksum; none exist before the first checkpoint
     Result<void> check(const TextPart& part, bool must_have_sum) {
         const auto [begin, end] = part.bytes;
-        const std::uint64_t there = std::clamp(file_end_, begin, end);
-        if (there < end || !part.crc) {
-            if (must_have_sum) add(FindingKind::unchecked, {begin, there}, part);
-            add(FindingKind::lost, {there, end}, part);
+        const std::uint64_t present_end = std::clamp(file_end_, begin, end);
+        if (present_end < end || !part.crc) {
+            if (must_have_sum) add(FindingKind::unchecked, {begin, present_end}, part);
+            add(FindingKind::lost, {present_end, end}, part);
         } else if (!part.matches(ANEL_TRY(crc_of_text(ahead_, read_, part.bytes))) &&
                    !ANEL_TRY(output_.is_removed(file_))) {
             add(FindingKind::changed, part.bytes, part);

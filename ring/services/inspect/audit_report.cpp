@@ -10,10 +10,10 @@ namespace anel {
 
 void AuditReport::add(AuditFinding finding) {
     auto* last = findings.empty() ? nullptr : &findings.back();
-    const bool is_alike = last != nullptr && finding.file != 0 && last->file == finding.file &&
-                          last->kind == finding.kind && last->is_fault == finding.is_fault;
+    const bool can_merge = last != nullptr && finding.file != 0 && last->file == finding.file &&
+                           last->kind == finding.kind && last->is_fault == finding.is_fault;
     const bool has_bytes = finding.bytes.end != 0;
-    if (!is_alike ||
+    if (!can_merge ||
         (has_bytes ? last->bytes.end != finding.bytes.begin : last->last_round.next() != finding.first_round)) {
         return findings.push_back(std::move(finding));
     }
@@ -44,69 +44,73 @@ std::string_view name_of(FindingKind kind) {
 std::vector<std::string> describe(const AuditReport& report) {
     constexpr std::size_t faults_max = 20;
     std::vector<std::string> lines;
-    const auto say = [&lines](std::string line) { lines.push_back(std::move(line)); };
+    const auto add_line = [&lines](std::string line) { lines.push_back(std::move(line)); };
     if (report.difference) {
         for (const auto& finding : report.findings) {
             if (!finding.is_fault || finding.line() == *report.difference) continue;
             // Always show the error that stopped the audit, even though it comes last.
-            if (lines.size() < faults_max || finding.kind == FindingKind::damaged) say(finding.line());
-            else if (lines.size() == faults_max) say("... and more (use --json to list all)");
+            if (lines.size() < faults_max || finding.kind == FindingKind::damaged) add_line(finding.line());
+            else if (lines.size() == faults_max) add_line("... and more (use --json to list all)");
         }
-        say(fmt::format("DIFFERS: {}", *report.difference));
+        add_line(fmt::format("DIFFERS: {}", *report.difference));
         return lines;
     }
-    say(fmt::format("ledger: {} decided, {}, {} of output", plural(report.last_round.value, "round"),
-                    plural(report.last_sequence.value, "message"), plural(report.output_bytes, "byte")));
+    add_line(fmt::format("ledger: {} decided, {}, {} of output", plural(report.last_round.value, "round"),
+                         plural(report.last_sequence.value, "message"), plural(report.output_bytes, "byte")));
     if (report.rounds > 0) {
-        say(fmt::format("journal: rounds {} to {} ({}) in {}; checksums, hashes and order verified",
-                        report.first_round.value, report.last_round.value, plural(report.messages, "message"),
-                        plural(report.segments, "segment")));
+        add_line(fmt::format("journal: rounds {} to {} ({}) in {}; checksums, hashes and order verified",
+                             report.first_round.value, report.last_round.value, plural(report.messages, "message"),
+                             plural(report.segments, "segment")));
     } else {
-        say(fmt::format("journal: no rounds in {}", plural(report.segments, "segment")));
+        add_line(fmt::format("journal: no rounds in {}", plural(report.segments, "segment")));
     }
     if (report.checkpoint) {
-        say(fmt::format("checkpoint: after round {}", report.checkpoint->value));
+        add_line(fmt::format("checkpoint: after round {}", report.checkpoint->value));
     }
     if (report.files > 1 || report.removed_files > 0) {
-        say(fmt::format("output files: {}, the newest is output.txt", report.files));
+        add_line(fmt::format("output files: {}, the newest is output.txt", report.files));
     }
     if (report.archives > 0) {
         const auto slow = fmt::format(", {} without a seek table and slow to search", report.slow_archives);
-        say(fmt::format("archives: {} of these files{}", report.archives, report.slow_archives > 0 ? slow : ""));
+        add_line(fmt::format("archives: {} of these files{}", report.archives, report.slow_archives > 0 ? slow : ""));
     }
     if (report.removed_files > 0) {
-        say(fmt::format("removed: the {} oldest, with output from byte 0 to {}", report.removed_files,
-                        report.removed_bytes));
+        add_line(fmt::format("removed: the {} oldest, with output from byte 0 to {}", report.removed_files,
+                             report.removed_bytes));
     }
-    say(fmt::format("compared byte for byte: output from byte {} to {}", report.exact_from, report.output_bytes));
+    add_line(fmt::format("compared byte for byte: output from byte {} to {}", report.exact_from, report.output_bytes));
     if (report.checked_from < report.exact_from) {
-        say(fmt::format("verified by checksum: output from byte {} to {}", report.checked_from, report.exact_from));
+        add_line(
+            fmt::format("verified by checksum: output from byte {} to {}", report.checked_from, report.exact_from));
     }
     if (report.removed_bytes < report.checked_from) {
-        say(fmt::format("not covered: output from byte {} to {}", report.removed_bytes, report.checked_from));
+        add_line(fmt::format("not covered: output from byte {} to {}", report.removed_bytes, report.checked_from));
     }
     if (report.adopted_bytes > 0) {
-        say(fmt::format("adopted: {} from before this folder's journal began", plural(report.adopted_bytes, "byte")));
+        add_line(
+            fmt::format("adopted: {} from before this folder's journal began", plural(report.adopted_bytes, "byte")));
     }
     if (report.filler_lines > 0) {
-        say(fmt::format("blank filler: {} ({}) left by power cuts", plural(report.filler_lines, "line"),
-                        plural(report.filler_bytes, "byte")));
+        add_line(fmt::format("blank filler: {} ({}) left by power cuts", plural(report.filler_lines, "line"),
+                             plural(report.filler_bytes, "byte")));
     }
-    say("sessions: those in the journal are in order");
+    add_line("sessions: those in the journal are in order");
     if (report.last_round_pending) {
-        say(fmt::format("round {} is decided but not yet in output.txt; the next token holder will write it",
-                        report.last_round.value));
+        add_line(fmt::format("round {} is decided but not yet in output.txt; the next token holder will write it",
+                             report.last_round.value));
     }
     for (const auto& finding : report.findings) {
         using enum FindingKind;
-        if (finding.kind == trailing || finding.kind == discarded || finding.kind == file_expired) say(finding.line());
+        if (finding.kind == trailing || finding.kind == discarded || finding.kind == file_expired)
+            add_line(finding.line());
     }
     if (report.is_of_replica) {
-        say("backup: a node with ANEL_LEDGER can start directly on this folder; a standalone ring needs anel restore");
+        add_line(
+            "backup: a node with ANEL_LEDGER can start directly on this folder; a standalone ring needs anel restore");
     } else if (report.is_backup) {
-        say("backup: anel restore creates a data folder from it; anel repair --adopt converts it in place");
+        add_line("backup: anel restore creates a data folder from it; anel repair --adopt converts it in place");
     }
-    say("clean: output and ledger agree");
+    add_line("clean: output and ledger agree");
     return lines;
 }
 

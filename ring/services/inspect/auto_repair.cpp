@@ -43,7 +43,7 @@ const char* accident_of(const AuditReport& report) {
 }
 
 /// Returns why the repair must be left to an operator, or null.
-Result<const char*> objection_to(const LedgerView& view, const RepairReport& report) {
+Result<const char*> manual_repair_reason(const LedgerView& view, const RepairReport& report) {
     const auto& folders = view.folders;
     if (report.is_backup) return "it is a backup";
     if (ANEL_TRY(has_marker(folders, Marker::replica))) return "it is a replica";
@@ -75,7 +75,8 @@ Result<std::optional<Plan>> plan_repair(const LedgerView& view, const char* othe
     // The audit gives up on a file whose text has all moved, so ask whether the journal can do without that file.
     const auto report = found.failure ? RepairReport{ANEL_TRY(audit(view, nothing, AuditScope::checksums))} : found;
     if (accident == nullptr || report.failure) return tl::unexpected{*found.failure};
-    if (const auto* objection = ANEL_TRY(objection_to(view, report)); objection != nullptr || otherwise != nullptr) {
+    if (const auto* objection = ANEL_TRY(manual_repair_reason(view, report));
+        objection != nullptr || otherwise != nullptr) {
         const auto hint = hint_for(view.folders, manual_repair(found, view.folders.path));
         return modified_externally(fmt::format("{}, and {} is not repaired automatically, because {}", accident,
                                                view.folders.path.string(), objection ? objection : otherwise),

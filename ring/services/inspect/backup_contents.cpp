@@ -21,7 +21,7 @@
 namespace anel {
 namespace {
 
-constexpr std::string_view of_one_folder = "one folder\n";
+constexpr std::string_view non_replica_line = "one folder\n";
 
 std::string path_of(const ReaderName& reader) { return fmt::format("{}{}", readers_prefix, reader.name); }
 
@@ -131,7 +131,7 @@ Result<std::optional<BackupContents>> read_contents(FileSystem& files, const Fol
     const auto text = ANEL_TRY(text_of_file(files, backup.anel.get(), name_of(Marker::backup)));
     if (!text) return std::nullopt;
     BackupContents contents;
-    contents.is_of_replica = !text->starts_with(of_one_folder);
+    contents.is_of_replica = !text->starts_with(non_replica_line);
     if (text->empty()) return contents;
     if (with_checksum(text->substr(0, text->rfind("crc "))) != *text)
         return failure(ErrorCode::ledger_damaged, ".anel/backup, which lists what the backup contains, is damaged");
@@ -151,7 +151,7 @@ Result<void> write_contents(FileSystem& files, const Folders& backup, int text, 
     const auto manifest = ANEL_TRY(read_manifest(files, backup.anel.get()));
     const auto oldest = std::find_if(manifest.begin(), manifest.end() - 1,
                                      [&](const OutputFile& file) { return contents.has_file(file.number); });
-    auto list = fmt::format("{}sequences {} {}\nend {} {}\n", contents.is_of_replica ? "replica\n" : of_one_folder,
+    auto list = fmt::format("{}sequences {} {}\nend {} {}\n", contents.is_of_replica ? "replica\n" : non_replica_line,
                             oldest->base_sequence.next().value, contents.end.sequence.value, contents.end.round.value,
                             contents.end.offset);
     list += fmt::format("series {:016x}\n", contents.series != 0 ? contents.series : env().random());

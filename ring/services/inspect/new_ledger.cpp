@@ -176,9 +176,10 @@ Result<std::string> replace_ledger(const LedgerView& old, const OutputReader& ou
 }
 
 Result<void> finish_replacement(FileSystem& files, const Folders& folders) {
-    const bool there = ANEL_TRY(is_named(folders.data.get(), ledger_folder));
+    const bool has_ledger_folder = ANEL_TRY(is_named(folders.data.get(), ledger_folder));
     const bool complete = ANEL_TRY(is_named(folders.data.get(), fmt::format("{}/ledger", unfinished_ledger)));
-    return there || !complete ? Result<void>{} : rename_folder(files, folders, unfinished_ledger, ledger_folder);
+    return has_ledger_folder || !complete ? Result<void>{}
+                                          : rename_folder(files, folders, unfinished_ledger, ledger_folder);
 }
 
 }  // namespace anel

@@ -95,10 +95,10 @@ private:
         if (!report_.has(FindingKind::unreadable)) return {};
         for (const auto& file : output_.manifest()) {
             const auto name = output_.name_of(file);
-            const auto names_it = [&](const AuditFinding& finding) {
+            const auto is_about_file = [&](const AuditFinding& finding) {
                 return finding.kind == FindingKind::unreadable && finding.path.filename() == name;
             };
-            if (std::ranges::none_of(report_.findings, names_it)) continue;
+            if (std::ranges::none_of(report_.findings, is_about_file)) continue;
             const auto fd = ANEL_TRY(open_existing(view_.files, view_.folders.data.get(), name, O_RDWR));
             const ByteRange whole{0, ANEL_TRY(status_of(fd.get(), name)).bytes};
             ANEL_TRY(BadBlocks::current()->clear(fd.get(), whole));
@@ -306,7 +306,7 @@ Result<RepairReport> repair(const RepairOptions& options) {
     const bool inner = ANEL_TRY(open_inner_folders(folders));
     // An interrupted backup may be the last copy. Once the operator adopts it, no later backup may clear it.
     if (inner && options.mode == RepairMode::adopt && !options.dry_run &&
-        ANEL_TRY(marker_says(files, folders, Marker::unfinished, unfinished_backup)))
+        ANEL_TRY(marker_has_text(files, folders, Marker::unfinished, unfinished_backup)))
         ANEL_TRY(remove_marker(files, folders, Marker::unfinished));
     const bool is_bound = ANEL_TRY(is_bound_to_log(folders));
     if (is_bound && options.mode == RepairMode::adopt && !options.keep_id) {

@@ -120,12 +120,12 @@ Result<Manifest> reconstruct_manifest(FileSystem& files, const Folders& folders,
         known[number] = ANEL_TRY(file_after(files, folders, known[number - 1]));
     }
     const auto first = first_manifest_entry(rotated.empty() ? newest : std::min(*rotated.begin(), newest));
-    std::set<std::uint64_t> vague;
+    std::set<std::uint64_t> ambiguous;
     for (auto number = last_known.number - 1; number >= first && number > 0; --number) {
         if (!known.contains(number) && !ANEL_TRY(place_before(files, folders, known[number + 1], known[number])))
-            vague.insert(number);
+            ambiguous.insert(number);
     }
-    for (auto number = vague.rbegin(); number != vague.rend(); ++number) {
+    for (auto number = ambiguous.rbegin(); number != ambiguous.rend(); ++number) {
         auto& file = known[*number];
         const auto& next = known[*number + 1];
         file.base_round = std::min(file.base_round, next.base_round);

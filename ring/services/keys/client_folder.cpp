@@ -14,7 +14,7 @@
 namespace anel {
 namespace {
 
-constexpr auto comes_or_goes = IN_CREATE | IN_CLOSE_WRITE | IN_MOVE | IN_DELETE | IN_ATTRIB;
+constexpr auto change_events = IN_CREATE | IN_CLOSE_WRITE | IN_MOVE | IN_DELETE | IN_ATTRIB;
 
 /// Key files have no checksum, but the public key follows from the secret key.
 Result<KeyPair> matching_pair(const Certificate& stored, const std::filesystem::path& file) {
@@ -73,10 +73,10 @@ ClientKeys ClientFolder::scan(std::vector<std::string>& problems) {
     };
     watch(anel, IN_CREATE | IN_MOVE | IN_DELETE | IN_ATTRIB);
     watch(anel / server_secret, IN_CLOSE_WRITE);
-    watch(std::filesystem::path{secret_ring_key}.parent_path(), comes_or_goes);
+    watch(std::filesystem::path{secret_ring_key}.parent_path(), change_events);
     watch(anel / status_key_file, IN_CLOSE_WRITE);
-    watch(anel / clients_folder, comes_or_goes);
-    watch(secret_clients_folder, comes_or_goes);
+    watch(anel / clients_folder, change_events);
+    watch(secret_clients_folder, change_events);
     // Watch mounted files individually, because a watch on their folder does not report changes to them.
     std::error_code problem;
     std::filesystem::directory_iterator secret{secret_clients_folder, problem};
@@ -93,7 +93,7 @@ ClientKeys ClientFolder::scan(std::vector<std::string>& problems) {
         return keys;
     }
     if (!keys.needed) return keys;
-    if (key_files->empty()) problems.emplace_back(nobody_has_a_key);
+    if (key_files->empty()) problems.emplace_back(no_client_keys_warning);
     // `name` is the file's path in `.anel`, or empty if it is a mounted secret.
     const auto missed = [&](std::string what, Error error, const std::string& name = {}) {
         if (error.code == ErrorCode::io_failed) keys.certain = keys.complete = false;

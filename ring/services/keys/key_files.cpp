@@ -40,7 +40,7 @@ Result<void> copy_key(FileSystem& files, int from, const Folders& to, int folder
 std::string new_token() { return fmt::format("{:016x}{:016x}", random_number(), random_number()); }
 
 Result<Descriptor> open_clients(const Folders& folders) {
-    return open_if_there(folders.anel.get(), clients_folder, ".anel/clients");
+    return open_if_exists(folders.anel.get(), clients_folder, ".anel/clients");
 }
 
 std::string file_of(const std::string& name) { return fmt::format("{}{}", name, ending); }
@@ -120,14 +120,14 @@ Result<std::string> read_key_file(FileSystem& files, int folder, const std::stri
     return text;
 }
 
-Result<Descriptor> open_if_there(int parent, const char* folder, const std::string& what) {
+Result<Descriptor> open_if_exists(int parent, const char* folder, const std::string& what) {
     const int fd = open_at(parent, folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     if (fd < 0 && errno != ENOENT) return io_failure("open " + what, errno);
     return Descriptor{fd};
 }
 
 Result<std::vector<std::string>> key_names_in(int parent, const char* path, const std::string& what) {
-    const auto folder = ANEL_TRY(open_if_there(parent, path, what));
+    const auto folder = ANEL_TRY(open_if_exists(parent, path, what));
     if (!folder.valid()) return {};
     auto names = ANEL_TRY(list_names(folder.get(), what));
     std::erase_if(names, [](const std::string& file) { return file.starts_with('.') || !file.ends_with(ending); });

@@ -31,7 +31,7 @@ inline constexpr const char* status_key_file = "status.key";
 inline constexpr const char* clients_folder = "clients";
 /// Additional client keys, mounted as Compose or Kubernetes secrets.
 inline constexpr const char* secret_clients_folder = "/run/secrets/anel_clients";
-inline constexpr const char* nobody_has_a_key =
+inline constexpr const char* no_client_keys_warning =
     "no client has a key, so all clients are rejected: create a key with anel key new, or remove the folder "
     ".anel/clients to allow all clients";
 
@@ -51,7 +51,7 @@ inline constexpr const char* nobody_has_a_key =
 [[nodiscard]] Result<std::string> read_key_file(FileSystem& files, int folder, const std::string& name);
 /// Returns an invalid descriptor if the folder does not exist.
 /// @param what  describes the folder in error messages
-[[nodiscard]] Result<Descriptor> open_if_there(int parent, const char* folder, const std::string& what);
+[[nodiscard]] Result<Descriptor> open_if_exists(int parent, const char* folder, const std::string& what);
 /// Returns the sorted names of a folder's `.key` files, without the extension.
 [[nodiscard]] Result<std::vector<std::string>> key_names_in(int parent, const char* path, const std::string& what);
 

@@ -17,7 +17,7 @@
 namespace anel {
 
 /// How long a node may serve clients after confirming that its keys are current.
-inline constexpr std::chrono::seconds keys_hold_for{30};
+inline constexpr std::chrono::seconds key_lease{30};
 /// A placeholder entry that grants no access. It keeps authentication enabled after the last client is removed.
 inline constexpr std::string_view closing_entry = ".";
 

@@ -48,11 +48,11 @@ Result<std::vector<std::string>> show_keys(FileSystem& files, const Folders& fol
         ANEL_TRY(replace_key_file(files, anel, server_public, text_of({.public_key = set.server()})));
         if (!ANEL_TRY(is_named(anel, clients_folder))) ANEL_TRY(make_folder(files, folders, anel, clients_folder));
     }
-    const auto there = ANEL_TRY(clients_with_keys(folders));
-    for (const auto& name : there) {
+    const auto existing = ANEL_TRY(clients_with_keys(folders));
+    for (const auto& name : existing) {
         if (set.key_of(name).empty() && ANEL_TRY(revoke_key(files, folders, name))) changed.push_back(name);
     }
-    const auto clients = ANEL_TRY(open_if_there(anel, clients_folder, ".anel/clients"));
+    const auto clients = ANEL_TRY(open_if_exists(anel, clients_folder, ".anel/clients"));
     for (const auto& [key, entry] : set.entries) {
         if (entry.name == closing_entry) continue;
         const auto text = text_of(certificate_of(key, entry));

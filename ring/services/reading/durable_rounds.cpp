@@ -123,7 +123,7 @@ Result<std::uint64_t> DurableRounds::readable_slots(Evidence evidence) {
     const std::uint64_t known = std::max(segment.durable(), std::max(last_.round.value, base) - base);
     const bool needs_records = evidence == Evidence::records || segment.from_earlier_boot();
     if (!needs_records && segment.decided() <= known) return known;
-    const bool takes_all = reach_ == Reach::decided || ANEL_TRY(is_replica(opened_.folders));
+    const bool takes_all = read_level_ == ReadLevel::decided || ANEL_TRY(is_replica(opened_.folders));
     if (!takes_all && !needs_records) return known;
     std::uint64_t slots = ANEL_TRY(segment.count_records(known));
     // Records written after the segment was sealed may still be discarded, so do not read them yet. Check the seal

@@ -21,7 +21,7 @@ namespace anel {
 
 /// Limits which rounds are visible. `decided` includes unsynced rounds that could still be lost, so never use it to
 /// deliver messages.
-enum class Reach { durable, decided };
+enum class ReadLevel { durable, decided };
 
 /// Selects how a refresh finds new rounds. Reading the segment's counters needs no I/O, and is enough while the ring is
 /// running. Scanning the records also finds rounds that the counters have missed.
@@ -30,8 +30,8 @@ enum class Evidence { counters, records };
 class DurableRounds {
 public:
     /// @param files  must outlive this object
-    DurableRounds(FileSystem& files, OpenedLedger opened, Reach reach = Reach::durable)
-        : opened_{std::move(opened)}, view_{opened_.view(files)}, reach_{reach} {}
+    DurableRounds(FileSystem& files, OpenedLedger opened, ReadLevel read_level = ReadLevel::durable)
+        : opened_{std::move(opened)}, view_{opened_.view(files)}, read_level_{read_level} {}
     DurableRounds(const DurableRounds&) = delete;
     DurableRounds& operator=(const DurableRounds&) = delete;
     ~DurableRounds() = default;
@@ -89,7 +89,7 @@ private:
 
     OpenedLedger opened_;
     LedgerView view_;
-    Reach reach_;
+    ReadLevel read_level_;
     std::unique_ptr<Segment> newest_;
     std::unique_ptr<Segment> older_;      ///< the segment most recently opened by unwritten_text()
     std::uint64_t checked_text_end_ = 0;  ///< text_end() has verified the output up to this offset

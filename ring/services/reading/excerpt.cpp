@@ -57,8 +57,8 @@ Result<std::optional<Excerpt>> open_excerpt(const std::filesystem::path& folder)
     Excerpt excerpt{std::move(folders->data), {}, {}};
     for (const auto& name : names) {
         const auto number = rotated_number(name).value_or(0);
-        const bool is_twin = !excerpt.names.empty() && excerpt.names.back() == rotated_name(number);
-        const bool is_read = name == rotated_name(number) || (name == archive_name(number) && !is_twin);
+        const bool is_duplicate = !excerpt.names.empty() && excerpt.names.back() == rotated_name(number);
+        const bool is_read = name == rotated_name(number) || (name == archive_name(number) && !is_duplicate);
         (is_read ? excerpt.names : excerpt.others).push_back(name);
     }
     if (excerpt.names.empty()) return std::nullopt;

@@ -33,7 +33,7 @@ ReadResult<void> FolderReader::refresh(Sequence needed) {
         auto opened = ANEL_TRY(open_to_read(files_, folder_));
         opened.boot = remote_boot_.value_or(opened.boot);
         opened.is_remote = is_remote();
-        rounds_.emplace(files_, std::move(opened), reach_);
+        rounds_.emplace(files_, std::move(opened), read_level_);
         check_records_at_ = {};
     }
     const Round known_durable = known_durable_ != nullptr ? known_durable_->load() : unknown_round;
@@ -174,21 +174,21 @@ ReadResult<Cursor> FolderReader::check(const Cursor& cursor) {
 }
 
 Result<std::optional<IndexEntry>> FolderReader::round_of(Sequence sequence) {
-    const auto has_it = [&](const std::optional<IndexEntry>& entry) {
+    const auto has_sequence = [&](const std::optional<IndexEntry>& entry) {
         return entry && entry->first <= sequence && sequence <= entry->last();
     };
-    if (has_it(latest_)) return latest_;
+    if (has_sequence(latest_)) return latest_;
     if (latest_ && latest_->last().next() == sequence) {
         const auto next = ANEL_TRY(rounds_->first_intact(latest_->round.next(), latest_->round.next()));
-        if (has_it(next)) return next;
+        if (has_sequence(next)) return next;
     }
     const auto& file = file_of(sequence);
     const Round last = rounds_->last_round_of(file);
     const Round from = std::max(Round{file.base_round}, rounds_->round_before(sequence)).next();
-    const auto reaches_it = [&](const IndexEntry& entry) { return entry.last() >= sequence; };
-    const Round round = ANEL_TRY(first_round_that(*rounds_, from, last, reaches_it));
+    const auto reaches_sequence = [&](const IndexEntry& entry) { return entry.last() >= sequence; };
+    const Round round = ANEL_TRY(first_round_that(*rounds_, from, last, reaches_sequence));
     const auto entry = ANEL_TRY(rounds_->first_intact(round, last));
-    return has_it(entry) ? entry : std::nullopt;
+    return has_sequence(entry) ? entry : std::nullopt;
 }
 
 Result<Sequence> FolderReader::end_of_chunk(Sequence first, std::uint64_t bytes) {
@@ -202,11 +202,11 @@ Result<Sequence> FolderReader::end_of_chunk(Sequence first, std::uint64_t bytes)
 
 Result<std::optional<Round>> FolderReader::first_round_out_of_order() {
     std::optional<IndexEntry> before;
-    Round went_back_after;  // the round before the latest backward jump in time, or 0
+    Round before_clock_jump;  // the round before the latest backward jump in time, or 0
     while (const auto entry = ANEL_TRY(rounds_->first_intact(before ? before->round.next() : Round{1}, last_round()))) {
-        if (before && entry->wall_us < before->wall_us) went_back_after = before->round;
-        const bool hides_step = went_back_after.value != 0 && entry->rising_from <= went_back_after;
-        if (hides_step || (before && entry->first <= before->last())) return entry->round;
+        if (before && entry->wall_us < before->wall_us) before_clock_jump = before->round;
+        const bool hides_clock_jump = before_clock_jump.value != 0 && entry->rising_from <= before_clock_jump;
+        if (hides_clock_jump || (before && entry->first <= before->last())) return entry->round;
         before = entry;
     }
     return std::nullopt;
@@ -294,8 +294,8 @@ ReadResult<ReadBatch> FolderReader::explain(Sequence sequence, const std::option
             fmt::format("{} was changed or truncated after byte {}{}{}", name, entry->output_offset - file.base,
                         name.ends_with(".zst") ? " of text" : "", repair_hint));
     }
-    const auto reaches_it = [&](const IndexEntry& one) { return one.last() >= sequence; };
-    const Round round = ANEL_TRY(first_round_that(*rounds_, {1}, last_round(), reaches_it));
+    const auto reaches_sequence = [&](const IndexEntry& one) { return one.last() >= sequence; };
+    const Round round = ANEL_TRY(first_round_that(*rounds_, {1}, last_round(), reaches_sequence));
     if (round <= last_round() && !ANEL_TRY(rounds_->first_intact(round, round))) {
         return refuse(
             ReadFault::damaged, resume,

@@ -20,7 +20,7 @@ inline constexpr Round unknown_round{UINT64_MAX};
 
 /// Identifies the caller that is using a reader name.
 struct NameUser {
-    bool is_at_feed = false;         ///< false if the caller accesses the folder directly
+    bool is_feed_client = false;     ///< false if the caller accesses the folder directly
     std::string key{};               ///< the name of the caller's key; if empty, the caller may use any reader name
     std::vector<std::string> ids{};  ///< the client ids that the key allows
 
@@ -33,14 +33,14 @@ struct NameUser {
 /// thread-safe.
 class FolderReader {
 public:
-    explicit FolderReader(std::filesystem::path folder, Reach reach = Reach::durable)
-        : folder_{std::move(folder)}, reach_{reach} {}
+    explicit FolderReader(std::filesystem::path folder, ReadLevel read_level = ReadLevel::durable)
+        : folder_{std::move(folder)}, read_level_{read_level} {}
     /// Creates a reader that runs inside a node. While the segment's counters cover the last round that the node knows
     /// to be durable, newer records are merely waiting for the holder's sync. This reader does not sync them itself, so
     /// a slow disk does not block it.
     /// @param known_durable  `unknown_round` while the node has no ring; must outlive this object
     FolderReader(std::filesystem::path folder, const std::atomic<Round>& known_durable)
-        : folder_{std::move(folder)}, reach_{Reach::durable}, known_durable_{&known_durable} {}
+        : folder_{std::move(folder)}, read_level_{ReadLevel::durable}, known_durable_{&known_durable} {}
 
     /// Loads newly durable rounds. Most calls only read the segment's counters. The counters can lag, so the records
     /// are also scanned on the first call, once a second, and whenever message `needed` has not been found.
@@ -94,7 +94,7 @@ private:
     [[nodiscard]] Result<Sequence> find_by_offset(std::uint64_t offset);
 
     std::filesystem::path folder_;
-    Reach reach_;
+    ReadLevel read_level_;
     const std::atomic<Round>* known_durable_ = nullptr;
     FileSystem files_;
     std::optional<DurableRounds> rounds_;  ///< unset while the folder is closed

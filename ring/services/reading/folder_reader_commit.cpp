@@ -34,7 +34,7 @@ tl::unexpected<ReadError> refuse_other_key(const ReaderName& reader) {
 /// clients that connect through the feed.
 ReadResult<void> check_name_limit(const std::string& name, const std::vector<ReaderName>& all, const NameUser& user) {
     constexpr auto hint = "anel reader list shows them, and anel reader remove deletes one";
-    const auto most = user.is_at_feed ? limits::reader_names_feed_max : limits::reader_names_max;
+    const auto most = user.is_feed_client ? limits::reader_names_feed_max : limits::reader_names_max;
     if (all.size() >= most) {
         return refuse_name(
             name, fmt::format("cannot be created: the data folder already has {} named readers; {}", all.size(), hint));
@@ -49,7 +49,7 @@ ReadResult<void> check_name_limit(const std::string& name, const std::vector<Rea
 /// For a local program that lacks write access, the error includes a hint.
 tl::unexpected<ReadError> cannot_commit(const std::string& name, const Error& error, const NameUser& user) {
     if (error.code == ErrorCode::modified_externally) return read_failure(ReadFault::name_refused, error.message());
-    if (user.is_at_feed || error.code == ErrorCode::disk_full)
+    if (user.is_feed_client || error.code == ErrorCode::disk_full)
         return read_failure(ReadFault::unreadable, error.message());
     return refuse_name(name, fmt::format("cannot commit its cursor in this folder ({}): without write access, read "
                                          "from a feed (ANEL_FEED_PORT)",

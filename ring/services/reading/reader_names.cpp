@@ -70,7 +70,7 @@ void share_with_writers(int fd, int folder) {
     ::fchmod(fd, own.st_mode | (above.st_mode & permissions));
 }
 
-enum class Cursors { as_they_are, durable };
+enum class Cursors { unsynced, durable };
 
 Result<std::vector<ReaderName>> read_readers(FileSystem& files, const Folders& folders, Cursors cursors) {
     std::vector<ReaderName> readers;
@@ -93,7 +93,7 @@ Result<std::vector<ReaderName>> read_readers(FileSystem& files, const Folders& f
 }  // namespace
 
 Result<std::vector<ReaderName>> list_readers(FileSystem& files, const Folders& folders) {
-    return read_readers(files, folders, Cursors::as_they_are);
+    return read_readers(files, folders, Cursors::unsynced);
 }
 
 Result<std::vector<ReaderName>> list_durable_readers(FileSystem& files, const Folders& folders) {

@@ -19,11 +19,11 @@ void RoundWatch::rearm() {
     armed_at_ = std::chrono::steady_clock::now();
 }
 
-void RoundWatch::wait(std::chrono::milliseconds most) const {
-    if (most.count() == 0) return;
-    std::this_thread::sleep_until(armed_at_ + refreshes_apart);
+void RoundWatch::wait(std::chrono::milliseconds timeout) const {
+    if (timeout.count() == 0) return;
+    std::this_thread::sleep_until(armed_at_ + refresh_interval_min);
     pollfd events{descriptor(), POLLIN, 0};
-    ::poll(&events, 1, static_cast<int>((is_armed_ ? most : std::min(most, poll_interval)).count()));
+    ::poll(&events, 1, static_cast<int>((is_armed_ ? timeout : std::min(timeout, poll_interval)).count()));
 }
 
 }  // namespace anel

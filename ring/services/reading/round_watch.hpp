@@ -11,7 +11,7 @@ namespace anel {
 class RoundWatch {
 public:
     /// The minimum time between refreshes. On a busy ring, this short delay lets one refresh pick up many rounds.
-    static constexpr std::chrono::milliseconds refreshes_apart{1};
+    static constexpr std::chrono::milliseconds refresh_interval_min{1};
     /// The polling interval to use when the user's inotify limits are exhausted.
     static constexpr std::chrono::milliseconds poll_interval{10};
 
@@ -21,8 +21,8 @@ public:
     void rearm();
     /// Returns a descriptor that becomes readable on a notification, or -1 if the caller must poll instead.
     [[nodiscard]] int descriptor() const { return is_armed_ ? watch_.descriptor() : -1; }
-    /// Waits until new rounds may be available, the timeout `most` expires, or a signal arrives.
-    void wait(std::chrono::milliseconds most) const;
+    /// Waits until new rounds may be available, the timeout expires, or a signal arrives.
+    void wait(std::chrono::milliseconds timeout) const;
 
 private:
     std::filesystem::path file_;

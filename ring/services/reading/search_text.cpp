@@ -44,8 +44,8 @@ bool is_foreign_letter(std::string_view character) {
 }
 
 /// @param nearest  returns the `size` bytes adjacent to one side of the match
-bool is_word_next(std::size_t bytes_there, Letters letters, const auto& nearest) {
-    for (std::size_t size = 1; size <= std::min<std::size_t>(bytes_there, 4); ++size) {
+bool is_word_next(std::size_t bytes_available, Letters letters, const auto& nearest) {
+    for (std::size_t size = 1; size <= std::min<std::size_t>(bytes_available, 4); ++size) {
         const std::string_view character = nearest(size);
         if (!is_utf8(character)) continue;
         return size == 1 ? is_word_byte(character.front())

@@ -22,7 +22,7 @@ struct LogStart {
 };
 
 /// The hint for a replica that may contain rounds missing from the log.
-inline constexpr auto keep_this_folder =
+inline constexpr auto keep_folder_hint =
     "keep this node's folder, which may have the last copy of acked messages "
     "(reference/machines.md, \"If the servers lose the log\")";
 

@@ -17,12 +17,12 @@ std::optional<EngineAddress> parse_servers_and_name(std::string_view text) {
     const auto prefix = std::string{scheme}.append(scheme_end);
     if (!text.starts_with(prefix) || slash < prefix.size()) return std::nullopt;
     EngineAddress address{.scheme = std::string{scheme}, .servers = {}, .name = std::string{text.substr(slash + 1)}};
-    const auto is_fine = [](char letter) {
+    const auto is_name_character = [](char letter) {
         return (letter >= 'a' && letter <= 'z') || (letter >= 'A' && letter <= 'Z') ||
                (letter >= '0' && letter <= '9') || letter == '-' || letter == '_';
     };
     if (address.name.empty() || address.name.size() > name_bytes_max ||
-        !std::all_of(address.name.begin(), address.name.end(), is_fine)) {
+        !std::all_of(address.name.begin(), address.name.end(), is_name_character)) {
         return std::nullopt;
     }
     for (auto rest = text.substr(prefix.size(), slash - prefix.size()); !rest.empty();) {

@@ -9,7 +9,7 @@
 namespace anel {
 namespace {
 
-constexpr std::chrono::milliseconds ask_again_after{20};
+constexpr std::chrono::milliseconds query_retry_delay{20};
 
 /// Returns the last sequence up to which the log is known to match the replica.
 Result<Sequence> last_shared(LogSearch& search, ReplicatedLog::Range range, const LogStart& start,
@@ -103,18 +103,18 @@ Result<StartInLog> find_start_in(LogSearch& search, ReplicatedLog::Range range, 
 Result<StartInLog> find_start(ReplicatedLog& log, const LogStart& start, const ReplicaEnd& replica) {
     // Find the end of the log by appending a barrier. A query could return a stale position from a partitioned server.
     std::optional<std::uint64_t> end;
-    while (!(end = log.append(encode(LogEntry{})))) env().sleep(ask_again_after);
+    while (!(end = log.append(encode(LogEntry{})))) env().sleep(query_retry_delay);
     LogSearch search{log, LogSearch::Node::starts};
     const auto first = ANEL_TRY(search.range()).first;
     return find_start_in(search, {first, *end - 1}, start, replica);
 }
 
 Error explain_other_log(ReplicatedLog& log, const LogStart& start, const ReplicaEnd& replica) {
-    if (const auto there = log.ledger(); there && *there != start.id) {
+    if (const auto stored_id = log.ledger(); stored_id && *stored_id != start.id) {
         return {ErrorCode::folder_unusable,
                 fmt::format("the servers have lost the log of ledger {:016x}, and another ledger, {:016x}, now uses "
                             "the same name: {}",
-                            start.id.value, there->value, keep_this_folder)};
+                            start.id.value, stored_id->value, keep_folder_hint)};
     }
     const std::string lost = "the replicated log has lost entries that this node has read; ";
     LogSearch search{log, LogSearch::Node::runs};

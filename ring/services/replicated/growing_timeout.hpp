@@ -18,14 +18,14 @@ class GrowingTimeout {
 public:
     using Time = std::chrono::steady_clock::duration;
 
-    /// @param usual_tries  how many requests must time out before the timeout starts to grow
-    explicit GrowingTimeout(std::chrono::milliseconds usual, int usual_tries = 8)
-        : usual_{usual}, usual_tries_{usual_tries} {}
+    /// @param tries_before_growth  how many requests must time out before the timeout starts to grow
+    explicit GrowingTimeout(std::chrono::milliseconds initial, int tries_before_growth = 8)
+        : initial_{initial}, tries_before_growth_{tries_before_growth} {}
 
     [[nodiscard]] std::chrono::milliseconds get() const {
         const std::lock_guard lock{mutex_};
-        const auto grown = std::min(std::max(2 * slowest_, waited_ / usual_tries_), longest);
-        return std::max(usual_, std::chrono::ceil<std::chrono::milliseconds>(grown));
+        const auto grown = std::min(std::max(2 * slowest_, waited_ / tries_before_growth_), longest);
+        return std::max(initial_, std::chrono::ceil<std::chrono::milliseconds>(grown));
     }
 
     void answered(Time took) {
@@ -36,14 +36,14 @@ public:
     /// Ignores requests that failed before the timeout, such as rejected ones.
     void unanswered(Time took) {
         const std::lock_guard lock{mutex_};
-        if (took >= usual_ * 9 / 10) waited_ += std::min(took, longest);
+        if (took >= initial_ * 9 / 10) waited_ += std::min(took, longest);
     }
 
 private:
     static constexpr Time longest = std::chrono::seconds{10};
 
-    const std::chrono::milliseconds usual_;
-    const int usual_tries_;
+    const std::chrono::milliseconds initial_;
+    const int tries_before_growth_;
     mutable std::mutex mutex_;  ///< guards the next two members
     Time slowest_{};            ///< the slowest recent response time
     Time waited_{};             ///< the total time waited since the last response

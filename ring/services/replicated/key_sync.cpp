@@ -21,7 +21,7 @@ constexpr int key_reads_per_hold = 60;
 constexpr int key_writes_per_hold = 6;
 /// The number of bytes in the shared value that are reserved for SharedKeys::nodes.
 constexpr std::size_t holders_bytes = 32 * 1024;
-constexpr std::chrono::seconds start_quietly_for{2};
+constexpr std::chrono::seconds startup_grace_period{2};
 
 /// Returns the key of this node's entry in SharedKeys::nodes. The key stays the same when the node restarts, so the
 /// node overwrites its old entry and nobody has to wait for that entry to expire. Nodes get different keys even if they
@@ -43,7 +43,7 @@ KeySync::KeySync(SharedValue& value, Options options, Folders folders)
     : value_{value},
       options_{std::move(options)},
       folders_{std::move(folders)},
-      warn_at_{Clock::now() + start_quietly_for} {
+      warn_at_{Clock::now() + startup_grace_period} {
     served_.until = Clock::time_point{};
 }
 
@@ -75,7 +75,7 @@ KeySync::~KeySync() {
 }
 
 ClientKeys KeySync::read() {
-    static_cast<void>(news_.take());
+    static_cast<void>(key_updates_.take());
     const std::lock_guard lock{mutex_};
     taken_ = true;
     moved_.notify_all();
@@ -91,13 +91,13 @@ Result<void> KeySync::read_folder() {
     if (!ANEL_TRY(keys_are_needed(folders_))) return {};
     const auto published = read_certificate(folders_.path / ledger_folder / server_public);
     const auto server = published ? published->public_key : ANEL_TRY(server_certificate(files_, folders_)).public_key;
-    brought_.entries[server] = {std::string{closing_entry}, server};
+    initial_keys_.entries[server] = {std::string{closing_entry}, server};
     const auto clients = ANEL_TRY(client_files(folders_));
     for (const auto& file : clients) {
         if (file.is_secret) continue;
         const auto entry = file.rights.map([&](const auto& rights) { return entry_of(file.name, server, rights); });
         if (entry && is_well_formed(file.key, *entry)) {
-            brought_.entries.emplace(file.key, *entry);
+            initial_keys_.entries.emplace(file.key, *entry);
             continue;
         }
         return unusable(fmt::format("{} cannot be added to the ring's keys", file.path.string()),
@@ -108,7 +108,7 @@ Result<void> KeySync::read_folder() {
 }
 
 std::chrono::milliseconds KeySync::turn() {
-    const auto every = options_.hold / key_reads_per_hold;
+    const auto every = options_.lease / key_reads_per_hold;
     const auto done = cycle();
     engine_answers_ = done.has_value();
     if (!done) {
@@ -127,10 +127,10 @@ Result<bool> KeySync::cycle() {
     const auto before = seen.position == 0 ? SharedKeys{} : ANEL_TRY(parse_shared_keys(seen.text));
     auto after = before;
     after.set.merge(known_);
-    const bool went_back = after.set != before.set;
+    const bool was_rolled_back = after.set != before.set;
     // Import the folder's own keys only if the ring has never had any keys. Otherwise, starting a node on an old backup
     // could grant access to former clients.
-    if (after.set == KeySet{}) after.set.merge(brought_);
+    if (after.set == KeySet{}) after.set.merge(initial_keys_);
     known_ = after.set;
     if (known_ != stored_.set) store({stored_.version, known_, stored_.nodes}, {});
 
@@ -147,14 +147,14 @@ Result<bool> KeySync::cycle() {
     const bool writes = after != before || !changes.empty() || begun >= renew_at_;
     if (writes) {
         if (!ANEL_TRY(value_.replace(seen.position, to_text(after)))) return false;
-        if (went_back) log_warning("the servers had older keys than this folder, and have now been updated");
+        if (was_rolled_back) log_warning("the servers had older keys than this folder, and have now been updated");
         known_ = after.set;
         // Concurrent writes conflict. If the servers are slow, delay our next lease renewal so that every other node
         // has time to renew its own.
         const auto all_writes = (Clock::now() - begun) * (std::ssize(after.nodes) + 1);
         renew_at_ =
-            begun + std::clamp<Clock::duration>(all_writes, options_.hold / key_writes_per_hold, options_.hold / 2);
-        hold_until(begun + options_.hold);
+            begun + std::clamp<Clock::duration>(all_writes, options_.lease / key_writes_per_hold, options_.lease / 2);
+        hold_lease_until(begun + options_.lease);
     }
     if (writes || after != stored_) store(after, changes);
     return true;
@@ -163,10 +163,10 @@ Result<bool> KeySync::cycle() {
 void KeySync::add_changes(SharedKeys& keys, const std::map<std::string, KeySet>& changes,
                           const std::vector<ClientFile>& secrets) {
     for (const auto& [name, change] : changes) {
-        auto with_it = keys;
-        with_it.set.merge(change);
-        if (change.entries.empty() || to_text(with_it).size() + holders_bytes <= value_.bytes_max())
-            keys = std::move(with_it);
+        auto merged = keys;
+        merged.set.merge(change);
+        if (change.entries.empty() || to_text(merged).size() + holders_bytes <= value_.bytes_max())
+            keys = std::move(merged);
         else log_error("a new key was refused: the servers accept at most {} bytes of keys", value_.bytes_max());
     }
     if (secrets.empty() || keys.set.is_closed()) return;
@@ -181,16 +181,16 @@ void KeySync::add_changes(SharedKeys& keys, const std::map<std::string, KeySet>&
 /// wait an extra 10% to allow for clock drift.
 void KeySync::drop_silent_nodes(SharedKeys& keys) {
     const auto now = Clock::now();
-    std::map<std::uint64_t, Lagging> still;
+    std::map<std::uint64_t, Lagging> still_lagging;
     for (const auto& [index, holder] : keys.nodes) {
         if (holder.version == keys.version) continue;
         const auto last = lagging_.find(index);
         const bool is_same = last != lagging_.end() && last->second.version == holder.version;
-        still[index] = is_same ? last->second : Lagging{holder.version, now};
+        still_lagging[index] = is_same ? last->second : Lagging{holder.version, now};
     }
-    lagging_ = std::move(still);
+    lagging_ = std::move(still_lagging);
     for (const auto& [index, lag] : lagging_) {
-        if (now > lag.since + options_.hold + options_.hold / 10) keys.nodes.erase(index);
+        if (now > lag.since + options_.lease + options_.lease / 10) keys.nodes.erase(index);
     }
 }
 
@@ -238,15 +238,15 @@ bool KeySync::hand_over(const SharedKeys& keys, const std::vector<ClientFile>& s
     next.until = served_.until;
     served_ = std::move(next);
     taken_ = !started_;
-    news_.put({});
+    key_updates_.put({});
     return moved_.wait(lock, stop_.get_token(), [this] { return taken_; });
 }
 
-void KeySync::hold_until(Clock::time_point until) {
+void KeySync::hold_lease_until(Clock::time_point until) {
     warn_at_ = until;
     const std::lock_guard lock{mutex_};
     served_.until = until;
-    news_.put({});
+    key_updates_.put({});
 }
 
 void KeySync::store(const SharedKeys& keys, const std::map<std::string, KeySet>& changes) {
@@ -283,7 +283,7 @@ void KeySync::leave() {
     constexpr int tries_max = 10;
     for (int tries = 0; tries < tries_max; ++tries) {
         const auto seen = value_.read();
-        auto keys = seen.and_then([](const SharedValue::Seen& one) { return parse_shared_keys(one.text); });
+        auto keys = seen.and_then([](const SharedValue::Versioned& one) { return parse_shared_keys(one.text); });
         if (!keys || keys->nodes.erase(index_) == 0) return;
         if (value_.replace(seen->position, to_text(*keys)).value_or(true)) return;
     }

@@ -34,7 +34,7 @@ public:
         std::filesystem::path folder;  ///< a data folder that contains a ledger
         NodeId self;
         /// The lease period, which must be the same on all nodes; other intervals derive from it.
-        std::chrono::milliseconds hold = keys_hold_for;
+        std::chrono::milliseconds lease = key_lease;
         /// Receives a warning if the keys cannot be saved in the folder.
         std::shared_ptr<Warnings> warnings = std::make_shared<Warnings>();
     };
@@ -46,7 +46,7 @@ public:
     ~KeySync();
 
     /// Becomes readable when read() has new keys.
-    [[nodiscard]] int descriptor() const { return news_.descriptor(); }
+    [[nodiscard]] int descriptor() const { return key_updates_.descriptor(); }
     /// The caller must enforce the returned keys from now on. Only after this call is their version reported to the
     /// ring.
     [[nodiscard]] ClientKeys read();
@@ -70,7 +70,7 @@ private:
     [[nodiscard]] KeyHolder own_line(const SharedKeys& keys);
     /// Waits until read() has returned these keys. Returns false if the node is shutting down.
     [[nodiscard]] bool hand_over(const SharedKeys& keys, const std::vector<ClientFile>& secrets);
-    void hold_until(Clock::time_point until);
+    void hold_lease_until(Clock::time_point until);
     /// Writes the keys to the folder, and then deletes the applied changes. A failure raises a warning and is retried.
     void store(const SharedKeys& keys, const std::map<std::string, KeySet>& changes);
     void leave();
@@ -80,7 +80,7 @@ private:
     FileSystem files_;
     Folders folders_;
     std::uint64_t index_ = 0;  ///< the key of this node's entry in SharedKeys::nodes
-    KeySet brought_;           ///< the keys that the folder had before it joined a replicated ring
+    KeySet initial_keys_;      ///< the keys that the folder had before it joined a replicated ring
     KeySet known_;             ///< the result of merging all key sets received so far
     SharedKeys stored_;        ///< last written to the folder
     SharedKeys handed_;        ///< last applied to the ports
@@ -94,7 +94,7 @@ private:
     bool engine_answers_ = false;
     bool started_ = false;
 
-    Mailbox<std::monostate> news_;
+    Mailbox<std::monostate> key_updates_;
     std::mutex mutex_;  ///< guards the next two members
     ClientKeys served_;
     bool taken_ = true;

@@ -16,11 +16,11 @@ namespace anel {
 namespace {
 
 constexpr std::chrono::milliseconds poll_interval{200};  ///< how often to check for shutdown or a replica failure
-/// The initial backoff for an unanswered append. It grows up to `again_at_most`.
-constexpr std::chrono::milliseconds again_after{20};
-constexpr std::chrono::milliseconds again_at_most{250};
+/// The initial backoff for an unanswered append. It grows up to `append_backoff_max`.
+constexpr std::chrono::milliseconds append_backoff_min{20};
+constexpr std::chrono::milliseconds append_backoff_max{250};
 
-constexpr std::chrono::milliseconds barriers_apart{10};
+constexpr std::chrono::milliseconds barrier_interval_min{10};
 /// A barrier can be lost if the log is truncated, so check the log's end after this long without progress.
 constexpr std::chrono::seconds barrier_timeout{1};
 /// How long to wait for the delivery of an entry that another node has already seen.
@@ -28,7 +28,7 @@ constexpr std::chrono::seconds delivery_timeout{2};
 /// After this many empty polls, check whether the log was truncated.
 constexpr unsigned quiet_polls_max = 10;
 
-constexpr auto start_again = "restart this node so that it compares its folder with the log";
+constexpr auto restart_hint = "restart this node so that it compares its folder with the log";
 
 /// Only the token holder appends rounds, so a conflicting round means that this process was rolled back to an earlier
 /// state. The node must exit. If it continued in a new epoch, it would wrongly conclude that the conflicting round
@@ -38,7 +38,7 @@ Error decided_twice(Round round) {
             fmt::format("the replicated log already has a different round {}, so this process was probably resumed "
                         "from a VM or container snapshot",
                         round.value),
-            start_again};
+            restart_hint};
 }
 
 }  // namespace
@@ -96,11 +96,11 @@ void LogLedger::replicate() {
     for (unsigned quiet_polls = 0; check();) {
         // After a reconnect or a long pause, the log may have been restored from a snapshot. Verify the log again
         // before applying any more entries.
-        const bool had_break = !is_recent(std::exchange(asked, stamp()));
-        if (had_break) sure_at_.reset();
+        const bool was_interrupted = !is_recent(std::exchange(asked, stamp()));
+        if (was_interrupted) verified_at_.reset();
         const auto position = position_;
         lock.unlock();
-        if (had_break) log_->subscribe_from(position + 1);
+        if (was_interrupted) log_->subscribe_from(position + 1);
         const auto entry = log_->next(poll_interval);
         lock.lock();
         if (stopped_) return;
@@ -123,7 +123,8 @@ Result<void> LogLedger::take_delivered(Lock& lock, const ReplicatedLog::Entry& e
     // If the next entry does not link to our last valid entry, either its writer or this node has an outdated view of
     // the log. Force a verification to find out which.
     const auto decoded = decode_log_entry(entry.bytes.bytes());
-    if (decoded && decoded->is_anchor() && decoded->after != link_ && entry.position == position_ + 1) sure_at_.reset();
+    if (decoded && decoded->is_anchor() && decoded->after != link_ && entry.position == position_ + 1)
+        verified_at_.reset();
     if (entry.position == position_ + 1) ANEL_TRY(verify_log_identity(lock));
     return entry.position > position_ ? take(entry) : Result<void>{};
 }
@@ -133,7 +134,7 @@ Result<void> LogLedger::take(const ReplicatedLog::Entry& entry) {
         return failure(ErrorCode::ledger_damaged,
                        fmt::format("entry {} of the replicated log is missing; the servers sent entry {} instead",
                                    position_ + 1, entry.position),
-                       start_again);
+                       restart_hint);
     }
     const auto decoded = decode_log_entry(entry.bytes.bytes());
     if (!decoded) {
@@ -163,7 +164,7 @@ Result<void> LogLedger::take_grant(const LogEntry& grant) {
         fmt::format(
             "this node's folder ends at round {}, but the next entry of the replicated log must follow round {}",
             replica_.end().round.value, grant.round.value),
-        start_again);
+        restart_hint);
 }
 
 Result<void> LogLedger::take_part(const LogEntry& part) {
@@ -172,7 +173,7 @@ Result<void> LogLedger::take_part(const LogEntry& part) {
         return failure(ErrorCode::ledger_damaged,
                        fmt::format("round {} of the replicated log is missing; the servers sent round {} instead",
                                    next.value, part.round.value),
-                       start_again);
+                       restart_hint);
     }
     if (own_ && part.writer != position_after(own_->header, {}).hash) return tl::unexpected{decided_twice(next)};
     if (part.part == 0) pieces_.clear();
@@ -196,7 +197,7 @@ void LogLedger::fail(Error error) {
         error = {ErrorCode::modified_externally,
                  fmt::format("{} was rolled back to an earlier state while this node was running ({})",
                              folder_.string(), error.cause),
-                 start_again};
+                 restart_hint};
     }
     error = with_hint_for_replica(std::move(error));
     error_ = error;
@@ -234,7 +235,7 @@ Result<bool> LogLedger::try_append(Lock& lock, std::size_t count,
     const auto link = link_;
     // After an idle period, we must read the last entry again to verify the log. Do so while waiting for the append's
     // ack, so that the check adds no latency.
-    const bool reads_meanwhile = sure_at_ && !is_recent(sure_at_) && link.position == before;
+    const bool reads_meanwhile = verified_at_ && !is_recent(verified_at_) && link.position == before;
     const auto begun = stamp();
     lock.unlock();
     std::unique_lock appending{appending_};
@@ -244,27 +245,27 @@ Result<bool> LogLedger::try_append(Lock& lock, std::size_t count,
         log_->begin_append(entries.back(), before + entries.size() - 1);
     }
     const auto last = reads_meanwhile ? log_->read(before) : std::nullopt;
-    const auto there = log_->finish_appends();
+    const auto appended_count = log_->finish_appends();
     appending.unlock();
     lock.lock();
-    if (last && link_to(last->position, last->bytes) == link && sure_at_) sure_at_ = begun;
-    if (position_ < before + there) ANEL_TRY(verify_log_identity(lock));
-    while (position_ < before + there && check()) {  // the consumer thread may have applied some entries
+    if (last && link_to(last->position, last->bytes) == link && verified_at_) verified_at_ = begun;
+    if (position_ < before + appended_count) ANEL_TRY(verify_log_identity(lock));
+    while (position_ < before + appended_count && check()) {  // the consumer thread may have applied some entries
         if (auto taken = take({position_ + 1, entries[position_ - before]}); !taken) fail(std::move(taken.error()));
     }
-    if (there > 0 && !is_recent(begun)) sure_at_.reset();  // the log may have been replaced since the ack
+    if (appended_count > 0 && !is_recent(begun)) verified_at_.reset();  // the log may have been replaced since the ack
     ANEL_TRY(check());
     moved_.notify_all();
-    return there > 0;
+    return appended_count > 0;
 }
 
-void LogLedger::read_on(Lock& lock, std::uint64_t before, unsigned& failed_attempts) {
-    const auto again = std::min(again_after * (1 << std::min(failed_attempts, 4U)), again_at_most);
-    if (moved_.wait_for(lock, again, [&] { return position_ > before || !check(); })) {
+void LogLedger::wait_for_progress(Lock& lock, std::uint64_t before, unsigned& failed_attempts) {
+    const auto backoff = std::min(append_backoff_min * (1 << std::min(failed_attempts, 4U)), append_backoff_max);
+    if (moved_.wait_for(lock, backoff, [&] { return position_ > before || !check(); })) {
         failed_attempts = 0;
         return;
     }
-    sure_at_.reset();
+    verified_at_.reset();
     ++failed_attempts;
 }
 
@@ -276,7 +277,7 @@ std::optional<std::uint64_t> LogLedger::append_barrier(Lock& lock) {
     const auto at = log_->append(barrier);
     appending.unlock();
     lock.lock();
-    if (!at) sure_at_.reset();
+    if (!at) verified_at_.reset();
     else if (*at <= before) leave_other_log(lock);
     return at;
 }
@@ -299,7 +300,7 @@ Result<void> LogLedger::commit(SegmentNumber segment, RoundRecord&& record) {
             return {};
         }
         const auto before = position_;
-        bool went_on = false;
+        bool made_progress = false;
         if (!parts) {
             auto fill = replica_.fill();
             fill.own_us = own_us_;
@@ -309,7 +310,7 @@ Result<void> LogLedger::commit(SegmentNumber segment, RoundRecord&& record) {
             committed_hash_ = position_after(own_->header, {}).hash;
             set_hash(own_->record.changes, committed_hash_);
             const auto part_after = [&](std::size_t at, const LogLink& after) { return parts->entry(at, after); };
-            went_on = ANEL_TRY(try_append(lock, parts->count(), part_after));
+            made_progress = ANEL_TRY(try_append(lock, parts->count(), part_after));
         } else if (!parts->fits(log_->entry_bytes_max())) {
             // We cannot split the round into smaller parts in this epoch. One of the original parts may still be in
             // flight, and other nodes could combine it with the new parts.
@@ -319,9 +320,9 @@ Result<void> LogLedger::commit(SegmentNumber segment, RoundRecord&& record) {
             // barrier takes the position intended for part 1. Part 1 is rejected, but part 2 is still stored, as an
             // invalid entry. That entry takes the position intended for the retry of part 1, so the same failure
             // repeats.
-            went_on = ANEL_TRY(try_append(lock, parts->entry(next_part_, link_)));
+            made_progress = ANEL_TRY(try_append(lock, parts->entry(next_part_, link_)));
         }
-        if (!went_on) read_on(lock, before, failed_attempts);
+        if (!made_progress) wait_for_progress(lock, before, failed_attempts);
     }
 }
 
@@ -340,7 +341,7 @@ Result<Grant> LogLedger::grant(Epoch highest_named) {
         grant.writer = writer;
         const auto before = position_;
         if (ANEL_TRY(try_append(lock, encode(grant)))) continue;
-        read_on(lock, before, failed_attempts);
+        wait_for_progress(lock, before, failed_attempts);
     }
 }
 
@@ -352,7 +353,7 @@ Result<void> LogLedger::catch_up(Lock& lock) {
         ANEL_TRY(check());
         moved_.wait_until(lock, next_barrier_);
     }
-    next_barrier_ = env().now() + barriers_apart;
+    next_barrier_ = env().now() + barrier_interval_min;
     // Try a conditional append first. If it succeeds, as it does in an idle ring, we have already read the whole log.
     auto exact = entry(LogEntry::Kind::barrier);
     // Nodes can start reading at an exact barrier, so a barrier in the middle of a round must not be marked exact.
@@ -360,7 +361,7 @@ Result<void> LogLedger::catch_up(Lock& lock) {
     if (ANEL_TRY(try_append(lock, encode(exact)))) return {};
     while (check()) {
         const auto end = append_barrier(lock);
-        if (!end) moved_.wait_for(lock, again_at_most, [&] { return !check(); });
+        if (!end) moved_.wait_for(lock, append_backoff_max, [&] { return !check(); });
         else if (read_up_to(lock, *end)) break;
     }
     return check();
@@ -378,8 +379,9 @@ bool LogLedger::read_up_to(Lock& lock, std::uint64_t end) {
     return true;
 }
 
-Result<void> LogLedger::await_entry(Lock& lock, const std::function<bool()>& has_come) {
-    return moved_.wait_for(lock, delivery_timeout, [&] { return has_come() || !check(); }) ? check() : catch_up(lock);
+Result<void> LogLedger::await_entry(Lock& lock, const std::function<bool()>& has_arrived) {
+    return moved_.wait_for(lock, delivery_timeout, [&] { return has_arrived() || !check(); }) ? check()
+                                                                                              : catch_up(lock);
 }
 
 Result<History> LogLedger::read(Round applied) {
@@ -391,7 +393,7 @@ Result<History> LogLedger::read(Round applied) {
 Result<History> LogLedger::read_until(Round applied, Epoch epoch) {
     Lock lock{mutex_};
     ANEL_TRY(await_entry(lock, [&] { return epoch_ >= epoch; }));
-    sure_at_.reset();  // force a verification, because a restored log may have reused this epoch number
+    verified_at_.reset();  // force a verification, because a restored log may have reused this epoch number
     ANEL_TRY(verify_log_identity(lock));
     if (auto recent = recent_.after(applied)) return with_log_numbers(std::move(*recent));
     return read_replica(applied);

@@ -28,7 +28,7 @@ public:
         OutputRotation rotation;
         DurableCallback durable;  ///< called with an error if the replica can no longer follow the log
         /// How long a successful verify_log_identity() remains valid if the connection stays up.
-        std::chrono::milliseconds sure_for{1000};
+        std::chrono::milliseconds verification_ttl{1000};
     };
     /// Resumes from the end of the replica. See find_start() for the errors.
     [[nodiscard]] static Result<std::unique_ptr<LogLedger>> open(std::unique_ptr<ReplicatedLog> log,
@@ -83,7 +83,7 @@ private:
                                           const std::function<Blob(std::size_t, const LogLink&)>& entry_after);
     /// Waits until we have read past `before`, or it is time to retry the append.
     /// @param failed_attempts  counts consecutive waits without progress
-    void read_on(Lock& lock, std::uint64_t before, unsigned& failed_attempts);
+    void wait_for_progress(Lock& lock, std::uint64_t before, unsigned& failed_attempts);
     /// Appends a barrier unconditionally. If it is stored at a position that we have already read, the log was rolled
     /// back, which is a fatal error.
     /// @return the barrier's position, or nullopt on timeout
@@ -92,7 +92,7 @@ private:
     [[nodiscard]] Result<void> catch_up(Lock& lock);
     /// Waits for an entry that another node has already seen. If it does not arrive, appends a barrier to find the end
     /// of the log.
-    [[nodiscard]] Result<void> await_entry(Lock& lock, const std::function<bool()>& has_come);
+    [[nodiscard]] Result<void> await_entry(Lock& lock, const std::function<bool()>& has_arrived);
     /// Waits until the replica has written all rounds, and reads them from its folder.
     [[nodiscard]] Result<History> read_replica(Round applied);
     /// Sets the log's segment and epoch, which the core uses instead of the replica's.
@@ -106,7 +106,7 @@ private:
 
     // Verification of the log's identity (log_ledger_trust.cpp).
     [[nodiscard]] PollStamp stamp() const { return {env().now(), log_->connections()}; }
-    /// Whether we are still on the same connection and less than `sure_for` has passed.
+    /// Whether we are still on the same connection and less than `verification_ttl` has passed.
     [[nodiscard]] bool is_recent(const std::optional<PollStamp>& then) const;
     /// Checks that the log has not been rolled back or replaced, by reading the last applied entry again. A mismatch is
     /// a fatal error. The read is skipped if the log was recently verified on the same connection. Call this before
@@ -139,7 +139,7 @@ private:
     std::optional<LoggedRound> own_;    ///< the round being appended, kept to avoid decoding it again
     LogLink link_;                      ///< the last valid entry up to `position_`
     /// When the log's identity was last verified. Unset if it must be verified again.
-    std::optional<PollStamp> sure_at_;
+    std::optional<PollStamp> verified_at_;
     bool is_other_log_ = false;  ///< the log was replaced, so no more entries are applied
     std::chrono::steady_clock::time_point next_barrier_;
     std::optional<Error> error_;

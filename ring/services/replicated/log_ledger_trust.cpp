@@ -16,19 +16,19 @@
 namespace anel {
 namespace {
 
-constexpr std::chrono::milliseconds read_again_after{50};
+constexpr std::chrono::milliseconds read_retry_delay{50};
 
 }  // namespace
 
 // Check for a reconnect as well as for elapsed time, because the clock stops while a virtual machine is suspended.
 bool LogLedger::is_recent(const std::optional<PollStamp>& then) const {
     const auto now = stamp();
-    return then && now.connection == then->connection && now.at < then->at + options_.sure_for;
+    return then && now.connection == then->connection && now.at < then->at + options_.verification_ttl;
 }
 
 Result<void> LogLedger::verify_log_identity(Lock& lock) {
     auto asked_at = stamp();
-    for (bool sure = is_recent(sure_at_); !sure && !is_other_log_ && check();) {
+    for (bool is_verified = is_recent(verified_at_); !is_verified && !is_other_log_ && check();) {
         asked_at = stamp();
         const auto link = link_;
         const auto position = position_;
@@ -36,17 +36,18 @@ Result<void> LogLedger::verify_log_identity(Lock& lock) {
         const auto holds = LogSearch{*log_, LogSearch::Node::runs}.holds(link, position);
         lock.lock();
         if (holds.value_or(false)) {
-            sure = position == position_ || is_recent(sure_at_);  // the other thread may have applied more entries
+            is_verified =
+                position == position_ || is_recent(verified_at_);  // the other thread may have applied more entries
         } else if (holds || holds.error().code != ErrorCode::unreachable) {
             leave_other_log(lock);
         } else {
             check_end(lock);
-            moved_.wait_for(lock, read_again_after, [&] { return !check(); });
+            moved_.wait_for(lock, read_retry_delay, [&] { return !check(); });
         }
     }
     // If another thread has detected that the log was replaced, wait until that thread has recorded the error.
     if (is_other_log_) moved_.wait(lock, [&] { return !check(); });
-    sure_at_ = asked_at;
+    verified_at_ = asked_at;
     return check();
 }
 

@@ -18,8 +18,8 @@ namespace anel {
 struct LogReplicas {
     struct Replica {
         std::string server;
-        bool is_away = false;   ///< the leader has not heard from this replica for a few seconds
-        std::uint64_t lag = 0;  ///< how many entries the replica is behind
+        bool is_offline = false;  ///< the leader has not heard from this replica for a few seconds
+        std::uint64_t lag = 0;    ///< how many entries the replica is behind
     };
     std::size_t wanted = 0;  ///< the configured number of replicas, including the leader
     std::uint64_t last = 0;  ///< the position of the last entry
@@ -30,7 +30,7 @@ struct LogReplicas {
 
     /// A partitioned leader keeps responding for a while, so check this before trusting it.
     [[nodiscard]] bool has_quorum() const {
-        return 2 * (1 + static_cast<std::size_t>(std::ranges::count(replicas, false, &Replica::is_away))) > wanted;
+        return 2 * (1 + static_cast<std::size_t>(std::ranges::count(replicas, false, &Replica::is_offline))) > wanted;
     }
 };
 
@@ -44,7 +44,7 @@ struct ServerHealth {
     std::optional<LogReplicas> keys{};  ///< the key stream, as seen through this server
     std::string keys_hidden{};          ///< a warning if we may not ask about that stream
 
-    [[nodiscard]] bool accepts_us() const { return answers && refusal.empty(); }
+    [[nodiscard]] bool accepts_login() const { return answers && refusal.empty(); }
     /// Says why a node cannot fail over to this server, and what to do.
     [[nodiscard]] std::string login_warning() const {
         if (answers) return refusal;

@@ -8,14 +8,14 @@
 namespace anel {
 namespace {
 
-constexpr std::chrono::milliseconds search_again_after{20};
+constexpr std::chrono::milliseconds search_retry_delay{20};
 /// Retry for a minute if the engine claims to have the entry. During a metadata leader election, NATS may report the
 /// stream's range but return no entries (seen with nats-server 2.15.1).
 constexpr int read_tries = 3000;
 /// Retry for only a second if the entry is past the end, since the log was probably rolled back.
 constexpr int read_tries_after_end = 50;
 /// After fetching this many consecutive entries individually, switch to a subscription.
-constexpr std::uint64_t long_row = 16;
+constexpr std::uint64_t consecutive_fetches_max = 16;
 
 }  // namespace
 
@@ -34,7 +34,7 @@ Result<ReplicatedLog::Range> LogSearch::range() {
     while (true) {
         if (const auto answer = log_.range()) return *answer;
         if (node_ == Node::runs) return failure(ErrorCode::unreachable, "the replicated log is not responding");
-        env().sleep(search_again_after);
+        env().sleep(search_retry_delay);
     }
 }
 
@@ -47,7 +47,7 @@ MaybeFound LogSearch::decode_at(std::uint64_t position, std::optional<Replicated
         if (position < there.first) return std::nullopt;
         const int tries_max = position <= there.last ? read_tries : read_tries_after_end;
         if (tries >= tries_max || node_ == Node::runs) return unreadable(ErrorCode::unreachable);
-        if (tries > 0) env().sleep(search_again_after);
+        if (tries > 0) env().sleep(search_retry_delay);
         read = log_.read(position);
     }
     ANEL_TRY(check_placed(*read));
@@ -56,8 +56,8 @@ MaybeFound LogSearch::decode_at(std::uint64_t position, std::optional<Replicated
     return FoundEntry{position, *entry, std::move(read->bytes)};
 }
 
-MaybeFound LogSearch::find_entry(std::uint64_t position, std::uint64_t end, const Wanted& wanted) {
-    const auto subscribe_at = position + long_row;
+MaybeFound LogSearch::find_entry(std::uint64_t position, std::uint64_t end, const Predicate& wanted) {
+    const auto subscribe_at = position + consecutive_fetches_max;
     for (bool is_subscribed = false; position < end; ++position) {
         if (position == subscribe_at && node_ == Node::starts) {
             log_.subscribe_from(position);

@@ -59,12 +59,12 @@ public:
                                        const std::function<Result<void>(const LogEntry&)>& each_part = {});
 
 private:
-    using Wanted = std::function<Result<bool>(const FoundEntry&)>;
+    using Predicate = std::function<Result<bool>(const FoundEntry&)>;
     /// Decodes the entry at `position`, reading it again if necessary. Returns nullopt only if the entry has expired.
     /// @param read  the result of the caller's attempt to read the entry
     [[nodiscard]] MaybeFound decode_at(std::uint64_t position, std::optional<ReplicatedLog::Entry> read);
     /// Returns the first entry in [position, end) that satisfies `wanted`.
-    [[nodiscard]] MaybeFound find_entry(std::uint64_t position, std::uint64_t end, const Wanted& wanted);
+    [[nodiscard]] MaybeFound find_entry(std::uint64_t position, std::uint64_t end, const Predicate& wanted);
 
     ReplicatedLog& log_;
     Node node_;

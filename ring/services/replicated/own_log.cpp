@@ -39,7 +39,7 @@ Result<std::optional<Mismatch>> mismatch_of(const Folders& folders, LedgerId own
     return Mismatch{
         fmt::format("the servers have no ledger {}, but {} belongs to a replicated ledger: check the name. If it is "
                     "correct, {}",
-                    name, folder, keep_this_folder),
+                    name, folder, keep_folder_hint),
         false, ErrorCode::bad_configuration};
 }
 

@@ -68,7 +68,7 @@ ReadResult<std::unique_lock<std::mutex>> ReaderHomes::admit(const CommitCursor& 
             other->value, name));
 }
 
-Result<std::optional<NodeId>> ReaderHomes::update(const std::string& name, bool claims_it) {
+Result<std::optional<NodeId>> ReaderHomes::update(const std::string& name, bool claims_name) {
     FileSystem files;
     const auto readers = ANEL_TRY(list_readers(files, folders_));
     const auto identity = ANEL_TRY(identity_of(folders_.anel.get(), ledger_folder));
@@ -88,7 +88,7 @@ Result<std::optional<NodeId>> ReaderHomes::update(const std::string& name, bool 
         }
         const auto found = homes.find(name);
         const bool is_elsewhere = found != homes.end() && found->second.folder != own.folder;
-        if (claims_it && !is_elsewhere) homes[name] = own;
+        if (claims_name && !is_elsewhere) homes[name] = own;
         // When looking up a reader, write the list back even if it is unchanged. Reads can be stale, and only a
         // successful compare-and-set proves that we read the latest list.
         const auto text = homes_text(homes);

@@ -34,9 +34,9 @@ public:
 private:
     void run(const std::stop_token& stop);
     /// @param name  a reader to look up that is not in this folder, or an empty string
-    /// @param claims_it  whether to register `name` for this folder if no other folder stores that reader
+    /// @param claims_name  whether to register `name` for this folder if no other folder stores that reader
     /// @return the node last known to store `name`, if it is stored elsewhere
-    [[nodiscard]] Result<std::optional<NodeId>> update(const std::string& name, bool claims_it);
+    [[nodiscard]] Result<std::optional<NodeId>> update(const std::string& name, bool claims_name);
 
     SharedValue& list_;
     const Folders& folders_;

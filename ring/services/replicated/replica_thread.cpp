@@ -81,7 +81,7 @@ bool ReplicaThread::has_free_space(std::size_t bytes) {
 void ReplicaThread::run() {
     name_this_thread("anel-replica");
     auto sync_at = env().now();
-    bool has_rested = true;
+    bool is_idle = true;
     Lock lock{mutex_};
     while (!error_) {
         const auto unsynced = replica_->unsynced_bytes();
@@ -90,10 +90,10 @@ void ReplicaThread::run() {
             sync_at = env().now() + sync_every;
         } else if (!waiting_.empty()) {
             write_next(lock);
-            has_rested = false;
+            is_idle = false;
         } else if (stop_) {
             return;
-        } else if (!std::exchange(has_rested, true)) {
+        } else if (!std::exchange(is_idle, true)) {
             lock.unlock();
             env().sleep(rest);
             lock.lock();

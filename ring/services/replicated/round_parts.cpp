@@ -24,9 +24,10 @@ constexpr std::size_t compress_from = 4096;
 /// nullopt if compression would save too little space.
 std::optional<Bytes> compress(BytesView piece) {
     if (piece.size() < compress_from) return std::nullopt;
-    constexpr int quickest_level = 1;
+    constexpr int fastest_compression_level = 1;
     Bytes bytes(piece.size() - piece.size() / 8);
-    const auto length = ZSTD_compress(bytes.data(), bytes.size(), piece.data(), piece.size(), quickest_level);
+    const auto length =
+        ZSTD_compress(bytes.data(), bytes.size(), piece.data(), piece.size(), fastest_compression_level);
     if (ZSTD_isError(length) != 0) return std::nullopt;
     bytes.resize(length);
     return bytes;

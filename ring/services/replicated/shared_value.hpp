@@ -14,7 +14,7 @@ namespace anel {
 /// or rejects the request.
 class SharedValue {
 public:
-    struct Seen {
+    struct Versioned {
         std::uint64_t position = 0;  ///< changes with each replace(); 0 if there is no value yet
         std::string text{};
     };
@@ -25,7 +25,7 @@ public:
     virtual ~SharedValue() = default;
 
     /// The result may be stale. Only a successful replace() proves that it was current.
-    [[nodiscard]] virtual Result<Seen> read() = 0;
+    [[nodiscard]] virtual Result<Versioned> read() = 0;
     /// Returns false if the value has changed since `position`. After an error, the outcome is unknown.
     [[nodiscard]] virtual Result<bool> replace(std::uint64_t position, const std::string& text) = 0;
     /// The maximum size of the value.

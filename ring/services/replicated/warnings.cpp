@@ -4,7 +4,7 @@
 
 namespace anel {
 
-Warnings::Warnings(Say begins, Say ends) : begins_{std::move(begins)}, ends_{std::move(ends)} {}
+Warnings::Warnings(Callback begins, Callback ends) : begins_{std::move(begins)}, ends_{std::move(ends)} {}
 
 void Warnings::report(const Error& error, Clock::time_point now) {
     const std::lock_guard lock{mutex_};
@@ -28,7 +28,7 @@ std::vector<std::string> Warnings::all(Clock::time_point now) {
     const std::lock_guard lock{mutex_};
     std::vector<std::string> messages;
     std::erase_if(reported_, [&](const auto& one) {
-        const bool has_ended = now >= one.second.second + lasts_for;
+        const bool has_ended = now >= one.second.second + time_to_live;
         if (has_ended) ends_(one.first);
         return has_ended;
     });

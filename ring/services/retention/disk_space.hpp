@@ -18,7 +18,7 @@ struct DiskSpace {
     [[nodiscard]] std::uint64_t reserve() const { return std::min(size / 10, std::uint64_t{1} << 30U); }
     [[nodiscard]] bool is_low() const { return available < reserve(); }
     /// Whether there is enough free space to let the output exceed its limit until pending files are compressed.
-    [[nodiscard]] bool has_room() const { return available >= 3 * reserve(); }
+    [[nodiscard]] bool has_headroom() const { return available >= 3 * reserve(); }
 };
 
 [[nodiscard]] inline DiskSpace disk_space_at(int fd) {

@@ -19,10 +19,10 @@ inline constexpr std::uint64_t free_step_bytes = 4 << 20;
 ///     wait again for each remaining file.
 /// @return false if `pause` returned false
 inline bool free_in_steps(FileSystem& files, Descriptor file, const std::function<bool()>& pause, bool& waits) {
-    constexpr int pauses_for_others = 120;
+    constexpr int sole_opener_retries_max = 120;
     if (!file.valid()) return true;
     for (int pauses = 0; !files.is_sole_opener(file.get()); ++pauses) {
-        if (pauses == pauses_for_others) waits = false;
+        if (pauses == sole_opener_retries_max) waits = false;
         if (errno != EAGAIN || !waits) return true;
         if (!pause()) return false;
     }

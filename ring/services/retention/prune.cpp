@@ -52,20 +52,20 @@ public:
             const bool is_checkpointed = checkpoint_.value > next.base_round;
             report_.slowest = slowest_before(readers, next.base_sequence);
             const bool is_ready = is_due(number) && is_checkpointed && !report_.slowest;
-            const bool is_spared = is_ready && ANEL_TRY(must_spare(number, file));
-            if (is_ready && !is_spared && !options_.dry_run && !is_backup_) {
+            const bool is_protected = is_ready && ANEL_TRY(must_protect(number, file));
+            if (is_ready && !is_protected && !options_.dry_run && !is_backup_) {
                 // Sync the readers' cursors and check them again. A reader may have just been created. Also, a power
                 // loss could undo an unsynced cursor update, and the reader would then need this file again.
                 report_.slowest = slowest_before(ANEL_TRY(list_durable_readers(files_, folders_)), next.base_sequence);
                 // Removing many files takes a while, and the operator may raise a limit meanwhile.
                 must_stop_ = must_stop_ || ANEL_TRY(read_settings(files_, folders_)) != stored_;
             }
-            if (!is_ready || is_spared || report_.slowest || must_stop_) {
+            if (!is_ready || is_protected || report_.slowest || must_stop_) {
                 report_.oldest = number;
                 if (!is_due(number) && exceeds(report_.retained_bytes)) report_.obstacle = Obstacle::compression;
                 if (is_due(number) && !is_checkpointed) report_.obstacle = Obstacle::checkpoint;
                 if (is_due(number) && report_.slowest) report_.obstacle = Obstacle::reader;
-                if (is_spared) report_.obstacle = Obstacle::oversized;
+                if (is_protected) report_.obstacle = Obstacle::oversized;
                 return report_;
             }
             if (options_.dry_run ? file.has_text : ANEL_TRY(remove(number))) {
@@ -113,13 +113,13 @@ private:
     [[nodiscard]] bool exceeds(std::uint64_t bytes) const { return limits_.bytes != 0 && bytes > limits_.bytes; }
     /// @param number  the oldest remaining file
     [[nodiscard]] bool is_due(std::uint64_t number) const {
-        return number <= old_files_ || exceeds(report_.retained_bytes - (disk_.has_room() ? compressible_ : 0));
+        return number <= old_files_ || exceeds(report_.retained_bytes - (disk_.has_headroom() ? compressible_ : 0));
     }
     /// Whether a file that is due for deletion must be kept because it is oversized.
     /// @param number  the oldest remaining file
-    Result<bool> must_spare(std::uint64_t number, const Rotated& file) const {
+    Result<bool> must_protect(std::uint64_t number, const Rotated& file) const {
         if (options_.limits.any() || number <= old_files_ || !file.has_text) return false;
-        const auto compressible_after = disk_.has_room() ? compressible_ - file.compressible : 0;
+        const auto compressible_after = disk_.has_headroom() ? compressible_ - file.compressible : 0;
         if (file.bytes <= limits_.bytes / 2 || exceeds(report_.retained_bytes - file.bytes - compressible_after)) {
             return false;
         }
@@ -127,12 +127,12 @@ private:
         const auto& next = manifest_.after(number);
         // A file that is no larger than the configured rotation size is not oversized. Replicas are an exception,
         // because their rotation size may be based on another machine's retention limit.
-        const bool is_as_chosen = next.base - begin.base <= stored_.rotation_in_force().bytes;
-        if (is_as_chosen && !ANEL_TRY(has_marker(folders_, Marker::replica))) return false;
+        const bool is_within_rotation_size = next.base - begin.base <= stored_.rotation_in_force().bytes;
+        if (is_within_rotation_size && !ANEL_TRY(has_marker(folders_, Marker::replica))) return false;
         // Rounds are never split, so a file with a single round can exceed any rotation size.
         const auto last = ANEL_TRY(last_with_messages(files_, folders_, begin, next));
         if (last && last->output_offset == begin.base) return false;
-        return !ANEL_TRY(marker_says(files_, folders_, Marker::may_remove, permission_text(number, limits_.bytes)));
+        return !ANEL_TRY(marker_has_text(files_, folders_, Marker::may_remove, permission_text(number, limits_.bytes)));
     }
     void count_as_removed(const Rotated& file) {
         report_.retained_bytes -= file.bytes;

@@ -18,10 +18,10 @@ namespace {
 
 using namespace std::chrono_literals;
 
-constexpr auto rest_min = 50ms;
-constexpr auto rest_max = 1000ms;
-/// An upper bound on what a ring can write within `rest_max`.
-constexpr std::uint64_t written_per_rest_max = std::uint64_t{2} << 30U;
+constexpr auto wakeup_interval_min = 50ms;
+constexpr auto wakeup_interval_max = 1000ms;
+/// An upper bound on what a ring can write within `wakeup_interval_max`.
+constexpr std::uint64_t bytes_per_wakeup_max = std::uint64_t{2} << 30U;
 /// File sizes are rounded up to whole blocks, so writing a single byte can increase the total by a block.
 constexpr std::uint64_t block_bytes = in_blocks(1);
 constexpr auto check_every = 5s;
@@ -43,32 +43,33 @@ std::vector<std::int64_t> times_of(const Folders& folders) {
 RetentionThread::RetentionThread(std::filesystem::path folder, CheckSettings check_settings)
     : folder_{std::move(folder)}, check_settings_{std::move(check_settings)}, checks_{folder_} {
     // Load the settings now, so that the first status includes them. The first scan reports any error.
-    if (Seen seen; inspect(seen)) publish(std::move(seen));
+    if (ScanResult result; inspect(result)) publish(std::move(result));
     thread_ = std::jthread{std::bind_front(&RetentionThread::run, this)};
 }
 
-RetentionThread::Seen RetentionThread::seen() const {
+RetentionThread::ScanResult RetentionThread::last_scan() const {
     const std::lock_guard lock{mutex_};
-    return seen_;
+    return last_scan_;
 }
 
 void RetentionThread::run(const std::stop_token& stop) {
     name_this_thread("anel-retention");
     lower_thread_priority();
     do {
-        tend(stop);
+        scan_if_due(stop);
         make_archives(stop);
         make_word_indexes(stop);
-    } while (rest(is_near_limit(written_per_rest_max) ? rest_min : rest_max, stop));
+    } while (
+        sleep_unless_stopped(is_near_limit(bytes_per_wakeup_max) ? wakeup_interval_min : wakeup_interval_max, stop));
 }
 
-bool RetentionThread::rest(std::chrono::milliseconds time, const std::stop_token& stop) {
+bool RetentionThread::sleep_unless_stopped(std::chrono::milliseconds time, const std::stop_token& stop) {
     std::unique_lock lock{mutex_};
     stopped_.wait_for(lock, stop, time, [] { return false; });
     return !stop.stop_requested();
 }
 
-void RetentionThread::tend(const std::stop_token& stop) {
+void RetentionThread::scan_if_due(const std::stop_token& stop) {
     // Check the output's size between regular scans, because it can grow by hundreds of megabytes in that time.
     const auto output = status_at(AT_FDCWD, (folder_ / "output.txt").c_str()).value_or(FileStatus{});
     const auto limit = settings_.retention.bytes;
@@ -77,32 +78,33 @@ void RetentionThread::tend(const std::stop_token& stop) {
     const auto begun = Clock::now();
     if (!(has_grown && limit != 0) && begun < poll_at_) return;
     output_ = output;
-    Seen seen;
-    const auto report = inspect(seen).and_then([&] { return take_stock(); }).and_then([&] { return scan(seen, stop); });
+    ScanResult result;
+    const auto report =
+        inspect(result).and_then([&] { return update_inventory(); }).and_then([&] { return scan(result, stop); });
     if (!report) {
-        seen.warnings.push_back("retention failed: " + report.error().message());
+        result.warnings.push_back("retention failed: " + report.error().message());
         prune_gate_.reopen();
     }
     // Whatever prevents pruning is usually temporary, so retry soon.
-    poll_after_ = has_grown ? rest_min : std::min<Clock::duration>(2 * poll_after_, rest_max);
-    if (report && report->obstacle == PruneReport::Obstacle::none) poll_after_ = rest_max;
+    poll_after_ = has_grown ? wakeup_interval_min : std::min<Clock::duration>(2 * poll_after_, wakeup_interval_max);
+    if (report && report->obstacle == PruneReport::Obstacle::none) poll_after_ = wakeup_interval_max;
     poll_at_ = begun + poll_after_;
-    publish(std::move(seen));
+    publish(std::move(result));
 }
 
-Result<void> RetentionThread::inspect(Seen& seen) {
+Result<void> RetentionThread::inspect(ScanResult& result) {
     auto folders = ANEL_TRY(open_folder_to_read(folder_));
-    seen.disk = disk_space_at(folders.data.get());
+    result.disk = disk_space_at(folders.data.get());
     if (!ANEL_TRY(open_inner_folders(folders))) return {};
     const auto wall_time = std::chrono::floor<std::chrono::seconds>(std::chrono::system_clock::now());
-    seen.backup_age = age_of_backup(files_, folders, last_backup_file, wall_time);
-    seen.upload_age = age_of_backup(files_, folders, last_upload_file, wall_time);
+    result.backup_age = age_of_backup(files_, folders, last_backup_file, wall_time);
+    result.upload_age = age_of_backup(files_, folders, last_upload_file, wall_time);
     times_ = times_of(folders);
     settings_ = {};
-    settings_ = seen.settings = ANEL_TRY(read_settings(files_, folders));
-    seen.readers = ANEL_TRY(list_readers(files_, folders));
+    settings_ = result.settings = ANEL_TRY(read_settings(files_, folders));
+    result.readers = ANEL_TRY(list_readers(files_, folders));
     if (Clock::now() >= check_at_) {
-        checks_.run(seen.readers, {damaged_.exchange(0)});
+        checks_.run(result.readers, {damaged_.exchange(0)});
         check_at_ = Clock::now() + check_every;
     }
     const bool compresses = settings_.compress != Compress::off;
@@ -110,37 +112,37 @@ Result<void> RetentionThread::inspect(Seen& seen) {
         return !compresses || !status_at(folders.data.get(), rotated_name(one.first).c_str());
     });
 
-    seen.warnings = check_settings_(settings_);
-    std::ranges::copy(checks_.warnings(), std::back_inserter(seen.warnings));
+    result.warnings = check_settings_(settings_);
+    std::ranges::copy(checks_.warnings(), std::back_inserter(result.warnings));
     if (const auto missing = inventory_.find_missing(folders); missing != 0) {
-        seen.warnings.push_back(
+        result.warnings.push_back(
             fmt::format("{} is missing, although older and newer files exist: run anel repair {} --from BACKUP",
                         rotated_name(missing), folder_.string()));
     }
-    if (seen.upload_age && status_at(folders.anel.get(), "offsite-damaged"))
-        seen.warnings.emplace_back(
+    if (result.upload_age && status_at(folders.anel.get(), "offsite-damaged"))
+        result.warnings.emplace_back(
             "the off-site repository has failed its check, so it may not be restorable: run restic check");
-    if (compresses && !compress_error_.empty()) seen.warnings.push_back(compress_error_);
-    if (!not_compressed_.empty()) seen.warnings.push_back(not_compressed_.begin()->second);
+    if (compresses && !compress_error_.empty()) result.warnings.push_back(compress_error_);
+    if (!not_compressed_.empty()) result.warnings.push_back(not_compressed_.begin()->second);
     // It is normal for a reader to keep one deleted file open, and a file is about one eighth of the size limit. Warn
     // only if much more space than that is in use.
     const auto held = files_.bytes_held(Clock::now() - closed_within);
     if (settings_.retention.bytes != 0 && held > settings_.retention.bytes / 2) {
-        seen.warnings.push_back(
+        result.warnings.push_back(
             fmt::format("a program is holding deleted files of {} open, and they use more than half of the retention "
                         "limit: find the "
                         "program with lsof +L1, and stop it",
                         folder_.string()));
     }
-    if (seen.disk.is_low()) {
-        seen.warnings.push_back(fmt::format(
+    if (result.disk.is_low()) {
+        result.warnings.push_back(fmt::format(
             "the disk of {} has less than {} MiB left: free some space, or limit the output with anel settings",
-            folder_.string(), (seen.disk.reserve() + (1U << 20U) - 1) >> 20U));
+            folder_.string(), (result.disk.reserve() + (1U << 20U) - 1) >> 20U));
     }
     return {};
 }
 
-Result<void> RetentionThread::take_stock() {
+Result<void> RetentionThread::update_inventory() {
     auto folders = ANEL_TRY(open_folder_to_read(folder_));
     if (!ANEL_TRY(open_inner_folders(folders))) return {};
     if (inventory_gate_.opens(times_, Clock::now())) {
@@ -162,41 +164,42 @@ void RetentionThread::examine(const FileNumbers& numbers) {
     for (const auto number : numbers) inventory_.examine(*folders, number);
 }
 
-Result<PruneReport> RetentionThread::scan(Seen& seen, const std::stop_token& stop) {
+Result<PruneReport> RetentionThread::scan(ScanResult& result, const std::stop_token& stop) {
     // Scan even if no retention limit is set, so that we can report a reader that would block `anel prune`.
-    if (!settings_.retention.any() && seen.readers.empty()) return PruneReport{};
+    if (!settings_.retention.any() && result.readers.empty()) return PruneReport{};
     const auto now = std::chrono::floor<std::chrono::microseconds>(std::chrono::system_clock::now().time_since_epoch());
-    PruneOptions options{
-        .now_us = now.count(), .needs_total = is_near_limit(block_bytes), .pause = [&] { return rest(10ms, stop); }};
+    PruneOptions options{.now_us = now.count(), .needs_total = is_near_limit(block_bytes), .pause = [&] {
+                             return sleep_unless_stopped(10ms, stop);
+                         }};
     for (const auto& [file, why] : not_compressed_) options.not_compressible.insert(file);
-    const bool needs_manifest = settings_.retention.days != 0 || !seen.readers.empty();
+    const bool needs_manifest = settings_.retention.days != 0 || !result.readers.empty();
     if (needs_manifest && manifest_.back().number != inventory_.range().newest) {
         manifest_ = ANEL_TRY(open_to_read(files_, folder_)).output.manifest();
         old_files_ = {};
     }
-    if (prune_gate_.opens(prune_inputs(seen, options), Clock::now())) {
+    if (prune_gate_.opens(prune_inputs(result, options), Clock::now())) {
         pruned_ = ANEL_TRY(prune(files_, folder_, options));
         for (const auto& file : pruned_.removed) {
             log_info("retention has removed {}, up to sequence {}", rotated_name(file.number), file.last.value);
         }
     }
     const auto& report = pruned_;
-    if (report.slowest) seen.held = report.held_text();
+    if (report.slowest) result.held = report.held_text();
     const bool is_oversized = report.obstacle == PruneReport::Obstacle::oversized;
-    if (is_oversized) seen.held = report.oversized_text(settings_.retention.bytes);
+    if (is_oversized) result.held = report.oversized_text(settings_.retention.bytes);
     if (is_oversized || report.obstacle == PruneReport::Obstacle::reader) {
-        seen.warnings.push_back(std::string{held_back} + seen.held);
+        result.warnings.push_back(std::string{held_back} + result.held);
     }
     return report;
 }
 
-RetentionThread::PruneInputs RetentionThread::prune_inputs(const Seen& seen, const PruneOptions& options) {
-    PruneInputs inputs{settings_, options.not_compressible, seen.disk.has_room(), old_files_at(options.now_us),
+RetentionThread::PruneInputs RetentionThread::prune_inputs(const ScanResult& result, const PruneOptions& options) {
+    PruneInputs inputs{settings_, options.not_compressible, result.disk.has_headroom(), old_files_at(options.now_us),
                        inventory_.oldest()};
     if (is_near_limit(block_bytes)) inputs.output_bytes = output_.bytes;
     if (is_near_limit(block_bytes) || pruned_.obstacle != PruneReport::Obstacle::none) inputs.times = times_;
-    const auto slowest = std::ranges::min_element(seen.readers, {}, &ReaderName::committed_to);
-    if (slowest != seen.readers.end() && slowest->committed_to < manifest_.back().base_sequence) {
+    const auto slowest = std::ranges::min_element(result.readers, {}, &ReaderName::committed_to);
+    if (slowest != result.readers.end() && slowest->committed_to < manifest_.back().base_sequence) {
         inputs.slowest_file = manifest_.with_sequence(slowest->committed_to.next()).number;
         inputs.slowest = slowest->name;
     }
@@ -218,23 +221,23 @@ std::uint64_t RetentionThread::old_files_at(WallTime now_us) {
     return old_files_.count;
 }
 
-void RetentionThread::publish(Seen seen) {
-    for (const auto& line : seen.warnings) {
-        if (std::ranges::find(seen_.warnings, line) != seen_.warnings.end()) continue;
+void RetentionThread::publish(ScanResult result) {
+    for (const auto& line : result.warnings) {
+        if (std::ranges::find(last_scan_.warnings, line) != last_scan_.warnings.end()) continue;
         // Rate-limit this warning, because a slow reader triggers it for every file.
         if (line.starts_with(held_back) && Clock::now() < log_held_at_) continue;
         if (line.starts_with(held_back)) log_held_at_ = Clock::now() + 1min;
         log_warning("{}", line);
     }
     const std::lock_guard lock{mutex_};
-    std::swap(seen_, seen);
+    std::swap(last_scan_, result);
 }
 
 void RetentionThread::make_word_indexes(const std::stop_token& stop) {
     if (Clock::now() < index_at_) return;
-    index_at_ = Clock::now() + rest_max;
+    index_at_ = Clock::now() + wakeup_interval_max;
     const auto should_continue = [&] {
-        tend(stop);
+        scan_if_due(stop);
         make_archives(stop);  // compression frees space, so it must not wait for a long indexing backlog
         return !stop.stop_requested();
     };
@@ -244,10 +247,10 @@ void RetentionThread::make_word_indexes(const std::stop_token& stop) {
 
 void RetentionThread::make_archives(const std::stop_token& stop) {
     if (settings_.compress == Compress::off || Clock::now() < compress_at_) return;
-    compress_at_ = Clock::now() + rest_max / 2;
+    compress_at_ = Clock::now() + wakeup_interval_max / 2;
     if (inventory_.plain().empty()) return compress_error_.clear();
     const auto report = compress_rotated(files_, folder_, backoff_, [&] {
-        tend(stop);
+        scan_if_due(stop);
         return !stop.stop_requested() && settings_.compress != Compress::off;
     });
     examine(FileNumbers{inventory_.plain()});  // pass a copy, because this changes the set

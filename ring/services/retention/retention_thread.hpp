@@ -30,7 +30,7 @@ namespace anel {
 class RetentionThread {
 public:
     /// The results of the last scan, which are at most about a second old.
-    struct Seen {
+    struct ScanResult {
         OutputSettings settings;
         DiskSpace disk;
         std::vector<ReaderName> readers;
@@ -45,7 +45,7 @@ public:
     RetentionThread(std::filesystem::path folder, CheckSettings check_settings);
 
     // These functions are thread-safe.
-    [[nodiscard]] Seen seen() const;
+    [[nodiscard]] ScanResult last_scan() const;
     /// Reports that a message could not be read. The node shows a warning until the message is readable again.
     void check_again(Sequence damaged) { damaged_ = damaged.value; }
 
@@ -57,7 +57,7 @@ private:
     struct PruneInputs {
         OutputSettings settings;
         std::set<std::uint64_t> not_compressible;
-        bool has_room = false;
+        bool has_headroom = false;
         std::uint64_t old_files = 0;
         std::uint64_t oldest_file = 0;
         /// Empty while the output is safely within its limits, because new files and checkpoints do not matter then.
@@ -78,27 +78,27 @@ private:
 
     void run(const std::stop_token& stop);
     /// Scans if a scan is due, or if output.txt has grown significantly.
-    void tend(const std::stop_token& stop);
+    void scan_if_due(const std::stop_token& stop);
     /// Fills in the fields that do not require scanning the output.
-    [[nodiscard]] Result<void> inspect(Seen& seen);
+    [[nodiscard]] Result<void> inspect(ScanResult& result);
     /// Updates the inventory, and continues the background pass over the old files.
-    [[nodiscard]] Result<void> take_stock();
+    [[nodiscard]] Result<void> update_inventory();
     /// Updates the inventory for files that may have been compressed or indexed.
     void examine(const FileNumbers& numbers);
-    [[nodiscard]] Result<PruneReport> scan(Seen& seen, const std::stop_token& stop);
-    [[nodiscard]] PruneInputs prune_inputs(const Seen& seen, const PruneOptions& options);
+    [[nodiscard]] Result<PruneReport> scan(ScanResult& result, const std::stop_token& stop);
+    [[nodiscard]] PruneInputs prune_inputs(const ScanResult& result, const PruneOptions& options);
     /// Whether the total output would exceed the retention limit if output.txt grew by `bytes`.
     [[nodiscard]] bool is_near_limit(std::uint64_t bytes) const;
     /// Returns count_old_files() for `manifest_`. The result is cached, because it is too slow to compute every second.
     [[nodiscard]] std::uint64_t old_files_at(WallTime now_us);
     /// Logs new warnings, and publishes the results to other threads.
-    void publish(Seen seen);
+    void publish(ScanResult result);
     /// Periodically compresses eligible files. Retention keeps running in the meantime.
     void make_archives(const std::stop_token& stop);
     /// Periodically indexes archives, even if compression is now disabled. Compression keeps running in the meantime.
     void make_word_indexes(const std::stop_token& stop);
     /// Sleeps, and returns false if the thread must stop.
-    bool rest(std::chrono::milliseconds time, const std::stop_token& stop);
+    bool sleep_unless_stopped(std::chrono::milliseconds time, const std::stop_token& stop);
 
     std::filesystem::path folder_;
     CheckSettings check_settings_;
@@ -125,9 +125,9 @@ private:
     Clock::time_point poll_at_{};
     Clock::duration poll_after_{};
     Clock::time_point log_held_at_{};
-    mutable std::mutex mutex_;  ///< guards `seen_`
+    mutable std::mutex mutex_;  ///< guards `last_scan_`
     std::condition_variable_any stopped_;
-    Seen seen_;
+    ScanResult last_scan_;
     std::jthread thread_;  ///< declared last because it uses the other members
 };
 

@@ -12,7 +12,7 @@ namespace {
 /// Tolerate this much lag, because the slowest replica is always a few entries behind under load.
 constexpr std::uint64_t lag_under_load = 100;
 /// Wait longer before warning that the ring cannot form, because forming it can take several seconds on a busy machine.
-constexpr unsigned polls_to_blame_links = 3 * ClusterHealth::polls_before_warning;
+constexpr unsigned polls_before_link_warning = 3 * ClusterHealth::polls_before_warning;
 
 }  // namespace
 
@@ -27,7 +27,7 @@ void ClusterHealth::Stream::observe(const std::optional<LogReplicas>& status) {
     const auto usual_lag = status->last == last.last ? 0 : lag_under_load;
     auto before = std::exchange(polls_behind, {});
     for (const auto& replica : status->replicas) {
-        if (replica.is_away || replica.lag > usual_lag) polls_behind[replica.server] = before[replica.server] + 1;
+        if (replica.is_offline || replica.lag > usual_lag) polls_behind[replica.server] = before[replica.server] + 1;
     }
     last = *status;
 }
@@ -57,7 +57,7 @@ void ClusterHealth::observe(const std::vector<ServerHealth>& servers) {
     std::optional<LogReplicas> keys;
     bool has_asked = false;
     for (const auto& server : servers) {
-        if (!server.accepts_us()) failed_logins_[server.address] = before[server.address] + 1;
+        if (!server.accepts_login()) failed_logins_[server.address] = before[server.address] + 1;
         else if (server.keys_hidden.empty()) has_asked = true;
         if (server.keys && !(keys && keys->has_quorum())) keys = server.keys;
     }
@@ -78,12 +78,12 @@ void ClusterHealth::observe(const std::map<NodeId, NodeOutsideView>& outsiders, 
     std::erase_if(polls_unheard_, [&](const auto& one) { return !unheard.contains(one.first); });
     for (const auto node : unheard) ++polls_unheard_[node];
     auto before = std::exchange(polls_unreached_, {});
-    bool all_talk = !outsiders.empty() && unheard.empty();
+    bool all_reachable = !outsiders.empty() && unheard.empty();
     for (const auto& [node, outsider] : outsiders) {
         if (!outsider.answers) polls_unreached_[node] = before[node] + 1;
-        all_talk = all_talk && outsider.answers && outsider.reaches_us;
+        all_reachable = all_reachable && outsider.answers && outsider.reaches_us;
     }
-    polls_without_links_ = lacks_ring && all_talk && reaches_quorum() ? polls_without_links_ + 1 : 0;
+    polls_without_links_ = lacks_ring && all_reachable && reaches_quorum() ? polls_without_links_ + 1 : 0;
     outsiders_ = outsiders;
     own_address_ = own_address;
 }
@@ -149,10 +149,10 @@ std::string ClusterHealth::quorum_warning() const {
 }
 
 std::string_view ClusterHealth::state_of(const Stream& stream, const LogReplicas::Replica& replica) const {
-    if (!replica.is_away) return "behind: wait for it to catch up, and check its disk if it does not";
+    if (!replica.is_offline) return "behind: wait for it to catch up, and check its disk if it does not";
     // A silent server cannot tell us its name, so check that there is one for each replica that is unaccounted for.
     const auto is_missing = [&](const LogReplicas::Replica& one) {
-        return one.is_away && std::ranges::count(servers_, one.server, &ServerHealth::name) == 0;
+        return one.is_offline && std::ranges::count(servers_, one.server, &ServerHealth::name) == 0;
     };
     if (is_missing(replica) && std::ssize(silent_servers()) >= std::ranges::count_if(stream.last.replicas, is_missing))
         return "unreachable: start it, or check its network";
@@ -184,7 +184,7 @@ void ClusterHealth::add_failover_warnings(std::vector<std::string>& lines) const
                         keys_.last.stream, copies_wanted()));
     }
     for (const auto& server : servers_) {
-        if (!server.accepts_us() && failed_logins_.at(server.address) >= polls_before_warning)
+        if (!server.accepts_login() && failed_logins_.at(server.address) >= polls_before_warning)
             lines.push_back(server.login_warning());
     }
     if (servers_.size() == 1 && copies_wanted() > 1)
@@ -214,7 +214,7 @@ void ClusterHealth::add_node_warnings(std::vector<std::string>& lines) const {
                         "running, check its connection to them, and that each server has a route to every other one",
                         node.value));
     }
-    if (polls_without_links_ >= polls_to_blame_links) {
+    if (polls_without_links_ >= polls_before_link_warning) {
         lines.emplace_back(
             "the other nodes respond, but this node cannot form a ring with them. If there is a firewall, set "
             "ANEL_LINK_PORTS on all nodes and open those ports; if the machines are far apart, raise "

@@ -15,7 +15,7 @@ namespace {
 constexpr std::chrono::seconds poll_period{1};
 constexpr std::chrono::seconds survey_period{10};
 constexpr std::chrono::milliseconds outsider_timeout_min{800};
-constexpr std::chrono::milliseconds stop_noticed_within{20};
+constexpr std::chrono::milliseconds stop_poll_interval{20};
 
 /// Returns a list of nodes from a peer's metrics. It is empty if the peer did not respond, or has no such list.
 std::set<NodeId> nodes_listed(const std::string& metrics, const std::string& path) {
@@ -58,7 +58,7 @@ std::optional<Report> HealthMonitor::ask_loop(const std::stop_token& stop) const
     auto report = request.get_future();
     parts_.report_requests.put(std::move(request));
     while (!stop.stop_requested()) {
-        if (report.wait_for(stop_noticed_within) == std::future_status::ready) return report.get();
+        if (report.wait_for(stop_poll_interval) == std::future_status::ready) return report.get();
     }
     return std::nullopt;
 }

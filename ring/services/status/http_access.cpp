@@ -12,7 +12,7 @@ namespace {
 
 /// Returns true if the request originates on this machine. A loopback address is not sufficient: the request could come
 /// from a proxy, or from a remote site whose host name resolves to this machine (DNS rebinding).
-bool is_from_here(const HttpRequest& request) {
+bool is_local_request(const HttpRequest& request) {
     for (const auto* passed_on : {"Forwarded", "X-Forwarded-For", "Via"}) {
         if (request.header(passed_on)) return false;
     }
@@ -81,8 +81,8 @@ std::optional<HttpResponse> check_access(const HttpRequest& request, const std::
     if (has_in_query(request.query, token)) return store_in_cookie(request, token, request.path);
     if (!search.token.empty() && has_in_headers(request, search.token)) return std::nullopt;
     const bool is_search = search.has_view && request.path.starts_with(search_path);
-    const bool is_open_here = local == LocalAccess::all || request.path == "/metrics";
-    const bool may_see_page = has_in_headers(request, token) || (is_open_here && is_from_here(request));
+    const bool is_open_locally = local == LocalAccess::all || request.path == "/metrics";
+    const bool may_see_page = has_in_headers(request, token) || (is_open_locally && is_local_request(request));
     if (may_see_page && (!is_search || message_text_for(request, search) == MessageText::shown)) return std::nullopt;
     refusals.add(&RefusalCounters::http_without_token, request.address, "the status page requires a token");
     return plain_answer(401,

@@ -44,7 +44,7 @@ Json round_json(const RoundText& round) {
 Json read_last_round(const std::string& folder, Sequence newest) {
     // Include rounds that are not durable yet, because waiting for a sync would delay health checks. Create a new
     // reader for each call, because a cached reader would keep deleted files open while nobody is viewing the page.
-    FolderReader reader{folder, Reach::decided};
+    FolderReader reader{folder, ReadLevel::decided};
     if (newest.value == 0 || !reader.refresh() || reader.end().value == 0) return nullptr;
     const auto entry = reader.round_of(std::min(newest, reader.end())).value_or(std::nullopt);
     if (!entry) return nullptr;

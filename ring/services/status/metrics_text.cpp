@@ -119,40 +119,40 @@ void put_warnings(Families& out, const Report& report, const ProcessInfo& proces
               health.copies_wanted());
 }
 
-void put_folder(Families& out, const RetentionThread::Seen& seen, const NodeConfig& config) {
+void put_folder(Families& out, const RetentionThread::ScanResult& scan, const NodeConfig& config) {
     out.labelled("output_format", "The format of the output, as a label; the value is always 1.", "format",
                  name_of(config.format));
-    const auto rotation = config.remote_ledger ? config.rotation : seen.settings.rotation_in_force();
+    const auto rotation = config.remote_ledger ? config.rotation : scan.settings.rotation_in_force();
     out.gauge("rotation_bytes", "Size at which output.txt is rotated, or 0 if disabled.", rotation.bytes);
     out.gauge("rotation_seconds", "Interval at which output.txt is rotated, or 0 if disabled.", rotation.seconds);
-    out.gauge("retention_bytes", "Retention size limit, or 0 if unlimited.", seen.settings.retention.bytes);
+    out.gauge("retention_bytes", "Retention size limit, or 0 if unlimited.", scan.settings.retention.bytes);
     out.gauge("retention_seconds", "Retention period, or 0 if unlimited.",
-              seen.settings.retention.days * seconds_of_day);
-    out.gauge("compress", "1 if rotated files are compressed.", seen.settings.compress != Compress::off);
-    out.gauge("disk_size_bytes", "Size of the data folder's file system, or 0 if unknown.", seen.disk.size);
-    out.gauge("disk_available_bytes", "Free space on the data folder's file system.", seen.disk.available);
-    if (seen.backup_age) {
+              scan.settings.retention.days * seconds_of_day);
+    out.gauge("compress", "1 if rotated files are compressed.", scan.settings.compress != Compress::off);
+    out.gauge("disk_size_bytes", "Size of the data folder's file system, or 0 if unknown.", scan.disk.size);
+    out.gauge("disk_available_bytes", "Free space on the data folder's file system.", scan.disk.available);
+    if (scan.backup_age) {
         out.gauge("backup_age_seconds",
                   "Time since the start of the last successful anel backup --update of this folder.",
-                  seen.backup_age->count());
+                  scan.backup_age->count());
     }
-    if (seen.upload_age) {
+    if (scan.upload_age) {
         out.gauge("upload_age_seconds",
                   "Time since the start of the last successful off-site upload, or since 1970 if all have failed.",
-                  seen.upload_age->count());
+                  scan.upload_age->count());
     }
 }
 
 void put_histograms(Families& out, const Report& report, const ProcessInfo& process) {
-    const auto& seen = report.histograms;
+    const auto& histograms = report.histograms;
     out.durations("ack_latency_seconds",
                   "Time from receiving a push to acknowledging it, sampled one push per client at a time.",
-                  seen.ack_us);
+                  histograms.ack_us);
     out.durations("lap_seconds", "Time for the token to travel around the ring while collecting messages.",
-                  seen.lap_us);
+                  histograms.lap_us);
     out.durations("fsync_seconds", "Duration of fdatasync calls on the journal.", process.sync_us.now());
-    out.sizes("round_messages", "Number of messages per round written by this node.", seen.round_messages);
-    out.sizes("batch_messages", "Number of messages per push received.", seen.batch_messages);
+    out.sizes("round_messages", "Number of messages per round written by this node.", histograms.round_messages);
+    out.sizes("batch_messages", "Number of messages per push received.", histograms.batch_messages);
 }
 
 void put_ring_counters(Families& out, const RingCounters& ring) {
@@ -237,7 +237,7 @@ std::string metrics_text(const Report& report, const ProcessInfo& process) {
     Families out;
     put_state(out, report, process);
     put_warnings(out, report, process);
-    const auto folder = process.retention.seen();
+    const auto folder = process.retention.last_scan();
     put_folder(out, folder, process.settings.node);
     put_histograms(out, report, process);
     put_ring_counters(out, report.ring);

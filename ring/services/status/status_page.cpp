@@ -13,8 +13,8 @@ namespace anel {
 namespace {
 
 /// How long a snapshot is cached. This is slightly shorter than the page's polling intervals.
-constexpr std::chrono::milliseconds picture_lasts{400};
-constexpr std::chrono::milliseconds slow_lap_picture_lasts{100};
+constexpr std::chrono::milliseconds picture_ttl{400};
+constexpr std::chrono::milliseconds slow_lap_picture_ttl{100};
 /// A node that does not reply within this time is shown as not responding. Keep the timeout short, because health
 /// checks are queued while we wait.
 constexpr std::chrono::milliseconds answer_timeout_min{400};
@@ -116,7 +116,7 @@ const std::string& StatusPage::picture(const Report& own) {
         ask_metrics(context_, key_, others, metrics_timeout(answer_timeout_min, settings.node.timing.token_timeout));
     documents[settings.node.self] = metrics_json(own, process_);
     picture_ = ring_.draw(documents, read_output_tail(settings.data + "/output.txt", lines_shown), asked_at);
-    picture_until_ = steady_now() + (settings.hop_delay > Duration::zero() ? slow_lap_picture_lasts : picture_lasts);
+    picture_until_ = steady_now() + (settings.hop_delay > Duration::zero() ? slow_lap_picture_ttl : picture_ttl);
     return picture_;
 }
 

@@ -30,12 +30,12 @@ struct ProveFlags {
 /// Waits for a head that covers the message, because messages are signed shortly after they are acked.
 Result<signing::Prover> await_head(const ProveFlags& flags, std::uint64_t sequence) {
     const AsCaller caller;
-    constexpr double polls_a_second = 10;
+    constexpr double polls_per_second = 10;
     for (int polls = 0;; ++polls) {
         auto prover = ANEL_TRY(signing::Prover::open(flags.heads, {sequence}));
         if (prover) return std::move(*prover);
-        if (!(polls / polls_a_second < flags.timeout_s)) break;
-        sleep_for(std::chrono::duration<double>{1.0 / polls_a_second});
+        if (!(polls / polls_per_second < flags.timeout_s)) break;
+        sleep_for(std::chrono::duration<double>{1.0 / polls_per_second});
     }
     return failure(
         ErrorCode::malformed,

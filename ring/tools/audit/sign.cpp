@@ -111,14 +111,14 @@ private:
 
     ReadResult<void> tail() {
         while (!signalled() && !is_done()) {
-            auto stepped = end_ ? read_on() : start();
+            auto stepped = end_ ? read_next_batch() : start();
             ANEL_TRY(sign_if_due());
             if (stepped) continue;
             const auto fault = stepped.error().fault;
             // A restore or `anel repair --adopt` gives the ledger a new id. Run start() again to handle that case.
             if (fault == ReadFault::other_ledger && std::exchange(end_, std::nullopt)) continue;
             if (fault == ReadFault::name_refused && has_started_) {
-                give_up_name();
+                release_reader_name();
                 continue;
             }
             if (is_final(fault) || fault == ReadFault::unreadable || flags_.until_end) return stepped;
@@ -145,7 +145,7 @@ private:
         ReadResult<bool> committed = !is_named_;
         while (committed && !*committed && !signalled())
             committed = named_.commit_cursor(signer_.signed_cursor(), slice);
-        // The machine that stores the cursor may be down. That must not delay signing; read_on() tries again.
+        // The machine that stores the cursor may be down. That must not delay signing; read_next_batch() tries again.
         if (!committed && is_final(committed.error().fault)) return forward_error(committed);
         end_ = end;
         has_started_ = true;
@@ -153,7 +153,7 @@ private:
         return {};
     }
 
-    ReadResult<void> read_on() {
+    ReadResult<void> read_next_batch() {
         const auto due_in = std::chrono::ceil<std::chrono::milliseconds>(sign_at_ - steady_now());
         const auto wait = has_unsigned() ? std::clamp(due_in, std::chrono::milliseconds{1}, slice) : slice;
         // Check before reading, because the last messages may have arrived just before the folder was closed.
@@ -176,7 +176,7 @@ private:
     }
 
     /// Anyone who can write to the data folder can remove our reader name, but that must not stop the signer.
-    void give_up_name() {
+    void release_reader_name() {
         is_named_ = false;
         fmt::print(stderr,
                    "anel sign: the reader {} was removed; signing continues, but retention will not wait for the "
@@ -215,14 +215,14 @@ private:
 
     /// Prints the error with a hint on how to continue, and returns the exit code.
     [[nodiscard]] int report(const ReadError& error) const {
-        const auto anew = signer_.newest()
-                              ? fmt::format("keep {}, and start a new tree in a different --heads folder", flags_.heads)
-                              : std::string{"start the tree at a later sequence"};
+        const auto start_over_hint =
+            signer_.newest() ? fmt::format("keep {}, and start a new tree in a different --heads folder", flags_.heads)
+                             : std::string{"start the tree at a later sequence"};
         std::string way;
         if (error.resume.value != 0)
-            way = fmt::format(". To continue past this point, {}: --first {}", anew, error.resume.value);
+            way = fmt::format(". To continue past this point, {}: --first {}", start_over_hint, error.resume.value);
         if (error.fault == ReadFault::other_ledger || error.fault == ReadFault::other_history) {
-            way = ". Nothing in this history was signed. To continue, " + anew;
+            way = ". Nothing in this history was signed. To continue, " + start_over_hint;
         }
         if (error.fault == ReadFault::name_refused) way = ". With --unnamed, retention does not wait for the signer";
         return fail("sign", error.text + way, read_exit_code(error));

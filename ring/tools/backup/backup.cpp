@@ -166,7 +166,7 @@ void restrict_target(const Folders& original, const Folders& target) {
 
 Result<bool> release_if_complete(FileSystem& files, const Folders& target) {
     if (!ANEL_TRY(is_committed(target, ledger_folder))) return false;
-    if (ANEL_TRY(marker_says(files, target, Marker::unfinished, unfinished_backup)))
+    if (ANEL_TRY(marker_has_text(files, target, Marker::unfinished, unfinished_backup)))
         ANEL_TRY(remove_marker(files, target, Marker::unfinished));
     return true;
 }
@@ -205,7 +205,7 @@ Result<BackupReport> backup(const std::filesystem::path& folder, const std::file
 
 Result<BackupReport> copy_ledger(const std::filesystem::path& folder, const std::filesystem::path& target,
                                  const Progress& progress) {
-    allow_all_descriptors();  // a snapshot keeps every segment open
+    raise_descriptor_limit();  // a snapshot keeps every segment open
     FileSystem files;
     const PermissionsFor reading{folder};
     auto from = ANEL_TRY(open_to_read(files, folder));
@@ -213,7 +213,7 @@ Result<BackupReport> copy_ledger(const std::filesystem::path& folder, const std:
     return copy_snapshot(ANEL_TRY(take_snapshot(view, from.output)), view, from.output, target, progress);
 }
 
-tl::unexpected<Error> unsound_copy_of(const std::filesystem::path& folder) {
+tl::unexpected<Error> damaged_copy_error(const std::filesystem::path& folder) {
     return modified_externally("the output differs from the ledger, so the copy does too",
                                fmt::format("anel verify {} shows the details", folder.string()));
 }

@@ -20,11 +20,11 @@ struct BackupReport {
     bool is_unchanged = false;               ///< the update had nothing to copy
 
     /// Whether the backup's text is complete and unmodified.
-    [[nodiscard]] bool sound() const { return check.has_all_text(); }
+    [[nodiscard]] bool is_intact() const { return check.has_all_text(); }
 };
 
 /// Returns the `modified_externally` error to report when a copy of `folder` fails its audit.
-[[nodiscard]] tl::unexpected<Error> unsound_copy_of(const std::filesystem::path& folder);
+[[nodiscard]] tl::unexpected<Error> damaged_copy_error(const std::filesystem::path& folder);
 
 /// Copies all decided rounds into `target`, which must be new or empty. If this is interrupted, call it again.
 /// Use restore() before starting a ring from the backup. Fails like update_backup(), but reports damaged text instead.

@@ -48,7 +48,7 @@ Result<Original> hold_original(FileSystem& files, const fs::path& folder) {
 
 /// Fails if the audit found any fault in the new data. This check is strict because later updates normally do not
 /// reread that data.
-Result<void> check_sound(const BackupReport& report, const fs::path& folder, const fs::path& target) {
+Result<void> check_intact(const BackupReport& report, const fs::path& folder, const fs::path& target) {
     const auto fault = std::ranges::find_if(report.check.findings, &AuditFinding::is_fault);
     if (fault == report.check.findings.end() && report.check.last_round == report.last_round) return {};
     return modified_externally(
@@ -70,7 +70,7 @@ Result<BackupReport> copy_first(FileSystem& files, const fs::path& folder, const
     auto report = ANEL_TRY(with_permissions_for(folder, [&] {
         return copy_snapshot(original.snapshot, original.opened.view(files), original.opened.output, target, progress);
     }));
-    ANEL_TRY(check_sound(report, folder, target));
+    ANEL_TRY(check_intact(report, folder, target));
     auto copy = ANEL_TRY(open_folder_to_read(target));
     ANEL_TRY(open_inner_folders(copy));
     ANEL_TRY(put_verified_marker(files, copy.anel.get()));
@@ -245,7 +245,7 @@ Result<BackupReport> update(FileSystem& files, const fs::path& folder, const Fol
 
     auto report = stage_update(original.snapshot, source.view(files), source.output, *old, progress);
     if (!report) return report;
-    ANEL_TRY(check_sound(*report, folder, target.path));
+    ANEL_TRY(check_intact(*report, folder, target.path));
     ANEL_TRY(commit(files, target.path, *report, healed));
     report->replaced = healed.replaced;
     report->damage = healed.damage;
@@ -263,7 +263,7 @@ Result<void> create_missing_output(FileSystem& files, const fs::path& target) {
 
 Result<BackupReport> update_backup(const fs::path& folder, const fs::path& target, const Progress& progress,
                                    bool verifies) {
-    allow_all_descriptors();  // a snapshot keeps every segment open
+    raise_descriptor_limit();  // a snapshot keeps every segment open
     FileSystem files;
     const auto source = ANEL_TRY(open_source(files, folder)).folders;  // check the source before creating the target
     ANEL_TRY(add_target_folder(target));

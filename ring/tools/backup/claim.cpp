@@ -47,7 +47,7 @@ Result<Descriptor> claim_target(FileSystem& files, const Folders& target, std::s
     auto names = ANEL_TRY(list_names(target.data.get(), path));
     std::erase_if(names, [](const auto& name) { return is_placeholder(name) || is_hidden_name(name); });
     // The ledger is copied first and deleted last. Output without a ledger is therefore the user's.
-    const bool is_unfinished = ANEL_TRY(marker_says(files, target, Marker::unfinished, owner));
+    const bool is_unfinished = ANEL_TRY(marker_has_text(files, target, Marker::unfinished, owner));
     if (is_unfinished) std::erase_if(names, std::not_fn(is_part_of_copy));
     if (!names.empty() && !(is_unfinished && std::ranges::any_of(names, is_ledger_name))) {
         return unusable(

@@ -40,7 +40,7 @@ Result<std::string> names_of_copies(FileSystem& files, const std::vector<std::fi
 /// elsewhere, or if no target had the marker.
 Result<bool> open_copies(FileSystem& files, const Folders& source, const std::vector<std::filesystem::path>& targets) {
     const auto names = names_of_copies(files, targets);
-    if (!names || !ANEL_TRY(marker_says(files, source, Marker::moved, *names))) return false;
+    if (!names || !ANEL_TRY(marker_has_text(files, source, Marker::moved, *names))) return false;
     bool was_unfinished = false;
     for (const auto& target : targets) {
         const PermissionsFor writing{target};
@@ -84,7 +84,7 @@ Result<MigrationReport> migrate(const std::filesystem::path& folder, const std::
     for (auto& copy : copies) {
         const bool is_first = &copy == &copies.front();
         report.copy = ANEL_TRY(copy_ledger(is_first ? folder : targets.front(), copy.path, progress));
-        if (!report.copy.sound()) return unsound_copy_of(folder);
+        if (!report.copy.is_intact()) return damaged_copy_error(folder);
         const PermissionsFor writing{copy.path};
         if (is_first && report.is_adopted) ANEL_TRY(adopt_copy(copy.path, progress));
         ANEL_TRY(open_inner_folders(copy));

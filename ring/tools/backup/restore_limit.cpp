@@ -82,12 +82,12 @@ Error does_not_fit(const Folders& backup, const TextSizes& sizes, const Folders&
     struct statvfs disk{};
     const std::uint64_t available = ::fstatvfs(folder.data.get(), &disk) == 0 ? disk.f_bavail * disk.f_frsize : 0;
     const auto ledger_bytes = space_of_all(backup.journal) + space_of_all(backup.checkpoint);
-    const auto room = available - std::min(available, ledger_bytes);
+    const auto usable_bytes = available - std::min(available, ledger_bytes);
     // Take half, because the index exists twice during the restore, and the ring needs space for new messages.
-    const bool helps = room > sizes.newest && sizes.last_left_out(room / 2) != 0;
-    return {
-        error.code, fmt::format("the backup does not fit in {}: {}", folder.path.string(), error.cause),
-        helps ? "leave out the oldest files with " + limit_option(room / 2) : "free some space, or use a larger disk"};
+    const bool helps = usable_bytes > sizes.newest && sizes.last_left_out(usable_bytes / 2) != 0;
+    return {error.code, fmt::format("the backup does not fit in {}: {}", folder.path.string(), error.cause),
+            helps ? "leave out the oldest files with " + limit_option(usable_bytes / 2)
+                  : "free some space, or use a larger disk"};
 }
 
 }  // namespace anel

@@ -28,9 +28,9 @@ int report_usage(const std::string& program, const std::string& why) {
 /// Suggests a command that starts with `name`, or is within two typos of it.
 int report_unknown_command(const std::vector<Command>& commands, const std::string& name) {
     const auto distance = [&](const Command& command) {
-        const bool is_meant =
+        const bool is_match =
             std::ranges::count(command.synonyms, name) > 0 || (name.size() >= 3 && command.name.starts_with(name));
-        return is_meant ? 0 : edit_distance(name, command.name);
+        return is_match ? 0 : edit_distance(name, command.name);
     };
     const auto& nearest = *std::ranges::min_element(commands, {}, distance);
     const auto what = printable(name) + " is not a command";

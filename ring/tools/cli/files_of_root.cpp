@@ -18,8 +18,8 @@ namespace {
 
 constexpr auto package_user = "anel";
 
-/// @param may_give  whether the file can be chowned without the risk of exposing data that is not the ring's
-using Visit = std::function<void(int file, const struct stat& owner, bool may_give)>;
+/// @param may_chown  whether the file can be chowned without the risk of exposing data that is not the ring's
+using Visit = std::function<void(int file, const struct stat& owner, bool may_chown)>;
 
 bool is_closed_to_others(const struct stat& folder) {
     return folder.st_uid == 0 && (folder.st_mode & (folder.st_gid == 0 ? S_IWOTH : S_IWOTH | S_IWGRP)) == 0;
@@ -50,17 +50,17 @@ struct Visitor {
         if (::fstat(file, &status) != 0) return;
         const bool is_folder = S_ISDIR(status.st_mode);
         const mode_t open_to_all = is_folder ? S_IROTH | S_IXOTH : S_IROTH;
-        const bool may_give = is_restored || (status.st_mode & open_to_all) == open_to_all;
-        if (is_folder && (status.st_uid != 0 || may_give)) {
+        const bool may_chown = is_restored || (status.st_mode & open_to_all) == open_to_all;
+        if (is_folder && (status.st_uid != 0 || may_chown)) {
             for (const auto& name : list_names(file, "a folder").value_or(std::vector<std::string>{}))
                 walk(open_entry(file, name).get(), status, is_restored && is_closed_to_others(status));
         }
         if (status.st_uid != 0 || !(is_folder || (S_ISREG(status.st_mode) && status.st_nlink == 1))) return;
-        visit(file, owner, may_give && (is_folder || trusts_link_count || is_closed_to_others(parent)));
+        visit(file, owner, may_chown && (is_folder || trusts_link_count || is_closed_to_others(parent)));
     }
 };
 
-void visit_files_of_root(const std::filesystem::path& folder, const Visit& visit) {
+void visit_root_files(const std::filesystem::path& folder, const Visit& visit) {
     const auto folders = open_folder_to_read(folder);
     struct stat top{};
     if (!folders || ::fstat(folders->data.get(), &top) != 0 || !check_not_newer(*folders)) return;
@@ -88,20 +88,20 @@ void visit_files_of_root(const std::filesystem::path& folder, const Visit& visit
 
 }  // namespace
 
-FilesOfRoot count_files_of_root(const std::filesystem::path& folder) {
+FilesOfRoot count_root_files(const std::filesystem::path& folder) {
     FilesOfRoot files;
-    visit_files_of_root(folder, [&](int, const struct stat&, bool may_give) {
+    visit_root_files(folder, [&](int, const struct stat&, bool may_chown) {
         ++files.count;
-        if (!may_give) ++files.kept;
+        if (!may_chown) ++files.kept;
     });
     return files;
 }
 
-std::size_t give_files_of_root(const std::filesystem::path& folder) {
+std::size_t chown_root_files(const std::filesystem::path& folder) {
     if (::geteuid() != 0) return 0;
     std::size_t count = 0;
-    visit_files_of_root(folder, [&](int file, const struct stat& owner, bool may_give) {
-        if (may_give && ::fchownat(file, "", owner.st_uid, owner.st_gid, AT_EMPTY_PATH) == 0) ++count;
+    visit_root_files(folder, [&](int file, const struct stat& owner, bool may_chown) {
+        if (may_chown && ::fchownat(file, "", owner.st_uid, owner.st_gid, AT_EMPTY_PATH) == 0) ++count;
     });
     leave_data_folder();  // the folder may have a new owner
     return count;

@@ -9,15 +9,15 @@ namespace anel::command {
 
 struct FilesOfRoot {
     std::size_t count = 0;
-    std::size_t kept = 0;  ///< how many of these files give_files_of_root() would skip
+    std::size_t kept = 0;  ///< how many of these files chown_root_files() would skip
 };
-[[nodiscard]] FilesOfRoot count_files_of_root(const std::filesystem::path& folder);
+[[nodiscard]] FilesOfRoot count_root_files(const std::filesystem::path& folder);
 
 /// When run as root, transfers these files to the folder's owner. In the Debian package's data folder, the new owner is
 /// the package's user. Skips private files that the owner could have moved into the folder to trick root into handing
 /// them over. Does nothing if the folder has a newer format than this release supports. Call this before
 /// enter_data_folder(), which drops root privileges.
 /// @return the number of files transferred
-[[nodiscard]] std::size_t give_files_of_root(const std::filesystem::path& folder);
+[[nodiscard]] std::size_t chown_root_files(const std::filesystem::path& folder);
 
 }  // namespace anel::command

@@ -65,7 +65,7 @@ doctor::Findings check_package(const Settings& settings) {
     doctor::Findings findings;
     const auto here = package_nodes_of(settings.data);
     if (here.empty()) return findings;
-    if (const auto [count, kept] = count_files_of_root(settings.data); count > 0) {
+    if (const auto [count, kept] = count_root_files(settings.data); count > 0) {
         findings.push_back(
             {fail, "owner", settings.data,
              fmt::format("root owns {} that the nodes cannot use: stop all nodes and run anel repair {}{}",

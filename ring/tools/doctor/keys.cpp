@@ -11,7 +11,7 @@ namespace {
 
 /// Warns if other users can access a secret key. Group access is allowed for a mounted secret, because root owns that
 /// file and the nodes read it through their group.
-void check_who_reads(const std::filesystem::path& path, Findings& findings) {
+void check_key_permissions(const std::filesystem::path& path, Findings& findings) {
     struct stat status{};
     const bool is_mounted = path == secret_ring_key;
     if (::stat(reachable(path).c_str(), &status) != 0 || (status.st_mode & (is_mounted ? 0007U : 0077U)) == 0) return;
@@ -47,8 +47,8 @@ Findings check_secret_key(const std::string& data) {
     if (!folders) return {};  // the volume check reports the error
     Findings findings;
     const auto own = folders->path / ledger_folder / server_secret;
-    check_who_reads(own, findings);
-    check_who_reads(secret_ring_key, findings);
+    check_key_permissions(own, findings);
+    check_key_permissions(secret_ring_key, findings);
     const auto shared = read_shared_keys(*folders);
     std::error_code ignored;
     if (!shared) {

@@ -38,8 +38,8 @@ std::string connecting_problem(const std::string& numeric_address, int timeout_m
 }
 
 /// @param is_elsewhere  the node uses a different folder, so it may not accept this folder's status key
-Finding judge_living(const std::string& what, const Registration& at, const NodeAnswer& answer, bool is_elsewhere,
-                     int timeout_ms) {
+Finding check_live_node(const std::string& what, const Registration& at, const NodeAnswer& answer, bool is_elsewhere,
+                        int timeout_ms) {
     if (const auto problem = connecting_problem(at.nodes, timeout_ms); !problem.empty()) {
         return {Level::fail, what, at.nodes,
                 problem +
@@ -64,7 +64,7 @@ Finding judge_living(const std::string& what, const Registration& at, const Node
 
 /// Checks that the expected number of nodes are running on this data folder.
 /// @param expected  the highest ANEL_NODES_EXPECTED among this program and the running nodes
-Finding judge_number(const Settings& settings, std::size_t running, std::size_t expected) {
+Finding check_node_count(const Settings& settings, std::size_t running, std::size_t expected) {
     if (::faccessat(AT_FDCWD, reachable(settings.data + "/.anel/nodes").c_str(), R_OK, AT_EACCESS) != 0 &&
         errno != ENOENT) {
         return {Level::warn, "nodes", settings.data,
@@ -83,7 +83,7 @@ Finding judge_number(const Settings& settings, std::size_t running, std::size_t 
                         : ": start the others. If they are already running, use anel doctor on their machines")};
 }
 
-Finding judge_client_port(const NodeAnswer& answer) {
+Finding check_client_port(const NodeAnswer& answer) {
     if (!answer.status) {
         return {
             Level::warn, "clients", answer.address,
@@ -99,7 +99,7 @@ Finding judge_client_port(const NodeAnswer& answer) {
 }
 
 /// Checks that the nodes and this program are from the same build.
-Finding judge_versions(const std::vector<NodeAnswer>& answers) {
+Finding check_versions(const std::vector<NodeAnswer>& answers) {
     const auto versions = versions_of(answers);
     if (versions.empty()) return {Level::ok, "versions", "all nodes", version_text()};
     return {Level::warn, "versions", "all nodes", versions + "; finish the upgrade"};
@@ -107,7 +107,7 @@ Finding judge_versions(const std::vector<NodeAnswer>& answers) {
 
 /// Reports whether clients need a key, and whether the keys are usable. Returns nullopt if the ledger is missing or
 /// unreadable, because check_volume() reports those cases.
-std::optional<Finding> judge_keys(const std::string& data, const std::string& listens_at) {
+std::optional<Finding> check_client_keys(const std::string& data, const std::string& listens_at) {
     auto folders = open_folder_to_read(data);
     if (!folders || !open_inner_folders(*folders).value_or(false)) return std::nullopt;
     const auto clients = client_files(*folders);
@@ -123,7 +123,8 @@ std::optional<Finding> judge_keys(const std::string& data, const std::string& li
         return Finding{Level::ok, "client keys", data,
                        fmt::format("only clients with a key are served; keys: {}", clients->size())};
     }
-    if (keys_are_needed(*folders).value_or(true)) return Finding{Level::warn, "client keys", data, nobody_has_a_key};
+    if (keys_are_needed(*folders).value_or(true))
+        return Finding{Level::warn, "client keys", data, no_client_keys_warning};
     const bool reached_by_others = listens_on_network(listens_at);
     return Finding{reached_by_others ? Level::warn : Level::ok, "client keys", data,
                    reached_by_others
@@ -164,7 +165,7 @@ Findings check_ports(const Settings& settings, const std::optional<std::string>&
     check("cluster port", listens_at, settings.cluster_port);
     check("http port", settings.http_bind, settings.http_port);
     check("feed port", listens_at, settings.feed_port);
-    if (auto keys = judge_keys(settings.data, listens_at)) findings.push_back(std::move(*keys));
+    if (auto keys = check_client_keys(settings.data, listens_at)) findings.push_back(std::move(*keys));
     const auto& links = settings.link_ports;
     if (links.first != 0 && links.last - links.first + 1U < link_ports_per_node) {
         findings.push_back({Level::warn, "link ports", fmt::format("{}-{}", links.first, links.last),
@@ -208,15 +209,15 @@ Findings check_network(const std::vector<Settings>& nodes, const std::vector<std
     for (std::size_t index = 0; const auto& [node, at] : living) {
         const auto& answer = running.answers[index++];
         findings.push_back(
-            judge_living(name(node), at, answer, running.is_from_own_node && node != running.own, timeout_ms));
+            check_live_node(name(node), at, answer, running.is_from_own_node && node != running.own, timeout_ms));
         repeat_warnings(answer, findings);
         if (!answer.status) continue;
         expected = std::max(expected, parse_number(field_of(*answer.status, "nodes_expected")).value_or(0));
     }
-    if (knows_all) findings.push_back(judge_number(settings, living.size(), expected));
-    if (!living.empty()) findings.push_back(judge_versions(running.answers));
+    if (knows_all) findings.push_back(check_node_count(settings, living.size(), expected));
+    if (!living.empty()) findings.push_back(check_versions(running.answers));
     for (const auto& answer : ask_all(clients, timeout_ms, access)) {
-        findings.push_back(judge_client_port(answer));
+        findings.push_back(check_client_port(answer));
         repeat_warnings(answer, findings);
     }
     return findings;

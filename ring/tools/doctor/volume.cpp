@@ -82,7 +82,7 @@ Finding free_space_of(const std::string& folder, FileSystem& files, const Folder
 }
 
 /// Tests the features of the file system that a ledger needs.
-Finding trial_in(const std::string& folder, FileSystem& files, const Folders& folders) {
+Finding probe_file_system(const std::string& folder, FileSystem& files, const Folders& folders) {
     Folders beside{.path = folders.path, .data = {}, .anel = {}, .journal = {}, .checkpoint = {}};
     beside.anel = Descriptor{::openat(folders.data.get(), ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC)};
     if (const auto fit = try_file_system(files, beside); !fit) {
@@ -138,7 +138,7 @@ Finding ledger_in(const std::string& folder, FileSystem& files, const Settings& 
 Finding check_file_system(const std::string& folder) {
     FileSystem files;
     const auto folders = open_data_folder(folder, std::nullopt);
-    return folders ? trial_in(folder, files, *folders)
+    return folders ? probe_file_system(folder, files, *folders)
                    : Finding{Level::fail, "volume", folder, folders.error().message()};
 }
 
@@ -148,7 +148,7 @@ Findings check_volume(const Settings& settings) {
     auto folders = open_data_folder(folder, std::nullopt);
     if (!folders) return {{Level::fail, "volume", folder, folders.error().message()}};
     Findings findings{kind_of(folder, *folders), free_space_of(folder, files, *folders, settings),
-                      trial_in(folder, files, *folders)};
+                      probe_file_system(folder, files, *folders)};
     if (const auto risk = power_cut_risk(folder); !risk.empty())
         findings.push_back({Level::warn, "power cut", folder, risk});
     const auto inner = open_inner_folders(*folders);

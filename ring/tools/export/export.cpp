@@ -64,7 +64,7 @@ public:
         return done;
     }
 
-    void say_what_is_left() const {
+    void print_remaining() const {
         if (is_new_target_ && bounds_.oldest.value > 1) {
             fmt::print(stderr, "anel export: skipped messages whose files were removed: {}\n",
                        sequences_text({1}, {bounds_.oldest.value - 1}));
@@ -104,7 +104,7 @@ private:
             const auto added = target_.add(file, rows_of(file));
             progress_.clear();
             if (!added && !is_due && is_away(file)) continue;  // the file was just deleted
-            if (!added) return with_way_on(added.error(), file);
+            if (!added) return with_resume_hint(added.error(), file);
             checked_ = std::max(checked_, file);
             ANEL_TRY(commit_cursor());
             const auto name = target_.path_of(file).filename().string();
@@ -207,7 +207,7 @@ private:
         };
     }
 
-    [[nodiscard]] tl::unexpected<ReadError> with_way_on(ReadError error, std::uint64_t file) const {
+    [[nodiscard]] tl::unexpected<ReadError> with_resume_hint(ReadError error, std::uint64_t file) const {
         if (error.resume.value != 0) {
             error.text += fmt::format(". To continue without {}, create an empty file {}", rotated_name(file),
                                       target_.path_of(file).string());
@@ -263,7 +263,7 @@ int run(const ExportFlags& flags) {
         }
         if (!done)
             return fail("export", done.error().text, fault == ReadFault::no_ledger ? exit_usage : exit_incomplete);
-        exporter.say_what_is_left();
+        exporter.print_remaining();
         return exit_success;
     }
 }

@@ -197,12 +197,12 @@ Result<int> list_keys(const Folders& folders, const KeyOptions& options) {
     if (options.json) print_json({{"keys", list}});
     else if (files.empty())
         fmt::print("{}\n", keys_are_needed(folders).value_or(true)
-                               ? nobody_has_a_key
+                               ? no_client_keys_warning
                                : "no client has a key: the ring is open to everyone");
     return exit_code;
 }
 
-auto is_the_last(const std::string& name) {
+auto last_key_error(const std::string& name) {
     return refusal(fmt::format("{} has the last key, and removing it opens the ring to everyone", name),
                    "create another key first, or pass --open");
 }
@@ -218,7 +218,7 @@ Result<int> remove_from_ring(FileSystem& files, const Folders& folders, const Ke
     left.merge(change);
     const auto closing = left.key_of(closing_entry);
     if (left.entries.size() == left.entries.count(closing) && ANEL_TRY(secret_client_files()).empty()) {
-        if (!options.open) return is_the_last(options.name);
+        if (!options.open) return last_key_error(options.name);
         if (!closing.empty()) change.removed.insert(closing);
     }
     const auto keys = ANEL_TRY(change_ring_keys(files, folders, change));
@@ -265,7 +265,7 @@ Result<int> remove_key(FileSystem& files, const Folders& folders, const KeyOptio
         return exit_code;
     }
     const bool is_last = all.size() == 1 && all.front().name == options.name && !all.front().is_secret;
-    if (is_last && !options.open) return is_the_last(options.name);
+    if (is_last && !options.open) return last_key_error(options.name);
     const bool removed = ANEL_TRY(revoke_key(files, folders, options.name));
     if (!removed) return has_no_key(options.name);
     if (is_last) ANEL_TRY(disable_auth(files, folders));

@@ -17,7 +17,7 @@ namespace {
 
 /// The timeout allows for a NATS leader election, which can take 19 s.
 constexpr std::chrono::seconds servers_timeout{25};
-constexpr std::chrono::seconds key_waits_quietly{3};
+constexpr std::chrono::seconds key_wait_warning_delay{3};
 constexpr std::chrono::milliseconds key_poll_interval{20};
 
 /// Polls `awaited`, which describes what we are still waiting for, until it returns an empty string or the timeout
@@ -29,12 +29,12 @@ Result<std::string> wait_for_keys(std::chrono::seconds timeout, Awaited awaited)
         auto what = ANEL_TRY(awaited());
         const auto waited = std::chrono::steady_clock::now() - begun;
         if (what.empty() || waited > timeout) return what;
-        if (waited > key_waits_quietly && !std::exchange(has_warned, true))
+        if (waited > key_wait_warning_delay && !std::exchange(has_warned, true))
             fmt::print(stderr, "anel key: waiting for {}\n", what);
     }
 }
 
-Result<void> wait_until_passed_on(const Folders& folders, const std::string& name) {
+Result<void> wait_until_propagated(const Folders& folders, const std::string& name) {
     const auto folder = folders.path.string();
     if (!RegisterFiles::has_node(folders.path)) {
         return failure(ErrorCode::unreachable,
@@ -68,9 +68,9 @@ Result<SharedKeys> wait_for_all_nodes(const Folders& folders) {
         }
         if (behind.empty()) return "";
         return fmt::format("node {}; a node that is down or disconnected stops serving clients after {} s",
-                           fmt::join(behind, ", "), keys_hold_for.count());
+                           fmt::join(behind, ", "), key_lease.count());
     };
-    if (ANEL_TRY(wait_for_keys(keys_hold_for + servers_timeout, refresh)).empty()) return keys;
+    if (ANEL_TRY(wait_for_keys(key_lease + servers_timeout, refresh)).empty()) return keys;
     return failure(
         ErrorCode::unreachable,
         fmt::format("the servers have the change, but node {} has not confirmed it", fmt::join(behind, ", ")),
@@ -92,7 +92,7 @@ Result<SharedKeys> change_ring_keys(FileSystem& files, const Folders& folders, c
                        fmt::format("{} cannot store the change ({})", folders.path.string(), name.error().message()),
                        "run the command on another machine");
     }
-    return wait_until_passed_on(folders, *name)
+    return wait_until_propagated(folders, *name)
         .and_then([&] { return wait_for_all_nodes(folders); })
         .map_error(
             [](const Error& error) { return Error{ErrorCode::unreachable, "not done yet: " + error.message()}; });

@@ -61,7 +61,7 @@ std::string why_not_current(const std::string& folder) {
 
 void print_report(const BackupReport& report, const BackupFlags& flags, bool is_current) {
     if (flags.json) {
-        return print_json({{"complete", report.sound() && report.damage.empty()},
+        return print_json({{"complete", report.is_intact() && report.damage.empty()},
                            {"current", is_current},
                            {"replaced", report.replaced},
                            {"last_round", report.last_round.value},
@@ -85,7 +85,7 @@ void print_report(const BackupReport& report, const BackupFlags& flags, bool is_
     }
     fmt::print("copied: {}, {}, {} of output\n", plural(report.last_round.value, "round"),
                plural(report.last_sequence.value, "message"), plural(report.output_bytes, "byte"));
-    if (!report.sound()) return;
+    if (!report.is_intact()) return;
     const auto* state =
         report.check.has(FindingKind::file_missing) ? "has all the files that still exist" : "is complete";
     fmt::print("verified: the copy {}{}{}\n", state, advice.empty() ? "" : ". ", advice);
@@ -115,7 +115,7 @@ int run(const BackupFlags& flags) {
     if (const auto* gap = report->check.find(FindingKind::file_missing)) {
         fmt::print(stderr, "anel backup: in both the backup and the original, {}\n", gap->line());
     }
-    if (!report->sound()) return fail("backup", unsound_copy_of(flags.folder).value());
+    if (!report->is_intact()) return fail("backup", damaged_copy_error(flags.folder).value());
     if (!report->damage.empty()) {
         return fail(
             "backup",

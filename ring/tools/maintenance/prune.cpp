@@ -50,7 +50,7 @@ Result<RetentionLimits> retention_limits_of(const PruneFlags& flags) {
     return failure(ErrorCode::bad_configuration, "no limit is set", "specify --retention-bytes or --retention-days");
 }
 
-Result<PruneReport> prune_by_hand(const PruneFlags& flags, RetentionLimits limits) {
+Result<PruneReport> prune_manually(const PruneFlags& flags, RetentionLimits limits) {
     using namespace std::chrono_literals;
     const PruneOptions options{.limits = limits, .now_us = moment_now().wall_us, .dry_run = flags.dry_run, .pause = [] {
                                    sleep_for(10ms);
@@ -116,7 +116,7 @@ bool is_live_replica(const std::string& folder) {
 int run_prune(const PruneFlags& flags) {
     const auto limits = retention_limits_of(flags);
     if (!limits) return fail("prune", limits.error());
-    const auto report = prune_by_hand(flags, flags.has_limits() ? *limits : RetentionLimits{});
+    const auto report = prune_manually(flags, flags.has_limits() ? *limits : RetentionLimits{});
     if (!report) return fail("prune", report.error());
     const auto obstacle = obstacle_text(*report, *limits);
     const auto age = oldest_age_days(flags.folder, *report);
@@ -137,7 +137,7 @@ int run_prune(const PruneFlags& flags) {
     } else {
         fmt::print("{} bytes {} retained\n", report->retained_bytes, flags.dry_run ? "would be" : "are");
     }
-    if (is_live_replica(flags.folder)) fmt::print(flags.json ? stderr : stdout, "{}\n", servers_keep_a_copy);
+    if (is_live_replica(flags.folder)) fmt::print(flags.json ? stderr : stdout, "{}\n", servers_copy_notice);
     if (obstacle.empty() && limits->days != 0 && age > 2 * limits->days) {
         fmt::print(stderr,
                    "anel prune: the oldest remaining message is {} days old, not {}. Only whole files are removed, and "

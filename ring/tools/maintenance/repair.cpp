@@ -18,7 +18,7 @@
 namespace anel::command {
 namespace {
 
-constexpr int exit_cannot = 1;
+constexpr int exit_unrepaired = 1;
 
 struct RepairFlags {
     std::string folder;
@@ -74,7 +74,7 @@ Result<RepairReport> repair_rest(const RepairOptions& options) {
 
 int fail_repair(Error error) {
     if (error.code == ErrorCode::disk_full) error.hint = "free some space, and run this command again";
-    return fail("repair", error.message(), error.code == ErrorCode::folder_unusable ? exit_usage : exit_cannot);
+    return fail("repair", error.message(), error.code == ErrorCode::folder_unusable ? exit_usage : exit_unrepaired);
 }
 
 int run(const RepairFlags& flags) {
@@ -103,12 +103,12 @@ int run(const RepairFlags& flags) {
     BadBlocks bad_blocks;
     FileSystem files;
     if (!flags.dry_run) {
-        // An interrupted `anel backup --update` leaves hard-linked files, which give_files_of_root() would skip, so
+        // An interrupted `anel backup --update` leaves hard-linked files, which chown_root_files() would skip, so
         // finish or roll back that update first. Errors are ignored here because repair() reports them.
         static_cast<void>(settle_restored_backup(files, options.folder));
         leave_data_folder();
     }
-    if (const auto given = flags.dry_run ? 0 : give_files_of_root(options.folder); given > 0)
+    if (const auto given = flags.dry_run ? 0 : chown_root_files(options.folder); given > 0)
         fmt::print(stderr, "anel repair: transferred {} from root to the owner of {}\n", plural(given, "file"),
                    options.folder.string());
     ProgressLine progress{"repair"};
@@ -121,7 +121,7 @@ int run(const RepairFlags& flags) {
     if (!healed) return fail_repair(healed.error());
     const bool has_healed = !healed->healed.empty() || !healed->deleted.empty();
     // The check below would only list the same damage again.
-    if (flags.dry_run && has_healed && !flags.json) return healed->left.empty() ? exit_success : exit_cannot;
+    if (flags.dry_run && has_healed && !flags.json) return healed->left.empty() ? exit_success : exit_unrepaired;
     auto report = flags.from.empty() ? repair(options) : repair_rest(options);
     progress.clear();
     if (!report) return fail_repair(report.error());
@@ -144,7 +144,7 @@ int run(const RepairFlags& flags) {
         for (const auto& line : lines) fmt::print("{}\n", line);
         if (flags.adopt && report->has(FindingKind::ledger_copied)) print_restored_keys(options.folder);
     }
-    return report->adopted || is_whole ? exit_success : exit_cannot;
+    return report->adopted || is_whole ? exit_success : exit_unrepaired;
 }
 
 }  // namespace

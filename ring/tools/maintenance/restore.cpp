@@ -67,7 +67,7 @@ int run(const RestoreFlags& flags) {
                            .retention_bytes = limits->retention.bytes,
                            .mode = prepare_package_modes(flags.folder),
                            .progress = progress.callback(),
-                           .copied = [&] { static_cast<void>(give_files_of_root(flags.folder)); }});
+                           .copied = [&] { static_cast<void>(chown_root_files(flags.folder)); }});
     progress.clear();
     if (!report) return fail("restore", report.error());
     std::erase_if(report->findings, std::not_fn(&AuditFinding::is_fault));

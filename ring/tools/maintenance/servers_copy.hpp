@@ -3,7 +3,7 @@
 
 namespace anel::command {
 
-inline constexpr auto servers_keep_a_copy =
+inline constexpr auto servers_copy_notice =
     "the NATS servers keep the last 4 GiB of the log, including messages that retention has deleted. To remove that "
     "copy, move the ring to a new log with anel migrate (reference/machines.md, \"The servers' copy\")";
 

@@ -108,7 +108,7 @@ int run(const SettingsFlags& flags) {
         print_change(*change);
     }
     if (change->is_replica && (change->after.retention.any() || change->due.any()))
-        fmt::print(flags.json ? stderr : stdout, "{}\n", servers_keep_a_copy);
+        fmt::print(flags.json ? stderr : stdout, "{}\n", servers_copy_notice);
     if (!change->needs_yes) return exit_success;
     return fail("settings",
                 fmt::format("nothing was changed, because these limits would remove {} now; to confirm, add --yes",

@@ -157,11 +157,11 @@ int verify_folder(const VerifyFlags& flags, const std::optional<signing::PublicK
         if (!audited) return fail("verify", "--heads " + audited.error().message(), exit_usage);
         of_heads = std::move(*audited);
     }
-    const auto not_as_signed = of_heads ? of_heads->difference() : std::nullopt;
+    const auto signed_difference = of_heads ? of_heads->difference() : std::nullopt;
     const bool is_inconclusive = of_heads && of_heads->is_inconclusive() && (is_lost || !report->difference);
-    const bool is_evidence = (key || report->is_backup) && (report->difference || not_as_signed);
+    const bool is_evidence = (key || report->is_backup) && (report->difference || signed_difference);
     if (is_evidence) drop_hints(*report);
-    if (not_as_signed) report->difference = not_as_signed;
+    if (signed_difference) report->difference = signed_difference;
     if (flags.json) {
         auto json = report_as_json(*report);
         if (of_heads) json["heads"] = heads_as_json(*of_heads);

@@ -5,19 +5,19 @@
 
 namespace anel::command {
 
-ReadResult<void> MatchContext::lead_to(const Cursor& match, const Print& print) {
+ReadResult<void> MatchContext::print_before(const Cursor& match, const Print& print) {
     const Sequence previous{match.sequence.value - 1};
-    ANEL_TRY(follow_up_to(previous, print));
+    ANEL_TRY(print_after(previous, print));
     if (previous.value - printed_.sequence.value > before_) printed_ = {match.ledger, {previous.value - before_}};
     printed_.ledger = match.ledger;
     ANEL_TRY(print_up_to(previous, print));
     printed_ = match;
-    owed_ = {match.sequence.value + std::min<std::uint64_t>(after_, INT64_MAX)};
+    context_end_ = {match.sequence.value + std::min<std::uint64_t>(after_, INT64_MAX)};
     return {};
 }
 
-ReadResult<void> MatchContext::follow_up_to(Sequence last, const Print& print) {
-    return print_up_to(std::min(last, owed_), print);
+ReadResult<void> MatchContext::print_after(Sequence last, const Print& print) {
+    return print_up_to(std::min(last, context_end_), print);
 }
 
 ReadResult<void> MatchContext::print_up_to(Sequence last, const Print& print) {

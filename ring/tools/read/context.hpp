@@ -20,9 +20,9 @@ public:
         : source_{std::move(source)}, before_{before}, after_{after}, waits_{waits} {}
 
     /// Prints the context between the previous match and this one. The caller prints the match itself.
-    [[nodiscard]] ReadResult<void> lead_to(const Cursor& match, const Print& print);
+    [[nodiscard]] ReadResult<void> print_before(const Cursor& match, const Print& print);
     /// Prints the context after the previous match, up to `last`. Waits for messages that have not arrived yet.
-    [[nodiscard]] ReadResult<void> follow_up_to(Sequence last, const Print& print);
+    [[nodiscard]] ReadResult<void> print_after(Sequence last, const Print& print);
 
 private:
     [[nodiscard]] ReadResult<void> print_up_to(Sequence last, const Print& print);
@@ -31,8 +31,8 @@ private:
     std::uint64_t before_;
     std::uint64_t after_;
     bool waits_;
-    Cursor printed_;  ///< the position after the last printed message
-    Sequence owed_;   ///< the end of the previous match's context
+    Cursor printed_;        ///< the position after the last printed message
+    Sequence context_end_;  ///< the end of the previous match's context
 };
 
 }  // namespace anel::command

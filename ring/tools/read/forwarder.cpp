@@ -91,7 +91,7 @@ void terminate_group(pid_t group) {
 
 bool Forwarder::add(std::string_view row, const Cursor& after, Instant now) {
     if (std::ranges::count(options_.skipped, Cursor{{}, after.sequence, after.hash}) > 0) return false;
-    if (batches_.empty() || !has_room(batches_.back(), row.size())) batches_.push_back({now});
+    if (batches_.empty() || !has_capacity(batches_.back(), row.size())) batches_.push_back({now});
     batches_.back().text.append(row);
     batches_.back().rows.push_back({after, row.size()});
     return true;
@@ -100,7 +100,7 @@ bool Forwarder::add(std::string_view row, const Cursor& after, Instant now) {
 std::chrono::milliseconds Forwarder::time_left(Instant now) const {
     using std::chrono::milliseconds;
     const auto& batch = batches_.front();
-    if (batches_.size() > 1 || !has_room(batch, 1)) return {};
+    if (batches_.size() > 1 || !has_capacity(batch, 1)) return {};
     return std::max(milliseconds{0},
                     std::chrono::ceil<milliseconds>(batch.begun + milliseconds{options_.delay_ms} - now));
 }

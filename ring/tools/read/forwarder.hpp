@@ -58,7 +58,7 @@ private:
     };
     /// @return the status of waitpid()
     [[nodiscard]] Result<int> run_command(const Batch& batch) const;
-    [[nodiscard]] bool has_room(const Batch& batch, std::size_t bytes) const {
+    [[nodiscard]] bool has_capacity(const Batch& batch, std::size_t bytes) const {
         return batch.failures == 0 && batch.rows.size() < options_.messages_max &&
                batch.text.size() + bytes <= options_.bytes_max;
     }

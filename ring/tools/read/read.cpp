@@ -56,15 +56,16 @@ public:
             if (!is_total || is_cut_) shown_ = saved_;
             if (messages_ == 0) exit_code_ = exit_incomplete;
         }
-        if (const auto saved = save_cursor().and_then([this] { return leave_name(); }); read && !saved) read = saved;
+        if (const auto saved = save_cursor().and_then([this] { return flush_commits(); }); read && !saved) read = saved;
         if (!read) return report_read_error(options_, read.error(), shown_.has_value());
         if (!undelivered_.empty()) return fail(options_.command, undelivered_, exit_incomplete);
         if (options_.folder) warn_if_moved(options_.command, *options_.folder);
         if (is_complete_ && !is_cut_) return exit_code_;
         if (has_lost_reader()) std::raise(SIGPIPE);  // the next write would raise it anyway
         if (is_cut_ && !signalled()) return fail(options_.command, "cannot write to standard output", exit_incomplete);
-        const bool had_no_end = selection_.follow && !selection_.last && !options_.messages_max && !options_.rounds_max;
-        return had_no_end && !options_.position && !is_cut_
+        const bool was_unbounded =
+            selection_.follow && !selection_.last && !options_.messages_max && !options_.rounds_max;
+        return was_unbounded && !options_.position && !is_cut_
                    ? exit_code_
                    : fail(options_.command, "stopped before the end of the output", exit_incomplete);
     }
@@ -186,17 +187,17 @@ private:
             warn(fmt::format("skipped {} of output: text accepted by anel repair --adopt has no sequence numbers",
                              plural(found.unnumbered_bytes, "byte")));
         }
-        if (selection_.follow && shown_->hash != 0 && shown_->sequence > found.end) warn(not_there(found));
+        if (selection_.follow && shown_->hash != 0 && shown_->sequence > found.end) warn(out_of_range_text(found));
         if (missed && selection_.follow) report_removed(found.oldest);
         ANEL_TRY(print_all(tailer));
         if (missed && !selection_.follow) report_removed(found.oldest);
         if (is_complete_ && !selection_.follow && !has_enough() && needed > found.end) {
-            exit_code_ = fail(options_.command, not_there(found), exit_incomplete);
+            exit_code_ = fail(options_.command, out_of_range_text(found), exit_incomplete);
         }
         return {};
     }
 
-    [[nodiscard]] std::string not_there(const Bounds& bounds) const {
+    [[nodiscard]] std::string out_of_range_text(const Bounds& bounds) const {
         return fmt::format("the ledger currently ends at sequence {}{}", bounds.end.value,
                            bounds.is_replica ? "; this is one machine's copy, and others may have more" : "");
     }
@@ -212,7 +213,7 @@ private:
                          (bounds->oldest <= bounds->last || selection_.search.until == 0);
             if (is_cut_off && selection_.search.since != 0) selection_.start = bounds->oldest;
         }
-        const bool has_all = options_.last_messages && ANEL_TRY(go_back(*options_.last_messages));
+        const bool has_all = options_.last_messages && ANEL_TRY(seek_to_last(*options_.last_messages));
         return is_cut_off && !has_all;
     }
 
@@ -227,7 +228,7 @@ private:
 
     /// Moves the start of the selection so that only the last `count` messages are shown. With a filter, reads
     /// increasingly large ranges from the end until it has enough matches. Returns whether it found that many.
-    ReadResult<bool> go_back(std::uint64_t count) {
+    ReadResult<bool> seek_to_last(std::uint64_t count) {
         const auto bounds = ANEL_TRY(find(selection_.search));
         if (!bounds) return false;
         // Ignore messages that arrive from now on, so that we do not print more than `count`.
@@ -401,8 +402,8 @@ private:
         while (const auto* message = parser.next()) {
             if (!passes(*message)) continue;
             if (options_.context)
-                ANEL_TRY(options_.context->lead_to({examined_.ledger, message->sequence, whole.hash},
-                                                   context_printer(writer)));
+                ANEL_TRY(options_.context->print_before({examined_.ledger, message->sequence, whole.hash},
+                                                        context_printer(writer)));
             if (!options_.only_counts && !append_row(writer, whole, *message)) break;
             const bool is_last = examine(message->sequence);
             if (forwarder_) {
@@ -430,7 +431,7 @@ private:
         };
     }
     ReadResult<void> print_context_up_to(RowWriter& writer, Sequence last) {
-        return options_.context ? options_.context->follow_up_to(last, context_printer(writer)) : ReadResult<void>{};
+        return options_.context ? options_.context->print_after(last, context_printer(writer)) : ReadResult<void>{};
     }
 
     void write(std::string_view text) { is_cut_ = is_cut_ || !write_out(text); }
@@ -466,7 +467,7 @@ private:
         if (start.sequence > end && !(bounds.is_replica && (start.hash != 0 || !is_new))) {
             return read_failure(ReadFault::malformed,
                                 fmt::format("the reader {} cannot begin with sequence {}: {}", named_->name(),
-                                            start.sequence.next().value, not_there(bounds)));
+                                            start.sequence.next().value, out_of_range_text(bounds)));
         }
         if (!ANEL_TRY(retry([&] { return named_->commit_cursor(start, read_slice); }))) return false;
         if (is_new) {
@@ -477,7 +478,7 @@ private:
     }
 
     /// Waits until the last cursor is committed, even after Ctrl-C. Fails if the feed does not respond.
-    ReadResult<void> leave_name() {
+    ReadResult<void> flush_commits() {
         while (named_ && shown_) {
             auto committed = named_->commit_cursor(*shown_, read_slice);
             if (committed && *committed) break;

@@ -141,7 +141,7 @@ private:
 };
 
 /// Whether `name` is the archive of one of the excerpt's plain files, and has the same lines.
-Result<bool> is_twin(const Excerpt& excerpt, const std::string& name) {
+Result<bool> is_duplicate(const Excerpt& excerpt, const std::string& name) {
     const auto plain = std::ranges::find(excerpt.names, name, [](const std::string& one) { return one + ".zst"; });
     if (plain == excerpt.names.end() || !plain->ends_with(".txt")) return false;
     auto expected = ANEL_TRY(ExcerptLines::open(excerpt, *plain));
@@ -197,9 +197,9 @@ Result<ExcerptReport> audit_excerpt(const Excerpt& excerpt, const std::filesyste
     }
     auditor.finish();
     for (const auto& name : excerpt.others) {
-        const auto twin = is_twin(excerpt, name);
-        if (!twin) report.heads.unreadable.push_back(twin.error().message());
-        else if (!*twin)
+        const auto duplicate = is_duplicate(excerpt, name);
+        if (!duplicate) report.heads.unreadable.push_back(duplicate.error().message());
+        else if (!*duplicate)
             report.heads.strays.push_back(name + " is named like an output file, but is not part of the output");
     }
     if (key != nullptr && !report.heads.difference()) connect_heads(found, *key, report);

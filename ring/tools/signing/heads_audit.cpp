@@ -28,7 +28,7 @@ public:
     void run(const std::vector<HeadFile>& heads) {
         const Sequence first = newest().origin.first;
         judged_ = {std::max(first, bounds_.oldest).value - 1};
-        name_the_ends();
+        report_unsigned_ranges();
         if (judged_ < first) tree_.emplace();
         text_begin_ = reader_.output().begin().value_or(0);
         if (bounds_.oldest >= first && bounds_.unnumbered_bytes == 0) accounted_ = text_begin_;
@@ -45,7 +45,7 @@ public:
 private:
     [[nodiscard]] const Head& newest() const { return *report_.newest; }
 
-    void name_the_ends() {
+    void report_unsigned_ranges() {
         const auto name = [&](std::uint64_t first, std::uint64_t last, const char* why) {
             if (first <= last) report_.unvouched.push_back({{first}, {last}, why});
         };
@@ -60,10 +60,10 @@ private:
              fmt::format("truncated: the ledger ends at sequence {}, but is signed up to {}{}{}", bounds_.end.value,
                          newest().last().value,
                          bounds_.is_replica ? "; this is one machine's copy, and others may have more" : "",
-                         stranger())});
+                         other_ledger_hint())});
     }
 
-    [[nodiscard]] const char* stranger() const {
+    [[nodiscard]] const char* other_ledger_hint() const {
         return are_related(bounds_.ledger, newest().origin.ledger) ? "" : "; the heads were made for another ledger";
     }
 
@@ -91,16 +91,16 @@ private:
             return read_failure(ReadFault::unreadable, needs_frontier_text(judged_));
         }
         constexpr std::uint64_t usual_message_bytes = 128;
-        constexpr std::uint64_t messages_at_once = 2048;
+        constexpr std::uint64_t chunk_messages = 2048;
         for (Sequence at = judged_; at < head.last();) {
             progress_("hashing", at.value - (bounds_.oldest.value - 1), bounds_.end.value - (bounds_.oldest.value - 1));
-            const auto bytes = usual_message_bytes * std::min(messages_at_once, head.last().value - at.value);
+            const auto bytes = usual_message_bytes * std::min(chunk_messages, head.last().value - at.value);
             const auto batch = ANEL_TRY(read_after(at, bytes));
             if (batch.rounds.empty() || batch.rounds.front().first != at.next()) return differs("cannot be read");
             at = ANEL_TRY(take(batch, head.last()));
         }
         if (tree_->root() == head.root) return {};
-        return differs(fmt::format("a message was changed, removed or inserted{}", stranger()));
+        return differs(fmt::format("a message was changed, removed or inserted{}", other_ledger_hint()));
     }
 
     /// Fails with `unreadable` if the reader could not get at the text, which says nothing about the text itself.
@@ -109,10 +109,10 @@ private:
         if (batch || batch.error().fault != ReadFault::damaged) return batch;
         const auto entry = reader_.round_of(at.next()).value_or(std::nullopt);
         const auto& file = reader_.manifest().with_sequence(at.next());
-        const bool is_rotten =
+        const bool is_corrupt =
             entry && reader_.output().archive_of(file) &&
             bytes_at(entry->output_offset, entry->text_bytes).value_or("").size() < entry->text_bytes;
-        if (!entry || is_rotten || !reader_.output().size_of(file)) batch.error().fault = ReadFault::unreadable;
+        if (!entry || is_corrupt || !reader_.output().size_of(file)) batch.error().fault = ReadFault::unreadable;
         return batch;
     }
 
@@ -172,9 +172,9 @@ private:
 
     /// Whether the output is blank between these offsets. Recovery from a power loss can leave lines of spaces.
     Result<bool> is_filler(std::uint64_t begin, std::uint64_t end) {
-        constexpr std::uint64_t gap_bytes_at_once = 64 * 1024;
+        constexpr std::uint64_t gap_chunk_bytes = 64 * 1024;
         while (begin < end) {
-            const auto gap = ANEL_TRY(bytes_at(begin, std::min(gap_bytes_at_once, end - begin)));
+            const auto gap = ANEL_TRY(bytes_at(begin, std::min(gap_chunk_bytes, end - begin)));
             if (gap.empty() || gap.find_first_not_of(" \n") != gap.npos) return false;
             begin += gap.size();
             if (begin == end) return gap.back() == '\n';

@@ -29,7 +29,7 @@ bool is_an_hour_after(WallTime later_us, WallTime begun_us) {
 
 /// Replaces a timestamp far in the future with the current time. Otherwise, the one-hour limit on the current range
 /// would never be reached.
-WallTime believable(WallTime round_us) {
+WallTime plausible_time(WallTime round_us) {
     const auto now = std::chrono::floor<std::chrono::microseconds>(std::chrono::system_clock::now().time_since_epoch());
     return std::chrono::microseconds{round_us} > now + std::chrono::hours{2} ? now.count() : round_us;
 }
@@ -122,7 +122,7 @@ ReadResult<void> Signer::take(const ReadBatch& batch) {
     Tree grown;
     for (const auto& round : batch.rounds) {
         ANEL_ASSERT(round.first == state_.cursor.sequence.next());
-        const auto wall_us = believable(round.wall_us);
+        const auto wall_us = plausible_time(round.wall_us);
         const bool completes_subtree = state_.tree.size() % large_subtree_leaves + round.count >= large_subtree_leaves;
         const bool begins_range = std::exchange(begins_file, false) || completes_subtree ||
                                   state_.range_bytes >= range_bytes_max || is_an_hour_after(wall_us, state_.wall_us);

@@ -14,7 +14,7 @@ namespace {
 
 /// Whether the file `name` contains exactly the text that Anel's readers return for `file`.
 Result<bool> has_text_of(int data, const std::string& name, const OutputReader& output, const OutputFile& file) {
-    constexpr std::uint64_t bytes_at_once = 1024 * 1024;
+    constexpr std::uint64_t read_chunk_bytes = 1024 * 1024;
     FileSystem files;
     const auto status = status_at(data, name.c_str());
     if (!status || !status->is_regular) return false;
@@ -27,7 +27,7 @@ Result<bool> has_text_of(int data, const std::string& name, const OutputReader& 
     Bytes own;
     Bytes given;
     for (std::uint64_t at = 0; at < bytes; at += own.size()) {
-        own.resize(std::min(bytes_at_once, bytes - at));
+        own.resize(std::min(read_chunk_bytes, bytes - at));
         given.resize(own.size());
         const auto got = ANEL_TRY(archive ? archive->read(fd.get(), own, at) : read_at(fd.get(), own, at, name));
         const auto wanted = ANEL_TRY(output.read(given, file.base + at));

@@ -24,7 +24,7 @@ constexpr std::chrono::milliseconds diagnosis_interval{10};
 
 struct Asked {
     NodeAnswer answer;
-    bool wrong_way = false;  ///< only one side of the connection uses keys
+    bool has_key_mismatch = false;  ///< only one side of the connection uses keys
 };
 
 NodeAnswer answer_of(const std::string& address, const ClientReply& reply) {
@@ -98,7 +98,7 @@ std::vector<NodeAnswer> ask_all(const std::vector<std::string>& addresses, int t
         name_this_thread("anel-status");
         auto asked = ask(context, address, timeout_ms, key);
         // The folder's key may belong to a different ring, so retry without it.
-        if (asked.wrong_way && key && !access.key) asked = ask(context, address, timeout_ms, std::nullopt);
+        if (asked.has_key_mismatch && key && !access.key) asked = ask(context, address, timeout_ms, std::nullopt);
         if (const auto& status = asked.answer.status) {
             const auto now_ms = moment_now().wall_us / 1000;
             asked.answer.clock_ahead_s =

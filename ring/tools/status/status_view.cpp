@@ -38,7 +38,7 @@ bool is_operational(const nlohmann::json& status) { return field_of(status, "sta
 
 /// Returns whether the node described by `other` is missing from the member list in `status`. Members are compared by
 /// incarnation, because two separate rings can have the same node ids and epochs.
-bool is_without(const nlohmann::json& status, const nlohmann::json& other) {
+bool excludes_node(const nlohmann::json& status, const nlohmann::json& other) {
     if (!is_operational(status) || size_of(status, "incarnations") == 0) return false;
     const auto& members = status.at("incarnations");
     return std::find(members.begin(), members.end(), nlohmann::json(field_of(other, "incarnation"))) == members.end();
@@ -54,7 +54,7 @@ std::string difference_of(const NodeAnswer& one, const NodeAnswer& other) {
             one.address, ledger, field_of(*one.status, "data"), other.address, second, field_of(*other.status, "data"));
     }
     // Report two rings only if neither node lists the other as a member. If just one does, a join is in progress.
-    if (!is_without(*one.status, *other.status) || !is_without(*other.status, *one.status)) return {};
+    if (!excludes_node(*one.status, *other.status) || !excludes_node(*other.status, *one.status)) return {};
     if (one.status->contains("folder_round")) {  // a replicated ledger
         return fmt::format(
             "two rings: {} and {} have not found each other. If this persists, check the network between them, "
@@ -156,17 +156,17 @@ std::string name_of(Health health) {
 
 /// A warning that several nodes report is listed once.
 static std::vector<std::string> warning_lines(const std::vector<NodeAnswer>& answers) {
-    std::set<std::string> said;
+    std::set<std::string> reported;
     std::vector<std::string> lines;
     for (const auto& answer : answers) {
         if (answer.status && is_operational(*answer.status) && misses_nodes(*answer.status)) {
             const auto line =
                 fmt::format("warning: the ring has {} of {} nodes; run anel doctor to find out why",
                             size_of(*answer.status, "members"), field_of(*answer.status, "nodes_expected"));
-            if (said.insert(line).second) lines.push_back(line);
+            if (reported.insert(line).second) lines.push_back(line);
         }
         for (const auto& line : warnings_of(answer)) {
-            if (said.insert(line).second) lines.push_back(fmt::format("warning: {}: {}", answer.address, line));
+            if (reported.insert(line).second) lines.push_back(fmt::format("warning: {}: {}", answer.address, line));
         }
         if (const auto line = clock_warning(answer); !line.empty()) {
             lines.push_back(fmt::format("warning: {}: {}", answer.address, line));
@@ -235,14 +235,14 @@ static std::string age_line(const std::vector<NodeAnswer>& answers, const std::s
 
 /// Lists the named readers once per data folder. In a multi-machine ring, each node has its own readers.
 static std::vector<std::string> reader_lines(const std::vector<NodeAnswer>& answers) {
-    std::set<std::string> said;
+    std::set<std::string> reported;
     std::vector<std::string> lines;
     for (const auto& answer : answers) {
         if (!answer.status || size_of(*answer.status, "readers") == 0) continue;
         const auto where = answer.status->contains("copies") ? " at " + answer.address : std::string{};
         for (const auto& reader : answer.status->at("readers")) {
             const auto who = field_of(reader, "name") + where;
-            if (!said.insert(who).second) continue;
+            if (!reported.insert(who).second) continue;
             lines.push_back(fmt::format("reader {}: {} behind, after sequence {}", who,
                                         plural(parse_number(field_of(reader, "behind")).value_or(0), "message"),
                                         field_of(reader, "sequence")));

@@ -45,7 +45,7 @@ public:
     }
 
     /// Whether this is a node that has stopped because of output.txt.
-    [[nodiscard]] bool blames_output(const Children::Child& child) const {
+    [[nodiscard]] bool failed_on_output(const Children::Child& child) const {
         return fatal_.contains(child.pid) && fatal_.at(child.pid).starts_with("output.txt ");
     }
 

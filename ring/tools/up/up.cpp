@@ -189,10 +189,11 @@ private:
     /// Says why children have exited, unless the cause is an accident that can be repaired.
     void check_children() {
         children_.reap([this](const auto& child) { ended_.push_back(child); });
-        const auto blames_output = [this](const auto& child) { return notices_.blames_output(child); };
+        const auto failed_on_output = [this](const auto& child) { return notices_.failed_on_output(child); };
         for (show_logs(); !ended_.empty(); show_logs()) {
             auto ended = std::exchange(ended_, {});
-            if (std::ranges::any_of(ended, blames_output) && restart_repaired()) std::erase_if(ended, blames_output);
+            if (std::ranges::any_of(ended, failed_on_output) && restart_repaired())
+                std::erase_if(ended, failed_on_output);
             for (const auto& child : ended) notices_.show_end(child);
         }
     }

@@ -61,7 +61,7 @@ Result<void> PublicPort::bind_again() {
     }
 }
 
-Result<void> PublicPort::clients_are(const ClientKeys& keys) {
+Result<void> PublicPort::set_client_keys(const ClientKeys& keys) {
     keys_ = keys;
     if (!speaks_as_it_should()) return bind_again();
     std::erase_if(speakers_, [this](const auto& one) {

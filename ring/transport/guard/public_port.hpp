@@ -23,7 +23,7 @@ public:
     };
     struct Message {
         std::optional<ClientArrived> request;  ///< unset if the framing is invalid
-        const KnownClient* client;             ///< null if authentication is off; invalidated by clients_are()
+        const KnownClient* client;             ///< null if authentication is off; invalidated by set_client_keys()
         std::string address;                   ///< the sender's numeric host
     };
 
@@ -33,7 +33,7 @@ public:
     /// Updates the client keys, and disconnects clients that are no longer authorized. If the encryption mode or key
     /// pair changes, the port is rebound, which closes all connections. After an error, the port stays closed until a
     /// later call succeeds.
-    [[nodiscard]] Result<void> clients_are(const ClientKeys& keys);
+    [[nodiscard]] Result<void> set_client_keys(const ClientKeys& keys);
     [[nodiscard]] bool keys_needed() const { return keys_.needed; }
     [[nodiscard]] bool has_stale_keys() const { return keys_.are_stale(); }
     [[nodiscard]] std::uint16_t port() const { return at_.port; }

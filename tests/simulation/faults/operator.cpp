@@ -109,7 +109,7 @@ void Operator::back_up() {
         kernel_.check_alive();
         if (kernel_.self().met_error || kernel_.self().met_full_disk) return;
         if (!report) throw Violation{"S6: a backup fails without a cause: " + report.error().message()};
-        if (!report->sound()) throw Violation{"S2: a backup of a sound ledger lacks something"};
+        if (!report->is_intact()) throw Violation{"S2: a backup of a sound ledger lacks something"};
         if (is_shared && report->last_round < durable) throw Violation{"S2: a backup lacks rounds that were durable"};
         world_.strike(Fault::backed_up);
         if (is_shared) backups_.push_back(kernel_.disk.image_of(target));

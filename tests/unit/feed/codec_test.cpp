@@ -64,7 +64,7 @@ BOOST_AUTO_TEST_CASE(the_largest_search_request_and_its_response_round_trip) {
 }
 
 BOOST_AUTO_TEST_CASE(a_file_boundaries_request_and_its_responses_round_trip) {
-    const FeedRequest request = FeedRead{.cursor = {}, .bytes = 1, .asks_files = true};
+    const FeedRequest request = FeedRead{.cursor = {}, .bytes = 1, .wants_file_starts = true};
     BOOST_TEST((decode_feed_request(encode(request)).value() == request));
     for (const bool begins : {false, true}) {
         const FeedAnswer answer = ReadBatch{{}, {}, {}, begins};

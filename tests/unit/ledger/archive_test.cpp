@@ -236,7 +236,7 @@ BOOST_AUTO_TEST_CASE(a_node_that_freezes_during_compression_blocks_no_other_proc
         BOOST_TEST(ledger.compress().archived == Numbers{2});
         ledger.check_whole();
         const Folder copy;
-        BOOST_TEST(backup(ledger.folder.path(), copy.path()).value().sound());
+        BOOST_TEST(backup(ledger.folder.path(), copy.path()).value().is_intact());
         BOOST_TEST((must_read(copy.path()) == ledger.text));
     };
     at_each_step(meanwhile, [](Ledger& ledger) {
@@ -259,7 +259,7 @@ BOOST_AUTO_TEST_CASE(repairing_an_archive_does_not_recreate_a_file_that_retentio
             BOOST_TEST_INFO_SCOPE("missing: " << is_missing << ", frozen at call " << calls);
             Ledger ledger{2};
             const Folder copy;
-            BOOST_TEST(backup(ledger.folder.path(), copy.path()).value().sound());
+            BOOST_TEST(backup(ledger.folder.path(), copy.path()).value().is_intact());
             ledger.compress();
             flip(ledger.archive(2), 20);
             if (is_missing) fs::remove(ledger.archive(2));
@@ -367,7 +367,7 @@ BOOST_AUTO_TEST_CASE(a_backup_with_archives_can_be_used_to_run_a_ring) {
     Ledger ledger{2};
     ledger.compress();
     const Folder copy;
-    BOOST_TEST(backup(ledger.folder.path(), copy.path()).value().sound());
+    BOOST_TEST(backup(ledger.folder.path(), copy.path()).value().is_intact());
     BOOST_TEST(must_adopt(copy.path()).archives_put_aside.empty());
     BOOST_TEST(content_of(copy.path() / archive_name(1)) == content_of(ledger.archive(1)));
     BOOST_TEST(!fs::exists(copy.path() / rotated_name(1)));

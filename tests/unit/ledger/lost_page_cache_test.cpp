@@ -72,7 +72,7 @@ BOOST_DATA_TEST_CASE_F(ThreeRounds, all_records_are_found_even_if_the_segments_c
     BOOST_TEST(report->last_round.value == 3U);
     BOOST_TEST((!report->difference || report->awaits_recovery));
     const Folder copy;
-    BOOST_TEST(backup(folder.path(), copy.path())->sound());
+    BOOST_TEST(backup(folder.path(), copy.path())->is_intact());
     BOOST_TEST(copy.output() == text);
     continue_with(4);
     BOOST_TEST(folder.output() == text + text_of(4, "new"));

@@ -122,7 +122,7 @@ void check_backups(const std::function<std::function<void()>(RetentionFixture&)>
         });
         before_open.action = {};
         BOOST_REQUIRE_MESSAGE(report, error_text(report));
-        BOOST_TEST(report->sound());
+        BOOST_TEST(report->is_intact());
         const auto checked = audit(target.path()).value();
         BOOST_TEST((!checked.difference && !checked.last_round_pending), checked.difference.value_or("pending"));
         const auto given = read_from(target.path());
@@ -298,7 +298,7 @@ BOOST_FIXTURE_TEST_CASE(no_node_starts_while_the_settings_cannot_be_read, Retent
 BOOST_FIXTURE_TEST_CASE(the_size_limit_does_not_delete_files_that_await_compression, RetentionFixture) {
     BOOST_REQUIRE(
         replace_settings(files, ledger->folders(), {.retention = {.bytes = 7 * 4096}, .compress = Compress::zstd}));
-    if (!disk_space_at(ledger->folders().data.get()).has_room()) return;  // process.retention has a disk of its own
+    if (!disk_space_at(ledger->folders().data.get()).has_headroom()) return;  // process.retention has a disk of its own
     BOOST_TEST((pruned({}).obstacle == Obstacle::compression));
     BOOST_TEST(finished() == (Numbers{1, 2, 3, 4}));
     pruned({.not_compressible = {3, 4}});
@@ -310,7 +310,7 @@ BOOST_FIXTURE_TEST_CASE(an_overdue_rotation_does_not_make_retention_delete_more_
     BOOST_REQUIRE(
         replace_settings(files, ledger->folders(),
                          {.rotation = {.bytes = 4096}, .retention = {.bytes = 7 * 4096}, .compress = Compress::zstd}));
-    if (!disk_space_at(ledger->folders().data.get()).has_room()) return;
+    if (!disk_space_at(ledger->folders().data.get()).has_headroom()) return;
     BOOST_TEST(pruned({}).removed.empty());
 }
 
@@ -535,7 +535,7 @@ BOOST_FIXTURE_TEST_CASE(retention_trims_the_manifest_along_with_the_deleted_file
     BOOST_TEST(indexed() == Numbers{71});
 
     const Folder copy;
-    BOOST_TEST(backup(folder.path(), copy.path()).value().sound());
+    BOOST_TEST(backup(folder.path(), copy.path()).value().is_intact());
     BOOST_TEST(repair({.folder = copy.path(), .mode = RepairMode::adopt, .boot = {}}).value().adopted);
     BOOST_TEST(manifest_files(copy) == left);
     BOOST_TEST(read_from(copy.path()).sequences == (Numbers{141, 142}));
@@ -574,7 +574,7 @@ BOOST_FIXTURE_TEST_CASE(a_backup_stays_valid_if_retention_deletes_files_during_t
     });
     BOOST_REQUIRE_MESSAGE(report, error_text(report));
     BOOST_TEST(finished().empty());
-    BOOST_TEST(report->sound());
+    BOOST_TEST(report->is_intact());
     BOOST_TEST(read_from(target.path()).sequences == (Numbers{5, 6, 7, 8, 9, 10}));
 }
 

@@ -388,7 +388,7 @@ BOOST_AUTO_TEST_CASE(a_backup_has_all_files_and_can_be_used_as_a_ledger) {
     fs::remove(folder.path() / "output.000001.txt");
     const auto report = backup(folder.path(), target.path());
     BOOST_REQUIRE_MESSAGE(report.has_value(), error_text(report));
-    BOOST_TEST(report->sound());
+    BOOST_TEST(report->is_intact());
     BOOST_TEST(target.output() == rounds_of(2, 5, 700'000));
     BOOST_REQUIRE(repair_of(target, RepairMode::adopt).has_value());
     Holder copy{rotating(target, {.bytes = 900'000})};

@@ -14,7 +14,7 @@ std::vector<Blob> entries_of(MemoryServer& server) {
 /// Two histories that share two rounds. `sleeper` has the one that is lost, and `good` the one that survives.
 struct Fork {
     Fork() {
-        sleeper.sure_for = {};  // as after a pause
+        sleeper.verification_ttl = {};  // as after a pause
         sleeper.must_start();
         sleeper.become_holder();
         for (int count = 0; count < 2; ++count) sleeper.must_write();
@@ -103,7 +103,7 @@ BOOST_FIXTURE_TEST_CASE(a_running_node_ignores_the_grant_of_a_diverged_node, For
 
 BOOST_FIXTURE_TEST_CASE(an_idle_node_exits_as_soon_as_it_sees_a_diverged_log, Fork) {
     sleeper.stop();
-    sleeper.sure_for = std::chrono::hours{1};
+    sleeper.verification_ttl = std::chrono::hours{1};
     sleeper.must_start();
     sleeper.must_write();
     for (int count = 0; count < 6; ++count) good.must_write(5);
@@ -114,7 +114,7 @@ BOOST_FIXTURE_TEST_CASE(an_idle_node_exits_as_soon_as_it_sees_a_diverged_log, Fo
 
 BOOST_FIXTURE_TEST_CASE(a_holder_that_was_paused_during_a_log_rollback_decides_no_round, Fork) {
     sleeper.stop();
-    sleeper.sure_for = std::chrono::hours{1};
+    sleeper.verification_ttl = std::chrono::hours{1};
     sleeper.must_start();
     sleeper.become_holder();
     sleeper.must_write();

@@ -16,13 +16,13 @@ namespace {
 
 struct KeyServers {
     std::mutex mutex;
-    SharedValue::Seen value;
+    SharedValue::Versioned value;
 
-    SharedValue::Seen snapshot() {
+    SharedValue::Versioned snapshot() {
         const std::lock_guard lock{mutex};
         return value;
     }
-    void put_back(const SharedValue::Seen& old) {
+    void put_back(const SharedValue::Versioned& old) {
         const std::lock_guard lock{mutex};
         value = old;
     }
@@ -41,7 +41,7 @@ public:
     }
     ~KeyMachine() override { stop(); }
 
-    Result<Seen> read() override {
+    Result<Versioned> read() override {
         if (is_cut_off) return failure(ErrorCode::unreachable, "cut off");
         return servers_.snapshot();
     }
@@ -55,7 +55,7 @@ public:
     std::size_t bytes_max() override { return room; }
 
     void start() {
-        auto started = KeySync::start(*this, {folder_.path(), NodeId{id_}, hold, warnings});
+        auto started = KeySync::start(*this, {folder_.path(), NodeId{id_}, lease, warnings});
         BOOST_REQUIRE_MESSAGE(started, error_text(started));
         node_ = std::move(*started);
     }
@@ -78,7 +78,7 @@ public:
 
     FileSystem files;
     Folders folders;
-    std::chrono::milliseconds hold{300};
+    std::chrono::milliseconds lease{300};
     std::shared_ptr<Warnings> warnings = std::make_shared<Warnings>();
     std::atomic<bool> is_cut_off = false;
     std::atomic<std::size_t> room = 1'000'000;
@@ -162,7 +162,7 @@ BOOST_AUTO_TEST_CASE(a_node_does_not_overwrite_the_entry_of_an_isolated_node_wit
     zero.is_cut_off = true;
     const auto first = servers.keys().nodes.begin()->first;
     KeyMachine twin{servers, 0};
-    twin.hold = std::chrono::minutes{10};
+    twin.lease = std::chrono::minutes{10};
     twin.start();
     BOOST_TEST(servers.lines_of(0) == 2);
     twin.stop();
@@ -190,7 +190,7 @@ BOOST_AUTO_TEST_CASE(a_rollback_of_the_servers_does_not_revive_a_removed_key) {
     const auto with_alice = servers.snapshot();
     zero.change(adding(bob, "bob"));
     zero.change({.removed = {alice}});
-    for (const auto& old : {while_open, with_alice, SharedValue::Seen{}}) {
+    for (const auto& old : {while_open, with_alice, SharedValue::Versioned{}}) {
         zero.stop();
         servers.put_back(old);
         zero.start();

@@ -37,7 +37,7 @@ struct Machine {
                                                failed = result.error().message();
                                                has_failed = true;
                                            },
-                                       .sure_for = sure_for});
+                                       .verification_ttl = verification_ttl});
         if (!opened) return tl::unexpected{opened.error()};
         ledger = std::move(*opened);
         return {};
@@ -85,7 +85,7 @@ struct Machine {
     std::string failed;
     std::atomic<bool> has_failed = false;
     LogStart start_of_log{id, {}, 0};
-    std::chrono::milliseconds sure_for = LogLedger::Options{}.sure_for;
+    std::chrono::milliseconds verification_ttl = LogLedger::Options{}.verification_ttl;
 };
 
 inline std::string texts(std::uint64_t last, std::size_t filler = 0) {

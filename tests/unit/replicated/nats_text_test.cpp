@@ -110,8 +110,8 @@ BOOST_AUTO_TEST_CASE(a_repeated_warning_is_logged_only_when_it_starts_and_ends) 
     warnings.report({.cause = "refused"}, first);
     warnings.report({.cause = "refused"}, again);
     warnings.set("settings", Error{.cause = "no sync", .hint = "set it"});
-    BOOST_TEST(warnings.all(first + Warnings::lasts_for).size() == 2U);
-    BOOST_TEST(warnings.all(again + Warnings::lasts_for).size() == 1U);
+    BOOST_TEST(warnings.all(first + Warnings::time_to_live).size() == 2U);
+    BOOST_TEST(warnings.all(again + Warnings::time_to_live).size() == 1U);
     warnings.set("settings", std::nullopt);
     BOOST_TEST(warnings.all().empty());
     BOOST_TEST((said == std::vector<std::string>{"refused", "no sync: set it", "over: refused", "over: no sync"}));

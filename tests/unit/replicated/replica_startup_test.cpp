@@ -32,7 +32,7 @@ BOOST_FIXTURE_TEST_CASE(a_backup_with_unwritten_output_text_can_become_a_replica
     one.stop();
     std::filesystem::resize_file(one.folder.path() / "output.txt", texts(2).size());
     Machine three{server};
-    BOOST_REQUIRE(backup(one.folder.path(), three.folder.path()).value().sound());
+    BOOST_REQUIRE(backup(one.folder.path(), three.folder.path()).value().is_intact());
     three.must_start();
     BOOST_TEST(three.output() == texts(3));
 }

@@ -381,13 +381,13 @@ BOOST_AUTO_TEST_CASE(a_port_that_requires_keys_stays_closed_until_it_has_a_key_p
     BOOST_REQUIRE(until({&zero}, [&] { return zero.transport->counters().connections == 1; }));
     const auto key = *new_key_pair();
     ClientKeys keys{.needed = true, .clients = {{key.public_key, {"alice", {.ids = {"*"}}}}}, .own = {}};
-    BOOST_TEST(!zero.transport->clients_are(keys));
+    BOOST_TEST(!zero.transport->set_client_keys(keys));
     BOOST_TEST(zero.transport->counters().connections == 0U);
     zero.turn();
     BOOST_TEST(!zero.transport->perform(ReplyClient{Connection{"nobody", {}}, TextOk{Sequence{1}}}));
 
     keys.own = *new_key_pair();
-    testing::wait_until([&] { return zero.transport->clients_are(keys).has_value(); });
+    testing::wait_until([&] { return zero.transport->set_client_keys(keys).has_value(); });
     auto alice = open_socket(context, SocketKind::control_peer, 1000, {0ms, 0ms}, {key, keys.own->public_key});
     alice.raw().connect(tcp_address("127.0.0.1", zero.client_port));
     alice.raw().send(zmq::str_buffer("hello"), zmq::send_flags::none);
@@ -398,7 +398,7 @@ BOOST_AUTO_TEST_CASE(a_port_that_requires_keys_ignores_clients_with_custom_routi
     auto zero = make(0, 10);
     const auto key = *new_key_pair();
     const ClientKeys keys{.needed = true, .clients = {{key.public_key, {"alice", {}}}}, .own = *new_key_pair()};
-    testing::wait_until([&] { return zero.transport->clients_are(keys).has_value(); });
+    testing::wait_until([&] { return zero.transport->set_client_keys(keys).has_value(); });
     auto alice = open_socket(context, SocketKind::control_peer, 1000, {0ms, 0ms}, {key, keys.own->public_key});
     alice.raw().set(zmq::sockopt::routing_id, "alice");
     alice.raw().connect(tcp_address("127.0.0.1", zero.client_port));
@@ -422,7 +422,8 @@ BOOST_AUTO_TEST_CASE(generated_routing_ids_differ_after_each_restart) {
 
 BOOST_AUTO_TEST_CASE(a_port_accepts_only_status_requests_while_its_keys_are_stale) {
     auto zero = make(0, 10);
-    BOOST_REQUIRE(zero.transport->clients_are({.clients = {}, .own = {}, .until = std::chrono::steady_clock::now()}));
+    BOOST_REQUIRE(
+        zero.transport->set_client_keys({.clients = {}, .own = {}, .until = std::chrono::steady_clock::now()}));
     auto dealer = client(context, zmq::socket_type::dealer, zero.client_port);
     dealer.send(zmq::str_buffer("hello"), zmq::send_flags::none);
     dealer.send(zmq::buffer(encode(StatusRequest{})), zmq::send_flags::none);

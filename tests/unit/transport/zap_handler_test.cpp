@@ -112,7 +112,7 @@ BOOST_AUTO_TEST_CASE(unknown_peers_cannot_make_the_node_reread_the_register_cons
 
 BOOST_AUTO_TEST_CASE(while_the_keys_cannot_be_read_a_client_is_told_to_try_again) {
     for (const bool complete : {false, true}) {
-        handler.clients_are({.needed = true, .clients = {}, .own = {}, .complete = complete});
+        handler.set_client_keys({.needed = true, .clients = {}, .own = {}, .complete = complete});
         ask_for(key, zap_clients);
         take_turn();
         BOOST_TEST(status() == (complete ? "400" : "300"));
@@ -130,15 +130,15 @@ BOOST_AUTO_TEST_CASE(clients_are_authorized_according_to_their_permissions) {
     BOOST_TEST(!may(zap_clients));  // a node is no client
     BOOST_TEST(!may(zap_readers));
     handler.nodes_are({});
-    handler.clients_are(
+    handler.set_client_keys(
         {.needed = true, .clients = {{key, {"alice", {.ids = {}, .push = true, .read = false}}}}, .own = {}});
     BOOST_TEST(may(zap_clients));
     BOOST_TEST(!may(zap_readers));
-    handler.clients_are(
+    handler.set_client_keys(
         {.needed = true, .clients = {{key, {"alice", {.ids = {}, .push = false, .read = true}}}}, .own = {}});
     BOOST_TEST(!may(zap_clients));
     BOOST_TEST(may(zap_readers));
-    handler.clients_are({.needed = true, .clients = {}, .own = {}});
+    handler.set_client_keys({.needed = true, .clients = {}, .own = {}});
     BOOST_TEST(!may(zap_readers));
     BOOST_TEST(refusals.counters().unknown_key == 5);
     ask_for(key);

@@ -47,7 +47,7 @@ std::filesystem::path path_of(const FileEntry& entry) {
 LogFiles::LogFiles(const SendOptions& options, SendState& state, const FollowContext& context)
     : options_{options}, state_{state}, context_{context}, folders_{options.follow, context.state_file} {
     for (const auto& [key, entry] : state.files.all()) gone_at_start_.insert(key);
-    allow_all_descriptors();
+    raise_descriptor_limit();
     const auto limit = static_cast<std::size_t>(::sysconf(_SC_OPEN_MAX));
     open_max_ = context.open_files_max.value_or(limit - std::min<std::size_t>(limit * 2 / 3, 64));
 }

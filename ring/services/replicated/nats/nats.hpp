@@ -9,10 +9,10 @@
 
 namespace anel {
 
-inline constexpr std::size_t nats_servers_least = 3;
+inline constexpr std::size_t nats_servers_min = 3;
 /// Limits how far a machine can fall behind and still catch up. Older rounds exist only in the data folders.
 inline constexpr std::uint64_t nats_log_bytes = std::uint64_t{4} * 1024 * 1024 * 1024;
-inline constexpr auto how_to_free_space =
+inline constexpr auto free_space_hint =
     "a ledger reserves 4 GiB on each of its servers: free some disk space there, or raise max_file_store or the "
     "account's limit";
 

@@ -17,7 +17,7 @@
 namespace anel {
 namespace {
 
-constexpr std::pair<int, int> version_least{2, 14};
+constexpr std::pair<int, int> server_version_min{2, 14};
 constexpr auto unless = "or add the option unchecked to ANEL_LEDGER to skip this check";
 
 /// The port defaults to 4222.
@@ -66,10 +66,10 @@ Error unsafe(std::string cause, std::string hint) {
 std::optional<Error> fault_of(const ServerFacts& server) {
     std::pair<int, int> number{};
     std::sscanf(server.version.c_str(), "%d.%d", &number.first, &number.second);
-    if (number < version_least) {
+    if (number < server_version_min) {
         return unsafe(fmt::format("the server {} runs nats-server {}", server.name, server.version),
                       fmt::format("use {}.{} or newer (reference/machines.md, \"Upgrading the servers\"), {}",
-                                  version_least.first, version_least.second, unless));
+                                  server_version_min.first, server_version_min.second, unless));
     }
     if (server.syncs_always) return {};
     return unsafe(
@@ -77,54 +77,55 @@ std::optional<Error> fault_of(const ServerFacts& server) {
         fmt::format("set sync_interval: always in its jetstream block and restart the server, {}", unless));
 }
 
-std::optional<Error> lack_of_replicas(const EngineAddress& address, const std::optional<StreamFacts>& stream) {
-    if ((stream ? stream->copies.wanted : replicas_for(address)) >= nats_servers_least) return {};
+std::optional<Error> replica_shortage(const EngineAddress& address, const std::optional<StreamFacts>& stream) {
+    if ((stream ? stream->copies.wanted : replicas_for(address)) >= nats_servers_min) return {};
     if (!stream) {
         return unsafe("the ledger would be stored on only one disk",
-                      fmt::format("specify at least {} servers, {}", nats_servers_least, unless));
+                      fmt::format("specify at least {} servers, {}", nats_servers_min, unless));
     }
     return unsafe(fmt::format("the stream {} has too few replicas ({})", stream_of(address), stream->copies.wanted),
-                  fmt::format("it needs at least {}", nats_servers_least));
+                  fmt::format("it needs at least {}", nats_servers_min));
 }
 
-std::string lack_of_space(const PagesRead& read, const EngineAddress& address) {
+std::string space_shortage(const PagesRead& read, const EngineAddress& address) {
     const auto with_space = static_cast<std::size_t>(std::ranges::count_if(
         read.by_name, [](const auto& server) { return server.second.free_bytes >= nats_log_bytes; }));
     if (with_space == read.by_name.size() || with_space + read.silent.size() >= replicas_for(address)) return {};
     return fmt::format("{} of {} servers have storage left for a new ledger; {}", with_space, read.by_name.size(),
-                       how_to_free_space);
+                       free_space_hint);
 }
 
 }  // namespace
 
-ServersVerdict judge_servers(NatsPages& pages, const EngineAddress& address, const std::optional<StreamFacts>& stream) {
+ServersVerdict assess_servers(NatsPages& pages, const EngineAddress& address,
+                              const std::optional<StreamFacts>& stream) {
     PagesRead read;
     read.add(pages, address.servers);
-    std::set<std::string> that_matter;
+    std::set<std::string> relevant_servers;
     std::vector<std::string> unknown;
     if (stream && !stream->copies.leader.empty()) {
-        that_matter.insert(stream->copies.leader);
-        for (const auto& replica : stream->copies.replicas) that_matter.insert(replica.server);
+        relevant_servers.insert(stream->copies.leader);
+        for (const auto& replica : stream->copies.replicas) relevant_servers.insert(replica.server);
     } else {
-        for (const auto& one : read.by_name) that_matter.insert(one.first);
+        for (const auto& one : read.by_name) relevant_servers.insert(one.first);
         if (!read.silent.empty()) unknown.emplace_back("some servers in ANEL_LEDGER");
     }
     const auto is_known = [&](const std::string& name) { return read.by_name.contains(name); };
-    if (!stream || !std::ranges::all_of(that_matter, is_known)) read.add_others(pages);
+    if (!stream || !std::ranges::all_of(relevant_servers, is_known)) read.add_others(pages);
 
     ServersVerdict verdict;
-    verdict.none_says = std::ranges::none_of(that_matter, is_known);
-    for (const auto& name : that_matter) {
+    verdict.none_reported = std::ranges::none_of(relevant_servers, is_known);
+    for (const auto& name : relevant_servers) {
         if (!is_known(name)) unknown.push_back(name);
         else if (!verdict.unsafe) verdict.unsafe = fault_of(read.by_name.at(name));
     }
-    if (!verdict.unsafe) verdict.unsafe = lack_of_replicas(address, stream);
-    if (!stream) verdict.no_space = lack_of_space(read, address);
+    if (!verdict.unsafe) verdict.unsafe = replica_shortage(address, stream);
+    if (!stream) verdict.no_space = space_shortage(read, address);
     if (unknown.empty()) return verdict;
     if (read.silent.empty()) read.silent.emplace_back("they are not listed in ANEL_LEDGER");
     verdict.unknown = fmt::format("a monitoring page is needed to check whether these servers sync each write: {} ({})",
                                   fmt::join(unknown, ", "), fmt::join(read.silent, "; "));
-    if (verdict.none_says) {
+    if (verdict.none_reported) {
         verdict.unknown += fmt::format(": enable monitoring on the client port plus 4000 (http: 8222), {}", unless);
     }
     return verdict;
@@ -163,7 +164,7 @@ ServerHealth ServerSurvey::ask_one(const std::string& server, NatsLogin& login) 
     return health;
 }
 
-std::optional<Error> judge_stream(const EngineAddress& address, const StreamFacts& stream) {
+std::optional<Error> assess_stream(const EngineAddress& address, const StreamFacts& stream) {
     if (stream.lossy_settings.empty()) return {};
     return unsafe(fmt::format("the stream {} has {}, so it can lose rounds that a node needs to restart",
                               stream_of(address), fmt::join(stream.lossy_settings, " and ")),
@@ -178,7 +179,7 @@ Result<void> check_hosts(const EngineAddress& address) {
 }
 
 Result<void> check_connection(NatsConnection& connection, const EngineAddress& address) {
-    constexpr std::size_t payload_bytes_least = 64 * 1024;
+    constexpr std::size_t payload_bytes_min = 64 * 1024;
     ANEL_TRY(connection.wait_until_tried());
     // These probes have no effect: nodes cannot parse `{}`, and the servers reject it as a request.
     const auto stream = stream_of(address);
@@ -186,9 +187,9 @@ Result<void> check_connection(NatsConnection& connection, const EngineAddress& a
         {register_subject_of(address), log_info_subject(address), "$JS.API.STREAM.MSG.GET." + stream,
          "$JS.API.CONSUMER.CREATE." + stream, "$JS.FC." + stream + ".none.none", key_read_subject(address)},
         {register_subject_of(address), new_inbox(), new_inbox() + ".*"}));
-    if (connection.payload_bytes_max() >= payload_bytes_least) return {};
+    if (connection.payload_bytes_max() >= payload_bytes_min) return {};
     return wrong_ledger(fmt::format("the servers' max_payload is {} bytes; it must be at least {}",
-                                    connection.payload_bytes_max(), payload_bytes_least));
+                                    connection.payload_bytes_max(), payload_bytes_min));
 }
 
 Result<std::optional<StreamFacts>> ask_for_stream(NatsConnection& connection, const EngineAddress& address) {

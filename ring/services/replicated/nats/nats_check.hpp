@@ -18,14 +18,14 @@ namespace anel {
 struct ServersVerdict {
     std::optional<Error> unsafe;  ///< a server is too old or does not sync, or there are too few servers
     std::string unknown;          ///< lists the servers whose settings could not be read
-    bool none_says = false;
+    bool none_reported = false;
     std::string no_space;  ///< there is not enough storage to create the stream
 };
 
 /// Checks the servers that host the stream's replicas, even if the address does not list them.
 /// @param stream  nullopt if the stream does not exist yet, in which case the listed servers are checked
-[[nodiscard]] ServersVerdict judge_servers(NatsPages& pages, const EngineAddress& address,
-                                           const std::optional<StreamFacts>& stream);
+[[nodiscard]] ServersVerdict assess_servers(NatsPages& pages, const EngineAddress& address,
+                                            const std::optional<StreamFacts>& stream);
 
 /// Finds out whether a node could fail over to each server in ANEL_LEDGER, by logging in to it. Not thread-safe.
 class ServerSurvey {
@@ -45,7 +45,7 @@ private:
 
 /// Returns a warning if the stream's settings can discard rounds that a node still needs. This does not prevent
 /// startup.
-[[nodiscard]] std::optional<Error> judge_stream(const EngineAddress& address, const StreamFacts& stream);
+[[nodiscard]] std::optional<Error> assess_stream(const EngineAddress& address, const StreamFacts& stream);
 
 /// Fails with `bad_configuration` unless every server has the form host:port.
 [[nodiscard]] Result<void> check_hosts(const EngineAddress& address);

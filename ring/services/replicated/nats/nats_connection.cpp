@@ -16,9 +16,9 @@ using Clock = std::chrono::steady_clock;
 
 /// The initial login timeout. It can grow after a single timeout, because leader elections do not delay logins.
 constexpr std::chrono::milliseconds usual_login_timeout{1000};
-constexpr std::chrono::milliseconds try_again_after{200};
+constexpr std::chrono::milliseconds reconnect_delay{200};
 /// Retry slowly, because the server logs every rejection.
-constexpr std::chrono::milliseconds after_a_refusal{1000};
+constexpr std::chrono::milliseconds reconnect_delay_after_refusal{1000};
 constexpr std::chrono::seconds ping_interval{1};
 /// The number of consecutive failed probes after which we look for a better server.
 constexpr int failed_probes_max = 2;
@@ -40,7 +40,7 @@ void NatsConnection::keep_open(const std::stop_token& stop) {
     name_this_thread("anel-nats");
     for (Socket last, better; !stop.stop_requested();) {
         const auto opened =
-            better ? Result<Socket>{better} : open(last && last->fell_silent() ? last->server() : "", stop);
+            better ? Result<Socket>{better} : open(last && last->has_timed_out() ? last->server() : "", stop);
         if (opened) payload_bytes_max_ = (*opened)->payload_bytes_max();
         std::unique_lock lock{mutex_};
         socket_ = opened.value_or(nullptr);
@@ -48,7 +48,8 @@ void NatsConnection::keep_open(const std::stop_token& stop) {
         if (opened) ++openings_;
         changed_.notify_all();
         if (!opened)
-            changed_.wait_for(lock, stop, was_refused_ ? after_a_refusal : try_again_after, [] { return false; });
+            changed_.wait_for(lock, stop, was_refused_ ? reconnect_delay_after_refusal : reconnect_delay,
+                              [] { return false; });
         lock.unlock();
         if (stop.stop_requested()) return;
         if (last) last->close();
@@ -112,7 +113,7 @@ NatsConnection::Socket NatsConnection::watch(NatsSocket& current, const std::sto
         if (const auto refusal = current.refusal(); !refusal.empty()) {
             warnings_->report({ErrorCode::bad_configuration, refusal});
             std::unique_lock lock{mutex_};
-            changed_.wait_for(lock, stop, after_a_refusal, [] { return false; });
+            changed_.wait_for(lock, stop, reconnect_delay_after_refusal, [] { return false; });
             break;
         }
         if (current.is_closed()) break;

@@ -30,9 +30,9 @@ std::string header_of(natsMsg* message, const char* name) {
 NatsConsumer::NatsConsumer(NatsConnection& connection, std::string stream)
     : connection_{connection}, stream_{std::move(stream)} {}
 
-/// Keeps the known end of the stream (`there_`), so that next() can continue to fetch entries individually. On very
-/// slow servers, this is the only way to make progress: the caller resubscribes after every request, so each consumer
-/// is replaced before it delivers anything.
+/// Keeps the known end of the stream (`stream_end_`), so that next() can continue to fetch entries individually. On
+/// very slow servers, this is the only way to make progress: the caller resubscribes after every request, so each
+/// consumer is replaced before it delivers anything.
 void NatsConsumer::subscribe_from(std::uint64_t position) {
     next_ = position;
     const bool is_usable = discard_buffered();
@@ -81,8 +81,8 @@ std::optional<ReplicatedLog::Entry> NatsConsumer::next(std::chrono::milliseconds
     // the consumer on a server that has just died. To avoid delaying acks, fetch entries individually from the stream's
     // leader in the meantime.
     const bool was_discarded = next_ <= delivered_;
-    const bool reads_itself = was_discarded || (!works_ && next_ <= there_);
-    const auto until = Clock::now() + (reads_itself ? Clock::duration{} : timeout);
+    const bool reads_directly = was_discarded || (!works_ && next_ <= stream_end_);
+    const auto until = Clock::now() + (reads_directly ? Clock::duration{} : timeout);
     while (!was_discarded) {
         const auto left = std::chrono::ceil<std::chrono::milliseconds>(until - Clock::now());
         auto message = consumer_->next(std::max(left, std::chrono::milliseconds{0}));
@@ -93,10 +93,10 @@ std::optional<ReplicatedLog::Entry> NatsConsumer::next(std::chrono::milliseconds
         silent_renewals_ = std::min(silent_renewals_ + 1, renew_doublings_max);
         renew();
     }
-    if (reads_itself) {
+    if (reads_directly) {
         auto entry = log.read(next_);
         if (entry) ++next_;
-        else there_ = 0;
+        else stream_end_ = 0;
         if (!entry && was_discarded) std::this_thread::sleep_for(timeout);
         return entry;
     }
@@ -112,7 +112,7 @@ std::optional<ReplicatedLog::Entry> NatsConsumer::take(NatsMessage message) {
         connection_.report_refusal(parse_answer(text_of(message.get())));  // the response to our create request
         return std::nullopt;
     }
-    if (delivery || delivered_ >= there_) {
+    if (delivery || delivered_ >= stream_end_) {
         works_ = true;
         silent_renewals_ = 0;
         heard_ = Clock::now();
@@ -148,7 +148,7 @@ void NatsConsumer::check_consumer(ReplicatedLog& log) {
     const auto range = log.range();
     compared_ = Clock::now();
     if (!range || range->last < next_) return;
-    there_ = range->last;
+    stream_end_ = range->last;
     works_ = false;
 }
 

@@ -47,7 +47,7 @@ private:
     Clock::time_point compared_;              ///< when we last received an entry or checked for the end of the stream
     int silent_renewals_ = 0;  ///< consecutive consumers that never became active; each doubles the next timeout
     std::uint64_t next_ = 1;
-    std::uint64_t there_ = 0;  ///< the stream has undelivered entries up to this position
+    std::uint64_t stream_end_ = 0;  ///< the stream has undelivered entries up to this position
 };
 
 }  // namespace anel

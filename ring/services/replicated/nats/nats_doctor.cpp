@@ -19,7 +19,7 @@ constexpr std::chrono::seconds doctor_timeout{5};
 std::vector<std::string> login_warnings(const std::vector<ServerHealth>& servers) {
     std::vector<std::string> lines;
     for (const auto& server : servers) {
-        if (!server.accepts_us()) lines.push_back(server.login_warning());
+        if (!server.accepts_login()) lines.push_back(server.login_warning());
     }
     if (lines.empty() && !servers.front().keys_hidden.empty()) lines.push_back(servers.front().keys_hidden);
     return lines;
@@ -60,7 +60,7 @@ Result<void> try_new_stream(NatsConnection& connection, const EngineAddress& add
     if (!free_bytes || *free_bytes >= nats_log_bytes) return {};
     return failure(ErrorCode::unreachable,
                    fmt::format("the NATS account has only {} MiB of storage left on each server; {}",
-                               *free_bytes / 1024 / 1024, how_to_free_space));
+                               *free_bytes / 1024 / 1024, free_space_hint));
 }
 
 }  // namespace
@@ -73,14 +73,15 @@ Result<ServersFound> check_servers(const EngineAddress& address) {
     auto warnings = login_warnings(survey.ask());
     NatsPages pages{address.ca, connection};
     const auto stream = ANEL_TRY(wait_for_stream(connection, survey, address));
-    const auto verdict = judge_servers(pages, address, stream);
+    const auto verdict = assess_servers(pages, address, stream);
     if (!address.unchecked && verdict.unsafe) return wrong_ledger(verdict.unsafe->cause, verdict.unsafe->hint);
-    if (!address.unchecked && verdict.none_says) return failure(ErrorCode::unreachable, verdict.unknown);
+    if (!address.unchecked && verdict.none_reported) return failure(ErrorCode::unreachable, verdict.unknown);
     if (!verdict.no_space.empty()) return failure(ErrorCode::unreachable, verdict.no_space);
     ANEL_TRY(stream ? try_append(connection, address, *stream) : try_new_stream(connection, address));
     if (verdict.unsafe) warnings.push_back(verdict.unsafe->message());
     if (!verdict.unknown.empty()) warnings.push_back(verdict.unknown);
-    if (const auto lossy = stream ? judge_stream(address, *stream) : std::nullopt) warnings.push_back(lossy->message());
+    if (const auto lossy = stream ? assess_stream(address, *stream) : std::nullopt)
+        warnings.push_back(lossy->message());
     ServersFound found{fmt::format("{}", fmt::join(warnings, ". ")), std::nullopt};
     if (stream) found.ledger = ANEL_TRY(description_of(*stream, address)).start.id;
     return found;

@@ -27,13 +27,13 @@ constexpr auto ask_every = 200ms;
 constexpr auto quiet_for = 3s;
 /// The number of consecutive "not found" responses needed to conclude that a stream is missing. A server that has just
 /// started may not know about it yet.
-constexpr int denials_to_believe = 25;
+constexpr int denials_to_confirm = 25;
 
 /// Retries `attempt` until it succeeds, times out, or fails with an error other than `unreachable`. Requests that the
 /// servers reject are retried too, because the cause may be temporary. If the node exited with a configuration error
 /// instead, it would not be restarted.
 template <class Attempt>
-auto keep_trying(Warnings& warnings, Attempt attempt) {
+auto with_retries(Warnings& warnings, Attempt attempt) {
     for (const auto began = Clock::now();; std::this_thread::sleep_for(ask_every)) {
         auto result = attempt();
         if (result || result.error().code != ErrorCode::unreachable) return result;
@@ -46,8 +46,8 @@ auto keep_trying(Warnings& warnings, Attempt attempt) {
 
 /// Fails if other nodes are running although the stream does not exist. Nodes register only after they have found the
 /// stream, so the servers must have lost it.
-Result<void> check_no_node_lives(NatsRegister& nodes, const EngineAddress& address) {
-    if (!nodes.hears_any_node()) return {};
+Result<void> check_no_live_node(NatsRegister& nodes, const EngineAddress& address) {
+    if (!nodes.finds_live_node()) return {};
     return failure(ErrorCode::unreachable,
                    fmt::format("the servers have no ledger {}, but nodes that used it are still running, so this node "
                                "will not create a new one",
@@ -83,19 +83,19 @@ Result<StreamDescription> find_stream(NatsConnection& connection, const EngineAd
                                       const std::function<Result<void>()>& may_make) {
     NatsPages pages{address.ca, connection};
     int denials = 0;
-    return keep_trying(connection.warnings(), [&]() -> Result<StreamDescription> {
+    return with_retries(connection.warnings(), [&]() -> Result<StreamDescription> {
         const auto earlier_denials = std::exchange(denials, 0);
         ANEL_TRY(check_connection(connection, address));
         const auto stream = ANEL_TRY(ask_for_stream(connection, address));
         if (!stream && !new_log) {
             denials = earlier_denials + 1;
-            return failure(denials < denials_to_believe ? ErrorCode::unreachable : ErrorCode::log_missing,
+            return failure(denials < denials_to_confirm ? ErrorCode::unreachable : ErrorCode::log_missing,
                            fmt::format("the servers have no ledger {}", address.name));
         }
         if (!address.unchecked) {
-            const auto verdict = judge_servers(pages, address, stream);
+            const auto verdict = assess_servers(pages, address, stream);
             if (verdict.unsafe) return wrong_ledger(verdict.unsafe->cause, verdict.unsafe->hint);
-            if (verdict.none_says) return failure(ErrorCode::unreachable, verdict.unknown);
+            if (verdict.none_reported) return failure(ErrorCode::unreachable, verdict.unknown);
         }
         if (stream) return description_of(*stream, address);
         ANEL_TRY(may_make());
@@ -122,12 +122,12 @@ Result<Engine> open_engine(const EngineAddress& address, const std::optional<Log
         if (!nodes) nodes = std::make_unique<NatsRegister>(second, register_subject_of(address));
         return {};
     };
-    const auto may_make = [&] { return open_second().and_then([&] { return check_no_node_lives(*nodes, address); }); };
+    const auto may_make = [&] { return open_second().and_then([&] { return check_no_live_node(*nodes, address); }); };
     const auto described = new_log ? std::optional{StreamDescription{*new_log, format}} : std::nullopt;
     const auto about = ANEL_TRY(find_stream(*for_log, address, described, may_make));
     engine.format = about.format;
     engine.start = about.start;
-    ANEL_TRY(keep_trying(*engine.warnings, open_second));
+    ANEL_TRY(with_retries(*engine.warnings, open_second));
     engine.warnings->end_reported();
     nodes->belong_to(about.start.id);
     engine.nodes = std::move(nodes);

@@ -50,14 +50,14 @@ std::optional<std::uint64_t> NatsLog::wait_for_ack(NatsQueue& response, NatsQueu
 }
 
 void NatsLog::begin_append(const Blob& entry, std::uint64_t position) {
-    begun_.push_back({send(entry, position), position + 1});
+    pending_.push_back({send(entry, position), position + 1});
 }
 
 std::size_t NatsLog::finish_appends() {
     std::size_t there = 0;
-    while (there < begun_.size() && wait_for_ack(*begun_[there].response, Clock::now()) == begun_[there].position)
+    while (there < pending_.size() && wait_for_ack(*pending_[there].response, Clock::now()) == pending_[there].position)
         ++there;
-    begun_.clear();
+    pending_.clear();
     return there;
 }
 

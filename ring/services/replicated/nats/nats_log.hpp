@@ -29,7 +29,7 @@ public:
     }
 
 private:
-    struct Begun {
+    struct PendingAppend {
         std::shared_ptr<NatsQueue> response;
         std::uint64_t position = 0;  ///< the entry's expected position
     };
@@ -41,7 +41,7 @@ private:
     std::unique_ptr<NatsConnection> connection_;
     std::string name_;
     std::string subject_;
-    std::vector<Begun> begun_;
+    std::vector<PendingAppend> pending_;
     NatsConsumer consumer_;
     GrowingTimeout append_timeout_;
 };

@@ -57,8 +57,8 @@ std::optional<std::string> public_nkey_of(std::string_view seed) {
 
 /// Returns this thread's last libnats error message, without a source location such as "(conn.c:12): ".
 std::string last_nats_error(natsStatus status) {
-    const char* said = nats_GetLastError(nullptr);
-    std::string_view reason = said == nullptr ? natsStatus_GetText(status) : said;
+    const char* detail = nats_GetLastError(nullptr);
+    std::string_view reason = detail == nullptr ? natsStatus_GetText(status) : detail;
     if (const auto end = reason.find("): "); reason.starts_with('(') && end != reason.npos)
         reason.remove_prefix(end + 3);
     return std::string{reason};

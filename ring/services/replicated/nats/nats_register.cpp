@@ -16,12 +16,12 @@ namespace {
 using namespace std::chrono_literals;
 
 constexpr auto announce_interval = 500ms;
-constexpr auto news_within = 25ms;
+constexpr auto receive_timeout = 25ms;
 constexpr auto silent_max = 2s;
 /// Every live node sends an announcement within this time.
 constexpr auto listen_first = 700ms;
 /// Nodes that claim the same id concurrently see each other's claims within this time.
-constexpr auto claim_settles = 200ms;
+constexpr auto claim_settle_time = 200ms;
 
 }  // namespace
 
@@ -35,12 +35,12 @@ void NatsRegister::run(const std::stop_token& stop) {
     auto announced_at = Clock::time_point{};
     while (!stop.stop_requested()) {
         const auto now = Clock::now();
-        if (has_news_.exchange(false) || now >= announced_at + announce_interval) {
+        if (announces_now_.exchange(false) || now >= announced_at + announce_interval) {
             announced_at = now;
             announce("lives");
         }
         if (beats_now_.exchange(false)) announce("beats");
-        if (const auto came = subscriber_.next(news_within)) take(text_of(came.get()));
+        if (const auto message = subscriber_.next(receive_timeout)) take(text_of(message.get()));
     }
     std::unique_lock lock{mutex_};
     own_.incarnation = {};  // clear the incarnation, so that other nodes do not mistake this for a graceful exit
@@ -64,24 +64,24 @@ void NatsRegister::take(std::string_view text) {
     const auto& [what, node, number, registration, ledger] = *announcement;
     const std::lock_guard lock{mutex_};
     if (ledger_ && ledger != *ledger_) return;
-    heard_something_.notify_all();
+    announcement_arrived_.notify_all();
     if (what == "beats") {
         ++beats_;
     } else if (number == number_) {
         claimed_ = claimed_ || node == self_;
     } else if (node == self_) {
         lost_ = lost_ || (what == "lives" && number < number_);
-        has_news_ = true;  // announce our id now, so that the other node also detects the conflict
-        changes_.put({});  // if we lost the id, the next register_node() fails
+        announces_now_ = true;  // announce our id now, so that the other node also detects the conflict
+        changes_.put({});       // if we lost the id, the next register_node() fails
     } else if (what == "leaves") {
         heard_.erase(node);
         left_[node] = registration.incarnation;
         changes_.put({});
     } else {
         // Also report the return of a node that was presumed dead, since it may have formed its own ring.
-        const bool is_news = !is_taken(node) || heard_.at(node).node != registration;
+        const bool has_changed = !is_taken(node) || heard_.at(node).node != registration;
         heard_[node] = {registration, Clock::now(), ledger};
-        if (is_news) changes_.put({});
+        if (has_changed) changes_.put({});
     }
 }
 
@@ -92,17 +92,17 @@ bool NatsRegister::is_taken(NodeId node) const {
 
 void NatsRegister::listen(std::unique_lock<std::mutex>& lock, Clock::duration time) {
     for (const auto until = Clock::now() + time + connection_->extra_time(); Clock::now() < until;)
-        heard_something_.wait_until(lock, until);
+        announcement_arrived_.wait_until(lock, until);
 }
 
-void NatsRegister::hear_all(std::unique_lock<std::mutex>& lock) {
+void NatsRegister::discover_nodes(std::unique_lock<std::mutex>& lock) {
     const auto present = connection_->openings();
-    if (std::exchange(heard_all_on_, present) != present) listen(lock, listen_first);
+    if (std::exchange(discovered_on_, present) != present) listen(lock, listen_first);
 }
 
-bool NatsRegister::hears_any_node() {
+bool NatsRegister::finds_live_node() {
     std::unique_lock lock{mutex_};
-    hear_all(lock);
+    discover_nodes(lock);
     return std::ranges::any_of(heard_, [this](const auto& one) { return is_taken(one.first); });
 }
 
@@ -115,26 +115,26 @@ void NatsRegister::belong_to(LedgerId ledger) {
 Result<NodeId> NatsRegister::take_id(std::optional<NodeId> wanted) {
     std::unique_lock lock{mutex_};
     number_ = number_ >> 1U | (wanted ? 0 : std::uint64_t{1} << 63U);
-    hear_all(lock);
+    discover_nodes(lock);
     while (true) {
         NodeId node = wanted.value_or(NodeId{0});
         while (!wanted && node.value < limits::nodes_max && is_taken(node)) node = node.next();
         // If the requested id is in use, wait for its registration to expire, because its owner may have just died.
         for (const auto until = Clock::now() + silent_max; wanted && is_taken(node) && Clock::now() < until;) {
-            listen(lock, claim_settles);
+            listen(lock, claim_settle_time);
         }
         if (node.value == limits::nodes_max || is_taken(node)) {
             return failure(ErrorCode::id_taken, fmt::format("id = {}: already used by a running node", node.value),
                            "choose another id, or leave it out to get the lowest free one");
         }
         self_ = node;
-        has_news_ = true;
+        announces_now_ = true;
         claimed_ = lost_ = false;
-        heard_something_.wait(lock, [this] { return claimed_ || lost_; });
-        listen(lock, claim_settles);
+        announcement_arrived_.wait(lock, [this] { return claimed_ || lost_; });
+        listen(lock, claim_settle_time);
         if (!lost_) return node;
         self_.reset();
-        listen(lock, claim_settles);  // learn which node won the id
+        listen(lock, claim_settle_time);  // learn which node won the id
     }
 }
 
@@ -143,7 +143,7 @@ Result<void> NatsRegister::register_node(const Registration& own) {
     if (!self_) return {};  // this node has deregistered
     if (lost_)
         return failure(ErrorCode::id_taken, fmt::format("id = {}: also used by another running node", self_->value));
-    if (own_ != own) has_news_ = true;
+    if (own_ != own) announces_now_ = true;
     own_ = own;
     return {};
 }

@@ -20,7 +20,7 @@ public:
 
     /// Whether any other node is running, regardless of its ledger. The first call on a connection listens for
     /// announcements for 0.7 s. A later take_id() reuses them instead of waiting again.
-    [[nodiscard]] bool hears_any_node();
+    [[nodiscard]] bool finds_live_node();
     /// Ignores nodes of other ledgers from now on. Call this before take_id().
     void belong_to(LedgerId ledger);
 
@@ -41,7 +41,7 @@ public:
 
 private:
     using Clock = std::chrono::steady_clock;
-    struct Heard {
+    struct Peer {
         Registration node;  ///< has no addresses while the node is still reading the ledger
         Clock::time_point at;
         LedgerId ledger;
@@ -50,7 +50,7 @@ private:
     void run(const std::stop_token& stop);
     void listen(std::unique_lock<std::mutex>& lock, Clock::duration time);
     /// Waits long enough to hear from every live node on the current connection.
-    void hear_all(std::unique_lock<std::mutex>& lock);
+    void discover_nodes(std::unique_lock<std::mutex>& lock);
     void take(std::string_view text);
     void announce(std::string_view what);
     [[nodiscard]] bool is_taken(NodeId node) const;
@@ -59,19 +59,19 @@ private:
     NatsSubscriber subscriber_;
     Mailbox<std::monostate> changes_;  ///< another node has registered, come back, or left
     mutable std::mutex mutex_;         ///< guards all members except `known_` and the atomics
-    std::condition_variable heard_something_;
-    std::map<NodeId, Heard> heard_;       ///< announcements from other nodes
+    std::condition_variable announcement_arrived_;
+    std::map<NodeId, Peer> heard_;        ///< announcements from other nodes
     std::map<NodeId, Incarnation> left_;  ///< the last incarnation of each id to deregister
     std::uint64_t number_;                ///< a random number that identifies this instance
     std::optional<LedgerId> ledger_;
-    /// The connection on which hear_all() last waited; see NatsConnection::openings().
-    std::optional<std::uint64_t> heard_all_on_;
+    /// The connection on which discover_nodes() last waited; see NatsConnection::openings().
+    std::optional<std::uint64_t> discovered_on_;
     std::optional<NodeId> self_;
     Registration own_;
-    std::atomic<bool> has_news_ = false;   ///< an announcement is due immediately
-    std::atomic<bool> beats_now_ = false;  ///< a heartbeat is due immediately
-    bool claimed_ = false;                 ///< the server has echoed our claim for the id
-    bool lost_ = false;                    ///< another node claimed the same id and won
+    std::atomic<bool> announces_now_ = false;  ///< an announcement is due immediately
+    std::atomic<bool> beats_now_ = false;      ///< a heartbeat is due immediately
+    bool claimed_ = false;                     ///< the server has echoed our claim for the id
+    bool lost_ = false;                        ///< another node claimed the same id and won
     std::atomic<std::uint64_t> beats_ = 0;
     Registrations known_;  ///< used only by the main loop
     std::jthread thread_;  ///< declared last because it uses the other members

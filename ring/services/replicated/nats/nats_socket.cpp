@@ -167,7 +167,7 @@ bool NatsSocket::ping(std::chrono::milliseconds timeout) {
     // The library's own timeout matters only if no thread can be started.
     auto pong = std::async(natsConnection_FlushTimeout, handle_.get(), 2 * timeout.count());
     if (pong.wait_for(timeout) == std::future_status::timeout) {
-        fell_silent_ = true;
+        has_timed_out_ = true;
         close();
     }
     return pong.get() == NATS_OK;

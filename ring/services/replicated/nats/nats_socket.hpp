@@ -83,7 +83,7 @@ public:
     /// Makes a round trip to the server, and returns whether it succeeded. Closes the connection on timeout.
     bool ping(std::chrono::milliseconds timeout);
     /// Whether a ping has timed out.
-    [[nodiscard]] bool fell_silent() const { return fell_silent_; }
+    [[nodiscard]] bool has_timed_out() const { return has_timed_out_; }
     /// Wakes all threads that are waiting for a message.
     void close() { natsConnection_Close(handle_.get()); }
     [[nodiscard]] bool is_closed() const { return natsConnection_IsClosed(handle_.get()); }
@@ -93,7 +93,7 @@ private:
 
     NatsHandle handle_;
     std::string server_;
-    std::atomic<bool> fell_silent_ = false;
+    std::atomic<bool> has_timed_out_ = false;
     std::shared_ptr<Requests> requests_;  ///< shared with the handler of `responses_`
     NatsSubscription responses_;
     std::mutex mutex_;  ///< guards retired_

@@ -60,7 +60,7 @@ LogReplicas::Replica replica_in(const nlohmann::json& peer) {
     const bool is_current = member(peer, "current") == true;
     const bool is_unheard = silent > replica_silent_max || (silent.count() == 0 && !is_current);
     return {.server = text_in(peer, "name"),
-            .is_away = member(peer, "offline") == true || is_unheard,
+            .is_offline = member(peer, "offline") == true || is_unheard,
             .lag = is_current ? 0 : std::max<std::uint64_t>(number_in(peer, "lag"), 1)};
 }
 
@@ -73,7 +73,7 @@ std::string_view header_in(std::string_view headers, std::string_view name) {
     return headers.substr(0, headers.find('\r'));
 }
 
-std::uint64_t left_of(std::uint64_t limit, std::uint64_t taken) { return limit - std::min(limit, taken); }
+std::uint64_t remaining_of(std::uint64_t limit, std::uint64_t taken) { return limit - std::min(limit, taken); }
 
 }  // namespace
 
@@ -141,10 +141,10 @@ bool JetStreamAnswer::is_refusal() const {
 
 Error refusal_in(const JetStreamAnswer& answer) {
     // NATS has no specific code for a full disk, so we match on the message. This affects only the hint.
-    const auto says = [&](std::string_view word) { return answer.error.find(word) != std::string::npos; };
-    const bool is_full = says("storage") || says("resource") || says("space");
+    const auto mentions = [&](std::string_view word) { return answer.error.find(word) != std::string::npos; };
+    const bool is_full = mentions("storage") || mentions("resource") || mentions("space");
     return {ErrorCode::unreachable, fmt::format("the servers report \"{}\"", answer.error),
-            is_full ? how_to_free_space : ""};
+            is_full ? free_space_hint : ""};
 }
 
 std::optional<std::uint64_t> position_of(const JetStreamAnswer& ack) {
@@ -214,7 +214,7 @@ std::optional<std::uint64_t> free_space_of_account(const JetStreamAnswer& info, 
     const auto& account = tier.is_null() ? info.body : tier;
     const auto limit = number_in(member(account, "limits"), "max_storage");
     if (limit == 0) return std::nullopt;
-    return left_of(limit, number_in(account, "reserved_storage")) / (tier.is_null() ? replicas : 1);
+    return remaining_of(limit, number_in(account, "reserved_storage")) / (tier.is_null() ? replicas : 1);
 }
 
 std::optional<Delivery> parse_delivery(std::string_view reply_to) {
@@ -240,7 +240,7 @@ std::optional<ServerFacts> parse_server_facts(std::string_view varz, std::string
     ServerFacts facts{text_in(server, "server_name"),
                       text_in(server, "version"),
                       member(config, "sync_always") == true,
-                      left_of(number_in(config, "max_storage"), number_in(jetstream, "reserved_storage")),
+                      remaining_of(number_in(config, "max_storage"), number_in(jetstream, "reserved_storage")),
                       {}};
     if (facts.version.empty() || text_in(config, "store_dir").empty()) return std::nullopt;
     for (const auto& other : member(server, "connect_urls")) {

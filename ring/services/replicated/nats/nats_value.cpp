@@ -41,7 +41,7 @@ tl::unexpected<Error> NatsValue::failed(const std::optional<JetStreamAnswer>& an
     return failure(ErrorCode::unreachable, fmt::format("stream {}: {}", stream_, why));
 }
 
-Result<SharedValue::Seen> NatsValue::read() {
+Result<SharedValue::Versioned> NatsValue::read() {
     const auto get = [&] {
         const nlohmann::json body{{"last_by_subj", subject_}};
         return request_within(read_timeout_, *connection_,
@@ -56,10 +56,10 @@ Result<SharedValue::Seen> NatsValue::read() {
         answer = connection_->ask("STREAM.CREATE." + stream_, config, read_timeout_.get());
         if (answer && answer->error.empty()) answer = get();
     }
-    if (answer && answer->error_code == JetStreamAnswer::no_such_entry) return Seen{};
+    if (answer && answer->error_code == JetStreamAnswer::no_such_entry) return Versioned{};
     const auto entry = answer ? entry_of(*answer) : std::nullopt;
     if (!entry) return failed(answer);
-    return Seen{entry->position, std::string{entry->bytes.text()}};
+    return Versioned{entry->position, std::string{entry->bytes.text()}};
 }
 
 Result<bool> NatsValue::replace(std::uint64_t position, const std::string& text) {
