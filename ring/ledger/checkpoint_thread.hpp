@@ -63,7 +63,7 @@ private:
     [[nodiscard]] Result<void> check_folder() const;
     /// Verifies the end of output.txt against the journal and the previous checkpoint, so that the new checkpoint
     /// cannot record modified text as valid. Fails with `modified_externally` on a mismatch. Rotated files are checked
-    /// only by readers and audits, since damage to old text must not block new writes.
+    /// only by readers and by verification, since damage to old text must not block new writes.
     [[nodiscard]] Result<void> check_tail(const Walk& walk, const std::optional<CheckpointMark>& previous);
     /// Reads back any text that an unreported write error could have affected (see OutputWriter::is_suspect). Returns
     /// true if the text on disk matches its checksums.

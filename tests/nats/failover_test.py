@@ -237,7 +237,7 @@ class NatsTest(unittest.TestCase):
             ring.wait_same(2)
 
     def test_every_reader_works_on_each_machine(self):
-        """New files of the output begin at the same byte; the feed, exports and the audit say the same everywhere."""
+        """New files of the output begin at the same byte; the feed, exports and `anel verify` say the same everywhere."""
         ring = NatsRing(BINARIES, settings={"ANEL_FORMAT": "jsonl", "ANEL_OUTPUT_BYTES": "2000",
                                             "ANEL_OUTPUT_SECONDS_MIN": "0"}, feeds=True)
         with ring:

@@ -104,7 +104,7 @@ class Clients(unittest.TestCase):
             messages = [text for text in ring.output().messages if not text.startswith(b"x")]
             self.assertEqual(messages, [b"one", b"two", b"three"])
             verify(self, ring)
-            # What the journal has no more may be gone, for who audits the journal alone.
+            # Verifying only the journal ignores the loss of text that is no longer in it.
             with open(os.path.join(ring.data, "output.txt"), "r+b") as output:
                 output.write(b"!")
             self.assertEqual(ring.anel("verify", ring.data).returncode, 1)

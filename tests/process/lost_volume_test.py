@@ -122,8 +122,8 @@ class LostVolume(unittest.TestCase):
     def assert_recovers(self, ring):
         """First without a node, and then node 0 starts without help."""
         self.assert_all_acked_in(ring, ring.data)
-        audit = ring.anel("verify", ring.data)
-        self.assertNotIn("truncate", audit.stdout + audit.stderr)
+        verified = ring.anel("verify", ring.data)
+        self.assertNotIn("truncate", verified.stdout + verified.stderr)
         copy = os.path.join(ring.folder, "backup")
         self.assertEqual(ring.anel("backup", ring.data, copy).returncode, 0)
         self.assert_all_acked_in(ring, copy)

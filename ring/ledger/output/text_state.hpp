@@ -1,5 +1,5 @@
 // Decides whether a mismatch between the output and the journal is an unfinished write or an external change. Readers,
-// backups and audits share this rule.
+// backups and verification share this rule.
 #pragma once
 
 #include <algorithm>

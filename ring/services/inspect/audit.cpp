@@ -20,9 +20,9 @@ namespace anel {
 namespace {
 
 /// One pass over the ledger.
-class Auditor {
+class Verifier {
 public:
-    Auditor(const LedgerView& view, OutputReader& output, AuditScope scope, const TextEnd& from, AuditReport& report)
+    Verifier(const LedgerView& view, OutputReader& output, VerifyScope scope, const TextEnd& from, VerifyReport& report)
         : scope_{scope}, from_{from}, view_{view}, output_{output}, report_{report} {}
 
     /// Fails with `try_again` if the ring changed the files during the pass. Any other error indicates damage.
@@ -32,14 +32,14 @@ public:
         ANEL_TRY(open_newer_files());
         check_identities();
         ANEL_TRY(read_checkpoint());
-        if (scope_ != AuditScope::journal) ANEL_TRY(audit_manifest(view_.folders, output_, from_, report_));
+        if (scope_ != VerifyScope::journal) ANEL_TRY(verify_manifest(view_.folders, output_, from_, report_));
         // Check the journal first, because a running ring would trim it while we read the older text.
         ANEL_TRY(check_journal());
-        if (scope_ == AuditScope::journal) return {};
-        if (report_.is_backup) ANEL_TRY(audit_contents(view_, output_, report_));
-        ANEL_TRY(audit_older_text(view_, output_, untrimmed_.mark, from_, journal_begin_, progress, report_));
-        audit_word_indexes(view_, scope_, progress, report_);
-        audit_discarded_text(view_.files, view_.folders, report_);
+        if (scope_ == VerifyScope::journal) return {};
+        if (report_.is_backup) ANEL_TRY(verify_contents(view_, output_, report_));
+        ANEL_TRY(verify_older_text(view_, output_, untrimmed_.mark, from_, journal_begin_, progress, report_));
+        verify_word_indexes(view_, scope_, progress, report_);
+        report_discarded_text(view_.files, view_.folders, report_);
         return {};
     }
 
@@ -56,7 +56,7 @@ private:
         const auto& identity = view_.file.identity();
         report_.is_backup = has_marker(view_.folders, Marker::backup).value_or(false);
         report_.is_of_replica = report_.is_backup && may_be_of_replica(view_.files, view_.folders).value_or(true);
-        const bool is_fault = scope_ != AuditScope::all_of_any_copy && !report_.is_backup;
+        const bool is_fault = scope_ != VerifyScope::all_of_any_copy && !report_.is_backup;
         if (!same_file(view_.file.present(), identity.file)) {
             report_.add({.kind = FindingKind::ledger_copied, .is_fault = is_fault, .text = ".anel is a copy"});
         }
@@ -86,7 +86,7 @@ private:
 
     Result<void> check_journal() {
         retained_from_ = ANEL_TRY(output_.begin());
-        SessionAudit sessions{untrimmed_.lowest.value == 1};
+        SessionVerifier sessions{untrimmed_.lowest.value == 1};
         JournalWalk segments{view_, untrimmed_.lowest};
         Segment* newest = nullptr;
         while (untrimmed_.newest.value != 0 && !segments.at_newest()) {
@@ -96,7 +96,7 @@ private:
         }
         // A copy on another file system can happen to get the original's inode, so do not rely on that alone.
         const bool is_copy =
-            report_.has(FindingKind::ledger_copied) || report_.is_backup || scope_ == AuditScope::all_of_any_copy;
+            report_.has(FindingKind::ledger_copied) || report_.is_backup || scope_ == VerifyScope::all_of_any_copy;
         if (newest != nullptr && !is_copy) ANEL_TRY(check_not_from_backup(view_.folders, *newest));
         report_.last_round = at_.round;
         report_.last_sequence = at_.sequence;
@@ -178,7 +178,7 @@ private:
                header.base_offset >= header.gap_begin;
     }
 
-    Result<void> check_segment(Segment& segment, bool newest, SessionAudit& sessions) {
+    Result<void> check_segment(Segment& segment, bool newest, SessionVerifier& sessions) {
         ++report_.segments;
         const auto& header = segment.header();
         if (!continues(header)) {
@@ -187,13 +187,13 @@ private:
                 hints::salvage(view_.folders.path));
         }
         auto slots = ANEL_TRY(segment.slots());
-        // The text of these rounds may be in a file that became output.txt after the audit started.
+        // The text of these rounds may be in a file that became output.txt after verification started.
         if (slots > 0 && output_.has_newest()) ANEL_TRY(output_.open_up_to(header.output));
         ANEL_TRY(check_filler(header, newest && slots == 0));
         at_ = ANEL_TRY(segment.position_at(0));
         records_.forget();
         ANEL_TRY(compare_checkpoint(sessions));
-        const Round indexed = untrimmed_.mark && scope_ != AuditScope::journal ? untrimmed_.mark->round : Round{};
+        const Round indexed = untrimmed_.mark && scope_ != VerifyScope::journal ? untrimmed_.mark->round : Round{};
         auto index = at_.round < indexed ? ANEL_TRY(IndexReader::open(view_.files, view_.folders, header.output))
                                          : IndexReader{};
         const std::uint64_t first_pending = newest ? slots : ANEL_TRY(written_slots(segment, slots)) + 1;
@@ -249,7 +249,7 @@ private:
         }
         const BytesView actual =
             found ? ANEL_TRY(text_.get(read_, header.output_offset, record.text.size())) : as_bytes(record.text);
-        // Unlike a reader, the audit reports unexpected bytes even in the last round.
+        // Unlike a reader, the verifier reports unexpected bytes even in the last round.
         const bool is_foreign = classify_text(actual, record.text) == TextState::foreign;
         if (!found || at_.output_end <= ANEL_TRY(output_.size())) {
             has_own_text_ = has_own_text_ || !is_foreign;
@@ -301,7 +301,7 @@ private:
         return {};
     }
 
-    Result<void> compare_checkpoint(SessionAudit& sessions) {
+    Result<void> compare_checkpoint(SessionVerifier& sessions) {
         if (!checkpoint_ || checkpoint_->mark.round != at_.round || std::exchange(compared_, true)) return {};
         const auto& mark = checkpoint_->mark;
         if (mark.hash != at_.hash || mark.sequence != at_.sequence) {
@@ -336,11 +336,11 @@ private:
                          offset + static_cast<std::uint64_t>(last - text.begin())};
     }
 
-    AuditScope scope_;
+    VerifyScope scope_;
     TextEnd from_;  ///< text before this position is skipped
     LedgerView view_;
     OutputReader& output_;
-    AuditReport& report_;
+    VerifyReport& report_;
     UntrimmedJournal untrimmed_;
     std::optional<Checkpoint> checkpoint_;  ///< the newest checkpoint with readable sessions
     bool compared_ = false;
@@ -355,28 +355,28 @@ private:
     ReadAt read_ = output_.text();
 };
 
-AuditReport concluded(AuditReport report, const Result<void>& pass, const std::filesystem::path& folder) {
+VerifyReport concluded(VerifyReport report, const Result<void>& pass, const std::filesystem::path& folder) {
     if (!pass) {
         auto error = pass.error();
         if (error.code == ErrorCode::ledger_damaged && error.hint.text.empty()) error.hint = hints::salvage(folder);
         report.failure = with_hint_for(folder, std::move(error));
         report.add({.kind = FindingKind::damaged, .text = pass.error().cause, .hint = report.failure->hint.text});
     }
-    audit_bad_blocks(folder, report);
-    const auto fault = std::ranges::find_if(report.findings, &AuditFinding::is_fault);
+    report_bad_blocks(folder, report);
+    const auto fault = std::ranges::find_if(report.findings, &VerifyFinding::is_fault);
     if (fault != report.findings.end()) report.difference = fault->line();
     return report;
 }
 
 }  // namespace
 
-Result<AuditReport> audit(const LedgerView& view, OutputReader& output, AuditScope scope, const Progress& progress,
-                          const TextEnd& from) {
+Result<VerifyReport> verify_ledger(const LedgerView& view, OutputReader& output, VerifyScope scope,
+                                   const Progress& progress, const TextEnd& from) {
     constexpr int attempts = 20;
     for (int attempt = 0; attempt < attempts; ++attempt) {
         BadBlocks::take_files();  // a repair may have replaced those blocks since
-        AuditReport report;
-        const auto pass = Auditor{view, output, scope, from, report}.run(progress);
+        VerifyReport report;
+        const auto pass = Verifier{view, output, scope, from, report}.run(progress);
         if (!pass && pass.error().code == ErrorCode::try_again) continue;
         if (!pass && pass.error().code == ErrorCode::unsupported) return tl::unexpected{pass.error()};
         const auto explained = explain_findings(view, output, report);
@@ -385,10 +385,10 @@ Result<AuditReport> audit(const LedgerView& view, OutputReader& output, AuditSco
     return failure(ErrorCode::io_failed, "the journal changes faster than it can be read", "try again");
 }
 
-Result<AuditReport> audit(const std::filesystem::path& folder, AuditScope scope, const Progress& progress) {
+Result<VerifyReport> verify_ledger(const std::filesystem::path& folder, VerifyScope scope, const Progress& progress) {
     FileSystem files;
     auto opened = open_to_read(files, folder);
-    if (opened) return audit(opened->view(files), opened->output, scope, progress);
+    if (opened) return verify_ledger(opened->view(files), opened->output, scope, progress);
     const auto code = opened.error().code;
     if (code == ErrorCode::folder_unusable || code == ErrorCode::unsupported) return forward_error(opened);
     return concluded({}, forward_error(opened), folder);

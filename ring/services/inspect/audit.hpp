@@ -1,7 +1,7 @@
 // Checks a ledger by comparing the output with the journal, the index and the checkpoint. `anel verify` prints the
 // findings, `repair` acts on them, and `backup` and `doctor` also use them.
 //
-// An audit is read-only, so it can run while the ring is running.
+// Verification is read-only, so it can run while the ring is running.
 #pragma once
 
 #include <algorithm>
@@ -35,10 +35,10 @@ enum class FindingKind {
     sessions,         ///< the sessions in the journal and the checkpoint are inconsistent
     incomplete,       ///< a backup is missing part of its listed contents
     unreadable,       ///< a file has a block that the disk cannot read (bad_blocks.hpp)
-    damaged,          ///< the audit could not continue
+    damaged,          ///< verification could not continue
 };
 
-struct AuditFinding {
+struct VerifyFinding {
     FindingKind kind = FindingKind::damaged;
     bool is_fault = true;    ///< false if this can occur in a healthy ledger
     std::uint64_t file = 0;  ///< the affected output file, or 0 if no single file is affected
@@ -55,10 +55,10 @@ struct AuditFinding {
     [[nodiscard]] std::string line() const { return hint.empty() ? text : text + ": " + hint; }
 };
 
-struct AuditReport {
-    std::vector<AuditFinding> findings;
+struct VerifyReport {
+    std::vector<VerifyFinding> findings;
     std::optional<std::string> difference;  ///< describes the first fault, if any
-    std::optional<Error> failure;           ///< set if the audit stopped early, in which case the counts are partial
+    std::optional<Error> failure;           ///< set if verification stopped early, in which case the counts are partial
 
     std::uint64_t segments = 0;
     std::uint64_t rounds = 0;    ///< the number of rounds read from the journal
@@ -85,9 +85,9 @@ struct AuditReport {
     bool awaits_recovery = false;     ///< all differences could be due to a power cut or disk failure
 
     /// Adds a finding, merging it into the previous one if they are adjacent.
-    void add(AuditFinding finding);
-    [[nodiscard]] const AuditFinding* find(FindingKind kind) const {
-        const auto found = std::ranges::find(findings, kind, &AuditFinding::kind);
+    void add(VerifyFinding finding);
+    [[nodiscard]] const VerifyFinding* find(FindingKind kind) const {
+        const auto found = std::ranges::find(findings, kind, &VerifyFinding::kind);
         return found == findings.end() ? nullptr : &*found;
     }
     /// Whether there is a finding of any of these kinds.
@@ -102,26 +102,27 @@ struct AuditReport {
     }
 };
 
-enum class AuditScope {
+enum class VerifyScope {
     all,
     all_of_any_copy,  ///< like `all`, but does not treat it as an error if the folder is a copy
     checksums,        ///< like `all`, but verifies word indexes by checksum instead of rebuilding them
     journal,          ///< checks only the text that is still in the journal
 };
-/// Audits the ledger in a folder. Problems with the ledger are reported as findings. An error means that no audit was
-/// possible, for example because the ledger does not exist or access was denied.
-[[nodiscard]] Result<AuditReport> audit(const std::filesystem::path& folder, AuditScope scope = AuditScope::all,
-                                        const Progress& progress = no_progress);
-/// Audits an open ledger, which the ring may have extended since it was opened.
+/// Verifies the ledger in a folder. Problems with the ledger are reported as findings. An error means that nothing
+/// could be verified, for example because the ledger does not exist or access was denied.
+[[nodiscard]] Result<VerifyReport> verify_ledger(const std::filesystem::path& folder,
+                                                 VerifyScope scope = VerifyScope::all,
+                                                 const Progress& progress = no_progress);
+/// Verifies an open ledger, which the ring may have extended since it was opened.
 /// @param from  the end of a round; the text before it is skipped unless it is still in the journal
-[[nodiscard]] Result<AuditReport> audit(const LedgerView& view, OutputReader& output,
-                                        AuditScope scope = AuditScope::all, const Progress& progress = no_progress,
-                                        const TextEnd& from = {});
+[[nodiscard]] Result<VerifyReport> verify_ledger(const LedgerView& view, OutputReader& output,
+                                                 VerifyScope scope = VerifyScope::all,
+                                                 const Progress& progress = no_progress, const TextEnd& from = {});
 
 /// Returns the enumerator's name.
 [[nodiscard]] std::string_view name_of(FindingKind kind);
 /// Formats the report as human-readable lines, including which ranges were compared byte for byte and which by
 /// checksum.
-[[nodiscard]] std::vector<std::string> describe(const AuditReport& report);
+[[nodiscard]] std::vector<std::string> describe(const VerifyReport& report);
 
 }  // namespace anel

@@ -17,9 +17,9 @@ namespace anel {
 namespace {
 
 /// Verifies one output file against its checksums, for text that is no longer in the journal.
-class FileAudit {
+class FileVerifier {
 public:
-    FileAudit(const OutputReader& output, const OutputFile& file, std::uint64_t size, AuditReport& report)
+    FileVerifier(const OutputReader& output, const OutputFile& file, std::uint64_t size, VerifyReport& report)
         : output_{output}, file_{file}, file_end_{file.base + size}, report_{report} {}
 
     /// @param must_have_sum  whether to report a missing checksum; none exist before the first checkpoint
@@ -39,7 +39,7 @@ public:
 private:
     void add(FindingKind kind, const ByteRange& bytes, const TextPart& part) {
         if (bytes.begin == bytes.end) return;
-        AuditFinding finding{.kind = kind, .file = file_.number, .bytes = bytes};
+        VerifyFinding finding{.kind = kind, .file = file_.number, .bytes = bytes};
         if (part.entry && part.entry->count > 0) {
             finding.first = part.entry->first;
             finding.last = part.entry->last();
@@ -50,7 +50,7 @@ private:
     const OutputReader& output_;
     const OutputFile& file_;
     std::uint64_t file_end_;  ///< the output offset at which the file actually ends
-    AuditReport& report_;
+    VerifyReport& report_;
     ReadAhead ahead_;
     /// Keeps read-ahead within this file. Reading from the next file would close this one, and retention might delete
     /// it before we could reopen it.
@@ -59,7 +59,7 @@ private:
     };
 };
 
-void explain_finding(AuditFinding& finding, const OutputReader& output, const std::filesystem::path& folder,
+void explain_finding(VerifyFinding& finding, const OutputReader& output, const std::filesystem::path& folder,
                      bool needs_source) {
     using enum FindingKind;
     // With the nodes stopped, --from also does the work of a plain repair, so one command fixes everything.
@@ -97,8 +97,8 @@ std::string heal_command(const std::filesystem::path& folder) {
     return fmt::format("anel repair {} --from BACKUP", folder.string());
 }
 
-Result<void> audit_manifest(const Folders& folders, const OutputReader& output, const TextEnd& from,
-                            AuditReport& report) {
+Result<void> verify_manifest(const Folders& folders, const OutputReader& output, const TextEnd& from,
+                             VerifyReport& report) {
     const auto& manifest = output.manifest();
     const auto names = ANEL_TRY(list_names(folders.data.get(), "the data folder"));
     for (const auto& name : names) {
@@ -152,9 +152,9 @@ Result<void> audit_manifest(const Folders& folders, const OutputReader& output, 
     return {};
 }
 
-Result<void> audit_older_text(const LedgerView& view, const OutputReader& output,
-                              const std::optional<CheckpointMark>& mark, const TextEnd& from,
-                              const TextEnd& journal_begin, const Progress& progress, AuditReport& report) {
+Result<void> verify_older_text(const LedgerView& view, const OutputReader& output,
+                               const std::optional<CheckpointMark>& mark, const TextEnd& from,
+                               const TextEnd& journal_begin, const Progress& progress, VerifyReport& report) {
     const auto retained_from = ANEL_TRY(output.begin());
     const auto gaps = mark.value_or(CheckpointMark{}).gaps;
     for (const auto& file : output.manifest()) {
@@ -169,7 +169,7 @@ Result<void> audit_older_text(const LedgerView& view, const OutputReader& output
         const auto size =
             is_newest ? std::optional{ANEL_TRY(output.size()) - file.base} : ANEL_TRY(output.size_of(file));
         if (!size) continue;
-        FileAudit text{output, file, *size, report};
+        FileVerifier text{output, file, *size, report};
         const auto check = [&](const TextPart& part) {
             progress("checking", part.bytes.end - retained_from, journal_begin.offset - retained_from);
             return text.check(part, mark.has_value());
@@ -190,7 +190,7 @@ Result<void> audit_older_text(const LedgerView& view, const OutputReader& output
     return {};
 }
 
-void audit_discarded_text(FileSystem& files, const Folders& folders, AuditReport& report) {
+void report_discarded_text(FileSystem& files, const Folders& folders, VerifyReport& report) {
     const auto copies = list_discarded_text(files, folders).value_or(std::vector<std::string>{});
     if (copies.empty() || report.has(FindingKind::discarded)) return;
     report.add({.kind = FindingKind::discarded,
@@ -199,7 +199,7 @@ void audit_discarded_text(FileSystem& files, const Folders& folders, AuditReport
                                     (folders.path / discarded_folder).string())});
 }
 
-void audit_bad_blocks(const std::filesystem::path& folder, AuditReport& report) {
+void report_bad_blocks(const std::filesystem::path& folder, VerifyReport& report) {
     for (const auto& path : BadBlocks::take_files()) {
         const auto error =
             with_hint_for(folder, ledger_damaged(path + " has an unreadable block", hints::salvage(folder)).value());
@@ -207,18 +207,18 @@ void audit_bad_blocks(const std::filesystem::path& folder, AuditReport& report) 
     }
 }
 
-void audit_word_indexes(const LedgerView& view, AuditScope scope, const Progress& progress, AuditReport& report) {
+void verify_word_indexes(const LedgerView& view, VerifyScope scope, const Progress& progress, VerifyReport& report) {
     // Ignore indexes that this user cannot list or read, because the user's searches ignore them too.
     const auto files = list_word_indexes(view.files, view.folders).value_or(std::vector<std::uint64_t>{});
     FolderReader reader{view.folders.path};
     for (std::size_t done = 0; const auto file : files) {
         progress("checking word indexes", done++, files.size());
-        if (!reader.refresh() || (scope == AuditScope::checksums && read_word_index(reader, file))) continue;
+        if (!reader.refresh() || (scope == VerifyScope::checksums && read_word_index(reader, file))) continue;
         if (has_wrong_word_index(reader, file)) report.add({.kind = FindingKind::word_index, .file = file});
     }
 }
 
-Result<void> explain_findings(const LedgerView& view, const OutputReader& output, AuditReport& report) {
+Result<void> explain_findings(const LedgerView& view, const OutputReader& output, VerifyReport& report) {
     using enum FindingKind;
     const bool needs_source = report.has(changed, lost, unchecked, index_lost);
     for (auto& finding : report.findings) {
@@ -229,7 +229,7 @@ Result<void> explain_findings(const LedgerView& view, const OutputReader& output
     // Reopen the output, because the file that we opened as output.txt may since have been rotated and deleted along
     // with its index.
     const auto now = ANEL_TRY(OutputReader::open(view.files, view.folders));
-    std::erase_if(report.findings, [&](const AuditFinding& finding) {
+    std::erase_if(report.findings, [&](const VerifyFinding& finding) {
         const bool needs_index =
             finding.kind == index_differs || finding.kind == index_lost || finding.kind == unchecked;
         return needs_index && now && now->is_removed(OutputFile{.number = finding.file}).value_or(false);

@@ -1,5 +1,5 @@
-// The audit steps that do not need the journal: checking that the output files exist and that old text matches its
-// checksums.
+// The verification steps that do not need the journal: checking that the output files exist and that old text matches
+// its checksums.
 #pragma once
 
 #include "ring/services/inspect/audit.hpp"
@@ -11,27 +11,27 @@ namespace anel {
 
 /// Checks that the output files form an unbroken sequence. The oldest may be missing. Skips files that end before
 /// `from`.
-[[nodiscard]] Result<void> audit_manifest(const Folders& folders, const OutputReader& output, const TextEnd& from,
-                                          AuditReport& report);
+[[nodiscard]] Result<void> verify_manifest(const Folders& folders, const OutputReader& output, const TextEnd& from,
+                                           VerifyReport& report);
 
 /// Checks the text and index between `from` and the start of the journal, skipping deleted files.
-[[nodiscard]] Result<void> audit_older_text(const LedgerView& view, const OutputReader& output,
-                                            const std::optional<CheckpointMark>& mark, const TextEnd& from,
-                                            const TextEnd& journal_begin, const Progress& progress,
-                                            AuditReport& report);
+[[nodiscard]] Result<void> verify_older_text(const LedgerView& view, const OutputReader& output,
+                                             const std::optional<CheckpointMark>& mark, const TextEnd& from,
+                                             const TextEnd& journal_begin, const Progress& progress,
+                                             VerifyReport& report);
 
 /// Mentions any text that recovery has removed from the output, unless the report already does.
-void audit_discarded_text(FileSystem& files, const Folders& folders, AuditReport& report);
+void report_discarded_text(FileSystem& files, const Folders& folders, VerifyReport& report);
 
-/// Reports the files in which the audit has met a bad block. That is a fault even if the block held only zeros, because
-/// nodes do not read around it.
-void audit_bad_blocks(const std::filesystem::path& folder, AuditReport& report);
+/// Reports the files in which verification has found a bad block. That is a fault even if the block held only zeros,
+/// because nodes do not read around it.
+void report_bad_blocks(const std::filesystem::path& folder, VerifyReport& report);
 
 /// Compares each word index with the messages in its archive. Missing indexes are not reported.
-void audit_word_indexes(const LedgerView& view, AuditScope scope, const Progress& progress, AuditReport& report);
+void verify_word_indexes(const LedgerView& view, VerifyScope scope, const Progress& progress, VerifyReport& report);
 
 /// Fills in the description and hint for each finding about an output file or index. Drops findings about indexes that
 /// retention has deleted.
-[[nodiscard]] Result<void> explain_findings(const LedgerView& view, const OutputReader& output, AuditReport& report);
+[[nodiscard]] Result<void> explain_findings(const LedgerView& view, const OutputReader& output, VerifyReport& report);
 
 }  // namespace anel

@@ -8,7 +8,7 @@
 
 namespace anel {
 
-void AuditReport::add(AuditFinding finding) {
+void VerifyReport::add(VerifyFinding finding) {
     auto* last = findings.empty() ? nullptr : &findings.back();
     const bool can_merge = last != nullptr && finding.file != 0 && last->file == finding.file &&
                            last->kind == finding.kind && last->is_fault == finding.is_fault;
@@ -24,7 +24,7 @@ void AuditReport::add(AuditFinding finding) {
     last->last_round = std::max(last->last_round, finding.last_round);
 }
 
-std::vector<ByteRange> AuditReport::ranges(FindingKind kind) const {
+std::vector<ByteRange> VerifyReport::ranges(FindingKind kind) const {
     std::vector<ByteRange> all;
     for (const auto& finding : findings) {
         if (finding.kind == kind) all.push_back(finding.bytes);
@@ -41,14 +41,14 @@ std::string_view name_of(FindingKind kind) {
     return names[static_cast<std::size_t>(kind)];
 }
 
-std::vector<std::string> describe(const AuditReport& report) {
+std::vector<std::string> describe(const VerifyReport& report) {
     constexpr std::size_t faults_max = 20;
     std::vector<std::string> lines;
     const auto add_line = [&lines](std::string line) { lines.push_back(std::move(line)); };
     if (report.difference) {
         for (const auto& finding : report.findings) {
             if (!finding.is_fault || finding.line() == *report.difference) continue;
-            // Always show the error that stopped the audit, even though it comes last.
+            // Always show the error that stopped the verification, even though it comes last.
             if (lines.size() < faults_max || finding.kind == FindingKind::damaged) add_line(finding.line());
             else if (lines.size() == faults_max) add_line("... and more (use --json to list all)");
         }

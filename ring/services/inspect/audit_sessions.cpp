@@ -36,8 +36,8 @@ std::optional<std::string> fault_of(const SessionChange& change, const SessionEn
 
 }  // namespace
 
-std::optional<std::string> SessionAudit::take(Round round, Sequence first, std::uint64_t count,
-                                              const std::vector<SessionChange>& changes) {
+std::optional<std::string> SessionVerifier::take(Round round, Sequence first, std::uint64_t count,
+                                                 const std::vector<SessionChange>& changes) {
     const Sequence last{first.value + count - 1};
     std::uint64_t written = 0;
     bool all_known = true;
@@ -65,7 +65,7 @@ std::optional<std::string> SessionAudit::take(Round round, Sequence first, std::
     return std::nullopt;
 }
 
-std::optional<std::string> SessionAudit::compare(const Snapshot& snapshot) {
+std::optional<std::string> SessionVerifier::compare(const Snapshot& snapshot) {
     std::map<std::string_view, const SessionEntry*> theirs;
     for (const auto& [client, session] : snapshot.sessions) {
         theirs.emplace(client, &session);

@@ -1,4 +1,4 @@
-// Audits the sessions. Each client's messages must appear once and in order, and the per-client counts must add up to
+// Verifies the sessions. Each client's messages must appear once and in order, and the per-client counts must add up to
 // each round's message count.
 #pragma once
 
@@ -9,10 +9,10 @@
 
 namespace anel {
 
-class SessionAudit {
+class SessionVerifier {
 public:
-    /// @param complete  true if the journal starts at round 1, so that the audit sees every session from its start
-    explicit SessionAudit(bool complete) : complete_{complete} {}
+    /// @param complete  true if the journal starts at round 1, so that the verifier sees every session from its start
+    explicit SessionVerifier(bool complete) : complete_{complete} {}
 
     /// Applies the next round's session changes. Returns a description of any inconsistency.
     [[nodiscard]] std::optional<std::string> take(Round round, Sequence first, std::uint64_t count,

@@ -29,7 +29,7 @@ struct Plan {
 };
 
 /// Returns null if nothing has happened to the output.
-const char* accident_of(const AuditReport& report) {
+const char* accident_of(const VerifyReport& report) {
     if (report.has(ledger_copied)) return "the folder was copied";
     if (report.has(output_missing)) return "output.txt was deleted";
     if (report.has(output_replaced)) return "output.txt was replaced by another file";
@@ -68,12 +68,13 @@ Hint manual_repair(const RepairReport& report, const std::filesystem::path& fold
 Result<std::optional<Plan>> plan_repair(const LedgerView& view, const char* otherwise) {
     auto output = ANEL_TRY(OutputReader::open(view.files, view.folders));
     auto nothing = ANEL_TRY(OutputReader::open_without_newest(view.files, view.folders));
-    const RepairReport found{ANEL_TRY(audit(view, output ? *output : nothing, AuditScope::checksums))};
+    const RepairReport found{ANEL_TRY(verify_ledger(view, output ? *output : nothing, VerifyScope::checksums))};
     const auto* accident = accident_of(found);
     if (accident == nullptr && !found.failure) return std::nullopt;
     ANEL_TRY(check_not_closed(view.folders));
-    // The audit gives up on a file whose text has all moved, so ask whether the journal can do without that file.
-    const auto report = found.failure ? RepairReport{ANEL_TRY(audit(view, nothing, AuditScope::checksums))} : found;
+    // The verifier gives up on a file whose text has all moved, so ask whether the journal can do without that file.
+    const auto report =
+        found.failure ? RepairReport{ANEL_TRY(verify_ledger(view, nothing, VerifyScope::checksums))} : found;
     if (accident == nullptr || report.failure) return tl::unexpected{*found.failure};
     if (const auto* objection = ANEL_TRY(manual_repair_reason(view, report));
         objection != nullptr || otherwise != nullptr) {

@@ -195,7 +195,7 @@ std::string describe_rotated(const Manifest& manifest, std::uint64_t number) {
     return fmt::format("{} ({})", rotated_name(number), first <= last ? sequences_text(first, last) : "no messages");
 }
 
-Result<void> audit_contents(const LedgerView& view, const OutputReader& output, AuditReport& report) {
+Result<void> verify_contents(const LedgerView& view, const OutputReader& output, VerifyReport& report) {
     const auto add = [&](std::string text) { report.add({.kind = FindingKind::incomplete, .text = std::move(text)}); };
     const auto read = read_contents(view.files, view.folders);
     if (!read && read.error().code != ErrorCode::ledger_damaged) return tl::unexpected{read.error()};
@@ -228,7 +228,7 @@ Result<void> audit_contents(const LedgerView& view, const OutputReader& output, 
     return {};
 }
 
-Result<void> check_restorable(const AuditReport& report) {
+Result<void> check_restorable(const VerifyReport& report) {
     constexpr std::size_t shown_max = 5;
     if (!report.is_backup) return {};
     std::vector<std::string> faults;

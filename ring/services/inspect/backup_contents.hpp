@@ -54,7 +54,7 @@ inline constexpr std::string_view readers_prefix = "readers/";
 
 /// Adds an `incomplete` finding for each listed item that is missing, except files deleted by `anel prune`.
 /// @param report  must already contain the journal's last round
-[[nodiscard]] Result<void> audit_contents(const LedgerView& view, const OutputReader& output, AuditReport& report);
+[[nodiscard]] Result<void> verify_contents(const LedgerView& view, const OutputReader& output, VerifyReport& report);
 
 /// Corrects the side files that an adoption has copied from `backup` to `copy`, wherever they differ from the list. It
 /// leaves out such keys and settings without opening the ring, and rewinds such cursors. If the list itself is damaged,
@@ -70,6 +70,6 @@ inline constexpr const char* accept_loss_hint =
     "replace the bad files and try again, or restore without them with --accept-loss";
 /// Fails with `modified_externally`, listing the first few faults, if restoring this backup would lose data. Always
 /// succeeds for a folder that is not a backup.
-[[nodiscard]] Result<void> check_restorable(const AuditReport& report);
+[[nodiscard]] Result<void> check_restorable(const VerifyReport& report);
 
 }  // namespace anel

@@ -29,7 +29,7 @@
 namespace anel {
 namespace {
 
-/// Acts on the findings of an audit. No node may be running.
+/// Acts on the findings of verify_ledger(). No node may be running.
 class Repairer {
 public:
     Repairer(const LedgerView& view, OutputWriter& output, RepairReport& report)
@@ -68,7 +68,7 @@ public:
         auto end = ANEL_TRY(salvage != nullptr ? write_salvaged(*salvage) : write_journal());
         end.unnumbered_bytes = ANEL_TRY(end_output());
         report_.old_ledger = ANEL_TRY(replace_ledger(view_, output_, end, id));
-        audit_discarded_text(view_.files, view_.folders, report_);
+        report_discarded_text(view_.files, view_.folders, report_);
         return {};
     }
 
@@ -95,7 +95,7 @@ private:
         if (!report_.has(FindingKind::unreadable)) return {};
         for (const auto& file : output_.manifest()) {
             const auto name = output_.name_of(file);
-            const auto is_about_file = [&](const AuditFinding& finding) {
+            const auto is_about_file = [&](const VerifyFinding& finding) {
                 return finding.kind == FindingKind::unreadable && finding.path.filename() == name;
             };
             if (std::ranges::none_of(report_.findings, is_about_file)) continue;
@@ -209,7 +209,7 @@ Result<void> create_missing_files(FileSystem& files, const Folders& folders, con
 }
 
 Result<RepairReport> find_faults(const LedgerView& view, OutputReader& output, const RepairOptions& options) {
-    RepairReport report{ANEL_TRY(audit(view, output, AuditScope::all, options.progress))};
+    RepairReport report{ANEL_TRY(verify_ledger(view, output, VerifyScope::all, options.progress))};
     if (report.failure) return tl::unexpected{*report.failure};
     if (options.mode == RepairMode::adopt && !options.accept_loss) ANEL_TRY(check_restorable(report));
     const bool is_moved = ANEL_TRY(has_marker(view.folders, Marker::moved));
@@ -283,7 +283,7 @@ Result<RepairReport> adopt_without_ledger(FileSystem& files, Folders& folders, c
     ledger.settings = options.settings;
     ledger.adopt = true;
     if (!options.dry_run) ANEL_TRY(FileLedger::make(files, folders, ledger));
-    RepairReport report{AuditReport{}};
+    RepairReport report{VerifyReport{}};
     report.add({.kind = FindingKind::unchecked, .bytes = {0, size}});
     report.exact_from = report.output_bytes = size;
     report.adopted = true;

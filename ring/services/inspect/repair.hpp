@@ -36,9 +36,9 @@ struct RepairOptions {
     std::optional<BootId> boot;   ///< overrides the machine's boot id
 };
 
-/// What the audit found before the repair, and what was done about it.
-struct RepairReport : AuditReport {
-    explicit RepairReport(AuditReport found) : AuditReport{std::move(found)} {}
+/// What verification found before the repair, and what was done about it.
+struct RepairReport : VerifyReport {
+    explicit RepairReport(VerifyReport found) : VerifyReport{std::move(found)} {}
 
     std::vector<std::string> archives_put_aside;  ///< the new names of damaged archives that were unpacked
     std::vector<std::string> saved_text;          ///< the paths of the copies of text that was overwritten

@@ -11,7 +11,7 @@ namespace anel {
 namespace {
 
 /// Describes a finding and how the repair handles it.
-std::string line_of(const AuditFinding& finding, const RepairReport& report, const RepairOptions& options) {
+std::string line_of(const VerifyFinding& finding, const RepairReport& report, const RepairOptions& options) {
     const bool adopts = options.mode == RepairMode::adopt;
     const bool wrote = !options.dry_run && (adopts || report.may_rewrite());
     const auto* from_journal = wrote ? "rewritten from the journal" : "recoverable from the journal";

@@ -40,14 +40,14 @@ public:
     Result<void> run() {
         report_.is_backup = ANEL_TRY(has_marker(view_.folders, Marker::backup));
         if (!output_.has_newest()) report_.add({.kind = FindingKind::output_missing, .text = "no output.txt"});
-        ANEL_TRY(audit_manifest(view_.folders, output_, {}, report_));
+        ANEL_TRY(verify_manifest(view_.folders, output_, {}, report_));
         total_bytes_ = ANEL_TRY(output_.size());
         for (const auto& file : output_.manifest()) {
             if (!ANEL_TRY(output_.is_removed(file))) ANEL_TRY(check_file(file));
         }
         ANEL_TRY(check_end());
-        if (report_.is_backup) ANEL_TRY(audit_contents(view_, output_, report_));
-        audit_bad_blocks(view_.folders.path, report_);
+        if (report_.is_backup) ANEL_TRY(verify_contents(view_, output_, report_));
+        report_bad_blocks(view_.folders.path, report_);
         return explain_findings(view_, output_, report_);
     }
 
@@ -205,7 +205,7 @@ private:
     const OutputReader& output_;
     Salvage& salvage_;
     const Progress& progress_;
-    AuditReport& report_ = salvage_.report;
+    VerifyReport& report_ = salvage_.report;
     LedgerEnd& end_ = salvage_.end;
     std::map<Round, SurvivingRecord>& records_ = salvage_.journal.records;
     std::optional<IndexEntry> backed_up_ = read_backup_end(view_.files, view_.folders);

@@ -17,7 +17,7 @@ struct Salvage {
     SurvivingJournal journal;  ///< has only the records that are kept, and the format that was found in the text
     Manifest manifest;
     LedgerEnd end;
-    AuditReport report;  ///< starts with the damage, followed by everything that could not be verified
+    VerifyReport report;  ///< starts with the damage, followed by everything that could not be verified
 };
 
 /// Changes nothing. Fails only with `io_failed`.

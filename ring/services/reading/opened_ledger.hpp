@@ -1,4 +1,4 @@
-// A ledger opened read-only for readers, audits and backups. The ring may be running.
+// A ledger opened read-only for readers, verification and backups. The ring may be running.
 #pragma once
 
 #include "ring/ledger/journal/untrimmed_journal.hpp"

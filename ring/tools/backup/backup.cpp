@@ -76,7 +76,7 @@ Result<void> fill_empty_folders(FileSystem& files, const Folders& copy) {
     return {};
 }
 
-Result<BackupReport> report_on(const LedgerSnapshot& snapshot, const LedgerView& from, AuditReport check) {
+Result<BackupReport> report_on(const LedgerSnapshot& snapshot, const LedgerView& from, VerifyReport check) {
     if (check.failure) return tl::unexpected{*check.failure};
     const PermissionsFor reading{from.folders.path};
     const bool is_of_replica = ANEL_TRY(may_be_of_replica(from.files, from.folders));
@@ -111,10 +111,10 @@ Result<OpenedLedger> open_source(FileSystem& files, const std::filesystem::path&
 
 Result<void> check_source_contents(const LedgerSnapshot& snapshot, const LedgerView& from, const OutputReader& output) {
     const PermissionsFor reading{from.folders.path};
-    AuditReport source;
+    VerifyReport source;
     source.last_round = snapshot.end.round;
     source.last_sequence = snapshot.end.sequence;
-    ANEL_TRY(audit_contents(from, output, source));
+    ANEL_TRY(verify_contents(from, output, source));
     if (source.findings.empty()) return {};
     return modified_externally(source.findings.front().text, "restore an intact copy of the file");
 }
@@ -141,7 +141,7 @@ Result<BackupReport> copy_snapshot(const LedgerSnapshot& snapshot, const LedgerV
     ANEL_TRY(complete_output(files, snapshot, to));
     ANEL_TRY(copy_rest(snapshot, from, to));
     const PermissionsFor checking{target};
-    return report_on(snapshot, from, ANEL_TRY(audit(target, AuditScope::all_of_any_copy, progress)));
+    return report_on(snapshot, from, ANEL_TRY(verify_ledger(target, VerifyScope::all_of_any_copy, progress)));
 }
 
 BackupContents contents_for(const BackupReport& report) {

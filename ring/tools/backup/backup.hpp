@@ -12,7 +12,7 @@ struct BackupReport {
     Sequence last_sequence;
     std::uint64_t output_bytes = 0;
     bool is_of_replica = false;              ///< the source is a replica, or a backup of one
-    AuditReport check;                       ///< the audit of the backup; after an update, it covers only the new part
+    VerifyReport check;                      ///< the backup's verification; covers only the new part after an update
     std::optional<Sequence> updated_from{};  ///< the last message before the update; unset for a new backup
     std::vector<std::string> replaced{};     ///< missing or damaged files that the update copied again
     std::vector<std::string> damage{};       ///< problems with old files that could not be repaired from the source
@@ -23,7 +23,7 @@ struct BackupReport {
     [[nodiscard]] bool is_intact() const { return check.has_all_text(); }
 };
 
-/// Returns the `modified_externally` error to report when a copy of `folder` fails its audit.
+/// Returns the `modified_externally` error to report when a copy of `folder` fails verification.
 [[nodiscard]] tl::unexpected<Error> damaged_copy_error(const std::filesystem::path& folder);
 
 /// Copies all decided rounds into `target`, which must be new or empty. If this is interrupted, call it again.

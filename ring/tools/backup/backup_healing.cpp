@@ -49,7 +49,7 @@ public:
         if (listed && *listed) contents_ = **listed;
         healed_.series = contents_.series;
         verifies = verifies || !listed || !ANEL_TRY(is_named(folders_.anel.get(), verified_marker));
-        const auto faults = verifies ? ANEL_TRY(audit_old_text()) : std::vector<AuditFinding>{};
+        const auto faults = verifies ? ANEL_TRY(verify_old_text()) : std::vector<VerifyFinding>{};
         // Force a full check on every update until the faults are fixed.
         if (!faults.empty()) files_.unlink(folders_.anel.get(), verified_marker);
         for (const auto& fault : faults) suspects_.insert(fault.file);
@@ -63,18 +63,18 @@ public:
             if (file == manifest_.back() || (is_expected && !ANEL_TRY(old_.output().is_expired(file.number))))
                 ANEL_TRY(check(file));
         }
-        const auto remaining = faults.empty() ? faults : ANEL_TRY(audit_old_text());
+        const auto remaining = faults.empty() ? faults : ANEL_TRY(verify_old_text());
         healed_.is_verified = healed_.is_verified && remaining.empty();
         if (!remaining.empty() && healed_.damage.empty()) healed_.damage.push_back(remaining.front().text);
         return healed_;
     }
 
 private:
-    /// Audits the backup's existing text. The result omits missing files, which the size check detects, and problems
+    /// Verifies the backup's existing text. The result omits missing files, which the size check detects, and problems
     /// with files that the update replaces anyway.
-    Result<std::vector<AuditFinding>> audit_old_text() {
-        auto report = ANEL_TRY(audit(folders_.path, AuditScope::all_of_any_copy, progress_));
-        std::erase_if(report.findings, [](const AuditFinding& finding) {
+    Result<std::vector<VerifyFinding>> verify_old_text() {
+        auto report = ANEL_TRY(verify_ledger(folders_.path, VerifyScope::all_of_any_copy, progress_));
+        std::erase_if(report.findings, [](const VerifyFinding& finding) {
             return !finding.is_fault || finding.kind == FindingKind::incomplete ||
                    finding.kind == FindingKind::file_missing;
         });

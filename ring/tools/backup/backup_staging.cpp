@@ -38,8 +38,8 @@ public:
     }
 
     /// Writes the text before the records, because appended records immediately become part of the old backup.
-    Result<AuditReport> run() {
-        // Stage new output files next to the staged ledger, so that the audit finds them under their usual names.
+    Result<VerifyReport> run() {
+        // Stage new output files next to the staged ledger, so that the verifier finds them under their usual names.
         if (is_rotated()) to_.data = ANEL_TRY(open_existing(files_, to_.anel.get(), ".", O_RDONLY | O_DIRECTORY));
         checked_from_ = ANEL_TRY(old_journal_begin());
         ANEL_TRY(write_manifest(files_, to_.anel.get(), manifest_));
@@ -86,7 +86,7 @@ private:
             progress_("copying", at - begin, end - begin);
             return with_permissions_for(from_.folders.path, [&] { return read(into, at); });
         };
-        // If the source ends early, the journal will supply the rest, or the audit will report it missing.
+        // If the source ends early, the journal will supply the rest, or the verifier will report it missing.
         ANEL_TRY(for_each_chunk(read_source, {begin, end}, [&](BytesView chunk, std::uint64_t at) {
             return write_all(files_, file.get(), {chunk}, at, "backup.write", name);
         }));
@@ -125,7 +125,7 @@ private:
             const auto& file = manifest_.with_round(first);
             Round last = indexed;
             if (file != manifest_.back()) last = std::min(last, Round{manifest_.after(file.number).base_round});
-            ANEL_TRY(copy_entries(file, first, last));  // the audit reports missing entries
+            ANEL_TRY(copy_entries(file, first, last));  // the verifier reports missing entries
             first = last.next();
         }
         return {};
@@ -227,12 +227,12 @@ private:
         return {};
     }
 
-    Result<AuditReport> check() {
+    Result<VerifyReport> check() {
         const auto ledger = ANEL_TRY(LedgerFile::open(files_, to_, false));
         auto output = ANEL_TRY(OutputReader::open(files_, to_));
         if (!ledger || !output) return modified_externally("the staged files were deleted during the update");
-        return audit({files_, to_, *ledger, from_.boot}, *output, AuditScope::all_of_any_copy, progress_,
-                     checked_from_);
+        return verify_ledger({files_, to_, *ledger, from_.boot}, *output, VerifyScope::all_of_any_copy, progress_,
+                             checked_from_);
     }
 
     FileSystem& files_;

@@ -18,7 +18,7 @@ namespace anel {
 [[nodiscard]] Result<void> check_source_contents(const LedgerSnapshot& snapshot, const LedgerView& from,
                                                  const OutputReader& output);
 
-/// Copies the snapshot into an empty folder, and audits the result.
+/// Copies the snapshot into an empty folder, and verifies the result.
 [[nodiscard]] Result<BackupReport> copy_snapshot(const LedgerSnapshot& snapshot, const LedgerView& from,
                                                  OutputReader& output, const std::filesystem::path& target,
                                                  const Progress& progress);
@@ -70,13 +70,14 @@ struct Healed {
 [[nodiscard]] Result<std::optional<BackupReport>> renew_if_unchanged(const LedgerSnapshot& snapshot,
                                                                      const LedgerView& from, const DurableRounds& old);
 
-/// Builds the next version of a backup in its staging folder and audits the new data, without committing.
+/// Builds the next version of a backup in its staging folder and verifies the new data, without committing.
 /// @param old  the backup's rounds, which must be a prefix of the snapshot's history
 [[nodiscard]] Result<BackupReport> stage_update(const LedgerSnapshot& snapshot, const LedgerView& from,
                                                 OutputReader& output, DurableRounds& old, const Progress& progress);
 
-/// Builds the report, or returns the error that stopped the audit.
-[[nodiscard]] Result<BackupReport> report_on(const LedgerSnapshot& snapshot, const LedgerView& from, AuditReport check);
+/// Builds the report, or returns the error that stopped the verification.
+[[nodiscard]] Result<BackupReport> report_on(const LedgerSnapshot& snapshot, const LedgerView& from,
+                                             VerifyReport check);
 
 /// Adds a placeholder to each empty folder in `.anel`, because S3, git and zip drop empty folders. If an empty
 /// `clients` folder were lost, for example, the restored ring would accept any client.

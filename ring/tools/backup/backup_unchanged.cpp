@@ -87,7 +87,7 @@ Result<std::optional<BackupReport>> renew_if_unchanged(const LedgerSnapshot& sna
         !is_as_private(from.folders, backup.folders) || !has_all_files(from.folders, backup, *contents)) {
         return std::nullopt;
     }
-    auto check = ANEL_TRY(audit(backup.folders.path, AuditScope::journal));
+    auto check = ANEL_TRY(verify_ledger(backup.folders.path, VerifyScope::journal));
     if (check.difference || check.last_round != snapshot.end.round) return std::nullopt;
     if (!ANEL_TRY(renew_times(from, backup.folders))) return std::nullopt;
     auto report = ANEL_TRY(report_on(snapshot, from, std::move(check)));

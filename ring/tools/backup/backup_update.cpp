@@ -46,10 +46,10 @@ Result<Original> hold_original(FileSystem& files, const fs::path& folder) {
     return original;
 }
 
-/// Fails if the audit found any fault in the new data. This check is strict because later updates normally do not
+/// Fails if verification found any fault in the new data. This check is strict because later updates normally do not
 /// reread that data.
 Result<void> check_intact(const BackupReport& report, const fs::path& folder, const fs::path& target) {
-    const auto fault = std::ranges::find_if(report.check.findings, &AuditFinding::is_fault);
+    const auto fault = std::ranges::find_if(report.check.findings, &VerifyFinding::is_fault);
     if (fault == report.check.findings.end() && report.check.last_round == report.last_round) return {};
     return modified_externally(
         fmt::format("nothing was backed up, because the copy would be damaged: {}",

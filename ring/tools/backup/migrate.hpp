@@ -24,7 +24,7 @@ struct MigrationReport {
 /// targets.
 ///
 /// Fails before copying with `folder_unusable` if a node is running, the folder is moved or unfinished, or a
-/// target is not empty. Fails with `modified_externally` if a copy does not pass its audit.
+/// target is not empty. Fails with `modified_externally` if a copy does not pass verification.
 /// @param targets  must not be empty
 [[nodiscard]] Result<MigrationReport> migrate(const std::filesystem::path& folder,
                                               const std::vector<std::filesystem::path>& targets,

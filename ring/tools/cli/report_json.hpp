@@ -10,7 +10,7 @@
 
 namespace anel::command {
 
-inline nlohmann::json json_of(const std::vector<AuditFinding>& findings) {
+inline nlohmann::json json_of(const std::vector<VerifyFinding>& findings) {
     auto all = nlohmann::json::array();
     for (const auto& finding : findings) {
         nlohmann::json one{{"kind", name_of(finding.kind)}, {"fault", finding.is_fault}, {"text", finding.line()}};

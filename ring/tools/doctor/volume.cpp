@@ -123,7 +123,7 @@ Finding ledger_in(const std::string& folder, FileSystem& files, const Settings& 
         }
         return failed(checked.error());
     }
-    const auto report = audit(opened->view(files), opened->output, AuditScope::journal);
+    const auto report = verify_ledger(opened->view(files), opened->output, VerifyScope::journal);
     if (!report) return failed(report.error());
     for (const auto& finding : report->findings) {
         // Writes lost from the page cache are recovered automatically when the next epoch starts.

@@ -18,15 +18,15 @@ Result<void> heal_text(const Healing& healing, const OutputFile& file) {
     if (file != output.newest() && healing.mark.segment.value >= output.manifest().after(file.number).segment)
         return heal_rotated(healing, file);
     if (ANEL_TRY(output.is_removed(file)) || output.archive_of(file)) return {};
-    // The audit fails if this is the wrong file, or if its text has shifted. It must not be overwritten then.
-    if (const auto report = ANEL_TRY(audit(healing.view.folders.path, AuditScope::journal)); report.failure)
+    // Verification fails if this is the wrong file, or if its text has shifted. It must not be overwritten then.
+    if (const auto report = ANEL_TRY(verify_ledger(healing.view.folders.path, VerifyScope::journal)); report.failure)
         return tl::unexpected{*report.failure};
     return heal_in_place(healing, file);
 }
 
 Result<void> delete_wrong_word_indexes(const Healing& healing) {
-    AuditReport found;
-    audit_word_indexes(healing.view, AuditScope::checksums, healing.options.progress, found);
+    VerifyReport found;
+    verify_word_indexes(healing.view, VerifyScope::checksums, healing.options.progress, found);
     for (const auto& finding : found.findings) {
         if (!healing.options.dry_run)
             ANEL_TRY(remove_word_index(healing.view.files, healing.view.folders, finding.file));

@@ -44,7 +44,7 @@ void print_reservations(const RestoreReport& report, const RestoreFlags& flags) 
         fmt::print("left out: {}, with the messages before sequence {}. Keep {}, which still has them\n",
                    plural(report.files_left_out, "old file"), report.first_sequence.value, flags.backup);
     }
-    if (std::ranges::any_of(report.findings, [](const AuditFinding& finding) {
+    if (std::ranges::any_of(report.findings, [](const VerifyFinding& finding) {
             return finding.kind == FindingKind::incomplete && finding.text.starts_with(".anel/");
         })) {
         fmt::print(
@@ -70,7 +70,7 @@ int run(const RestoreFlags& flags) {
                            .copied = [&] { static_cast<void>(chown_root_files(flags.folder)); }});
     progress.clear();
     if (!report) return fail("restore", report.error());
-    std::erase_if(report->findings, std::not_fn(&AuditFinding::is_fault));
+    std::erase_if(report->findings, std::not_fn(&VerifyFinding::is_fault));
     if (flags.json) {
         print_json({{"last_round", report->last_round.value},
                     {"last_sequence", report->last_sequence.value},

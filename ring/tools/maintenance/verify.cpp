@@ -33,7 +33,7 @@ struct VerifyFlags {
     bool json = false;
 };
 
-nlohmann::json report_as_json(const AuditReport& report) {
+nlohmann::json report_as_json(const VerifyReport& report) {
     return {{"clean", !report.difference},
             {"difference", json_of(report.difference)},
             {"findings", json_of(report.findings)},
@@ -60,21 +60,21 @@ nlohmann::json report_as_json(const AuditReport& report) {
 }
 
 /// Removes the repair hints. They assume accidental damage, and following them could destroy evidence of tampering.
-void drop_hints(AuditReport& report) {
+void drop_hints(VerifyReport& report) {
     for (auto& finding : report.findings) finding.hint.clear();
-    const auto fault = std::ranges::find_if(report.findings, &AuditFinding::is_fault);
+    const auto fault = std::ranges::find_if(report.findings, &VerifyFinding::is_fault);
     if (fault != report.findings.end()) report.difference = fault->line();
 }
 
 /// An auditor should not get the ring's secrets, so their absence is no fault in an audit. Returns a line for each.
-std::vector<std::string> excuse_missing_secrets(AuditReport& report) {
+std::vector<std::string> excuse_missing_secrets(VerifyReport& report) {
     std::vector<std::string> lines;
     for (auto& finding : report.findings) {
         if (!finding.is_missing_secret) continue;
         finding.is_fault = false;
         lines.push_back(finding.text + "; an audit does not need it, but a restore does");
     }
-    const auto fault = std::ranges::find_if(report.findings, &AuditFinding::is_fault);
+    const auto fault = std::ranges::find_if(report.findings, &VerifyFinding::is_fault);
     report.difference = fault != report.findings.end() ? std::optional{fault->line()} : std::nullopt;
     return lines;
 }
@@ -92,7 +92,7 @@ int verify_excerpt(const VerifyFlags& flags, const Excerpt& excerpt, const std::
     if (!report) return fail("verify", "--heads " + report.error().message(), exit_usage);
     const auto difference = report->heads.difference();
     if (flags.json) {
-        AuditReport files;
+        VerifyReport files;
         files.difference = difference;
         files.last_sequence = report->last;
         files.files = report->files;
@@ -114,9 +114,9 @@ int verify_excerpt(const VerifyFlags& flags, const Excerpt& excerpt, const std::
     return difference ? fail("verify", *difference, exit_differs) : exit_success;
 }
 
-Result<AuditReport> audit_with_settings(const std::string& folder, AuditScope scope) {
+Result<VerifyReport> verify_with_settings(const std::string& folder, VerifyScope scope) {
     BadBlocks bad_blocks;
-    auto report = ANEL_TRY(audit(folder, scope, ProgressLine{"verify"}.callback()));
+    auto report = ANEL_TRY(verify_ledger(folder, scope, ProgressLine{"verify"}.callback()));
     if (report.difference) return report;
     FileSystem files;
     auto folders = ANEL_TRY(open_folder_to_read(folder));
@@ -137,14 +137,16 @@ int verify_folder(const VerifyFlags& flags, const std::optional<signing::PublicK
     const auto excerpt = flags.folder.empty() ? Result<std::optional<Excerpt>>{} : open_excerpt(folder);
     if (!excerpt) return fail("verify", excerpt.error());
     if (*excerpt) return verify_excerpt(flags, **excerpt, key);
-    const auto scope = flags.journal ? AuditScope::journal : key ? AuditScope::all_of_any_copy : AuditScope::checksums;
-    auto report = audit_with_settings(folder, scope);
+    const auto scope = flags.journal ? VerifyScope::journal
+                       : key         ? VerifyScope::all_of_any_copy
+                                     : VerifyScope::checksums;
+    auto report = verify_with_settings(folder, scope);
     // The heads prove that a ledger existed, so a missing ledger means that all signed messages are lost.
     std::error_code ignored;
     const bool is_lost = key && !report && report.error().code == ErrorCode::folder_unusable &&
                          std::filesystem::is_directory(reachable(folder), ignored);
     if (is_lost) {
-        AuditReport lost;
+        VerifyReport lost;
         lost.add({.text = report.error().cause});
         lost.difference = report.error().cause;
         report = std::move(lost);

@@ -31,7 +31,7 @@ Result<bool> has_text_of(int data, const std::string& name, const OutputReader& 
         given.resize(own.size());
         const auto got = ANEL_TRY(archive ? archive->read(fd.get(), own, at) : read_at(fd.get(), own, at, name));
         const auto wanted = ANEL_TRY(output.read(given, file.base + at));
-        if (wanted < own.size() && name == output.name_of(file)) return true;  // the ledger audit reports the damage
+        if (wanted < own.size() && name == output.name_of(file)) return true;  // verify_ledger() reports the damage
         if (got < own.size() || wanted < own.size() || as_text(own) != as_text(given)) return false;
     }
     if (archive) return archive->is_complete(fd.get());
@@ -44,7 +44,7 @@ Result<void> check_named_file(int data, const std::string& name, const OutputRea
     if (number == 0 || number > output.newest().number || (!is_plain && name != archive_name(number))) {
         return modified_externally(fmt::format("{} is named like an output file, but is not part of the output", name));
     }
-    if (ANEL_TRY(output.is_expired(number))) return {};  // the ledger audit reports the file as unchecked
+    if (ANEL_TRY(output.is_expired(number))) return {};  // verify_ledger() reports the file as unchecked
     const auto& file = output.manifest().file(number);
     // A plain file needs no comparison if it is the file that readers use. Archives are always checked, because they
     // can contain data that readers skip.

@@ -83,7 +83,7 @@ void Operator::verify() {
     run_tool("verify", [this](Station& station) {
         const bool may_be_torn = !station.folder->is_recovered() || station.has_lost_pages;
         const Round durable = cluster_.judge.durable();
-        const auto report = audit(station.data());
+        const auto report = verify_ledger(station.data());
         kernel_.check_alive();
         if (kernel_.self().met_error) return;
         // It gives up if it is frozen again and again while the journal is trimmed, and says so.

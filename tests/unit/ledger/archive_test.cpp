@@ -72,7 +72,9 @@ struct Ledger {
         for (const char* name : {".anel", ".anel.old-1", "output.txt"}) found.erase(name);
         return found;
     }
-    [[nodiscard]] std::string difference() const { return audit(folder.path()).value().difference.value_or(""); }
+    [[nodiscard]] std::string difference() const {
+        return verify_ledger(folder.path()).value().difference.value_or("");
+    }
     void check_whole() const {
         BOOST_TEST((must_read(folder.path()) == text));
         BOOST_TEST(difference() == "");
@@ -148,7 +150,7 @@ BOOST_AUTO_TEST_CASE(any_range_of_an_archive_can_be_read_with_or_without_its_see
         }
     }
     ledger.check_whole();
-    const auto report = audit(ledger.folder.path()).value();
+    const auto report = verify_ledger(ledger.folder.path()).value();
     BOOST_TEST(report.archives == 2U);
     BOOST_TEST(report.slow_archives == 1U);
 }
@@ -376,7 +378,7 @@ BOOST_AUTO_TEST_CASE(a_backup_with_archives_can_be_used_to_run_a_ring) {
     must_append(*node, segment, make_round(8));
     must_sync(*node, segment, 8);
     BOOST_TEST(must_read(copy.path()) == ledger.text + text_of(8));
-    BOOST_TEST(!audit(copy.path()).value().difference);
+    BOOST_TEST(!verify_ledger(copy.path()).value().difference);
 }
 
 // A backup has such a file if it was compressed while the backup ran.

@@ -1,4 +1,4 @@
-// The audit detects differences between the output and the ledger, and reports their location.
+// Verification detects differences between the output and the ledger, and reports their location.
 #include <sys/wait.h>
 
 #include <boost/test/unit_test.hpp>
@@ -14,11 +14,11 @@
 using namespace anel;
 using namespace anel::test;
 
-BOOST_AUTO_TEST_SUITE(audits)
+BOOST_AUTO_TEST_SUITE(verification)
 
 namespace {
-AuditReport must_audit(const Folder& folder) {
-    auto report = audit(folder.path());
+VerifyReport must_verify(const Folder& folder) {
+    auto report = verify_ledger(folder.path());
     BOOST_REQUIRE_MESSAGE(report.has_value(), error_text(report));
     return *report;
 }
@@ -41,15 +41,15 @@ void put(const std::filesystem::path& path, std::uint64_t offset, char value) {
 }
 }  // namespace
 
-BOOST_AUTO_TEST_CASE(a_running_ledger_passes_the_audit) {
+BOOST_AUTO_TEST_CASE(a_running_ledger_passes_verification) {
     const Folder folder;
     auto ledger = must_open(options_for(folder));
-    BOOST_TEST(!must_audit(folder).difference);
+    BOOST_TEST(!must_verify(folder).difference);
     const auto grant = must_grant(*ledger, 0);
     for (std::uint64_t round = 1; round <= 3; ++round) {
         must_append(*ledger, grant.segment, make_round(round));
     }
-    const auto report = must_audit(folder);
+    const auto report = must_verify(folder);
     BOOST_TEST(!report.difference);
     BOOST_TEST(report.rounds == 3U);
     BOOST_TEST(report.messages == 3U);
@@ -65,12 +65,12 @@ BOOST_AUTO_TEST_CASE(a_decided_round_whose_text_is_not_written_yet_is_not_an_err
     must_append(*ledger, grant.segment, make_round(1));
     BOOST_REQUIRE(ledger->write_record(grant.segment, make_round(2)).has_value());
     BOOST_REQUIRE(ledger->decide(grant.segment, {2}).has_value());
-    const auto report = must_audit(folder);
+    const auto report = must_verify(folder);
     BOOST_TEST(!report.difference);
     BOOST_TEST(report.last_round_pending);
 }
 
-BOOST_AUTO_TEST_CASE(an_audit_tolerates_unwritten_text_while_a_grant_is_in_progress) {
+BOOST_AUTO_TEST_CASE(verify_tolerates_unwritten_text_while_a_grant_is_in_progress) {
     const Folder folder;
     const auto grant_until = [&](const char* fail_point) {
         return run_in_child([&] {
@@ -91,13 +91,13 @@ BOOST_AUTO_TEST_CASE(an_audit_tolerates_unwritten_text_while_a_grant_is_in_progr
     ::kill(holder, SIGCONT);
     BOOST_REQUIRE(wait_process(holder) == 0);
     BOOST_REQUIRE(grant_until("grant.linked=exit") == 77);
-    const auto interrupted = must_audit(folder);
+    const auto interrupted = must_verify(folder);
     BOOST_TEST(!interrupted.difference);
     BOOST_TEST(interrupted.last_round_pending);
     (void)must_grant(*must_open(options_for(folder)), 2);
     BOOST_TEST(folder.output() == text_of(1) + text_of(2));
     std::filesystem::resize_file(folder.path() / "output.txt", text_of(1).size());
-    BOOST_TEST(must_audit(folder).difference.has_value());
+    BOOST_TEST(must_verify(folder).difference.has_value());
 }
 
 BOOST_AUTO_TEST_CASE(a_single_changed_byte_in_the_output_is_detected) {
@@ -107,7 +107,7 @@ BOOST_AUTO_TEST_CASE(a_single_changed_byte_in_the_output_is_detected) {
     must_append(*ledger, grant.segment, make_round(1));
     must_append(*ledger, grant.segment, make_round(2));
     put(folder.path() / "output.txt", 17, '!');
-    const auto report = must_audit(folder);
+    const auto report = must_verify(folder);
     BOOST_REQUIRE(report.difference.has_value());
     BOOST_TEST(report.difference->starts_with(
         "sequence 1: byte 17 of the output differs from what round 1 wrote there: stop all "
@@ -122,11 +122,11 @@ BOOST_AUTO_TEST_CASE(the_last_round_may_be_incomplete_but_must_not_contain_wrong
     for (const auto bytes : {text_of(1).size(), text_of(1).size() / 2}) {
         std::filesystem::resize_file(output, bytes);
         put(output, 3, '\0');
-        const auto unfinished = must_audit(folder);
+        const auto unfinished = must_verify(folder);
         BOOST_TEST(!unfinished.difference);
         BOOST_TEST(unfinished.last_round_pending);
         put(output, 3, '!');
-        const auto edited = must_audit(folder);
+        const auto edited = must_verify(folder);
         BOOST_TEST(
             edited.difference.value_or("").starts_with("sequence 1: byte 3 of the output differs from what round 1"));
         BOOST_TEST(!edited.last_round_pending);
@@ -140,18 +140,18 @@ BOOST_AUTO_TEST_CASE(the_last_round_may_contain_any_bytes_after_a_power_cut) {
     auto ledger = must_open(options);
     must_append(*ledger, must_grant(*ledger, 0).segment, make_round(1));
     put(folder.path() / "output.txt", 3, '!');
-    const auto report = must_audit(folder);
+    const auto report = must_verify(folder);
     BOOST_TEST(!report.difference);
     BOOST_TEST(report.last_round_pending);
 }
 
-BOOST_AUTO_TEST_CASE(an_audit_reports_the_sequences_of_edited_text_older_than_the_journal) {
+BOOST_AUTO_TEST_CASE(verify_reports_the_sequences_of_edited_text_older_than_the_journal) {
     const Folder folder;
     auto ledger = must_open(options_for(folder));
     (void)fill_below_the_journal(*ledger);
-    BOOST_TEST(!must_audit(folder).difference);
+    BOOST_TEST(!must_verify(folder).difference);
     for (const auto offset : {10U, 700'000U, 2'200'000U}) put(folder.path() / "output.txt", offset, '!');
-    const auto report = must_audit(folder);
+    const auto report = must_verify(folder);
     BOOST_REQUIRE(report.findings.size() == 2U);
     BOOST_TEST(report.difference.value().starts_with(
         "sequences 1 to 2 cannot be read: output.txt was changed in bytes 0 to 1200164: run anel repair /"));
@@ -174,28 +174,28 @@ BOOST_AUTO_TEST_CASE(bytes_between_rounds_are_checked_even_after_the_journal_is_
     }
     const auto text = folder.output();
     BOOST_TEST(text == "adopted\n" + text_of(1) + "   \n" + text_of(2) + "   \n" + text_of(3));
-    BOOST_TEST(must_audit(folder).exact_from == text.size());
+    BOOST_TEST(must_verify(folder).exact_from == text.size());
     for (std::size_t at = 0; at < text.size(); ++at) {
         put(output, at, text[at] == '\n' ? ' ' : '\n');
-        BOOST_TEST(must_audit(folder).has(FindingKind::changed), "byte " << at);
+        BOOST_TEST(must_verify(folder).has(FindingKind::changed), "byte " << at);
         put(output, at, text[at]);
     }
-    BOOST_TEST(!must_audit(folder).difference);
+    BOOST_TEST(!must_verify(folder).difference);
 }
 
-// Regression: the appended message is mistaken for text that the ring wrote during the audit.
+// Regression: the appended message is mistaken for text that the ring wrote during verification.
 BOOST_AUTO_TEST_CASE(an_externally_appended_message_is_detected_whether_or_not_the_ring_is_running) {
     const Folder folder;
     auto ledger = must_open(options_for(folder));
     must_append(*ledger, must_grant(*ledger, 0).segment, make_round(1));
     std::ofstream{folder.path() / "output.txt", std::ios::app} << text_of(2);
-    BOOST_TEST(must_audit(folder).difference.has_value());
+    BOOST_TEST(must_verify(folder).difference.has_value());
     ledger.reset();
-    BOOST_TEST(must_audit(folder).difference.value_or("").starts_with(
+    BOOST_TEST(must_verify(folder).difference.value_or("").starts_with(
         "the output has 82 bytes after the last round, and they match no journal record"));
 }
 
-BOOST_AUTO_TEST_CASE(an_audit_tolerates_an_undecided_record_while_the_journal_is_trimmed) {
+BOOST_AUTO_TEST_CASE(verify_tolerates_an_undecided_record_while_the_journal_is_trimmed) {
     const Folder folder;
     static_cast<void>(wait_process(start_process([&] {
         auto holder = must_open(options_for(folder));
@@ -222,24 +222,24 @@ BOOST_AUTO_TEST_CASE(an_audit_tolerates_an_undecided_record_while_the_journal_is
             must_checkpoint(*ledger, round);
         }
     };
-    BOOST_TEST(must_audit(folder).difference.value_or("") == "");
+    BOOST_TEST(must_verify(folder).difference.value_or("") == "");
     BOOST_TEST((!waiting.act && !std::filesystem::exists(folder.path() / ".anel/journal/2")));
 }
 
-BOOST_AUTO_TEST_CASE(an_audit_of_only_the_journal_ignores_older_output) {
+BOOST_AUTO_TEST_CASE(verifying_only_the_journal_ignores_older_output) {
     const Folder folder;
     auto ledger = must_open(options_for(folder));
     const auto segment = fill_below_the_journal(*ledger);
     must_append(*ledger, segment, make_round(5));
     must_append(*ledger, segment, make_round(6));
     put(folder.path() / "output.txt", 1'200'000, '!');
-    auto report = audit(folder.path(), AuditScope::journal);
+    auto report = verify_ledger(folder.path(), VerifyScope::journal);
     BOOST_REQUIRE(report.has_value());
     BOOST_TEST(!report->difference);
     BOOST_TEST(report->checked_from == report->exact_from);
     BOOST_TEST(report->rounds > 0U);
     put(folder.path() / "output.txt", folder.output().size() - make_round(6).text.size() - 2, '!');
-    report = audit(folder.path(), AuditScope::journal);
+    report = verify_ledger(folder.path(), VerifyScope::journal);
     BOOST_REQUIRE(report.has_value());
     BOOST_TEST(report->difference.has_value());
 }
@@ -252,7 +252,7 @@ BOOST_AUTO_TEST_CASE(a_message_that_was_written_twice_is_detected) {
     auto twice = make_round(2);
     twice.changes = make_round(1).changes;
     must_append(*ledger, grant.segment, twice);
-    const auto report = must_audit(folder);
+    const auto report = must_verify(folder);
     BOOST_REQUIRE(report.difference.has_value());
     BOOST_TEST(report.difference->starts_with("round 2: it has 1 message, but the client sessions account for 0"));
 }
@@ -263,7 +263,7 @@ BOOST_AUTO_TEST_CASE(a_damaged_record_is_detected) {
     const auto grant = must_grant(*ledger, 0);
     must_append(*ledger, grant.segment, make_round(1));
     put(folder.path() / ".anel/journal/1", 8192 + 180, '!');
-    BOOST_TEST(must_audit(folder).difference.has_value());
+    BOOST_TEST(must_verify(folder).difference.has_value());
 }
 
 BOOST_AUTO_TEST_CASE(a_checkpoint_with_damaged_sessions_is_detected) {
@@ -272,13 +272,13 @@ BOOST_AUTO_TEST_CASE(a_checkpoint_with_damaged_sessions_is_detected) {
     (void)fill_below_the_journal(*ledger);
     const auto checkpoint = folder.path() / ".anel/checkpoint/4";
     put(checkpoint, std::filesystem::file_size(checkpoint) - 1, '!');
-    BOOST_TEST(must_audit(folder).difference.value_or("").starts_with("the newest checkpoint in "));
+    BOOST_TEST(must_verify(folder).difference.value_or("").starts_with("the newest checkpoint in "));
 }
 
-BOOST_AUTO_TEST_CASE(a_folder_without_a_ledger_cannot_be_audited) {
+BOOST_AUTO_TEST_CASE(a_folder_without_a_ledger_cannot_be_verified) {
     const Folder folder;
-    BOOST_TEST((audit(folder.path()).error().code == ErrorCode::folder_unusable));
-    BOOST_TEST((audit(folder.path() / "missing").error().code == ErrorCode::folder_unusable));
+    BOOST_TEST((verify_ledger(folder.path()).error().code == ErrorCode::folder_unusable));
+    BOOST_TEST((verify_ledger(folder.path() / "missing").error().code == ErrorCode::folder_unusable));
 }
 
 BOOST_AUTO_TEST_SUITE_END()

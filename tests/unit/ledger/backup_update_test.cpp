@@ -64,7 +64,9 @@ BackupReport must_update(const fs::path& folder, const fs::path& target) {
     return *report;
 }
 
-void check_clean(const fs::path& folder) { BOOST_REQUIRE_EQUAL(audit(folder).value().difference.value_or(""), ""); }
+void check_clean(const fs::path& folder) {
+    BOOST_REQUIRE_EQUAL(verify_ledger(folder).value().difference.value_or(""), "");
+}
 
 std::map<std::string, std::string> files_in(const fs::path& folder) {
     std::map<std::string, std::string> files;
@@ -113,7 +115,7 @@ struct Case {
         if (!is_complete && old_text.empty() && !fs::exists(folder / ".anel/backup")) return;
         const auto text = restore(folder);
         BOOST_REQUIRE((text == original.text || (!is_complete && text == old_text)));
-        BOOST_REQUIRE_EQUAL(audit(folder).value().output_bytes, text.size());
+        BOOST_REQUIRE_EQUAL(verify_ledger(folder).value().output_bytes, text.size());
         BOOST_REQUIRE(text.ends_with(content_of(folder / output_name)));
     }
 

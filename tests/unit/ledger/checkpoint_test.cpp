@@ -27,7 +27,7 @@ SegmentNumber fill(FileLedger& ledger, SegmentNumber segment, std::uint64_t from
 }
 
 void require_clean(const Folder& folder) {
-    auto report = audit(folder.path());
+    auto report = verify_ledger(folder.path());
     BOOST_REQUIRE_MESSAGE(report.has_value(), error_text(report));
     BOOST_TEST(!report->difference, report->difference.value_or(""));
 }
@@ -44,7 +44,7 @@ BOOST_AUTO_TEST_CASE(a_checkpoint_trims_the_segments_that_it_fully_covers) {
     BOOST_TEST(folder.numbers("checkpoint") == std::vector<std::uint64_t>{9});
     BOOST_TEST(folder.numbers("journal") == std::vector<std::uint64_t>{9});
     require_clean(folder);
-    auto report = audit(folder.path());
+    auto report = verify_ledger(folder.path());
     BOOST_TEST(report->exact_from == 8 * text_of(1, "a", 200'000).size());
     BOOST_TEST(report->checked_from == 0U);
     must_append(*ledger, segment, make_round(10));

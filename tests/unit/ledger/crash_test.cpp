@@ -111,7 +111,7 @@ void recover(const Folder& folder, std::uint64_t reports) {
     expected += text_of(next, "b");
     BOOST_TEST((folder.output() == expected));
     must_checkpoint(*ledger, next);
-    auto report = audit(folder.path());
+    auto report = verify_ledger(folder.path());
     BOOST_REQUIRE_MESSAGE(report.has_value(), error_text(report));
     BOOST_TEST(!report->difference, report->difference.value_or(""));
     BOOST_TEST(folder.numbers("checkpoint") == std::vector<std::uint64_t>{next});
@@ -170,7 +170,7 @@ BOOST_AUTO_TEST_CASE(the_next_node_completes_a_recovery_that_crashed_at_any_poin
                 const auto grant = must_grant(*ledger, history->tip.epoch.value);
                 must_append(*ledger, grant.segment, make_round(3));
                 BOOST_TEST(folder.output() == text_of(1) + text_of(2) + text_of(3));
-                BOOST_TEST(!audit(folder.path())->difference);
+                BOOST_TEST(!verify_ledger(folder.path())->difference);
             }
         }
     }

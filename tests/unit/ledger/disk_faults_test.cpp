@@ -237,7 +237,7 @@ void one_fault(const Fault& fault, FileCall::Kind call, anel::testing::Dice& dic
         disk.put(cut.image(outcome));
         RecoveryFixture after{disk, fixture.model, 'B'};
         recover(after, last_durable, 0);
-        reboot_and_audit(after);
+        reboot_and_verify(after);
     }
 }
 

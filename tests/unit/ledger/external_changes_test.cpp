@@ -107,8 +107,8 @@ BOOST_AUTO_TEST_CASE(a_node_refuses_to_start_on_a_folder_that_another_program_ch
             BOOST_TEST(error.message().find(deed.hint) != std::string::npos, error.message());
             BOOST_TEST(error.message().find('\n') == std::string::npos);
             BOOST_TEST((contents(folder) == before));
-            const auto audited = audit(folder.path());
-            BOOST_TEST((!audited || audited->difference));
+            const auto verified = verify_ledger(folder.path());
+            BOOST_TEST((!verified || verified->difference));
         }
     }
 }

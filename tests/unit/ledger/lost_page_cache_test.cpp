@@ -34,7 +34,7 @@ struct ThreeRounds {
         const auto grant = must_grant(*node, node->read({0})->tip.epoch.value);
         BOOST_REQUIRE(node->read({0})->tip.round.value == round - 1);
         must_append(*node, grant.segment, make_round(round, "new"));
-        BOOST_TEST(audit(folder.path())->difference.value_or("") == "");
+        BOOST_TEST(verify_ledger(folder.path())->difference.value_or("") == "");
     }
 
     const Folder folder;
@@ -68,7 +68,7 @@ BOOST_DATA_TEST_CASE_F(ThreeRounds, all_records_are_found_even_if_the_segments_c
     if (lost_text == 1) std::filesystem::resize_file(output, 5);
     if (lost_text == 2) overwrite(output, 5, std::string(text_of(1).size(), '\0'));
     BOOST_TEST(must_read(folder.path()) == text);
-    const auto report = audit(folder.path());
+    const auto report = verify_ledger(folder.path());
     BOOST_TEST(report->last_round.value == 3U);
     BOOST_TEST((!report->difference || report->awaits_recovery));
     const Folder copy;
@@ -119,7 +119,7 @@ BOOST_FIXTURE_TEST_CASE(the_text_of_a_lost_round_is_overwritten_with_spaces, Thr
     holder.reset();
     const std::string torn = "Container 0 \nMensagem: nev";
     overwrite(output, text.size(), torn);
-    const auto report = audit(folder.path());
+    const auto report = verify_ledger(folder.path());
     BOOST_TEST(report->has(FindingKind::trailing));
     BOOST_TEST(report->difference.value().find("truncate") == std::string::npos);
     continue_with(4);

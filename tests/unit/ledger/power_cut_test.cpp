@@ -180,7 +180,7 @@ private:
         BOOST_REQUIRE_EQUAL(disk_.last_durable(), fixture.model.rounds());
         const auto recovery = disk_.take_moments();
         const ExpectedLedger book_then = fixture.model;
-        reboot_and_audit(fixture);
+        reboot_and_verify(fixture);
         for (int count = 0; count < 4 && !recovery.empty(); ++count) cut_again(recovery, book_then, last_durable);
     }
     /// A power cut during the recovery or after it.
@@ -192,7 +192,7 @@ private:
         disk_.put(recovery[at].cut.image(outcome));
         RecoveryFixture fixture{disk_, model, 'E'};
         recover(fixture, std::max(last_durable, recovery[at].last_durable), 0);
-        reboot_and_audit(fixture);
+        reboot_and_verify(fixture);
         ++second_;
     }
 

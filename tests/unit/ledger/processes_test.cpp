@@ -201,7 +201,7 @@ BOOST_AUTO_TEST_CASE(the_ledger_stays_consistent_when_processes_are_killed_and_p
             ::kill(nodes[self], SIGCONT);
         }
         if (turn % 30 == 0) {
-            auto report = audit(folder.path());
+            auto report = verify_ledger(folder.path());
             if (report) {
                 BOOST_TEST(!report->difference, report->difference.value_or(""));
             }
@@ -215,7 +215,7 @@ BOOST_AUTO_TEST_CASE(the_ledger_stays_consistent_when_processes_are_killed_and_p
     auto ledger = must_open(options_for(folder));
     const auto tip = ledger->read({0})->tip;
     static_cast<void>(must_grant(*ledger, tip.epoch.value));
-    auto report = audit(folder.path());
+    auto report = verify_ledger(folder.path());
     BOOST_REQUIRE_MESSAGE(report.has_value(), error_text(report));
     BOOST_TEST(!report->difference, report->difference.value_or(""));
     BOOST_TEST(report->last_round.value >= enough_rounds);

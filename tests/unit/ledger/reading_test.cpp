@@ -329,12 +329,12 @@ BOOST_FIXTURE_TEST_CASE(edited_or_truncated_text_is_reported_with_the_affected_s
     check_error(read({.start = Sequence{13}}), ReadFault::damaged, "sequences 27 to 30 cannot be read: output.txt", 31);
 }
 
-BOOST_FIXTURE_TEST_CASE(a_damaged_index_is_reported_by_readers_and_by_the_audit, FiveFiles) {
+BOOST_FIXTURE_TEST_CASE(a_damaged_index_is_reported_by_readers_and_by_verify, FiveFiles) {
     change_byte(folder.path() / index_name(2), 56 + 9);
     BOOST_TEST(read().sequences == from_to(1, 8));
     check_error(read(), ReadFault::damaged, "sequences 9 to 10 cannot be read: .anel/index/2", 11);
     check_error(read({.search = {.since = 5000}}), ReadFault::damaged, "sequences 9 to 10", 11);
-    BOOST_TEST(audit(folder.path())->difference.value_or("").starts_with(".anel/index/2 is damaged"));
+    BOOST_TEST(verify_ledger(folder.path())->difference.value_or("").starts_with(".anel/index/2 is damaged"));
     fs::remove(folder.path() / index_name(2));
     check_error(read(), ReadFault::damaged, "sequences 7 to 12 cannot be read: .anel/index/2", 13);
 }

@@ -125,13 +125,13 @@ BOOST_AUTO_TEST_CASE(after_a_reboot_unacked_trailing_text_is_overwritten_with_sp
     BOOST_TEST(folder.output() == text_of(1) + blank);
     must_append(*ledger, grant.segment, make_round(2, "new"));
     BOOST_TEST(folder.output() == text_of(1) + blank + text_of(2, "new"));
-    auto report = audit(folder.path());
+    auto report = verify_ledger(folder.path());
     BOOST_TEST(!report->difference);
     BOOST_TEST(report->filler_lines == 1U);
     const auto explanation = "blank filler: 1 line (" + std::to_string(blank.size()) + " bytes) left by power cuts";
     BOOST_TEST(std::ranges::count(describe(*report), explanation) == 1);
     must_checkpoint(*ledger, 2);
-    report = audit(folder.path());
+    report = verify_ledger(folder.path());
     BOOST_TEST(!report->difference);
     // Who recovers again writes the same.
     ledger = must_open(on(folder, 'C'));
@@ -185,7 +185,7 @@ BOOST_AUTO_TEST_CASE(the_next_candidate_blanks_out_unacked_text_if_the_previous_
     BOOST_TEST(grant.segment.value == 3U);
     BOOST_TEST(folder.output() == text_of(1) + "       \n");
     must_append(*ledger, grant.segment, make_round(2));
-    BOOST_TEST(!audit(folder.path())->difference);
+    BOOST_TEST(!verify_ledger(folder.path())->difference);
 }
 
 // Regression: a fenced holder's valid record is counted although it comes after the segment's final count.

@@ -60,8 +60,8 @@ RepairReport must_repair(const Folder& folder, RepairMode mode = RepairMode::rew
     BOOST_REQUIRE_MESSAGE(report.has_value(), error_text(report));
     return *report;
 }
-AuditReport must_be_clean(const Folder& folder) {
-    auto report = audit(folder.path());
+VerifyReport must_be_clean(const Folder& folder) {
+    auto report = verify_ledger(folder.path());
     BOOST_REQUIRE_MESSAGE(report.has_value(), error_text(report));
     BOOST_TEST(!report->difference, report->difference.value_or(""));
     return *report;
@@ -211,7 +211,7 @@ BOOST_AUTO_TEST_CASE(a_repair_can_accept_edits_of_text_older_than_the_journal) {
     BOOST_TEST((plain.ranges(differs) == std::vector<ByteRange>{{third + 10, third + 16}}));
     BOOST_TEST((plain.ranges(changed) == std::vector<ByteRange>{{third / 3, 2 * third / 3}}));
     BOOST_TEST(plain.needs_adoption());
-    BOOST_TEST(audit(folder.path())->difference.has_value());
+    BOOST_TEST(verify_ledger(folder.path())->difference.has_value());
     const auto report = must_repair(folder, RepairMode::adopt);
     BOOST_TEST(report.ranges(differs).empty());
     BOOST_TEST(report.adopted);
@@ -219,7 +219,8 @@ BOOST_AUTO_TEST_CASE(a_repair_can_accept_edits_of_text_older_than_the_journal) {
     text.replace(700'000, 6, "edited");
     write_next_round(folder, 5, text);
     put(folder, 700'000, "again!");
-    BOOST_TEST(audit(folder.path())->difference->starts_with("output.txt was changed in bytes 600082 to 1200164"));
+    BOOST_TEST(
+        verify_ledger(folder.path())->difference->starts_with("output.txt was changed in bytes 600082 to 1200164"));
     BOOST_TEST((must_repair(folder).ranges(changed) == std::vector<ByteRange>{{third / 3, 2 * third / 3}}));
     BOOST_TEST(must_repair(folder, RepairMode::adopt).old_ledger.value() == ".anel.old-2");
     must_be_clean(folder);
@@ -305,7 +306,7 @@ BOOST_AUTO_TEST_CASE(a_repair_detects_changes_to_adopted_text_before_the_ring_ha
     static_cast<void>(must_repair(folder, RepairMode::adopt));
     must_be_clean(folder);
     put(folder, text.size() - 8, "edited");
-    BOOST_TEST(audit(folder.path())->difference.has_value());
+    BOOST_TEST(verify_ledger(folder.path())->difference.has_value());
     BOOST_TEST(!must_repair(folder).ranges(changed).empty());
     BOOST_TEST(must_repair(folder, RepairMode::adopt).adopted);
     must_be_clean(folder);
@@ -469,7 +470,7 @@ BOOST_AUTO_TEST_CASE(a_repair_continues_if_the_checksums_were_deleted) {
     must_be_clean(folder);
     write_next_round(folder, 5, long_output());
     put(folder, 20, "edited");
-    BOOST_TEST(audit(folder.path())->difference.has_value());
+    BOOST_TEST(verify_ledger(folder.path())->difference.has_value());
 }
 
 BOOST_AUTO_TEST_CASE(a_repair_reports_damage_that_nothing_can_restore) {

@@ -1,4 +1,4 @@
-// Retention and named readers on a real folder: which files are deleted, and how that affects readers, audits and
+// Retention and named readers on a real folder: which files are deleted, and how that affects readers, verification and
 // backups.
 #include <boost/test/unit_test.hpp>
 #include <fstream>
@@ -63,7 +63,7 @@ struct RetentionFixture {
         return read_from(folder.path(), {.last = Sequence{sequence}}).cursor;
     }
     void check_clean() const {
-        const auto report = audit(folder.path(), AuditScope::all, no_progress).value();
+        const auto report = verify_ledger(folder.path(), VerifyScope::all, no_progress).value();
         BOOST_TEST(!report.difference, report.difference.value_or(""));
     }
 
@@ -123,7 +123,7 @@ void check_backups(const std::function<std::function<void()>(RetentionFixture&)>
         before_open.action = {};
         BOOST_REQUIRE_MESSAGE(report, error_text(report));
         BOOST_TEST(report->is_intact());
-        const auto checked = audit(target.path()).value();
+        const auto checked = verify_ledger(target.path()).value();
         BOOST_TEST((!checked.difference && !checked.last_round_pending), checked.difference.value_or("pending"));
         const auto given = read_from(target.path());
         BOOST_REQUIRE(!given.error && !given.sequences.empty());
@@ -323,7 +323,7 @@ BOOST_FIXTURE_TEST_CASE(retention_reports_an_expired_file_that_reappears_but_doe
         const auto given = read_from(folder.path());
         BOOST_TEST(!given.error);
         BOOST_TEST(given.sequences == (Numbers{5, 6, 7, 8, 9, 10}));
-        BOOST_TEST(audit(folder.path()).value().has(FindingKind::file_expired));
+        BOOST_TEST(verify_ledger(folder.path()).value().has(FindingKind::file_expired));
         check_clean();
     }
     pruned();
@@ -343,7 +343,7 @@ BOOST_AUTO_TEST_CASE(retention_does_not_delete_a_file_of_adopted_text_that_reapp
     BOOST_TEST(prune(files, folder.path(), {nearly_nothing})->removed.size() == 1U);
     std::ofstream{folder.path() / rotated_name(1)} << "adopted\n";
     BOOST_TEST(prune(files, folder.path(), {nearly_nothing})->removed.empty());
-    BOOST_TEST(audit(folder.path())->has(FindingKind::file_expired));
+    BOOST_TEST(verify_ledger(folder.path())->has(FindingKind::file_expired));
     BOOST_TEST(read_from(folder.path()).sequences == Numbers{1});
 }
 
@@ -525,7 +525,7 @@ BOOST_FIXTURE_TEST_CASE(retention_trims_the_manifest_along_with_the_deleted_file
     BOOST_REQUIRE(write_manifest_entry(files, ledger->folders().anel.get(), fifth));
     std::ofstream{folder.path() / index_name(5)} << "late";
     BOOST_TEST(sleeper->read({10})->tip.round.value == 140U);
-    BOOST_TEST(audit(folder.path())->removed_files == 69U);
+    BOOST_TEST(verify_ledger(folder.path())->removed_files == 69U);
     check_clean();
     BOOST_TEST(read_from(folder.path(), {.start = border}).sequences == (Numbers{139, 140}));
     BOOST_TEST(read_from(folder.path(), {.start = early}).error.value().resume.value == 139U);
@@ -540,7 +540,7 @@ BOOST_FIXTURE_TEST_CASE(retention_trims_the_manifest_along_with_the_deleted_file
     BOOST_TEST(manifest_files(copy) == left);
     BOOST_TEST(read_from(copy.path()).sequences == (Numbers{141, 142}));
     std::ofstream{copy.path() / rotated_name(1)} << "put back";
-    BOOST_TEST(audit(copy.path())->has(FindingKind::file_expired));
+    BOOST_TEST(verify_ledger(copy.path())->has(FindingKind::file_expired));
     std::filesystem::remove(copy.path() / ".anel/manifest.66.first");
     BOOST_TEST((FileLedger::open(options_for(copy)).error().code == ErrorCode::ledger_damaged));
 }
@@ -613,10 +613,10 @@ BOOST_FIXTURE_TEST_CASE(a_backup_includes_decided_text_that_the_output_still_lac
     BOOST_REQUIRE(ledger->write_record(segment, make_round(11)) && ledger->decide(segment, {11}));
     const Folder target;
     BOOST_TEST(backup(folder.path(), target.path()).value().last_round.value == 11U);
-    BOOST_TEST(!audit(target.path()).value().last_round_pending);
+    BOOST_TEST(!verify_ledger(target.path()).value().last_round_pending);
 }
 
-BOOST_AUTO_TEST_CASE(an_audit_passes_if_its_newest_file_expires_while_it_runs, *boost::unit_test::label("backups")) {
+BOOST_AUTO_TEST_CASE(verify_passes_if_its_newest_file_expires_while_it_runs, *boost::unit_test::label("backups")) {
     BeforeOpen before_open;
     for (int open = 1, left = 0; left <= 0; ++open) {
         BOOST_TEST_INFO_SCOPE("before open " << open);

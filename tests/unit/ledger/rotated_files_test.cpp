@@ -101,7 +101,7 @@ BOOST_AUTO_TEST_CASE(rotated_files_are_not_written_again_by_checkpoints_and_new_
     for (int turn = 0; turn < 7; ++turn) ring.turn(true);
     BOOST_TEST(files.writes == 0);
     BOOST_TEST(rotated_in(folder).size() == 7U);
-    BOOST_TEST(!audit(folder.path())->difference);
+    BOOST_TEST(!verify_ledger(folder.path())->difference);
 }
 
 BOOST_AUTO_TEST_CASE(nodes_close_a_rotated_file_once_a_checkpoint_covers_it) {
@@ -119,7 +119,7 @@ BOOST_AUTO_TEST_CASE(deleting_a_rotated_file_frees_its_space_even_if_checkpoints
     for (const auto& file : rotated_in(folder)) fs::remove(file);
     testing::wait_until([&] { return open_files(folder) == 0; });
     ring.turn(true);
-    BOOST_TEST(!audit(folder.path())->difference);
+    BOOST_TEST(!verify_ledger(folder.path())->difference);
 }
 
 BOOST_AUTO_TEST_CASE(an_idle_node_closes_a_deleted_file_without_rewriting_any_text) {

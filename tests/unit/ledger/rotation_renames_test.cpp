@@ -210,7 +210,7 @@ bool sleeps(int calls, const std::function<Result<void>(FileLedger&, SegmentNumb
     must_append(*next, must_grant(*next, found.epoch.value).segment, make_round(meanwhile.round + 1));
     must_checkpoint(*next, meanwhile.round + 1);
     name.refresh();
-    const auto report = audit(folder.path());
+    const auto report = verify_ledger(folder.path());
     BOOST_TEST(!report->difference, report->difference.value_or(""));
     BOOST_TEST(folder.output().ends_with(text_of(meanwhile.round) + text_of(meanwhile.round + 1)));
     BOOST_TEST(name.files() == report->files + report->removed_files);
@@ -353,7 +353,7 @@ BOOST_AUTO_TEST_CASE(the_next_node_completes_a_rotation_that_crashed_at_any_poin
             must_append(*next, *further, make_round(tip.round.value + 2));
             must_checkpoint(*next, tip.round.value + 2);
             name.refresh();
-            const auto report = audit(folder.path());
+            const auto report = verify_ledger(folder.path());
             BOOST_TEST(!report->difference, report->difference.value_or(""));
             std::string expected;
             for (std::uint64_t round = 1; round <= tip.round.value + 2; ++round) {

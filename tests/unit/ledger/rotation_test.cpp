@@ -93,8 +93,8 @@ Result<RepairReport> repair_of(const Folder& folder, RepairMode mode) {
     return repair({.folder = folder.path(), .mode = mode, .dry_run = false, .files = nullptr, .boot = {}});
 }
 
-AuditReport clean_audit(const Folder& folder) {
-    const auto report = audit(folder.path());
+VerifyReport verify_clean(const Folder& folder) {
+    const auto report = verify_ledger(folder.path());
     BOOST_REQUIRE_MESSAGE(report.has_value(), error_text(report));
     BOOST_TEST(!report->difference, report->difference.value_or(""));
     return *report;
@@ -192,7 +192,7 @@ BOOST_AUTO_TEST_CASE(rotated_files_are_numbered_and_the_newest_file_keeps_the_pl
     BOOST_TEST(content_of(folder.path() / "output.000002.txt") == rounds_of(3, 4));
     BOOST_TEST(content_of(folder.path() / "output.txt") == rounds_of(5, 5));
     holder.checkpoint();
-    const auto report = clean_audit(folder);
+    const auto report = verify_clean(folder);
     BOOST_TEST(report.files == 3U);
     BOOST_TEST(report.output_bytes == rounds_of(1, 5).size());
     Holder next{rotating(folder, two_rounds())};
@@ -201,7 +201,7 @@ BOOST_AUTO_TEST_CASE(rotated_files_are_numbered_and_the_newest_file_keeps_the_pl
     BOOST_TEST(content_of(folder.path() / "output.000003.txt") == rounds_of(5, 6));
     BOOST_TEST(content_of(folder.path() / "output.txt") == rounds_of(7, 7));
     BOOST_TEST(folder.output() == rounds_of(1, 7));
-    clean_audit(folder);
+    verify_clean(folder);
 }
 
 BOOST_AUTO_TEST_CASE(rotation_is_off_by_default_and_creates_no_extra_files) {
@@ -230,7 +230,7 @@ BOOST_AUTO_TEST_CASE(rotation_continues_after_the_oldest_files_are_deleted) {
         holder.checkpoint();
     }
     Holder next{rotating(folder, {.bytes = 900'000})};
-    const auto report = clean_audit(folder);
+    const auto report = verify_clean(folder);
     BOOST_TEST(report.removed_files == 2U);
     BOOST_TEST(report.removed_bytes == rounds_of(1, 2, 700'000).size());
     BOOST_TEST(report.files == 4U);
@@ -244,7 +244,7 @@ BOOST_AUTO_TEST_CASE(an_edited_or_missing_rotated_file_is_detected) {
     }
     holder.checkpoint();
     const auto finds = [&](const std::string& what) {
-        const auto report = audit(folder.path());
+        const auto report = verify_ledger(folder.path());
         BOOST_REQUIRE(report->difference.has_value());
         BOOST_TEST(report->difference->find(what) != std::string::npos, report->difference.value_or(""));
     };
@@ -264,9 +264,9 @@ BOOST_AUTO_TEST_CASE(an_edited_or_missing_rotated_file_is_detected) {
     fs::rename(folder.path() / "output.000002.txt", folder.path() / "kept");
     finds("sequence 3 cannot be read: output.000003.txt was changed");
     put(right);
-    clean_audit(folder);
+    verify_clean(folder);
     fs::rename(folder.path() / "kept", folder.path() / "output.000002.txt");
-    clean_audit(folder);
+    verify_clean(folder);
     fs::rename(folder.path() / "output.000003.txt", folder.path() / "kept");
     finds("output.000003.txt is missing, although older and newer files exist: run anel repair " +
           folder.path().string() + " --from BACKUP");
@@ -275,7 +275,7 @@ BOOST_AUTO_TEST_CASE(an_edited_or_missing_rotated_file_is_detected) {
     finds("output.000003.txt has 700086 bytes, but the ring wrote 700082");
 }
 
-BOOST_AUTO_TEST_CASE(an_audit_sees_files_that_were_created_after_it_opened_the_output) {
+BOOST_AUTO_TEST_CASE(verify_sees_files_that_were_created_after_it_opened_the_output) {
     const Folder folder;
     Holder holder{rotating(folder, {.bytes = 900'000})};
     holder.add(700'000);
@@ -286,7 +286,7 @@ BOOST_AUTO_TEST_CASE(an_audit_sees_files_that_were_created_after_it_opened_the_o
         holder.add(700'000);
     }
     holder.checkpoint();
-    const auto report = audit(opened->view(files), opened->output);
+    const auto report = verify_ledger(opened->view(files), opened->output);
     BOOST_REQUIRE_MESSAGE(report.has_value(), error_text(report));
     BOOST_TEST(!report->difference, report->difference.value_or(""));
     BOOST_TEST(report->files == 5U);
@@ -332,7 +332,7 @@ BOOST_AUTO_TEST_CASE(a_node_tolerates_its_segment_being_trimmed_while_it_reads) 
     BOOST_TEST(history->rounds.empty());
 }
 
-BOOST_AUTO_TEST_CASE(an_audit_reports_no_error_for_a_file_that_is_renamed_while_it_runs) {
+BOOST_AUTO_TEST_CASE(verify_reports_no_error_for_a_file_that_is_renamed_while_it_runs) {
     const Folder folder;
     const int code = run_in_child([&] {
         auto ledger = must_open(options_for(folder));
@@ -353,7 +353,7 @@ BOOST_AUTO_TEST_CASE(an_audit_reports_no_error_for_a_file_that_is_renamed_while_
             must_append(*other, {2}, make_round(round));
         }
     });
-    const auto report = audit(opened->view(files), opened->output);
+    const auto report = verify_ledger(opened->view(files), opened->output);
     BOOST_TEST(files.done());
     BOOST_REQUIRE_MESSAGE(report.has_value(), error_text(report));
     BOOST_TEST(!report->difference, report->difference.value_or(""));
@@ -369,11 +369,11 @@ BOOST_AUTO_TEST_CASE(a_repair_restores_a_rotated_file_from_the_journal) {
         }
     }
     fs::resize_file(folder.path() / "output.000001.txt", 10);
-    BOOST_TEST(audit(folder.path())->difference.has_value());
+    BOOST_TEST(verify_ledger(folder.path())->difference.has_value());
     const auto report = repair_of(folder, RepairMode::rewrite);
     BOOST_REQUIRE_MESSAGE(report.has_value(), error_text(report));
     BOOST_TEST(folder.output() == rounds_of(1, 5));
-    clean_audit(folder);
+    verify_clean(folder);
 }
 
 BOOST_AUTO_TEST_CASE(a_backup_has_all_files_and_can_be_used_as_a_ledger) {
@@ -396,7 +396,7 @@ BOOST_AUTO_TEST_CASE(a_backup_has_all_files_and_can_be_used_as_a_ledger) {
     copy.add(700'000);
     copy.checkpoint();
     BOOST_TEST(target.output() == rounds_of(2, 7, 700'000));
-    BOOST_TEST(clean_audit(target).removed_files == 1U);
+    BOOST_TEST(verify_clean(target).removed_files == 1U);
 }
 
 BOOST_AUTO_TEST_SUITE_END()

@@ -56,8 +56,8 @@ struct Damaged {
     RepairReport salvage() const {
         auto report = repair(options());
         BOOST_REQUIRE_MESSAGE(report, error_text(report));
-        const auto audited = audit(folder.path());
-        BOOST_TEST(!audited.value().difference, audited->difference.value_or(""));
+        const auto verified = verify_ledger(folder.path());
+        BOOST_TEST(!verified.value().difference, verified->difference.value_or(""));
         return *report;
     }
     [[nodiscard]] Sequences readable() const {

@@ -90,7 +90,7 @@ struct SparesFixture {
     }
     void check() {
         granted().reset();  // makes all rounds durable
-        const auto report = audit(folder.path());
+        const auto report = verify_ledger(folder.path());
         BOOST_REQUIRE_MESSAGE(report.has_value(), error_text(report));
         BOOST_TEST(!report->difference, report->difference.value_or(""));
         BOOST_TEST(folder.output() == text);

@@ -161,9 +161,9 @@ class Chaos:
         findings = judge.findings() + list(self.follower.findings(data))
         if self.rotates and len(self.follower.files) < 2:
             findings.append("the output never went on in a new file")
-        audit = self.ring.anel("verify", self.ring.data)
-        if audit.returncode != 0:
-            findings.append(f"anel verify: {audit.stdout}{audit.stderr}")
+        verified = self.ring.anel("verify", self.ring.data)
+        if verified.returncode != 0:
+            findings.append(f"anel verify: {verified.stdout}{verified.stderr}")
         self.report(judge, data)
         return findings
 
