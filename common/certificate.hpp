@@ -29,8 +29,10 @@ struct Certificate {
 [[nodiscard]] bool is_key(std::string_view text);
 
 /// Parses the contents of a key file. Syntax errors include the line number.
+/// Fails with `malformed`.
 [[nodiscard]] Result<Certificate> parse_certificate(std::string_view text);
 /// Reads and parses a key file. Errors include the file name.
+/// Fails with `io_failed` if the file is unreadable, or with `malformed`.
 [[nodiscard]] Result<Certificate> read_certificate(const std::filesystem::path& file);
 /// Serializes a certificate. Metadata values must not contain quotes or newlines.
 [[nodiscard]] std::string text_of(const Certificate& certificate);
@@ -50,6 +52,7 @@ struct ClientRights {
 };
 /// Parses the `ids`, `rights` and `rate` metadata. By default, a client may both push and read, and its client id must
 /// be NAME or start with "NAME/".
+/// Fails with `malformed` if one of the values is invalid.
 /// @param name  the client's name, which is also the name of its key file
 [[nodiscard]] Result<ClientRights> rights_of(const Certificate& certificate, std::string_view name);
 

@@ -214,6 +214,7 @@ using ClientReply = std::variant<Welcome, Ack, Busy, Reject, ByeReply, TextOk, T
 
 [[nodiscard]] Bytes encode(const ClientReply& reply);
 /// Decodes a msgpack reply. Returns nullopt for an unknown kind of reply, which the client must ignore.
+/// Fails with `malformed`, or with `unsupported` for an unknown protocol version or reject code.
 [[nodiscard]] Result<std::optional<ClientReply>> decode_reply(BytesView frame);
 
 }  // namespace anel

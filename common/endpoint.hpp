@@ -22,6 +22,7 @@ struct Endpoint {
 [[nodiscard]] bool is_numeric_host(const std::string& host);
 [[nodiscard]] bool is_ipv6(const std::string& numeric_host);
 /// Resolves a host name to a numeric address, preferring IPv4. May block for several seconds.
+/// Fails with `io_failed` if the name cannot be resolved.
 [[nodiscard]] Result<std::string> resolve_host(const std::string& host);
 
 }  // namespace anel

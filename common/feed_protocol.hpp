@@ -64,11 +64,13 @@ using FeedAnswer = std::variant<Bounds, ReadBatch, CommittedCursor, ReadError, M
 [[nodiscard]] Bytes encode(const FeedRequest& request);
 [[nodiscard]] Bytes encode(const FeedAnswer& answer);
 /// Encodes the answer to `fetch`, with a row for each decoded message. If a round cannot be parsed, only the rounds
-/// before it are encoded. If the very first round cannot be parsed, returns a `damaged` error.
+/// before it are encoded. Fails with `damaged` if the very first round cannot be parsed.
 [[nodiscard]] ReadResult<Bytes> encode_rows(const ReadBatch& batch);
 /// Decodes and strictly validates a request. Never throws. The error message is meant to be sent back to the reader.
+/// Fails with `malformed`, or with `unsupported` for another protocol version.
 [[nodiscard]] Result<FeedRequest> decode_feed_request(BytesView frame);
 /// Decodes a response, and validates its structure but not its content. A batch's text points into the frame.
+/// Fails like decode_feed_request().
 [[nodiscard]] Result<FeedAnswer> decode_feed_answer(BytesView frame);
 
 }  // namespace anel

@@ -8,6 +8,7 @@ namespace anel {
 
 [[nodiscard]] Bytes encode_search(const FeedSearch& search);
 /// Reads and validates the fields that follow the cursor.
+/// Fails with `malformed`.
 /// @param has_options  the request ends with `follow` and `rows`
 [[nodiscard]] Result<FeedSearch> read_search(FieldReader& reader, const Cursor& cursor, bool has_options);
 

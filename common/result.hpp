@@ -65,6 +65,11 @@ struct Error {
 };
 
 /// Holds either a value or an Error, like std::expected.
+///
+/// A header that other folders use names the codes that each function can return: "Fails with `disk_full`", or "Fails
+/// like make_folder()". Codes that apply to a whole class or header are named once, in its comment: "All functions can
+/// fail with ...". A function's own comment adds to those, unless it says "only". Any system call that reports ENOSPC
+/// or EDQUOT can turn `io_failed` into `disk_full`, so the comments name `disk_full` only where it is to be expected.
 template <class T>
 using Result = tl::expected<T, Error>;
 

@@ -9,8 +9,9 @@
 
 namespace anel::client {
 
-/// Parses "host:port" or "[v6]:port". Returns `bad_configuration` if the address is invalid.
+/// Parses "host:port" or "[v6]:port". Fails with `bad_configuration` if the address is invalid.
 [[nodiscard]] Result<Endpoint> parse_address(const std::string& text);
+/// Fails with `bad_configuration` if an option is invalid.
 [[nodiscard]] Result<void> check(const Options& options);
 
 [[nodiscard]] inline tl::unexpected<Error> bad_option(std::string cause, Hint hint = {}) {

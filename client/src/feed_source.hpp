@@ -8,9 +8,12 @@ namespace anel::client {
 
 /// An error is only returned after every node has been tried, because one replica may have files that another has lost.
 /// The result is the first permanent error, or `unreachable` if there was none. The next call tries all nodes again.
+/// The reading functions can fail with any permanent error in ReadFault, with `unreachable`, or with `unreadable` if a
+/// response does not match the request.
 class FeedSource final : public MessageSource {
 public:
     /// Fails with `bad_configuration` if an address or the key is invalid.
+    /// Also fails with `io_failed` if the sockets cannot be created.
     /// @param feeds  "host:port" addresses
     /// @param key_file  a file created by `anel key new`
     [[nodiscard]] static Result<std::unique_ptr<FeedSource>> open(const std::vector<std::string>& feeds,

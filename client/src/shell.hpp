@@ -24,6 +24,8 @@ namespace anel::client {
 
 class Shell : public ForkGuard {
 public:
+    /// Fails with `bad_configuration` for an invalid option or key, or with `io_failed` if the system has run out of
+    /// threads or descriptors.
     /// @param claim  only set by a Producer
     [[nodiscard]] static Result<ProcessLocal<Shell>> start(Options options, const std::optional<Claim>& claim = {});
     Shell(Options options, std::optional<Key> key, const std::optional<Claim>& claim);

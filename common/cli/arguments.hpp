@@ -42,6 +42,7 @@ struct Option {
 enum class Request { run, help };
 
 /// Stores the arguments in the destinations of `options`. After "--" every argument is positional.
+/// Fails with `bad_configuration`.
 /// @return `help` if -h or --help is present, in which case nothing is stored. An error identifies the invalid
 ///     argument.
 [[nodiscard]] Result<Request> parse_arguments(std::span<const Option> options, std::span<const std::string> arguments);

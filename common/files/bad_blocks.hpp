@@ -30,6 +30,7 @@ public:
     static std::set<std::string> take_files();
 
     /// Reads up to the end of the block that contains `offset`. Returns the number of bytes, or 0 at the end of the file.
+    /// Fails with `io_failed`.
     [[nodiscard]] Result<std::size_t> read_block(int fd, std::span<std::byte> into, std::uint64_t offset);
     /// Whether the block that contains `offset` is unreadable.
     [[nodiscard]] bool is_bad(int fd, std::uint64_t offset);

@@ -2,6 +2,9 @@
 //
 // The file is written under a hidden name and synced. Then it gets its real name, and the folder is synced. We avoid
 // unnamed temporary files because btrfs does not persist them on sync.
+//
+// All functions can fail with `io_failed`. Those that create or write a file can also fail with `disk_full` or
+// `sync_failed`.
 #pragma once
 
 #include <filesystem>
@@ -15,8 +18,6 @@ namespace anel {
 ///
 /// Its hidden name is `.KIND.<random>.new`. If the process dies, the file is deleted when the next file of that kind is
 /// created in the folder. The file is locked while in use, so it is not deleted if its process is only paused.
-///
-/// Any call can fail with `disk_full`, `io_failed` or `sync_failed`.
 class NewFile {
 public:
     struct Options {
@@ -74,9 +75,11 @@ private:
                                               std::string_view text);
 
 /// Passes a range to `visit` in chunks of up to 1 MiB, each with its offset. Stops early if `read` returns no bytes.
+/// Fails only with the errors of `read` and `visit`.
 [[nodiscard]] Result<void> for_each_chunk(const ReadAt& read, const ByteRange& range,
                                           const std::function<Result<void>(Bytes&, std::uint64_t)>& visit);
 /// Copies up to `end` bytes from `read` to a file in a new folder. The start of the file is replaced with `first`.
+/// Also returns any error of `read`.
 /// @param permissions  the mode of the source file. As with cp, it is applied to the copy subject to the umask
 [[nodiscard]] Result<void> copy_bytes(FileSystem& files, const ReadAt& read, std::uint64_t end, BytesView first,
                                       int folder, const std::string& name, mode_t permissions);

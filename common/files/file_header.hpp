@@ -39,6 +39,7 @@ inline constexpr std::array<char, 8> ledger_magic{'A', 'N', 'E', 'L', 'L', 'E', 
 
 /// Reads the header at `offset` without validating it. If the file is too short, the returned `magic` is empty. Files
 /// from a newer release are exempt from this length check, because their header may be shorter.
+/// Fails with `io_failed`.
 template <class Header>
 [[nodiscard]] Result<Header> read_header(int fd, std::uint64_t offset, std::string_view what) {
     Header header;

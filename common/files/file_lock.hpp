@@ -41,6 +41,7 @@ void unlock_range(int fd, LockRange range);
 
 /// Waits for the lock on `.anel/lock` and holds it until the returned descriptor is closed. Opening that file requires
 /// write permission.
+/// Fails with `disk_full` or `io_failed`.
 /// @param anel  a descriptor of the `.anel` folder
 [[nodiscard]] Result<Descriptor> lock_out_other_writers(FileSystem& files, int anel);
 

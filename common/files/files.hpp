@@ -1,5 +1,7 @@
 // The system calls that the ledger makes, in one small class, and the helpers built on them. All of them pass
 // through the Env (env.hpp).
+//
+// All functions can fail with `io_failed`. Those that create or write a file can also fail with `disk_full`.
 #pragma once
 
 #include <sys/stat.h>
@@ -128,6 +130,7 @@ void drop_cache(int fd, std::uint64_t from = 0);
 /// Builds the `sync_failed` error for data that is missing from the disk despite a successful sync.
 [[nodiscard]] tl::unexpected<Error> not_stored(std::string_view what);
 /// Writes and syncs. If the write overwrites existing data, it is also verified with ensure_stored().
+/// Also fails with `sync_failed`.
 [[nodiscard]] Result<void> write_durably(FileSystem& files, int fd, BytesView bytes, std::uint64_t offset,
                                          std::string_view point, std::string_view what);
 
@@ -138,6 +141,7 @@ using ReadAt = std::function<Result<std::size_t>(std::span<std::byte>, std::uint
 class ReadAhead {
 public:
     /// Returns up to `bytes` bytes at `offset`. The view is valid until the next call.
+    /// Fails only with the errors of `read`.
     [[nodiscard]] Result<BytesView> get(const ReadAt& read, std::uint64_t offset, std::uint64_t bytes);
     /// Drops the buffer, because the file may have changed.
     void forget() { filled_ = 0; }
@@ -184,6 +188,7 @@ void write_in_place(int fd);
 /// Returns the status of `name` if it still refers to this inode, or nullopt if it was deleted or replaced.
 [[nodiscard]] std::optional<FileStatus> status_if_same(int folder, const char* name, std::uint64_t inode);
 
+/// Fails only with `sync_failed`.
 [[nodiscard]] Result<void> fsync_folder(FileSystem& files, int folder, std::string_view what);
 
 [[nodiscard]] Result<std::vector<std::string>> list_names(int folder, std::string_view what);

@@ -20,12 +20,16 @@ class MappedPage {
 public:
     static constexpr std::size_t bytes = 4096;
     /// Fails with `io_failed` if the page cannot be mapped. Storing to a page that is not `writable` crashes.
+    /// Fails with `ledger_damaged` if a BadBlocks is active and the page is unreadable.
     [[nodiscard]] static Result<MappedPage> map(int fd, bool writable, std::string_view what);
     [[nodiscard]] std::uint64_t load(std::size_t counter) const;
+    /// Fails with `disk_full`.
     [[nodiscard]] Result<void> store(std::size_t counter, std::uint64_t value);
     /// Compare-and-set. On a mismatch, returns false and sets `expected` to the actual value.
+    /// Fails with `disk_full`.
     [[nodiscard]] Result<bool> exchange(std::size_t counter, std::uint64_t& expected, std::uint64_t wanted);
     /// Sets the counter to the maximum of its current value and `value`.
+    /// Fails with `disk_full`.
     [[nodiscard]] Result<void> raise(std::size_t counter, std::uint64_t value);
 
 private:

@@ -44,6 +44,7 @@ void leave_data_folder();
 /// The folder need not exist. Fails with `folder_unusable` if the path contains another user's link.
 [[nodiscard]] Result<void> add_target_folder(const std::filesystem::path& folder);
 /// Like add_target_folder(), for a single file that may be a link. Returns the resolved path.
+/// Fails with `folder_unusable` if the path contains another user's link.
 [[nodiscard]] Result<std::filesystem::path> add_target_file(const std::filesystem::path& file);
 
 /// Sets this thread's permissions until the end of the scope. Scopes can be nested.

@@ -12,7 +12,8 @@ namespace anel {
 ///
 /// A user who can write to `parent` could trick root into deleting an unrelated folder by renaming it to `name`. When
 /// that is possible, a privileged process deletes the folder only if it contains a ledger or contains no files.
-/// Otherwise it fails with ENOTEMPTY.
+/// Otherwise it refuses, and the error number is ENOTEMPTY.
+/// Fails with `io_failed`.
 [[nodiscard]] Result<void> remove_tree(const std::filesystem::path& parent, const std::string& name);
 
 }  // namespace anel

@@ -33,6 +33,7 @@ public:
         std::uint32_t fields = 0;  ///< the number of fields after the kind
     };
     /// Reads the start of [version, kind, fields...], and rejects other versions.
+    /// Fails with `malformed`, or with `unsupported` for another version.
     /// @param name  how to refer to the message in errors
     [[nodiscard]] Result<Head> head(std::uint64_t version, std::string_view name);
 

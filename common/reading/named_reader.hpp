@@ -21,9 +21,10 @@
 
 namespace anel {
 
-/// Returns `bad_configuration` if the name is not valid for a reader.
+/// Fails with `bad_configuration` if the name is not valid for a reader.
 [[nodiscard]] Result<void> check_reader_name(std::string_view name);
 
+/// All functions can fail like MessageSource::commit_cursor().
 class NamedReader {
 public:
     /// @param source  must outlive this object, and may be shared with a Tailer

@@ -123,6 +123,7 @@ using ReadResult = tl::expected<T, ReadError>;
 }
 
 /// Every method returns nullopt if it times out or is interrupted by a signal. In that case, repeat the same call.
+/// All functions can fail with `malformed`, `damaged` or any of the temporary errors in ReadFault.
 class MessageSource {
 public:
     MessageSource() = default;
@@ -135,10 +136,12 @@ public:
     /// Verifies the cursor, and returns roughly `bytes` of the durable messages after it (at least one message). If
     /// none are available, waits for one and may return an empty batch. If `bytes` is 0, only verifies the cursor and
     /// fills in its missing fields.
+    /// Also fails with `other_ledger` or `other_history` if the cursor does not fit, or with `removed`.
     [[nodiscard]] virtual ReadResult<std::optional<ReadBatch>> read(const Cursor& cursor, std::size_t bytes,
                                                                     std::chrono::milliseconds wait) = 0;
     /// Advances a named reader's committed cursor and returns it. The cursor never moves backward. A pending read() is
     /// not affected.
+    /// Also fails with `name_refused`, or with `other_ledger` or `other_history` if the cursor does not fit.
     [[nodiscard]] virtual ReadResult<std::optional<CommittedCursor>> commit_cursor(const CommitCursor& request,
                                                                                    std::chrono::milliseconds wait) = 0;
 };

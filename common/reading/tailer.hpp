@@ -32,6 +32,7 @@ struct Selection {
     }
 };
 
+/// All functions can fail like MessageSource::read().
 class Tailer {
 public:
     /// @param source  must outlive this object, and must not be read by anything else in the meantime

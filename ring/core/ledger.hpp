@@ -141,6 +141,9 @@ struct SegmentState {
 /// The errors `sync_failed`, `io_failed`, `ledger_damaged` and `modified_externally` are fatal, while `epoch_must_end`,
 /// `cancelled`, `newer_epoch` and `disk_full` are expected. docs/DESIGN.md, section 6, explains what each call does on
 /// disk and why it is safe to retry.
+///
+/// All functions can fail with the errors above, or with `unsupported`, `folder_unusable` or `unreachable`, which are
+/// also fatal. Only grant() returns `newer_epoch`, and only commit() returns `output_full`.
 class Ledger {
 public:
     Ledger() = default;

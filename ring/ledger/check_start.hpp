@@ -1,5 +1,7 @@
 // The checks that a node runs before it uses a ledger. If the files were modified externally, the error explains what
 // happened and how to fix it.
+//
+// All functions can fail with `io_failed`.
 #pragma once
 
 #include "ring/ledger/journal/checkpoint_file.hpp"
@@ -10,12 +12,14 @@
 namespace anel {
 
 /// Fails with `ledger_damaged` if a folder without `.anel/ledger` contains other parts of a ledger.
+/// Also fails like LedgerFile::open().
 [[nodiscard]] Result<void> check_no_remains(FileSystem& files, const Folders& folders);
 
 /// Fails with `ledger_damaged` if the journal or checkpoint folder is missing.
 [[nodiscard]] Result<void> check_inner_folders(Folders& folders);
 
 /// Fails with `modified_externally` if `.anel/ledger` or output.txt is a copy rather than the original file.
+/// Fails with `ledger_damaged` if the manifest has lost its newest entries.
 [[nodiscard]] Result<void> check_files(const Folders& folders, const LedgerFile& file, const OutputReader& output);
 
 /// Fails with `ledger_damaged` if the newest segment of a live folder is a backup's partial copy. Recovery would
@@ -41,6 +45,7 @@ namespace anel {
 [[nodiscard]] tl::unexpected<Error> output_is_missing(const Folders& folders);
 
 /// Checks that no rotated files remain from an earlier ledger, because the new ledger will need their names.
+/// Fails with `folder_unusable` if there is one.
 [[nodiscard]] Result<void> check_no_rotated_files(const Folders& folders);
 
 }  // namespace anel

@@ -44,6 +44,7 @@ struct LedgerOptions {
     std::optional<BootId> boot;       ///< overrides the machine's boot id
 };
 
+/// All functions can fail like those of Ledger, but never with `cancelled` or `unreachable`.
 class FileLedger final : public Ledger {
 public:
     /// A checkpoint is due after this many new segments, however small they are.

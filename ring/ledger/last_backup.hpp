@@ -13,6 +13,7 @@ namespace anel {
 inline constexpr const char* last_backup_file = "last-backup";
 inline constexpr const char* last_upload_file = "last-upload";
 
+/// Fails with `disk_full`, `io_failed` or `sync_failed`.
 /// @param name  one of the two files above
 [[nodiscard]] Result<void> write_backup_time(FileSystem& files, const Folders& folders, const char* name,
                                              std::chrono::sys_seconds time, const std::optional<IndexEntry>& last = {});

@@ -12,6 +12,7 @@
 
 namespace anel {
 
+/// All functions can fail like those of OutputWriter.
 class LastBlock {
 public:
     /// Without a checkpoint, the block is empty.
@@ -21,6 +22,7 @@ public:
     /// Returns the output offset at which the block begins.
     [[nodiscard]] std::uint64_t begin() const { return begin_; }
     /// Makes a durable copy of the block, unless there is one or the output no longer has it. May fail with `disk_full`.
+    /// Also fails like make_folder().
     [[nodiscard]] Result<void> save();
     /// Deletes the copies that belong to earlier checkpoints.
     [[nodiscard]] Result<void> trim_older();

@@ -4,6 +4,9 @@
 // For example, `anel migrate old a b` marks `old` as moved. It puts `replica` and `newcomer` markers in both `a` and
 // `b`, and a `founder` marker in `a`. The node on `a` creates the replicated log while the node on `b` waits.
 // Afterwards, both folders keep only the replica marker.
+//
+// All functions can fail with `io_failed`. Those that put or remove a marker can also fail with `disk_full` or
+// `sync_failed`.
 #pragma once
 
 #include <string>

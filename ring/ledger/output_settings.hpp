@@ -45,12 +45,15 @@ struct OutputSettings {
 [[nodiscard]] Result<OutputRotation> read_rotation(FileSystem& files, const Folders& folders);
 
 /// Writes and syncs a new ledger's settings, unless another node already has.
+/// Fails with `disk_full`, `io_failed` or `sync_failed`.
 [[nodiscard]] Result<void> seed_settings(FileSystem& files, const Folders& folders, const OutputSettings& settings);
 
 /// Durably replaces the settings. The new file always gets the owner and permissions of `.anel/ledger`.
 /// Writers exclude each other with lock_out_other_writers(). Readers need no lock.
+/// Fails like seed_settings().
 [[nodiscard]] Result<void> replace_settings(FileSystem& files, const Folders& folders, const OutputSettings& settings);
 
+/// Fails like seed_settings().
 [[nodiscard]] Result<void> copy_settings(FileSystem& files, const Folders& from, const Folders& to);
 
 }  // namespace anel

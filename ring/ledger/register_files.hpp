@@ -30,6 +30,7 @@
 
 namespace anel {
 
+/// All functions can fail like those of NodeRegister.
 class RegisterFiles final : public NodeRegister {
 public:
     /// Opens or creates the register. The folder must already contain a ledger. May fail with `folder_unusable`.

@@ -37,8 +37,11 @@ public:
 
     /// Opens the ledger and the registry, and claims a node id. This may block for minutes, during which a signal
     /// terminates the process.
+    /// Fails like FileLedger::open() or NodeRegister::take_id(). On several machines, it also fails like
+    /// LocalReplica::open(), open_own_log(), LogLedger::open() or KeySync::start().
     [[nodiscard]] virtual Result<Opened> open(const LedgerOptions& options, Signals& signals) = 0;
     /// Records where this node listens, so that commands on this machine find it.
+    /// Fails like NodeRegister::register_node().
     [[nodiscard]] virtual Result<void> record_address(const std::string& /*bind_host*/, const Registration&) {
         return {};
     }
@@ -49,7 +52,7 @@ public:
     [[nodiscard]] virtual Ledger& ledger() = 0;
     [[nodiscard]] virtual NodeRegister& nodes() = 0;
 
-    /// Fails if the data folder was moved or replaced after the node opened it.
+    /// Fails with `modified_externally` if the data folder was moved or replaced since open(), or with `io_failed`.
     [[nodiscard]] virtual Result<void> check_path() = 0;
     /// Applies the current rotation policy to the ledger, and returns that policy.
     [[nodiscard]] virtual OutputRotation reload_rotation() = 0;
@@ -60,6 +63,7 @@ public:
     [[nodiscard]] virtual int keys_descriptor() const = 0;
 
     /// Checks that this node's folder may store the cursor of a named reader. Call only from the feed's commit thread.
+    /// Fails like ReaderHomes::admit().
     /// @return a lock to hold until the cursor is stored
     [[nodiscard]] virtual ReadResult<std::unique_lock<std::mutex>> admit_reader(const CommitCursor&) { return {}; }
 

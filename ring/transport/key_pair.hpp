@@ -18,6 +18,7 @@ struct KeyPair {
     friend bool operator==(const KeyPair&, const KeyPair&) = default;
 };
 
+/// Fails with `bad_configuration` if libzmq was built without CURVE.
 [[nodiscard]] inline Result<KeyPair> new_key_pair() {
     constexpr std::size_t text_bytes = 41;
     std::array<char, text_bytes> public_key{};

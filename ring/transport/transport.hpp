@@ -55,6 +55,7 @@ public:
     [[nodiscard]] bool newcomer_waits() const { return admission_.waits_for_register(); }
 
     /// Updates the client keys. After an error, the client port stays closed until a later call succeeds.
+    /// Fails like PublicPort::set_client_keys().
     [[nodiscard]] Result<void> set_client_keys(const ClientKeys& keys);
 
     /// Whether clients without a key are refused.

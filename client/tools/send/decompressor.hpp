@@ -14,16 +14,17 @@ namespace anel::command {
 class Decompressor {
 public:
     /// Detects the format from the file's first bytes. `file` must stay open for the lifetime of the result.
-    /// Returns null for an uncompressed file, and `unsupported` for other formats, such as xz.
+    /// Returns null for an uncompressed file. Fails with `unsupported` for other formats, such as xz, or `io_failed`.
     [[nodiscard]] static Result<std::unique_ptr<Decompressor>> open(int file, const std::string& name);
     /// Like open(), but treats a pipe, or a file with a nonzero offset, as uncompressed.
+    /// Fails with `bad_configuration` for an unsupported format, or with `io_failed`.
     [[nodiscard]] static Result<std::unique_ptr<Decompressor>> of_input(int file, const std::string& name);
     Decompressor(const Decompressor&) = delete;
     Decompressor& operator=(const Decompressor&) = delete;
     virtual ~Decompressor() = default;
 
     /// Fills `text` and returns the number of bytes written. A short count means that the current end of the file was
-    /// reached. Returns `malformed` if the archive is corrupt.
+    /// reached. Fails with `malformed` if the archive is corrupt, or with `io_failed`.
     [[nodiscard]] Result<std::size_t> read(std::span<char> text);
     /// Returns whether the data read so far forms a complete archive.
     [[nodiscard]] bool is_complete() const { return is_complete_; }
@@ -50,8 +51,8 @@ private:
 
 enum class Compression { gzip, zstd };
 
-/// Decompresses data in memory. Returns `malformed` if the data is corrupt or truncated, and `too_large` if the output
-/// exceeds `bytes_max`.
+/// Decompresses data in memory. Fails with `malformed` if the data is corrupt or truncated, or with `too_large` if the
+/// output exceeds `bytes_max`.
 [[nodiscard]] Result<std::string> decompress(Compression compression, std::span<char> input, std::size_t bytes_max);
 
 }  // namespace anel::command

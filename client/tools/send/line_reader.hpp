@@ -30,6 +30,8 @@ struct ReadLines {
 
 /// Each line becomes a message, even if it is empty. A line that exceeds the message size limit is split
 /// (pieces.hpp).
+///
+/// All functions can fail with `io_failed`, or with `malformed` if an archive is corrupt.
 class LineReader {
 public:
     struct Wanted {
@@ -40,6 +42,7 @@ public:
     /// Creates a reader for `--resume`, starting at the descriptor's current offset.
     LineReader(std::shared_ptr<Descriptor> file, Wanted wanted, std::unique_ptr<Decompressor> archive = {});
     /// Creates a reader for `--follow`, starting at offset 0. Archives are decompressed.
+    /// Also fails with `unsupported` for an unknown compression format.
     [[nodiscard]] static Result<LineReader> of_log(std::shared_ptr<Descriptor> file, Wanted wanted);
     /// Treats an uncompressed file as if it ended at this offset.
     void limit_to(std::uint64_t bytes) { limit_ = bytes; }
@@ -137,6 +140,7 @@ private:
 
 /// Finds the size of a file without its trailing zeros. Initialize `bytes` to the file size; it is updated in place.
 /// Each call skips sparse regions and reads at most 16 MiB. Returns false if another call is needed.
+/// Fails with `io_failed`.
 [[nodiscard]] Result<bool> trim_zeros(int file, std::uint64_t& bytes, std::string_view name);
 
 /// Prints one line on standard error.

@@ -14,6 +14,8 @@
 namespace anel::command {
 
 /// The source maintains the file entries in the state. The sender maintains the batches and saves the state.
+/// All functions can fail with `io_failed` if the input cannot be read or sent completely, or with `malformed` if an
+/// archive is corrupt or truncated.
 class LineSource {
 public:
     LineSource() = default;
@@ -22,10 +24,11 @@ public:
     virtual ~LineSource() = default;
 
     /// Advances to the first message that is not in the ledger. The caller must first update the state with
-    /// SendState::settle() and drop_batches(). Returns `bad_configuration` if the input differs from the data that was
-    /// sent before.
+    /// SendState::settle() and drop_batches(). Fails with `bad_configuration` if the input differs from the data that
+    /// was sent before.
     [[nodiscard]] virtual Result<void> catch_up() = 0;
     /// Returns the next batch, waiting at most `wait`. The batch may be empty.
+    /// Also fails with `bad_configuration` if the input of `--resume` was changed while it was being read.
     [[nodiscard]] virtual Result<ReadLines> next(std::size_t piece_bytes, std::chrono::milliseconds wait) = 0;
     /// Called instead of next() while the ring is not accepting messages.
     virtual void keep_up() {}
@@ -40,6 +43,7 @@ public:
 };
 
 /// Opens the input for `--resume`, which is a file or standard input. The state must outlive the source.
+/// Fails with `bad_configuration` if the input cannot be opened, or like Decompressor::of_input().
 [[nodiscard]] Result<std::unique_ptr<LineSource>> open_one_source(const SendOptions& options, SendState& state);
 
 /// Builds the error for a sender that cannot determine where to resume.
@@ -61,6 +65,7 @@ inline void count_up_to(const Prefix& position, FileEntry& file) {
 }
 
 /// Skips the lines before the one given with `--restart-at N`.
+/// Fails with `bad_configuration` if the input has too few lines, or like LineReader::pass_lines().
 [[nodiscard]] inline Result<void> skip_named_lines(LineReader& reader, SendState& state, std::uint64_t key) {
     if (!ANEL_TRY(reader.pass_lines(state.skip_lines))) {
         return refuse_to_guess(fmt::format("--restart-at {} was given, but {} has only {}", state.skip_lines + 1,

@@ -46,15 +46,22 @@ struct SendOptions {
 };
 
 /// Returns the client options that all modes share. They make push() fail instead of blocking when the queue is full.
+/// Fails with `bad_configuration` if `--nodes` is invalid, or with `folder_unusable` while finding the local nodes.
 [[nodiscard]] Result<client::Options> client_options(const SendOptions& options);
 
 /// Sends the entire input, and returns the exit status.
+/// Fails like client_options().
 [[nodiscard]] Result<int> send_plainly(const SendOptions& options);
 /// Implements `--pull`, which runs until a signal arrives. Returns the exit status.
+/// Fails like client_options().
 [[nodiscard]] Result<int> send_pulled(const SendOptions& options);
 /// Implements `--resume` and `--follow`, which skip the lines sent by earlier runs. Returns the exit status.
+/// Fails like client_options(), StateFile or LineSource. It also fails with `unreachable` if the ring does not respond,
+/// `modified_externally` if the ring has lost acked messages, `too_large` if its size limit has dropped, or
+/// `unsupported` for an unknown compression format.
 [[nodiscard]] Result<int> send_resuming(const SendOptions& options);
 /// Prints what `--follow` would send, without saving state or contacting a node. Returns the exit status.
+/// Fails like read_state(), open_follower() or LineSource.
 [[nodiscard]] Result<int> print_dry_run(const SendOptions& options);
 
 }  // namespace anel::command

@@ -159,7 +159,7 @@ struct SendState {
 /// @param keys  the file entries to include. A key that is not in the state is written as a deletion.
 [[nodiscard]] std::string line_of_state(const SendState& state, const std::set<std::uint64_t>& keys);
 /// Applies one line from line_of_state(), without its newline, to `state`.
-/// Returns false if the line is torn or invalid, and `unsupported` if a newer version wrote it.
+/// Returns false if the line is torn or invalid. Fails with `unsupported` if a newer version wrote it.
 [[nodiscard]] Result<bool> apply_line(std::string_view line, SendState& state);
 
 }  // namespace anel::command

@@ -44,12 +44,15 @@ public:
 
     /// Returns nullopt if the file does not exist. Fails with `ledger_damaged`, or `unsupported` for an unknown
     /// version.
+    /// Also fails with `io_failed`.
     [[nodiscard]] static Result<std::optional<LedgerFile>> open(FileSystem& files, const Folders& folders,
                                                                 bool writable);
 
     /// Creates and syncs the file. Returns false if another node created it first.
+    /// Fails with `disk_full`, `io_failed` or `sync_failed`.
     [[nodiscard]] static Result<bool> create(FileSystem& files, const Folders& folders, const LedgerIdentity& identity);
     /// Like create(), but replaces the existing file. No node may be running.
+    /// Fails like create().
     [[nodiscard]] static Result<void> replace(FileSystem& files, const Folders& folders,
                                               const LedgerIdentity& identity);
 

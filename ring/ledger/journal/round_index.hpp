@@ -7,6 +7,8 @@
 // Retention deletes an index along with its output file. It keeps the entry for the last deleted message in
 // `<file>.last`, so that a cursor just before the oldest remaining message can still be validated. The `.last` file
 // also records that retention deleted the output file. If that file had no messages, the `.last` file is empty.
+//
+// All functions can fail with `io_failed`. A damaged or missing entry is not an error.
 #pragma once
 
 #include "common/files/folder.hpp"
@@ -63,6 +65,7 @@ public:
     /// @param file  the output file that contains the entry's round
     void add(const OutputFile& file, const IndexEntry& entry);
     /// Writes and syncs all entries, creating the folder and files if necessary.
+    /// Also fails like make_folder() or write_durably().
     [[nodiscard]] Result<void> write(FileSystem& files, const Folders& folders) const;
 
 private:
@@ -103,11 +106,13 @@ private:
                                                                    const OutputFile& file, const OutputFile& next);
 
 /// Durably replaces the index of an expired file with its `.last` file. On `disk_full`, the index is kept.
+/// Also fails with `disk_full` or `sync_failed`.
 /// @param next  the output file that follows `file`
 [[nodiscard]] Result<void> drop_index(FileSystem& files, const Folders& folders, const OutputFile& file,
                                       const OutputFile& next);
 /// Deletes the `.last` files that a later one supersedes. This lists the index folder, so call it once after a series of
 /// drop_index() calls. Until then, the superseded files are harmless.
+/// Also fails with `sync_failed`.
 [[nodiscard]] Result<void> trim_last_entries(FileSystem& files, const Folders& folders);
 
 /// Opens a file's index so that it stays readable if retention deletes it. Returns an invalid descriptor if it is
@@ -115,6 +120,7 @@ private:
 [[nodiscard]] Result<Descriptor> hold_index(FileSystem& files, const Folders& folders, const OutputFile& file);
 
 /// Copies the index of each file in `manifest` to another ledger, and syncs the copies. Missing indexes are skipped.
+/// Also fails like make_folder() or copy_whole().
 /// @param newest  the result of hold_index() for the manifest's last file
 [[nodiscard]] Result<void> copy_index(FileSystem& files, const Folders& from, const Folders& to,
                                       const Manifest& manifest, const Descriptor& newest);

@@ -25,6 +25,7 @@ namespace anel {
 
 /// Identifies one boot of the machine: /proc/sys/kernel/random/boot_id, padded with zeros.
 using BootId = std::array<char, 40>;
+/// Fails with `io_failed`.
 [[nodiscard]] Result<BootId> this_boot();
 
 /// Summarizes the ledger's state at the start of the segment. The header is synced before the file is added to the
@@ -53,6 +54,10 @@ struct SegmentHeader {
 enum class Access { read, write };
 
 /// An open segment. Caches the offsets of the records read so far. Not thread-safe.
+///
+/// All functions can fail with `io_failed`. Those that change a counter or write a record can fail with `disk_full`.
+/// Those that read records fail with `ledger_damaged` if a durable record is damaged, or with `sync_failed` if the
+/// record was not durable yet.
 class Segment {
 public:
     static constexpr std::uint64_t sealed_bit = std::uint64_t{1} << 63U;

@@ -52,9 +52,12 @@ public:
     /// Blocks until `round` is durable. Fails with `sync_failed`, `ledger_damaged` or `io_failed`. Fails with
     /// `epoch_must_end` if this node cannot confirm that the round is durable. The round is then either kept or
     /// discarded when the next epoch starts.
+    /// Once any error has occurred, fails like check().
     [[nodiscard]] Result<void> wait_durable(SegmentNumber segment, Round round);
     /// Returns the first error that occurred here or was passed to fail(). After an error, the node decides no more
     /// rounds.
+    /// Fails with `sync_failed`, `io_failed`, `disk_full`, `ledger_damaged` or `modified_externally`. The checkpoint
+    /// thread can also pass on `unsupported` or `folder_unusable`.
     [[nodiscard]] Result<void> check();
     /// Records a fatal error and passes it to the callback once. No round is reported as durable afterwards.
     void fail(const Error& error);

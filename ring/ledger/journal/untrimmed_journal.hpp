@@ -1,4 +1,6 @@
 // Accesses the part of the journal that is still needed, from the latest checkpoint to the newest segment.
+//
+// All functions can fail with `io_failed`, or with `unsupported` if a file has another format version.
 #pragma once
 
 #include "ring/ledger/journal/checkpoint_file.hpp"
@@ -24,6 +26,7 @@ struct LedgerView {
     /// checkpoint deletes everything before segment 12. Node 1 then resumes and creates another segment 9, because the
     /// name is free again. All nodes, including node 1, ignore that file because it is numbered below the checkpoint's
     /// segment.
+    /// Also fails like Segment::open().
     [[nodiscard]] Result<std::unique_ptr<Segment>> open_segment(SegmentNumber number, Access access) const;
 
     /// Fails with `epoch_must_end` if the journal has had a later segment.
@@ -53,6 +56,7 @@ public:
     JournalWalk(const LedgerView& view, SegmentNumber first) : view_{view}, next_{first} {}
     /// Opens the next segment for reading, or returns null at the end of the journal. Fails with `try_again` if it was
     /// just trimmed.
+    /// Also fails like Segment::open().
     [[nodiscard]] Result<Segment*> next();
     /// Whether the segment last returned by next() had no successor.
     [[nodiscard]] bool at_newest() const { return at_newest_; }

@@ -54,6 +54,7 @@ struct ArchiveEnd {
 /// descriptor for it.
 ///
 /// Each frame is decompressed only once, provided that read offsets never decrease.
+/// All functions can fail with `io_failed`. A damaged archive is not an error.
 class ArchiveReader {
 public:
     /// Reads the seek table, ignoring it if it does not match the file. May fail with `io_failed`.

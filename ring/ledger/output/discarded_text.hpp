@@ -17,6 +17,7 @@ inline constexpr const char* discarded_folder = ".anel.discarded";
 
 /// Durably copies a range of the output, with the permissions of output.txt. Call this before overwriting or truncating
 /// the range. Idempotent. Fails with `disk_full`, `io_failed` or `sync_failed`.
+/// Also fails like make_folder() or OutputReader::read().
 /// @param confirm  called after the text has been read; if it fails, no copy is kept and its error is returned
 /// @return the path of the copy, or nullopt if the range is blank
 [[nodiscard]] Result<std::optional<std::filesystem::path>> save_discarded_text(
@@ -32,12 +33,15 @@ inline constexpr std::string_view old_ledger_prefix = ".anel.old-";
 /// An adoption leaves an empty file in `.anel.old-N`, whose name is this prefix and the number of output.txt.
 inline constexpr std::string_view last_file_prefix = "last-file.";
 /// Deletes the journal and indexes of each old ledger that has no round after output file `number`.
+/// Fails with `io_failed`.
 [[nodiscard]] Result<void> clear_old_ledgers(FileSystem& files, const Folders& folders, std::uint64_t number);
 
 /// Returns the names of the copies.
+/// Fails with `io_failed`.
 [[nodiscard]] Result<std::vector<std::string>> list_discarded_text(FileSystem& files, const Folders& folders);
 
 /// Durably deletes the copies that were taken from output file `number` and from earlier files.
+/// Fails with `io_failed` or `sync_failed`.
 [[nodiscard]] Result<void> remove_discarded_text(FileSystem& files, const Folders& folders, std::uint64_t number);
 
 }  // namespace anel

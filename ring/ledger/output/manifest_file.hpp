@@ -6,6 +6,8 @@
 // lists: `manifest.2`, `manifest.34` and so on. Before retention deletes old chunks, it creates an empty marker such as
 // `manifest.34.first`. Chunks numbered below the highest marker are ignored. A deleted chunk therefore does no harm if
 // it reappears after a power cut, or if a node recreates it after a long pause.
+//
+// All functions can fail with `io_failed`. Those that write can also fail with `disk_full` or `sync_failed`.
 #pragma once
 
 #include <algorithm>

@@ -54,6 +54,7 @@ inline constexpr std::string_view last_ending = ".last";
 [[nodiscard]] std::optional<OutputFile> waiting_file(const std::string& name);
 
 /// Deletes unused hidden files numbered up to `file`. These are left behind by nodes that died or lost a race.
+/// Fails with `io_failed` if the data folder cannot be listed.
 [[nodiscard]] Result<void> trim_waiting_outputs(FileSystem& files, const Folders& folders, const OutputFile& file);
 
 }  // namespace anel

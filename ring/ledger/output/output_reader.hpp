@@ -18,13 +18,19 @@ namespace anel {
 /// A rotated file may be deleted or restored at any time, even between two calls, so never rely on an earlier existence
 /// check. Read first, and call is_removed() if text is missing. A rotated file may also be compressed at any time. It
 /// then remains readable, but is never written again.
+///
+/// All functions can fail with `io_failed`. Those that read or measure a rotated file fail with `modified_externally`
+/// if it is not a regular file.
 class OutputReader {
 public:
     static constexpr std::uint64_t tail_bytes = 64 * 1024;
 
     /// Returns nullopt if output.txt is missing.
+    /// Fails with `ledger_damaged` if the manifest is damaged, or with `folder_unusable` if output.txt is not a regular
+    /// file.
     [[nodiscard]] static Result<std::optional<OutputReader>> open(FileSystem& files, const Folders& folders);
     /// Use this instead of open() when output.txt is missing. The missing file is treated as empty.
+    /// Fails with `ledger_damaged` if the manifest is damaged.
     [[nodiscard]] static Result<OutputReader> open_without_newest(FileSystem& files, const Folders& folders);
     /// Uses `manifest` instead of the stored one, which is damaged. A missing output.txt is treated as empty.
     [[nodiscard]] static Result<OutputReader> open_as(Manifest manifest, FileSystem& files, const Folders& folders);
@@ -80,6 +86,8 @@ public:
 
     /// Reopens output.txt if `file` is newer than the open file. This does not modify the folder, so it is safe for
     /// read-only callers.
+    /// Fails like open(), with `modified_externally` if output.txt is missing, or with `ledger_damaged` if the manifest
+    /// ends too early.
     [[nodiscard]] Result<void> open_up_to(const OutputFile& file);
     /// Closes all files that end at or before `offset`.
     void forget_below(std::uint64_t offset);

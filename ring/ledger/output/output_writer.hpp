@@ -9,6 +9,8 @@ namespace anel {
 
 /// Each thread that syncs the output needs its own OutputWriter. The inherited read functions share the writer's
 /// descriptors.
+///
+/// All functions can fail with `io_failed`. Those that write or sync can also fail with `disk_full` or `sync_failed`.
 class OutputWriter : public OutputReader {
 public:
     /// Ask the kernel to start flushing the output each time this many bytes have been written. Otherwise, a checkpoint
@@ -18,6 +20,7 @@ public:
     static constexpr std::uint64_t cached_bytes = 64 * 1024 * 1024;
 
     /// Returns nullopt if output.txt is missing.
+    /// Also fails like OutputReader::open().
     [[nodiscard]] static Result<std::optional<OutputWriter>> open(FileSystem& files, const Folders& folders);
     /// Like open(), but fails with `modified_externally` if output.txt is missing.
     [[nodiscard]] static Result<OutputWriter> reopen(FileSystem& files, const Folders& folders);
@@ -81,6 +84,7 @@ public:
     /// segment header. May fail with `disk_full`.
     [[nodiscard]] Result<OutputFile> prepare_next() const;
     /// Renames the hidden file to output.txt, unless another node already has. May fail with `modified_externally`.
+    /// Also fails like open_up_to().
     [[nodiscard]] Result<void> rename_next(const OutputFile& file);
     /// Triggers inotify events on the rotated file, so that programs tailing it reopen output.txt. This happens once
     /// per rotation, and only while the new file is empty. If the call fails with `disk_full`, retry it later.
@@ -102,6 +106,7 @@ private:
 };
 
 /// Generates the padding that write_filler() would write for [begin, end), and passes it to `piece` in chunks.
+/// Fails with the errors of `piece`.
 [[nodiscard]] Result<void> for_each_filler(std::uint64_t begin, std::uint64_t end,
                                            const std::function<Result<void>(std::string_view, std::uint64_t)>& piece);
 

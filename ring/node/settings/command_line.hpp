@@ -13,6 +13,7 @@ struct CommandLine {
     std::string print;  ///< if not empty, print this and exit (--help, --version, --print-config)
 };
 
+/// Fails with `bad_configuration`.
 /// @param arguments  excluding the program name
 [[nodiscard]] Result<CommandLine> read_command_line(const std::vector<std::string>& arguments,
                                                     const Variables& variables = own_variables());

@@ -91,6 +91,7 @@ struct Source {
 };
 
 /// Takes each value from the first source that defines it, computes the derived values, and checks for conflicts.
+/// Fails with `bad_configuration` if a value is invalid, or conflicts with another.
 /// @param settings  the defaults
 [[nodiscard]] Result<Settings> resolve_settings(const std::vector<Source>& sources, Settings settings = {});
 

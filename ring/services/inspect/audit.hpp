@@ -2,6 +2,10 @@
 // findings, `repair` acts on them, and `backup` and `doctor` also use them.
 //
 // Verification is read-only, so it can run while the ring is running.
+//
+// All functions can fail with `unsupported` for another format version, or with `io_failed` if the journal changes
+// faster than it can be read. Given a path, they fail with `folder_unusable` if it cannot be opened or has no ledger.
+// Any other error becomes the report's `failure`.
 #pragma once
 
 #include <algorithm>

@@ -1,5 +1,7 @@
-// The verification steps that do not need the journal: checking that the output files exist and that old text matches
-// its checksums.
+// The verification steps that do not need the journal: checking that the output files exist and that old text matches its
+// checksums.
+//
+// All functions can fail like those of OutputReader.
 #pragma once
 
 #include "ring/services/inspect/audit.hpp"

@@ -3,6 +3,8 @@
 // The list lets us detect lost files. Without it, we could not tell a lost output file from one that retention deleted,
 // or a lost key from a revoked one. The journal, checkpoint and index do not need entries. They are checked against
 // each other, and against the last round recorded in the list. Only `anel restore --replica` leaves an empty marker.
+//
+// All functions can fail with `io_failed`.
 #pragma once
 
 #include <map>
@@ -43,6 +45,7 @@ inline constexpr const char* verified_marker = "verified";
 /// The start of a named reader's path in `side_files`.
 inline constexpr std::string_view readers_prefix = "readers/";
 /// Reads the keys, settings and named readers of a backup or data folder.
+/// Also fails like list_readers().
 [[nodiscard]] Result<BackupContents::Files> list_side_files(FileSystem& files, const Folders& backup);
 
 /// Returns nullopt if the folder is not a backup. Fails with `ledger_damaged` if the list is corrupt.
@@ -50,15 +53,18 @@ inline constexpr std::string_view readers_prefix = "readers/";
 
 /// Durably marks a ledger as a complete backup. The marker stores `contents`, plus entries for the side files in
 /// `backup` and for the rotated files in the directory `text`.
+/// Also fails with `disk_full` or `sync_failed`, or with `ledger_damaged` if the manifest is damaged.
 [[nodiscard]] Result<void> write_contents(FileSystem& files, const Folders& backup, int text, BackupContents contents);
 
 /// Adds an `incomplete` finding for each listed item that is missing, except files deleted by `anel prune`.
+/// Also fails like list_readers().
 /// @param report  must already contain the journal's last round
 [[nodiscard]] Result<void> verify_contents(const LedgerView& view, const OutputReader& output, VerifyReport& report);
 
 /// Corrects the side files that an adoption has copied from `backup` to `copy`, wherever they differ from the list. It
 /// leaves out such keys and settings without opening the ring, and rewinds such cursors. If the list itself is damaged,
 /// it keeps the keys and settings, and rewinds every cursor. Does nothing if `backup` is not a backup.
+/// Also fails like make_reader() or new_key_pair().
 /// @param end  the last message in the copy
 [[nodiscard]] Result<void> distrust_unverified(FileSystem& files, const Folders& backup, const Folders& copy,
                                                Sequence end);

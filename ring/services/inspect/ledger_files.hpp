@@ -20,6 +20,7 @@
 namespace anel {
 
 /// Whether this is a replica, or a backup that may have come from one.
+/// Fails like read_contents().
 [[nodiscard]] Result<bool> may_be_of_replica(FileSystem& files, const Folders& folders);
 
 /// Whether `name` is output.txt, a rotated file or an archive.
@@ -41,12 +42,15 @@ enum class CopyPurpose {
 
 /// Copies the manifest and the index. Call this before copying the text. Retention deletes an output file before its
 /// index, so this order guarantees that every copied file has an index.
+/// Fails like write_manifest() or copy_index().
 /// @param newest_index  the result of hold_index() for the manifest's last file
 [[nodiscard]] Result<void> copy_text_metadata(const LedgerView& from, const Folders& to, const Manifest& manifest,
                                               const Descriptor& newest_index);
 
 /// Copies settings, keys, named readers and markers. Call this after copying the text, so that no cursor points into a
 /// file that the copy lacks.
+/// Fails with `disk_full`, `io_failed` or `sync_failed`, or like make_folder(). An adoption also fails like
+/// distrust_unverified().
 /// @param end  the last message in the copy
 [[nodiscard]] Result<void> copy_side_files(const LedgerView& from, const Folders& to, CopyPurpose purpose,
                                            Sequence end);

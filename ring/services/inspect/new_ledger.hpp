@@ -28,11 +28,14 @@ struct LedgerEnd {
 /// Starts a new ledger with this `id` at the end of the output, which must end with a line feed. All existing text is
 /// accepted and checksummed as it is. After a crash, either the old ledger is still in place or finish_replacement()
 /// completes the new one.
+/// Fails with `disk_full`, `io_failed` or `sync_failed`, with `modified_externally` if the output changes meanwhile, or
+/// like copy_side_files().
 /// @return the name of the folder to which the old ledger was moved
 [[nodiscard]] Result<std::string> replace_ledger(const LedgerView& old, const OutputReader& output,
                                                  const LedgerEnd& end, LedgerId id);
 
 /// Completes a replacement that was interrupted between moving the old ledger aside and renaming the new one.
+/// Fails with `disk_full`, `io_failed` or `sync_failed`.
 [[nodiscard]] Result<void> finish_replacement(FileSystem& files, const Folders& folders);
 
 }  // namespace anel

@@ -14,8 +14,9 @@ namespace anel {
 using RecordSource = std::function<Result<Bytes>(const Position& before, BytesView damaged)>;
 
 /// Replaces durable records that cannot be read, and stops at the first for which `source` has no valid replacement. A
-/// replacement is not valid if it contradicts the old header or the output. Any other damage is left for the verifier
-/// to report.
+/// replacement is not valid if it contradicts the old header or the output. Any other damage is left for the verifier to
+/// report.
+/// Fails with an error of `source`, or like Segment::read_after(), OutputReader::read() or write_durably().
 /// @return the rounds whose records were replaced
 [[nodiscard]] Result<std::vector<Round>> repair_records(const LedgerView& view, const OutputReader& output,
                                                         const RecordSource& source);

@@ -81,6 +81,8 @@ struct RepairReport : VerifyReport {
 /// Fails with `folder_unusable` if there is nothing to repair, a node is running, or adoption was requested for a
 /// replica. Fails with `ledger_damaged` if the ledger can only be salvaged, which needs `accept_loss`. In those cases nothing is changed. Adopting an
 /// incomplete backup fails with `modified_externally`.
+/// Also fails with `disk_full`, `io_failed`, `sync_failed` or `unsupported`, with `modified_externally` for changes
+/// that it cannot undo, or with `try_again` if another program is still appending to output.txt.
 [[nodiscard]] Result<RepairReport> repair(const RepairOptions& options);
 
 /// Tells the operator how to undo an accepted loss.

@@ -20,7 +20,7 @@ struct Salvage {
     VerifyReport report;  ///< starts with the damage, followed by everything that could not be verified
 };
 
-/// Changes nothing. Fails only with `io_failed`.
+/// Changes nothing. Fails with `io_failed`, or like OutputReader::read() or list_readers().
 /// @param damage  why the ledger cannot be used
 [[nodiscard]] Result<Salvage> plan_salvage(FileSystem& files, const Folders& folders, const Error& damage,
                                            const Progress& progress);

@@ -11,6 +11,7 @@
 namespace anel {
 
 /// Changes nothing. The last entry of the result describes output.txt.
+/// Fails with `io_failed`.
 [[nodiscard]] Result<Manifest> reconstruct_manifest(FileSystem& files, const Folders& folders,
                                                     const SurvivingJournal& journal);
 

@@ -1,5 +1,8 @@
 // The credentials stored with the ledger: the ring's key pair, the public keys of authorized clients, the status key,
 // and the status page tokens. docs/reference/DISK.md lists the files.
+//
+// All functions can fail with `io_failed`. Those that may create or remove a file can also fail with `disk_full` or
+// `sync_failed`.
 #pragma once
 
 #include <filesystem>
@@ -36,9 +39,11 @@ inline constexpr const char* no_client_keys_warning =
     ".anel/clients to allow all clients";
 
 /// Opens a data folder and its `.anel`. Fails with `folder_unusable` if `.anel` is missing.
+/// Also fails like open_folder_to_read() or check_not_newer().
 [[nodiscard]] Result<Folders> open_key_folders(const std::filesystem::path& data);
 
 /// Like read_certificate(), for a file in the data folder or a mounted secret. Never blocks on a pipe.
+/// Also fails with `malformed`.
 [[nodiscard]] Result<Certificate> read_stored_certificate(const std::filesystem::path& file);
 
 /// Creates a file durably. Other users can read it only if its name ends in ".key". Returns false if it already exists.
@@ -64,15 +69,19 @@ inline constexpr const char* no_client_keys_warning =
 [[nodiscard]] std::filesystem::path server_secret_path(const Folders& folders);
 /// Returns the key pair that all nodes of a ring present to clients. If there is none yet, it is created. If
 /// several processes create one concurrently, all get the same pair.
+/// Also fails with `malformed` if the file is invalid or has no secret key, or like new_key_pair().
 [[nodiscard]] Result<Certificate> server_certificate(FileSystem& files, const Folders& folders);
 
 /// Returns the status key pair, and creates it on first use.
+/// Also fails with `malformed` if the file is invalid, or like new_key_pair().
 [[nodiscard]] Result<Certificate> status_certificate(FileSystem& files, const Folders& folders);
 /// Reads the status key for use by a client, with the ring's public key as `server`. Returns nullopt if there is no
 /// ledger, the ring has no keys, or no node has run since the first key was created.
 [[nodiscard]] std::optional<Certificate> read_status_certificate(const std::filesystem::path& data);
 
 /// Reads a token, and creates it on first use.
+/// Also fails like open_key_folders(). If the token is unusable, it fails with `bad_configuration` for a mounted
+/// secret, and with `malformed` for a file in the data folder.
 [[nodiscard]] Result<std::string> http_token(FileSystem& files, const std::filesystem::path& data,
                                              const HttpTokenFile& file);
 
@@ -96,12 +105,14 @@ struct ClientFile {
 /// Reads only the mounted secrets.
 [[nodiscard]] Result<std::vector<ClientFile>> secret_client_files();
 /// Returns false if a client with this name already exists.
+/// Also fails like make_folder().
 [[nodiscard]] Result<bool> add_key(FileSystem& files, const Folders& folders, const std::string& name,
                                    const Certificate& certificate);
 /// Returns false if there is no client with this name.
 [[nodiscard]] Result<bool> revoke_key(FileSystem& files, const Folders& folders, const std::string& name);
 
 /// Copies all keys into another `.anel` that has no keys yet.
+/// Also fails like make_folder().
 [[nodiscard]] Result<void> copy_keys(FileSystem& files, const Folders& from, const Folders& to);
 
 }  // namespace anel

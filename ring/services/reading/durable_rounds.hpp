@@ -27,6 +27,8 @@ enum class ReadLevel { durable, decided };
 /// running. Scanning the records also finds rounds that the counters have missed.
 enum class Evidence { counters, records };
 
+/// All functions can fail with `io_failed`. Those that read the journal or the output can also fail like
+/// LedgerView::open_segment(), Segment::read() or OutputReader::read().
 class DurableRounds {
 public:
     /// @param files  must outlive this object
@@ -37,6 +39,7 @@ public:
     ~DurableRounds() = default;
 
     /// Loads newly durable rounds. Fails with `ledger_damaged`, `modified_externally` or `io_failed`.
+    /// Also fails like OutputReader::open_up_to().
     [[nodiscard]] Result<void> refresh(Evidence evidence = Evidence::records);
     /// Whether the folder must be reopened, because the ledger was replaced or the segment that we were reading has
     /// been deleted.

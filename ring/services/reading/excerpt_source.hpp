@@ -14,12 +14,16 @@
 namespace anel {
 
 /// An excerpt has no ledger id and no round hashes, so its cursors have neither.
+/// All functions can fail with `unreadable` if a file cannot be read, or with `damaged` if a line is invalid or there
+/// are no messages.
 class ExcerptSource final : public MessageSource {
 public:
     explicit ExcerptSource(Excerpt excerpt) : excerpt_{std::move(excerpt)} {}
 
     /// A search by time reads all files.
+    /// Also fails with `malformed` for a search by offset.
     [[nodiscard]] ReadResult<std::optional<Bounds>> find(const Search& search, std::chrono::milliseconds wait) override;
+    /// Also fails with `malformed` if the cursor has a ledger id or a hash, or with `removed` at a gap.
     [[nodiscard]] ReadResult<std::optional<ReadBatch>> read(const Cursor& cursor, std::size_t bytes,
                                                             std::chrono::milliseconds wait) override;
     /// Always fails with `name_refused`.

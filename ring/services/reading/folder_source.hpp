@@ -6,6 +6,7 @@
 
 namespace anel {
 
+/// All functions can fail like those of FolderReader.
 class FolderSource final : public MessageSource {
 public:
     explicit FolderSource(const std::filesystem::path& folder) : folder_{folder}, reader_{folder} {}

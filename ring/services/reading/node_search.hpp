@@ -25,6 +25,7 @@ public:
         : reader_{folder, known_durable} {}
 
     /// Loads newly durable rounds, and calls check_applicable().
+    /// Fails like FolderReader::refresh() or check_applicable().
     [[nodiscard]] ReadResult<void> prepare(const FilterOptions& filter);
     /// Searches the messages after `cursor`, up to `last` or the end of the ledger. Call prepare() first. Fails like
     /// FolderReader::read(), but only if the very next message is unreadable. Otherwise, it stops before that message.

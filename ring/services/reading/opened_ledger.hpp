@@ -18,6 +18,7 @@ struct OpenedLedger {
 
 /// Fails with `folder_unusable` if there is no ledger, and with `ledger_damaged` or `modified_externally` if it is
 /// incomplete.
+/// Also fails with `io_failed`, or with `unsupported` for another format version.
 [[nodiscard]] Result<OpenedLedger> open_to_read(FileSystem& files, const std::filesystem::path& folder);
 
 }  // namespace anel

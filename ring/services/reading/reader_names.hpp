@@ -4,6 +4,9 @@
 // commit therefore cannot move the cursor back or recreate a deleted reader. Commits also work on a full disk. The
 // counter is synced only when retention runs, so a power cut may undo recent commits and cause messages to be delivered
 // again.
+//
+// All functions can fail with `io_failed`, and those that access a cursor fail like MappedPage::map(). Those that write
+// or sync can also fail with `disk_full` or `sync_failed`.
 #pragma once
 
 #include <cstddef>
@@ -48,16 +51,19 @@ struct ReaderName {
 [[nodiscard]] Result<std::optional<ReaderName>> find_reader(FileSystem& files, const Folders& folders,
                                                             const std::string& name);
 /// Durably creates a reader. Does nothing if it already exists.
+/// Also fails like make_folder().
 [[nodiscard]] Result<void> make_reader(FileSystem& files, const Folders& folders, const ReaderName& reader);
 /// Syncs the `readers` folder, so that newly created readers survive a power cut. Does not sync their cursors.
 [[nodiscard]] Result<void> sync_reader_names(FileSystem& files, const Folders& folders);
 /// Advances a committed cursor. Returns its new value, or nullopt if the reader does not exist.
+/// Also fails with `modified_externally` if the reader's file is damaged.
 [[nodiscard]] Result<std::optional<Sequence>> raise_reader(FileSystem& files, const Folders& folders,
                                                            const std::string& name, Sequence committed_to);
 /// Durably deletes a reader. Returns false if it did not exist.
 [[nodiscard]] Result<bool> remove_reader(FileSystem& files, const Folders& folders, const std::string& name);
 /// Copies all named readers to another ledger and syncs them. `end` is that ledger's last message, and any cursor
 /// beyond it is moved back to `end`.
+/// Also fails like make_folder().
 [[nodiscard]] Result<void> copy_readers(FileSystem& files, const Folders& from, const Folders& to, Sequence end);
 
 }  // namespace anel

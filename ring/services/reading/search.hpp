@@ -2,6 +2,8 @@
 //
 // If index entries are damaged, a search may return too many messages, but never too few. The reader then reports an
 // error when it reaches the damage.
+//
+// All functions can fail with `io_failed` if the index cannot be read.
 #pragma once
 
 #include <functional>

@@ -40,6 +40,7 @@ public:
     };
     /// Blocks until it has the ring's current keys, and logs the reason for any delay. Fails with `folder_unusable` or
     /// `io_failed` if the local keys cannot be read.
+    /// Also fails like open_key_folders() or server_certificate().
     /// @param value  must outlive this object
     [[nodiscard]] static Result<std::unique_ptr<KeySync>> start(SharedValue& value, Options options);
     /// Tells the ring that this node no longer serves clients. The ports must already be closed.

@@ -35,11 +35,15 @@ public:
         WarningCallback warn{};
     };
     /// Returns the id of the folder's ledger, or nullopt if it has none yet.
+    /// Fails with `folder_unusable` if the folder cannot be opened or is marked as moved or unfinished, or like
+    /// LedgerFile::open() or check_no_remains().
     [[nodiscard]] static Result<std::optional<LedgerId>> id_of(const std::filesystem::path& folder);
     /// Whether the folder is an intact copy from another machine, which open() will adopt.
+    /// Fails with `io_failed`. Any other error means that the folder is not such a copy.
     [[nodiscard]] static Result<bool> is_whole_copy(const std::filesystem::path& folder,
                                                     std::optional<BootId> boot = {});
     /// Fails with `folder_unusable` if, for example, another node is running on the folder.
+    /// Also fails like FileLedger::open() or FileLedger::grant(), or like repair() while it adopts a copy.
     [[nodiscard]] static Result<std::unique_ptr<LocalReplica>> open(Options options);
 
     [[nodiscard]] const std::filesystem::path& folder() const { return options_.folder; }
@@ -47,18 +51,21 @@ public:
     [[nodiscard]] OutputFormat format() const { return ledger_->format(); }
     [[nodiscard]] const Folders& folders() const { return ledger_->folders(); }
     /// Returns the starting point for a new log, or nullopt if this folder is not allowed to create one.
+    /// Fails with `io_failed`.
     [[nodiscard]] Result<std::optional<LogStart>> start_of_new_log() const;
     /// Records that the folder belongs to a log. After this, it can neither create another log nor run as a standalone
     /// ring.
+    /// Fails with `disk_full`, `io_failed` or `sync_failed`.
     [[nodiscard]] Result<void> bind_to_log() const;
 
     /// Writes the round that follows end(). Any error is fatal to the node.
+    /// Fails like FileLedger::rotate() or FileLedger::commit(), or with `sync_failed` if the disk has lost the round.
     [[nodiscard]] Result<void> write(LoggedRound next);
     /// Starts a sync in the background.
     void sync();
     [[nodiscard]] std::uint64_t unsynced_bytes() const { return unsynced_bytes_; }
 
-    // These functions forward to FileLedger.
+    // These functions can fail like those of FileLedger, to which they forward.
     [[nodiscard]] Result<void> make_durable() { return ledger_->make_durable(segment_, round()); }
     [[nodiscard]] Result<void> check() const { return ledger_->check(); }
     [[nodiscard]] Result<void> check_path() const { return ledger_->check_path(); }

@@ -22,6 +22,9 @@
 namespace anel {
 
 /// Calls wait indefinitely for the servers, so a timeout never leaves their outcome unknown. Use stop() to cancel them.
+///
+/// All functions can fail like those of Ledger. They fail with `cancelled` after stop(), and with `unreachable`,
+/// `ledger_damaged` or `folder_unusable` if the log has lost entries, is corrupt or no longer matches the replica.
 class LogLedger final : public Ledger {
 public:
     struct Options {
@@ -30,7 +33,7 @@ public:
         /// How long a successful verify_log_identity() remains valid if the connection stays up.
         std::chrono::milliseconds verification_ttl{1000};
     };
-    /// Resumes from the end of the replica. See find_start() for the errors.
+    /// Resumes from the end of the replica. Fails like find_start() or LocalReplica::bind_to_log().
     [[nodiscard]] static Result<std::unique_ptr<LogLedger>> open(std::unique_ptr<ReplicatedLog> log,
                                                                  std::unique_ptr<LocalReplica> replica,
                                                                  const LogStart& start, Options options);

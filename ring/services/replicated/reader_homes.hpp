@@ -27,6 +27,8 @@ public:
     /// Checks that this folder may serve the request, and claims the name if the request will create it. For an unknown
     /// name, this queries the servers and may block for a few seconds. All errors are retryable, so the reader tries
     /// other nodes.
+    /// Fails with `unreachable` if another node stores the reader, or with `unreadable` if the servers or the folder
+    /// cannot be read.
     /// @return a lock that the caller must hold until it has created the reader. Otherwise, the periodic update would
     ///     unregister the name.
     [[nodiscard]] ReadResult<std::unique_lock<std::mutex>> admit(const CommitCursor& request);

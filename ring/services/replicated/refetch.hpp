@@ -11,7 +11,7 @@
 namespace anel {
 
 /// Call this before LocalReplica::open(), which reports any damage that remains. Fails with the errors of `connect` and
-/// of LogSearch, or if a record cannot be written.
+/// of LogSearch, with `ledger_damaged` if the log's copy is corrupt, or like repair_records().
 /// @param connect  called at most once, when the first damaged record is found. It returns the folder's log, or null if
 /// the servers do not have it
 /// @return the rounds whose records were replaced

@@ -10,8 +10,8 @@
 
 namespace anel {
 
-/// Not thread-safe. Calls block for at most a few seconds, and fail with `unreachable` if the engine does not respond
-/// or rejects the request.
+/// Not thread-safe. Calls block for at most a few seconds.
+/// All functions can fail with `unreachable` if the engine does not respond or rejects the request.
 class SharedValue {
 public:
     struct Versioned {

@@ -20,8 +20,8 @@ struct CompressReport {
 };
 
 /// Compresses the rotated files whose rounds have all been checkpointed and are no longer in the journal. Starts with
-/// the newest file, because it will be retained longest, and skips files that another process is compressing. Fails if
-/// the folder or ledger cannot be opened.
+/// the newest file, because it will be retained longest, and skips files that another process is compressing.
+/// Fails like open_to_read(). An error in a single file is recorded in the report instead.
 /// @param backoff  the retry times of files that have failed. Pass the same map to every call.
 /// @param should_continue  called every few milliseconds; return false to cancel and leave the file unchanged
 [[nodiscard]] Result<CompressReport> compress_rotated(

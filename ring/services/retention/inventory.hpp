@@ -30,7 +30,7 @@ using FileNumbers = std::set<std::uint64_t, std::greater<>>;
 
 class Inventory {
 public:
-    /// Examines the files at both ends. The first call examines all files. Fails if the manifest cannot be read.
+    /// Examines the files at both ends. The first call examines all files. Fails like read_manifest_range().
     [[nodiscard]] Result<void> update(FileSystem& files, const Folders& folders);
     /// Examines one file again.
     void examine(const Folders& folders, std::uint64_t number);

@@ -91,6 +91,7 @@ struct DueText {
 /// Durably records that prune() may delete `file` to enforce `limit`, even if the file is oversized. Call this only for
 /// the newest file to be deleted. Older files need no permission, because the files after them already exceed the
 /// limit. The caller must hold lock_out_other_writers().
+/// Fails with `disk_full`, `io_failed` or `sync_failed`.
 [[nodiscard]] Result<void> allow_removal(FileSystem& files, const Folders& folders, std::uint64_t file,
                                          std::uint64_t limit);
 

@@ -14,6 +14,7 @@ namespace anel {
 class PageServer {
 public:
     using Handler = std::function<HttpResponse(std::string_view path, MessageText text)>;
+    /// Fails like HttpServer::listen().
     /// @param hosts  the addresses to listen on, numeric or `*`.
     /// @param token  the access token that remote clients need for all paths except `/healthz` and `/readyz`. Clients
     ///     send it as a bearer token or a cookie. Opening a link with `?token=` sets the cookie.

@@ -20,7 +20,7 @@ struct PageQuery {
 /// Parses the query of a URL. Fails with `malformed`, and a text for the person who is searching.
 [[nodiscard]] Result<PageQuery> parse_page_query(std::string_view query);
 
-/// Runs one step of the search. Fails if the folder cannot be read, or the filter cannot be applied. The result has:
+/// Runs one step of the search. Fails like FolderSearch::prepare() or FolderSearch::search(). The result has:
 ///
 /// - `messages`: for each match, its `line` as `anel read --json` prints it, and `marks`, the matching byte ranges of
 ///   its payload;

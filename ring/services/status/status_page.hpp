@@ -22,6 +22,7 @@ public:
     StatusPage& operator=(const StatusPage&) = delete;
 
     /// Starts listening on the configured HTTP port. `refusals` must outlive the page.
+    /// Fails like http_token() or HttpServer::listen().
     /// @param needs_token  see SearchAccess
     [[nodiscard]] Result<void> start(RefusalLog& refusals, SearchViewOptions search, std::function<bool()> needs_token);
 

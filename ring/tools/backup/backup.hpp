@@ -38,6 +38,8 @@ struct BackupReport {
 /// Fails with `bad_configuration` or `folder_unusable` if the target is in use or belongs to a different ledger or
 /// history, and with `modified_externally` if the new data is damaged or deleted. May also fail with `disk_full`,
 /// `io_failed` or `sync_failed`.
+/// Also fails like open_to_read() for either folder, or with `try_again` if the source was just replaced, or is a
+/// replica that is behind the backup.
 [[nodiscard]] Result<BackupReport> update_backup(const std::filesystem::path& folder,
                                                  const std::filesystem::path& target,
                                                  const Progress& progress = no_progress, bool verifies = false);

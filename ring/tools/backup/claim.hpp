@@ -23,11 +23,13 @@ namespace anel {
 
 /// Marks the folder as unfinished, so that no node starts on it. Fails with `folder_unusable` if it is in use, or has
 /// anything that could be lost.
+/// Also fails with `disk_full`, `io_failed` or `sync_failed`.
 /// @param owner  the marker's text, by which a command recognizes its own earlier attempt
 /// @return the marker, which stays locked as long as it is open
 [[nodiscard]] Result<Descriptor> claim_target(FileSystem& files, const Folders& target, std::string_view owner);
 
 /// Deletes the partial copy in a claimed folder, but keeps the marker and all unrelated files.
+/// Fails with `io_failed` or `sync_failed`.
 [[nodiscard]] Result<void> clear_target(FileSystem& files, const Folders& target);
 
 }  // namespace anel

@@ -36,6 +36,8 @@ struct RestoreReport : RepairReport {
 /// Returns the findings for the restored folder. Fails with `folder_unusable` if there is no backup, or if the folder
 /// is in use or not empty. Fails with `modified_externally` or `ledger_damaged` if the backup is incomplete. May also
 /// fail with `disk_full`, `io_failed` or `sync_failed`.
+/// Also fails with `unsupported` for another format version, or with `bad_configuration` if the size limit would leave
+/// out messages that a named reader has yet to process.
 [[nodiscard]] Result<RestoreReport> restore(const RestoreOptions& options);
 
 }  // namespace anel

@@ -39,6 +39,7 @@ Command key_command();
 Command reader_command();
 
 /// Parses `--nodes`, or returns the folder's default_nodes() if it is empty. Fails with `bad_configuration`.
+/// Also fails like enter_data_folder().
 [[nodiscard]] Result<std::vector<std::string>> nodes_of(const std::string& option,
                                                         const std::string& folder = default_data_folder());
 /// Adds the data folder as an optional positional argument.

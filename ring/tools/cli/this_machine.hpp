@@ -20,6 +20,7 @@ inline constexpr auto default_folder_help = "default: ANEL_DATA, shared_data, th
 [[nodiscard]] std::string default_data_folder();
 /// Like default_data_folder(), for commands that delete or adopt output.txt. Fails with `bad_configuration` if the
 /// folder was guessed and has no ledger, because the file may belong to another program.
+/// Fails with `folder_unusable` or `io_failed` if the guessed folder cannot be opened or listed.
 [[nodiscard]] Result<std::string> default_folder_to_change();
 
 /// Returns the environment that systemd gives each node of the Debian package. The result is empty if the package is

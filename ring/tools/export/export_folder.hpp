@@ -17,6 +17,7 @@ class ExportFolder {
 public:
     /// Creates the folder if necessary, but not its parents. Fails with `bad_configuration` if it is unusable or in
     /// use.
+    /// Also fails like add_target_folder().
     /// @param format  `json`, `parsed_json` or `csv`
     [[nodiscard]] static Result<ExportFolder> open(const std::filesystem::path& path, RowFormat format);
 
@@ -24,13 +25,16 @@ public:
     [[nodiscard]] std::filesystem::path path_of(std::uint64_t file) const;
     [[nodiscard]] bool has(std::uint64_t file) const;
     /// Returns the highest exported file number, or 0.
+    /// Fails with `io_failed`.
     [[nodiscard]] Result<std::uint64_t> newest() const;
     /// Whether the exported file is missing or empty. Users can create an empty file here to make the export skip the
     /// corresponding output file.
     [[nodiscard]] bool is_empty(std::uint64_t file) const;
     /// Whether a line of the exported file begins with this text.
+    /// Fails with `io_failed`.
     [[nodiscard]] Result<bool> has_line(std::uint64_t file, std::string_view begin) const;
     /// Creates the file atomically, so that it is never seen incomplete, even after a power loss.
+    /// Fails with an error of `rows`, or with `unreadable` if the file cannot be written.
     [[nodiscard]] ReadResult<void> add(std::uint64_t file, const RowMaker& rows) const;
 
 private:

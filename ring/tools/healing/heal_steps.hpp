@@ -34,6 +34,7 @@ struct Healing {
 class IndexHealer {
 public:
     explicit IndexHealer(const Healing& healing) : healing_{healing} {}
+    /// Fails like IndexWriter::write().
     [[nodiscard]] Result<void> heal(const OutputFile& file);
 
 private:
@@ -56,8 +57,11 @@ private:
 };
 
 /// Atomically replaces a damaged or missing rotated file with a better one. No node may still be writing to it.
+/// Fails with `disk_full`, `io_failed` or `sync_failed`, with `modified_externally` if the text changes while it is
+/// copied, or like set_aside().
 [[nodiscard]] Result<void> heal_rotated(const Healing& healing, const OutputFile& file);
 /// Rewrites the damaged rounds of a file that nodes may still have open for writing.
+/// Fails like OutputWriter::reopen(), OutputWriter::write() or save_discarded_text().
 [[nodiscard]] Result<void> heal_in_place(const Healing& healing, const OutputFile& file);
 
 }  // namespace anel

@@ -17,12 +17,17 @@ public:
     using Warn = std::function<void(const std::string&)>;
     /// Creates the target if necessary, but not its parents. Fails with `bad_configuration` if the target is not
     /// writable, is a data folder, or is used by another mirror.
+    /// Also fails with `io_failed`, with `unsupported` if a later release wrote the target, or like
+    /// add_target_folder().
     [[nodiscard]] static Result<std::unique_ptr<Mirror>> open(const std::filesystem::path& folder,
                                                               const std::filesystem::path& target, Warn warn);
 
     /// Copies up to 64 MiB of new text, and returns whether the mirror is up to date. Safe to retry after an error.
+    /// Fails like FolderReader::read(), with `no_ledger` until a node has recovered the output, or with `unreadable` if
+    /// the target cannot be written.
     [[nodiscard]] ReadResult<bool> update();
     /// Fails with `bad_configuration` if the target was deleted or has become a data folder. This error is permanent.
+    /// Also fails with `io_failed`.
     [[nodiscard]] Result<void> check_target() const;
 
 private:

@@ -9,6 +9,7 @@
 
 namespace anel::command {
 
+/// All functions can fail like MessageSource::read(), or with an error of `print`.
 class MatchContext {
 public:
     /// Prints consecutive messages, and returns false to stop. It is also called with an empty round before each read,

@@ -10,6 +10,7 @@
 
 namespace anel::command {
 
+/// All functions can fail like those of MessageSource.
 class FilteredSource final : public MessageSource {
 public:
     /// Whether the caller is going to read the same messages again.

@@ -34,6 +34,7 @@ public:
     [[nodiscard]] std::chrono::milliseconds time_left(Instant now) const;
     /// Runs the command once, with the permissions of the user who started `anel`, and waits for it. After a failure,
     /// SIGINT or SIGTERM, it terminates the command's whole process group before it returns.
+    /// Fails with `io_failed` if the command cannot be started, is stopped, or does not exit with status 0.
     /// @return the cursor after the batch. The batch is removed on success, and kept for a retry on `io_failed`.
     [[nodiscard]] Result<Cursor> deliver();
     /// Splits a repeatedly failing batch in half to isolate a message that the command rejects. Returns whether it was

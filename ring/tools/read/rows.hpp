@@ -40,6 +40,7 @@ public:
     /// Returns false and appends nothing if the payload cannot be decoded.
     [[nodiscard]] bool append(std::string& rows, const RoundText& round, const ParsedMessage& message);
     /// Appends all messages of the round.
+    /// Fails with `damaged` if the round has to be parsed and is corrupt.
     [[nodiscard]] ReadResult<void> append(std::string& rows, const RoundText& round);
 
 private:

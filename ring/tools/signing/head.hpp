@@ -39,6 +39,7 @@ struct Head {
 [[nodiscard]] Result<Head> open_head(std::string_view note, const PublicKey& key);
 /// Parses a head without verifying its signature. Use the result only to pass the head on, and do not trust its
 /// contents.
+/// Fails with `malformed`.
 [[nodiscard]] Result<Head> parse_unchecked_head(std::string_view note);
 
 /// Encodes the hashes in base64, one per line.

@@ -55,6 +55,7 @@ struct HeadsReport {
 
 /// Read-only, so it is safe while the ring and the signer run. Fails with `bad_configuration` if the heads cannot be
 /// listed.
+/// Fails with `io_failed` if the index cannot be read while its order is checked.
 /// @param heads  a folder or a single head
 [[nodiscard]] Result<HeadsReport> audit_heads(const std::filesystem::path& folder, const std::filesystem::path& heads,
                                               const PublicKey& key, const Progress& progress = no_progress);

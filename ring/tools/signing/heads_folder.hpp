@@ -30,6 +30,7 @@ inline constexpr std::size_t small_file_bytes_max = 128 * 1024;
 /// Parses the last sequence from a permanent head's file name. Returns nullopt for any other name.
 [[nodiscard]] std::optional<Sequence> last_by_name(const std::filesystem::path& path);
 /// Reads a head and verifies its signature, unless `key` is null. Errors include the file name.
+/// Fails with `bad_configuration` if the file is unreadable, or like open_head().
 [[nodiscard]] Result<Head> read_head(const std::filesystem::path& path, const PublicKey* key);
 /// Loads a head's tree from its frontier file. Returns nullopt if the frontier is missing or does not match.
 [[nodiscard]] std::optional<Tree> read_tree(const std::filesystem::path& path, const Head& head);

@@ -32,9 +32,10 @@ struct Proof {
 class Prover {
 public:
     /// Returns nullopt if no head covers the message yet. Fails with `bad_configuration` if the folder cannot be
-    /// listed, or with `malformed` if a head is unreadable or the tree starts after the message.
+    /// listed or a head cannot be read, or with `malformed` if a head is invalid or the tree starts after the message.
     [[nodiscard]] static Result<std::optional<Prover>> open(const std::filesystem::path& heads, Sequence wanted);
     /// Uses the given head, which must cover the message.
+    /// Fails with `bad_configuration` if the folder cannot be listed.
     [[nodiscard]] static Result<Prover> open(const std::filesystem::path& heads, Sequence wanted, const Head& head);
 
     struct Range {
@@ -44,6 +45,7 @@ public:
     /// Returns the messages that the caller must pass to take() next, in order. Returns nullopt if no more are needed,
     /// or if the caller did not supply the whole previous range. This reads from the heads folder.
     [[nodiscard]] std::optional<Range> next_range();
+    /// Fails with `damaged` if the round cannot be parsed.
     [[nodiscard]] ReadResult<void> take(const RoundText& round);
     /// Fails with `damaged` if the supplied messages differ from the signed ones.
     [[nodiscard]] ReadResult<Proof> finish();

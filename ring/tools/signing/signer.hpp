@@ -36,6 +36,7 @@ public:
     /// Locks an existing folder and resumes from its newest head, if any. Fails with `bad_configuration` if another
     /// signer is using the folder, the heads were signed with another key, or the state is missing or older than a
     /// head.
+    /// Also fails like sign().
     /// @param files  must outlive this object
     [[nodiscard]] static Result<Signer> open(FileSystem& files, const std::filesystem::path& folder, SigningKey key);
 
@@ -47,8 +48,10 @@ public:
     void accept_adoption(LedgerId ledger);
 
     /// Adds the messages that follow cursor(). An error never leaves a round partially added.
+    /// Fails with `damaged` if a round cannot be parsed, or with `unreadable` if a head cannot be written.
     [[nodiscard]] ReadResult<void> take(const ReadBatch& batch);
     /// Writes a head for all messages added so far, unless the newest head already covers them.
+    /// Fails with `disk_full`, `io_failed` or `sync_failed`.
     [[nodiscard]] Result<void> sign();
 
     [[nodiscard]] const Cursor& cursor() const { return state_.cursor; }

@@ -33,6 +33,7 @@ public:
     /// Updates the client keys, and disconnects clients that are no longer authorized. If the encryption mode or key
     /// pair changes, the port is rebound, which closes all connections. After an error, the port stays closed until a
     /// later call succeeds.
+    /// Fails with `address_in_use`, or with `bad_configuration` for any other bind error or a missing key pair.
     [[nodiscard]] Result<void> set_client_keys(const ClientKeys& keys);
     [[nodiscard]] bool keys_needed() const { return keys_.needed; }
     [[nodiscard]] bool has_stale_keys() const { return keys_.are_stale(); }

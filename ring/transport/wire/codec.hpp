@@ -39,6 +39,7 @@ struct Metrics {
 using ControlFrame = std::variant<ControlEnvelope, AskMetrics, Metrics>;
 
 [[nodiscard]] Bytes encode_control(const ControlFrame& frame);
+/// Fails with `malformed`, `too_large`, or `unsupported` for an unknown version or kind.
 [[nodiscard]] Result<ControlFrame> decode_control(BytesView frame);
 
 // --- links: one frame each -----------------------------------------------------------------------
@@ -49,6 +50,7 @@ using ControlFrame = std::variant<ControlEnvelope, AskMetrics, Metrics>;
 /// Encodes a link message as one frame, concatenating the chunks of each bid.
 [[nodiscard]] Bytes encode_link(const LinkMessage& message);
 /// Decodes a link message. Its bids point into `frame` instead of copying it.
+/// Fails with `malformed`, or with `unsupported` for an unknown version or kind.
 [[nodiscard]] Result<LinkMessage> decode_link(const Blob& frame);
 
 }  // namespace anel
