@@ -2,6 +2,7 @@
 anel_test(layering TIER full)
 anel_test(build TIER full COMPILES)
 anel_test(dev)
+anel_test(errors)
 anel_test(runner)
 anel_test(lint_scope TIER full PACKAGES git)
 anel_test(style TIER full PACKAGES style)
