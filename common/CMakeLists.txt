@@ -1,7 +1,7 @@
 # What nodes and clients share: typed numbers, bytes, errors, the client protocol, the feed, and the readers' code.
 add_library(anel_common STATIC
-  base64.cpp certificate.cpp client_protocol.cpp endpoint.cpp escape.cpp feed_protocol.cpp feed_search.cpp file_watch.cpp
-  text_scan.cpp msgpack/field_reader.cpp
+  text/base64.cpp protocol/certificate.cpp protocol/client_protocol.cpp protocol/endpoint.cpp text/escape.cpp protocol/feed_protocol.cpp protocol/feed_search.cpp base/file_watch.cpp
+  text/text_scan.cpp protocol/msgpack/field_reader.cpp
   reading/cursor.cpp reading/named_reader.cpp reading/round_text.cpp reading/source.cpp reading/tailer.cpp)
 target_link_libraries(anel_common PUBLIC anel_flags fmt::fmt tl::expected PRIVATE msgpack::cxx)
 target_include_directories(anel_common PUBLIC include)
@@ -22,7 +22,7 @@ target_link_libraries(common_system PUBLIC anel_common Threads::Threads
                       PRIVATE Boost::program_options OpenSSL::Crypto ${ISAL_LIBRARY})
 target_include_directories(common_system SYSTEM PRIVATE ${ISAL_INCLUDE_DIR})
 
-add_library(common_json STATIC json/json_payload.cpp json/json_scanner.cpp)
+add_library(common_json STATIC text/json/json_payload.cpp text/json/json_scanner.cpp)
 target_link_libraries(common_json PUBLIC anel_common)
 
 # HTTP and TLS, for the status page, the gateway and the monitoring pages of NATS. Only this folder includes Boost.Asio and

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "anel/options.hpp"
-#include "common/endpoint.hpp"
+#include "common/protocol/endpoint.hpp"
 
 namespace anel::client {
 

@@ -4,7 +4,7 @@
 
 #include "client/src/checks.hpp"
 #include "client/src/shell.hpp"
-#include "common/try.hpp"
+#include "common/base/try.hpp"
 
 namespace anel::client {
 

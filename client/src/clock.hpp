@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <chrono>
 
-#include "common/instant.hpp"
+#include "common/base/instant.hpp"
 
 namespace anel::client {
 

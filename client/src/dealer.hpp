@@ -10,7 +10,7 @@
 #include "client/src/greeting.hpp"
 #include "client/src/key.hpp"
 #include "client/src/session/events.hpp"
-#include "common/instant.hpp"
+#include "common/base/instant.hpp"
 
 namespace anel::client {
 

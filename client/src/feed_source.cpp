@@ -6,8 +6,8 @@
 #include <cerrno>
 
 #include "client/src/clock.hpp"
-#include "common/random_number.hpp"
-#include "common/try.hpp"
+#include "common/base/random_number.hpp"
+#include "common/base/try.hpp"
 
 namespace anel::client {
 namespace {

@@ -9,8 +9,8 @@
 #include <optional>
 #include <string>
 
-#include "common/descriptor.hpp"
-#include "common/instant.hpp"
+#include "common/base/descriptor.hpp"
+#include "common/base/instant.hpp"
 
 namespace anel::client {
 

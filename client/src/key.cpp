@@ -5,9 +5,9 @@
 
 #include <algorithm>
 
-#include "common/certificate.hpp"
-#include "common/limits.hpp"
-#include "common/random_number.hpp"
+#include "common/base/random_number.hpp"
+#include "common/protocol/certificate.hpp"
+#include "common/protocol/limits.hpp"
 
 namespace anel::client {
 

@@ -11,7 +11,7 @@
 #include "client/src/dealer.hpp"
 #include "client/src/resolver.hpp"
 #include "client/src/session/events.hpp"
-#include "common/descriptor.hpp"
+#include "common/base/descriptor.hpp"
 
 namespace anel::client {
 

@@ -3,9 +3,9 @@
 #include <fmt/format.h>
 
 #include "client/src/checks.hpp"
-#include "common/client_protocol.hpp"
-#include "common/lines.hpp"
-#include "common/try.hpp"
+#include "common/base/try.hpp"
+#include "common/protocol/client_protocol.hpp"
+#include "common/text/lines.hpp"
 
 namespace anel::client {
 namespace {

@@ -8,7 +8,7 @@
 #include <string>
 #include <utility>
 
-#include "common/instant.hpp"
+#include "common/base/instant.hpp"
 
 namespace anel::client {
 

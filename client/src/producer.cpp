@@ -10,9 +10,9 @@
 #include "client/src/key.hpp"
 #include "client/src/producer_state.hpp"
 #include "client/src/shell.hpp"
-#include "common/plural.hpp"
-#include "common/random_number.hpp"
-#include "common/try.hpp"
+#include "common/base/random_number.hpp"
+#include "common/base/try.hpp"
+#include "common/text/plural.hpp"
 
 namespace anel::client {
 namespace {

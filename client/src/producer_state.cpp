@@ -2,7 +2,7 @@
 
 #include <fmt/format.h>
 
-#include "common/lines.hpp"
+#include "common/text/lines.hpp"
 
 namespace anel::client {
 namespace {

@@ -6,8 +6,8 @@
 #include <vector>
 
 #include "anel/error.hpp"
+#include "common/base/result.hpp"
 #include "common/reading/cursor.hpp"
-#include "common/result.hpp"
 
 namespace anel::client {
 

@@ -10,9 +10,9 @@
 #include "client/src/feed_source.hpp"
 #include "client/src/fork_guard.hpp"
 #include "client/src/outage_warning.hpp"
+#include "common/base/try.hpp"
 #include "common/reading/named_reader.hpp"
 #include "common/reading/tailer.hpp"
-#include "common/try.hpp"
 
 namespace anel::client {
 namespace {

@@ -8,8 +8,8 @@
 #include <utility>
 
 #include "client/src/clock.hpp"
-#include "common/endpoint.hpp"
-#include "common/thread_name.hpp"
+#include "common/base/thread_name.hpp"
+#include "common/protocol/endpoint.hpp"
 
 namespace anel::client {
 namespace {

@@ -6,8 +6,8 @@
 #include <optional>
 #include <string>
 
-#include "common/instant.hpp"
-#include "common/result.hpp"
+#include "common/base/instant.hpp"
+#include "common/base/result.hpp"
 
 namespace anel::client {
 

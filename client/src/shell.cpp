@@ -12,10 +12,10 @@
 #include <system_error>
 
 #include "client/src/clock.hpp"
-#include "common/assert.hpp"
-#include "common/random_number.hpp"
-#include "common/thread_name.hpp"
-#include "common/try.hpp"
+#include "common/base/assert.hpp"
+#include "common/base/random_number.hpp"
+#include "common/base/thread_name.hpp"
+#include "common/base/try.hpp"
 
 namespace anel::client {
 namespace {

@@ -18,7 +18,7 @@
 #include "client/src/links.hpp"
 #include "client/src/outage_warning.hpp"
 #include "client/src/session/session.hpp"
-#include "common/descriptor.hpp"
+#include "common/base/descriptor.hpp"
 
 namespace anel::client {
 

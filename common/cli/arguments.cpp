@@ -11,8 +11,8 @@
 #include <cstdlib>
 #include <map>
 
-#include "common/lines.hpp"
-#include "common/try.hpp"
+#include "common/base/try.hpp"
+#include "common/text/lines.hpp"
 
 namespace anel {
 namespace {

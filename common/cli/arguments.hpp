@@ -13,7 +13,7 @@
 #include <variant>
 #include <vector>
 
-#include "common/result.hpp"
+#include "common/base/result.hpp"
 
 namespace anel {
 

@@ -9,7 +9,7 @@
 #include <cstdlib>
 #include <thread>
 
-#include "common/escape.hpp"
+#include "common/text/escape.hpp"
 
 namespace anel::command {
 namespace {

@@ -4,7 +4,7 @@
 #include <chrono>
 #include <string>
 
-#include "common/result.hpp"
+#include "common/base/result.hpp"
 
 namespace anel::command {
 

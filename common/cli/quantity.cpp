@@ -8,7 +8,7 @@
 #include <limits>
 #include <span>
 
-#include "common/lines.hpp"
+#include "common/text/lines.hpp"
 
 namespace anel {
 namespace {

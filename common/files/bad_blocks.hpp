@@ -8,8 +8,8 @@
 #include <string>
 #include <utility>
 
+#include "common/base/result.hpp"
 #include "common/files/byte_range.hpp"
-#include "common/result.hpp"
 
 namespace anel {
 

@@ -3,7 +3,7 @@
 
 #include <type_traits>
 
-#include "common/blob.hpp"
+#include "common/base/blob.hpp"
 
 namespace anel {
 

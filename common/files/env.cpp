@@ -7,8 +7,8 @@
 #include <memory>
 #include <thread>
 
+#include "common/base/random_number.hpp"
 #include "common/files/files.hpp"
-#include "common/random_number.hpp"
 
 namespace anel {
 namespace {

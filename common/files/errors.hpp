@@ -5,7 +5,7 @@
 
 #include <filesystem>
 
-#include "common/result.hpp"
+#include "common/base/result.hpp"
 
 namespace anel {
 

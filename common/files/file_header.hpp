@@ -7,9 +7,9 @@
 #include <array>
 #include <cstddef>
 
+#include "common/base/format_version.hpp"
 #include "common/files/bytes.hpp"
 #include "common/files/files.hpp"
-#include "common/format_version.hpp"
 #include "common/hash/crc32c.hpp"
 
 namespace anel {

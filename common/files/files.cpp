@@ -17,11 +17,11 @@
 #include <cstring>
 #include <filesystem>
 
-#include "common/assert.hpp"
+#include "common/base/assert.hpp"
 #include "common/files/bad_blocks.hpp"
 #include "common/files/fail_points.hpp"
 #include "common/files/privilege.hpp"
-#include "common/lines.hpp"
+#include "common/text/lines.hpp"
 
 namespace anel {
 

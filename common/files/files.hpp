@@ -18,11 +18,11 @@
 #include <utility>
 #include <vector>
 
-#include "common/blob.hpp"
-#include "common/descriptor.hpp"
+#include "common/base/blob.hpp"
+#include "common/base/descriptor.hpp"
+#include "common/base/result.hpp"
+#include "common/base/try.hpp"
 #include "common/files/env.hpp"
-#include "common/result.hpp"
-#include "common/try.hpp"
 
 namespace anel {
 

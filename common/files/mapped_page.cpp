@@ -9,7 +9,7 @@
 #include <atomic>
 #include <cerrno>
 
-#include "common/exit_status.hpp"
+#include "common/base/exit_status.hpp"
 #include "common/files/bad_blocks.hpp"
 
 namespace anel {

@@ -6,7 +6,7 @@
 #include <filesystem>
 #include <vector>
 
-#include "common/descriptor.hpp"
+#include "common/base/descriptor.hpp"
 
 namespace anel {
 

@@ -10,8 +10,8 @@
 #include <fstream>
 #include "common/files/privilege.hpp"
 
-#include "common/descriptor.hpp"
-#include "common/lines.hpp"
+#include "common/base/descriptor.hpp"
+#include "common/text/lines.hpp"
 
 namespace anel {
 namespace {

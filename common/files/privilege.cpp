@@ -14,7 +14,7 @@
 #include <mutex>
 #include <optional>
 
-#include "common/assert.hpp"
+#include "common/base/assert.hpp"
 #include "common/files/folder.hpp"
 #include "common/files/path_walk.hpp"
 

@@ -16,7 +16,7 @@
 #include <filesystem>
 #include <optional>
 
-#include "common/result.hpp"
+#include "common/base/result.hpp"
 
 namespace anel {
 

@@ -7,12 +7,12 @@
 #include <algorithm>
 #include <cerrno>
 
+#include "common/base/try.hpp"
 #include "common/files/errors.hpp"
 #include "common/files/files.hpp"
 #include "common/files/folder.hpp"
 #include "common/files/path_walk.hpp"
 #include "common/files/privilege.hpp"
-#include "common/try.hpp"
 
 namespace anel {
 namespace {

@@ -4,9 +4,9 @@
 #include <cerrno>
 #include <functional>
 
+#include "common/base/instant.hpp"
+#include "common/base/slow_sync.hpp"
 #include "common/files/files.hpp"
-#include "common/instant.hpp"
-#include "common/slow_sync.hpp"
 
 namespace anel {
 

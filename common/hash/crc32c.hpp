@@ -3,7 +3,7 @@
 
 #include <cstdint>
 
-#include "common/blob.hpp"
+#include "common/base/blob.hpp"
 
 namespace anel {
 

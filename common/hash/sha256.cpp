@@ -4,7 +4,7 @@
 
 #include <memory>
 
-#include "common/assert.hpp"
+#include "common/base/assert.hpp"
 
 namespace anel {
 

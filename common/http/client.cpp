@@ -7,8 +7,8 @@
 #include <boost/beast/http/string_body.hpp>
 #include <mutex>
 
+#include "common/base/try.hpp"
 #include "common/http/stream.hpp"
-#include "common/try.hpp"
 
 namespace anel::web {
 namespace {

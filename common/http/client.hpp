@@ -4,8 +4,8 @@
 #include <chrono>
 #include <memory>
 
-#include "common/endpoint.hpp"
 #include "common/http/message.hpp"
+#include "common/protocol/endpoint.hpp"
 
 namespace anel {
 

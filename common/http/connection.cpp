@@ -10,8 +10,8 @@
 #include <boost/beast/http/string_body.hpp>
 #include <map>
 
-#include "common/lines.hpp"
 #include "common/os/address.hpp"
+#include "common/text/lines.hpp"
 
 namespace anel::web {
 namespace {

@@ -6,9 +6,9 @@
 #include <boost/asio/ip/v6_only.hpp>
 #include <boost/asio/post.hpp>
 
+#include "common/base/try.hpp"
 #include "common/http/connection.hpp"
 #include "common/http/server_certificate.hpp"
-#include "common/try.hpp"
 
 namespace anel::web {
 namespace {

@@ -11,8 +11,8 @@
 #include <memory>
 #include <variant>
 
+#include "common/base/result.hpp"
 #include "common/http/message.hpp"
-#include "common/result.hpp"
 
 namespace anel {
 

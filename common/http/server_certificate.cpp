@@ -1,7 +1,7 @@
 #include "common/http/server_certificate.hpp"
 
+#include "common/base/try.hpp"
 #include "common/os/log.hpp"
-#include "common/try.hpp"
 
 namespace anel::web {
 

@@ -5,7 +5,7 @@
 #include <string>
 #include <string_view>
 
-#include "common/escape.hpp"
+#include "common/text/escape.hpp"
 
 namespace anel {
 

@@ -11,8 +11,8 @@
 #include <cerrno>
 #include <cstring>
 
-#include "common/descriptor.hpp"
-#include "common/lines.hpp"
+#include "common/base/descriptor.hpp"
+#include "common/text/lines.hpp"
 
 namespace anel {
 

@@ -9,7 +9,7 @@
 #include <string_view>
 #include <vector>
 
-#include "common/endpoint.hpp"
+#include "common/protocol/endpoint.hpp"
 
 namespace anel {
 

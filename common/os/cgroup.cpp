@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "common/lines.hpp"
+#include "common/text/lines.hpp"
 
 namespace anel {
 namespace {

@@ -3,7 +3,7 @@
 
 #include <chrono>
 
-#include "common/instant.hpp"
+#include "common/base/instant.hpp"
 
 namespace anel {
 

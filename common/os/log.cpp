@@ -12,8 +12,8 @@
 #include "common/os/clock.hpp"
 #include "common/os/log_writer.hpp"
 #include "common/os/systemd.hpp"
-#include "common/plural.hpp"
-#include "common/utc_time.hpp"
+#include "common/text/plural.hpp"
+#include "common/text/utc_time.hpp"
 
 namespace anel {
 namespace {

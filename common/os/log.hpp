@@ -8,7 +8,7 @@
 #include <string>
 
 #include "anel/ids.hpp"
-#include "common/exit_status.hpp"
+#include "common/base/exit_status.hpp"
 
 namespace anel {
 

@@ -8,7 +8,7 @@
 #include <thread>
 #include <utility>
 
-#include "common/thread_name.hpp"
+#include "common/base/thread_name.hpp"
 
 namespace anel {
 namespace {

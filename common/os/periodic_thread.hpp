@@ -6,7 +6,7 @@
 #include <mutex>
 #include <thread>
 
-#include "common/thread_name.hpp"
+#include "common/base/thread_name.hpp"
 
 namespace anel {
 

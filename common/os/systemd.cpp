@@ -13,8 +13,8 @@
 #include <numeric>
 #include <string_view>
 
-#include "common/descriptor.hpp"
-#include "common/lines.hpp"
+#include "common/base/descriptor.hpp"
+#include "common/text/lines.hpp"
 
 namespace anel {
 namespace {

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "common/thread_name.hpp"
+#include "common/base/thread_name.hpp"
 
 namespace anel {
 

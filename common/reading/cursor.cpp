@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <charconv>
 
-#include "common/lines.hpp"
+#include "common/text/lines.hpp"
 
 namespace anel {
 namespace {

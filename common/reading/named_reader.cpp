@@ -2,8 +2,8 @@
 
 #include <fmt/format.h>
 
-#include "common/certificate.hpp"
-#include "common/try.hpp"
+#include "common/base/try.hpp"
+#include "common/protocol/certificate.hpp"
 
 namespace anel {
 

@@ -16,7 +16,7 @@
 #include <string_view>
 #include <utility>
 
-#include "common/instant.hpp"
+#include "common/base/instant.hpp"
 #include "common/reading/source.hpp"
 
 namespace anel {

@@ -3,10 +3,10 @@
 #include <charconv>
 #include <cstring>
 
-#include "common/base64.hpp"
-#include "common/escape.hpp"
-#include "common/format.hpp"
-#include "common/lines.hpp"
+#include "common/protocol/format.hpp"
+#include "common/text/base64.hpp"
+#include "common/text/escape.hpp"
+#include "common/text/lines.hpp"
 
 namespace anel {
 namespace {

@@ -9,10 +9,10 @@
 #include <vector>
 
 #include "anel/ids.hpp"
-#include "common/format.hpp"
+#include "common/base/result.hpp"
+#include "common/protocol/format.hpp"
 #include "common/reading/cursor.hpp"
 #include "common/reading/round_text.hpp"
-#include "common/result.hpp"
 
 namespace anel {
 

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "common/try.hpp"
+#include "common/base/try.hpp"
 
 namespace anel {
 namespace {

@@ -6,9 +6,9 @@
 #include <cstddef>
 
 #include "anel/ids.hpp"
-#include "common/format.hpp"
-#include "common/instant.hpp"
-#include "common/limits.hpp"
+#include "common/base/instant.hpp"
+#include "common/protocol/format.hpp"
+#include "common/protocol/limits.hpp"
 #include "ring/core/output_rotation.hpp"
 
 namespace anel {

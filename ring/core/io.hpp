@@ -6,9 +6,9 @@
 #include <string>
 #include <variant>
 
-#include "common/blob.hpp"
-#include "common/client_protocol.hpp"
-#include "common/instant.hpp"
+#include "common/base/blob.hpp"
+#include "common/base/instant.hpp"
+#include "common/protocol/client_protocol.hpp"
 #include "ring/core/clients/sender.hpp"
 #include "ring/core/messages.hpp"
 

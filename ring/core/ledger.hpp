@@ -9,8 +9,8 @@
 #include <vector>
 
 #include "anel/ids.hpp"
-#include "common/result.hpp"
-#include "common/sequence_runs.hpp"
+#include "common/base/result.hpp"
+#include "common/protocol/sequence_runs.hpp"
 
 namespace anel {
 

@@ -6,7 +6,7 @@
 #include <functional>
 #include <optional>
 
-#include "common/slow_sync.hpp"
+#include "common/base/slow_sync.hpp"
 #include "ring/core/io.hpp"
 
 namespace anel {

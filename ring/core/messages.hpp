@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "anel/ids.hpp"
-#include "common/blob.hpp"
+#include "common/base/blob.hpp"
 #include "ring/core/ledger.hpp"
 
 namespace anel {

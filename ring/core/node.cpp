@@ -1,6 +1,6 @@
 #include "ring/core/node.hpp"
 
-#include "common/assert.hpp"
+#include "common/base/assert.hpp"
 #include "ring/core/clients/clients.hpp"
 #include "ring/core/context.hpp"
 #include "ring/core/membership/membership.hpp"

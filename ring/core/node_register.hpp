@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "anel/ids.hpp"
-#include "common/result.hpp"
+#include "common/base/result.hpp"
 
 namespace anel {
 

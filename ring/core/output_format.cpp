@@ -4,7 +4,7 @@
 
 #include <array>
 
-#include "common/escape.hpp"
+#include "common/text/escape.hpp"
 
 namespace anel {
 namespace {

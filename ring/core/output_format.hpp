@@ -5,7 +5,7 @@
 #include <string_view>
 
 #include "anel/ids.hpp"
-#include "common/client_protocol.hpp"
+#include "common/protocol/client_protocol.hpp"
 #include "ring/core/config.hpp"
 
 namespace anel {

@@ -3,7 +3,7 @@
 
 #include <algorithm>
 
-#include "common/client_protocol.hpp"
+#include "common/protocol/client_protocol.hpp"
 #include "ring/core/ledger.hpp"
 
 namespace anel {

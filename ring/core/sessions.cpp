@@ -1,6 +1,6 @@
 #include "ring/core/sessions.hpp"
 
-#include "common/client_protocol.hpp"
+#include "common/protocol/client_protocol.hpp"
 
 namespace anel {
 namespace {

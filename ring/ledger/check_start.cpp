@@ -5,7 +5,7 @@
 #include <algorithm>
 
 #include "common/files/errors.hpp"
-#include "common/plural.hpp"
+#include "common/text/plural.hpp"
 #include "ring/ledger/journal/checkpoint_file.hpp"
 #include "ring/ledger/markers.hpp"
 

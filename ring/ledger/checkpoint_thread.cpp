@@ -2,9 +2,9 @@
 
 #include <algorithm>
 
+#include "common/base/thread_name.hpp"
 #include "common/files/errors.hpp"
 #include "common/hash/crc32c.hpp"
-#include "common/thread_name.hpp"
 #include "ring/ledger/journal/spares.hpp"
 #include "ring/ledger/last_block.hpp"
 #include "ring/ledger/output/unreadable.hpp"

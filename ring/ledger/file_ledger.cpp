@@ -6,10 +6,10 @@
 #include <array>
 #include <cstring>
 
-#include "common/assert.hpp"
+#include "common/base/assert.hpp"
 #include "common/files/errors.hpp"
 #include "common/files/fail_points.hpp"
-#include "common/plural.hpp"
+#include "common/text/plural.hpp"
 #include "ring/ledger/journal/spares.hpp"
 
 namespace anel {

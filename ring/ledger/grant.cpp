@@ -16,10 +16,10 @@
 #include <algorithm>
 #include <cerrno>
 
-#include "common/assert.hpp"
+#include "common/base/assert.hpp"
 #include "common/files/errors.hpp"
 #include "common/files/fail_points.hpp"
-#include "common/plural.hpp"
+#include "common/text/plural.hpp"
 #include "ring/ledger/file_ledger.hpp"
 #include "ring/ledger/journal/spares.hpp"
 #include "ring/ledger/output/discarded_text.hpp"

@@ -5,7 +5,7 @@
 #include <sstream>
 
 #include "common/files/durable_file.hpp"
-#include "common/lines.hpp"
+#include "common/text/lines.hpp"
 
 namespace anel {
 

@@ -4,7 +4,7 @@
 #include "common/files/errors.hpp"
 #include "common/files/folder_errors.hpp"
 #include "common/files/folder_lock.hpp"
-#include "common/plural.hpp"
+#include "common/text/plural.hpp"
 #include "ring/ledger/check_start.hpp"
 #include "ring/ledger/file_ledger.hpp"
 #include "ring/ledger/last_block.hpp"

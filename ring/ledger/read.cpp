@@ -3,7 +3,7 @@
 
 #include <algorithm>
 
-#include "common/assert.hpp"
+#include "common/base/assert.hpp"
 #include "common/files/errors.hpp"
 #include "ring/ledger/file_ledger.hpp"
 

@@ -18,8 +18,8 @@
 #include "common/files/file_lock.hpp"
 #include "common/files/files.hpp"
 #include "common/files/privilege.hpp"
-#include "common/lines.hpp"
 #include "common/reading/cursor.hpp"
+#include "common/text/lines.hpp"
 
 namespace anel {
 namespace {

@@ -23,9 +23,9 @@
 #include <optional>
 #include <string>
 
-#include "common/descriptor.hpp"
-#include "common/limits.hpp"
-#include "common/result.hpp"
+#include "common/base/descriptor.hpp"
+#include "common/base/result.hpp"
+#include "common/protocol/limits.hpp"
 #include "ring/core/node_register.hpp"
 
 namespace anel {

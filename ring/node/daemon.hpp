@@ -9,7 +9,7 @@
 #include <optional>
 #include <set>
 
-#include "common/exit_status.hpp"
+#include "common/base/exit_status.hpp"
 #include "ring/core/node.hpp"
 #include "ring/core/node_register.hpp"
 #include "ring/node/backend.hpp"

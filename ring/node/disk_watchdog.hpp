@@ -7,7 +7,7 @@
 #include <optional>
 #include <thread>
 
-#include "common/exit_status.hpp"
+#include "common/base/exit_status.hpp"
 #include "ring/node/disk_watch.hpp"
 
 namespace anel {

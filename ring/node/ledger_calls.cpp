@@ -1,8 +1,8 @@
 #include "ring/node/ledger_calls.hpp"
 
+#include "common/base/try.hpp"
 #include "common/os/clock.hpp"
 #include "common/os/log.hpp"
-#include "common/try.hpp"
 
 namespace anel {
 namespace {

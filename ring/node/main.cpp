@@ -7,16 +7,16 @@
 #include <random>
 #include <thread>
 
-#include "common/exit_status.hpp"
-#include "common/feed_protocol.hpp"
+#include "common/base/exit_status.hpp"
+#include "common/base/random_number.hpp"
+#include "common/base/try.hpp"
 #include "common/files/power_cut_risk.hpp"
 #include "common/files/privilege.hpp"
 #include "common/files/timed_files.hpp"
 #include "common/os/clock.hpp"
 #include "common/os/log.hpp"
 #include "common/os/systemd.hpp"
-#include "common/random_number.hpp"
-#include "common/try.hpp"
+#include "common/protocol/feed_protocol.hpp"
 #include "ring/core/version.hpp"
 #include "ring/node/backend.hpp"
 #include "ring/node/daemon.hpp"

@@ -4,7 +4,7 @@
 #include <bit>
 
 #include "common/os/log.hpp"
-#include "common/plural.hpp"
+#include "common/text/plural.hpp"
 
 namespace anel {
 namespace {

@@ -10,7 +10,7 @@
 #include <string>
 #include <vector>
 
-#include "common/result.hpp"
+#include "common/base/result.hpp"
 #include "ring/core/io.hpp"
 #include "ring/core/node.hpp"
 #include "ring/node/ack_timer.hpp"

@@ -15,10 +15,10 @@
 #include <thread>
 #include <variant>
 
-#include "common/assert.hpp"
-#include "common/descriptor.hpp"
+#include "common/base/assert.hpp"
+#include "common/base/descriptor.hpp"
+#include "common/base/thread_name.hpp"
 #include "common/os/log.hpp"
-#include "common/thread_name.hpp"
 #include "ring/transport/mailbox.hpp"
 
 namespace anel {

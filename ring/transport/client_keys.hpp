@@ -8,8 +8,8 @@
 #include <set>
 #include <string>
 
-#include "common/certificate.hpp"
-#include "common/client_protocol.hpp"
+#include "common/protocol/certificate.hpp"
+#include "common/protocol/client_protocol.hpp"
 #include "ring/transport/key_pair.hpp"
 
 namespace anel {

@@ -4,7 +4,7 @@
 
 #include <span>
 
-#include "common/lines.hpp"
+#include "common/text/lines.hpp"
 
 namespace anel {
 namespace {

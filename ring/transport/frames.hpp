@@ -3,7 +3,7 @@
 
 #include <zmq.hpp>
 
-#include "common/blob.hpp"
+#include "common/base/blob.hpp"
 #include "ring/core/io.hpp"
 #include "ring/transport/sockets.hpp"
 

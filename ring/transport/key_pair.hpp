@@ -7,7 +7,7 @@
 #include <array>
 #include <string>
 
-#include "common/result.hpp"
+#include "common/base/result.hpp"
 
 namespace anel {
 

@@ -10,7 +10,7 @@
 #include <string>
 #include <vector>
 
-#include "common/result.hpp"
+#include "common/base/result.hpp"
 #include "ring/core/io.hpp"
 #include "ring/transport/counters.hpp"
 #include "ring/transport/guard/guard.hpp"

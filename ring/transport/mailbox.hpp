@@ -8,8 +8,8 @@
 #include <utility>
 #include <vector>
 
-#include "common/assert.hpp"
-#include "common/descriptor.hpp"
+#include "common/base/assert.hpp"
+#include "common/base/descriptor.hpp"
 
 namespace anel {
 

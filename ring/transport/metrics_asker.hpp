@@ -6,7 +6,7 @@
 #include <map>
 #include <string>
 
-#include "common/instant.hpp"
+#include "common/base/instant.hpp"
 #include "ring/core/node_register.hpp"
 #include "ring/transport/sockets.hpp"
 

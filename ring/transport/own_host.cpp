@@ -3,8 +3,8 @@
 #include <system_error>
 #include <thread>
 
+#include "common/base/thread_name.hpp"
 #include "common/os/address.hpp"
-#include "common/thread_name.hpp"
 #include "ring/transport/route.hpp"
 
 namespace anel {

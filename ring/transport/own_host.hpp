@@ -5,7 +5,7 @@
 #include <memory>
 #include <string>
 
-#include "common/instant.hpp"
+#include "common/base/instant.hpp"
 #include "ring/transport/mailbox.hpp"
 #include "ring/transport/sockets.hpp"
 

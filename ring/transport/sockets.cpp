@@ -14,9 +14,9 @@
 #include <cstring>
 #include <ctime>
 
-#include "common/assert.hpp"
-#include "common/random_number.hpp"
-#include "common/result.hpp"
+#include "common/base/assert.hpp"
+#include "common/base/random_number.hpp"
+#include "common/base/result.hpp"
 
 namespace anel {
 namespace {

@@ -13,7 +13,7 @@
 #include <utility>
 #include <vector>
 
-#include "common/instant.hpp"
+#include "common/base/instant.hpp"
 #include "tests/simulation/faults/fault_kinds.hpp"
 #include "tests/simulation/faults/plan.hpp"
 

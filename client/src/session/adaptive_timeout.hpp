@@ -5,7 +5,7 @@
 
 #include <algorithm>
 
-#include "common/instant.hpp"
+#include "common/base/instant.hpp"
 
 namespace anel::client {
 

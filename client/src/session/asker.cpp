@@ -4,7 +4,7 @@
 
 #include <algorithm>
 
-#include "common/try.hpp"
+#include "common/base/try.hpp"
 
 namespace anel::client {
 namespace {

@@ -8,7 +8,7 @@
 
 #include "client/src/session/adaptive_timeout.hpp"
 #include "client/src/session/dialer.hpp"
-#include "common/feed_protocol.hpp"
+#include "common/protocol/feed_protocol.hpp"
 
 namespace anel::client {
 

@@ -2,9 +2,9 @@
 
 #include <algorithm>
 
-#include "common/assert.hpp"
-#include "common/limits.hpp"
-#include "common/msgpack/msgpack_writer.hpp"
+#include "common/base/assert.hpp"
+#include "common/protocol/limits.hpp"
+#include "common/protocol/msgpack/msgpack_writer.hpp"
 
 namespace anel::client {
 namespace {

@@ -5,7 +5,7 @@
 #include <memory>
 #include <string_view>
 
-#include "common/client_protocol.hpp"
+#include "common/protocol/client_protocol.hpp"
 
 namespace anel::client {
 

@@ -6,7 +6,7 @@
 #include <tuple>
 #include <utility>
 
-#include "common/assert.hpp"
+#include "common/base/assert.hpp"
 
 namespace anel::client {
 namespace {

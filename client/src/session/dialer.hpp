@@ -19,7 +19,7 @@
 
 #include "anel/timing.hpp"
 #include "client/src/session/events.hpp"
-#include "common/instant.hpp"
+#include "common/base/instant.hpp"
 
 namespace anel::client {
 

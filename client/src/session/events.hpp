@@ -7,8 +7,8 @@
 #include <vector>
 
 #include "anel/outcome.hpp"
-#include "common/blob.hpp"
-#include "common/client_protocol.hpp"
+#include "common/base/blob.hpp"
+#include "common/protocol/client_protocol.hpp"
 
 namespace anel::client {
 

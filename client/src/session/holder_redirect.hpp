@@ -10,7 +10,7 @@
 #include <utility>
 #include <vector>
 
-#include "common/instant.hpp"
+#include "common/base/instant.hpp"
 
 namespace anel::client {
 

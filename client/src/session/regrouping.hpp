@@ -10,7 +10,7 @@
 #include <optional>
 #include <utility>
 
-#include "common/instant.hpp"
+#include "common/base/instant.hpp"
 
 namespace anel::client {
 

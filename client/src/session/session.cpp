@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "common/assert.hpp"
+#include "common/base/assert.hpp"
 
 namespace anel::client {
 namespace {

@@ -20,8 +20,8 @@
 #include "client/src/session/dialer.hpp"
 #include "client/src/session/holder_redirect.hpp"
 #include "client/src/session/regrouping.hpp"
-#include "common/client_protocol.hpp"
-#include "common/instant.hpp"
+#include "common/base/instant.hpp"
+#include "common/protocol/client_protocol.hpp"
 
 namespace anel::client {
 

@@ -4,7 +4,7 @@
 #include <algorithm>
 
 #include "client/src/session/session.hpp"
-#include "common/assert.hpp"
+#include "common/base/assert.hpp"
 
 namespace anel::client {
 namespace {

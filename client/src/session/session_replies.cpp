@@ -6,8 +6,8 @@
 #include <utility>
 
 #include "client/src/session/session.hpp"
-#include "common/assert.hpp"
-#include "common/plural.hpp"
+#include "common/base/assert.hpp"
+#include "common/text/plural.hpp"
 
 namespace anel::client {
 namespace {

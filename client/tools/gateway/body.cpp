@@ -2,15 +2,15 @@
 
 #include <fmt/format.h>
 
-#include "common/base64.hpp"
+#include "common/base/random_number.hpp"
+#include "common/base/try.hpp"
 #include "common/cli/console.hpp"
-#include "common/escape.hpp"
-#include "common/json/json_payload.hpp"
-#include "common/json/json_scanner.hpp"
-#include "common/lines.hpp"
-#include "common/plural.hpp"
-#include "common/random_number.hpp"
-#include "common/try.hpp"
+#include "common/text/base64.hpp"
+#include "common/text/escape.hpp"
+#include "common/text/json/json_payload.hpp"
+#include "common/text/json/json_scanner.hpp"
+#include "common/text/lines.hpp"
+#include "common/text/plural.hpp"
 
 namespace anel::command {
 namespace {

@@ -9,7 +9,7 @@
 
 #include "client/tools/send/decompressor.hpp"
 #include "client/tools/send/pieces.hpp"
-#include "common/result.hpp"
+#include "common/base/result.hpp"
 
 namespace anel::command {
 

@@ -7,13 +7,13 @@
 
 #include "client/src/key.hpp"
 #include "client/tools/gateway/gateway.hpp"
+#include "common/base/try.hpp"
 #include "common/cli/console.hpp"
 #include "common/cli/quantity.hpp"
-#include "common/lines.hpp"
 #include "common/os/address.hpp"
 #include "common/os/log.hpp"
 #include "common/os/systemd.hpp"
-#include "common/try.hpp"
+#include "common/text/lines.hpp"
 
 namespace anel::command {
 namespace {

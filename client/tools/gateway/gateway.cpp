@@ -9,13 +9,13 @@
 #include <csignal>
 
 #include "client/tools/gateway/request.hpp"
+#include "common/base/descriptor_limit.hpp"
+#include "common/base/try.hpp"
 #include "common/cli/console.hpp"
-#include "common/descriptor_limit.hpp"
-#include "common/lines.hpp"
 #include "common/os/address.hpp"
 #include "common/os/log.hpp"
-#include "common/plural.hpp"
-#include "common/try.hpp"
+#include "common/text/lines.hpp"
+#include "common/text/plural.hpp"
 
 namespace anel::command {
 namespace {

@@ -5,10 +5,10 @@
 #include <algorithm>
 
 #include "client/src/clock.hpp"
-#include "common/limits.hpp"
+#include "common/base/random_number.hpp"
+#include "common/base/try.hpp"
 #include "common/os/log.hpp"
-#include "common/random_number.hpp"
-#include "common/try.hpp"
+#include "common/protocol/limits.hpp"
 
 namespace anel::command {
 namespace {

@@ -5,11 +5,11 @@
 #include <array>
 #include <set>
 
-#include "common/base64.hpp"
-#include "common/escape.hpp"
 #include "common/http/url.hpp"
-#include "common/lines.hpp"
-#include "common/text_scan.hpp"
+#include "common/text/base64.hpp"
+#include "common/text/escape.hpp"
+#include "common/text/lines.hpp"
+#include "common/text/text_scan.hpp"
 
 namespace anel::command {
 namespace {

@@ -4,10 +4,10 @@
 
 #include <algorithm>
 
-#include "common/certificate.hpp"
 #include "common/http/message.hpp"
-#include "common/lines.hpp"
 #include "common/os/log.hpp"
+#include "common/protocol/certificate.hpp"
+#include "common/text/lines.hpp"
 
 namespace anel::command {
 

@@ -7,8 +7,8 @@
 #include <vector>
 
 #include "client/tools/send/options.hpp"
+#include "common/base/try.hpp"
 #include "common/cli/console.hpp"
-#include "common/try.hpp"
 
 namespace anel::command {
 namespace {

@@ -7,9 +7,9 @@
 
 #include <array>
 
-#include "common/assert.hpp"
+#include "common/base/assert.hpp"
+#include "common/base/try.hpp"
 #include "common/files/files.hpp"
-#include "common/try.hpp"
 
 namespace anel::command {
 namespace {

@@ -11,7 +11,7 @@
 #include <cstring>
 
 #include "client/tools/send/pieces.hpp"
-#include "common/assert.hpp"
+#include "common/base/assert.hpp"
 #include "common/cli/console.hpp"
 #include "common/hash/xxh3.hpp"
 

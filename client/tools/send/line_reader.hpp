@@ -10,7 +10,7 @@
 
 #include "client/tools/send/decompressor.hpp"
 #include "client/tools/send/state.hpp"
-#include "common/descriptor.hpp"
+#include "common/base/descriptor.hpp"
 
 struct XXH3_state_s;
 

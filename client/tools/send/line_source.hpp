@@ -8,8 +8,8 @@
 
 #include "client/tools/send/line_reader.hpp"
 #include "client/tools/send/options.hpp"
-#include "common/plural.hpp"
-#include "common/try.hpp"
+#include "common/base/try.hpp"
+#include "common/text/plural.hpp"
 
 namespace anel::command {
 

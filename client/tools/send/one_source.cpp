@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "client/tools/send/line_source.hpp"
-#include "common/plural.hpp"
+#include "common/text/plural.hpp"
 
 namespace anel::command {
 namespace {

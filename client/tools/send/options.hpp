@@ -7,8 +7,8 @@
 #include <vector>
 
 #include "anel/options.hpp"
+#include "common/base/result.hpp"
 #include "common/cli/command.hpp"
-#include "common/result.hpp"
 
 namespace anel::command {
 

@@ -14,12 +14,12 @@
 #include "client/tools/send/options.hpp"
 #include "client/tools/send/summary.hpp"
 #include "client/tools/send/tally.hpp"
+#include "common/base/descriptor.hpp"
+#include "common/base/try.hpp"
 #include "common/cli/console.hpp"
-#include "common/descriptor.hpp"
-#include "common/limits.hpp"
-#include "common/lines.hpp"
 #include "common/os/clock.hpp"
-#include "common/try.hpp"
+#include "common/protocol/limits.hpp"
+#include "common/text/lines.hpp"
 
 namespace anel::command {
 namespace {

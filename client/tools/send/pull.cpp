@@ -15,9 +15,9 @@
 #include "client/tools/send/options.hpp"
 #include "client/tools/send/summary.hpp"
 #include "client/tools/send/tally.hpp"
+#include "common/base/try.hpp"
 #include "common/cli/console.hpp"
-#include "common/endpoint.hpp"
-#include "common/try.hpp"
+#include "common/protocol/endpoint.hpp"
 
 namespace anel::command {
 namespace {

@@ -5,7 +5,7 @@
 #include "anel/producer.hpp"
 #include "client/src/producer_state.hpp"
 #include "client/tools/send/line_source.hpp"
-#include "common/plural.hpp"
+#include "common/text/plural.hpp"
 
 namespace anel::command {
 namespace {

@@ -16,10 +16,10 @@
 #include "client/tools/send/resume_errors.hpp"
 #include "client/tools/send/summary.hpp"
 #include "common/cli/console.hpp"
-#include "common/limits.hpp"
-#include "common/lines.hpp"
 #include "common/os/clock.hpp"
-#include "common/plural.hpp"
+#include "common/protocol/limits.hpp"
+#include "common/text/lines.hpp"
+#include "common/text/plural.hpp"
 
 namespace anel::command {
 namespace {

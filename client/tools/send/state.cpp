@@ -5,11 +5,11 @@
 #include <algorithm>
 #include <nlohmann/json.hpp>
 
-#include "common/assert.hpp"
-#include "common/escape.hpp"
-#include "common/format_version.hpp"
+#include "common/base/assert.hpp"
+#include "common/base/format_version.hpp"
 #include "common/hash/xxh3.hpp"
-#include "common/lines.hpp"
+#include "common/text/escape.hpp"
+#include "common/text/lines.hpp"
 
 namespace anel {
 

@@ -13,8 +13,8 @@
 #include <vector>
 
 #include "anel/ids.hpp"
+#include "common/base/result.hpp"
 #include "common/files/files.hpp"
-#include "common/result.hpp"
 
 namespace anel::command {
 

@@ -6,7 +6,7 @@
 #include <string>
 
 #include "client/tools/send/state.hpp"
-#include "common/descriptor.hpp"
+#include "common/base/descriptor.hpp"
 
 namespace anel::command {
 

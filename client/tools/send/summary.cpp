@@ -4,11 +4,11 @@
 
 #include <algorithm>
 
-#include "common/base64.hpp"
 #include "common/cli/console.hpp"
 #include "common/cli/print_json.hpp"
-#include "common/escape.hpp"
-#include "common/plural.hpp"
+#include "common/text/base64.hpp"
+#include "common/text/escape.hpp"
+#include "common/text/plural.hpp"
 
 namespace anel::command {
 namespace {

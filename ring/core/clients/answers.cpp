@@ -2,7 +2,7 @@
 
 #include <fmt/format.h>
 
-#include "common/assert.hpp"
+#include "common/base/assert.hpp"
 #include "ring/core/clients/own_client.hpp"
 
 namespace anel {

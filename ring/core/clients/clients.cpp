@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <set>
 
-#include "common/assert.hpp"
+#include "common/base/assert.hpp"
 
 namespace anel {
 

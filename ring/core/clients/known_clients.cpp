@@ -1,6 +1,6 @@
 #include "ring/core/clients/known_clients.hpp"
 
-#include "common/assert.hpp"
+#include "common/base/assert.hpp"
 
 namespace anel {
 

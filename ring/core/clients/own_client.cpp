@@ -4,7 +4,7 @@
 
 #include <utility>
 
-#include "common/escape.hpp"
+#include "common/text/escape.hpp"
 
 namespace anel {
 

@@ -5,7 +5,7 @@
 #include <cstdint>
 #include <map>
 
-#include "common/instant.hpp"
+#include "common/base/instant.hpp"
 #include "ring/core/clients/sender.hpp"
 
 namespace anel {

@@ -2,7 +2,7 @@
 
 #include <iterator>
 
-#include "common/assert.hpp"
+#include "common/base/assert.hpp"
 
 namespace anel {
 namespace {

@@ -5,7 +5,7 @@
 #include <map>
 #include <optional>
 
-#include "common/instant.hpp"
+#include "common/base/instant.hpp"
 #include "ring/core/messages.hpp"
 
 namespace anel {

@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <cstdint>
 
-#include "common/instant.hpp"
+#include "common/base/instant.hpp"
 
 namespace anel {
 

@@ -8,7 +8,7 @@
 #include <string_view>
 #include <tuple>
 
-#include "common/utc_time.hpp"
+#include "common/text/utc_time.hpp"
 #include "ring/core/clients/own_client.hpp"
 #include "ring/core/output_format.hpp"
 

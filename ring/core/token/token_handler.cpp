@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "common/assert.hpp"
+#include "common/base/assert.hpp"
 #include "ring/core/token/round_builder.hpp"
 
 namespace anel {

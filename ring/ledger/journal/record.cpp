@@ -6,11 +6,11 @@
 #include <cstddef>
 #include <cstring>
 
-#include "common/assert.hpp"
+#include "common/base/assert.hpp"
 #include "common/files/bytes.hpp"
 #include "common/hash/crc32c.hpp"
 #include "common/hash/xxh3.hpp"
-#include "common/limits.hpp"
+#include "common/protocol/limits.hpp"
 
 namespace anel {
 namespace {

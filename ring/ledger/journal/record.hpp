@@ -5,7 +5,7 @@
 
 #include <optional>
 
-#include "common/blob.hpp"
+#include "common/base/blob.hpp"
 #include "ring/core/ledger.hpp"
 
 namespace anel {

@@ -8,7 +8,7 @@
 #include "common/files/durable_file.hpp"
 #include "common/files/privilege.hpp"
 #include "common/hash/crc32c.hpp"
-#include "common/lines.hpp"
+#include "common/text/lines.hpp"
 
 namespace anel {
 namespace {

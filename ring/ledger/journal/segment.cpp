@@ -7,7 +7,7 @@
 #include <algorithm>
 #include <cerrno>
 
-#include "common/assert.hpp"
+#include "common/base/assert.hpp"
 #include "common/files/bytes.hpp"
 #include "common/files/errors.hpp"
 #include "common/files/fail_points.hpp"

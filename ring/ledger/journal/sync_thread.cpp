@@ -5,11 +5,11 @@
 #include <algorithm>
 #include <cerrno>
 
-#include "common/assert.hpp"
+#include "common/base/assert.hpp"
+#include "common/base/slow_sync.hpp"
+#include "common/base/thread_name.hpp"
 #include "common/files/errors.hpp"
 #include "common/files/fail_points.hpp"
-#include "common/slow_sync.hpp"
-#include "common/thread_name.hpp"
 
 namespace anel {
 namespace {

@@ -6,7 +6,7 @@
 #include <array>
 #include <iterator>
 
-#include "common/assert.hpp"
+#include "common/base/assert.hpp"
 #include "common/files/bytes.hpp"
 
 namespace anel {

@@ -5,12 +5,12 @@
 #include <cerrno>
 #include <utility>
 
-#include "common/assert.hpp"
+#include "common/base/assert.hpp"
 #include "common/files/bytes.hpp"
 #include "common/files/durable_file.hpp"
 #include "common/files/errors.hpp"
 #include "common/hash/crc32c.hpp"
-#include "common/lines.hpp"
+#include "common/text/lines.hpp"
 
 namespace anel {
 namespace {

@@ -13,7 +13,7 @@
 #include "common/files/durable_file.hpp"
 #include "common/files/errors.hpp"
 #include "common/files/fail_points.hpp"
-#include "common/lines.hpp"
+#include "common/text/lines.hpp"
 #include "ring/ledger/output/output_writer.hpp"
 
 namespace anel {

@@ -9,7 +9,7 @@
 #include <cerrno>
 
 #include "common/files/errors.hpp"
-#include "common/lines.hpp"
+#include "common/text/lines.hpp"
 #include "ring/ledger/output/output_reader.hpp"
 
 namespace anel {

@@ -8,7 +8,7 @@
 
 #include "common/files/errors.hpp"
 #include "common/files/fail_points.hpp"
-#include "common/plural.hpp"
+#include "common/text/plural.hpp"
 #include "ring/ledger/output/unreadable.hpp"
 
 namespace anel {

@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <string_view>
 
-#include "common/blob.hpp"
+#include "common/base/blob.hpp"
 
 namespace anel {
 

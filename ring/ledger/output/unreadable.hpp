@@ -5,7 +5,7 @@
 #include <cerrno>
 #include <utility>
 
-#include "common/result.hpp"
+#include "common/base/result.hpp"
 
 namespace anel {
 

@@ -1,5 +1,5 @@
 // The backend for a ring on one machine, where all nodes share the data folder.
-#include "common/try.hpp"
+#include "common/base/try.hpp"
 #include "ring/ledger/register_files.hpp"
 #include "ring/node/backend/backends.hpp"
 #include "ring/services/keys/client_folder.hpp"

@@ -5,11 +5,11 @@
 #include <atomic>
 #include <future>
 
-#include "common/endpoint.hpp"
+#include "common/base/try.hpp"
 #include "common/os/log.hpp"
 #include "common/os/periodic_thread.hpp"
 #include "common/os/worker.hpp"
-#include "common/try.hpp"
+#include "common/protocol/endpoint.hpp"
 #include "ring/ledger/register_files.hpp"
 #include "ring/node/backend/backends.hpp"
 #include "ring/node/settings/own_address.hpp"

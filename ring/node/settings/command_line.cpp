@@ -2,9 +2,9 @@
 
 #include <fmt/format.h>
 
+#include "common/base/try.hpp"
 #include "common/cli/arguments.hpp"
 #include "common/os/cgroup.hpp"
-#include "common/try.hpp"
 #include "ring/core/version.hpp"
 #include "ring/services/replicated/engine_address.hpp"
 

@@ -3,8 +3,8 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "common/base/try.hpp"
 #include "common/cli/quantity.hpp"
-#include "common/try.hpp"
 
 namespace anel {
 namespace {

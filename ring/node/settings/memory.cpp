@@ -6,7 +6,7 @@
 #include <algorithm>
 #include <limits>
 
-#include "common/descriptor_limit.hpp"
+#include "common/base/descriptor_limit.hpp"
 
 namespace anel {
 namespace {

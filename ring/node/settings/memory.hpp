@@ -1,7 +1,7 @@
 // Divides up a node's memory and file descriptor budgets. See the table in docs/reference/limits.md.
 #pragma once
 
-#include "common/result.hpp"
+#include "common/base/result.hpp"
 #include "ring/node/settings/settings.hpp"
 
 namespace anel {

@@ -4,7 +4,7 @@
 #include <algorithm>
 
 #include "common/cli/quantity.hpp"
-#include "common/lines.hpp"
+#include "common/text/lines.hpp"
 #include "ring/node/settings/settings.hpp"
 #include "ring/services/replicated/engine.hpp"
 

@@ -4,7 +4,7 @@
 
 #include <algorithm>
 
-#include "common/try.hpp"
+#include "common/base/try.hpp"
 #include "ring/node/settings/memory.hpp"
 #include "ring/services/replicated/engine_address.hpp"
 

@@ -10,8 +10,8 @@
 #include <string_view>
 #include <vector>
 
+#include "common/base/result.hpp"
 #include "common/os/address.hpp"
-#include "common/result.hpp"
 #include "ring/core/config.hpp"
 #include "ring/ledger/output_settings.hpp"
 #include "ring/node/settings/variables.hpp"

@@ -6,7 +6,7 @@
 #include <algorithm>
 
 #include "common/cli/edit_distance.hpp"
-#include "common/lines.hpp"
+#include "common/text/lines.hpp"
 #include "ring/node/settings/settings.hpp"
 
 namespace anel {

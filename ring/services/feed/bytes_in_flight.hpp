@@ -4,7 +4,7 @@
 #include <atomic>
 #include <memory>
 
-#include "common/blob.hpp"
+#include "common/base/blob.hpp"
 
 namespace anel {
 

@@ -13,7 +13,7 @@
 #include <memory>
 #include <utility>
 
-#include "common/instant.hpp"
+#include "common/base/instant.hpp"
 #include "common/reading/cursor.hpp"
 
 namespace anel {

@@ -5,13 +5,13 @@
 #include <algorithm>
 #include <thread>
 
-#include "common/client_protocol.hpp"
+#include "common/base/thread_name.hpp"
+#include "common/base/try.hpp"
 #include "common/os/clock.hpp"
 #include "common/os/log.hpp"
 #include "common/os/worker.hpp"
-#include "common/thread_name.hpp"
-#include "common/try.hpp"
-#include "common/wrong_port.hpp"
+#include "common/protocol/client_protocol.hpp"
+#include "common/protocol/wrong_port.hpp"
 #include "ring/services/feed/bytes_in_flight.hpp"
 #include "ring/services/feed/waiting_readers.hpp"
 #include "ring/services/reading/folder_reader.hpp"

@@ -13,7 +13,7 @@
 #include <string_view>
 #include <zmq.hpp>
 
-#include "common/instant.hpp"
+#include "common/base/instant.hpp"
 #include "common/os/address.hpp"
 #include "common/reading/source.hpp"
 #include "ring/services/feed/cursors_ahead.hpp"

@@ -14,8 +14,8 @@
 #include <optional>
 #include <vector>
 
-#include "common/feed_protocol.hpp"
-#include "common/instant.hpp"
+#include "common/base/instant.hpp"
+#include "common/protocol/feed_protocol.hpp"
 #include "ring/core/clients/sender.hpp"
 #include "ring/core/io.hpp"
 

@@ -6,7 +6,7 @@
 
 #include "common/files/bad_blocks.hpp"
 #include "common/files/errors.hpp"
-#include "common/plural.hpp"
+#include "common/text/plural.hpp"
 #include "ring/ledger/check_start.hpp"
 #include "ring/ledger/markers.hpp"
 #include "ring/ledger/output/output_writer.hpp"

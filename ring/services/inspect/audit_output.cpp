@@ -6,8 +6,8 @@
 
 #include "common/files/bad_blocks.hpp"
 #include "common/files/errors.hpp"
-#include "common/plural.hpp"
 #include "common/reading/source.hpp"
+#include "common/text/plural.hpp"
 #include "ring/ledger/markers.hpp"
 #include "ring/ledger/output/discarded_text.hpp"
 #include "ring/services/inspect/backup_contents.hpp"

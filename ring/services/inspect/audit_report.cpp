@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <array>
 
-#include "common/plural.hpp"
+#include "common/text/plural.hpp"
 #include "ring/services/inspect/audit.hpp"
 
 namespace anel {

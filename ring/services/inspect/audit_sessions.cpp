@@ -2,7 +2,7 @@
 
 #include <fmt/format.h>
 
-#include "common/plural.hpp"
+#include "common/text/plural.hpp"
 
 namespace anel {
 namespace {

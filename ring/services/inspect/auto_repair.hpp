@@ -4,7 +4,7 @@
 #include <filesystem>
 #include <string>
 
-#include "common/result.hpp"
+#include "common/base/result.hpp"
 
 namespace anel {
 

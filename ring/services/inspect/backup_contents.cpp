@@ -9,10 +9,10 @@
 #include <set>
 #include <sstream>
 
-#include "common/certificate.hpp"
 #include "common/files/durable_file.hpp"
 #include "common/files/errors.hpp"
 #include "common/hash/crc32c.hpp"
+#include "common/protocol/certificate.hpp"
 #include "common/reading/source.hpp"
 #include "ring/ledger/markers.hpp"
 #include "ring/services/keys/shared_key_files.hpp"

@@ -1,8 +1,8 @@
 #include <fmt/format.h>
 
 #include "common/files/errors.hpp"
-#include "common/plural.hpp"
 #include "common/reading/source.hpp"
+#include "common/text/plural.hpp"
 #include "ring/ledger/markers.hpp"
 #include "ring/services/inspect/audit_output.hpp"
 #include "ring/services/inspect/repair.hpp"

@@ -6,9 +6,9 @@
 #include <algorithm>
 #include <cerrno>
 
+#include "common/base/try.hpp"
 #include "common/files/privilege.hpp"
 #include "common/os/log.hpp"
-#include "common/try.hpp"
 #include "ring/services/keys/key_files.hpp"
 
 namespace anel {

@@ -3,7 +3,7 @@
 
 #include <filesystem>
 
-#include "common/file_watch.hpp"
+#include "common/base/file_watch.hpp"
 #include "ring/transport/client_keys.hpp"
 
 namespace anel {

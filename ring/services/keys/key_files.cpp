@@ -9,8 +9,8 @@
 #include <cerrno>
 #include <span>
 
+#include "common/base/random_number.hpp"
 #include "common/files/privilege.hpp"
-#include "common/random_number.hpp"
 #include "ring/transport/key_pair.hpp"
 
 namespace anel {

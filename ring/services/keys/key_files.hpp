@@ -7,9 +7,9 @@
 
 #include <filesystem>
 
-#include "common/certificate.hpp"
 #include "common/files/durable_file.hpp"
 #include "common/files/folder.hpp"
+#include "common/protocol/certificate.hpp"
 
 namespace anel {
 

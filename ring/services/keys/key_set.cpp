@@ -6,9 +6,9 @@
 #include <algorithm>
 #include <utility>
 
-#include "common/format_version.hpp"
-#include "common/lines.hpp"
-#include "common/try.hpp"
+#include "common/base/format_version.hpp"
+#include "common/base/try.hpp"
+#include "common/text/lines.hpp"
 
 namespace anel {
 namespace {

@@ -12,7 +12,7 @@
 #include <string>
 #include <string_view>
 
-#include "common/certificate.hpp"
+#include "common/protocol/certificate.hpp"
 
 namespace anel {
 

@@ -5,8 +5,8 @@
 #include <array>
 #include <chrono>
 
+#include "common/base/random_number.hpp"
 #include "common/files/privilege.hpp"
-#include "common/random_number.hpp"
 
 namespace anel {
 namespace {

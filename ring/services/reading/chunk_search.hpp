@@ -4,7 +4,7 @@
 
 #include <deque>
 
-#include "common/instant.hpp"
+#include "common/base/instant.hpp"
 #include "ring/services/reading/message_filter.hpp"
 
 namespace anel {

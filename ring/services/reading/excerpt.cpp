@@ -9,7 +9,7 @@
 #include <span>
 #include <utility>
 
-#include "common/lines.hpp"
+#include "common/text/lines.hpp"
 #include "ring/ledger/output/output_file.hpp"
 
 namespace anel {

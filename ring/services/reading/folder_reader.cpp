@@ -5,7 +5,7 @@
 #include <algorithm>
 
 #include "common/hash/crc32c.hpp"
-#include "common/plural.hpp"
+#include "common/text/plural.hpp"
 #include "ring/ledger/check_start.hpp"
 #include "ring/services/reading/repair_hint.hpp"
 #include "ring/services/reading/search.hpp"

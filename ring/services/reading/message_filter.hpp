@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "common/reading/matches.hpp"
-#include "common/text_scan.hpp"
+#include "common/text/text_scan.hpp"
 #include "ring/services/reading/search_text.hpp"
 #include "ring/services/reading/word_index.hpp"
 

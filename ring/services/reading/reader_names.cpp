@@ -10,10 +10,10 @@
 #include <cerrno>
 #include <cstring>
 
-#include "common/certificate.hpp"
 #include "common/files/durable_file.hpp"
 #include "common/files/mapped_page.hpp"
 #include "common/files/privilege.hpp"
+#include "common/protocol/certificate.hpp"
 
 namespace anel {
 namespace {

@@ -4,7 +4,7 @@
 // the node does not track its readers. A node may die between the sync and the read, so every wait needs a timeout.
 #pragma once
 
-#include "common/file_watch.hpp"
+#include "common/base/file_watch.hpp"
 
 namespace anel {
 

@@ -5,8 +5,8 @@
 #include <clocale>
 #include <cwctype>
 
-#include "common/escape.hpp"
-#include "common/text_scan.hpp"
+#include "common/text/escape.hpp"
+#include "common/text/text_scan.hpp"
 #include "ring/services/reading/word_index.hpp"
 
 namespace anel {

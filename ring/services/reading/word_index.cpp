@@ -12,7 +12,7 @@
 #include "common/files/bytes.hpp"
 #include "common/hash/crc32c.hpp"
 #include "common/hash/xxh3.hpp"
-#include "common/text_scan.hpp"
+#include "common/text/text_scan.hpp"
 #include "ring/services/reading/search_text.hpp"
 
 namespace anel {

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "common/lines.hpp"
+#include "common/text/lines.hpp"
 
 namespace anel {
 namespace {

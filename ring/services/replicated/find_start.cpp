@@ -2,8 +2,8 @@
 
 #include <fmt/format.h>
 
-#include "common/plural.hpp"
-#include "common/try.hpp"
+#include "common/base/try.hpp"
+#include "common/text/plural.hpp"
 #include "ring/services/reading/durable_rounds.hpp"
 
 namespace anel {

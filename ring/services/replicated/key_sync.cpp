@@ -7,10 +7,10 @@
 #include <functional>
 #include <utility>
 
+#include "common/base/random_number.hpp"
+#include "common/base/thread_name.hpp"
+#include "common/base/try.hpp"
 #include "common/os/log.hpp"
-#include "common/random_number.hpp"
-#include "common/thread_name.hpp"
-#include "common/try.hpp"
 #include "ring/ledger/journal/segment.hpp"
 
 namespace anel {

@@ -2,10 +2,10 @@
 
 #include <fmt/format.h>
 
+#include "common/base/try.hpp"
 #include "common/files/errors.hpp"
 #include "common/files/privilege.hpp"
 #include "common/files/remove_tree.hpp"
-#include "common/try.hpp"
 #include "ring/ledger/check_start.hpp"
 #include "ring/services/inspect/backup_commit.hpp"
 #include "ring/services/inspect/repair.hpp"

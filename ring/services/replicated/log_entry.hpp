@@ -4,7 +4,7 @@
 #include <optional>
 #include <vector>
 
-#include "common/blob.hpp"
+#include "common/base/blob.hpp"
 #include "ring/core/ledger.hpp"
 
 namespace anel {

@@ -6,9 +6,9 @@
 #include <utility>
 #include <vector>
 
+#include "common/base/thread_name.hpp"
+#include "common/base/try.hpp"
 #include "common/files/errors.hpp"
-#include "common/thread_name.hpp"
-#include "common/try.hpp"
 #include "ring/ledger/markers.hpp"
 #include "ring/services/replicated/log_search.hpp"
 

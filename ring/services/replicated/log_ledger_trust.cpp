@@ -10,7 +10,7 @@
 
 #include <utility>
 
-#include "common/try.hpp"
+#include "common/base/try.hpp"
 #include "ring/services/replicated/log_ledger.hpp"
 
 namespace anel {

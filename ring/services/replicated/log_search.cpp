@@ -2,8 +2,8 @@
 
 #include <fmt/format.h>
 
+#include "common/base/try.hpp"
 #include "common/files/env.hpp"
-#include "common/try.hpp"
 
 namespace anel {
 namespace {

@@ -2,9 +2,9 @@
 
 #include <fmt/format.h>
 
+#include "common/base/random_number.hpp"
+#include "common/base/try.hpp"
 #include "common/os/log.hpp"
-#include "common/random_number.hpp"
-#include "common/try.hpp"
 
 namespace anel {
 

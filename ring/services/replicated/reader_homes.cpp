@@ -4,9 +4,9 @@
 
 #include <map>
 
-#include "common/lines.hpp"
+#include "common/base/thread_name.hpp"
 #include "common/reading/named_reader.hpp"
-#include "common/thread_name.hpp"
+#include "common/text/lines.hpp"
 #include "ring/services/reading/reader_names.hpp"
 
 namespace anel {

@@ -1,6 +1,6 @@
 #include "ring/services/replicated/refetch.hpp"
 
-#include "common/try.hpp"
+#include "common/base/try.hpp"
 #include "ring/services/inspect/record_repair.hpp"
 #include "ring/services/reading/opened_ledger.hpp"
 #include "ring/services/replicated/log_search.hpp"

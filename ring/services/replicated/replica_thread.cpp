@@ -1,6 +1,6 @@
 #include "ring/services/replicated/replica_thread.hpp"
 
-#include "common/thread_name.hpp"
+#include "common/base/thread_name.hpp"
 
 namespace anel {
 namespace {

@@ -6,8 +6,8 @@
 #include <optional>
 
 #include "anel/ids.hpp"
-#include "common/blob.hpp"
-#include "common/result.hpp"
+#include "common/base/blob.hpp"
+#include "common/base/result.hpp"
 
 namespace anel {
 

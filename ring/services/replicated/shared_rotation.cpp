@@ -3,7 +3,7 @@
 #include <fmt/format.h>
 
 #include "common/files/file_lock.hpp"
-#include "common/lines.hpp"
+#include "common/text/lines.hpp"
 #include "ring/ledger/markers.hpp"
 
 namespace anel {

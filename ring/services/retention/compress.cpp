@@ -12,7 +12,7 @@
 #include "common/files/errors.hpp"
 #include "common/files/fail_points.hpp"
 #include "common/files/file_lock.hpp"
-#include "common/plural.hpp"
+#include "common/text/plural.hpp"
 #include "ring/ledger/journal/text_sums.hpp"
 #include "ring/ledger/output/archive.hpp"
 #include "ring/ledger/output/output_writer.hpp"

@@ -5,7 +5,7 @@
 #include <map>
 #include <optional>
 
-#include "common/file_watch.hpp"
+#include "common/base/file_watch.hpp"
 #include "common/files/files.hpp"
 
 namespace anel {

@@ -7,9 +7,9 @@
 #include <functional>
 #include <utility>
 
+#include "common/base/thread_name.hpp"
 #include "common/os/log.hpp"
 #include "common/os/priority.hpp"
-#include "common/thread_name.hpp"
 #include "ring/ledger/last_backup.hpp"
 #include "ring/services/reading/word_index.hpp"
 

@@ -2,10 +2,10 @@
 
 #include <fmt/format.h>
 
-#include "common/endpoint.hpp"
 #include "common/hash/crc32c.hpp"
-#include "common/lines.hpp"
 #include "common/os/address.hpp"
+#include "common/protocol/endpoint.hpp"
+#include "common/text/lines.hpp"
 
 namespace anel {
 namespace {

@@ -1,7 +1,7 @@
 #include "ring/services/status/page_server.hpp"
 
-#include "common/thread_name.hpp"
-#include "common/try.hpp"
+#include "common/base/thread_name.hpp"
+#include "common/base/try.hpp"
 
 namespace anel {
 namespace {

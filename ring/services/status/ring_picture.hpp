@@ -11,7 +11,7 @@
 #include <string>
 
 #include "anel/ids.hpp"
-#include "common/instant.hpp"
+#include "common/base/instant.hpp"
 #include "ring/node/histogram.hpp"
 #include "ring/services/status/output_tail.hpp"
 

@@ -5,12 +5,12 @@
 #include <algorithm>
 #include <set>
 
-#include "common/escape.hpp"
-#include "common/feed_protocol.hpp"
 #include "common/http/url.hpp"
-#include "common/lines.hpp"
 #include "common/os/clock.hpp"
-#include "common/utc_time.hpp"
+#include "common/protocol/feed_protocol.hpp"
+#include "common/text/escape.hpp"
+#include "common/text/lines.hpp"
+#include "common/text/utc_time.hpp"
 
 namespace anel {
 namespace {

@@ -2,8 +2,8 @@
 
 #include <fmt/format.h>
 
+#include "common/base/try.hpp"
 #include "common/os/clock.hpp"
-#include "common/try.hpp"
 #include "ring/services/keys/key_files.hpp"
 #include "ring/services/status/last_round.hpp"
 #include "ring/services/status/page.hpp"

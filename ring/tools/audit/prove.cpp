@@ -1,12 +1,12 @@
 // `anel prove`: prints the proof that one message is in a signed tree, or that a head extends an older one.
 #include <fmt/format.h>
 
+#include "common/base/try.hpp"
 #include "common/cli/print_json.hpp"
 #include "common/files/privilege.hpp"
-#include "common/lines.hpp"
-#include "common/plural.hpp"
 #include "common/reading/tailer.hpp"
-#include "common/try.hpp"
+#include "common/text/lines.hpp"
+#include "common/text/plural.hpp"
 #include "ring/tools/audit/read_exit_code.hpp"
 #include "ring/tools/cli/commands.hpp"
 #include "ring/tools/read/chosen_source.hpp"

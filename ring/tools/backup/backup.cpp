@@ -6,7 +6,7 @@
 
 #include <algorithm>
 
-#include "common/descriptor_limit.hpp"
+#include "common/base/descriptor_limit.hpp"
 #include "common/files/durable_file.hpp"
 #include "common/files/errors.hpp"
 #include "common/files/folder_lock.hpp"

@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <cerrno>
 
-#include "common/descriptor_limit.hpp"
+#include "common/base/descriptor_limit.hpp"
 #include "common/files/durable_file.hpp"
 #include "common/files/errors.hpp"
 #include "common/files/file_lock.hpp"

@@ -12,7 +12,7 @@
 #include "common/files/folder_lock.hpp"
 #include "common/files/privilege.hpp"
 #include "common/files/remove_tree.hpp"
-#include "common/lines.hpp"
+#include "common/text/lines.hpp"
 #include "ring/ledger/markers.hpp"
 #include "ring/ledger/output/discarded_text.hpp"
 #include "ring/services/inspect/backup_commit.hpp"

@@ -5,7 +5,7 @@
 #include <algorithm>
 
 #include "common/cli/edit_distance.hpp"
-#include "common/lines.hpp"
+#include "common/text/lines.hpp"
 #include "ring/core/version.hpp"
 #include "ring/node/settings/variables.hpp"
 #include "ring/tools/cli/commands.hpp"

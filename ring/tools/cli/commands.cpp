@@ -4,8 +4,8 @@
 #include <fmt/ranges.h>
 
 #include "anel/options.hpp"
+#include "common/base/try.hpp"
 #include "common/files/privilege.hpp"
-#include "common/try.hpp"
 
 namespace anel::command {
 

@@ -5,8 +5,8 @@
 #include <memory>
 #include <string>
 
+#include "common/base/result.hpp"
 #include "common/cli/console.hpp"
-#include "common/result.hpp"
 #include "ring/tools/cli/command_line.hpp"
 #include "ring/tools/cli/this_machine.hpp"
 

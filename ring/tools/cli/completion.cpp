@@ -3,7 +3,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include "common/lines.hpp"
+#include "common/text/lines.hpp"
 #include "ring/tools/cli/commands.hpp"
 
 namespace anel::command {

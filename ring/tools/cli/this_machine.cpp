@@ -7,11 +7,11 @@
 #include <algorithm>
 #include <fstream>
 
-#include "common/endpoint.hpp"
 #include "common/files/folder.hpp"
 #include "common/files/privilege.hpp"
-#include "common/lines.hpp"
 #include "common/os/address.hpp"
+#include "common/protocol/endpoint.hpp"
+#include "common/text/lines.hpp"
 #include "ring/ledger/output/output_file.hpp"
 #include "ring/ledger/register_files.hpp"
 #include "ring/tools/cli/commands.hpp"

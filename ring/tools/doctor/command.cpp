@@ -7,11 +7,11 @@
 #include <set>
 
 #include "anel/options.hpp"
+#include "common/base/try.hpp"
 #include "common/cli/print_json.hpp"
 #include "common/files/folder.hpp"
 #include "common/files/privilege.hpp"
-#include "common/plural.hpp"
-#include "common/try.hpp"
+#include "common/text/plural.hpp"
 #include "ring/node/settings/command_line.hpp"
 #include "ring/tools/cli/commands.hpp"
 #include "ring/tools/cli/files_of_root.hpp"

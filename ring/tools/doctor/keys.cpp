@@ -2,7 +2,7 @@
 #include <sys/stat.h>
 
 #include "common/files/privilege.hpp"
-#include "common/plural.hpp"
+#include "common/text/plural.hpp"
 #include "ring/services/keys/shared_key_files.hpp"
 #include "ring/tools/doctor/checks.hpp"
 

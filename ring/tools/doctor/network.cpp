@@ -9,8 +9,8 @@
 #include <cstring>
 
 #include "common/files/privilege.hpp"
-#include "common/lines.hpp"
 #include "common/os/address.hpp"
+#include "common/text/lines.hpp"
 #include "ring/core/version.hpp"
 #include "ring/ledger/journal/ledger_file.hpp"
 #include "ring/ledger/markers.hpp"

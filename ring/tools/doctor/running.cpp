@@ -4,7 +4,7 @@
 
 #include <algorithm>
 
-#include "common/lines.hpp"
+#include "common/text/lines.hpp"
 #include "ring/ledger/register_files.hpp"
 
 namespace anel::command::doctor {

@@ -10,7 +10,7 @@
 #include "common/files/durable_file.hpp"
 #include "common/files/folder_errors.hpp"
 #include "common/files/power_cut_risk.hpp"
-#include "common/plural.hpp"
+#include "common/text/plural.hpp"
 #include "ring/ledger/check_start.hpp"
 #include "ring/ledger/register_files.hpp"
 #include "ring/services/inspect/audit.hpp"

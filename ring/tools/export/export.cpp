@@ -11,11 +11,11 @@
 #include <tuple>
 #include <utility>
 
+#include "common/base/file_watch.hpp"
 #include "common/cli/print_json.hpp"
-#include "common/file_watch.hpp"
 #include "common/files/privilege.hpp"
-#include "common/plural.hpp"
 #include "common/reading/named_reader.hpp"
+#include "common/text/plural.hpp"
 #include "ring/services/reading/folder_reader.hpp"
 #include "ring/services/retention/change_gate.hpp"
 #include "ring/tools/cli/commands.hpp"

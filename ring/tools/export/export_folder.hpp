@@ -4,7 +4,7 @@
 #include <filesystem>
 #include <functional>
 
-#include "common/descriptor.hpp"
+#include "common/base/descriptor.hpp"
 #include "ring/tools/read/rows.hpp"
 
 namespace anel::command {

@@ -10,11 +10,11 @@
 #include <optional>
 #include <set>
 
+#include "common/base/try.hpp"
 #include "common/cli/print_json.hpp"
 #include "common/files/durable_file.hpp"
 #include "common/files/privilege.hpp"
-#include "common/plural.hpp"
-#include "common/try.hpp"
+#include "common/text/plural.hpp"
 #include "ring/ledger/check_start.hpp"
 #include "ring/services/reading/folder_reader.hpp"
 #include "ring/services/reading/read_only_backup.hpp"

@@ -3,9 +3,9 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include "common/lines.hpp"
 #include "common/os/clock.hpp"
-#include "common/plural.hpp"
+#include "common/text/lines.hpp"
+#include "common/text/plural.hpp"
 #include "ring/ledger/last_backup.hpp"
 #include "ring/ledger/markers.hpp"
 #include "ring/tools/backup/backup.hpp"

@@ -3,7 +3,7 @@
 
 #include "common/files/bad_blocks.hpp"
 #include "common/files/privilege.hpp"
-#include "common/plural.hpp"
+#include "common/text/plural.hpp"
 #include "ring/node/settings/settings.hpp"
 #include "ring/services/inspect/auto_repair.hpp"
 #include "ring/services/inspect/backup_commit.hpp"

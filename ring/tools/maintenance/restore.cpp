@@ -7,7 +7,7 @@
 #include <algorithm>
 
 #include "common/files/bad_blocks.hpp"
-#include "common/plural.hpp"
+#include "common/text/plural.hpp"
 #include "ring/node/settings/ledger_settings.hpp"
 #include "ring/tools/cli/commands.hpp"
 #include "ring/tools/cli/files_of_root.hpp"

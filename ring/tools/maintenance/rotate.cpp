@@ -4,8 +4,8 @@
 #include <algorithm>
 
 #include "anel/client.hpp"
-#include "common/client_protocol.hpp"
-#include "common/random_number.hpp"
+#include "common/base/random_number.hpp"
+#include "common/protocol/client_protocol.hpp"
 #include "ring/tools/cli/commands.hpp"
 
 namespace anel::command {

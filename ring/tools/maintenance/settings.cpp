@@ -5,7 +5,7 @@
 #include "common/files/file_lock.hpp"
 #include "common/files/folder_lock.hpp"
 #include "common/os/clock.hpp"
-#include "common/plural.hpp"
+#include "common/text/plural.hpp"
 #include "ring/ledger/check_start.hpp"
 #include "ring/ledger/markers.hpp"
 #include "ring/node/settings/ledger_settings.hpp"

@@ -10,11 +10,11 @@
 #include <cstring>
 
 #include <cstdio>
+#include "common/base/format_version.hpp"
 #include "common/files/durable_file.hpp"
 #include "common/files/file_lock.hpp"
 #include "common/files/privilege.hpp"
-#include "common/format_version.hpp"
-#include "common/lines.hpp"
+#include "common/text/lines.hpp"
 
 namespace anel::command {
 namespace {

@@ -1,6 +1,6 @@
 #include "ring/tools/read/context.hpp"
 
-#include "common/try.hpp"
+#include "common/base/try.hpp"
 #include "ring/tools/cli/commands.hpp"
 
 namespace anel::command {

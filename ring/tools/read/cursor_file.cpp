@@ -9,7 +9,7 @@
 #include "common/files/durable_file.hpp"
 #include "common/files/file_lock.hpp"
 #include "common/files/privilege.hpp"
-#include "common/lines.hpp"
+#include "common/text/lines.hpp"
 
 namespace anel::command {
 namespace {

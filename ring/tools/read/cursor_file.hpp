@@ -3,7 +3,7 @@
 
 #include <filesystem>
 
-#include "common/descriptor.hpp"
+#include "common/base/descriptor.hpp"
 #include "common/reading/source.hpp"
 
 namespace anel::command {

@@ -6,9 +6,9 @@
 #include <string>
 #include <vector>
 
-#include "common/instant.hpp"
+#include "common/base/instant.hpp"
+#include "common/base/result.hpp"
 #include "common/reading/cursor.hpp"
-#include "common/result.hpp"
 
 namespace anel::command {
 

@@ -7,10 +7,10 @@
 #include <cerrno>
 
 #include "anel/options.hpp"
-#include "common/lines.hpp"
+#include "common/base/try.hpp"
 #include "common/os/address.hpp"
 #include "common/reading/named_reader.hpp"
-#include "common/try.hpp"
+#include "common/text/lines.hpp"
 #include "ring/tools/cli/commands.hpp"
 #include "ring/tools/read/chosen_source.hpp"
 #include "ring/tools/read/time_text.hpp"

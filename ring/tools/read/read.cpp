@@ -4,11 +4,11 @@
 #include <csignal>
 #include <deque>
 
+#include "common/base/try.hpp"
 #include "common/cli/print_json.hpp"
 #include "common/os/clock.hpp"
-#include "common/plural.hpp"
 #include "common/reading/named_reader.hpp"
-#include "common/try.hpp"
+#include "common/text/plural.hpp"
 #include "ring/tools/cli/commands.hpp"
 #include "ring/tools/cli/moved_folder.hpp"
 #include "ring/tools/cli/progress_line.hpp"

@@ -2,10 +2,10 @@
 
 #include <fmt/compile.h>
 
-#include "common/base64.hpp"
-#include "common/escape.hpp"
-#include "common/json/json_payload.hpp"
-#include "common/utc_time.hpp"
+#include "common/text/base64.hpp"
+#include "common/text/escape.hpp"
+#include "common/text/json/json_payload.hpp"
+#include "common/text/utc_time.hpp"
 
 namespace anel::command {
 namespace {

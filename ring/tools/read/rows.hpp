@@ -3,7 +3,7 @@
 
 #include <string>
 
-#include "common/format.hpp"
+#include "common/protocol/format.hpp"
 #include "common/reading/source.hpp"
 
 namespace anel::command {

@@ -5,7 +5,7 @@
 #include <thread>
 
 #include "client/src/feed_source.hpp"
-#include "common/thread_name.hpp"
+#include "common/base/thread_name.hpp"
 
 namespace anel::command {
 namespace {

@@ -6,8 +6,8 @@
 
 #include "common/cli/arguments.hpp"
 #include "common/cli/quantity.hpp"
-#include "common/lines.hpp"
 #include "common/os/clock.hpp"
+#include "common/text/lines.hpp"
 
 namespace anel::command {
 namespace {

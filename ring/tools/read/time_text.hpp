@@ -6,7 +6,7 @@
 #include <string_view>
 
 #include "anel/ids.hpp"
-#include "common/result.hpp"
+#include "common/base/result.hpp"
 
 namespace anel::command {
 

@@ -6,7 +6,7 @@
 #include <iterator>
 #include <utility>
 
-#include "common/plural.hpp"
+#include "common/text/plural.hpp"
 #include "ring/tools/signing/heads_folder.hpp"
 
 namespace anel::signing {

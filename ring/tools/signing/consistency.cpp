@@ -4,10 +4,10 @@
 
 #include <bit>
 
-#include "common/assert.hpp"
-#include "common/lines.hpp"
-#include "common/plural.hpp"
-#include "common/try.hpp"
+#include "common/base/assert.hpp"
+#include "common/base/try.hpp"
+#include "common/text/lines.hpp"
+#include "common/text/plural.hpp"
 
 namespace anel::signing {
 

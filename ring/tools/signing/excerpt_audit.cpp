@@ -9,8 +9,8 @@
 #include <vector>
 
 #include "common/files/privilege.hpp"
-#include "common/plural.hpp"
-#include "common/utc_time.hpp"
+#include "common/text/plural.hpp"
+#include "common/text/utc_time.hpp"
 #include "ring/tools/signing/audited_heads.hpp"
 #include "ring/tools/signing/consistency.hpp"
 #include "ring/tools/signing/heads_folder.hpp"

@@ -4,8 +4,8 @@
 
 #include <cstring>
 
-#include "common/lines.hpp"
-#include "common/try.hpp"
+#include "common/base/try.hpp"
+#include "common/text/lines.hpp"
 
 namespace anel::signing {
 namespace {

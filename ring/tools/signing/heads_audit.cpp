@@ -8,8 +8,8 @@
 
 #include "common/files/env.hpp"
 #include "common/files/privilege.hpp"
-#include "common/plural.hpp"
-#include "common/utc_time.hpp"
+#include "common/text/plural.hpp"
+#include "common/text/utc_time.hpp"
 #include "ring/services/reading/folder_reader.hpp"
 #include "ring/services/reading/repair_hint.hpp"
 #include "ring/tools/signing/audited_heads.hpp"

@@ -9,7 +9,7 @@
 #include <cerrno>
 #include <cstring>
 
-#include "common/lines.hpp"
+#include "common/text/lines.hpp"
 
 namespace anel::signing {
 namespace {

@@ -9,9 +9,9 @@
 #include <memory>
 #include <span>
 
-#include "common/assert.hpp"
-#include "common/base64.hpp"
-#include "common/lines.hpp"
+#include "common/base/assert.hpp"
+#include "common/text/base64.hpp"
+#include "common/text/lines.hpp"
 #include "ring/tools/signing/tree.hpp"
 
 namespace anel::signing {

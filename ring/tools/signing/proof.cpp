@@ -7,7 +7,7 @@
 #include <map>
 #include <utility>
 
-#include "common/lines.hpp"
+#include "common/text/lines.hpp"
 #include "ring/tools/signing/heads_folder.hpp"
 
 namespace anel::signing {

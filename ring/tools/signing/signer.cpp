@@ -7,13 +7,13 @@
 #include <cstring>
 #include <utility>
 
-#include "common/assert.hpp"
+#include "common/base/assert.hpp"
+#include "common/base/format_version.hpp"
+#include "common/base/random_number.hpp"
 #include "common/files/file_lock.hpp"
 #include "common/files/privilege.hpp"
-#include "common/format_version.hpp"
-#include "common/lines.hpp"
-#include "common/random_number.hpp"
-#include "common/utc_time.hpp"
+#include "common/text/lines.hpp"
+#include "common/text/utc_time.hpp"
 
 namespace anel::signing {
 namespace {

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <bit>
 
-#include "common/assert.hpp"
+#include "common/base/assert.hpp"
 
 namespace anel::signing {
 

@@ -7,11 +7,11 @@
 
 #include "client/src/checks.hpp"
 #include "client/src/dealer.hpp"
-#include "common/client_protocol.hpp"
+#include "common/base/thread_name.hpp"
 #include "common/files/privilege.hpp"
-#include "common/lines.hpp"
 #include "common/os/clock.hpp"
-#include "common/thread_name.hpp"
+#include "common/protocol/client_protocol.hpp"
+#include "common/text/lines.hpp"
 #include "ring/services/keys/key_files.hpp"
 
 namespace anel::command {

@@ -10,13 +10,13 @@
 #include <filesystem>
 #include <utility>
 
+#include "common/base/try.hpp"
 #include "common/cli/print_json.hpp"
-#include "common/endpoint.hpp"
 #include "common/files/privilege.hpp"
-#include "common/limits.hpp"
-#include "common/lines.hpp"
 #include "common/os/address.hpp"
-#include "common/try.hpp"
+#include "common/protocol/endpoint.hpp"
+#include "common/protocol/limits.hpp"
+#include "common/text/lines.hpp"
 #include "ring/ledger/register_files.hpp"
 #include "ring/node/settings/own_address.hpp"
 #include "ring/services/keys/shared_key_files.hpp"

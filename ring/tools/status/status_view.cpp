@@ -7,8 +7,8 @@
 #include <map>
 #include <set>
 
-#include "common/lines.hpp"
-#include "common/plural.hpp"
+#include "common/text/lines.hpp"
+#include "common/text/plural.hpp"
 #include "ring/core/ledger.hpp"
 #include "ring/core/version.hpp"
 

@@ -9,9 +9,9 @@
 #include <cstring>
 
 #include "anel/client.hpp"
-#include "common/descriptor.hpp"
+#include "common/base/descriptor.hpp"
+#include "common/base/random_number.hpp"
 #include "common/os/clock.hpp"
-#include "common/random_number.hpp"
 #include "ring/tools/cli/commands.hpp"
 
 namespace anel::command {

@@ -6,8 +6,8 @@
 #include <thread>
 
 #include "anel/options.hpp"
-#include "common/limits.hpp"
 #include "common/os/address.hpp"
+#include "common/protocol/limits.hpp"
 #include "ring/tools/cli/commands.hpp"
 #include "ring/tools/status/ask_nodes.hpp"
 

@@ -8,8 +8,8 @@
 #include <array>
 #include <utility>
 
-#include "common/lines.hpp"
-#include "common/thread_name.hpp"
+#include "common/base/thread_name.hpp"
+#include "common/text/lines.hpp"
 #include "ring/transport/guard/guarded_port.hpp"
 
 namespace anel {

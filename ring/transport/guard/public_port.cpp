@@ -3,7 +3,7 @@
 #include <cerrno>
 #include <thread>
 
-#include "common/client_protocol.hpp"
+#include "common/protocol/client_protocol.hpp"
 #include "ring/transport/frames.hpp"
 
 namespace anel {

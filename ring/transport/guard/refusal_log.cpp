@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "common/os/address.hpp"
-#include "common/plural.hpp"
+#include "common/text/plural.hpp"
 
 namespace anel {
 namespace {

@@ -1,6 +1,6 @@
 #include "ring/transport/wire/codec.hpp"
 
-#include "common/try.hpp"
+#include "common/base/try.hpp"
 #include "ring/transport/wire/wire.hpp"
 
 namespace anel {

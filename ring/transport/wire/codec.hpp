@@ -5,9 +5,9 @@
 #include <variant>
 #include <vector>
 
-#include "common/blob.hpp"
-#include "common/limits.hpp"
-#include "common/result.hpp"
+#include "common/base/blob.hpp"
+#include "common/base/result.hpp"
+#include "common/protocol/limits.hpp"
 #include "ring/core/messages.hpp"
 #include "ring/core/version.hpp"
 

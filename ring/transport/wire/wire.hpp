@@ -6,8 +6,8 @@
 #include <string>
 #include <vector>
 
-#include "common/msgpack/field_reader.hpp"
-#include "common/msgpack/msgpack_writer.hpp"
+#include "common/protocol/msgpack/field_reader.hpp"
+#include "common/protocol/msgpack/msgpack_writer.hpp"
 #include "ring/transport/wire/codec.hpp"
 #include "ring/transport/wire/fields.hpp"
 

@@ -6,7 +6,7 @@
 
 #include <stdexcept>
 
-#include "common/client_protocol.hpp"
+#include "common/protocol/client_protocol.hpp"
 #include "tests/bench/load/conversation.hpp"
 
 namespace anel::bench {

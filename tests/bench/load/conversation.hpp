@@ -7,7 +7,7 @@
 #include <string>
 #include <string_view>
 
-#include "common/descriptor.hpp"
+#include "common/base/descriptor.hpp"
 #include "tests/bench/load/load.hpp"
 
 namespace anel::bench {

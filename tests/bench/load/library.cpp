@@ -8,7 +8,7 @@
 #include <zmq.hpp>
 
 #include "anel/client.hpp"
-#include "common/client_protocol.hpp"
+#include "common/protocol/client_protocol.hpp"
 #include "tests/bench/load/processes.hpp"
 
 namespace anel::bench {

@@ -3,7 +3,7 @@
 #include <iostream>
 #include <map>
 
-#include "common/lines.hpp"
+#include "common/text/lines.hpp"
 #include "tests/bench/load/load.hpp"
 
 namespace po = boost::program_options;

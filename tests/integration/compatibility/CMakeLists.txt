@@ -11,7 +11,7 @@ anel_test(rolling_machines TIER full NEEDS later_aneld COMMAND ${rolling} Severa
 # A node as a later release might be: the objects of aneld, in which later_release.cpp replaces a few functions. It calls
 # today's, which are compiled once more under other names. Of two definitions the linker takes the first.
 set(root ${PROJECT_SOURCE_DIR}/)
-add_library(todays_functions OBJECT ${root}common/client_protocol.cpp ${root}common/feed_protocol.cpp
+add_library(todays_functions OBJECT ${root}common/protocol/client_protocol.cpp ${root}common/protocol/feed_protocol.cpp
                                     ${root}ring/core/version.cpp ${root}ring/transport/wire/codec.cpp)
 foreach(name encode encode_control decode_control encode_link decode_link protocol_mismatches)
   target_compile_definitions(todays_functions PRIVATE ${name}=todays_${name})

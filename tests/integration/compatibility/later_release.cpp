@@ -11,11 +11,11 @@
 #include <atomic>
 #include <cstdlib>
 
-#include "common/assert.hpp"
-#include "common/client_protocol.hpp"
-#include "common/feed_protocol.hpp"
+#include "common/base/assert.hpp"
+#include "common/base/try.hpp"
 #include "common/os/log.hpp"
-#include "common/try.hpp"
+#include "common/protocol/client_protocol.hpp"
+#include "common/protocol/feed_protocol.hpp"
 #include "ring/core/version.hpp"
 #include "ring/transport/wire/codec.hpp"
 

@@ -6,7 +6,7 @@
 #include "anel/client.hpp"
 #include "anel/producer.hpp"
 #include "anel/reader.hpp"
-#include "common/assert.hpp"
+#include "common/base/assert.hpp"
 
 namespace {
 

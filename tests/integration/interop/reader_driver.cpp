@@ -6,7 +6,7 @@
 
 #include "anel/options.hpp"
 #include "anel/reader.hpp"
-#include "common/base64.hpp"
+#include "common/text/base64.hpp"
 
 namespace {
 

@@ -8,7 +8,7 @@
 #include <unordered_map>
 #include <vector>
 
-#include "common/client_protocol.hpp"
+#include "common/protocol/client_protocol.hpp"
 #include "common/reading/source.hpp"
 #include "ring/core/messages.hpp"
 #include "tests/simulation/judge/classic_reader.hpp"

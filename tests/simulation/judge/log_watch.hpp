@@ -1,7 +1,7 @@
 // Tells the judge which rounds the replicated log has decided. The parser is written from docs/reference/machines.md.
 #pragma once
 
-#include "common/blob.hpp"
+#include "common/base/blob.hpp"
 #include "tests/simulation/judge/judge.hpp"
 
 namespace anel::simulation {

@@ -6,7 +6,7 @@
 #include <cerrno>
 #include <utility>
 
-#include "common/assert.hpp"
+#include "common/base/assert.hpp"
 
 namespace anel::simulation {
 namespace {

@@ -4,8 +4,8 @@
 
 #include <filesystem>
 
-#include "common/assert.hpp"
-#include "common/descriptor.hpp"
+#include "common/base/assert.hpp"
+#include "common/base/descriptor.hpp"
 #include "tests/simulation/system/disk.hpp"
 
 namespace anel::simulation {

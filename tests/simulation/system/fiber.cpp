@@ -4,7 +4,7 @@
 
 #include <vector>
 
-#include "common/assert.hpp"
+#include "common/base/assert.hpp"
 
 #if defined(__SANITIZE_ADDRESS__)
 #define ANEL_FIBERS_ARE_WATCHED

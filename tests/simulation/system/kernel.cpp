@@ -3,7 +3,7 @@
 
 #include <fmt/format.h>
 
-#include "common/assert.hpp"
+#include "common/base/assert.hpp"
 
 namespace anel::simulation {
 namespace {

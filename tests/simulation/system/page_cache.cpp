@@ -5,8 +5,8 @@
 
 #include <algorithm>
 
-#include "common/assert.hpp"
-#include "common/descriptor.hpp"
+#include "common/base/assert.hpp"
+#include "common/base/descriptor.hpp"
 #include "tests/simulation/system/disk.hpp"
 
 namespace anel::simulation {

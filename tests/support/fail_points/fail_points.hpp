@@ -27,7 +27,7 @@
 
 #include <string_view>
 
-#include "common/result.hpp"
+#include "common/base/result.hpp"
 
 namespace anel::fail_points {
 

@@ -2,7 +2,7 @@
 #include <boost/test/unit_test.hpp>
 
 #include "client/src/session/batch.hpp"
-#include "common/client_protocol.hpp"
+#include "common/protocol/client_protocol.hpp"
 
 using namespace anel;
 using namespace anel::client;

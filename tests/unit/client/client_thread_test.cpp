@@ -5,7 +5,7 @@
 #include <zmq.hpp>
 
 #include "anel/client.hpp"
-#include "common/client_protocol.hpp"
+#include "common/protocol/client_protocol.hpp"
 #include "tests/unit/wait_until.hpp"
 
 using namespace anel;

@@ -3,7 +3,7 @@
 #include <fstream>
 #include <iterator>
 
-#include "common/try.hpp"
+#include "common/base/try.hpp"
 #include "ring/tools/export/export_folder.hpp"
 #include "tests/unit/client/sync_hooks.hpp"
 #include "tests/unit/temporary_folder.hpp"

@@ -16,7 +16,7 @@
 #include "anel/client.hpp"
 #include "client/src/dealer.hpp"
 #include "client/src/resolver.hpp"
-#include "common/descriptor.hpp"
+#include "common/base/descriptor.hpp"
 #include "tests/unit/wait_until.hpp"
 
 namespace {

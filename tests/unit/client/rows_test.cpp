@@ -3,7 +3,7 @@
 
 #include <boost/test/unit_test.hpp>
 
-#include "common/utc_time.hpp"
+#include "common/text/utc_time.hpp"
 #include "ring/core/output_format.hpp"
 #include "ring/tools/read/time_text.hpp"
 

@@ -7,7 +7,7 @@
 #include <fstream>
 #include <map>
 
-#include "common/lines.hpp"
+#include "common/text/lines.hpp"
 
 namespace anel::client::traces {
 

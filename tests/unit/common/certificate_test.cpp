@@ -2,7 +2,7 @@
 #include <boost/test/data/test_case.hpp>
 #include <boost/test/unit_test.hpp>
 
-#include "common/certificate.hpp"
+#include "common/protocol/certificate.hpp"
 #include "tests/unit/error_text.hpp"
 
 using namespace anel;

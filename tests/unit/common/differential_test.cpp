@@ -4,7 +4,7 @@
 #include <cmath>
 #include <msgpack.hpp>
 
-#include "common/client_protocol.hpp"
+#include "common/protocol/client_protocol.hpp"
 #include "tests/unit/common/seed.hpp"
 #include "tests/unit/error_text.hpp"
 

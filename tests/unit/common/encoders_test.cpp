@@ -4,7 +4,7 @@
 #include <cmath>
 #include <limits>
 
-#include "common/client_protocol.hpp"
+#include "common/protocol/client_protocol.hpp"
 #include "tests/unit/common/seed.hpp"
 
 using namespace anel;

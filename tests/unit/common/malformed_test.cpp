@@ -1,7 +1,7 @@
 // Malformed frames are rejected with a reason, without allocating memory or reading past their end.
 #include <boost/test/data/test_case.hpp>
 
-#include "common/client_protocol.hpp"
+#include "common/protocol/client_protocol.hpp"
 #include "tests/unit/common/seed.hpp"
 
 using namespace anel;

@@ -3,7 +3,7 @@
 #include <fstream>
 #include <set>
 
-#include "common/client_protocol.hpp"
+#include "common/protocol/client_protocol.hpp"
 #include "tests/unit/common/seed.hpp"
 
 using namespace anel;

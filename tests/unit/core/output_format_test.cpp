@@ -5,8 +5,8 @@
 #include <boost/test/unit_test.hpp>
 #include <nlohmann/json.hpp>
 
-#include "common/escape.hpp"
 #include "common/reading/round_text.hpp"
+#include "common/text/escape.hpp"
 #include "tests/unit/common/seed.hpp"
 
 using namespace anel;

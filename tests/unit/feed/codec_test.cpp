@@ -2,7 +2,7 @@
 #include <boost/test/unit_test.hpp>
 #include <limits>
 
-#include "common/feed_protocol.hpp"
+#include "common/protocol/feed_protocol.hpp"
 #include "tests/unit/common/seed.hpp"
 
 using namespace anel;

@@ -15,7 +15,7 @@
 #include <thread>
 
 #include "client/tools/send/follow/follower.hpp"
-#include "common/lines.hpp"
+#include "common/text/lines.hpp"
 #include "tests/unit/error_text.hpp"
 #include "tests/unit/temporary_folder.hpp"
 

@@ -16,8 +16,8 @@
 #include <sstream>
 #include <thread>
 
-#include "common/assert.hpp"
-#include "common/descriptor.hpp"
+#include "common/base/assert.hpp"
+#include "common/base/descriptor.hpp"
 
 namespace anel::testing {
 

@@ -3,7 +3,7 @@
 
 #include <boost/test/unit_test.hpp>
 
-#include "common/base64.hpp"
+#include "common/text/base64.hpp"
 
 using namespace anel;
 

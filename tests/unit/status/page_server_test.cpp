@@ -9,7 +9,7 @@
 #include <filesystem>
 #include <thread>
 
-#include "common/descriptor.hpp"
+#include "common/base/descriptor.hpp"
 #include "tests/unit/wait_until.hpp"
 
 using namespace anel;

@@ -10,7 +10,7 @@
 #include <list>
 #include <thread>
 
-#include "common/descriptor.hpp"
+#include "common/base/descriptor.hpp"
 #include "common/os/address.hpp"
 #include "ring/transport/links.hpp"
 #include "ring/transport/wire/codec.hpp"

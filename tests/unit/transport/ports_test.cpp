@@ -11,7 +11,7 @@
 #include <random>
 #include <thread>
 
-#include "common/descriptor.hpp"
+#include "common/base/descriptor.hpp"
 #include "common/os/clock.hpp"
 #include "ring/transport/transport.hpp"
 #include "tests/unit/error_text.hpp"

@@ -2,7 +2,7 @@
 #include <boost/test/unit_test.hpp>
 
 #include "common/cli/quantity.hpp"
-#include "common/lines.hpp"
+#include "common/text/lines.hpp"
 #include "ring/node/settings/command_line.hpp"
 #include "ring/node/settings/ledger_settings.hpp"
 #include "tests/unit/error_text.hpp"

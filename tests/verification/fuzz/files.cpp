@@ -8,9 +8,9 @@
 #include <fstream>
 
 #include "client/src/producer_state.hpp"
-#include "common/certificate.hpp"
 #include "common/files/bytes.hpp"
-#include "common/lines.hpp"
+#include "common/protocol/certificate.hpp"
+#include "common/text/lines.hpp"
 #include "ring/core/output_format.hpp"
 #include "ring/ledger/journal/checkpoint_file.hpp"
 #include "ring/ledger/journal/ledger_file.hpp"

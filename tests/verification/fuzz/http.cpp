@@ -7,8 +7,8 @@
 #include <nlohmann/json.hpp>
 
 #include "client/tools/gateway/body.hpp"
-#include "common/descriptor.hpp"
-#include "common/escape.hpp"
+#include "common/base/descriptor.hpp"
+#include "common/text/escape.hpp"
 #include "ring/services/status/page_server.hpp"
 #include "tests/verification/fuzz/target.hpp"
 

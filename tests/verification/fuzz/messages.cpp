@@ -3,10 +3,10 @@
 
 #include <algorithm>
 
-#include "common/client_protocol.hpp"
-#include "common/escape.hpp"
-#include "common/feed_protocol.hpp"
-#include "common/text_scan.hpp"
+#include "common/protocol/client_protocol.hpp"
+#include "common/protocol/feed_protocol.hpp"
+#include "common/text/escape.hpp"
+#include "common/text/text_scan.hpp"
 #include "ring/services/replicated/engine_address.hpp"
 #include "ring/services/replicated/nats/nats_text.hpp"
 #include "ring/services/replicated/round_parts.hpp"

@@ -1,6 +1,6 @@
 // Fuzzes the feed's `search` request, from parsing it to running its filter.
-#include "common/escape.hpp"
-#include "common/feed_protocol.hpp"
+#include "common/protocol/feed_protocol.hpp"
+#include "common/text/escape.hpp"
 #include "ring/services/reading/message_filter.hpp"
 #include "tests/verification/fuzz/target.hpp"
 

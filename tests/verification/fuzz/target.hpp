@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "common/blob.hpp"
+#include "common/base/blob.hpp"
 
 namespace anel::fuzz {
 

@@ -11,7 +11,7 @@ import unittest
 from tests.support.harness import BINARIES, REPOSITORY
 
 # These folders of `common` are for the programs. The rest of it is also part of the client library.
-CLI, FILES, HASH, HTTP, JSON, OS = FOR_PROGRAMS = [f"common/{name}" for name in ("cli", "files", "hash", "http", "json", "os")]
+CLI, FILES, HASH, HTTP, JSON, OS = FOR_PROGRAMS = [f"common/{name}" for name in ("cli", "files", "hash", "http", "text/json", "os")]
 SYSTEM = [FILES, HASH, OS]
 RING = ["ring/core", *SYSTEM, "ring/ledger"]
 KEYS, READING, INSPECT, RETENTION = (f"ring/services/{name}" for name in ("keys", "reading", "inspect", "retention"))
@@ -57,7 +57,7 @@ ALLOWED_INCLUDES = {
 }
 # Headers and symbols of sockets, files, clocks, threads, loggers, the environment and chance.
 IMPURE_HEADERS = ["zmq*", "fstream", "iostream", "filesystem", "thread", "mutex", "atomic", "future",
-                  "unistd.h", "fcntl.h", "sys/*", "common/random_number.hpp"]
+                  "unistd.h", "fcntl.h", "sys/*", "common/base/random_number.hpp"]
 IMPURE_SYMBOLS = ["zmq_*", "pthread_*", "std::thread::*", "*::now()", "std::random_device::*", "getenv", "rand",
                   "random", "getrandom", "time", "clock_gettime", "gettimeofday", "nanosleep"]
 FILE_SYMBOLS = ["fopen*", "open", "open64", "openat*", "read", "write", "socket"]
@@ -99,7 +99,7 @@ def wrong_arrows(root):
         if room == "ring/core":
             refused += matching(headers, IMPURE_HEADERS)
         if room == "common":
-            refused += matching(headers, ["zmq*", "thread", "mutex", "common/random_number.hpp"])
+            refused += matching(headers, ["zmq*", "thread", "mutex", "common/base/random_number.hpp"])
         wrong += [f"{file} includes {header}" for header in refused]
     return wrong
 
@@ -129,7 +129,7 @@ class Layering(unittest.TestCase):
 
     def test_each_kind_of_wrong_include_is_detected(self):
         root = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
-        wrong = [("ring/core", "zmq.hpp"), ("ring/core", "thread"), ("ring/core", "common/random_number.hpp"),
+        wrong = [("ring/core", "zmq.hpp"), ("ring/core", "thread"), ("ring/core", "common/base/random_number.hpp"),
                  ("ring/core", "ring/ledger/a.hpp"), ("common", "ring/core/a.hpp"), ("common", "mutex"),
                  ("ring/ledger", "ring/transport/a.hpp"), (FILES, "ring/ledger/a.hpp"),
                  ("client", "common/files/a.hpp"), ("ring/core", "common/os/a.hpp"),

@@ -11,9 +11,9 @@
 
 #include "client/tools/send/follow/identity.hpp"
 #include "client/tools/send/follow/log_names.hpp"
-#include "common/descriptor_limit.hpp"
-#include "common/escape.hpp"
-#include "common/plural.hpp"
+#include "common/base/descriptor_limit.hpp"
+#include "common/text/escape.hpp"
+#include "common/text/plural.hpp"
 
 namespace anel::command {
 namespace {

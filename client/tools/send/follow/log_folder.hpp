@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "client/tools/send/state.hpp"
-#include "common/file_watch.hpp"
+#include "common/base/file_watch.hpp"
 
 struct inotify_event;
 

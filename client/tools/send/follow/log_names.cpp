@@ -7,7 +7,7 @@
 #include <cstring>
 #include <set>
 
-#include "common/lines.hpp"
+#include "common/text/lines.hpp"
 
 namespace anel::command {
 namespace {

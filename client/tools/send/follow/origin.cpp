@@ -7,7 +7,7 @@
 #include <ranges>
 
 #include "client/tools/send/follow/log_names.hpp"
-#include "common/plural.hpp"
+#include "common/text/plural.hpp"
 
 namespace anel::command {
 namespace {

@@ -9,7 +9,7 @@
 #include <algorithm>
 #include <map>
 
-#include "common/limits.hpp"
+#include "common/protocol/limits.hpp"
 #include "ring/core/messages.hpp"
 #include "ring/core/token/results.hpp"
 

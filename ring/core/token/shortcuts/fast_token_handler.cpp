@@ -1,6 +1,6 @@
 #include "ring/core/token/shortcuts/fast_token_handler.hpp"
 
-#include "common/assert.hpp"
+#include "common/base/assert.hpp"
 
 namespace anel {
 

@@ -10,7 +10,7 @@
 #include <optional>
 
 #include "anel/ids.hpp"
-#include "common/instant.hpp"
+#include "common/base/instant.hpp"
 
 namespace anel {
 

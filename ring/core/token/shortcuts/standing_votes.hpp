@@ -7,7 +7,7 @@
 // compare-and-set, which fails once the others have started a new epoch (docs/decisions/0020).
 #pragma once
 
-#include "common/instant.hpp"
+#include "common/base/instant.hpp"
 #include "ring/core/messages.hpp"
 #include "ring/core/token/results.hpp"
 

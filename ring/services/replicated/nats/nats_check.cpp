@@ -9,9 +9,9 @@
 #include <map>
 #include <set>
 
+#include "common/base/thread_name.hpp"
+#include "common/base/try.hpp"
 #include "common/os/address.hpp"
-#include "common/thread_name.hpp"
-#include "common/try.hpp"
 #include "ring/services/replicated/nats/nats.hpp"
 
 namespace anel {

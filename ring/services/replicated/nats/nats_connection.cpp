@@ -5,8 +5,8 @@
 
 #include <algorithm>
 
-#include "common/thread_name.hpp"
-#include "common/try.hpp"
+#include "common/base/thread_name.hpp"
+#include "common/base/try.hpp"
 #include "ring/services/replicated/nats/nats.hpp"
 
 namespace anel {

@@ -19,7 +19,7 @@
 #include <utility>
 #include <vector>
 
-#include "common/result.hpp"
+#include "common/base/result.hpp"
 #include "ring/services/replicated/engine_address.hpp"
 #include "ring/services/replicated/growing_timeout.hpp"
 #include "ring/services/replicated/nats/nats_login.hpp"

@@ -4,7 +4,7 @@
 #include <thread>
 #include <utility>
 
-#include "common/lines.hpp"
+#include "common/text/lines.hpp"
 
 namespace anel {
 namespace {

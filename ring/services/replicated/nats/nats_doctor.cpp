@@ -5,7 +5,7 @@
 #include <limits>
 #include <thread>
 
-#include "common/try.hpp"
+#include "common/base/try.hpp"
 #include "ring/services/replicated/nats/nats.hpp"
 #include "ring/services/replicated/nats/nats_check.hpp"
 

@@ -5,8 +5,8 @@
 #include <thread>
 #include <utility>
 
+#include "common/base/try.hpp"
 #include "common/os/log.hpp"
-#include "common/try.hpp"
 #include "ring/services/replicated/nats/nats.hpp"
 #include "ring/services/replicated/nats/nats_check.hpp"
 #include "ring/services/replicated/nats/nats_log.hpp"

@@ -11,7 +11,7 @@
 #include <sstream>
 #include <vector>
 
-#include "common/try.hpp"
+#include "common/base/try.hpp"
 
 namespace anel {
 namespace {

@@ -5,7 +5,7 @@
 #include <string>
 #include <utility>
 
-#include "common/result.hpp"
+#include "common/base/result.hpp"
 #include "ring/services/replicated/engine_address.hpp"
 #include "ring/services/replicated/nats/nats_handles.hpp"
 

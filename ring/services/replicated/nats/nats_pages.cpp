@@ -2,7 +2,7 @@
 
 #include <fmt/format.h>
 
-#include "common/try.hpp"
+#include "common/base/try.hpp"
 #include "ring/services/replicated/nats/nats_connection.hpp"
 
 namespace anel {

@@ -5,9 +5,9 @@
 #include <set>
 #include <string>
 
-#include "common/endpoint.hpp"
+#include "common/base/result.hpp"
 #include "common/http/client.hpp"
-#include "common/result.hpp"
+#include "common/protocol/endpoint.hpp"
 #include "ring/services/replicated/nats/nats_text.hpp"
 
 namespace anel {

@@ -5,9 +5,9 @@
 #include <algorithm>
 #include <utility>
 
-#include "common/limits.hpp"
-#include "common/random_number.hpp"
-#include "common/thread_name.hpp"
+#include "common/base/random_number.hpp"
+#include "common/base/thread_name.hpp"
+#include "common/protocol/limits.hpp"
 #include "ring/services/replicated/nats/nats_text.hpp"
 
 namespace anel {

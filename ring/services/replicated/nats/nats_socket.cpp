@@ -5,8 +5,8 @@
 #include <future>
 #include <map>
 
-#include "common/random_number.hpp"
-#include "common/thread_name.hpp"
+#include "common/base/random_number.hpp"
+#include "common/base/thread_name.hpp"
 
 namespace anel {
 namespace {

@@ -8,10 +8,10 @@
 #include <chrono>
 #include <sstream>
 
-#include "common/base64.hpp"
-#include "common/format_version.hpp"
-#include "common/limits.hpp"
-#include "common/lines.hpp"
+#include "common/base/format_version.hpp"
+#include "common/protocol/limits.hpp"
+#include "common/text/base64.hpp"
+#include "common/text/lines.hpp"
 #include "ring/services/replicated/log_entry.hpp"
 #include "ring/services/replicated/nats/nats.hpp"
 

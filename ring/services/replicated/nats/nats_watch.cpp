@@ -6,8 +6,8 @@
 #include <mutex>
 #include <utility>
 
+#include "common/base/thread_name.hpp"
 #include "common/os/log.hpp"
-#include "common/thread_name.hpp"
 #include "ring/services/replicated/nats/nats.hpp"
 
 namespace anel {

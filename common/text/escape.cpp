@@ -1,4 +1,4 @@
-#include "common/escape.hpp"
+#include "common/text/escape.hpp"
 
 #include <array>
 #include <charconv>
@@ -6,8 +6,8 @@
 #include <optional>
 #include <utility>
 
-#include "common/base64.hpp"
-#include "common/text_scan.hpp"
+#include "common/text/base64.hpp"
+#include "common/text/text_scan.hpp"
 
 namespace anel {
 namespace {

@@ -1,12 +1,12 @@
-#include "common/feed_search.hpp"
+#include "common/protocol/feed_search.hpp"
 
 #include <fmt/format.h>
 
 #include <algorithm>
 
-#include "common/msgpack/msgpack_writer.hpp"
-#include "common/msgpack/read_fields.hpp"
-#include "common/try.hpp"
+#include "common/base/try.hpp"
+#include "common/protocol/msgpack/msgpack_writer.hpp"
+#include "common/protocol/msgpack/read_fields.hpp"
 
 namespace anel {
 namespace {

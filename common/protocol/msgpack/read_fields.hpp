@@ -4,7 +4,7 @@
 #include <vector>
 
 #include "anel/strong.hpp"
-#include "common/msgpack/field_reader.hpp"
+#include "common/protocol/msgpack/field_reader.hpp"
 
 namespace anel {
 

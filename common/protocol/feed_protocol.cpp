@@ -1,16 +1,16 @@
-#include "common/feed_protocol.hpp"
+#include "common/protocol/feed_protocol.hpp"
 
 #include <fmt/format.h>
 
 #include <array>
 
-#include "common/escape.hpp"
-#include "common/feed_search.hpp"
-#include "common/msgpack/field_reader.hpp"
-#include "common/msgpack/msgpack_writer.hpp"
-#include "common/msgpack/read_fields.hpp"
-#include "common/try.hpp"
-#include "common/wrong_port.hpp"
+#include "common/base/try.hpp"
+#include "common/protocol/feed_search.hpp"
+#include "common/protocol/msgpack/field_reader.hpp"
+#include "common/protocol/msgpack/msgpack_writer.hpp"
+#include "common/protocol/msgpack/read_fields.hpp"
+#include "common/protocol/wrong_port.hpp"
+#include "common/text/escape.hpp"
 
 namespace anel {
 

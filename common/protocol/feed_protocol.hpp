@@ -6,7 +6,7 @@
 #include <cstdint>
 #include <variant>
 
-#include "common/blob.hpp"
+#include "common/base/blob.hpp"
 #include "common/reading/matches.hpp"
 #include "common/reading/source.hpp"
 

@@ -1,8 +1,8 @@
 // The wire format of the feed's `search` request. Only feed_protocol.cpp needs this header.
 #pragma once
 
-#include "common/feed_protocol.hpp"
-#include "common/msgpack/field_reader.hpp"
+#include "common/protocol/feed_protocol.hpp"
+#include "common/protocol/msgpack/field_reader.hpp"
 
 namespace anel {
 

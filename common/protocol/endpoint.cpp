@@ -1,4 +1,4 @@
-#include "common/endpoint.hpp"
+#include "common/protocol/endpoint.hpp"
 
 #include <fmt/format.h>
 #include <netdb.h>

@@ -1,10 +1,10 @@
-#include "common/json/json_payload.hpp"
+#include "common/text/json/json_payload.hpp"
 
 #include <fmt/format.h>
 
-#include "common/escape.hpp"
-#include "common/json/json_scanner.hpp"
-#include "common/text_scan.hpp"
+#include "common/text/escape.hpp"
+#include "common/text/json/json_scanner.hpp"
+#include "common/text/text_scan.hpp"
 
 namespace anel::command {
 

@@ -1,4 +1,4 @@
-#include "common/file_watch.hpp"
+#include "common/base/file_watch.hpp"
 
 #include <poll.h>
 #include <sys/inotify.h>

@@ -1,4 +1,4 @@
-#include "common/text_scan.hpp"
+#include "common/text/text_scan.hpp"
 
 #include <algorithm>
 #include <bit>

@@ -1,4 +1,4 @@
-#include "common/certificate.hpp"
+#include "common/protocol/certificate.hpp"
 
 #include <fmt/format.h>
 
@@ -8,9 +8,9 @@
 #include <fstream>
 #include <optional>
 
-#include "common/assert.hpp"
-#include "common/limits.hpp"
-#include "common/lines.hpp"
+#include "common/base/assert.hpp"
+#include "common/protocol/limits.hpp"
+#include "common/text/lines.hpp"
 
 namespace anel {
 namespace {

@@ -11,8 +11,8 @@
 #include <string>
 #include <string_view>
 
-#include "common/blob.hpp"
-#include "common/result.hpp"
+#include "common/base/blob.hpp"
+#include "common/base/result.hpp"
 
 namespace anel {
 

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "anel/strong.hpp"
-#include "common/blob.hpp"
+#include "common/base/blob.hpp"
 
 namespace anel {
 

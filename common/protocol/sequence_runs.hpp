@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "anel/ids.hpp"
-#include "common/assert.hpp"
+#include "common/base/assert.hpp"
 
 namespace anel {
 

@@ -1,4 +1,4 @@
-#include "common/json/json_scanner.hpp"
+#include "common/text/json/json_scanner.hpp"
 
 #include <algorithm>
 #include <bit>
@@ -6,7 +6,7 @@
 #include <cstring>
 #include <string>
 
-#include "common/escape.hpp"
+#include "common/text/escape.hpp"
 
 namespace anel::command {
 namespace {

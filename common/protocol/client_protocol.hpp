@@ -10,12 +10,12 @@
 #include <vector>
 
 #include "anel/ids.hpp"
-#include "common/blob.hpp"
-#include "common/limits.hpp"
-#include "common/msgpack/field_reader.hpp"
+#include "common/base/blob.hpp"
+#include "common/base/result.hpp"
+#include "common/protocol/limits.hpp"
+#include "common/protocol/msgpack/field_reader.hpp"
+#include "common/protocol/sequence_runs.hpp"
 #include "common/reading/cursor.hpp"
-#include "common/result.hpp"
-#include "common/sequence_runs.hpp"
 
 namespace anel {
 

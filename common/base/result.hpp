@@ -1,6 +1,6 @@
 // Error handling. Expected errors are returned as a Result, whose Error has a code, a cause and a hint. Unrecoverable
 // errors propagate to the top level, where they are reported once before the program exits. Bugs abort the program
-// instead (common/assert.hpp).
+// instead (common/base/assert.hpp).
 #pragma once
 
 #include <string>

@@ -1,7 +1,7 @@
 // Error propagation. This is separate from result.hpp so that the macro is not exposed to library users.
 #pragma once
 
-#include "common/result.hpp"
+#include "common/base/result.hpp"
 
 namespace anel {
 

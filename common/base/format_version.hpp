@@ -8,8 +8,8 @@
 #include <string>
 #include <string_view>
 
-#include "common/lines.hpp"
-#include "common/result.hpp"
+#include "common/base/result.hpp"
+#include "common/text/lines.hpp"
 
 namespace anel {
 

@@ -1,4 +1,4 @@
-#include "common/msgpack/field_reader.hpp"
+#include "common/protocol/msgpack/field_reader.hpp"
 
 #include <fmt/format.h>
 

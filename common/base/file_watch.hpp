@@ -6,7 +6,7 @@
 #include <cstdint>
 #include <filesystem>
 
-#include "common/descriptor.hpp"
+#include "common/base/descriptor.hpp"
 
 namespace anel {
 

@@ -1,15 +1,15 @@
-#include "common/client_protocol.hpp"
+#include "common/protocol/client_protocol.hpp"
 
 #include <fmt/format.h>
 
 #include <algorithm>
 #include <array>
 
-#include "common/assert.hpp"
-#include "common/msgpack/msgpack_writer.hpp"
-#include "common/msgpack/read_fields.hpp"
-#include "common/try.hpp"
-#include "common/wrong_port.hpp"
+#include "common/base/assert.hpp"
+#include "common/base/try.hpp"
+#include "common/protocol/msgpack/msgpack_writer.hpp"
+#include "common/protocol/msgpack/read_fields.hpp"
+#include "common/protocol/wrong_port.hpp"
 
 namespace anel {
 namespace {
