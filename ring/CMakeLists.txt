@@ -3,8 +3,7 @@ add_subdirectory(core)
 add_subdirectory(ledger)
 add_subdirectory(transport)
 add_subdirectory(node)
-add_subdirectory(services)
-add_subdirectory(tools)
+add_subdirectory(features)
 
 anel_compile(hot ring_core ring_transport ring_daemon ring_reading anel_streams)
 anel_compile(cold ring_version ring_ledger ring_settings aneld anel anel_tools ring_backup

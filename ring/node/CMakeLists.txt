@@ -11,5 +11,5 @@ add_library(ring_daemon STATIC ack_timer.cpp daemon.cpp ledger_calls.cpp ledger_
                                space_check.cpp)
 target_link_libraries(ring_daemon PUBLIC anel_common ring_core ring_transport ring_settings PRIVATE ring_reading fmt::fmt)
 
-add_executable(aneld main.cpp backend/backends.cpp backend/folder_backend.cpp backend/replicated_backend.cpp)
+add_executable(aneld main.cpp backend/backends.cpp backend/folder_backend.cpp ../features/replication/node/replicated_backend.cpp)
 target_link_libraries(aneld PRIVATE ring_daemon ring_feed ring_ledger ring_replicated ring_status fmt::fmt)

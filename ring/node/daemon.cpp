@@ -5,7 +5,7 @@
 #include "common/os/clock.hpp"
 #include "common/os/log.hpp"
 #include "ring/core/version.hpp"
-#include "ring/services/reading/folder_reader.hpp"
+#include "ring/features/reading/folder_reader.hpp"
 
 namespace anel {
 namespace {

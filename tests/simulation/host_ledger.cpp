@@ -1,7 +1,7 @@
 // Connects a simulated node to its ledger. This mirrors what Daemon and ring/node/backend do in a real node.
 #include "common/files/timed_files.hpp"
+#include "ring/features/replication/log/log_ledger.hpp"
 #include "ring/node/ledger_queue.hpp"
-#include "ring/services/replicated/log_ledger.hpp"
 #include "tests/simulation/host.hpp"
 
 namespace anel::simulation {

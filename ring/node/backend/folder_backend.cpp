@@ -1,9 +1,9 @@
 // The backend for a ring on one machine, where all nodes share the data folder.
 #include "common/base/try.hpp"
+#include "ring/features/keys/client_folder.hpp"
+#include "ring/features/replication/health_monitor.hpp"
 #include "ring/ledger/register_files.hpp"
 #include "ring/node/backend/backends.hpp"
-#include "ring/services/keys/client_folder.hpp"
-#include "ring/services/status/health_monitor.hpp"
 
 namespace anel {
 namespace {

@@ -6,7 +6,7 @@
 #include "common/cli/arguments.hpp"
 #include "common/os/cgroup.hpp"
 #include "ring/core/version.hpp"
-#include "ring/services/replicated/engine_address.hpp"
+#include "ring/features/replication/engine_address.hpp"
 
 namespace anel {
 namespace {

@@ -4,7 +4,7 @@
 
 #include <string_view>
 
-#include "ring/services/replicated/engine_address.hpp"
+#include "ring/features/replication/engine_address.hpp"
 #include "ring/transport/route.hpp"
 
 namespace anel {

@@ -5,8 +5,8 @@
 
 #include "common/cli/quantity.hpp"
 #include "common/text/lines.hpp"
+#include "ring/features/replication/engine.hpp"
 #include "ring/node/settings/settings.hpp"
-#include "ring/services/replicated/engine.hpp"
 
 namespace anel {
 namespace {

@@ -5,8 +5,8 @@
 #include <algorithm>
 
 #include "common/base/try.hpp"
+#include "ring/features/replication/engine_address.hpp"
 #include "ring/node/settings/memory.hpp"
-#include "ring/services/replicated/engine_address.hpp"
 
 namespace anel {
 namespace {

@@ -2,7 +2,7 @@
 
 #include <fmt/format.h>
 
-#include "ring/services/reading/folder_reader.hpp"
+#include "ring/features/reading/folder_reader.hpp"
 
 namespace anel::simulation {
 

@@ -2,11 +2,11 @@
 
 #include <fmt/format.h>
 
+#include "ring/features/backup/backup.hpp"
+#include "ring/features/repair/verify/verify.hpp"
+#include "ring/features/retention/compress.hpp"
+#include "ring/features/retention/prune.hpp"
 #include "ring/ledger/file_ledger.hpp"
-#include "ring/services/inspect/audit.hpp"
-#include "ring/services/retention/compress.hpp"
-#include "ring/services/retention/prune.hpp"
-#include "ring/tools/backup/backup.hpp"
 
 namespace anel::simulation {
 

@@ -7,12 +7,12 @@
 #include <fstream>
 #include <set>
 
-#include "ring/services/inspect/audit.hpp"
-#include "ring/services/reading/word_index.hpp"
-#include "ring/services/retention/compress.hpp"
-#include "ring/services/retention/prune.hpp"
-#include "ring/tools/backup/backup.hpp"
-#include "ring/tools/healing/heal.hpp"
+#include "ring/features/backup/backup.hpp"
+#include "ring/features/repair/healing/heal.hpp"
+#include "ring/features/repair/verify/verify.hpp"
+#include "ring/features/retention/compress.hpp"
+#include "ring/features/retention/prune.hpp"
+#include "ring/features/search/word_index.hpp"
 #include "tests/unit/common/seed.hpp"
 #include "tests/unit/error_text.hpp"
 #include "tests/unit/ledger/fixtures/crashing_files.hpp"

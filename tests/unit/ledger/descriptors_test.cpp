@@ -6,9 +6,9 @@
 #include <csignal>
 #include <filesystem>
 
+#include "ring/features/keys/key_files.hpp"
 #include "ring/ledger/journal/segment.hpp"
 #include "ring/ledger/register_files.hpp"
-#include "ring/services/keys/key_files.hpp"
 #include "tests/unit/ledger/fixtures/ledger_helpers.hpp"
 
 using namespace anel;

@@ -14,7 +14,7 @@
 #include <iostream>
 #include <thread>
 
-#include "ring/tools/backup/backup.hpp"
+#include "ring/features/backup/backup.hpp"
 #include "tests/unit/ledger/fixtures/ledger_helpers.hpp"
 
 using namespace anel;

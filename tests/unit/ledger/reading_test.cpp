@@ -7,10 +7,10 @@
 #include <numeric>
 
 #include "ring/core/output_format.hpp"
-#include "ring/services/inspect/audit.hpp"
-#include "ring/services/inspect/repair.hpp"
-#include "ring/services/reading/round_watch.hpp"
-#include "ring/tools/backup/backup.hpp"
+#include "ring/features/backup/backup.hpp"
+#include "ring/features/reading/round_watch.hpp"
+#include "ring/features/repair/repair.hpp"
+#include "ring/features/repair/verify/verify.hpp"
 #include "tests/unit/common/seed.hpp"
 #include "tests/unit/error_text.hpp"
 #include "tests/unit/ledger/fixtures/ledger_helpers.hpp"

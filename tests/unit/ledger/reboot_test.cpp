@@ -2,8 +2,8 @@
 #include <boost/test/unit_test.hpp>
 #include <fstream>
 
+#include "ring/features/repair/verify/verify.hpp"
 #include "ring/ledger/journal/segment.hpp"
-#include "ring/services/inspect/audit.hpp"
 #include "tests/unit/ledger/fixtures/ledger_helpers.hpp"
 
 using namespace anel;

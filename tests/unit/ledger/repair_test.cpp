@@ -8,9 +8,9 @@
 
 #include "common/files/folder_lock.hpp"
 #include "ring/core/sessions.hpp"
-#include "ring/services/inspect/audit.hpp"
-#include "ring/services/inspect/repair.hpp"
-#include "ring/tools/backup/backup.hpp"
+#include "ring/features/backup/backup.hpp"
+#include "ring/features/repair/repair.hpp"
+#include "ring/features/repair/verify/verify.hpp"
 #include "tests/unit/error_text.hpp"
 #include "tests/unit/ledger/fixtures/crashing_files.hpp"
 #include "tests/unit/ledger/fixtures/ledger_helpers.hpp"

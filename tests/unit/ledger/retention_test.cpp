@@ -7,11 +7,11 @@
 #include <set>
 #include <thread>
 
-#include "ring/services/inspect/audit.hpp"
-#include "ring/services/inspect/repair.hpp"
-#include "ring/services/retention/disk_space.hpp"
-#include "ring/services/retention/prune.hpp"
-#include "ring/tools/backup/backup.hpp"
+#include "ring/features/backup/backup.hpp"
+#include "ring/features/repair/repair.hpp"
+#include "ring/features/repair/verify/verify.hpp"
+#include "ring/features/retention/disk_space.hpp"
+#include "ring/features/retention/prune.hpp"
 #include "tests/unit/common/seed.hpp"
 #include "tests/unit/error_text.hpp"
 #include "tests/unit/ledger/fixtures/hooked_files.hpp"

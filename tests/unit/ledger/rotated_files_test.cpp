@@ -5,8 +5,8 @@
 #include <atomic>
 #include <boost/test/unit_test.hpp>
 
-#include "ring/services/inspect/audit.hpp"
-#include "ring/services/retention/free_in_steps.hpp"
+#include "ring/features/repair/verify/verify.hpp"
+#include "ring/features/retention/free_in_steps.hpp"
 #include "tests/unit/error_text.hpp"
 #include "tests/unit/ledger/fixtures/ledger_helpers.hpp"
 #include "tests/unit/wait_until.hpp"

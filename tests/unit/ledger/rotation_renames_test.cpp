@@ -12,9 +12,9 @@
 #include <functional>
 #include <mutex>
 
+#include "ring/features/repair/repair.hpp"
+#include "ring/features/repair/verify/verify.hpp"
 #include "ring/ledger/output/output_reader.hpp"
-#include "ring/services/inspect/audit.hpp"
-#include "ring/services/inspect/repair.hpp"
 #include "tests/unit/error_text.hpp"
 #include "tests/unit/ledger/fixtures/crashing_files.hpp"
 #include "tests/unit/ledger/fixtures/ledger_helpers.hpp"

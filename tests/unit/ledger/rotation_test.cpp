@@ -3,9 +3,9 @@
 #include <fstream>
 #include <functional>
 
+#include "ring/features/backup/backup.hpp"
+#include "ring/features/repair/verify/verify.hpp"
 #include "ring/ledger/output/output_reader.hpp"
-#include "ring/services/inspect/audit.hpp"
-#include "ring/tools/backup/backup.hpp"
 #include "tests/unit/error_text.hpp"
 #include "tests/unit/ledger/fixtures/ledger_helpers.hpp"
 

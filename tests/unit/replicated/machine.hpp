@@ -4,7 +4,7 @@
 
 #include <boost/test/unit_test.hpp>
 
-#include "ring/services/replicated/log_ledger.hpp"
+#include "ring/features/replication/log/log_ledger.hpp"
 #include "tests/unit/error_text.hpp"
 #include "tests/unit/ledger/fixtures/ledger_helpers.hpp"
 #include "tests/unit/replicated/memory_log.hpp"

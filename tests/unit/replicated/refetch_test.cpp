@@ -1,5 +1,5 @@
 // A replica replaces its damaged journal records with the rounds in the replicated log.
-#include "ring/services/replicated/refetch.hpp"
+#include "ring/features/replication/replica/refetch.hpp"
 
 #include "tests/unit/replicated/machine.hpp"
 

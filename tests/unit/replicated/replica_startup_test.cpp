@@ -3,7 +3,7 @@
 #include <functional>
 #include <thread>
 
-#include "ring/tools/backup/backup.hpp"
+#include "ring/features/backup/backup.hpp"
 #include "tests/unit/replicated/machine.hpp"
 #include "tests/unit/wait_until.hpp"
 

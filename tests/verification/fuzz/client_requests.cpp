@@ -4,7 +4,7 @@
 #include "common/files/bytes.hpp"
 #include "ring/core/clients/clients.hpp"
 #include "ring/core/token/round_builder.hpp"
-#include "ring/services/feed/waiting_readers.hpp"
+#include "ring/features/feed/waiting_readers.hpp"
 #include "ring/transport/client_keys.hpp"
 #include "ring/transport/frames.hpp"
 #include "tests/verification/fuzz/target.hpp"

@@ -12,6 +12,8 @@
 #include "common/protocol/certificate.hpp"
 #include "common/text/lines.hpp"
 #include "ring/core/output_format.hpp"
+#include "ring/features/keys/key_set.hpp"
+#include "ring/features/reading/commands/rows.hpp"
 #include "ring/ledger/journal/checkpoint_file.hpp"
 #include "ring/ledger/journal/ledger_file.hpp"
 #include "ring/ledger/journal/record.hpp"
@@ -19,8 +21,6 @@
 #include "ring/ledger/output/manifest_file.hpp"
 #include "ring/ledger/register_files.hpp"
 #include "ring/node/settings/settings.hpp"
-#include "ring/services/keys/key_set.hpp"
-#include "ring/tools/read/rows.hpp"
 #include "tests/verification/fuzz/target.hpp"
 
 namespace anel::fuzz {

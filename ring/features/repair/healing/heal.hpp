@@ -1,0 +1,42 @@
+// `anel repair --from` replaces damaged text and index entries with those of a backup or another replica.
+//
+// The ring may be running. The source is never trusted: its text must match this ledger's checksums, and its index
+// entries must belong to this ledger's history. An adoption keeps the checksums of the rounds that it gives up, so
+// they can be healed at any later time. A round that matches its checksum is never overwritten.
+#pragma once
+
+#include <filesystem>
+#include <string>
+#include <vector>
+
+#include "common/base/progress.hpp"
+#include "common/files/files.hpp"
+
+namespace anel {
+
+struct HealOptions {
+    std::filesystem::path folder;
+    std::filesystem::path source;
+    bool dry_run = false;
+    bool creates_output = false;  ///< recreate a missing output.txt, which only an adoption can then accept
+    Progress progress = no_progress;
+};
+
+/// The names are relative to the data folder.
+struct HealReport {
+    std::vector<std::string> healed;      ///< the files that were healed (in a dry run: would be), wholly or in part
+    std::vector<std::string> deleted;     ///< damaged word indexes, which a node rebuilds
+    std::vector<std::string> saved_text;  ///< the paths of the copies of text that was overwritten in place
+    std::vector<std::string> left;        ///< a line for each file that is still damaged, with the reason
+
+    bool lacks_space = false;  ///< some of those files could be healed if the disk had more free space
+};
+
+/// Heals everything up to the newest checkpoint. A missing rotated file is restored only if an older one exists, because
+/// retention and operators delete the oldest files on purpose.
+///
+/// Fails with `folder_unusable` if a folder has no ledger, the two belong to different rings, or a repair is running.
+/// Also fails like open_to_read() or OutputWriter::create(). An error in a single file is recorded in the report.
+[[nodiscard]] Result<HealReport> heal(FileSystem& files, const HealOptions& options);
+
+}  // namespace anel

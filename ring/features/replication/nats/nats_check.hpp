@@ -1,0 +1,62 @@
+// Checks that the NATS servers meet Anel's requirements. Nodes run these checks at startup and periodically, and so
+// does `anel doctor`.
+//
+// A JetStream ack means "on disk on a majority of servers" only with `sync_interval: always`. Otherwise, a power loss
+// on all machines can destroy the whole stream (seen with nats-server 2.15.1). Before version 2.14, replacing a disk
+// could also lose acked messages (seen with 2.10.27).
+#pragma once
+
+#include <optional>
+#include <string>
+
+#include "ring/features/replication/nats/nats_connection.hpp"
+#include "ring/features/replication/nats/nats_pages.hpp"
+
+namespace anel {
+
+/// The problems found on the servers' monitoring pages. Each message is empty if its problem does not apply.
+struct ServersVerdict {
+    std::optional<Error> unsafe;  ///< a server is too old or does not sync, or there are too few servers
+    std::string unknown;          ///< lists the servers whose settings could not be read
+    bool none_reported = false;
+    std::string no_space;  ///< there is not enough storage to create the stream
+};
+
+/// Checks the servers that host the stream's replicas, even if the address does not list them.
+/// @param stream  nullopt if the stream does not exist yet, in which case the listed servers are checked
+[[nodiscard]] ServersVerdict assess_servers(NatsPages& pages, const EngineAddress& address,
+                                            const std::optional<StreamFacts>& stream);
+
+/// Finds out whether a node could fail over to each server in ANEL_LEDGER, by logging in to it. Not thread-safe.
+class ServerSurvey {
+public:
+    /// @param connection  supplies the timeouts, and must outlive this object
+    ServerSurvey(const NatsConnection& connection, EngineAddress address);
+    [[nodiscard]] std::vector<ServerHealth> ask();
+
+private:
+    [[nodiscard]] ServerHealth ask_one(const std::string& server, NatsLogin& login);
+
+    const NatsConnection& connection_;
+    EngineAddress address_;
+    NatsPages pages_;
+    std::vector<NatsLogin> logins_;  ///< one for each server
+};
+
+/// Returns a warning if the stream's settings can discard rounds that a node still needs. This does not prevent
+/// startup.
+[[nodiscard]] std::optional<Error> assess_stream(const EngineAddress& address, const StreamFacts& stream);
+
+/// Fails with `bad_configuration` unless every server has the form host:port.
+[[nodiscard]] Result<void> check_hosts(const EngineAddress& address);
+
+/// Checks that the connection is up, has the permissions that a node needs, and allows large enough messages. See
+/// NatsConnection::wait_until_tried() for the errors.
+[[nodiscard]] Result<void> check_connection(NatsConnection& connection, const EngineAddress& address);
+
+/// Returns the stream's state as reported by its leader, or nullopt if the stream does not exist. Fails with
+/// `unreachable` if the servers give no definite answer.
+[[nodiscard]] Result<std::optional<StreamFacts>> ask_for_stream(NatsConnection& connection,
+                                                                const EngineAddress& address);
+
+}  // namespace anel
