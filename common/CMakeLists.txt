@@ -17,7 +17,7 @@ add_library(common_system STATIC
   files/folder_lock.cpp files/mapped_page.cpp files/path_walk.cpp files/power_cut_risk.cpp files/privilege.cpp
   files/bad_blocks.cpp files/remove_tree.cpp
   hash/crc32c.cpp hash/sha256.cpp
-  os/address.cpp os/cgroup.cpp os/log.cpp os/log_writer.cpp os/systemd.cpp os/worker.cpp)
+  os/address.cpp os/cgroup.cpp os/log.cpp os/log_writer.cpp os/optional_program.cpp os/systemd.cpp os/worker.cpp)
 target_link_libraries(common_system PUBLIC anel_common Threads::Threads
                       PRIVATE Boost::program_options OpenSSL::Crypto ${ISAL_LIBRARY})
 target_include_directories(common_system SYSTEM PRIVATE ${ISAL_INCLUDE_DIR})
@@ -28,8 +28,10 @@ target_link_libraries(common_json PUBLIC anel_common)
 # HTTP and TLS, for the status page, the gateway and the monitoring pages of NATS. Only this folder includes Boost.Asio and
 # Boost.Beast, because their templates take half a minute to compile.
 add_library(common_http STATIC
-  http/client.cpp http/connection.cpp http/reloaded_file.cpp http/server.cpp http/server_certificate.cpp)
+  http/connection.cpp http/reloaded_file.cpp http/server.cpp http/server_certificate.cpp)
 target_link_libraries(common_http PUBLIC common_system PRIVATE Boost::headers OpenSSL::SSL)
+add_library(common_http_client STATIC http/client.cpp)  # only for NATS
+target_link_libraries(common_http_client PUBLIC common_http PRIVATE Boost::headers OpenSSL::SSL)
 
 anel_compile(hot common_json)
-anel_compile(cold common_system common_http)
+anel_compile(cold common_system common_http common_http_client)

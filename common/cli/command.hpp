@@ -29,6 +29,13 @@ struct Command {
     }
 };
 
+/// Does the work of a command, or of one of its modes, and returns the exit code. A command that needs an optional
+/// feature is given this function, so that `anel` can have its options and help without containing the feature.
+template <class Flags>
+using Run = std::function<int(const Flags&)>;
+/// Not an exit code. A command returns this, before it has done anything, to be run again by `anel-extras`.
+inline constexpr int needs_extras = -1;
+
 /// Turns the value of `--nodes` into addresses, or finds the local nodes if it is empty. Fails with
 /// `bad_configuration`. Client commands are given this function because they know nothing of data folders.
 using FindNodes = Result<std::vector<std::string>> (*)(const std::string& option);

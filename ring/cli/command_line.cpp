@@ -3,21 +3,29 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <csignal>
+#include <cstdio>
+#include <system_error>
 
+#include "common/cli/console.hpp"
 #include "common/cli/edit_distance.hpp"
+#include "common/files/privilege.hpp"
 #include "common/text/lines.hpp"
-#include "ring/cli/commands.hpp"
 #include "ring/core/version.hpp"
-#include "ring/node/settings/variables.hpp"
 
 namespace anel::command {
 namespace {
 
 constexpr const char* program_summary =
     "Anel: a durable token ring. Messages sent to any node are appended to one file, exactly once.";
-constexpr const char* program_examples = R"(Examples:
+constexpr const char* program_footer =
+    R"(The optional commands, send --resume, send --follow and verify --public-key need the program anel-extras.
+Packages include it, and ./dev build builds it.
+
+Examples:
   anel up                     start a local ring of five nodes and five clients
   anel send "hello, ring"     send a message and wait until it is durable
+  anel watch                  print new messages as they are written
   anel help send              show a command's options and examples)";
 
 int report_usage(const std::string& program, const std::string& why) {
@@ -59,7 +67,7 @@ void print_program_help(const std::vector<Command>& commands) {
     }
     bool version = false;
     const std::vector<Option> options{{"--version", &version, "Print the version and exit"}};
-    fmt::print("{}\n{}{}\n{}\n", program_summary, options_help("anel", options, "COMMAND"), rows, program_examples);
+    fmt::print("{}\n{}{}\n{}\n", program_summary, options_help("anel", options, "COMMAND"), rows, program_footer);
 }
 
 /// Handles `anel` without a subcommand.
@@ -74,6 +82,18 @@ int run_without_command(const std::vector<Command>& commands, std::span<const st
     return exit_success;
 }
 
+int dispatch(const std::vector<Command>& commands, int argc, char** argv) {
+    const std::vector<std::string> arguments{argv + 1, argv + argc};
+    if (arguments.empty() || arguments[0].starts_with('-')) return run_without_command(commands, arguments);
+    const auto command = std::ranges::find(commands, arguments[0], &Command::name);
+    if (command == commands.end()) return report_unknown_command(commands, arguments[0]);
+    const auto program = "anel " + command->name;
+    const auto request = parse_arguments(command->options, std::span{arguments}.subspan(1));
+    if (!request) return report_usage(program, explain_usage(*command, request.error().message()));
+    if (*request == Request::help) return print_help(commands, command->name);
+    return command->run();
+}
+
 }  // namespace
 
 int print_help(const std::vector<Command>& commands, const std::string& name) {
@@ -85,16 +105,18 @@ int print_help(const std::vector<Command>& commands, const std::string& name) {
 }
 
 int run_command_line(const std::vector<Command>& commands, int argc, char** argv) {
-    const std::vector<std::string> arguments{argv + 1, argv + argc};
-    if (arguments.empty() || arguments[0].starts_with('-')) return run_without_command(commands, arguments);
-    const auto command = std::ranges::find(commands, arguments[0], &Command::name);
-    if (command == commands.end()) return report_unknown_command(commands, arguments[0]);
-    const auto program = "anel " + command->name;
-    const auto request = parse_arguments(command->options, std::span{arguments}.subspan(1));
-    if (!request) return report_usage(program, explain_usage(*command, request.error().message()));
-    if (*request == Request::help) return print_help(commands, command->name);
-    for (const auto& line : unknown_variables(own_variables(), true)) fmt::print(stderr, "{}: {}\n", program, line);
-    return command->run();
+    // If the reader of our output goes away (`anel watch | head`), the program exits quietly, like any Unix filter.
+    std::signal(SIGPIPE, SIG_DFL);
+    const PrivilegeGuard guard;
+    int exit_code = exit_incomplete;
+    try {
+        exit_code = dispatch(commands, argc, argv);
+    } catch (const std::system_error&) {  // thrown by fmt::print on a write error
+        if (std::ferror(stdout) == 0 && std::ferror(stderr) == 0) throw;
+    }
+    if (std::fflush(stdout) == 0 && std::ferror(stdout) == 0) return exit_code;
+    std::fputs("anel: cannot write to standard output\n", stderr);
+    return std::max(exit_code, exit_incomplete);
 }
 
 }  // namespace anel::command

@@ -3,6 +3,9 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include <memory>
+
+#include "common/cli/console.hpp"
 #include "common/text/lines.hpp"
 #include "ring/cli/commands.hpp"
 

@@ -1,6 +1,7 @@
 // `anel help`: the same text as --help.
 #include <memory>
 
+#include "ring/cli/command_line.hpp"
 #include "ring/cli/commands.hpp"
 
 namespace anel::command {

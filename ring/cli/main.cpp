@@ -1,42 +1,65 @@
-// `anel`: the command-line tool for a ring.
-#include <algorithm>
-#include <csignal>
-#include <cstdio>
-#include <system_error>
+// `anel`: the command-line tool for a ring. It has the options and help of every command, but leaves the work of the
+// optional features to `anel-extras`.
+#include <fmt/format.h>
 
 #include "client/tools/gateway/command.hpp"
 #include "client/tools/send/command.hpp"
-#include "common/files/privilege.hpp"
+#include "common/cli/console.hpp"
+#include "common/os/optional_program.hpp"
+#include "ring/cli/command_line.hpp"
 #include "ring/cli/commands.hpp"
+#include "ring/cli/support/this_machine.hpp"
+#include "ring/core/version.hpp"
+#include "ring/features/backup/commands/commands.hpp"
+#include "ring/features/keys/commands/commands.hpp"
+#include "ring/features/monitoring/commands/commands.hpp"
+#include "ring/features/monitoring/commands/doctor/command.hpp"
+#include "ring/features/reading/commands/commands.hpp"
+#include "ring/features/reading/commands/export/command.hpp"
+#include "ring/features/repair/commands/commands.hpp"
+#include "ring/features/repair/commands/verify.hpp"
+#include "ring/features/retention/commands/commands.hpp"
+#include "ring/features/signing/commands/commands.hpp"
+#include "ring/node/settings/variables.hpp"
 
-std::vector<anel::command::Command> anel::command::all_commands() {
+namespace anel::command {
+namespace {
+
+/// Makes the command first warn about misspelled environment variables.
+Command with_variable_check(Command command) {
+    command.run = [name = command.name, work = command.run] {
+        for (const auto& line : unknown_variables(own_variables(), true))
+            fmt::print(stderr, "anel {}: {}\n", name, line);
+        return work();
+    };
+    return command;
+}
+
+}  // namespace
+
+std::vector<Command> all_commands() {
     std::vector<Command> all;
     const auto add = [&all](const char* group, std::initializer_list<Command> commands) {
-        for (const auto& command : commands) all.emplace_back(command).group = group;
+        for (const auto& command : commands) all.emplace_back(with_variable_check(command)).group = group;
     };
     const FindNodes find_nodes = [](const std::string& option) { return nodes_of(option); };
-    add("Messaging", {send_command(find_nodes), gateway_command(find_nodes), read_command(), watch_command(),
-                      export_command(), mirror_command(), reader_command()});
-    add("Ring", {up_command(), demo_command(), status_command(), doctor_command(), key_command()});
-    add("Storage", {settings_command(), rotate_command(), prune_command(), backup_command(), restore_command(),
-                    repair_command(), migrate_command(), reset_command()});
-    add("Audit", {verify_command(), sign_command(), prove_command()});
-    add("Other", {completion_command(), help_command()});
+    const auto in_extras = [](const auto& /*flags*/) { return needs_extras; };
+    add("Basic",
+        {up_command(), send_command(find_nodes, in_extras), watch_command(), read_command(), status_command()});
+    add("Operator", {doctor_command(nullptr), verify_command(in_extras), repair_command(), reset_command(),
+                     key_command(), settings_command(), rotate_command(), prune_command(), reader_command()});
+    add("Other", {mirror_command(), demo_command(), completion_command(), help_command()});
+    add("Optional",
+        {gateway_command(find_nodes, in_extras), backup_command(in_extras), restore_command(in_extras),
+         migrate_command(in_extras), export_command(in_extras), sign_command(in_extras), prove_command(in_extras)});
     return all;
 }
 
+}  // namespace anel::command
+
 int main(int argc, char** argv) {
     using namespace anel::command;
-    // If the reader of our output goes away (`anel watch | head`), the program exits quietly, like any Unix filter.
-    std::signal(SIGPIPE, SIG_DFL);
-    const anel::PrivilegeGuard guard;
-    int exit_code = exit_incomplete;
-    try {
-        exit_code = run_command_line(all_commands(), argc, argv);
-    } catch (const std::system_error&) {  // thrown by fmt::print on a write error
-        if (std::ferror(stdout) == 0 && std::ferror(stderr) == 0) throw;
-    }
-    if (std::fflush(stdout) == 0 && std::ferror(stdout) == 0) return exit_code;
-    std::fputs("anel: cannot write to standard output\n", stderr);
-    return std::max(exit_code, exit_incomplete);
+    const int exit_code = run_command_line(all_commands(), argc, argv);
+    if (exit_code != needs_extras) return exit_code;
+    return fail(argv[1], anel::exec_optional_program("anel-extras", anel::version_text(), argv));
 }

@@ -5,12 +5,9 @@ add_library(ring_core STATIC
   membership/calling.cpp membership/membership.cpp node.cpp output_format.cpp sessions.cpp
   token/results.cpp token/round_builder.cpp token/round_writer.cpp token/token_handler.cpp token/waking.cpp
   token/shortcuts/fast_token_handler.cpp token/shortcuts/gathering.cpp)
-# This is the code that people change and test most often, so it is compiled in smaller pieces.
-set_target_properties(ring_core PROPERTIES UNITY_BUILD_BATCH_SIZE 12)
-set_source_files_properties(token/token_handler.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 target_link_libraries(ring_core PUBLIC anel_common)
 
-# The version and the commit are known to one small file, so that a new commit compiles nothing else. ANEL_COMMIT is for
+# The version and the commit are known to one small library, so that a new commit compiles nothing else. ANEL_COMMIT is for
 # sources without their history. `git archive` writes the commit into the next line.
 set(commit "$Format:%h$")
 if(ANEL_COMMIT)
@@ -23,6 +20,5 @@ if(NOT commit MATCHES "^[0-9a-f]")
   set(commit unknown)
 endif()
 add_library(ring_version STATIC this_build.cpp version.cpp)
-set_source_files_properties(this_build.cpp PROPERTIES
-  COMPILE_DEFINITIONS "ANEL_VERSION=\"${PROJECT_VERSION}\";ANEL_COMMIT=\"${commit}\"")
+target_compile_definitions(ring_version PRIVATE ANEL_VERSION="${PROJECT_VERSION}" ANEL_COMMIT="${commit}")
 target_link_libraries(ring_version PUBLIC anel_common)

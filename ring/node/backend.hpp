@@ -1,7 +1,7 @@
 // Stores the state that the nodes of a ring share: the ledger, the registry of live nodes, and the client keys.
 //
-// There are two implementations in backend/. On one machine, the state is in the data folder. On several machines, it
-// is in a replicated log, and each data folder is a replica. Only make_backend() chooses between the two.
+// There are two implementations. On one machine, the state is in the data folder (backend/). On several machines, it is
+// in a replicated log, and each data folder is a replica (ring/features/replication/node/).
 #pragma once
 
 #include <memory>
@@ -75,8 +75,5 @@ public:
     /// Returns the warnings for the status report. Thread-safe.
     [[nodiscard]] virtual std::vector<std::string> warnings() const { return {}; }
 };
-
-/// Creates the backend without opening it.
-[[nodiscard]] std::unique_ptr<Backend> make_backend(const Settings& settings);
 
 }  // namespace anel

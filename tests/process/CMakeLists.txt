@@ -4,6 +4,7 @@ foreach(name addresses clients configuration doctor round_trip export gaps repai
   anel_test(${name} SANITIZED)
 endforeach()
 anel_test(crashes)
+anel_test(optional_programs)
 anel_test(lifecycle SANITIZED TSAN)
 anel_test(redirect SANITIZED NEEDS senders)
 anel_test(send SANITIZED NEEDS senders)

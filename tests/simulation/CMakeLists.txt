@@ -12,7 +12,7 @@ add_library(simulation STATIC
   system/fiber.cpp system/kernel.cpp system/kernel_calls.cpp system/servers.cpp
   stories.cpp workers.cpp world.cpp)
 target_link_libraries(simulation PUBLIC anel_common ring_core ring_ledger simulated_disk trace_text fmt::fmt
-                                 PRIVATE ring_daemon ring_backup ring_retention ring_reading ring_replicated Boost::context
+                                 PRIVATE ring_daemon ring_extras ring_replication Boost::context
                                          PkgConfig::xxhash PkgConfig::zstd_of_judge)
 
 add_executable(simulate main.cpp)

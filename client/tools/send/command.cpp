@@ -6,14 +6,13 @@
 #include <utility>
 #include <vector>
 
-#include "client/tools/send/options.hpp"
 #include "common/base/try.hpp"
 #include "common/cli/console.hpp"
 
 namespace anel::command {
 namespace {
 
-Result<int> run_send(const SendOptions& options) {
+Result<int> run_send(const SendOptions& options, const Run<SendOptions>& resume) {
     const auto usage = [](const char* text) { return fail("send", text, exit_usage); };
     if (!(options.grace_period_s >= 0.1 && options.grace_period_s <= 86400))
         return usage("--grace-period must be between 0.1 and 86400 seconds");
@@ -30,10 +29,10 @@ Result<int> run_send(const SendOptions& options) {
         return usage(
             "--follow takes one file name or pattern, and cannot be combined with message arguments; put a pattern in "
             "quotes, and repeat --follow for each additional log");
-    if (options.dry_run) return print_dry_run(options);
+    if (options.dry_run) return resume(options);
     if (options.id.empty()) return usage("--resume and --follow need an --id that stays the same across runs");
     const bool is_stream = options.resume && options.file.empty() && options.messages == std::vector<std::string>{"-"};
-    if (options.messages.empty() || is_stream) return send_resuming(options);
+    if (options.messages.empty() || is_stream) return resume(options);
     return usage(
         "--resume needs either standard input (-) or --file FILE, and cannot be combined with message arguments");
 }
@@ -88,14 +87,14 @@ Result<client::Options> client_options(const SendOptions& options) {
     return wanted;
 }
 
-Command send_command(FindNodes find_nodes) {
+Command send_command(FindNodes find_nodes, const Run<SendOptions>& resume) {
     auto options = std::make_shared<SendOptions>();
     options->find_nodes = find_nodes;
     auto timeout = std::make_shared<double>(NAN);  // the parser accepts only finite numbers
-    Command command{"send", "Send messages and wait until they are durable", [options, timeout] {
+    Command command{"send", "Send messages and wait until they are durable", [options, timeout, resume] {
                         options->has_timeout = !std::isnan(*timeout);
                         if (options->has_timeout) options->timeout_s = *timeout;
-                        const auto status = run_send(*options);
+                        const auto status = run_send(*options, resume);
                         return status ? *status : fail("send", status.error());
                     }};
     command.add("messages", &options->messages, "Messages to send; - reads lines from standard input", "TEXT");

@@ -1,10 +1,12 @@
 // `anel send`: pushes messages and waits until they are durable.
 #pragma once
 
+#include "client/tools/send/options.hpp"
 #include "common/cli/command.hpp"
 
 namespace anel::command {
 
-[[nodiscard]] Command send_command(FindNodes find_nodes);
+/// @param resume  implements `--resume` and `--follow`
+[[nodiscard]] Command send_command(FindNodes find_nodes, const Run<SendOptions>& resume);
 
 }  // namespace anel::command

@@ -55,13 +55,8 @@ struct SendOptions {
 /// Implements `--pull`, which runs until a signal arrives. Returns the exit status.
 /// Fails like client_options().
 [[nodiscard]] Result<int> send_pulled(const SendOptions& options);
-/// Implements `--resume` and `--follow`, which skip the lines sent by earlier runs. Returns the exit status.
-/// Fails like client_options(), StateFile or LineSource. It also fails with `unreachable` if the ring does not respond,
-/// `modified_externally` if the ring has lost acked messages, `too_large` if its size limit has dropped, or
-/// `unsupported` for an unknown compression format.
-[[nodiscard]] Result<int> send_resuming(const SendOptions& options);
-/// Prints what `--follow` would send, without saving state or contacting a node. Returns the exit status.
-/// Fails like read_state(), open_follower() or LineSource.
-[[nodiscard]] Result<int> print_dry_run(const SendOptions& options);
+/// Implements `--resume` and `--follow`, which skip the lines sent by earlier runs, and `--dry-run`. This is optional, so
+/// it is in `anel-extras`. Returns the exit status.
+[[nodiscard]] int send_resuming(const SendOptions& options);
 
 }  // namespace anel::command

@@ -291,9 +291,7 @@ private:
     bool has_warned_ = false;
 };
 
-}  // namespace
-
-Result<int> send_resuming(const SendOptions& options) {
+Result<int> send_rest(const SendOptions& options) {
     ANEL_TRY(client_options(options).and_then(client::check));
     auto file = ANEL_TRY(state_path(options).and_then(StateFile::open));
     auto saved = ANEL_TRY(read_state(file.name()));
@@ -333,6 +331,13 @@ Result<int> print_dry_run(const SendOptions& options) {
         fmt::print("{}: from line {}, once it is written\n", file.name, file.counted.lines + 1);
     }
     return source->possible_losses() > 0 ? exit_send_unknown : exit_success;
+}
+
+}  // namespace
+
+int send_resuming(const SendOptions& options) {
+    const auto status = options.dry_run ? print_dry_run(options) : send_rest(options);
+    return status ? *status : fail("send", status.error());
 }
 
 }  // namespace anel::command

@@ -7,12 +7,15 @@
 #include <algorithm>
 #include <cerrno>
 #include <cstring>
+#include <memory>
 
 #include "anel/client.hpp"
 #include "common/base/descriptor.hpp"
 #include "common/base/random_number.hpp"
+#include "common/cli/console.hpp"
 #include "common/os/clock.hpp"
 #include "ring/cli/commands.hpp"
+#include "ring/cli/support/this_machine.hpp"
 
 namespace anel::command {
 namespace {

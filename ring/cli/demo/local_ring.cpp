@@ -6,9 +6,10 @@
 #include <thread>
 
 #include "anel/options.hpp"
+#include "common/cli/console.hpp"
 #include "common/os/address.hpp"
+#include "common/os/optional_program.hpp"
 #include "common/protocol/limits.hpp"
-#include "ring/cli/commands.hpp"
 #include "ring/features/monitoring/commands/status/ask_nodes.hpp"
 
 namespace anel::command {
@@ -32,11 +33,6 @@ std::string ports_problem(std::string_view flag, std::uint64_t first, std::uint6
 }
 
 }  // namespace
-
-std::filesystem::path program_folder() {
-    std::error_code error;
-    return std::filesystem::read_symlink("/proc/self/exe", error).parent_path();
-}
 
 std::string LocalRing::problem_of(const Options& options) {
     if (options.nodes == 0 || options.nodes > limits::nodes_max) {

@@ -13,9 +13,6 @@
 
 namespace anel::command {
 
-/// Returns the folder that contains this program and `aneld`, or an empty path if it is unknown.
-[[nodiscard]] std::filesystem::path program_folder();
-
 /// Returns `port`, or prints a warning and returns 0 if it is taken.
 /// @param otherwise  what it means that the port is taken   @param flag  the option that chooses the port
 [[nodiscard]] std::uint64_t port_if_free(std::uint64_t port, std::string_view otherwise, std::string_view flag);

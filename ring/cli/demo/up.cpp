@@ -8,13 +8,16 @@
 #include <cstdlib>
 #include <cstring>
 #include <filesystem>
+#include <memory>
 #include <optional>
 #include <utility>
 #include <vector>
 
+#include "common/cli/console.hpp"
 #include "common/cli/print_json.hpp"
 #include "common/files/durable_file.hpp"
 #include "common/files/privilege.hpp"
+#include "common/os/optional_program.hpp"
 #include "common/reading/tailer.hpp"
 #include "common/text/plural.hpp"
 #include "ring/cli/commands.hpp"

@@ -1,18 +1,21 @@
 #include "ring/cli/support/this_machine.hpp"
-#include "ring/ledger/output/discarded_text.hpp"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <fstream>
 
+#include "anel/options.hpp"
+#include "common/base/try.hpp"
+#include "common/cli/console.hpp"
 #include "common/files/folder.hpp"
 #include "common/files/privilege.hpp"
 #include "common/os/address.hpp"
 #include "common/protocol/endpoint.hpp"
 #include "common/text/lines.hpp"
-#include "ring/cli/commands.hpp"
+#include "ring/ledger/output/discarded_text.hpp"
 #include "ring/ledger/output/output_file.hpp"
 #include "ring/ledger/register_files.hpp"
 
@@ -112,6 +115,24 @@ std::string as_seen_from_here(const std::string& address) {
 bool is_name_of_ring(std::string_view name) {
     return name == output_name || rotated_number(name) || name == ledger_folder || name == unfinished_ledger ||
            name == discarded_folder || name == mirror_state_name || name.starts_with(old_ledger_prefix);
+}
+
+Result<std::vector<std::string>> nodes_of(const std::string& option, const std::string& folder) {
+    auto list = option;
+    if (list.empty()) {
+        // Commands such as `anel send` need the data folder only to find the nodes, so they leave it again afterwards.
+        const bool is_client = !is_in_data_folder();
+        if (!is_in_nodes_container()) ANEL_TRY(enter_data_folder(folder));
+        list = fmt::format("{}", fmt::join(default_nodes(folder), ","));
+        if (is_client) leave_data_folder();
+    }
+    auto nodes = client::parse_nodes(list);
+    if (!nodes) return failure(ErrorCode::bad_configuration, "--nodes: " + nodes.error().text);
+    return std::move(*nodes);
+}
+
+void add_folder_argument(Command& command, std::string& folder) {
+    command.add("folder", &folder, fmt::format("The data folder ({})", default_folder_help), "FOLDER");
 }
 
 }  // namespace anel::command

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "common/base/result.hpp"
+#include "common/cli/command.hpp"
 #include "ring/node/settings/variables.hpp"
 
 namespace anel::command {
@@ -38,6 +39,13 @@ inline constexpr auto default_folder_help = "default: ANEL_DATA, shared_data, th
 /// Returns the default client addresses. In order of preference, these are the node in this container, the nodes
 /// running on this folder, the package's nodes for this folder, or the five demo nodes.
 [[nodiscard]] std::vector<std::string> default_nodes(const std::filesystem::path& folder);
+
+/// Parses `--nodes`, or returns the folder's default_nodes() if it is empty. Fails with `bad_configuration`.
+/// Also fails like enter_data_folder().
+[[nodiscard]] Result<std::vector<std::string>> nodes_of(const std::string& option,
+                                                        const std::string& folder = default_data_folder());
+/// Adds the data folder as an optional positional argument.
+void add_folder_argument(Command& command, std::string& folder);
 
 /// Translates a node's advertised address into one that this program can reach. If the host name does not resolve, we
 /// assume that it is a container whose port is published on 127.0.0.1.

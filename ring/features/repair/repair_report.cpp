@@ -59,7 +59,7 @@ std::string line_of(const VerifyFinding& finding, const RepairReport& report, co
     return finding.line();
 }
 
-std::string ending(const RepairReport& report, const RepairOptions& options) {
+std::string outcome_line(const RepairReport& report, const RepairOptions& options) {
     if (!report.adopted && (report.needs_adoption() || report.needs_operator())) {
         const auto heal = options.is_healed ? "" : fmt::format("run {}, or ", heal_command(options.folder));
         if (report.is_bound_to_log) {
@@ -115,7 +115,7 @@ std::vector<std::string> describe(const RepairReport& report, const RepairOption
         lines.push_back(fmt::format("rewrote a damaged file; the original is kept as {}", name));
     }
     for (const auto& copy : report.saved_text) lines.push_back("the text that was replaced is saved in " + copy);
-    lines.push_back(ending(report, options));
+    lines.push_back(outcome_line(report, options));
     return lines;
 }
 

@@ -41,11 +41,6 @@ struct Engine {
     AskServers ask_servers;
 };
 
-/// Whether an engine supports the address's scheme.
-[[nodiscard]] inline bool has_engine(const EngineAddress& address) {
-    return address.scheme == "nats" || address.scheme == "tls";
-}
-
 struct ServersFound {
     std::string warnings;            ///< empty if there are no problems
     std::optional<LedgerId> ledger;  ///< the ledger stored under the address's name, if any

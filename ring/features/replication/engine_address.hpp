@@ -24,6 +24,11 @@ struct EngineAddress {
 };
 [[nodiscard]] std::optional<EngineAddress> parse_engine_address(std::string_view text);
 
+/// Whether an engine supports the address's scheme.
+[[nodiscard]] inline bool has_engine(const EngineAddress& address) {
+    return address.scheme == "nats" || address.scheme == "tls";
+}
+
 /// "nats://me:secret@a:4222" becomes "a:4222".
 [[nodiscard]] std::string_view without_login(std::string_view server);
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <chrono>
 #include <future>
+#include <nlohmann/json.hpp>
 
 #include "common/os/log.hpp"
 #include "common/os/periodic_thread.hpp"

@@ -8,7 +8,9 @@
 #include <thread>
 #include <zmq.hpp>
 
-#include "ring/features/monitoring/report_text.hpp"
+#include "common/os/synchronized.hpp"
+#include "ring/features/replication/cluster_health.hpp"
+#include "ring/node/report.hpp"
 #include "ring/transport/key_pair.hpp"
 #include "ring/transport/mailbox.hpp"
 

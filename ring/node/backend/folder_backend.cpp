@@ -1,9 +1,8 @@
-// The backend for a ring on one machine, where all nodes share the data folder.
+#include "ring/node/backend/folder_backend.hpp"
 #include "common/base/try.hpp"
 #include "ring/features/keys/client_folder.hpp"
 #include "ring/features/replication/health_monitor.hpp"
 #include "ring/ledger/register_files.hpp"
-#include "ring/node/backend/backends.hpp"
 
 namespace anel {
 namespace {

@@ -5,7 +5,7 @@
 
 #include "common/cli/quantity.hpp"
 #include "common/text/lines.hpp"
-#include "ring/features/replication/engine.hpp"
+#include "ring/features/replication/engine_address.hpp"
 #include "ring/node/settings/settings.hpp"
 
 namespace anel {

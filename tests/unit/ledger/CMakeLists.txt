@@ -32,7 +32,7 @@ add_executable(unit_ledger
   repair_test.cpp
   fixtures/ledger_helpers.cpp
   lost_page_cache_test.cpp)
-target_link_libraries(unit_ledger PRIVATE ring_backup ring_healing ring_retention ring_core fail_points simulated_disk)
+target_link_libraries(unit_ledger PRIVATE ring_extras fail_points simulated_disk)
 list(APPEND in_memory $<TARGET_FILE:unit_ledger>)
 set(cases --run_test=!crashes:!power_cuts:!disk_faults:!@backups:!@updates)
 anel_test(ledger SANITIZED ASAN TSAN COMMAND ${in_memory} ${cases})

@@ -1,7 +1,7 @@
 # Fuzzes the parsers of untrusted input. libFuzzer requires clang, so `./dev fuzz` builds this with the `fuzz` preset.
 add_library(fuzzed_parsers OBJECT EXCLUDE_FROM_ALL client_requests.cpp files.cpp http.cpp messages.cpp search.cpp signing.cpp)
-target_link_libraries(fuzzed_parsers PUBLIC anel_client anel_streams client_streams ring_feed ring_status ring_settings ring_ledger
-  ring_replicated ring_signing ring_transport PkgConfig::xxhash fmt::fmt nlohmann_json::nlohmann_json)
+target_link_libraries(fuzzed_parsers PUBLIC extra_streams ring_node ring_extras ring_replication
+  PkgConfig::xxhash fmt::fmt nlohmann_json::nlohmann_json)
 
 if(NOT ANEL_SANITIZE MATCHES fuzzer)
   anel_test(parsers TIER release COMPILES PACKAGES fuzz COMMAND ${PROJECT_SOURCE_DIR}/dev fuzz 60)

@@ -3,6 +3,7 @@ file separately."""
 
 import json
 import pathlib
+import re
 import subprocess
 import tempfile
 import unittest
@@ -15,9 +16,15 @@ class Build(unittest.TestCase):
     def setUp(self):
         self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
 
+    def cmake(self, *options):
+        return subprocess.run(["cmake", "-B", self.folder, *options], cwd=REPOSITORY, capture_output=True, text=True, check=False)
+
+    def commands_for(self, *targets):
+        return subprocess.check_output(["ninja", "-C", self.folder, "-t", "commands", *targets], text=True)
+
     def configure(self, *options):
         """@return the commands of the compiler"""
-        subprocess.run(["cmake", "-B", self.folder, *options], cwd=REPOSITORY, capture_output=True, check=True)
+        self.cmake(*options).check_returncode()
         return {one["command"] for one in json.loads((self.folder / "compile_commands.json").read_text(encoding="utf-8"))}
 
     def labels(self):
@@ -27,8 +34,8 @@ class Build(unittest.TestCase):
     def test_the_release_preset_and_plain_cmake_use_identical_compiler_commands(self):
         plain = self.configure("-G", "Ninja")
         self.assertEqual(plain ^ self.configure("--preset", "release"), set())
-        token_handler, = (command for command in plain if "token_handler.cpp" in command)
-        self.assertIn(" -O2 ", token_handler)
+        core, = (command for command in plain if "ring_core.dir" in command)
+        self.assertEqual(re.findall(r" (-O\S*)", core), ["-O2"])
 
     def test_the_default_target_builds_exactly_the_test_programs_that_ctest_runs(self):
         for tier in "quick", "full":
@@ -36,8 +43,7 @@ class Build(unittest.TestCase):
             labels = self.labels()
             self.assertEqual(labels & {*run.TIERS, "none"}, {"quick", tier})
             needed = run.needs("target", {"all": labels})
-            built, wanted = (set(subprocess.check_output(["ninja", "-C", self.folder, "-t", "commands", *targets]).splitlines())
-                             for targets in (["all"], needed))
+            built, wanted = (set(self.commands_for(*targets).splitlines()) for targets in (["all"], needed))
             self.assertEqual(built ^ wanted, set())
 
     def test_the_programs_build_without_the_test_libraries(self):
@@ -45,6 +51,22 @@ class Build(unittest.TestCase):
         done = subprocess.run(["ctest", "--test-dir", self.folder, "--output-on-failure"], capture_output=True, text=True, check=False)
         self.assertNotEqual(done.returncode, 0)
         self.assertIn("Boost.Context", done.stdout)
+
+    def test_the_programs_of_the_demo_compile_no_optional_feature(self):
+        self.configure("--preset", "dev")
+        optional = r"(?:features/(?:backup|signing|replication/(?:log|nats|node))|tools/(?:gateway|send/follow))/\S*\.cpp$"
+        self.assertCountEqual(re.findall(optional, self.commands_for("aneld", "anel"), re.MULTILINE),
+                              ["features/backup/commands/commands.cpp", "features/signing/commands/commands.cpp",
+                               "tools/gateway/command.cpp"], "only their options and help")
+
+    def test_a_feature_without_its_library_is_skipped_unless_all_are_required(self):
+        done = self.cmake("-G", "Ninja", "-DNATS_LIBRARY=")
+        self.assertIn("Skipping aneld-nats", done.stdout)
+        self.assertNotIn("-o bin/aneld-nats", self.commands_for("all"))
+        self.assertIn("-o bin/anel-extras", self.commands_for("all"))
+        done = self.cmake("-DANEL_REQUIRE_FEATURES=ON")
+        self.assertNotEqual(done.returncode, 0)
+        self.assertIn("needs libnats", done.stderr)
 
     def test_the_dev_preset_compiles_each_file_separately(self):
         self.assertEqual([command for command in self.configure("--preset", "dev") if "/Unity/" in command], [])

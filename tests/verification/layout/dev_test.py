@@ -19,6 +19,11 @@ class Dev(unittest.TestCase):
     def test_building_the_programs_needs_no_test_packages(self):
         self.assertNotRegex(dev("packages", "build").stdout, "boost-test|boost-context|python")
 
+    def test_the_demo_needs_nothing_for_nats(self):
+        demo, everything = (set(dev("packages", name).stdout.split()) for name in ("demo", "build"))
+        self.assertEqual(demo ^ everything, {"libnats-dev"})
+        self.assertIn("libnats-dev", everything)
+
     def test_a_test_cannot_install_a_package(self):
         done = dev("install", "no-such-package", DEV_NO_INSTALL="1", CONDA_PREFIX="")
         self.assertEqual((done.returncode, done.stdout), (77 if shutil.which("apt-get") and shutil.which("dpkg-query") else 0, ""))

@@ -1,9 +1,12 @@
 """Checks that includes follow the layering rules, and that the core does no I/O. It uses the preprocessor to find each
 file's includes, and the symbol table to find the core's calls."""
 
+import collections
 import fnmatch
 import functools
+import graphlib
 import pathlib
+import re
 import subprocess
 import tempfile
 import unittest
@@ -14,10 +17,10 @@ from tests.support.harness import BINARIES, REPOSITORY
 CLI, FILES, HASH, HTTP, JSON, OS = FOR_PROGRAMS = [f"common/{name}" for name in ("cli", "files", "hash", "http", "text/json", "os")]
 SYSTEM = [FILES, HASH, OS]
 RING = ["ring/core", *SYSTEM, "ring/ledger"]
-KEYS, READING, INSPECT, RETENTION = (f"ring/services/{name}" for name in ("keys", "reading", "inspect", "retention"))
-# The transport defines the key types, and KEYS reads them from files.
-KEY_TYPES = ["ring/transport/key_pair.hpp", "ring/transport/client_keys.hpp"]
-# The status service sees a node's report and settings, but not its main loop or backend.
+FEATURES = "ring/features"
+SUPPORT = "ring/cli/support"
+BASE = [*RING, "ring/transport"]
+# Features see a node's report and settings, but not its main loop.
 REPORT = ["ring/node/settings", *(f"ring/node/{name}.hpp" for name in ("report", "observer", "ack_timer", "histogram"))]
 # What each module may include beside itself and the library's part of `common`. A file is in the module with the longest
 # path that it begins with.
@@ -35,25 +38,18 @@ ALLOWED_INCLUDES = {
     "ring/ledger/journal": ["ring/core", *SYSTEM, "ring/ledger/output"],
     "ring/ledger": ["ring/core", *SYSTEM],
     "ring/transport": ["ring/core", "common/os/address.hpp"],
-    KEYS: ["ring/core", *SYSTEM, *KEY_TYPES],
-    READING: [*RING, KEYS],
-    RETENTION: [*RING, KEYS, READING],
-    INSPECT: [*RING, KEYS, *KEY_TYPES, READING],
-    "ring/features/backup": [*RING, KEYS, READING, INSPECT, "ring/features/repair/healing"],
-    "ring/features/repair/healing": [*RING, READING, INSPECT, RETENTION],
-    "ring/features/signing": [*RING, READING, INSPECT],
-    "ring/features/feed": [*RING, KEYS, READING, "ring/transport"],
-    "ring/features/replication": [*RING, HTTP, KEYS, READING, INSPECT, "ring/transport"],
-    "ring/node/settings": [*RING, CLI, "ring/transport", "ring/features/replication"],
-    "ring/node": [*RING, READING, "ring/transport"],
-    "ring/features/monitoring": [*RING, HTTP, KEYS, READING, RETENTION, "ring/transport", *REPORT, "ring/features/feed",
-                             "ring/features/replication"],
-    "ring/node/backend": [*RING, "ring/transport", "ring/node", "ring/services"],
-    "ring/node/main.cpp": [*RING, HTTP, "ring/transport", "ring/node", "ring/services"],
+    "ring/node": [*BASE, f"{FEATURES}/reading"],
+    "ring/node/settings": [*BASE, CLI, f"{FEATURES}/replication/engine_address.hpp"],
+    # These put a node together.
+    **{module: [*BASE, HTTP, "ring/node", FEATURES]
+       for module in ("ring/node/backend", "ring/node/run_node.cpp", f"{FEATURES}/*/node")},
+    f"{FEATURES}/*": [*BASE, HTTP, *REPORT, FEATURES],
+    f"{FEATURES}/*/commands": [*FOR_PROGRAMS, *BASE, *REPORT, "client", SUPPORT, FEATURES, f"{FEATURES}/*/commands"],
+    SUPPORT: [*FOR_PROGRAMS, *BASE, *REPORT, "client"],
+    "ring/cli": [*FOR_PROGRAMS, "client", "client/tools", "ring", f"{FEATURES}/*/commands"],
     "client": [],  # the library, which people build into their programs
     "client/include": [],
     "client/tools": [*FOR_PROGRAMS, "client"],
-    "ring/tools": [*FOR_PROGRAMS, "client", "client/tools", "ring"],
 }
 # Headers and symbols of sockets, files, clocks, threads, loggers, the environment and chance.
 IMPURE_HEADERS = ["zmq*", "fstream", "iostream", "filesystem", "thread", "mutex", "atomic", "future",
@@ -64,13 +60,17 @@ FILE_SYMBOLS = ["fopen*", "open", "open64", "openat*", "read", "write", "socket"
 
 
 def is_in(path, folder):
-    return path == folder or path.startswith(folder + "/")
+    """@param folder  may have patterns as its parts"""
+    parts, patterns = path.split("/"), folder.split("/")
+    return len(parts) >= len(patterns) and all(map(fnmatch.fnmatchcase, parts, patterns))
 
 
 def allows(folder, header):
     """Code for the programs must be allowed by its own folder's name, so that none of it gets into the library."""
     if folder in ("common", "client") and any(is_in(header, one) for one in [*FOR_PROGRAMS, "client/tools"]):
         return False
+    if is_in(header, f"{FEATURES}/*/commands") and not folder.endswith("/commands"):
+        return False  # a library never uses a command
     return is_in(header, folder)
 
 
@@ -104,6 +104,25 @@ def wrong_arrows(root):
     return wrong
 
 
+def module_of(path):
+    """A feature has up to three modules: its library, its commands, and its part of a node. @return None outside of them"""
+    found = re.match(f"{FEATURES}/([^/]+(/commands|/node)?)/", path)
+    return found and found[1]
+
+
+def cycle_of_features(root):
+    """@return the modules on a cycle of includes, or an empty list"""
+    uses = collections.defaultdict(set)
+    for file, headers in includes(root).items():
+        if module := module_of(file):
+            uses[module] |= set(map(module_of, headers)) - {None, module}
+    try:
+        graphlib.TopologicalSorter(uses).prepare()
+    except graphlib.CycleError as error:
+        return error.args[1]
+    return []
+
+
 def calls_of(library):
     """What a library needs from outside."""
     listed = subprocess.check_output(["nm", "--undefined-only", "--demangle", "--just-symbols", library], text=True)
@@ -116,6 +135,30 @@ class Layering(unittest.TestCase):
     def test_each_module_includes_only_its_allowed_dependencies(self):
         self.assertGreater(len(includes(REPOSITORY)), 300)
         self.assertEqual(wrong_arrows(REPOSITORY), [])
+
+    def test_the_core_the_ledger_and_the_transport_include_no_feature(self):
+        reached = {header for file, headers in includes(REPOSITORY).items() for header in headers
+                   if any(is_in(file, f"ring/{folder}") for folder in ("core", "ledger", "transport"))}
+        self.assertIn("ring/core/io.hpp", reached)
+        self.assertEqual([header for header in reached if is_in(header, FEATURES)], [])
+
+    def test_the_features_form_no_cycle(self):
+        self.assertEqual(cycle_of_features(REPOSITORY), [])
+
+    def test_a_cycle_of_features_is_detected(self):
+        root = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        for feature, used in ("a", "b"), ("b", "c"), ("c", "a"), ("d", "a"):
+            (root / FEATURES / feature).mkdir(parents=True)
+            (root / FEATURES / feature / "api.hpp").touch()
+            (root / FEATURES / feature / "code.cpp").write_text(f"#include <{FEATURES}/{used}/api.hpp>\n")
+        self.assertEqual(set(cycle_of_features(root)), {"a", "b", "c"})
+
+    def test_the_programs_of_the_demo_contain_no_optional_feature(self):
+        optional = ["anel::update_backup(*", "anel::signing::*", "anel::command::Gateway::*", "anel::command::open_follower(*",
+                    "anel::LogLedger::*"]
+        for program, wanted in {"aneld": [], "anel": [], "anel-extras": optional}.items():
+            symbols = subprocess.check_output(["nm", "--demangle", "--just-symbols", self.BUILD / "bin" / program], text=True)
+            self.assertEqual([one for one in optional if fnmatch.filter(symbols.splitlines(), one)], wanted, program)
 
     def test_the_core_uses_no_sockets_files_clocks_threads_or_randomness(self):
         self.assertEqual(matching(calls_of(self.BUILD / "ring/core/libring_core.a"), IMPURE_SYMBOLS + FILE_SYMBOLS), [])
@@ -135,8 +178,10 @@ class Layering(unittest.TestCase):
                  ("client", "common/files/a.hpp"), ("ring/core", "common/os/a.hpp"),
                  ("client", "client/tools/a.hpp"), ("client/tools", "ring/core/a.hpp"),
                  ("ring/node", "ring/features/monitoring/a.hpp"), ("client", "ring/core/a.hpp"),
-                 ("ring/features/monitoring", "ring/tools/a.hpp"), ("client/include", "common/a.hpp"), ("ring/node", "client/a.hpp"),
-                 ("ring/tools", "tests/a.hpp"), ("ring/core", "ring/core/../ledger/a.hpp")]
+                 ("ring/features/monitoring", "ring/cli/support/a.hpp"), ("client/include", "common/a.hpp"), ("ring/node", "client/a.hpp"),
+                 ("ring/ledger", "ring/features/keys/a.hpp"), ("ring/features/keys", "ring/features/keys/commands/a.hpp"),
+                 ("ring/features/keys/commands", "ring/cli/a.hpp"), ("ring/features/keys", "ring/node/daemon.hpp"),
+                 ("ring/cli", "tests/a.hpp"), ("ring/core", "ring/core/../ledger/a.hpp")]
         for number, (room, header) in enumerate([*wrong, ("ring/core", "common/a.hpp")]):
             (root / room).mkdir(parents=True, exist_ok=True)
             (root / room / f"{number}.cpp").write_text(f"#include <{header}>\n")

@@ -57,10 +57,10 @@ class Step:
         if kind == "simulate" and rest.isdigit():
             return Step(name, ["simulate"], 240)
         if kind == "process" and rest:
-            return Step(name, ["aneld", "failing_aneld", "anel"], 300)
+            return Step(name, ["programs", "failing_aneld"], 300)
         if kind == "chaos" and re.fullmatch(r"\d+ \d+", rest):
             # Its own bounds are those of a busy machine; it ends before.
-            return Step(name, ["aneld", "failing_aneld", "anel"], 600 + int(rest.split()[0]) * 20)
+            return Step(name, ["programs", "failing_aneld"], 600 + int(rest.split()[0]) * 20)
         raise KeyError(f"no test is called '{name}'; there are {', '.join([*UNITS, 'traces', PYTHON_SESSION])}, simulate SEEDS, "
                        "process NAME, chaos SECONDS SEED")
 

@@ -3,13 +3,14 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "common/cli/console.hpp"
 #include "common/os/clock.hpp"
 #include "common/text/lines.hpp"
 #include "common/text/plural.hpp"
-#include "ring/cli/commands.hpp"
 #include "ring/cli/support/moved_folder.hpp"
 #include "ring/cli/support/progress_line.hpp"
 #include "ring/features/backup/backup.hpp"
+#include "ring/features/backup/commands/commands.hpp"
 #include "ring/features/backup/migrate.hpp"
 #include "ring/features/monitoring/commands/doctor/running.hpp"
 #include "ring/features/repair/commands/report_json.hpp"
@@ -18,14 +19,6 @@
 
 namespace anel::command {
 namespace {
-
-struct BackupFlags {
-    std::string folder;
-    std::string target;
-    bool update = false;
-    bool verify = false;
-    bool json = false;
-};
 
 /// Returns instructions for restoring the backup. The result is empty if `anel migrate` has closed the source folder,
 /// because a ring cannot be started from such a backup.
@@ -102,7 +95,9 @@ Result<void> record_backup(const std::string& folder, std::chrono::sys_seconds b
                : write_backup_time(files, folders, last_backup_file, begun, report.last_entry);
 }
 
-int run(const BackupFlags& flags) {
+}  // namespace
+
+int run_backup(const BackupFlags& flags) {
     const auto begun = std::chrono::floor<std::chrono::seconds>(std::chrono::system_clock::now());
     const auto lag = why_not_current(flags.folder);
     ProgressLine progress{"backup"};
@@ -139,12 +134,7 @@ int run(const BackupFlags& flags) {
     return exit_success;
 }
 
-struct MigrateFlags {
-    std::string folder;
-    std::vector<std::string> targets;
-};
-
-int run(const MigrateFlags& flags) {
+int run_migrate(const MigrateFlags& flags) {
     const auto copied =
         migrate(flags.folder, {flags.targets.begin(), flags.targets.end()}, ProgressLine{"migrate"}.callback());
     if (!copied) return fail("migrate", copied.error());
@@ -163,48 +153,6 @@ int run(const MigrateFlags& flags) {
         "the others wait for it.\n",
         flags.folder, flags.targets.front());
     return exit_success;
-}
-
-}  // namespace
-
-Command backup_command() {
-    auto flags = std::make_shared<BackupFlags>();
-    Command command{"backup", "Back up a ledger, even while the ring is running", [flags] { return run(*flags); }};
-    command.add("folder", &flags->folder, "The data folder", "FOLDER").required = true;
-    command.add("target", &flags->target, "A new or empty folder, or an existing backup with --update", "TARGET")
-        .required = true;
-    command.add("--update", &flags->update, "Incremental backup: copy and verify only what TARGET lacks");
-    command.add("--verify", &flags->verify, "Also verify the existing files in TARGET, and replace damaged files")
-        .needs = {"--update"};
-    command.add("--json", &flags->json, "Print the report as JSON");
-    command.footer =
-        "The backup contains every message acked before the command started, and is verified after copying.\n"
-        "A backup of a replica may be behind if its node is not up to date; the command then prints a warning.\n"
-        "An interrupted update still leaves a restorable backup. Files that retention deletes stay in the backup.\n"
-        "Exit codes: 0 success, 1 the backup is incomplete or the update failed, 2 usage error, no ledger, or TARGET\n"
-        "is not empty (with --update: is in use, or is not a backup of this ledger and history).\n\n"
-        "Examples:\n"
-        "  anel backup --update shared_data /backups/anel    # every few minutes\n"
-        "  anel backup shared_data /backups/monday";
-    return command;
-}
-
-Command migrate_command() {
-    auto flags = std::make_shared<MigrateFlags>();
-    Command command{"migrate", "Move a stopped ring from one folder to several machines",
-                    [flags] { return run(*flags); }};
-    command.add("folder", &flags->folder, "The data folder", "FOLDER").required = true;
-    command.add("targets", &flags->targets, "A new or empty folder for each machine", "TARGET").required = true;
-    command.footer =
-        "Stop all nodes first, so that each copy has every acked message. Sequences, sessions and keys are preserved.\n"
-        "FOLDER is closed afterwards; anel repair --adopt reopens it. The node on the first TARGET creates the log.\n"
-        "If the command fails, run it again.\n"
-        "Exit codes: 0 success, 1 a copy is incomplete, 2 usage error, a node is running, FOLDER is closed, or a "
-        "TARGET\n"
-        "is not empty.\n\n"
-        "Example:\n"
-        "  anel migrate shared_data for-a for-b for-c";
-    return command;
 }
 
 }  // namespace anel::command

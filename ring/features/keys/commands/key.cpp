@@ -7,15 +7,18 @@
 #include <algorithm>
 #include <cerrno>
 #include <cstdio>
+#include <memory>
 #include <optional>
 #include <set>
 
 #include "common/base/try.hpp"
+#include "common/cli/console.hpp"
 #include "common/cli/print_json.hpp"
 #include "common/files/durable_file.hpp"
 #include "common/files/privilege.hpp"
 #include "common/text/plural.hpp"
-#include "ring/cli/commands.hpp"
+#include "ring/cli/support/this_machine.hpp"
+#include "ring/features/keys/commands/commands.hpp"
 #include "ring/features/keys/commands/key.hpp"
 #include "ring/features/reading/folder_reader.hpp"
 #include "ring/features/reading/read_only_backup.hpp"

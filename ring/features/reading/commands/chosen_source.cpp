@@ -6,7 +6,7 @@
 #include "anel/options.hpp"
 #include "client/src/feed_source.hpp"
 #include "common/files/privilege.hpp"
-#include "ring/cli/commands.hpp"
+#include "ring/cli/support/this_machine.hpp"
 #include "ring/features/reading/excerpt_source.hpp"
 #include "ring/features/reading/folder_source.hpp"
 

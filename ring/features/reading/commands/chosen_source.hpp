@@ -7,8 +7,8 @@
 #include <string>
 #include <vector>
 
+#include "common/cli/command.hpp"
 #include "common/reading/source.hpp"
-#include "ring/cli/command_line.hpp"
 
 namespace anel::client {
 class FeedSource;

@@ -1,8 +1,8 @@
 // Maps a read error to an exit code.
 #pragma once
 
+#include "common/cli/console.hpp"
 #include "common/reading/source.hpp"
-#include "ring/cli/commands.hpp"
 
 namespace anel::command {
 

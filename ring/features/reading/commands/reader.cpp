@@ -1,15 +1,17 @@
 // `anel reader`: shows and removes the named readers of a data folder.
-#include "ring/features/reading/reader_names.hpp"
-
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <memory>
 
+#include "common/cli/console.hpp"
 #include "common/cli/print_json.hpp"
 #include "common/reading/named_reader.hpp"
-#include "ring/cli/commands.hpp"
+#include "ring/cli/support/this_machine.hpp"
+#include "ring/features/reading/commands/commands.hpp"
 #include "ring/features/reading/durable_rounds.hpp"
 #include "ring/features/reading/read_only_backup.hpp"
+#include "ring/features/reading/reader_names.hpp"
 
 namespace anel::command {
 namespace {

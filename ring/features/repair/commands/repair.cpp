@@ -1,15 +1,19 @@
 // `anel repair` fixes a data folder that was modified externally, or accepts the folder as it is.
 #include <fmt/format.h>
 
+#include <memory>
+
+#include "common/cli/console.hpp"
 #include "common/files/bad_blocks.hpp"
 #include "common/files/privilege.hpp"
 #include "common/text/plural.hpp"
-#include "ring/cli/commands.hpp"
 #include "ring/cli/support/files_of_root.hpp"
 #include "ring/cli/support/progress_line.hpp"
+#include "ring/cli/support/this_machine.hpp"
 #include "ring/features/keys/commands/key.hpp"
 #include "ring/features/repair/auto_repair.hpp"
 #include "ring/features/repair/backup_commit.hpp"
+#include "ring/features/repair/commands/commands.hpp"
 #include "ring/features/repair/commands/report_json.hpp"
 #include "ring/features/repair/healing/heal.hpp"
 #include "ring/features/repair/repair.hpp"

@@ -3,12 +3,15 @@
 
 #include <algorithm>
 #include <functional>
+#include <memory>
 
+#include "common/cli/console.hpp"
 #include "common/files/errors.hpp"
 #include "common/files/folder_lock.hpp"
 #include "common/files/remove_tree.hpp"
-#include "ring/cli/commands.hpp"
+#include "ring/cli/support/this_machine.hpp"
 #include "ring/features/reading/folder_reader.hpp"
+#include "ring/features/repair/commands/commands.hpp"
 #include "ring/ledger/markers.hpp"
 
 namespace anel::command {

@@ -1,37 +1,69 @@
-// `anel verify` checks the output against the ledger and, optionally, against signed heads. It also verifies proofs.
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <filesystem>
+#include <memory>
 
+#include "common/base/try.hpp"
+#include "common/cli/console.hpp"
 #include "common/files/bad_blocks.hpp"
 #include "common/files/privilege.hpp"
-#include "ring/cli/commands.hpp"
 #include "ring/cli/support/moved_folder.hpp"
 #include "ring/cli/support/progress_line.hpp"
+#include "ring/cli/support/this_machine.hpp"
 #include "ring/features/repair/commands/report_json.hpp"
-#include "ring/features/repair/verify/verify.hpp"
-#include "ring/features/signing/commands/verify_signed.hpp"
-#include "ring/features/signing/excerpt_audit.hpp"
+#include "ring/features/repair/commands/verify.hpp"
 #include "ring/ledger/output_settings.hpp"
 
 namespace anel::command {
 namespace {
 
-constexpr int exit_differs = 1;
+/// Removes the repair hints. They assume accidental damage, and following them could destroy evidence of tampering.
+void drop_hints(VerifyReport& report) {
+    for (auto& finding : report.findings) finding.hint.clear();
+    const auto fault = std::ranges::find_if(report.findings, &VerifyFinding::is_fault);
+    if (fault != report.findings.end()) report.difference = fault->line();
+}
 
-struct VerifyFlags {
-    std::string folder;
-    /// An empty string is distinct from no value, so that `--public-key "$KEY"` with an unset variable fails instead of
-    /// silently skipping the signature check.
-    std::optional<std::string> public_key;
-    std::string heads;
-    std::string proof;
-    std::optional<std::string> from;
-    bool journal = false;
-    bool quiet = false;
-    bool json = false;
-};
+int verify_checksums(const VerifyFlags& flags) {
+    const auto target = open_verify_target(flags);
+    if (!target) return fail("verify", target.error());
+    if (target->excerpt) {
+        return fail(
+            "verify",
+            fmt::format(
+                "there is no ledger in {}, only exported files; to check them, specify --heads and --public-key",
+                flags.folder),
+            exit_usage);
+    }
+    auto report = verify_with_settings(target->folder, flags.journal ? VerifyScope::journal : VerifyScope::checksums);
+    if (!report) return fail("verify", report.error().message(), exit_usage);
+    return print_verdict(flags, target->folder, std::move(*report), std::nullopt);
+}
+
+}  // namespace
+
+Result<VerifyTarget> open_verify_target(const VerifyFlags& flags) {
+    const auto folder = flags.folder.empty() ? default_data_folder() : flags.folder;
+    ANEL_TRY(enter_data_folder(folder));
+    // The default folder is a ring's own, so the loss of its ledger must not turn it into an excerpt.
+    if (flags.folder.empty()) return VerifyTarget{folder, std::nullopt};
+    return VerifyTarget{folder, ANEL_TRY(open_excerpt(folder))};
+}
+
+Result<VerifyReport> verify_with_settings(const std::string& folder, VerifyScope scope) {
+    BadBlocks bad_blocks;
+    auto report = ANEL_TRY(verify_ledger(folder, scope, ProgressLine{"verify"}.callback()));
+    if (report.difference) return report;
+    FileSystem files;
+    auto folders = ANEL_TRY(open_folder_to_read(folder));
+    ANEL_TRY(open_inner_folders(folders));
+    if (const auto settings = read_settings(files, folders);
+        !settings && settings.error().code == ErrorCode::ledger_damaged) {
+        report.add({.text = settings.error().cause, .hint = settings.error().hint.text});
+        report.difference = report.findings.back().line();
+    }
+    return report;
+}
 
 nlohmann::json report_as_json(const VerifyReport& report) {
     return {{"clean", !report.difference},
@@ -59,145 +91,34 @@ nlohmann::json report_as_json(const VerifyReport& report) {
             {"last_round_pending", report.last_round_pending}};
 }
 
-/// Removes the repair hints. They assume accidental damage, and following them could destroy evidence of tampering.
-void drop_hints(VerifyReport& report) {
-    for (auto& finding : report.findings) finding.hint.clear();
-    const auto fault = std::ranges::find_if(report.findings, &VerifyFinding::is_fault);
-    if (fault != report.findings.end()) report.difference = fault->line();
-}
-
-/// An auditor should not get the ring's secrets, so their absence is no fault in an audit. Returns a line for each.
-std::vector<std::string> excuse_missing_secrets(VerifyReport& report) {
-    std::vector<std::string> lines;
-    for (auto& finding : report.findings) {
-        if (!finding.is_missing_secret) continue;
-        finding.is_fault = false;
-        lines.push_back(finding.text + "; an audit does not need it, but a restore does");
-    }
-    const auto fault = std::ranges::find_if(report.findings, &VerifyFinding::is_fault);
-    report.difference = fault != report.findings.end() ? std::optional{fault->line()} : std::nullopt;
-    return lines;
-}
-
-int verify_excerpt(const VerifyFlags& flags, const Excerpt& excerpt, const std::optional<signing::PublicKey>& key) {
-    if (!key) {
-        return fail(
-            "verify",
-            fmt::format(
-                "there is no ledger in {}, only exported files; to check them, specify --heads and --public-key",
-                flags.folder),
-            exit_usage);
-    }
-    const auto report = signing::audit_excerpt(excerpt, flags.heads, &*key, ProgressLine{"verify"}.callback());
-    if (!report) return fail("verify", "--heads " + report.error().message(), exit_usage);
-    const auto difference = report->heads.difference();
+int print_verdict(const VerifyFlags& flags, const std::string& folder, VerifyReport report,
+                  const std::optional<AuditOutcome>& audit) {
+    const bool differs_from_heads = audit && audit->difference;
+    const bool is_evidence = (audit || report.is_backup) && (report.difference || differs_from_heads);
+    if (is_evidence) drop_hints(report);
+    if (differs_from_heads) report.difference = audit->difference;
     if (flags.json) {
-        VerifyReport files;
-        files.difference = difference;
-        files.last_sequence = report->last;
-        files.files = report->files;
-        files.archives = static_cast<std::uint64_t>(
-            std::ranges::count_if(excerpt.names, [](const auto& name) { return name.ends_with(".zst"); }));
-        auto json = report_as_json(files);
-        json["excerpt"] = true;
-        json["heads"] = heads_as_json(report->heads);
+        auto json = report_as_json(report);
+        if (audit) json["heads"] = audit->heads;
         print_json(json);
     } else if (!flags.quiet) {
-        fmt::print("excerpt: {}\n", report->contents());
-        for (const auto& line : signing::describe(report->heads)) fmt::print("{}\n", line);
-        const auto* label = report->heads.is_inconclusive() ? signing::inconclusive_label : "DIFFERS";
-        if (difference) fmt::print("{}: {}\n", label, *difference);
-        else
-            fmt::print("clean: this excerpt proves {}, with none missing\n",
-                       sequences_text(report->first, report->last));
-    }
-    return difference ? fail("verify", *difference, exit_differs) : exit_success;
-}
-
-Result<VerifyReport> verify_with_settings(const std::string& folder, VerifyScope scope) {
-    BadBlocks bad_blocks;
-    auto report = ANEL_TRY(verify_ledger(folder, scope, ProgressLine{"verify"}.callback()));
-    if (report.difference) return report;
-    FileSystem files;
-    auto folders = ANEL_TRY(open_folder_to_read(folder));
-    ANEL_TRY(open_inner_folders(folders));
-    if (const auto settings = read_settings(files, folders);
-        !settings && settings.error().code == ErrorCode::ledger_damaged) {
-        report.add({.text = settings.error().cause, .hint = settings.error().hint.text});
-        report.difference = report.findings.back().line();
-    }
-    return report;
-}
-
-/// @param key  if unset, only the ledger's checksums are verified
-int verify_folder(const VerifyFlags& flags, const std::optional<signing::PublicKey>& key) {
-    const auto folder = flags.folder.empty() ? default_data_folder() : flags.folder;
-    if (const auto entered = enter_data_folder(folder); !entered) return fail("verify", entered.error());
-    // The default folder is a ring's own, so the loss of its ledger must not turn it into an excerpt.
-    const auto excerpt = flags.folder.empty() ? Result<std::optional<Excerpt>>{} : open_excerpt(folder);
-    if (!excerpt) return fail("verify", excerpt.error());
-    if (*excerpt) return verify_excerpt(flags, **excerpt, key);
-    const auto scope = flags.journal ? VerifyScope::journal
-                       : key         ? VerifyScope::all_of_any_copy
-                                     : VerifyScope::checksums;
-    auto report = verify_with_settings(folder, scope);
-    // The heads prove that a ledger existed, so a missing ledger means that all signed messages are lost.
-    std::error_code ignored;
-    const bool is_lost = key && !report && report.error().code == ErrorCode::folder_unusable &&
-                         std::filesystem::is_directory(reachable(folder), ignored);
-    if (is_lost) {
-        VerifyReport lost;
-        lost.add({.text = report.error().cause});
-        lost.difference = report.error().cause;
-        report = std::move(lost);
-    }
-    if (!report) return fail("verify", report.error().message(), exit_usage);
-    const auto excused = key ? excuse_missing_secrets(*report) : std::vector<std::string>{};
-    std::optional<signing::HeadsReport> of_heads;
-    if (key) {
-        auto audited = signing::audit_heads(folder, flags.heads, *key, ProgressLine{"verify"}.callback());
-        if (!audited) return fail("verify", "--heads " + audited.error().message(), exit_usage);
-        of_heads = std::move(*audited);
-    }
-    const auto signed_difference = of_heads ? of_heads->difference() : std::nullopt;
-    const bool is_inconclusive = of_heads && of_heads->is_inconclusive() && (is_lost || !report->difference);
-    const bool is_evidence = (key || report->is_backup) && (report->difference || signed_difference);
-    if (is_evidence) drop_hints(*report);
-    if (signed_difference) report->difference = signed_difference;
-    if (flags.json) {
-        auto json = report_as_json(*report);
-        if (of_heads) json["heads"] = heads_as_json(*of_heads);
-        print_json(json);
-    } else if (!flags.quiet) {
-        auto lines = describe(*report);
-        if (is_inconclusive) lines.back() = fmt::format("{}: {}", signing::inconclusive_label, *report->difference);
-        auto more = of_heads ? signing::describe(*of_heads) : std::vector<std::string>{};
-        more.insert(more.begin(), excused.begin(), excused.end());
+        auto lines = describe(report);
+        if (audit && !audit->verdict_label.empty())
+            lines.back() = fmt::format("{}: {}", audit->verdict_label, *report.difference);
+        auto more = audit ? audit->lines : std::vector<std::string>{};
         if (is_evidence) more.emplace_back("keep this folder unchanged as evidence; work on a copy");
         lines.insert(lines.end() - 1, more.begin(), more.end());  // the verdict stays the last line
         for (const auto& line : lines) fmt::print("{}\n", line);
     }
     warn_if_moved("verify", folder);
-    if (report->difference) return fail("verify", *report->difference, exit_differs);
-    return exit_success;
+    return report.difference ? fail("verify", *report.difference, exit_differs) : exit_success;
 }
 
-int run(const VerifyFlags& flags) {
-    if (!flags.public_key) return verify_folder(flags, std::nullopt);
-    const auto key = public_key_from(*flags.public_key);
-    if (!key) return fail("verify", key.error());
-    if (!flags.heads.empty()) return verify_folder(flags, *key);
-    if (flags.proof.empty()) return fail("verify", "--public-key needs --heads or --proof", exit_usage);
-    const auto output = flags.json ? ProofOutput::json : flags.quiet ? ProofOutput::nothing : ProofOutput::text;
-    return flags.from ? verify_consistency(flags.proof, *flags.from, *key, output)
-                      : verify_proof(flags.proof, *key, output);
-}
-
-}  // namespace
-
-Command verify_command() {
+Command verify_command(const Run<VerifyFlags>& verify_signed) {
     auto flags = std::make_shared<VerifyFlags>();
-    Command command{"verify", "Check the output against the ledger", [flags] { return run(*flags); }};
+    Command command{"verify", "Check the output against the ledger", [flags, verify_signed] {
+                        return flags->public_key ? verify_signed(*flags) : verify_checksums(*flags);
+                    }};
     add_folder_argument(command, flags->folder);
     command.add("--journal", &flags->journal, "Check only the output that the journal still covers");
     command.add("--quiet", &flags->quiet, "Print only differences");

@@ -10,6 +10,7 @@
 #include "common/base/try.hpp"
 #include "common/files/errors.hpp"
 #include "ring/features/replication/log/log_search.hpp"
+#include "ring/features/replication/replica/replica_folder.hpp"
 #include "ring/ledger/markers.hpp"
 
 namespace anel {

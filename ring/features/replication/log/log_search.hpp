@@ -36,8 +36,8 @@ using MaybeFound = Result<std::optional<FoundEntry>>;
 /// A node that resumed from that server would reuse their sequence numbers.
 [[nodiscard]] Result<void> check_placed(const ReplicatedLog::Entry& entry);
 
-/// Calls fail with `unreachable` if an entry cannot be read now, `ledger_damaged` if it cannot be decoded, or an error
-/// from check_placed(). A link to an entry that has expired from the log cannot be verified, so it is assumed valid.
+/// All functions can fail with `unreachable` if an entry cannot be read now, with `ledger_damaged` if it cannot be
+/// decoded, or like check_placed(). A link to an entry that has expired from the log cannot be verified, so it is assumed valid.
 class LogSearch {
 public:
     enum class Node {

@@ -1,5 +1,3 @@
-// The backend for a ring on several machines. The NATS servers listed in ANEL_LEDGER store the log, and each node keeps
-// a replica in its data folder.
 #include <fmt/format.h>
 
 #include <atomic>
@@ -13,13 +11,14 @@
 #include "ring/features/replication/engine.hpp"
 #include "ring/features/replication/health_monitor.hpp"
 #include "ring/features/replication/log/log_ledger.hpp"
+#include "ring/features/replication/node/replicated_backend.hpp"
 #include "ring/features/replication/replica/own_log.hpp"
 #include "ring/features/replication/replica/refetch.hpp"
+#include "ring/features/replication/replica/replica_folder.hpp"
 #include "ring/features/replication/shared/key_sync.hpp"
 #include "ring/features/replication/shared/reader_homes.hpp"
 #include "ring/features/replication/shared/shared_rotation.hpp"
 #include "ring/ledger/register_files.hpp"
-#include "ring/node/backend/backends.hpp"
 #include "ring/node/settings/own_address.hpp"
 
 namespace anel {

@@ -9,26 +9,10 @@
 #include "ring/features/reading/opened_ledger.hpp"
 #include "ring/features/repair/backup_commit.hpp"
 #include "ring/features/repair/repair.hpp"
+#include "ring/features/replication/replica/replica_folder.hpp"
 #include "ring/ledger/check_start.hpp"
 
 namespace anel {
-namespace {
-
-RepairOptions taking_over(const std::filesystem::path& folder, std::optional<BootId> boot) {
-    RepairOptions options;
-    options.folder = folder;
-    options.mode = RepairMode::adopt;
-    options.keep_id = true;
-    options.boot = boot;
-    return options;
-}
-
-}  // namespace
-
-Error with_hint_for_replica(Error error) {
-    if (!error.hint.for_replica.empty()) error.hint = Hint{error.hint.for_replica};
-    return error;
-}
 
 tl::unexpected<Error> round_was_lost(Round round) {
     return failure(ErrorCode::sync_failed, fmt::format("the disk lost round {} before it was synced", round.value),
@@ -54,15 +38,6 @@ Result<std::unique_ptr<LocalReplica>> LocalReplica::open(Options options) {
     return replica;
 }
 
-Result<bool> LocalReplica::is_whole_copy(const std::filesystem::path& folder, std::optional<BootId> boot) {
-    auto options = taking_over(folder, boot);
-    options.dry_run = true;
-    auto found = repair(options);
-    // An I/O error does not mean that the copy is damaged.
-    if (!found && found.error().code == ErrorCode::io_failed) return forward_error(found);
-    return found && found->is_whole_copy();
-}
-
 /// On a single machine, a copied folder is rejected, because the original and the copy would assign the same sequence
 /// numbers to different messages. Replicas are safe to copy, because they all get their rounds from the same log.
 Result<bool> LocalReplica::take_over() const {
@@ -72,7 +47,7 @@ Result<bool> LocalReplica::take_over() const {
     // Mark the folder as a replica first, so that it cannot be started as a standalone ledger if we crash.
     const auto opened = ANEL_TRY(open_to_read(files, options_.folder));
     ANEL_TRY(put_marker(files, opened.folders, Marker::replica));
-    const auto taken = ANEL_TRY(repair(taking_over(options_.folder, options_.boot)));
+    const auto taken = ANEL_TRY(repair(adoption_options(options_.folder, options_.boot)));
     if (!taken.old_ledger) return false;
     (void)remove_tree(options_.folder, *taken.old_ledger);  // the new ledger has the same contents
     return true;

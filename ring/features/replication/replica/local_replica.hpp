@@ -38,10 +38,6 @@ public:
     /// Fails with `folder_unusable` if the folder cannot be opened or is marked as moved or unfinished, or like
     /// LedgerFile::open() or check_no_remains().
     [[nodiscard]] static Result<std::optional<LedgerId>> id_of(const std::filesystem::path& folder);
-    /// Whether the folder is an intact copy from another machine, which open() will adopt.
-    /// Fails with `io_failed`. Any other error means that the folder is not such a copy.
-    [[nodiscard]] static Result<bool> is_whole_copy(const std::filesystem::path& folder,
-                                                    std::optional<BootId> boot = {});
     /// Fails with `folder_unusable` if, for example, another node is running on the folder.
     /// Also fails like FileLedger::open() or FileLedger::grant(), or like repair() while it adopts a copy.
     [[nodiscard]] static Result<std::unique_ptr<LocalReplica>> open(Options options);
@@ -96,10 +92,6 @@ private:
     std::uint64_t segment_bytes_ = 0;
     CheckpointBacklog backlog_;
 };
-
-/// Replaces the error's hint with the variant for replicas, if there is one. FileLedger cannot choose the hint itself,
-/// because it does not know whether its folder is a replica.
-[[nodiscard]] Error with_hint_for_replica(Error error);
 
 /// Builds the error for a replica that has lost a round after writing it.
 [[nodiscard]] tl::unexpected<Error> round_was_lost(Round round);

@@ -12,6 +12,7 @@
 namespace anel {
 
 /// Not thread-safe. After the replica's first error, nothing more is written, and check() returns that error.
+/// All functions can fail like those of LocalReplica.
 class ReplicaThread {
 public:
     /// add() blocks once this much is queued, which slows the ring to the speed of this disk.

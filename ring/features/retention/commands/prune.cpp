@@ -1,19 +1,21 @@
 // `anel prune`: applies retention manually.
-#include "ring/features/retention/prune.hpp"
-
 #include <fmt/format.h>
 
 #include <chrono>
+#include <memory>
 
+#include "common/cli/console.hpp"
 #include "common/cli/print_json.hpp"
 #include "common/files/file_lock.hpp"
 #include "common/files/folder_lock.hpp"
 #include "common/os/clock.hpp"
 #include "common/reading/source.hpp"
 #include "common/text/plural.hpp"
-#include "ring/cli/commands.hpp"
+#include "ring/cli/support/this_machine.hpp"
 #include "ring/features/reading/folder_reader.hpp"
+#include "ring/features/retention/commands/commands.hpp"
 #include "ring/features/retention/commands/servers_copy.hpp"
+#include "ring/features/retention/prune.hpp"
 #include "ring/ledger/markers.hpp"
 #include "ring/node/settings/ledger_settings.hpp"
 

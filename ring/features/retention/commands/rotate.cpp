@@ -2,11 +2,14 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <memory>
 
 #include "anel/client.hpp"
 #include "common/base/random_number.hpp"
+#include "common/cli/console.hpp"
 #include "common/protocol/client_protocol.hpp"
-#include "ring/cli/commands.hpp"
+#include "ring/cli/support/this_machine.hpp"
+#include "ring/features/retention/commands/commands.hpp"
 
 namespace anel::command {
 namespace {

@@ -1,14 +1,18 @@
 // `anel settings`: shows and changes how a ledger rotates, retains and compresses its output.
 #include <fmt/format.h>
 
+#include <memory>
+
+#include "common/cli/console.hpp"
 #include "common/cli/print_json.hpp"
 #include "common/files/file_lock.hpp"
 #include "common/files/folder_lock.hpp"
 #include "common/os/clock.hpp"
 #include "common/text/plural.hpp"
-#include "ring/cli/commands.hpp"
+#include "ring/cli/support/this_machine.hpp"
 #include "ring/features/reading/opened_ledger.hpp"
 #include "ring/features/reading/read_only_backup.hpp"
+#include "ring/features/retention/commands/commands.hpp"
 #include "ring/features/retention/commands/servers_copy.hpp"
 #include "ring/features/retention/prune.hpp"
 #include "ring/ledger/check_start.hpp"

@@ -1,5 +1,4 @@
-#include "ring/features/signing/commands/export_excerpt.hpp"
-
+// `anel export --heads`: copies the files of a period, and the signed heads that an audit of them needs.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -7,14 +6,16 @@
 #include <string>
 #include <vector>
 
+#include "common/cli/console.hpp"
 #include "common/files/durable_file.hpp"
 #include "common/files/privilege.hpp"
-#include "ring/cli/commands.hpp"
 #include "ring/cli/support/progress_line.hpp"
 #include "ring/features/backup/claim.hpp"
 #include "ring/features/reading/commands/read_exit_code.hpp"
+#include "ring/features/reading/commands/time_text.hpp"
 #include "ring/features/reading/folder_reader.hpp"
 #include "ring/features/signing/audited_heads.hpp"
+#include "ring/features/signing/commands/commands.hpp"
 #include "ring/features/signing/excerpt_audit.hpp"
 #include "ring/features/signing/heads_folder.hpp"
 
@@ -22,6 +23,13 @@ namespace anel::command {
 namespace {
 
 constexpr const char* excerpt_heads_folder = "heads";
+
+struct ExcerptRequest {
+    std::filesystem::path folder;  ///< a data folder or a backup
+    std::filesystem::path heads;
+    std::filesystem::path target;  ///< must be new or empty
+    Search period;
+};
 
 /// The whole rotated files that cover a period.
 struct CoveringFiles {
@@ -154,9 +162,7 @@ Result<signing::ExcerptReport> make_excerpt(const ExcerptRequest& request, const
     return signing::audit_excerpt(*excerpt, request.target / excerpt_heads_folder, nullptr, progress.callback());
 }
 
-}  // namespace
-
-int export_excerpt(const ExcerptRequest& request) {
+int copy_and_audit(const ExcerptRequest& request) {
     FolderReader reader{request.folder};
     const auto covering = choose_files(reader, request);
     if (!covering) {
@@ -175,6 +181,18 @@ int export_excerpt(const ExcerptRequest& request) {
                (request.target / excerpt_heads_folder).string());
     for (const auto& line : covering->lacking) fail("export", line, exit_incomplete);
     return covering->lacking.empty() ? exit_success : exit_incomplete;
+}
+
+}  // namespace
+
+int export_excerpt(const ExportFlags& flags) {
+    const auto since = choose_time("--since", flags.since);
+    const auto until = choose_time("--until", flags.until);
+    if (!since || !until) return fail("export", (since ? until : since).error());
+    if (const auto folder = open_folder_to_read(flags.folder); !folder) return fail("export", folder.error());
+    restrict_umask_to(flags.folder);
+    return copy_and_audit(
+        {.folder = flags.folder, .heads = *flags.heads, .target = flags.target, .period = {*since, *until}});
 }
 
 }  // namespace anel::command

@@ -2,30 +2,20 @@
 #include <fmt/format.h>
 
 #include "common/base/try.hpp"
+#include "common/cli/console.hpp"
 #include "common/cli/print_json.hpp"
 #include "common/files/privilege.hpp"
 #include "common/reading/tailer.hpp"
 #include "common/text/lines.hpp"
 #include "common/text/plural.hpp"
-#include "ring/cli/commands.hpp"
 #include "ring/features/reading/commands/chosen_source.hpp"
 #include "ring/features/reading/commands/read_exit_code.hpp"
+#include "ring/features/signing/commands/commands.hpp"
 #include "ring/features/signing/consistency.hpp"
 #include "ring/features/signing/heads_folder.hpp"
 
 namespace anel::command {
 namespace {
-
-struct ProveFlags {
-    std::string sequence;  ///< with --from, this holds the first folder or feed instead
-    std::vector<std::string> where;
-    std::string from;
-    std::string to;
-    std::string heads;
-    std::string key_file;
-    double timeout_s = 5;
-    bool json = false;
-};
 
 /// Waits for a head that covers the message, because messages are signed shortly after they are acked.
 Result<signing::Prover> await_head(const ProveFlags& flags, std::uint64_t sequence) {
@@ -115,29 +105,6 @@ int prove_consistency(ProveFlags flags) {
 
 }  // namespace
 
-Command prove_command() {
-    auto flags = std::make_shared<ProveFlags>();
-    Command command{"prove", "Print an inclusion proof for a message, or a consistency proof for two heads",
-                    [flags] { return flags->from.empty() ? prove_message(*flags) : prove_consistency(*flags); }};
-    command.add("sequence", &flags->sequence, "The message's sequence; omit it with --from", "N");
-    add_where_option(command, flags->where);
-    command.add("--heads", &flags->heads, "The folder that anel sign writes, or a copy of it", "DIR").required = true;
-    command.add("--from", &flags->from, "Prove that the newest head extends this older head, given as a file or a size",
-                "HEAD|SIZE");
-    command.add("--to", &flags->to, "Use this head instead of the newest", "HEAD").needs = "--from";
-    add_timeout_option(command, flags->timeout_s, "How long to wait for a head that covers the message");
-    command.add("--json", &flags->json, "Print the proof as JSON");
-    add_key_option(command, flags->key_file);
-    command.footer =
-        "A proof contains hashes and a signed head, but no other messages. Checking it requires only the public key.\n"
-        "Exit codes: 0 success, 1 the message is not signed, messages needed for the proof were deleted or changed, "
-        "or\n"
-        "the heads contradict each other, 2 usage error or no ledger, 4 no feed responded.\n\n"
-        "Examples:\n"
-        "  anel prove 42 shared_data --heads heads > 42.tlog-proof\n"
-        "  anel verify --proof 42.tlog-proof --public-key signing.key.pub\n"
-        "  anel prove --from held.head shared_data --heads heads > since-held.proof";
-    return command;
-}
+int run_prove(const ProveFlags& flags) { return flags.from.empty() ? prove_message(flags) : prove_consistency(flags); }
 
 }  // namespace anel::command

@@ -1,14 +1,23 @@
-#include "ring/features/signing/commands/verify_signed.hpp"
-
+// `anel verify --public-key`: audits a folder or an excerpt against signed heads, or checks a proof.
 #include <fmt/format.h>
 
-#include "ring/cli/commands.hpp"
+#include <algorithm>
+#include <filesystem>
+
+#include "common/cli/console.hpp"
+#include "common/files/privilege.hpp"
+#include "ring/cli/support/progress_line.hpp"
 #include "ring/features/repair/commands/report_json.hpp"
+#include "ring/features/signing/commands/commands.hpp"
 #include "ring/features/signing/consistency.hpp"
+#include "ring/features/signing/excerpt_audit.hpp"
+#include "ring/features/signing/heads_audit.hpp"
 #include "ring/features/signing/heads_folder.hpp"
 
 namespace anel::command {
 namespace {
+
+enum class ProofOutput { nothing, text, json };
 
 nlohmann::json ranges_as_json(const std::vector<signing::SequenceRange>& ranges) {
     auto all = nlohmann::json::array();
@@ -25,8 +34,7 @@ int refuse_proof(const std::string& why, ProofOutput output) {
     return fail("verify", why, exit_incomplete);
 }
 
-}  // namespace
-
+/// Accepts either a key or the path of a key file. Fails with `bad_configuration` otherwise.
 Result<signing::PublicKey> public_key_from(const std::string& given) {
     if (const auto key = signing::PublicKey::parse(given)) return *key;
     const auto text = signing::read_whole(given);
@@ -55,6 +63,7 @@ nlohmann::json heads_as_json(const signing::HeadsReport& report) {
             {"unsigned_times", report.has_unsigned_times}};
 }
 
+/// Verifies the proof in a file, or on standard input for "-", and prints its message.
 int verify_proof(const std::string& file, const signing::PublicKey& key, ProofOutput output) {
     constexpr std::size_t proof_bytes_max = 1024 * 1024 * 1024;  // escapes and base64 make a message much longer
     const auto text = signing::read_whole(file, proof_bytes_max);
@@ -79,6 +88,7 @@ int verify_proof(const std::string& file, const signing::PublicKey& key, ProofOu
     return exit_success;
 }
 
+/// Verifies a consistency proof, which shows that a newer signed head extends the one in the file `old_head`.
 int verify_consistency(const std::string& file, const std::string& old_head, const signing::PublicKey& key,
                        ProofOutput output) {
     const auto text = signing::read_whole(file);
@@ -101,6 +111,88 @@ int verify_consistency(const std::string& file, const std::string& old_head, con
                    proof->head.last().value, old->last().value, old->origin.text());
     }
     return exit_success;
+}
+
+/// An auditor should not get the ring's secrets, so their absence is no fault in an audit. Returns a line for each.
+std::vector<std::string> excuse_missing_secrets(VerifyReport& report) {
+    std::vector<std::string> lines;
+    for (auto& finding : report.findings) {
+        if (!finding.is_missing_secret) continue;
+        finding.is_fault = false;
+        lines.push_back(finding.text + "; an audit does not need it, but a restore does");
+    }
+    const auto fault = std::ranges::find_if(report.findings, &VerifyFinding::is_fault);
+    report.difference = fault != report.findings.end() ? std::optional{fault->line()} : std::nullopt;
+    return lines;
+}
+
+int verify_excerpt(const VerifyFlags& flags, const Excerpt& excerpt, const signing::PublicKey& key) {
+    const auto report = signing::audit_excerpt(excerpt, flags.heads, &key, ProgressLine{"verify"}.callback());
+    if (!report) return fail("verify", "--heads " + report.error().message(), exit_usage);
+    const auto difference = report->heads.difference();
+    if (flags.json) {
+        VerifyReport files;
+        files.difference = difference;
+        files.last_sequence = report->last;
+        files.files = report->files;
+        files.archives = static_cast<std::uint64_t>(
+            std::ranges::count_if(excerpt.names, [](const auto& name) { return name.ends_with(".zst"); }));
+        auto json = report_as_json(files);
+        json["excerpt"] = true;
+        json["heads"] = heads_as_json(report->heads);
+        print_json(json);
+    } else if (!flags.quiet) {
+        fmt::print("excerpt: {}\n", report->contents());
+        for (const auto& line : signing::describe(report->heads)) fmt::print("{}\n", line);
+        const auto* label = report->heads.is_inconclusive() ? signing::inconclusive_label : "DIFFERS";
+        if (difference) fmt::print("{}: {}\n", label, *difference);
+        else
+            fmt::print("clean: this excerpt proves {}, with none missing\n",
+                       sequences_text(report->first, report->last));
+    }
+    return difference ? fail("verify", *difference, exit_differs) : exit_success;
+}
+
+int audit_folder(const VerifyFlags& flags, const std::string& folder, const signing::PublicKey& key) {
+    auto report = verify_with_settings(folder, VerifyScope::all_of_any_copy);
+    // The heads prove that a ledger existed, so a missing ledger means that all signed messages are lost.
+    std::error_code ignored;
+    const bool is_lost = !report && report.error().code == ErrorCode::folder_unusable &&
+                         std::filesystem::is_directory(reachable(folder), ignored);
+    if (is_lost) {
+        VerifyReport lost;
+        lost.add({.text = report.error().cause});
+        lost.difference = report.error().cause;
+        report = std::move(lost);
+    }
+    if (!report) return fail("verify", report.error().message(), exit_usage);
+    auto lines = excuse_missing_secrets(*report);
+    const auto heads = signing::audit_heads(folder, flags.heads, key, ProgressLine{"verify"}.callback());
+    if (!heads) return fail("verify", "--heads " + heads.error().message(), exit_usage);
+    std::ranges::move(signing::describe(*heads), std::back_inserter(lines));
+    const bool is_inconclusive = heads->is_inconclusive() && (is_lost || !report->difference);
+    const AuditOutcome audit{.difference = heads->difference(),
+                             .verdict_label = is_inconclusive ? signing::inconclusive_label : "",
+                             .lines = std::move(lines),
+                             .heads = heads_as_json(*heads)};
+    return print_verdict(flags, folder, std::move(*report), audit);
+}
+
+}  // namespace
+
+int verify_signed(const VerifyFlags& flags) {
+    const auto key = public_key_from(*flags.public_key);
+    if (!key) return fail("verify", key.error());
+    if (!flags.heads.empty()) {
+        const auto target = open_verify_target(flags);
+        if (!target) return fail("verify", target.error());
+        return target->excerpt ? verify_excerpt(flags, *target->excerpt, *key)
+                               : audit_folder(flags, target->folder, *key);
+    }
+    if (flags.proof.empty()) return fail("verify", "--public-key needs --heads or --proof", exit_usage);
+    const auto output = flags.json ? ProofOutput::json : flags.quiet ? ProofOutput::nothing : ProofOutput::text;
+    return flags.from ? verify_consistency(flags.proof, *flags.from, *key, output)
+                      : verify_proof(flags.proof, *key, output);
 }
 
 }  // namespace anel::command

@@ -39,10 +39,6 @@ using Findings = std::vector<Finding>;
 [[nodiscard]] Findings check_network(const std::vector<Settings>& nodes, const std::vector<std::string>& clients,
                                      const StatusAccess& access, int timeout_ms);
 
-/// Checks that a replicated ledger's servers meet Anel's requirements, and that the data folder belongs to that ledger.
-/// @param address  the value of ANEL_LEDGER
-[[nodiscard]] Finding check_ledger(const std::string& address, const std::string& data);
-
 /// Checks that this machine's clock is not behind the last change of output.txt in this data folder.
 [[nodiscard]] Finding check_clock(const std::string& folder);
 

@@ -1,20 +1,21 @@
-// `anel doctor` checks the prerequisites for running a node on this machine. It also works while the node is running.
 #include <fmt/format.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <map>
+#include <memory>
 #include <set>
 
 #include "anel/options.hpp"
 #include "common/base/try.hpp"
+#include "common/cli/console.hpp"
 #include "common/cli/print_json.hpp"
 #include "common/files/folder.hpp"
 #include "common/files/privilege.hpp"
 #include "common/text/plural.hpp"
-#include "ring/cli/commands.hpp"
 #include "ring/cli/support/files_of_root.hpp"
-#include "ring/features/monitoring/commands/doctor/checks.hpp"
+#include "ring/cli/support/this_machine.hpp"
+#include "ring/features/monitoring/commands/doctor/command.hpp"
 #include "ring/node/settings/command_line.hpp"
 
 namespace anel::command {
@@ -111,13 +112,14 @@ int report(const doctor::Findings& findings, const DoctorOptions& options) {
     return worst == doctor::Level::ok ? exit_success : worst == doctor::Level::warn ? exit_incomplete : exit_fails;
 }
 
-int run(const DoctorOptions& options) {
+int run_doctor(const DoctorOptions& options, CheckLedger check_ledger) {
     const auto timeout_ms = timeout_ms_of(options.timeout_s);
     if (!timeout_ms) return fail("doctor", timeout_ms.error());
     const auto variables = variables_of(options);
     const auto nodes = settings_of(options, variables);
     if (!nodes) return fail("doctor", nodes.error().message(), exit_usage);
     const auto* settings = &nodes->front();
+    if (!settings->ledger.empty() && !options.file_system && check_ledger == nullptr) return needs_extras;
     if (!package_nodes_of(settings->data).empty() && ::access(settings->data.c_str(), W_OK) != 0 && errno == EACCES)
         return fail("doctor", fmt::format("{} belongs to the package's user: run sudo anel doctor", settings->data),
                     exit_usage);
@@ -139,16 +141,17 @@ int run(const DoctorOptions& options) {
     for (auto& one : doctor::check_network(*nodes, *clients, *access, *timeout_ms)) {
         findings.push_back(std::move(one));
     }
-    if (!settings->ledger.empty()) findings.push_back(doctor::check_ledger(settings->ledger, settings->data));
+    if (!settings->ledger.empty()) findings.push_back(check_ledger(settings->ledger, settings->data));
     findings.push_back(doctor::check_clock(settings->data));
     return report(findings, options);
 }
 
 }  // namespace
 
-Command doctor_command() {
+Command doctor_command(CheckLedger check_ledger) {
     auto options = std::make_shared<DoctorOptions>();
-    Command command{"doctor", "Diagnose problems with the nodes on this machine", [options] { return run(*options); }};
+    Command command{"doctor", "Diagnose problems with the nodes on this machine",
+                    [options, check_ledger] { return run_doctor(*options, check_ledger); }};
     const auto pass_on = [&](const std::string& flag, const std::string& help, const std::string& value_name) {
         command.add(
             flag, [options, flag](const std::string& value) { options->passed_on[flag] = value; }, help, value_name);

@@ -16,8 +16,6 @@
 #include "ring/features/monitoring/commands/doctor/checks.hpp"
 #include "ring/features/monitoring/commands/doctor/running.hpp"
 #include "ring/features/monitoring/commands/status/ask_nodes.hpp"
-#include "ring/features/replication/replica/own_log.hpp"
-#include "ring/ledger/journal/ledger_file.hpp"
 #include "ring/ledger/markers.hpp"
 #include "ring/node/settings/own_address.hpp"
 
@@ -176,18 +174,6 @@ Findings check_ports(const Settings& settings, const std::optional<std::string>&
     return findings;
 }
 
-/// Checks whether the data folder belongs to the ledger on the NATS servers. Returns nullopt if it does, or if the
-/// folder is unreadable, which check_volume() reports.
-std::optional<Mismatch> mismatch_in(const std::string& data, const std::string& name,
-                                    std::optional<LedgerId> on_servers) {
-    FileSystem files;
-    auto folders = open_folder_to_read(data);
-    if (!folders || !open_inner_folders(*folders).value_or(false)) return std::nullopt;
-    const auto file = LedgerFile::open(files, *folders, false);
-    if (!file || !*file) return std::nullopt;
-    return mismatch_of(*folders, (*file)->identity().id, name, on_servers).value_or(std::nullopt);
-}
-
 }  // namespace
 
 Findings check_network(const std::vector<Settings>& nodes, const std::vector<std::string>& clients,
@@ -221,21 +207,6 @@ Findings check_network(const std::vector<Settings>& nodes, const std::vector<std
         repeat_warnings(answer, findings);
     }
     return findings;
-}
-
-Finding check_ledger(const std::string& address, const std::string& data) {
-    const auto engine = *parse_engine_address(address);
-    const auto where = hide_passwords(address);
-    // Run as the invoking user, because this reads that user's credential files.
-    const auto found = as_caller([&] { return check_servers(engine); });
-    if (!found) return {Level::fail, "ledger", where, found.error().message()};
-    if (const auto mismatch = mismatch_in(data, engine.name, found->ledger)) {
-        return {mismatch->passes ? Level::warn : Level::fail, "ledger", where,
-                mismatch->text + (found->warnings.empty() ? "" : ". ") + found->warnings};
-    }
-    if (!found->warnings.empty()) return {Level::warn, "ledger", where, found->warnings};
-    return {Level::ok, "ledger", where,
-            "the servers accept this node, run a supported version, and sync before acknowledging"};
 }
 
 }  // namespace anel::command::doctor

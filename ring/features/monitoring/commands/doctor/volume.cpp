@@ -14,7 +14,7 @@
 #include "ring/features/monitoring/commands/doctor/checks.hpp"
 #include "ring/features/reading/opened_ledger.hpp"
 #include "ring/features/repair/verify/verify.hpp"
-#include "ring/features/replication/replica/local_replica.hpp"
+#include "ring/features/replication/replica/replica_folder.hpp"
 #include "ring/ledger/check_start.hpp"
 #include "ring/ledger/register_files.hpp"
 
@@ -118,7 +118,7 @@ Finding ledger_in(const std::string& folder, FileSystem& files, const Settings& 
                                 check_start(opened->folders, opened->file, opened->mark, opened->output)}) {
         if (checked) continue;
         if (!settings.ledger.empty() && checked.error().code == ErrorCode::modified_externally &&
-            LocalReplica::is_whole_copy(folder).value_or(false)) {
+            is_whole_copy(folder).value_or(false)) {
             return {Level::ok, "ledger", folder, "a copy; the node will adopt it when it starts"};
         }
         return failed(checked.error());

@@ -8,17 +8,20 @@
 #include <algorithm>
 #include <chrono>
 #include <filesystem>
+#include <memory>
 #include <utility>
 
 #include "common/base/try.hpp"
+#include "common/cli/console.hpp"
 #include "common/cli/print_json.hpp"
 #include "common/files/privilege.hpp"
 #include "common/os/address.hpp"
 #include "common/protocol/endpoint.hpp"
 #include "common/protocol/limits.hpp"
 #include "common/text/lines.hpp"
-#include "ring/cli/commands.hpp"
+#include "ring/cli/support/this_machine.hpp"
 #include "ring/features/keys/shared_key_files.hpp"
+#include "ring/features/monitoring/commands/commands.hpp"
 #include "ring/features/monitoring/commands/status/ask_nodes.hpp"
 #include "ring/ledger/register_files.hpp"
 #include "ring/node/settings/own_address.hpp"

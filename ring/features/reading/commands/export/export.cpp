@@ -1,4 +1,4 @@
-// `anel export`: converts rotated output files to JSON Lines or CSV, or copies them for an audit.
+// Exports rotated output files as rows.
 #include <fcntl.h>
 #include <fmt/format.h>
 #include <sys/inotify.h>
@@ -12,41 +12,23 @@
 #include <utility>
 
 #include "common/base/file_watch.hpp"
+#include "common/cli/console.hpp"
 #include "common/cli/print_json.hpp"
 #include "common/files/privilege.hpp"
 #include "common/reading/named_reader.hpp"
 #include "common/text/plural.hpp"
-#include "ring/cli/commands.hpp"
 #include "ring/cli/support/moved_folder.hpp"
 #include "ring/cli/support/progress_line.hpp"
+#include "ring/features/reading/commands/export/command.hpp"
 #include "ring/features/reading/commands/export/export_folder.hpp"
-#include "ring/features/reading/commands/time_text.hpp"
 #include "ring/features/reading/folder_reader.hpp"
 #include "ring/features/retention/change_gate.hpp"
-#include "ring/features/signing/commands/export_excerpt.hpp"
 
 namespace anel::command {
 namespace {
 
 /// Some file systems do not report changes, so the folder is checked again after this time.
 constexpr std::chrono::milliseconds check_interval{2000};
-
-struct ExportFlags {
-    std::string folder;
-    std::string target;
-    std::string format = "jsonl";
-    std::string reader;
-    std::optional<std::string> heads;
-    std::optional<std::string> since;
-    std::optional<std::string> until;
-    bool follow = false;
-    bool json = false;
-    bool parse_json = false;
-    [[nodiscard]] RowFormat row_format() const {
-        if (format == "csv") return RowFormat::csv;
-        return parse_json ? RowFormat::parsed_json : RowFormat::json;
-    }
-};
 
 class Exporter {
 public:
@@ -228,18 +210,9 @@ private:
     ProgressLine progress_{"export"};
 };
 
-int run_with_heads(const ExportFlags& flags) {
-    const auto since = choose_time("--since", flags.since);
-    const auto until = choose_time("--until", flags.until);
-    if (!since || !until) return fail("export", (since ? until : since).error());
-    if (const auto folder = open_folder_to_read(flags.folder); !folder) return fail("export", folder.error());
-    restrict_umask_to(flags.folder);
-    return export_excerpt(
-        {.folder = flags.folder, .heads = *flags.heads, .target = flags.target, .period = {*since, *until}});
-}
+}  // namespace
 
-int run(const ExportFlags& flags) {
-    if (flags.heads) return run_with_heads(flags);
+int export_rows(const ExportFlags& flags) {
     catch_signals();
     if (flags.parse_json && flags.format == "csv")
         return fail("export", "--parse-json requires --format jsonl", exit_usage);
@@ -266,47 +239,6 @@ int run(const ExportFlags& flags) {
         exporter.print_remaining();
         return exit_success;
     }
-}
-
-}  // namespace
-
-Command export_command() {
-    auto flags = std::make_shared<ExportFlags>();
-    Command command{"export", "Convert rotated files to JSON Lines or CSV, or copy them for an audit",
-                    [flags] { return run(*flags); }};
-    command.add("folder", &flags->folder, "The data folder", "FOLDER").required = true;
-    command.add("target", &flags->target, "Destination folder, created if missing", "TARGET").required = true;
-    auto& format = command.add("--format", &flags->format, "Export format");
-    format.show_default = true;
-    format.one_of = {"jsonl", "csv"};
-    command.add(
-        "--parse-json", &flags->parse_json,
-        "Embed JSON payloads as objects, like anel read --parse-json; use the same setting for every export to TARGET");
-    command.add("--follow", &flags->follow, "Keep exporting files as they are rotated, until stopped");
-    command.add("--reader", &flags->reader, "Register a named reader in FOLDER, so that retention waits for the export",
-                "NAME");
-    command.add("--json", &flags->json, "Print one JSON object per exported file");
-    command
-        .add("--heads", &flags->heads,
-             "Copy the files unchanged, along with the signed heads in DIR that are needed to audit them", "DIR")
-        .excludes = {"--format", "--parse-json", "--follow", "--reader", "--json"};
-    command.add("--since", &flags->since, "Copy only files with messages at or after this time", "TIME").needs =
-        "--heads";
-    command.add("--until", &flags->until, "Copy only files with messages at or before this time", "TIME").needs =
-        "--heads";
-    command.footer =
-        "Each rotated file (output.NNNNNN.txt, or its archive) becomes one file in TARGET, with the same rows as\n"
-        "anel read --json. A file appears only once it is complete and durable. Existing files are never changed.\n"
-        "With --heads, TARGET must be new or empty, and becomes an excerpt: whole files that anel verify, read and "
-        "prove\n"
-        "accept without the ledger. It contains no keys. This requires the jsonl format.\n"
-        "Exit codes: 0 success, 1 messages were deleted or damaged, TARGET contains rows from a different\n"
-        "history, the export was interrupted (without --follow), or part of the period is not rotated or signed yet,\n"
-        "2 usage error or no ledger.\n\n"
-        "Examples:\n"
-        "  anel export shared_data /srv/rows --format csv --follow\n"
-        "  anel export shared_data second-quarter --heads heads --since 2026-04-01 --until 2026-07-01";
-    return command;
 }
 
 }  // namespace anel::command

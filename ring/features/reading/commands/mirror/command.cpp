@@ -1,7 +1,10 @@
 // `anel mirror`: keeps a copy of the output in another folder.
 #include <fmt/format.h>
 
-#include "ring/cli/commands.hpp"
+#include <memory>
+
+#include "common/cli/console.hpp"
+#include "ring/features/reading/commands/commands.hpp"
 #include "ring/features/reading/commands/mirror/mirror.hpp"
 
 namespace anel::command {

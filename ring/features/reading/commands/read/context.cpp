@@ -1,7 +1,7 @@
 #include "ring/features/reading/commands/read/context.hpp"
 
 #include "common/base/try.hpp"
-#include "ring/cli/commands.hpp"
+#include "common/cli/console.hpp"
 
 namespace anel::command {
 

@@ -13,11 +13,11 @@
 #include <cstdlib>
 #include <thread>
 
+#include "common/cli/console.hpp"
 #include "common/files/files.hpp"
 #include "common/files/privilege.hpp"
 #include "common/os/clock.hpp"
 #include "common/reading/source.hpp"
-#include "ring/cli/commands.hpp"
 #include "ring/features/reading/commands/rows.hpp"
 
 namespace anel::command {

@@ -5,14 +5,17 @@
 #include <unistd.h>
 
 #include <cerrno>
+#include <memory>
 
 #include "anel/options.hpp"
 #include "common/base/try.hpp"
+#include "common/cli/console.hpp"
 #include "common/os/address.hpp"
 #include "common/reading/named_reader.hpp"
 #include "common/text/lines.hpp"
-#include "ring/cli/commands.hpp"
+#include "ring/cli/support/this_machine.hpp"
 #include "ring/features/reading/commands/chosen_source.hpp"
+#include "ring/features/reading/commands/commands.hpp"
 #include "ring/features/reading/commands/time_text.hpp"
 
 namespace anel::command {

@@ -5,11 +5,11 @@
 #include <deque>
 
 #include "common/base/try.hpp"
+#include "common/cli/console.hpp"
 #include "common/cli/print_json.hpp"
 #include "common/os/clock.hpp"
 #include "common/reading/named_reader.hpp"
 #include "common/text/plural.hpp"
-#include "ring/cli/commands.hpp"
 #include "ring/cli/support/moved_folder.hpp"
 #include "ring/cli/support/progress_line.hpp"
 #include "ring/features/reading/commands/read/filtered_source.hpp"

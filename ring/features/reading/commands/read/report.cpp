@@ -1,7 +1,7 @@
 // Reports why a read failed, and how to continue.
 #include <fmt/format.h>
 
-#include "ring/cli/commands.hpp"
+#include "common/cli/console.hpp"
 #include "ring/features/reading/commands/read/options.hpp"
 #include "ring/features/reading/commands/read_exit_code.hpp"
 

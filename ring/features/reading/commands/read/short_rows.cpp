@@ -2,7 +2,7 @@
 
 #include <fmt/format.h>
 
-#include "ring/cli/commands.hpp"
+#include "common/cli/console.hpp"
 #include "ring/features/reading/commands/time_text.hpp"
 
 namespace anel::command {

@@ -8,7 +8,7 @@
 #include <climits>
 #include <string_view>
 
-#include "ring/cli/commands.hpp"
+#include "common/cli/console.hpp"
 
 namespace anel::command {
 

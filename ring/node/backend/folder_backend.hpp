@@ -1,4 +1,4 @@
-// The two implementations of Backend.
+// The backend for a ring on one machine, where all nodes share the data folder.
 #pragma once
 
 #include "ring/node/backend.hpp"
@@ -6,6 +6,5 @@
 namespace anel {
 
 [[nodiscard]] std::unique_ptr<Backend> make_folder_backend(const Settings& settings);
-[[nodiscard]] std::unique_ptr<Backend> make_replicated_backend(const Settings& settings);
 
 }  // namespace anel
