@@ -1,8 +1,8 @@
-# Tests the ledger on real files. Each test uses its own temporary folder.
+# Tests the ledger, and the features that work on its folder, on real files. Each test uses its own temporary folder.
 add_executable(unit_ledger
-  archive_test.cpp
-  audit_test.cpp
-  backup_update_test.cpp
+  ../retention/archive_test.cpp
+  ../repair/verify_test.cpp
+  ../backup/backup_update_test.cpp
   checkpoint_test.cpp
   codec_test.cpp
   crash_test.cpp
@@ -12,24 +12,24 @@ add_executable(unit_ledger
   durable_file_test.cpp
   rotated_files_test.cpp
   folder_test.cpp
-  retention_test.cpp
-  key_files_test.cpp
+  ../retention/retention_test.cpp
+  ../keys/key_files_test.cpp
   ledger_test.cpp
   register_files_test.cpp
   sync_order_test.cpp
   power_cut_test.cpp
   external_changes_test.cpp
   processes_test.cpp
-  reading_test.cpp
+  ../reading/reading_test.cpp
   reboot_test.cpp
   rotation_test.cpp
   rotation_renames_test.cpp
-  salvage_test.cpp
+  ../repair/salvage_test.cpp
   spares_test.cpp
   fixtures/expected_ledger.cpp
   fixtures/recording_disk.cpp
   fixtures/recovery_fixture.cpp
-  repair_test.cpp
+  ../repair/repair_test.cpp
   fixtures/ledger_helpers.cpp
   lost_page_cache_test.cpp)
 target_link_libraries(unit_ledger PRIVATE ring_extras fail_points simulated_disk)

@@ -22,7 +22,7 @@ UNITS = {
     "unit_client": ("unit_client", [], 120),
     "ledger": ("unit_ledger", ["--run_test=!crashes:!processes:!power_cuts:!disk_faults"], 240),
     "ledger crash": ("unit_ledger", ["--run_test=crashes,processes,power_cuts,disk_faults"], 900),
-    "replicated": ("unit_replicated", [], 240),
+    "replicated": ("unit_replication", [], 240),
     "signing": ("unit_signing", [], 120),
     "transport": ("unit_transport", [], 240),
 }

@@ -2,7 +2,7 @@
 // own.
 #include "ring/features/backup/migrate.hpp"
 
-#include "tests/unit/replicated/machine.hpp"
+#include "tests/unit/replication/machine.hpp"
 
 namespace anel::testing {
 namespace {

@@ -3,7 +3,7 @@
 #include <future>
 
 #include "common/files/fail_points.hpp"
-#include "tests/unit/replicated/machine.hpp"
+#include "tests/unit/replication/machine.hpp"
 #include "tests/unit/wait_until.hpp"
 
 namespace anel::testing {

@@ -7,7 +7,7 @@
 #include "ring/features/replication/log/log_ledger.hpp"
 #include "tests/unit/error_text.hpp"
 #include "tests/unit/ledger/fixtures/ledger_helpers.hpp"
-#include "tests/unit/replicated/memory_log.hpp"
+#include "tests/unit/replication/memory_log.hpp"
 
 namespace anel::testing {
 

@@ -1,7 +1,7 @@
 // A replica replaces its damaged journal records with the rounds in the replicated log.
 #include "ring/features/replication/replica/refetch.hpp"
 
-#include "tests/unit/replicated/machine.hpp"
+#include "tests/unit/replication/machine.hpp"
 
 namespace anel::testing {
 

@@ -1,6 +1,6 @@
 // The servers were rolled back to a snapshot, and the log has since grown again. Nodes must detect the different
 // history.
-#include "tests/unit/replicated/machine.hpp"
+#include "tests/unit/replication/machine.hpp"
 #include "tests/unit/wait_until.hpp"
 
 namespace anel::testing {

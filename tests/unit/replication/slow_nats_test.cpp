@@ -3,7 +3,7 @@
 
 #include "ring/features/replication/nats/nats_probe.hpp"
 #include "ring/features/replication/nats/nats_value.hpp"
-#include "tests/unit/replicated/fake_nats.hpp"
+#include "tests/unit/replication/fake_nats.hpp"
 #include "tests/unit/wait_until.hpp"
 
 namespace anel::testing {

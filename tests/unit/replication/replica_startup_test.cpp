@@ -4,7 +4,7 @@
 #include <thread>
 
 #include "ring/features/backup/backup.hpp"
-#include "tests/unit/replicated/machine.hpp"
+#include "tests/unit/replication/machine.hpp"
 #include "tests/unit/wait_until.hpp"
 
 namespace anel::testing {

@@ -1,9 +1,0 @@
-# Tests the replicated ledger, with an in-memory log and replicas on real files.
-add_executable(unit_replicated log_ledger_test.cpp key_sync_test.cpp nats_text_test.cpp replica_startup_test.cpp ../ledger/fixtures/ledger_helpers.cpp)
-target_link_libraries(unit_replicated PRIVATE ring_replication ring_extras fail_points)
-anel_test(replicated TIER full SANITIZED ASAN TSAN COMMAND ${in_memory} $<TARGET_FILE:unit_replicated>)
-target_sources(unit_replicated PRIVATE growing_timeout_test.cpp migrate_test.cpp diverged_log_test.cpp refetch_test.cpp)
-if(NATS_INCLUDE_DIR AND NATS_LIBRARY)
-  target_sources(unit_replicated PRIVATE slow_nats_test.cpp)
-  target_include_directories(unit_replicated SYSTEM PRIVATE ${NATS_INCLUDE_DIR})
-endif()
