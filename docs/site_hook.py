@@ -43,13 +43,14 @@ def session(source, *_, **__):
 
 
 def on_config(config):
-    """Makes the menu from the headings and links of docs/index.md, and styles the blocks that show output."""
+    """Makes the menu from the headings and lists of docs/index.md, and styles the blocks that show output."""
     def entry(title, link):
         return {title: from_root("docs/index.md", link)}
     _, *parts = (ROOT / "docs/index.md").read_text(encoding="utf-8").split("\n## ")
     config["nav"] = [{"Home": "README.md"}, {"All pages": "docs/index.md"}]
     for part in parts:
-        config["nav"].append({part.split("\n")[0]: [entry(*one) for one in re.findall(r"\[(.+?)\]\((.+?)\)", part)]})
+        items = "".join(re.findall(r"(?m)^(?:-|\d+\.) .*", part))
+        config["nav"].append({part.split("\n")[0]: [entry(*one) for one in re.findall(r"\[(.+?)\]\((.+?)\)", items)]})
     config["mdx_configs"]["pymdownx.superfences"] = {"custom_fences": [
         {"name": "console", "class": "session", "format": session},
         {"name": "text", "class": "printed", "format": fence_code_format}]}

@@ -50,11 +50,16 @@ class Site(unittest.TestCase):
         listed = re.findall(r"\]\((\d.+?)\)", (folder / "index.md").read_text(encoding="utf-8"))
         self.assertCountEqual(listed, [page.name for page in folder.glob("0*.md")])
 
-    def test_each_page_is_in_the_menu(self):
+    def test_each_page_is_in_the_menu_once(self):
         docs = REPOSITORY / "docs"
         pages = {str(page.relative_to(docs)) for page in docs.rglob("*.md") if page.parent.name != "decisions"}
-        listed = re.findall(r"\]\((.+?)\)", (docs / "index.md").read_text(encoding="utf-8"))
-        self.assertEqual(pages - set(listed), {"index.md"})
+        listed = re.findall(r'href="docs/(?!decisions/)([^"]+)\.html" class="md-nav__link"', (SITE / "index.html").read_text("utf-8"))
+        self.assertCountEqual([f"{page}.md" for page in listed], pages)
+
+    def test_the_menu_starts_with_a_path_for_each_reader_and_ends_with_the_optional_features(self):
+        sections = re.findall(r"(?m)^## (.*)", (REPOSITORY / "docs" / "index.md").read_text(encoding="utf-8"))
+        self.assertEqual(sections[:3], ["For students", "For application developers", "For operators"])
+        self.assertEqual(sections[-1], "Optional features")
 
 
 class QuietHandler(http.server.SimpleHTTPRequestHandler):
@@ -97,7 +102,7 @@ class InABrowser(unittest.TestCase):
     def test_the_navigation_is_beside_the_text(self):
         self.open("docs/guides/KEYS.html")
         self.assertTrue(self.browser.ask("""
-            const link = document.querySelector('.md-nav--primary a[href="BACKUP.html"]').getBoundingClientRect();
+            const link = document.querySelector('.md-nav--primary a[href="RETENTION.html"]').getBoundingClientRect();
             link.left >= 0 && link.width > 0 && link.right <= document.querySelector('article').getBoundingClientRect().left"""))
 
     def test_dark_mode_follows_the_system_and_has_a_switch(self):
