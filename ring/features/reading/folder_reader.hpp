@@ -83,7 +83,7 @@ public:
     /// contains message `first`. A chunk consists of whole rounds from one file.
     /// Fails with `io_failed`.
     [[nodiscard]] Result<Sequence> end_of_chunk(Sequence first, std::uint64_t bytes);
-    /// Returns the first round whose sequence number or timestamp is not ordered as search.hpp expects, if any.
+    /// Returns the first round whose sequence number or timestamp is not ordered as round_lookup.hpp expects, if any.
     /// Fails with `io_failed`.
     [[nodiscard]] Result<std::optional<Round>> first_round_out_of_order();
 

@@ -238,7 +238,7 @@ class Page(unittest.TestCase):
         self.assertEqual({(STATUS, name) for name in re.findall(r'json\["(\w+)"\]', added)}, ON_SEVERAL_MACHINES)
 
     def test_the_documented_kinds_of_findings_match_the_source_code(self):
-        source = (REPOSITORY / "ring/features/repair" / "audit_report.cpp").read_text(encoding="utf-8")
+        source = (REPOSITORY / "ring/features/repair/verify/verify_report.cpp").read_text(encoding="utf-8")
         kinds = re.findall(r'"(\w+)"', re.search(r"std::array names\{.*?\}", source, re.DOTALL)[0])
         table = SECTIONS["A finding"].split("| kind |")[1]
         self.assertEqual(re.findall(r"`(\w+)`", table), kinds)

@@ -134,7 +134,7 @@ class Readme(unittest.TestCase):
         self.assertEqual([path for path in named if not (REPOSITORY / path).exists()], [])
         ring = REPOSITORY / "ring"
         named = set(re.findall(r"`([a-z/]+?)/?`", text("ring/README.md")))
-        folders = {str(path.relative_to(ring)) for path in [*ring.iterdir(), *ring.glob("services/*")] if path.is_dir()}
+        folders = {str(path.relative_to(ring)) for path in [*ring.iterdir(), *ring.glob("features/*")] if path.is_dir()}
         self.assertEqual([folder for folder in folders if not any(f"{name}/".startswith(f"{folder}/") for name in named)], [])
 
     def test_dev_installs_the_packages_for_the_clients_in_other_languages(self):
