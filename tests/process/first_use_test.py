@@ -195,7 +195,10 @@ class Conventions(WithRing):
         text = self.anel("--help")
         self.assertEqual((self.anel(code=2), self.anel("help")), (text, text))
         self.assertEqual(self.anel("help", "send"), self.anel("send", "--help"))
-        self.assertRegex(text, r"\nAudit commands:\n  verify .*\n  sign .*\n  prove .*\n\n")
+        groups = {name: re.findall(r"(?m)^  (\w+)", rows) for name, rows in re.findall(r"(\w+) commands:\n((?:  .*\n)+)", text)}
+        self.assertEqual(list(groups), ["Basic", "Operator", "Other", "Optional"])
+        self.assertEqual(groups["Basic"], ["up", "send", "watch", "read", "status"])
+        self.assertEqual(groups["Optional"], ["gateway", "backup", "restore", "migrate", "export", "sign", "prove"])
 
     def test_a_misspelt_command_gets_a_suggestion(self):
         for typed, meant in {"stauts": "status", "sned": "send", "keys": "key", "doc": "doctor"}.items():

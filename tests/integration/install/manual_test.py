@@ -51,7 +51,7 @@ class Manuals(unittest.TestCase):
 
     def test_each_man_page_lists_all_options_of_its_command(self):
         page = self.page("anel.1.gz")
-        self.assert_has(page, help_of("anel").split("Messaging commands:")[0])
+        self.assert_has(page, help_of("anel").split("Basic commands:")[0])
         self.assertGreater(len(COMMANDS), 10)
         for command in COMMANDS:
             start = re.search(rf"(?m)^ {{3}}anel {command}( |$)", page)
