@@ -1,6 +1,7 @@
 """Maintains a copy of the sources with its own build folder, which is kept between runs so that builds are incremental."""
 
 import contextlib
+import glob
 import os
 import shutil
 import subprocess
@@ -74,7 +75,8 @@ class Tree:
             self._run("cmake", "--build", "--preset", PRESET, "--parallel", str(os.cpu_count() or 2), "--target", *targets)
         # The linker's output can stay open for a moment after the build, and starting it then fails with ETXTBSY.
         # Nobody has a copy open.
-        for program in (os.path.join(self.binaries, target) for target in targets):
+        patterns = ("anel*" if target == "programs" else target for target in targets)
+        for program in [path for pattern in patterns for path in glob.glob(os.path.join(glob.escape(self.binaries), pattern))]:
             _replace_with_copy(program, of=program)
 
     def _run(self, *command):
