@@ -6,9 +6,9 @@ import shutil
 import tempfile
 import unittest
 
-from tests.support.harness import BINARIES, TIMEOUT
+from tests.support.harness import TIMEOUT
 from tests.verification.kernels.guest import Guest
-from tests.verification.kernels.machine import HERE, install_qemu
+from tests.verification.kernels.machine import ANEL_PROGRAMS, HERE, install_qemu
 
 
 def setUpModule():
@@ -21,7 +21,7 @@ class Rows:
         folder = pathlib.Path(cls.enterClassContext(tempfile.TemporaryDirectory()))
         with open(folder / "disk", "wb") as disk:
             disk.truncate(2**30)
-        programs = [f"{BINARIES}/anel", f"{BINARIES}/aneld", *map(shutil.which, ("dmsetup", "mkfs.ext4", "mkfs.f2fs"))]
+        programs = [*ANEL_PROGRAMS, *map(shutil.which, ("dmsetup", "mkfs.ext4", "mkfs.f2fs"))]
         cls.guest = cls.enterClassContext(Guest(folder, cls.RELEASE, programs, "driver=file,filename=disk,cache.no-flush=on",
                                                 modules=["dm_thin_pool", "f2fs"]))
 

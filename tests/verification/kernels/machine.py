@@ -11,6 +11,7 @@ from tests.support.harness import BINARIES
 from tests.verification.kernels.disk import FILE_SYSTEMS, MARK_BLOCK, Disk
 from tests.verification.kernels.guest import REPOSITORY, TIMEOUT, Guest, skip_file
 
+ANEL_PROGRAMS = [pathlib.Path(BINARIES, name) for name in ("anel", "aneld", "anel-extras", "aneld-nats")]
 HERE = pathlib.Path(__file__).resolve().parent
 
 Report = collections.namedtuple("Report", "code output")
@@ -41,10 +42,11 @@ def print_table(rows):
 class Machine(Guest):
     def __init__(self, folder, release, programs=(), modules=(), devices=()):
         folder = pathlib.Path(folder)
-        for name in ("anel", "aneld"):  # the guest starts sooner without their debug information
-            subprocess.run(["strip", "-o", folder / name, f"{BINARIES}/{name}"], check=True)
+        stripped = [folder / program.name for program in ANEL_PROGRAMS]
+        for program, copy in zip(ANEL_PROGRAMS, stripped):  # the guest starts sooner without their debug information
+            subprocess.run(["strip", "-o", copy, program], check=True)
         self.drive = Disk(folder)
-        super().__init__(folder, release, [folder / "anel", folder / "aneld", *programs], Disk.DRIVE, modules=modules,
+        super().__init__(folder, release, [*stripped, *programs], Disk.DRIVE, modules=modules,
                          devices=[*Disk.DEVICES, *devices])
 
     def run_script(self, name, file_system, until=None, **variables):

@@ -5,9 +5,9 @@ import shutil
 import tempfile
 import unittest
 
-from tests.support.harness import BINARIES, TIMEOUT
+from tests.support.harness import TIMEOUT
 from tests.verification.kernels.guest import Guest, unpack
-from tests.verification.kernels.machine import HERE, install_qemu
+from tests.verification.kernels.machine import ANEL_PROGRAMS, HERE, install_qemu
 
 
 class Shares(unittest.TestCase):
@@ -19,7 +19,7 @@ class Shares(unittest.TestCase):
         # The servers' libraries come first, and this machine has the others.
         (folder / "lib").symlink_to(tools.with_name("lib"))
         (folder / "usr").symlink_to("/usr")
-        programs = [f"{BINARIES}/anel", f"{BINARIES}/aneld", shutil.which("mkfs.ext4"), *(tools / name for name in servers)]
+        programs = [*ANEL_PROGRAMS, shutil.which("mkfs.ext4"), *(tools / name for name in servers)]
         with Guest(folder, "trixie", programs, "driver=file,filename=disk,cache.no-flush=on", libraries=folder, modules=modules) as guest:
             code, lines = guest.run(f"TIMEOUT={TIMEOUT}\n{(HERE / 'shares.sh').read_text()}\n{mount}\nupdate_and_restore")
         self.assertEqual(code, 0, "\n".join(lines))
