@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# archive.sh PROCESSOR: builds aneld and anel as static programs for amd64 or arm64, and packs them with their licences.
+# archive.sh PROCESSOR: builds all programs statically for amd64 or arm64, and packs them with their licences.
 # shellcheck source=common.sh
 . "$(dirname "$0")/common.sh"
 choose_processor "$1"
@@ -73,10 +73,10 @@ build_programs() {
     # Static archives do not record their dependencies, so append those to every link line.
     quietly cmake -S "$root" --preset release -B "$build/anel" "${cross[@]}" -DANEL_TESTS=OFF -DANEL_PACKAGING=OFF \
         -DCMAKE_EXE_LINKER_FLAGS="$link_flags $build/lookups.o" -DNATS_LIBRARY="$prefix/lib/libnats_static.a" \
-        -DANEL_WERROR="${ANEL_WERROR:-OFF}" -DBoost_USE_STATIC_LIBS=ON \
+        -DANEL_WERROR="${ANEL_WERROR:-OFF}" -DANEL_REQUIRE_FEATURES=ON -DBoost_USE_STATIC_LIBS=ON \
         -DCMAKE_CXX_STANDARD_LIBRARIES="-lsodium -lssl -lcrypto -lzstd -lz"
     rm -f "$build"/anel/bin/* # Ninja does not know that they depend on lookups.o
-    quietly cmake --build "$build/anel" --target aneld anel
+    quietly cmake --build "$build/anel" --target programs
 }
 
 # Debian's copyright files list the authors and licences, but refer to separate files for the common licences.
@@ -96,7 +96,7 @@ build_libraries
 build_programs
 folder=$work/$archive # used by image.sh
 rm -rf "$folder"
-install -D -t "$folder/bin" --strip --strip-program="$triplet-strip" "$build"/anel/bin/{aneld,anel}
+install -D -t "$folder/bin" --strip --strip-program="$triplet-strip" "$build"/anel/bin/{aneld,anel,aneld-nats,anel-extras}
 cp "$root/LICENSE" "$folder/"
 copy_licences "$folder/licences"
 pack --gzip --file "$dist/$archive.tar.gz" -C "$work" "$archive"

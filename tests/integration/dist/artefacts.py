@@ -21,7 +21,7 @@ def extract(path, folder):
 
 
 def extract_programs(processor, folder):
-    """@return the folder that has aneld and anel"""
+    """@return the folder that has the programs"""
     archive = artefact(f"anel-*-linux-{processor}.tar.gz")
     extract(archive, folder)
     return pathlib.Path(folder) / archive.name.removesuffix(".tar.gz") / "bin"

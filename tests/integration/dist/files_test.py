@@ -26,6 +26,14 @@ class Files(unittest.TestCase):
         checked = subprocess.check_output(["sha256sum", "--check", "--strict", "SHA256SUMS"], cwd=DIST, text=True)
         self.assertEqual(set(re.findall(r"(?m)^(.*): OK$", checked)), {path.name for path in DIST.iterdir()} - {"SHA256SUMS"})
 
+    def test_the_archives_and_images_have_all_programs(self):
+        programs = {"aneld", "anel", "aneld-nats", "anel-extras"}
+        for processor in PROCESSORS:
+            self.assertEqual({path.name for path in extract_programs(processor, self.folder).iterdir()}, programs)
+            extract(artefact(f"anel-*-image-{processor}.tar.gz"), self.folder)
+            with tarfile.open(self.folder / "layer.tar") as layer:
+                self.assertLessEqual({f"./opt/anel/{name}" for name in programs}, set(layer.getnames()))
+
     def test_the_binaries_are_static_and_hardened(self):
         for program in (path for name in PROCESSORS for path in extract_programs(name, self.folder).iterdir()):
             headers = subprocess.check_output(["readelf", "-hldW", program], text=True)
