@@ -3,9 +3,12 @@
 #   docker build -f compose/Dockerfile .                      from the sources (target `runtime`, the last)
 #   docker build -f compose/Dockerfile --target prebuilt .    with the programs of build/release/bin, for tests
 #
+# The image has all programs. With `--build-arg PROGRAMS=demo` it has only aneld and anel, and nothing for NATS is
+# installed. Each stage declares that argument as late as it can, so that both images share the layers above it.
+#
 # Docker's classic builder runs every stage above the wanted one. So `prebuilt` comes before `build`, and works also
 # when there are no programs to copy: COPY needs only one file to exist, and LICENSE always does. Both targets copy the
-# programs in their last step, so that a new build changes only one layer.
+# programs at their end, so that a new build reuses the other layers.
 
 # The release of Debian. For `prebuilt` it must be the one on which the programs were built.
 ARG ANEL_DEBIAN
@@ -15,7 +18,7 @@ FROM base AS runtime-base
 # These are patterns, because each release of Debian has other versions of the libraries.
 RUN apt-get update \
     && apt-get install -y --no-install-recommends libzmq5 '^libfmt[0-9]+$' \
-        '^libprometheus-cpp-core1[.][0-9]+$' '^libnats3[.][0-9]+' libzstd1 libxxhash0 libisal2 \
+        '^libprometheus-cpp-core1[.][0-9]+$' libzstd1 libxxhash0 libisal2 \
         '^libssl3(t64)?$' zlib1g '^libboost-program-options1[.][0-9.]+$' \
     && rm -rf /var/lib/apt/lists/*
 ARG UID=1000
@@ -30,6 +33,10 @@ RUN printf '%s\n' '#!/bin/sh -e' 'user=$(stat -c %u "$1") group=$(stat -c %g "$1
         'exec setpriv --reuid "$user" --regid "$group" --clear-groups --inh-caps=-all --bounding-set=-all "$@"' \
         >/usr/local/bin/as-owner \
     && chmod 755 /usr/local/bin/as-owner
+ARG PROGRAMS
+RUN [ "$PROGRAMS" = demo ] || { apt-get update \
+    && apt-get install -y --no-install-recommends '^libnats3[.][0-9]+' \
+    && rm -rf /var/lib/apt/lists/*; }
 USER anel
 ENV PATH=/opt/anel:$PATH PORT=5000 ANEL_BIND=* ANEL_DATA=/shared_data
 # A node is healthy when it accepts messages. The interval is short because clients wait for this at each start.
@@ -39,12 +46,16 @@ CMD ["aneld"]
 
 FROM runtime-base AS prebuilt
 COPY LICENSE build/release/bin/anel* /opt/anel/
+ARG PROGRAMS
+USER root
+RUN [ "$PROGRAMS" != demo ] || rm -f /opt/anel/anel-extras /opt/anel/aneld-nats
+USER anel
 
 FROM base AS build
 RUN apt-get update \
     && apt-get install -y --no-install-recommends g++ cmake ninja-build pkg-config libzmq3-dev cppzmq-dev \
         libmsgpack-cxx-dev libboost-dev libboost-program-options-dev libfmt-dev libexpected-dev \
-        nlohmann-json3-dev libxxhash-dev prometheus-cpp-dev libnats-dev libssl-dev libzstd-dev \
+        nlohmann-json3-dev libxxhash-dev prometheus-cpp-dev libssl-dev libzstd-dev \
         zlib1g-dev libisal-dev \
     && rm -rf /var/lib/apt/lists/*
 WORKDIR /src
@@ -54,14 +65,20 @@ COPY ring ring
 COPY client client
 RUN cmake --preset release -DANEL_TESTS=OFF -DANEL_PACKAGING=OFF \
     && cmake --build --preset release --target aneld anel
+ARG PROGRAMS
+RUN [ "$PROGRAMS" = demo ] || { apt-get update \
+    && apt-get install -y --no-install-recommends libnats-dev \
+    && rm -rf /var/lib/apt/lists/* \
+    && cmake -DANEL_REQUIRE_FEATURES=ON build/release \
+    && cmake --build --preset release --target programs; }
 # The commit for --version comes last, so that a new one alone compiles only one file. HEAD is a hash, or names a branch
 # that has a file or a line in packed-refs. Sources without .git still match the pattern, with .gitattributes.
+# The programs that were built above are then linked again.
 COPY .git* /git/
 RUN head=$(sed 's/^ref: //' /git/HEAD) && hash=$(cat "/git/$head" || grep " $head$" /git/packed-refs || echo "$head"); \
     cmake -DANEL_COMMIT="$(printf %.8s "$hash")" build/release \
-    && cmake --build --preset release --target aneld anel \
-    && cmake --install build/release --component programs --strip --prefix /tmp/install \
-    && install -D -t /opt/anel /tmp/install/bin/aneld /tmp/install/bin/anel \
+    && cmake --build --preset release --target $(ls build/release/bin) \
+    && install -D --strip -t /opt/anel build/release/bin/* \
     && install -m 644 -t /opt/anel LICENSE
 
 FROM runtime-base AS runtime

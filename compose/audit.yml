@@ -21,13 +21,17 @@ x-audit: &audit
     - ${ANEL_AUDIT:-../audit}:/audit:z
   working_dir: /audit
   depends_on:
-    setup: {condition: service_completed_successfully}
+    signing_key: {condition: service_completed_successfully}
 
 services:
   # Makes the key at the first start, and gives the folder to the signer. Only that user can read signing.key. Where a
   # desktop refuses that, the signer runs as the owner that the key has.
   signing_key:
     <<: *audit
+    # The demo's image cannot sign, so this service builds the complete one for the others in this file.
+    build: {context: .., dockerfile: compose/Dockerfile, target: "${ANEL_BUILD_TARGET:-runtime}", args: [ANEL_DEBIAN]}
+    depends_on:
+      setup: {condition: service_completed_successfully}
     user: "0:0"
     cap_add: [CHOWN, DAC_OVERRIDE]
     network_mode: none
@@ -48,9 +52,6 @@ services:
     cap_add: [SETUID, SETGID, SETPCAP]
     command: [anel, sign, "cluster_sync_1:7000", "cluster_sync_2:7000", "cluster_sync_3:7000",
               --signing-key, signing.key, --heads, heads]
-    depends_on:
-      signing_key:
-        condition: service_completed_successfully
 
   # For `docker compose run auditor COMMAND`. It writes nothing, and cannot read the secret key.
   auditor:

@@ -14,7 +14,7 @@
 
 services:
   keys:
-    image: ${ANEL_IMAGE:-localhost/anel:local}
+    image: ${ANEL_DEMO_IMAGE:-localhost/anel-demo:local}
     pull_policy: never
     depends_on:
       setup: {condition: service_completed_successfully}

@@ -3,7 +3,9 @@
 #   docker compose up --build        in the root of the repository; docker-compose 1.29 works as well
 #
 # Settings, from the environment: ANEL_UID and ANEL_GID (owner of the files, 1000), ANEL_SHARED_DATA (the folder),
-# ANEL_BUILD_TARGET (runtime: build in the image; prebuilt: take build/release/bin), ANEL_IMAGE,
+# ANEL_BUILD_TARGET (runtime: build in the image; prebuilt: take build/release/bin),
+# ANEL_BUILD_PROGRAMS (demo: only aneld and anel; all: also the optional programs, for commands such as `anel backup`),
+# ANEL_DEMO_IMAGE and ANEL_IMAGE (the names of the demo's image, and of the complete one that the gateway needs),
 # ANEL_DEBIAN (the image's release of Debian; with prebuilt it must be the one on which the programs were built),
 # ANEL_HOST_PORT_1..5 (where the host reaches the nodes on 127.0.0.1: 5001 to 5005; 0: any free port),
 # ANEL_HOST_HTTP_PORT and ANEL_HOST_HTTP_PORT_2 (the status pages of the first two nodes: 8080, and the next port),
@@ -22,9 +24,9 @@
 # beside the ring, with what compose/observe/ has for them.
 
 # Only the service `setup` builds this image, and all others depend on that one. If several services build one name at
-# once, they fail with today's image store.
+# once, they fail with today's image store. It lacks the optional programs, so it must not replace localhost/anel:local.
 x-image: &image
-  image: ${ANEL_IMAGE:-localhost/anel:local}
+  image: ${ANEL_DEMO_IMAGE:-localhost/anel-demo:local}
   # Anybody can publish an image in a public registry. docker-compose 1.29 ignores this line, so the name is in none.
   pull_policy: never
 
@@ -118,6 +120,7 @@ services:
       args:
         UID: ${ANEL_UID:-1000}
         GID: ${ANEL_GID:-1000}
+        PROGRAMS: ${ANEL_BUILD_PROGRAMS:-demo}
         ANEL_DEBIAN:
     user: "0:0"
     cap_add: [CHOWN, DAC_OVERRIDE, SETUID, SETGID]
@@ -232,6 +235,9 @@ services:
   gateway:
     <<: *client
     profiles: [gateway]
+    # The complete image. It has its own name here, because an overlay may build localhost/anel:local at the same time.
+    image: ${ANEL_IMAGE:-localhost/anel-gateway:local}
+    build: {context: .., dockerfile: compose/Dockerfile, target: "${ANEL_BUILD_TARGET:-runtime}", args: [ANEL_DEBIAN]}
     command: [anel, gateway, --bind, "*", --tokens, /etc/gateway/tokens, --nodes, "cluster_sync_1:5001,cluster_sync_2:5002,cluster_sync_3:5003,cluster_sync_4:5004,cluster_sync_5:5005"]
     volumes: ["./gateway:/etc/gateway:ro,z"]
     ports: ["127.0.0.1:${ANEL_HOST_GATEWAY_PORT:-8090}:8090"]

@@ -6,7 +6,7 @@
 # ANEL_EXPORTS is the folder of the host that gets the rows of `exporter` (../exports).
 
 x-reader: &reader
-  image: ${ANEL_IMAGE:-localhost/anel:local}
+  image: ${ANEL_DEMO_IMAGE:-localhost/anel-demo:local}
   pull_policy: never
   # Any user that can read the files would do. The nodes' own user always can, whatever their umask.
   user: "${ANEL_UID:-1000}:${ANEL_GID:-1000}"

@@ -77,6 +77,9 @@ services:
   # The engine makes new volumes as root. This gives them to the user of the other services.
   sidecars_owner:
     <<: *beside
+    # The demo's image cannot follow files, so this service builds the complete one for the others in this file.
+    # Paths in an overlay are relative to the first file.
+    build: {context: .., dockerfile: compose/Dockerfile, target: "${ANEL_BUILD_TARGET:-runtime}", args: [ANEL_DEBIAN]}
     user: "0:0"
     cap_add: [CHOWN]
     network_mode: none

@@ -11,8 +11,8 @@ programs=$(readlink -f "$1")
 # shellcheck source=common.sh
 . "$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")/common.sh"
 
-build_image "$programs"
 files+=(-f "$stage/compose/audit.yml")
+build_image "$programs"
 export COMPOSE_PROJECT_NAME=$project
 # Who is not root can only clean up what is their own.
 [ "$(id -u)" -eq 0 ] || { export ANEL_SIGNER_UID=$ANEL_UID; mkdir "$stage/audit"; }

@@ -17,7 +17,7 @@ healthy_within=240 # seconds; the ring needs a few of them, so this only ends a 
 
 project=anel_test_$$_$RANDOM
 stage=$(mktemp -d "${TMPDIR:-/tmp}/anel-compose.XXXXXX")
-export ANEL_IMAGE=anel:$project
+export ANEL_IMAGE=anel:$project ANEL_DEMO_IMAGE=anel-demo:$project
 export ANEL_SHARED_DATA=$stage/shared_data ANEL_EXPORTS=$stage/exports
 # Several rings fit on one machine when none of them asks for a certain port.
 export ANEL_HOST_PORT_1=0 ANEL_HOST_PORT_2=0 ANEL_HOST_PORT_3=0 ANEL_HOST_PORT_4=0 ANEL_HOST_PORT_5=0
@@ -88,7 +88,7 @@ clean_up() {
     # A container of the engine alone has this name.
     docker rm -f "$project" >/dev/null 2>&1 || true
     # --no-prune: the layer with the libraries stays, for the next time.
-    docker rmi --no-prune -f "anel:$project" >/dev/null 2>&1 || true
+    docker rmi --no-prune -f "anel:$project" "anel-demo:$project" >/dev/null 2>&1 || true
     engine_stop || true
     [ -f "$stage/keep" ] || rm -rf --one-file-system "$stage"
     exit "$result"
@@ -150,33 +150,78 @@ stage_clone() {
         export ANEL_BUILD_TARGET=prebuilt
         engine_own
         mkdir -p "$stage/build/release/bin"
-        cp "$1/aneld" "$1/anel" "$stage/build/release/bin/"
+        cp "$1"/{aneld,anel,aneld-nats,anel-extras} "$stage/build/release/bin/"
     fi
 }
 
-# Loads $ANEL_IMAGE_FILE, and gives the image our name instead of its own. The engine may be somebody's, who keeps theirs.
+# Loads $ANEL_IMAGE_FILE, and gives the image our names instead of its own. The engine may be somebody's, who keeps theirs.
 load_image() {
-    local own names
-    own=$(docker image inspect -f '{{.Id}}' localhost/anel:local 2>/dev/null) || own=
+    local name names
+    local -A own
+    for name in localhost/anel{,-demo,-gateway}:local; do
+        own[$name]=$(docker image inspect -f '{{.Id}}' "$name" 2>/dev/null) || own[$name]=
+    done
     names=$(docker load -i "$ANEL_IMAGE_FILE" | sed -n 's/^Loaded image: //p')
-    docker tag localhost/anel:local "$ANEL_IMAGE" || return
+    docker tag localhost/anel:local "$ANEL_IMAGE" && docker tag localhost/anel-demo:local "$ANEL_DEMO_IMAGE" || return
     # shellcheck disable=SC2086  # a list of names
     docker rmi $names
-    [ -z "$own" ] || docker tag "$own" localhost/anel:local
+    for name in "${!own[@]}"; do [ -z "${own[$name]}" ] || docker tag "${own[$name]}" "$name"; done
 }
 
-# build_image FOLDER_OF_PROGRAMS: the stage, a Docker engine, and the image; that of $ANEL_IMAGE_FILE if it is set.
-build_image() {
+# Builds the images of $files, unless $ANEL_IMAGE_FILE provides them.
+build() {
     local compose_limit=1800 # installing the packages takes minutes on a busy machine
+    [ -n "${ANEL_IMAGE_FILE:-}" ] || ring build >"$stage/build.log" 2>&1 ||
+        { tail -n 40 "$stage/build.log"; fail "build of the image"; }
+}
+
+# build_image FOLDER_OF_PROGRAMS: the stage, a Docker engine, and the images of $files; that of $ANEL_IMAGE_FILE if it is set.
+build_image() {
     stage_clone "$1"
     engine_start
     watch_exits
     if [ -n "${ANEL_IMAGE_FILE:-}" ]; then
         rm -rf "$stage/build"
-        load_image
-    else
-        ring build
-    fi >"$stage/build.log" 2>&1 || { tail -n 40 "$stage/build.log"; fail "build of the image"; }
-    docker run --rm "$ANEL_IMAGE" aneld --version >/dev/null || fail "aneld does not run in the image"
-    say "image of $(docker image inspect -f '{{.Size}}' "$ANEL_IMAGE" | numfmt --to=iec) built"
+        load_image >"$stage/build.log" 2>&1 || { tail -n 40 "$stage/build.log"; fail "loading the image"; }
+    fi
+    build
+    say "the image is ready"
+}
+
+# has_only_the_demo SERVICE: its image has no optional program and no libnats, and a command that needs one says so.
+has_only_the_demo() {
+    local said code=0
+    said=$(inside "$1" ls /opt/anel | LC_ALL=C sort | xargs)
+    [ "$said" = "LICENSE anel aneld" ] || fail "the demo's image has $said"
+    said=$(inside "$1" find /usr/lib -name 'libnats*')
+    [ -z "$said" ] || fail "the demo's image has $said"
+    said=$(inside "$1" anel backup /ring/shared_data /ring/backup 2>&1) || code=$?
+    [[ $code = 2 && $said == *"/opt/anel/anel-extras, which is missing"*"complete package or image"* ]] ||
+        fail "anel backup exits with $code in the demo's image, and says: $said"
+}
+
+# has_all_programs SERVICE: both optional programs run in its image, and are of the same build as the others.
+has_all_programs() {
+    local program
+    for program in anel-extras aneld-nats; do
+        [ "$(inside "$1" "$program" --version)" = "$(inside "$1" "${program%-*}" --version)" ] ||
+            fail "$program does not run in $1, or has another version"
+    done
+}
+
+gateway_is_ready() { curl -fs -o /dev/null "http://$(host_address gateway 8090)/readyz"; }
+
+# Adds the gateway to a running demo, as docs/guides/HTTP.md does, and sends a message through it.
+adds_the_gateway() {
+    local -x COMPOSE_PROFILES=gateway
+    local token=0123456789abcdef0123456789abcdef
+    echo "billing $token" >"$stage/compose/gateway/tokens"
+    build
+    up gateway
+    wait_until "$healthy_within" "the gateway is not ready" gateway_is_ready
+    curl -fsS -o /dev/null -H "Authorization: Bearer $token" --data-binary "over HTTP" \
+        "http://$(host_address gateway 8090)/message" || fail "the gateway does not accept a message"
+    wait_until 60 "the gateway's message is not in output.txt" grep -qx "Mensagem: over HTTP" "$stage/shared_data/output.txt"
+    has_all_programs gateway
+    ring rm -fs gateway >/dev/null 2>&1
 }

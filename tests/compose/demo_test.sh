@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Starts, stops and restarts the Compose demo. The nodes must become healthy, write a correct output.txt with the right
 # owner, stop within seconds with exit code 0, and append to the same file after the restart. Then the
-# demo must survive accidents with that file.
+# demo must survive accidents with that file. Its image has no optional program until the user asks for them.
 #
 #   demo_test.sh BIN_DIR               the programs of BIN_DIR put into the image (target `prebuilt`)
 #   demo_test.sh BIN_DIR --chaos ARGS  chaos alone, with these arguments of tests/verification/chaos/chaos.py
@@ -161,9 +161,20 @@ pushes "before the accidents"
 survives "output.txt was replaced" edit_output
 grep -rq "my note" "$ANEL_SHARED_DATA/.anel.discarded" || fail "the note is not saved"
 survives "output.txt was deleted" rm "$output"
+
+# ---- the optional programs ---------------------------------------------------------------------------------
+
+adds_the_gateway
+if [ -z "${ANEL_IMAGE_FILE:-}" ]; then # the released image is complete
+    has_only_the_demo cluster_sync_1
+    ANEL_BUILD_PROGRAMS=all build
+    start
+fi
+has_all_programs cluster_sync_1
+inside cluster_sync_1 anel backup /ring/shared_data /dev/shm/backup >/dev/null || fail "anel backup in the complete image"
 stop
 
 # By the program in the image: it runs as the owner of the files, and where no host can see them as well.
-docker run --rm -v "$ANEL_SHARED_DATA:/shared_data:ro" -u "$ANEL_UID:$ANEL_GID" "$ANEL_IMAGE" anel verify /shared_data ||
+docker run --rm -v "$ANEL_SHARED_DATA:/shared_data:ro" -u "$ANEL_UID:$ANEL_GID" "$ANEL_DEMO_IMAGE" anel verify /shared_data ||
     fail "anel verify finds a difference"
 say "passed"

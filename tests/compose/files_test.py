@@ -24,7 +24,7 @@ class Compose(unittest.TestCase):
     def test_the_anel_image_is_never_pulled(self):
         self.assertEqual([name for name, service in self.ours.items() if service.get("pull_policy") != "never"], [])
 
-    def test_one_service_builds_the_image_and_the_others_depend_on_it(self):
+    def test_one_service_builds_each_image_and_the_others_depend_on_it(self):
         """Builds of one name at once fail with the containerd store, and 1.29 pulls an image that is not there yet."""
         demo = documents("docker-compose.yml")[0]["services"]
         alone = ("elastic.yml", "three-machines.yml", "two-rings.yml")
@@ -34,12 +34,23 @@ class Compose(unittest.TestCase):
                 continue
             below = {} if path.name in alone else demo
             services = below | {name: below.get(name, {}) | service for name, service in own.items()}
-            [builder] = [name for name, service in services.items() if "build" in service]
 
-            def comes_after_it(name):
-                return name == builder or any(map(comes_after_it, services[name].get("depends_on", [])))
-            self.assertEqual([name for name, service in services.items()
-                              if "anel" in service.get("image", "") and not comes_after_it(name)], [], path.name)
+            def comes_after(builder, name):
+                return name == builder or any(comes_after(builder, other) for other in services[name].get("depends_on", []))
+            for image in {service["image"] for service in services.values() if "anel" in service.get("image", "")}:
+                users = [name for name, service in services.items() if service.get("image") == image]
+                [builder] = [name for name in users if "build" in services[name]]
+                self.assertEqual([name for name in users if not comes_after(builder, name)], [], path.name)
+
+    def test_only_the_demo_image_lacks_the_optional_programs(self):
+        small = [service["image"] for service in self.ours.values() if "PROGRAMS" in service.get("build", {}).get("args", [])]
+        self.assertEqual(small, ["${ANEL_DEMO_IMAGE:-localhost/anel-demo:local}"])
+
+    def test_the_released_image_has_each_name_that_the_files_use(self):
+        """Otherwise Compose would compile Anel, although the user has loaded the image."""
+        script = (REPOSITORY / "ring/package/dist/image.sh").read_text(encoding="utf-8")
+        for service in self.ours.values():
+            self.assertIn('"' + re.search(r"localhost/[^}]*", service["image"])[0] + '"', script)
 
     def test_each_folder_of_compose_files_sets_a_project_name(self):
         for folder in FOLDER.parent, FOLDER, FOLDER / "share":

@@ -10,7 +10,7 @@ set -euo pipefail
 # shellcheck source=common.sh
 . "$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")/common.sh"
 
-unset ANEL_IMAGE ANEL_SHARED_DATA ANEL_UID ANEL_GID "${!ANEL_HOST_@}"
+unset ANEL_IMAGE ANEL_DEMO_IMAGE ANEL_SHARED_DATA ANEL_UID ANEL_GID "${!ANEL_HOST_@}"
 project=anel
 files=()
 nodes=(cluster_sync_{1,2,3,4,5})
@@ -114,7 +114,9 @@ first_command
 version=$(inside cluster_sync_1 aneld --version)
 [ "$1" != --from-sources ] || [[ $version == *"commit $(git rev-parse --short=8 HEAD)"* ]] ||
     fail "the image does not name the commit of its sources: $version"
+has_only_the_demo cluster_sync_1
 stays_as_it_is
+adds_the_gateway
 page_of_node_1_goes_on_without_node_0
 press_ctrl_c
 say "on a disk: the first command works, and the ledger is in shared_data"

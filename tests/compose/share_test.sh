@@ -62,6 +62,7 @@ of_both() {
 
 two_rings() {
     files=(-f "$stage/compose/share/two-rings.yml")
+    build
     up
     wait_until "$healthy_within" "not both rings are healthy" healthy ring_a ring_b
     wait_until "$read_within" "the reader does not have messages of both rings" of_both
@@ -150,7 +151,7 @@ exports() {
 # ---- folders that a node may not write ----------------------------------------------------------------------------
 
 # node_on FOLDER[:ro] USER: a ring of one. It ends by itself where it refuses the folder.
-node_on() { timeout 60 docker run --rm -u "$2" -v "$1:/shared_data${3:-}" "$ANEL_IMAGE" aneld 2>&1; }
+node_on() { timeout 60 docker run --rm -u "$2" -v "$1:/shared_data${3:-}" "$ANEL_DEMO_IMAGE" aneld 2>&1; }
 refuses() { # WHAT FOLDER USER [:ro]
     local said code=0
     said=$(node_on "$2" "$3" "${4:-}") || code=$?
@@ -172,7 +173,7 @@ unfit_folders() {
     # Both ways out lead out.
     for user in 4711:4712 12345:12346; do
         chown -R "$user" "$folder"
-        docker run -d --name "$project" -u "$user" -v "$folder:/shared_data" "$ANEL_IMAGE" >/dev/null
+        docker run -d --name "$project" -u "$user" -v "$folder:/shared_data" "$ANEL_DEMO_IMAGE" >/dev/null
         wait_until "$healthy_within" "a node of the right user does not start" \
             node_answers
         docker rm -f "$project" >/dev/null

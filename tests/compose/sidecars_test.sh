@@ -16,8 +16,8 @@ have_looked() { inside shop_sidecar ls /state/shop.state /state/billing.state >/
 has_rotated_twice() { docker exec "$shop" test -f /logs/app.log.$((rotated + 2)); }
 
 programs=$1
-build_image "$programs"
 files+=(-f "$stage/compose/share/sidecars.yml")
+build_image "$programs"
 export ANEL_LOG_LINES=10
 up cluster_sync_1 cluster_sync_2 shop_sidecar billing_sidecar
 wait_until "$healthy_within" "the sidecars do not start" have_looked

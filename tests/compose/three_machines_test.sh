@@ -12,8 +12,8 @@ server=$("$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")/../nats/fetch.sh")
 # shellcheck source=common.sh
 . "$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")/common.sh"
 
-build_image "$1"
 files=(-f "$stage/compose/three-machines.yml")
+build_image "$1"
 # The published image of the servers has this entry point, too.
 export ANEL_NATS_IMAGE=nats:$project
 mkdir "$stage/nats"

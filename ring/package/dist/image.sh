@@ -52,9 +52,10 @@ describe() {
   "rootfs": {"type": "layers", "diff_ids": ["sha256:$(sha256sum <"$image/layer.tar" | cut -c1-64)"]}
 }
 END
-    # The compose files use the second tag.
+    # With the :local tags, the Compose files use this image instead of building one.
     cat >"$image/manifest.json" <<END
-[{"Config": "config.json", "Layers": ["layer.tar"], "RepoTags": ["localhost/anel:$version", "localhost/anel:local"]}]
+[{"Config": "config.json", "Layers": ["layer.tar"], "RepoTags": ["localhost/anel:$version",
+  "localhost/anel:local", "localhost/anel-demo:local", "localhost/anel-gateway:local"]}]
 END
 }
 
