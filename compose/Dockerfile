@@ -71,7 +71,7 @@ RUN [ "$PROGRAMS" = demo ] || { apt-get update \
     && rm -rf /var/lib/apt/lists/* \
     && cmake -DANEL_REQUIRE_FEATURES=ON build/release \
     && cmake --build --preset release --target programs; }
-# The commit for --version comes last, so that a new one alone compiles only one file. HEAD is a hash, or names a branch
+# The commit for --version comes last, so that a new one alone compiles only one small library. HEAD is a hash, or names a branch
 # that has a file or a line in packed-refs. Sources without .git still match the pattern, with .gitattributes.
 # The programs that were built above are then linked again.
 COPY .git* /git/

@@ -57,6 +57,9 @@ services:
   # loaded at once. A file of rows that is removed is made again, as long as its file of the output is there.
   exporter:
     <<: *reader
+    # The demo's image cannot export. Paths in an overlay are relative to the first file.
+    image: ${ANEL_IMAGE:-localhost/anel:local}
+    build: {context: .., dockerfile: compose/Dockerfile, target: "${ANEL_BUILD_TARGET:-runtime}", args: [ANEL_DEBIAN]}
     entrypoint: [as-owner, /exports]
     user: "0:0"
     cap_add: [SETUID, SETGID, SETPCAP]
