@@ -1,4 +1,4 @@
-"""The rings that the benchmarks measure. Unlike those of the tests, they run with the default timeouts."""
+"""The rings that the benchmarks measure. Unlike those of the tests, they run in fast mode, with the default timeouts."""
 
 import contextlib
 import json
@@ -11,13 +11,13 @@ from tests.support.ports import free_ports
 
 
 class Ring(support.Ring):
-    DEFAULTS = {}
+    DEFAULTS = support.FAST_MODE
 
 
 class ReplicatedRing(NatsRing):
     """`sync_delay_us` is added to every sync of the NATS servers."""
 
-    DEFAULTS = {}
+    DEFAULTS = support.FAST_MODE
     sync_delay_us = 0
 
     def make_cluster(self):

@@ -12,8 +12,8 @@ import urllib.request
 from tests.nats.cluster import NatsCluster, NatsRing, find_server
 from tests.nats.judge import fail_at_random, finish
 from tests.support.load import Load, Pusher
-from tests.support.process import (BINARIES, TIMEOUT, Ring, check_timing, file_bytes, free_ports, is_stopped, main,
-                                   output_bytes, push_text, wait_until)
+from tests.support.process import (BINARIES, FAST_MODE, TIMEOUT, Ring, check_timing, file_bytes, free_ports, is_stopped,
+                                   main, output_bytes, push_text, wait_until)
 from tests.support.status_page import wait_picture
 
 
@@ -67,7 +67,13 @@ class NatsTest(unittest.TestCase):
             self.assertEqual(ring.anel("verify", ring.data_of(2)).returncode, 0)
 
     def test_no_message_is_lost_when_the_holder_or_all_nodes_are_killed(self):
-        with NatsRing(BINARIES) as ring, Load(ring) as load:
+        self.check_killed_nodes({})
+
+    def test_no_message_is_lost_when_the_holder_or_all_nodes_are_killed_in_fast_mode(self):
+        self.check_killed_nodes(FAST_MODE)
+
+    def check_killed_nodes(self, settings):
+        with NatsRing(BINARIES, settings=settings) as ring, Load(ring) as load:
             ring.wait_healthy()
             load.start_everywhere([0, 1, 2])
             load.wait_acks()

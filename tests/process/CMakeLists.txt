@@ -1,5 +1,5 @@
 # Tests with real nodes and commands on loopback. The first line of each file says what it tests.
-foreach(name addresses clients configuration doctor round_trip export gaps repair_from_copy keys strict_mode external_changes rotation_periods cursors read restart
+foreach(name addresses clients configuration doctor round_trip export gaps repair_from_copy keys strict_mode fast_mode external_changes rotation_periods cursors read restart
              sequences terminal)
   anel_test(${name} SANITIZED)
 endforeach()

@@ -188,7 +188,7 @@ class Http(unittest.TestCase):
 
     def test_the_picture_endpoint_shows_the_open_round_with_its_votes_and_bids(self):
         """The token stops at a frozen node."""
-        with Ring(BINARIES, 3, settings={"ANEL_MODE": "strict"}, http=True) as ring:
+        with Ring(BINARIES, 3, http=True) as ring:
             ring.wait_healthy()
             for node in range(3):
                 push_text(ring, node, "opens the node's session, which takes a lap of its own")

@@ -1,5 +1,5 @@
-"""The C++ and Python clients redirect to the token holder. Only clients that ask for `nodes` messages are told which node
-that is."""
+"""In fast mode, the C++ and Python clients redirect to the token holder. Only clients that ask for `nodes` messages are told
+which node that is."""
 
 import collections
 import itertools
@@ -11,7 +11,7 @@ import unittest
 from concurrent.futures import ThreadPoolExecutor
 
 import anel
-from tests.support.process import BINARIES, TIMEOUT, Dealer, Ring, main, wait_until
+from tests.support.process import BINARIES, FAST_MODE, TIMEOUT, Dealer, Ring, main, wait_until
 
 
 def send_in_python(address, end):
@@ -26,7 +26,7 @@ def send_in_python(address, end):
 
 class Redirect(unittest.TestCase):
     def setUp(self):
-        self.ring = self.enterContext(Ring(BINARIES, nodes=3))
+        self.ring = self.enterContext(Ring(BINARIES, nodes=3, settings=FAST_MODE))
         self.ring.wait_healthy()
 
     def test_busy_clients_converge_on_one_node_without_duplicates(self):

@@ -87,7 +87,7 @@ class Sequences(unittest.TestCase):
         return counts
 
     def test_clients_that_share_a_round_get_the_correct_sequence_numbers(self):
-        with Ring(BINARIES, nodes=3, settings={"ANEL_MODE": "strict", "ANEL_HOP_DELAY_MS": "5"}) as ring:  # so that rounds have several clients
+        with Ring(BINARIES, nodes=3, settings={"ANEL_HOP_DELAY_MS": "5"}) as ring:  # so that rounds have several clients
             ring.wait_healthy()
             for known, sent in self.check(ring, lambda: None):
                 self.assertGreater(known, sent // BURST)  # more than the last one of each burst

@@ -11,7 +11,7 @@ from tests.support.readers import ANEL
 
 
 def slow_ring(hop_ms, **settings):
-    return Ring(BINARIES, nodes=3, settings={"ANEL_MODE": "strict", "ANEL_HOP_DELAY_MS": str(hop_ms), "ANEL_LOG": "debug"} | settings)
+    return Ring(BINARIES, nodes=3, settings={"ANEL_HOP_DELAY_MS": str(hop_ms), "ANEL_LOG": "debug"} | settings)
 
 
 def log_of(ring):

@@ -5,7 +5,7 @@ import tempfile
 import unittest
 
 from tests.support.ports import free_ports
-from tests.support.process import BINARIES, TIMEOUT, Dealer, Ring, is_stopped, main, wait_until
+from tests.support.process import BINARIES, FAST_MODE, TIMEOUT, Dealer, Ring, is_stopped, main, wait_until
 from tests.support.readers import ANEL
 
 STRICT = {"ANEL_MODE": "strict", "ANEL_SILENCE_MS": "60000"}
@@ -36,7 +36,7 @@ class StrictMode(unittest.TestCase):
             check_frozen_member_stops_the_ring(self, ring)
 
     def test_the_status_shows_the_mode_while_nodes_switch_one_by_one(self):
-        with Ring(BINARIES, nodes=2) as ring:
+        with Ring(BINARIES, nodes=2, settings=FAST_MODE) as ring:
             for node, mode in zip([*ring.nodes, None], ["fast\n", "mixed (strict: 0; fast: 1)", "strict\n"]):
                 ring.wait_healthy()
                 self.assertIn(f"mode: {mode}", ring.anel("status").stdout)

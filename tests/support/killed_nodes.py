@@ -38,7 +38,7 @@ def push_while_nodes_die(test, binaries, command, **options):
     command: a function that builds the command line from the nodes' addresses. options: passed to subprocess.Popen.
     """
     # The hop delay slows each round, so that a batch is almost always in flight when a node is killed.
-    with Ring(binaries, nodes=3, settings={"ANEL_MODE": "strict", "ANEL_HOP_DELAY_MS": "5"}) as ring:
+    with Ring(binaries, nodes=3, settings={"ANEL_HOP_DELAY_MS": "5"}) as ring:
         ring.wait_healthy()
 
         def newest():

@@ -6,8 +6,8 @@ import unittest
 from tests.support.harness import (BINARIES, REPOSITORY, SEED, TIMEOUT, TimedOut, check_memory, check_timing,  # noqa: F401
                                    enter_namespaces, skip_file, try_until, wait_until)
 from tests.support.ports import free_ports, free_port_ranges  # noqa: F401
-from tests.support.ring import (FAST_FAILOVER, TIMEOUT_MS, Dealer, Output, Ring, end_session, is_stopped,  # noqa: F401
-                                file_bytes, output_bytes, push_text)
+from tests.support.ring import (FAST_FAILOVER, FAST_MODE, TIMEOUT_MS, Dealer, Output, Ring, end_session,  # noqa: F401
+                                is_stopped, file_bytes, output_bytes, push_text)
 
 ANELD = os.path.join(BINARIES, "aneld")
 main = unittest.main

@@ -36,6 +36,8 @@ SEPARATOR = b"#" * 56
 # By default, a test ring waits ten minutes for a silent node, so that CPU starvation cannot cause a view change. Use these
 # settings if the ring must continue without a frozen node. The test must then tolerate a view change at any time.
 FAST_FAILOVER = {"ANEL_SILENCE_MS": "0"}
+# A test ring runs in the default mode, strict. Use these settings only if the test is about fast mode.
+FAST_MODE = {"ANEL_MODE": "fast"}
 
 
 def is_stopped(program):
@@ -201,14 +203,13 @@ class Node:
 class Ring:
     """Starts its nodes when the `with` block begins, and kills them when it ends.
 
-    settings: environment variables for every node, such as {"ANEL_MODE": "strict"}. None unsets MODE or one of DEFAULTS.
+    settings: environment variables for every node, such as {"ANEL_FORMAT": "jsonl"}. None unsets one of DEFAULTS.
     host:     the address at which the test connects to the nodes.
     feeds:    gives each node a feed port.
     http:     gives each node an HTTP port, and sets ANEL_NODES_EXPECTED so that a missing node is reported.
     keys:     the names of client keys to create at the start. One message is sent with each key.
     """
 
-    MODE = {"ANEL_MODE": "fast"}  # as in production
     DEFAULTS = {"ANEL_SILENCE_MS": "600000"}
 
     def __init__(self, binaries, nodes=5, folder=None, settings=None, *, host="127.0.0.1", feeds=False, http=False, keys=()):
@@ -231,7 +232,7 @@ class Ring:
                 environment["ANEL_FEED_PORT"] = str(*free_ports(1))
             if http:
                 environment.update(ANEL_HTTP_PORT=str(self.http[node]), ANEL_NODES_EXPECTED=str(nodes))
-            chosen = self.MODE | self.DEFAULTS | (settings or {})
+            chosen = self.DEFAULTS | (settings or {})
             environment.update({key: value for key, value in chosen.items() if value is not None})
             log = os.path.join(self.folder, f"node_{node}.log")
             self.nodes.append(Node(node, os.path.join(self.binaries, "aneld"), environment, log))

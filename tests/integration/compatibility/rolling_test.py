@@ -7,7 +7,7 @@ import unittest
 
 from tests.integration.compatibility.users import Users
 from tests.nats.cluster import NatsRing, find_server
-from tests.support.process import BINARIES, FAST_FAILOVER, TIMEOUT, Ring, file_bytes, main, push_text, wait_until
+from tests.support.process import BINARIES, FAST_FAILOVER, FAST_MODE, TIMEOUT, Ring, file_bytes, main, push_text, wait_until
 
 TODAY, LATER = (os.path.join(BINARIES, name) for name in ("aneld", "later_aneld"))
 
@@ -78,7 +78,7 @@ class OneMachine(Rolling, unittest.TestCase):
 
 class SeveralMachines(Rolling, unittest.TestCase):
     def setUp(self):
-        ring = NatsRing(BINARIES, feeds=True)
+        ring = NatsRing(BINARIES, settings=FAST_MODE, feeds=True)  # so that the messages of both modes are tested
         self.feeds = ring.feeds()
         self.ring = self.enterContext(ring)
         self.ring.wait_healthy()

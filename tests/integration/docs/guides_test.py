@@ -13,7 +13,7 @@ import unittest
 from tests.integration.docs.common import BINARIES, REPOSITORY, free_ports
 from tests.integration.docs.guide_runner import ORDER, Player, page, sessions
 from tests.support.gateway import Gateway
-from tests.support.ring import Ring
+from tests.support.ring import FAST_MODE, Ring
 
 PACKAGE = REPOSITORY / "ring" / "package" / "debian"
 
@@ -52,7 +52,8 @@ class RingPlayer(Player):
 
 class Guides(unittest.TestCase):
     def setUp(self):
-        self.ring = Ring(BINARIES, nodes=3, settings=package_settings("aneld.env") | package_settings("output.env"))
+        self.assertIn("\nEnvironment=ANEL_MODE=fast\n", (PACKAGE / "aneld@.service").read_text(encoding="utf-8"))
+        self.ring = Ring(BINARIES, nodes=3, settings=FAST_MODE | package_settings("aneld.env") | package_settings("output.env"))
         feeds, pages = free_ports(3), free_ports(3)
         for node, feed, http in zip(self.ring.nodes, feeds, pages):
             node.environment.update(ANEL_FEED_PORT=str(feed), ANEL_HTTP_PORT=str(http))

@@ -129,7 +129,7 @@ class Module(unittest.TestCase):
 
     def test_each_message_is_stored_and_read_once_through_kills_and_freezes(self):
         # The hop delay keeps a batch in flight almost all the time.
-        ring = self.ring(3, ANEL_MODE="strict", ANEL_HOP_DELAY_MS="5", **FAST_FAILOVER)
+        ring = self.ring(3, ANEL_HOP_DELAY_MS="5", **FAST_FAILOVER)
         self.js("""void (pending = Promise.all([read("end"), (async () => {
             const sends = [];
             while (!isDone) {

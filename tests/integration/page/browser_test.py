@@ -267,7 +267,7 @@ class Page(unittest.TestCase):
     def test_the_last_round_on_the_page_matches_the_ledger(self):
         """The hop delay usually puts all messages in one round, but the expectations come from whatever was written."""
         for output_format, each in ("classic", 1), ("jsonl", 4):
-            settings = {"ANEL_FORMAT": output_format, "ANEL_MODE": "strict", "ANEL_HOP_DELAY_MS": "100"}
+            settings = {"ANEL_FORMAT": output_format, "ANEL_HOP_DELAY_MS": "100"}
             with self.subTest(output_format), Ring(BINARIES, 3, settings=settings, http=True) as ring:
                 ring.wait_healthy()
                 self.browser.open(f"http://127.0.0.1:{ring.http[1]}/")

@@ -37,7 +37,7 @@ def take(ring):
 
 
 if __name__ == "__main__":
-    with Ring(BINARIES, 5, settings={"ANEL_HOP_DELAY_MS": "70", "ANEL_MODE": "strict"}, http=True) as ring:
+    with Ring(BINARIES, 5, settings={"ANEL_HOP_DELAY_MS": "70"}, http=True) as ring:
         ring.wait_healthy()
         people = clients(ring)
         try:

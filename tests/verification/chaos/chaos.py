@@ -186,7 +186,7 @@ def parse(arguments):
     parser = argparse.ArgumentParser(prog="./dev chaos", description=__doc__.split("\n", maxsplit=1)[0])
     parser.add_argument("--seconds", type=int, default=60, help="of faults, at least (default 60)")
     parser.add_argument("--seed", type=int, default=None, help="of the schedule (default: a random one)")
-    parser.add_argument("--mode", choices=("fast", "strict"), default="fast", help="of local nodes (default: fast)")
+    parser.add_argument("--mode", choices=("strict", "fast"), default="strict", help="of local nodes (default: strict)")
     parser.add_argument("--operator", type=int, default=27, metavar="TURNS",
                         help="faults of an operator afterwards, such as snapshots that are put back (default 27)")
     # By tests/compose/demo_test.sh, which has started the ring.
@@ -217,7 +217,7 @@ def main(arguments):
         if findings:
             raise AssertionError("the output is not what was promised:\n  " + "\n  ".join(findings))
     if options.operator > 0 and not options.project:
-        run_operator(options.seed, options.operator)
+        run_operator(options.seed, options.operator, options.mode)
     print(f"chaos: passed with seed {options.seed}", flush=True)
 
 

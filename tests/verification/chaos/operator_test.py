@@ -80,9 +80,9 @@ class OneFolder(Campaign):
         self.pass_over(old)
 
 
-def run(seed, turns):
+def run(seed, turns, mode="strict"):
     print(f"the operator on one folder: seed {seed}", flush=True)
-    with Ring(BINARIES, nodes=3, settings=settings_for(seed), feeds=True) as ring:
+    with Ring(BINARIES, nodes=3, settings=settings_for(seed) | {"ANEL_MODE": mode}, feeds=True) as ring:
         campaign = OneFolder(ring, seed)
         campaign.run(campaign.deal(turns) if turns else ["put_back", "restore", "start_backup", "put_back"])
 

@@ -2,8 +2,6 @@
 # Runs in the QEMU guest before each script. It mounts the disk as a fresh boot would, and defines shared functions.
 # machine.py sets MOUNT, MARK_BLOCK and TIMEOUT. All mounts and processes are cleaned up when the script exits.
 
-export ANEL_MODE=fast
-
 # report NAME CODE FILE: hands an exit code and an output to the test.
 report() { echo "@report $1 $2 $(base64 -w 0 "$3")"; }
 
