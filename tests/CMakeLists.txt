@@ -32,20 +32,19 @@ if(NOT ANEL_PYTHON)
   set(python python3)
 endif()
 
-# anel_test(NAME [TIER full|release|none] [SANITIZED] [ASAN] [TSAN] [TIMED] [COMPILES] [LOCK RESOURCE] [NEEDS TARGET...]
+# anel_test(NAME [TIER full|release] [SANITIZED] [ASAN] [TSAN] [COMPILES] [LOCK RESOURCE] [NEEDS TARGET...]
 #           [PACKAGES NAME...] [COMMAND WORD...])
 #
 # Registers FOLDER.NAME, with its tier as a label. Without a COMMAND it runs NAME_test.py or NAME_test.sh of the folder.
-#   TIER       `quick` if none is named; `none`: it runs only as a TIMED test
+#   TIER       `quick` if none is named
 #   SANITIZED  `release` also runs it with the address sanitizer and with the thread sanitizer
 #   ASAN, TSAN `full` already runs it with that sanitizer
-#   TIMED      it calls check_timing(), so `release` also runs it alone, as limits:FOLDER.NAME
 #   COMPILES   it runs a compiler, so no other test runs beside it
 #   LOCK       no other test with this lock runs beside it
 #   NEEDS      what a script runs besides the product
 #   PACKAGES   what `./dev test` installs for it besides the set `test`: sets of `dev`, or Debian packages
 function(anel_test name)
-  cmake_parse_arguments(PARSE_ARGV 1 test "SANITIZED;ASAN;TSAN;TIMED;COMPILES" "TIER;LOCK" "NEEDS;PACKAGES;COMMAND")
+  cmake_parse_arguments(PARSE_ARGV 1 test "SANITIZED;ASAN;TSAN;COMPILES" "TIER;LOCK" "NEEDS;PACKAGES;COMMAND")
   file(RELATIVE_PATH folder ${PROJECT_SOURCE_DIR}/tests ${CMAKE_CURRENT_SOURCE_DIR})
   string(REGEX REPLACE "^(integration/|verification/)?([^/]+).*" "\\2" folder ${folder})
   if(ANEL_SANITIZE AND NOT test_SANITIZED)
@@ -60,9 +59,6 @@ function(anel_test name)
     set(labels quick)
   endif()
   set(tier ${labels})
-  if(test_TIMED AND NOT ANEL_SANITIZE)
-    list(APPEND labels limits)
-  endif()
 
   set(script ${CMAKE_CURRENT_SOURCE_DIR}/${name}_test)
   if(NOT test_COMMAND AND EXISTS ${script}.py)

@@ -5,7 +5,7 @@
   ./dev test release    that, the other Debian, sanitizers, models, mutants, fuzzers and campaigns; see --part
 
 Names after the tier choose tests: `unit` is all unit tests, `process.lifecycle` is one test, `asan:unit.core` is one with the
-address sanitizer, and `asan:` is all of those. `limits:process.http` runs alone, and must meet its time limits.
+address sanitizer, and `asan:` is all of those.
 A test that is named runs whatever its tier is. Only what the chosen tests need is installed and built.
 
 Exit codes: 0 no test failed, 1 a test or the build failed, or --strict met a skip, 2 usage, 130 interrupted.
@@ -38,7 +38,7 @@ LEFT_BEHIND = BUILD / "failed"  # the folders of tests that failed
 TIERS = ["quick", "full", "release"]  # each adds the tests with its label
 ALL_TIERS = ["-C", "AllTiers"]  # without this, ctest has only the tiers up to ANEL_TIER
 # The ways to run a test, by the prefix of its name, and the preset that each builds.
-PRESETS = {"": "release", "asan:": "asan", "tsan:": "tsan", "limits:": "release"}
+PRESETS = {"": "release", "asan:": "asan", "tsan:": "tsan"}
 # What `full` adds, in parts. .ci/run runs the first two, and the others are jobs of .github/workflows/ci.yml.
 FULL_PARTS = {
     "asan": ["asan:"],
@@ -68,7 +68,6 @@ PARTS = {
     "dist": ["dist"],
     "asan": ["asan:"],
     "tsan": ["tsan:"],
-    "limits": ["limits:"],
 }
 FOR_TESTS = ("ANEL_SEED", "ANEL_TURNS", "ANEL_WERROR", "ANEL_ENGINE_DIR", "ANEL_REWRITE", "ANEL_POWER_CUT_SAMPLES")
 
@@ -121,10 +120,7 @@ def tests_of(prefix):
     """{name: labels} of all tests with this prefix."""
     listed = json.loads(subprocess.check_output(["ctest", "--test-dir", BUILD / PRESETS[prefix], *ALL_TIERS,
                                                  "--show-only=json-v1"]))
-    tests = {prefix + test["name"]: labels_of(test) for test in listed["tests"] if labels_of(test)}
-    if prefix == "limits:":
-        return {test: labels - set(TIERS) | {"release"} for test, labels in tests.items() if "limits" in labels}
-    return tests
+    return {prefix + test["name"]: labels_of(test) for test in listed["tests"] if labels_of(test)}
 
 
 def select(known, names, tiers, is_strict):
@@ -200,7 +196,7 @@ def sanitizer_reports(folder, preset):
     return [log for log in logs if not re.fullmatch(r"(==\d+==Unable to get registers from thread \d+\.\n)*", log)]
 
 
-def environment_for(prefix, folder):
+def environment_for(folder):
     """That of the caller, without what would send a test to somebody's ring or to a proxy."""
     environment = {name: value for name, value in os.environ.items()
                    if name in FOR_TESTS or not name.startswith("ANEL_") and name not in ("ID", "PORT", "CLUSTER_PORT")}
@@ -209,14 +205,12 @@ def environment_for(prefix, folder):
     environment.update(TMPDIR=folder, BOOST_TEST_COLOR_OUTPUT="no",
                        ASAN_OPTIONS=f"log_path={folder}/asan:handle_sigill=1:handle_sigtrap=1",
                        TSAN_OPTIONS=f"log_path={folder}/tsan:suppressions={ROOT}/tests/tsan.supp:atexit_sleep_ms=0")
-    if prefix == "limits:":
-        environment["ANEL_LIMITS"] = "1"
     return environment
 
 
 def run_ctest(prefix, tests, options, folder):
     """Shows a line for each test that ends, and the output of one that fails. @return the Results"""
-    preset, environment = PRESETS[prefix], environment_for(prefix, folder)
+    preset, environment = PRESETS[prefix], environment_for(folder)
     is_long = any("release" in labels for labels in tests.values())
     report = BUILD / preset / "report.xml"
     report.unlink(missing_ok=True)
@@ -224,7 +218,7 @@ def run_ctest(prefix, tests, options, folder):
     # sanitizer they are CPU-bound: each client loads its symbols to match a suppression, which blocks its first request
     # for 0.4 s of processor time. On an overloaded machine, that exceeds the timeout of `anel read`.
     processors = len(os.sched_getaffinity(0))
-    at_once = {"limits:": 1, "tsan:": processors}.get(prefix, 2 * processors)
+    at_once = processors if prefix == "tsan:" else 2 * processors
     names = "|".join(re.escape(test.removeprefix(prefix)) for test in tests)
     command = ["ctest", "--test-dir", BUILD / preset, *ALL_TIERS, "--tests-regex", f"^({names})$", "--parallel", str(at_once),
                "--timeout", str(6 * 3600 if is_long else 2400), "--output-junit", report, "--output-on-failure",
@@ -302,11 +296,6 @@ def close(results, tier, seconds):
     print("== the slowest")
     for result in sorted(results, key=lambda one: -one.seconds)[:10]:
         print(f"{result.seconds:7.1f} s  {result.name}")
-    if timed := [result for result in results if prefix_of(result.name) == "limits:"]:
-        print("== figures")
-        for result in timed:
-            for figure in re.findall(r"figure: (.*)", result.output):
-                print(f"  {result.name}: {figure}")
     if skips := [skip for result in results for skip in result.skips()]:
         print("== skipped")
         for what, why in dict.fromkeys(skips):

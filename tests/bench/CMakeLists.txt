@@ -31,9 +31,8 @@ if(CMAKE_SYSTEM_PROCESSOR STREQUAL x86_64)
   set_target_properties(bench_counting PROPERTIES LIBRARY_OUTPUT_DIRECTORY ${CMAKE_RUNTIME_OUTPUT_DIRECTORY} PREFIX "")
 endif()
 
-anel_test(counts TIER full TIMED NEEDS ${counting} PACKAGES strace)
-anel_test(costs TIER full TIMED NEEDS bench_load)
-anel_test(reading TIER none TIMED)
+anel_test(counts TIER full NEEDS ${counting} PACKAGES strace)
+anel_test(costs TIER full NEEDS bench_load)
 # The benchmarks themselves: how they judge limits and write the pages, and a quick run of a few rows.
 anel_test(page TIER full)
 anel_test(quick TIER release NEEDS bench_events bench_load PACKAGES bench

@@ -7,9 +7,9 @@ import unittest
 
 import anel.aio
 from tests.bench import measure
-from tests.bench.rings import Ring, ports_of
-from tests.support.harness import BINARIES, check_memory, check_timing, try_until
-from tests.support.ring import Dealer
+from tests.bench.rings import ports_of
+from tests.support.harness import BINARIES, check_cpu_time, check_memory, try_until
+from tests.support.ring import Dealer, Ring
 
 
 def processor_seconds(node):
@@ -24,21 +24,26 @@ def resident_mib(node):
 
 class Costs(unittest.TestCase):
     def test_an_idle_node_needs_little_memory_and_next_to_no_processor(self):
-        with Ring(BINARIES) as ring:
+        with Ring(BINARIES, settings={"ANEL_SILENCE_MS": None}) as ring:
             ring.wait_healthy()
             with Dealer(ring, 0, "then nothing", 1) as client:
                 client.hello()
                 client.push(1, [[1, "one"]])
                 client.receive_ack(1)
             time.sleep(1)  # what follows a round is over
-            before = sum(map(processor_seconds, ring.nodes))
+            begun, before = time.monotonic(), sum(map(processor_seconds, ring.nodes))
             time.sleep(3)
-            share = (sum(map(processor_seconds, ring.nodes)) - before) / 3 / len(ring.nodes)
-            check_timing("share of a processor for an idle node", share, 0.01)
+            spent = (sum(map(processor_seconds, ring.nodes)) - before) / len(ring.nodes)
+            check_cpu_time("an idle node", spent, baseline=time.monotonic() - begun, factor=0.01)
             check_memory("MiB of an idle node", max(map(resident_mib, ring.nodes)), 32)
 
     def test_a_node_under_load_stays_within_the_256_mib_that_it_is_given(self):
-        with Ring(BINARIES, nodes=3, settings={"ANEL_MEMORY_BYTES": "256MiB"}) as ring:
+        for mode in "strict", "fast":
+            with self.subTest(mode):
+                self.check_memory_under_load({"ANEL_MODE": mode, "ANEL_MEMORY_BYTES": "256MiB", "ANEL_SILENCE_MS": None})
+
+    def check_memory_under_load(self, settings):
+        with Ring(BINARIES, nodes=3, settings=settings) as ring:
             ring.wait_healthy()
             place = measure.Place(BINARIES, ring.folder)
             for load in {"clients": 5}, {"clients": 100}, {"clients": 100, "size": 256 * 1024, "window": 32}:
@@ -62,7 +67,7 @@ class Costs(unittest.TestCase):
             with self.assertRaises(anel.Closed):
                 await client.close(0)
             return time.thread_time() - begun
-        check_timing("times the cost from the front", asyncio.run(cost(reversed)) / asyncio.run(cost(iter)), 5)
+        check_cpu_time("cancelling from the end", asyncio.run(cost(reversed)), baseline=asyncio.run(cost(iter)), factor=5)
 
 
 if __name__ == "__main__":

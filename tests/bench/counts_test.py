@@ -1,5 +1,5 @@
 """Counts the system calls, context switches, allocations, and bytes written and copied for each message.
-Only the context switches depend on how busy the machine is.
+Only the context switches depend on how busy the machine is, so their limits are in scenarios.py.
 
 A guard against a change that quietly doubles the work. Bounds are about twice what was counted when they were set,
 which stands beside them: lower them when the ring gets better. System calls are counted by strace; where tracing is
@@ -16,7 +16,7 @@ import time
 import unittest
 
 from tests.bench.rings import Ring
-from tests.support.harness import BINARIES, check_timing, wait_until
+from tests.support.harness import BINARIES, report_figure, wait_until
 from tests.support.ring import Dealer
 
 PAYLOAD = b"x" * 100
@@ -28,10 +28,10 @@ BATCHES_IN_FLIGHT = 4
 # timing, and the bound is below what a round for each batch would cost. A message takes 124 bytes in the output, and is
 # written twice. The three clients stay at their nodes, so their batches are also copied at each hop to the holder.
 BOUNDS = {
-    "single": {"system calls": 80, "switches": 12, "bytes written": 900,     # counted: 49, 8, 573
-               "allocations": 90, "bytes copied": 1700},                          # counted: 51, 1376
-    "batched": {"system calls": 0.6, "switches": 0.1, "bytes written": 450,  # counted: 0.27, 0.03, 249
-                "allocations": 0.6, "bytes copied": 1900},                        # counted: 0.3, 951
+    "single": {"system calls": 80, "bytes written": 900,    # counted: 49, 573
+               "allocations": 90, "bytes copied": 1700},    # counted: 51, 1376
+    "batched": {"system calls": 0.6, "bytes written": 450,  # counted: 0.27, 249
+                "allocations": 0.6, "bytes copied": 1900},  # counted: 0.3, 951
 }
 
 
@@ -168,7 +168,7 @@ class Counts(unittest.TestCase):
     def check(self, costs, bounds):
         for what, cost in costs.items():
             if what == "switches":
-                check_timing("switches for each message", cost, bounds[what])
+                report_figure("switches for each message", cost)
             else:
                 self.assertLessEqual(cost, bounds[what], f"{what} for each message")
             self.assertGreater(cost, 0, what)
@@ -197,6 +197,7 @@ class Counts(unittest.TestCase):
         self.check(costs, BOUNDS["single"])
         # The same counts, held against the other bounds: those do tell a ring that gathers nothing.
         costs.pop("bytes copied", None)  # depends on the number of hops instead
+        del costs["switches"]
         for what, cost in costs.items():
             self.assertGreater(cost, BOUNDS["batched"][what], f"{what} in batches: the bound lets too much pass")
 

@@ -2,12 +2,14 @@
 
 import contextlib
 import io
+import pathlib
 import re
+import tempfile
 import types
 import unittest
 import unittest.mock
 
-from tests.bench import bench, measure, page
+from tests.bench import bench, measure, page, scenarios
 from tests.bench.rows import Limit, Row, pair
 from tests.support.harness import REPOSITORY
 
@@ -59,6 +61,28 @@ class Limits(unittest.TestCase):
 
     def test_every_row_is_shown_or_has_a_limit(self):
         self.assertEqual({row.name for row in bench.all_rows() if not row.limits} - set(page.ROWS), set())
+
+    def test_every_figure_that_a_test_reports_has_a_limit(self):
+        reported = {(str(file.relative_to(REPOSITORY)), what) for file in REPOSITORY.glob("tests/**/*_test.py")
+                    for what in re.findall(r'report_figure\("(.*?)"', file.read_text(encoding="utf-8"))}
+        self.assertEqual(reported, {(one.file, what) for one in scenarios.SCENARIOS for what in one.at_most})
+
+    def test_every_scenario_selects_a_test_case(self):
+        for one in scenarios.SCENARIOS:
+            for word in one.cases:
+                self.assertRegex(text_of(one.file), rf"def test_\w*{word}", one.name)
+
+    def test_a_scenario_fails_if_a_figure_is_too_high_or_missing_or_its_test_fails(self):
+        file = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()), "made_up_test.py")
+
+        def fails(code):
+            file.write_text(f"from tests.support.harness import *\n{code}", encoding="utf-8")
+            row = scenarios.Scenario("row", str(file), [], {"seconds": 5}).row()
+            return self.fails(row.runs, *row.limits)
+        self.assertFalse(fails("report_figure('seconds', 5)"))
+        self.assertTrue(fails("for value in 1, 6, 1: report_figure('seconds', value)"))
+        self.assertTrue(fails("report_figure('minutes', 1)"))
+        self.assertTrue(fails("report_figure('seconds', 1); sys.exit(1)"))
 
 
 class Pages(unittest.TestCase):

@@ -1,7 +1,7 @@
 # Tests of the Compose files: static checks, and real rings in Docker.
 anel_test(files)
 anel_test(check_output)
-anel_test(demo TIER full TIMED LOCK docker PACKAGES containers)
+anel_test(demo TIER full LOCK docker PACKAGES containers)
 foreach(name share secure three_machines)
   anel_test(${name} TIER full LOCK docker PACKAGES containers)
 endforeach()

@@ -14,7 +14,6 @@ set -euo pipefail
 . "$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")/common.sh"
 
 rounds_within=60
-stop_within=10
 full_rounds=4 # in the first run, and half of them in the second
 nodes=(cluster_sync_1 cluster_sync_2 cluster_sync_3 cluster_sync_4 cluster_sync_5)
 clients=(client_1 client_2 client_3 client_4 client_5)
@@ -37,6 +36,7 @@ start() {
 }
 
 # Stops the ring as people do; each container must leave by itself, in time, with exit code 0, at its first attempt.
+# Docker kills a container that exceeds its stop_grace_period, and the exit code is then 137.
 stop() {
     local before=$EPOCHREALTIME spent wrong
     ring stop >"$stage/stop.log" 2>&1 || { cat "$stage/stop.log"; fail "stop"; }
@@ -45,8 +45,6 @@ stop() {
     wrong=$(state '{{.Name}} {{.State.ExitCode}} restarts={{.RestartCount}}' setup mirror pull "${nodes[@]}" "${clients[@]}" |
         grep -v ' 0 restarts=0$' || true)
     [ -z "$wrong" ] || fail "exit codes: $wrong"
-    # As check_timing() in tests/support/harness.py.
-    [ -z "${ANEL_LIMITS:-}" ] || [ "$spent" -le $((stop_within * 1000)) ] || fail "stopping took more than $stop_within s"
 }
 
 check_output() { "$here/check_output.py" "$output" --nodes ${#nodes[@]} --clients ${#clients[@]} "$@" || fail "output"; }

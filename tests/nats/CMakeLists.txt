@@ -1,6 +1,6 @@
 # Tests of rings whose ledger is stored on three real NATS servers. Nodes and servers are killed, frozen and replaced. The
 # tests that cut the power or the network of a whole machine need root.
-anel_test(failover TIER full TIMED PACKAGES nats-server)
+anel_test(failover TIER full PACKAGES nats-server)
 anel_test(server_settings TIER full)
 anel_test(reading TIER full)
 anel_test(retention TIER full NEEDS reader_driver)
@@ -15,7 +15,7 @@ anel_test(power TIER full PACKAGES filesystems iproute2)
 anel_test(partition TIER full NEEDS virtual_network PACKAGES iproute2)
 anel_test(error_hints TIER full PACKAGES filesystems iproute2)
 foreach(name Routes Clock FailedServers SlowServers OwnDisk)
-  anel_test(gray_failures.${name} TIER full TIMED NEEDS virtual_network slow_syncs stepped_clock PACKAGES gray
+  anel_test(gray_failures.${name} TIER full NEEDS virtual_network slow_syncs stepped_clock PACKAGES gray
             COMMAND ${python} ${CMAKE_CURRENT_SOURCE_DIR}/gray_failures_test.py -v ${name})
 endforeach()
 anel_test(campaign TIER release NEEDS virtual_network stepped_clock PACKAGES gray

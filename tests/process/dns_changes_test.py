@@ -6,10 +6,9 @@ The names stand in an /etc/hosts that nobody but this test sees, so only root ca
 import os
 import subprocess
 import tempfile
-import time
 import unittest
 
-from tests.support.process import BINARIES, Ring, check_timing, enter_namespaces, main, wait_until
+from tests.support.process import BINARIES, Ring, enter_namespaces, main, wait_until
 
 
 class HostNameRing(Ring):
@@ -69,10 +68,8 @@ class DnsChanges(unittest.TestCase):
             sent = ring.anel("send", "--nodes", "nobody.test:5000", "--timeout", "1", "x")
             self.assertEqual(sent.returncode, 1, sent.stderr)
             self.assertIn("the name 'nobody.test' cannot be resolved: ", sent.stderr)
-            begun = time.monotonic()
             sent = ring.anel("send", "--nodes", f"nobody.test:5000,{ring.addresses()}", "x")
             self.assertEqual(sent.returncode, 0, sent.stderr)
-            check_timing("seconds of a send beside a name that does not exist", time.monotonic() - begun, 20)
 
 
 if __name__ == "__main__":

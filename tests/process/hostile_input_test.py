@@ -10,7 +10,7 @@ import unittest
 import msgpack
 import zmq
 
-from tests.support.process import BINARIES, SEED, TIMEOUT_MS, Dealer, Ring, check_timing, main, push_text
+from tests.support.process import BINARIES, SEED, TIMEOUT_MS, Dealer, Ring, check_cpu_time, main, push_text, report_figure, wait_until
 
 LIMITS = {"ANEL_MESSAGE_BYTES": "16384"}  # a push may have 65,536 bytes
 
@@ -165,6 +165,12 @@ class HostileInput(unittest.TestCase):
         **LIMITS, "ANEL_MEMORY_BYTES": "200MiB"}
 
     def test_a_client_that_never_reads_does_not_slow_the_others(self):
+        def cpu_seconds_of_pushes():
+            before = self.ring.nodes[0].cpu_seconds()
+            for number in range(50):
+                push_text(self.ring, 0, f"measured {number}")
+            return self.ring.nodes[0].cpu_seconds() - before
+        baseline = cpu_seconds_of_pushes()
         with self.ring.context.socket(zmq.DEALER) as lazy:
             lazy.linger = 0
             lazy.rcvhwm = 1
@@ -173,12 +179,15 @@ class HostileInput(unittest.TestCase):
             lazy.connect(self.ring.address(0))
             for _ in range(20_000):
                 lazy.send(msgpack.packb([1, "status"]))
+            lazy.send(b"the last request of the lazy one")
             slowest = 0
             for number in range(50):
                 start = time.monotonic()
                 push_text(self.ring, 0, f"beside the lazy one {number}")
                 slowest = max(slowest, time.monotonic() - start)
-            check_timing("seconds of the slowest push beside a client that never reads", slowest, 3)
+            report_figure("seconds of the slowest push", slowest)
+            wait_until(lambda: b"the last request of the lazy one" in self.ring.output().messages, "the node has read all requests")
+            check_cpu_time("pushes beside a client that never reads", cpu_seconds_of_pushes(), baseline, factor=10)
         self.assert_continues()
 
     def test_clients_that_disconnect_before_the_reply_do_not_disturb_the_ring(self):

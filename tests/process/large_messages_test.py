@@ -5,16 +5,16 @@ import json
 import mmap
 import os
 import subprocess
+import time
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 
-from tests.support.process import BINARIES, Dealer, Ring, check_timing, main, wait_until
+from tests.support.process import BINARIES, Dealer, Ring, check_cpu_time, main, report_figure, wait_until
 from tests.support.ring import output_bytes
 
 MIB = 1024 * 1024
 BATCHES = 4
 ROUND_MIB = 8  # the most that a round takes
-TOKEN_TIMEOUT_S = 0.3  # unless set otherwise
 
 
 def seconds_with_the_token(node):
@@ -22,6 +22,15 @@ def seconds_with_the_token(node):
     pid = node.process.pid
     with open(f"/proc/{pid}/task/{pid}/stat", encoding="ascii") as file:
         return int(file.read().rsplit(")", 1)[1].split()[11]) / os.sysconf("SC_CLK_TCK")
+
+
+def seconds_to_escape_in_python(payloads):
+    """CPU time that Python's JSON encoder, which is written in C, needs for these payloads. Small parts avoid page faults."""
+    texts = [payload[at:at + 8192].decode("latin-1") for payload in payloads for at in range(0, len(payload), 8192)]
+    begun = time.thread_time()
+    for text in texts:
+        json.dumps(text)
+    return time.thread_time() - begun
 
 
 def cached_bytes(path):
@@ -46,28 +55,32 @@ class LargeMessages(unittest.TestCase):
             # 64 MiB are not yet trimmed, and up to 32 have come since the last checkpoint.
             wait_until(lambda: cached_bytes(os.path.join(ring.data, "output.txt")) < 128 * MIB, "the rest has left")
 
-    def push_from_all_nodes(self, ring, payloads):
-        """Pushes BATCHES batches of these payloads to each of three nodes, and checks the time that a round takes."""
+    def push_from_all_nodes(self, ring, payloads, factor):
+        """Pushes BATCHES batches of these payloads to each of three nodes. The nodes may use `factor` times the CPU time of
+        Python's encoder. That is about 2.5 times what they need, and would bring a round close to the token timeout."""
         batch = [[1, payload] for payload in payloads]
         ring.wait_healthy()
         before = sum(map(seconds_with_the_token, ring.nodes))
+        baselines = []  # measured between the pushes, because the speed of a shared machine keeps changing
 
         def push_all(node):
             with Dealer(ring, node, f"client {node}", 7) as client:
                 self.assertEqual(client.hello()[0], "welcome")
                 for number in range(BATCHES):
                     client.push(1 + number * len(batch), batch)
+                    baselines.append(seconds_to_escape_in_python(payloads))
                     client.receive_ack((number + 1) * len(batch))
 
         with ThreadPoolExecutor(3) as pool:
             list(pool.map(push_all, range(3)))
         spent = sum(map(seconds_with_the_token, ring.nodes)) - before
-        check_timing("seconds of the largest round", spent / (3 * BATCHES * len(batch)) * ROUND_MIB, TOKEN_TIMEOUT_S)
+        report_figure("seconds of the largest round", spent / (3 * BATCHES * len(batch)) * ROUND_MIB)
+        check_cpu_time("writing binary data", spent, baseline=sum(baselines), factor=factor)
 
     def test_a_round_with_megabytes_of_binary_data_finishes_within_the_token_timeout(self):
         payloads = [bytes([control]) * MIB for control in (0x01, 0x80, 0x7f)]
         with Ring(BINARIES, nodes=3) as ring:
-            self.push_from_all_nodes(ring, payloads)
+            self.push_from_all_nodes(ring, payloads, factor=2)
             for node in range(3):
                 written = [payload for one in ring.output().rounds for container, payload in one if container == node]
                 self.assertEqual(len(written), BATCHES * len(payloads))
@@ -78,7 +91,7 @@ class LargeMessages(unittest.TestCase):
     def test_a_jsonl_round_with_megabytes_of_control_characters_finishes_within_the_token_timeout(self):
         payloads = [b"\x01" * MIB, b"a\0" * (MIB // 2), b"\x7f" * MIB]  # the second is UTF-16 text
         with Ring(BINARIES, nodes=3, settings={"ANEL_FORMAT": "jsonl"}) as ring:
-            self.push_from_all_nodes(ring, payloads)
+            self.push_from_all_nodes(ring, payloads, factor=3)
             rows = [json.loads(line) for line in output_bytes(ring.data).splitlines()]
             for node in range(3):
                 written = [row["message"].encode() for row in rows if row["client"] == f"client {node}"]

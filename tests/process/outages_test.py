@@ -15,7 +15,7 @@ import unittest
 
 import anel
 from tests.support.gateway import Gateway
-from tests.support.process import BINARIES, FAST_FAILOVER, TIMEOUT, Ring, check_timing, enter_namespaces, main, wait_until
+from tests.support.process import BINARIES, FAST_FAILOVER, TIMEOUT, Ring, enter_namespaces, main, report_figure, wait_until
 from tests.support.readers import ANEL
 
 USERS = 20  # before the outage, and as many again that start during it
@@ -127,11 +127,10 @@ def unreachable(nodes):
 
 
 class Outages(unittest.TestCase):
-    def check(self, outage, seconds, limit, nodes=3, staying_away=0, **settings):
-        def check_waits(what, most, in_flight=0):
+    def check(self, outage, seconds, nodes=3, staying_away=0, **settings):
+        def seconds_until_all_are_served(in_flight=0):
             since = time.monotonic() + in_flight
-            waits = [(in_flight + user.wait_after(since), user.kind.__name__) for user in users]
-            check_timing(f"{self._testMethodName}: seconds {what} ({max(waits)[1]})", max(waits)[0], most)
+            return in_flight + max(user.wait_after(since) for user in users)
 
         with Ring(BINARIES, nodes=nodes, settings=FAST_FAILOVER | settings, feeds=True) as ring, contextlib.ExitStack() as lasting:
             ring.data = settings.get("ANEL_DATA", ring.data)
@@ -144,11 +143,11 @@ class Outages(unittest.TestCase):
                 for number in range(USERS, 2 * USERS):
                     users.append(User(ring, number))
                     time.sleep(seconds / USERS)
-            check_waits("after the outage", limit)
+            report_figure("seconds after the outage", seconds_until_all_are_served())
             if nodes > 1:
                 time.sleep(10)
                 with frozen([ring.nodes[1]]):
-                    check_waits("after the next freeze", 4, in_flight=PAUSE)
+                    report_figure("seconds after the next freeze", seconds_until_all_are_served(in_flight=PAUSE))
             for user in sorted(users, key=lambda one: bool(one.sent)):  # a reader stops only when it gets a message
                 user.is_active = False
                 user.join(TIMEOUT)
@@ -158,16 +157,16 @@ class Outages(unittest.TestCase):
                 self.assertEqual(user.read, written[:len(user.read)])
 
     def test_clients_recover_after_all_nodes_freeze(self):
-        self.check(frozen, 30, limit=3)
+        self.check(frozen, 30)
 
     def test_clients_recover_while_one_node_stays_frozen(self):
-        self.check(frozen, 40, limit=4, staying_away=1)
+        self.check(frozen, 40, staying_away=1)
 
     def test_clients_recover_after_the_event_loop_of_a_single_node_stalls(self):
-        self.check(loop_stalled, 30, limit=3, nodes=1)
+        self.check(loop_stalled, 30, nodes=1)
 
     def test_clients_recover_after_packets_are_dropped(self):
-        self.check(unreachable, 100, limit=5, staying_away=1)
+        self.check(unreachable, 100, staying_away=1)
 
     def test_clients_recover_after_the_file_system_freezes(self):
         folder = self.enterContext(tempfile.TemporaryDirectory())
@@ -175,7 +174,7 @@ class Outages(unittest.TestCase):
         run("mount", "--mkdir", f"{folder}/image", f"{folder}/disk")
         self.addCleanup(run, "umount", f"{folder}/disk")
         os.mkdir(f"{folder}/disk/data")
-        self.check(functools.partial(file_system_frozen, f"{folder}/disk"), 30, limit=3, ANEL_DATA=f"{folder}/disk/data")
+        self.check(functools.partial(file_system_frozen, f"{folder}/disk"), 30, ANEL_DATA=f"{folder}/disk/data")
 
 
 if __name__ == "__main__":

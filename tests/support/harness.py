@@ -48,21 +48,28 @@ def sanitizer():
     return next((name for name in ("asan", "tsan") if f"__{name}_init".encode() in program), None)
 
 
-def _check_figure(what, value, limit, enforced):
-    print(f"figure: {what}: {value:.3g}, at most {limit:.3g}", file=sys.stderr)
-    if enforced and value > limit:
+def _check_limit(what, value, limit):
+    print(f"{what}: {value:.3g}, at most {limit:.3g}", file=sys.stderr)
+    if value > limit:
         raise AssertionError(f"{what}: {value:.3g} is more than {limit:.3g}")
 
 
 def check_memory(what, mib, limit):
     """Fails if memory use exceeds the limit. The limit is not enforced under a sanitizer, which adds memory of its own."""
-    _check_figure(what, mib, limit, enforced=not sanitizer())
+    if not sanitizer():
+        _check_limit(what, mib, limit)
 
 
-def check_timing(what, value, limit):
-    """Checks a measurement that depends on the machine's load. The limit is enforced only in the `limits` part of the
-    `release` tier, which runs one test at a time. Register the test as TIMED."""
-    _check_figure(what, value, limit, enforced="ANEL_LIMITS" in os.environ)
+def check_cpu_time(what, seconds, baseline, factor):
+    """Fails if CPU time exceeds `factor` times a baseline that the test measured in the same run. Unlike a duration, this
+    ratio hardly depends on the machine's speed or load."""
+    _check_limit(f"CPU time of {what}, divided by its baseline", seconds / baseline, factor)
+
+
+def report_figure(what, value):
+    """Prints a measurement that depends on the machine's load, so a test must not judge it. Its limit belongs in
+    tests/bench/scenarios.py, which runs the test case as a benchmark."""
+    print(f"figure: {what}: {value:.6g}", file=sys.stderr)
 
 
 @functools.cache

@@ -140,6 +140,10 @@ class Node:
         """None if the node is running or was never started."""
         return None if self.process is None else self.process.poll()
 
+    def cpu_seconds(self):
+        """Returns the CPU time of the main thread, which moves the token and serves the clients."""
+        return int(file_bytes(f"/proc/{self.pid}/task/{self.pid}/schedstat").split()[0]) / 1e9
+
     def thread_names(self):
         """Returns the names of the node's background threads, as `top -H` shows them."""
         names = []

@@ -9,7 +9,7 @@ anel_test(keys NEEDS reader_driver)
 foreach(name session units outages client)
   anel_test(python_${name})
 endforeach()
-anel_test(python_program TIMED)
+anel_test(python_program)
 anel_test(python_faults TIER full)
 anel_test(python_logging TIER full PACKAGES python3-gunicorn)
 anel_test(python_hosts TIER release

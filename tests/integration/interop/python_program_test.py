@@ -20,7 +20,7 @@ PACKAGE = REPOSITORY / "client" / "python"
 import anel
 import anel.aio
 from anel.link import Link
-from tests.support.harness import BINARIES, check_timing
+from tests.support.harness import BINARIES
 from tests.support.ports import free_ports
 from tests.support.ring import Ring, end_session, wait_until
 
@@ -361,20 +361,16 @@ asyncio.run(main())
                     self.assertEqual(len(err.splitlines()), 1, err)
 
     def test_an_interrupted_with_block_exits_promptly_and_reports_lost_messages(self):
-        code, out, err = run_program("""
-import sys, time, anel
-try:
-    with anel.Client(sys.argv[1]) as client:
-        client.push("m")
-        while "refused" not in str(client.last_error):
-            time.sleep(0.01)
-        began = time.monotonic()
-        raise KeyboardInterrupt
-finally:
-    print(time.monotonic() - began)
+        code, _, err = run_program("""
+import sys, time, anel.client
+anel.client.CLOSE_TIMEOUT *= 1000  # the test times out if the block waits as long as usual
+with anel.Client(sys.argv[1]) as client:
+    client.push("m")
+    while "refused" not in str(client.last_error):
+        time.sleep(0.01)
+    raise KeyboardInterrupt
 """, self.nodes)
         self.assertNotEqual(code, 0)
-        check_timing("seconds until the block ends", float(out), 10)  # as long as `close` waits elsewhere
         self.assertIn("In addition, a message was not acked: closed: gave up: the connection was refused", err)
 
     def test_an_unresolvable_host_name_is_reported_with_the_reason(self):

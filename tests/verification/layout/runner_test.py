@@ -4,14 +4,13 @@ build only what the selected tests need."""
 import datetime
 import json
 import pathlib
-import re
 import subprocess
 import unittest
 
 import yaml
 
 from tests import run
-from tests.support.harness import BINARIES, REPOSITORY
+from tests.support.harness import BINARIES
 
 
 def labelled(label):
@@ -40,12 +39,6 @@ class Runner(unittest.TestCase):
     def test_running_a_unit_test_builds_only_its_own_program(self):
         tests = {"unit.client": run.labels_of(test) for test in labelled("full") if test["name"] == "unit.client"}
         self.assertEqual((run.needs("target", tests), run.needs("packages", tests)), (["unit_client"], []))
-
-    def test_each_test_with_a_time_limit_is_registered_as_timed(self):
-        commands = {word for test in labelled("limits") for word in test["command"]}
-        files = {str(file) for file in REPOSITORY.glob("tests/**/*_test.py") if re.search(r"check_timing\(", file.read_text())}
-        self.assertGreater(len(files), 10)
-        self.assertEqual(files - commands, set(), "register them as TIMED")
 
     def test_each_release_test_belongs_to_exactly_one_part(self):
         tests = labelled("release")
