@@ -38,7 +38,7 @@ class Clocks(ReadingTest):
             self.assertEqual(shown.count(b"its clock"), 1)
             for day in range(10):
                 self.set_clocks([day, day + off])
-                for node in 3 * (5 * [0] + 5 * [1]):  # the token moves to a node that has several rounds in a row
+                for node in 3 * (5 * [0] + 5 * [1]):  # so that each node writes several rounds in a row
                     push_text(ring, node, str(day))
             wait_until(lambda ring=ring: not os.path.exists(os.path.join(ring.data, "output.000001.txt")), "old files go")
             ring.stop()

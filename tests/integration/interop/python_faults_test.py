@@ -9,7 +9,7 @@ import unittest
 import anel
 import anel.aio
 from tests.support.harness import BINARIES
-from tests.support.ring import FAST_FAILOVER, Ring, wait_until
+from tests.support.ring import FAST_FAILOVER, FAST_MODE, Ring, wait_until
 
 PAUSE = 0.01  # s between two bursts of a pusher
 BURST = 10
@@ -142,7 +142,13 @@ class UnderFaults(unittest.TestCase):
             self.assertIsNotNone(pusher.futures[-1].result().sequence)
 
     def test_no_message_is_lost_while_nodes_die_and_freeze(self):
-        with Ring(BINARIES, nodes=3, settings=FAST_FAILOVER) as ring, Load(ring) as load:
+        self.check_dying_and_freezing_nodes(FAST_FAILOVER)
+
+    def test_no_message_is_lost_while_nodes_die_and_freeze_and_clients_are_redirected(self):
+        self.check_dying_and_freezing_nodes(FAST_FAILOVER | FAST_MODE)
+
+    def check_dying_and_freezing_nodes(self, settings):
+        with Ring(BINARIES, nodes=3, settings=settings) as ring, Load(ring) as load:
             ring.wait_healthy()
             load.wait_acks()
 
@@ -184,7 +190,7 @@ class UnderFaults(unittest.TestCase):
             self.check(ring, load)
 
     def test_busy_clients_converge_on_one_node(self):
-        with Ring(BINARIES, nodes=3) as ring:
+        with Ring(BINARIES, nodes=3, settings=FAST_MODE) as ring:
             ring.wait_healthy()
             with Load(ring) as load:
                 load.wait_acks()
