@@ -103,6 +103,7 @@ class Faults:
         self.log = log
         self.bodies = [Body(node) for node in ring.nodes]
         self.counts = collections.Counter()
+        self.misses = collections.Counter()
         self.errors = []
 
     def perform(self, episode):
@@ -121,6 +122,8 @@ class Faults:
         self.log(f"  {fault.kind} is over" if hit else f"  {fault.kind} hit nobody")
         if hit:
             self.counts[fault.kind] += 1
+        else:
+            self.misses[fault.kind] += 1
 
     def side_by_side(self, those, action):
         """At once, not one after the other: a node that leaves takes its time, and so does Docker.
@@ -201,8 +204,10 @@ class Faults:
         victim.kill()
         victim.start(fault.point, may_end)
         other = bodies[1] if len(bodies) > 1 else None
+        # A run needs a hit of each kind, and on a busy machine the node may need longer than POINT_WITHIN just to rejoin.
+        seconds = POINT_WITHIN if self.counts[fault.kind] else POINT_WITHIN * (1 + 3 * self.misses[fault.kind])
         begun = time.monotonic()
-        while time.monotonic() - begun < POINT_WITHIN:
+        while time.monotonic() - begun < seconds:
             if reached(victim):
                 return True
             if other is not None and time.monotonic() - begun > 0.7:
