@@ -80,7 +80,8 @@ def load(place, kind, seconds, ports=(), **options):
     """Runs the load generator once. If the system stalls for the whole run, its rate is 0."""
     if ports:
         options["ports"] = ",".join(str(port) for port in ports)
-    return output_of([place.program("bench_load"), kind, *flags({"seconds": seconds, **options})], seconds + 60)
+    timeout = seconds + 180  # it waits up to two minutes for its last acks
+    return output_of([place.program("bench_load"), kind, *flags({"seconds": seconds, **options})], timeout)
 
 
 def warm_up(clients):
