@@ -187,7 +187,7 @@ class HostileInput(unittest.TestCase):
                 slowest = max(slowest, time.monotonic() - start)
             report_figure("seconds of the slowest push", slowest)
             wait_until(lambda: b"the last request of the lazy one" in self.ring.output().messages, "the node has read all requests")
-            check_cpu_time("pushes beside a client that never reads", cpu_seconds_of_pushes(), baseline, factor=10)
+            check_cpu_time("pushes beside a client that never reads", cpu_seconds_of_pushes(), baseline, factor=5)
         self.assert_continues()
 
     def test_clients_that_disconnect_before_the_reply_do_not_disturb_the_ring(self):
