@@ -4,7 +4,7 @@
   ./dev test full       that, each real part once, lint, and the unit tests and hostile input with sanitizers
   ./dev test release    that, the other Debian, sanitizers, models, mutants, fuzzers and campaigns; see --part
 
-Names after the tier choose tests: `unit` is all unit tests, `process.lifecycle` is one test, `asan:unit.core` is one with the
+Names after the tier choose tests: `unit` is all unit tests, `process.ring.lifecycle` is one test, `asan:unit.core` is one with the
 address sanitizer, and `asan:` is all of those.
 A test that is named runs whatever its tier is. Only what the chosen tests need is installed and built.
 
@@ -337,7 +337,7 @@ def parse():
             parser.error(f"`{options.tier}` has no part '{options.part}'; its parts are {', '.join(parts)}")
         options.rest, options.names = True, parts[options.part]
     if options.repeat is not None and (options.repeat < 1 or not options.names):
-        parser.error("--repeat needs a count of 1 or more and the name of a test, as in: --repeat 20 process.lifecycle")
+        parser.error("--repeat needs a count of 1 or more and the name of a test, as in: --repeat 20 process.ring.lifecycle")
     return options
 
 

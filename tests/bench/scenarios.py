@@ -38,20 +38,20 @@ class Scenario:
 
 COUNTS = "tests/bench/counts_test.py"
 GRAY = "tests/nats/gray_failures_test.py"
-OUTAGES = "tests/process/outages_test.py"
+OUTAGES = "tests/process/client/outages_test.py"
 NO_ACK, OUTAGE, NEXT_FREEZE = "seconds without an ack", "seconds after the outage", "seconds after the next freeze"
 
 SCENARIOS = [
     Scenario("switches-single", COUNTS, ["a_round_of_its_own"], {"switches for each message": 12}),
     Scenario("switches-batched", COUNTS, ["messages_in_batches"], {"switches for each message": 0.1}),
-    Scenario("revocation", "tests/process/admission_test.py", [], {"seconds until the connection of a key ends": 1}),
-    Scenario("handshake", "tests/process/client_resources_test.py", ["a_failed_handshake"], {"seconds for a wait of 4 s": 8}),
-    Scenario("lazy-client", "tests/process/hostile_input_test.py", ["never_reads"], {"seconds of the slowest push": 3}),
-    Scenario("health", "tests/process/http_test.py", ["health_checks_stay_fast"],
+    Scenario("revocation", "tests/process/keys/admission_test.py", [], {"seconds until the connection of a key ends": 1}),
+    Scenario("handshake", "tests/process/client/client_resources_test.py", ["a_failed_handshake"], {"seconds for a wait of 4 s": 8}),
+    Scenario("lazy-client", "tests/process/ring/hostile_input_test.py", ["never_reads"], {"seconds of the slowest push": 3}),
+    Scenario("health", "tests/process/monitoring/http_test.py", ["health_checks_stay_fast"],
              {"seconds of a health check beside 20 browsers": 1.5, "seconds of a health check after unfinished requests": 3}),
-    Scenario("long-epoch", "tests/process/journal_test.py", [], {"seconds until a node is back": 10}),
+    Scenario("long-epoch", "tests/process/ring/journal_test.py", [], {"seconds until a node is back": 10}),
     # The default token timeout is 0.3 s.
-    Scenario("largest-round", "tests/process/large_messages_test.py", ["token_timeout"], {"seconds of the largest round": 0.3}),
+    Scenario("largest-round", "tests/process/ring/large_messages_test.py", ["token_timeout"], {"seconds of the largest round": 0.3}),
     Scenario("outage-all", OUTAGES, ["all_nodes_freeze", "file_system_freezes"], {OUTAGE: 3, NEXT_FREEZE: 4}),
     Scenario("outage-one", OUTAGES, ["stays_frozen"], {OUTAGE: 4, NEXT_FREEZE: 4}),
     Scenario("outage-loop", OUTAGES, ["event_loop"], {OUTAGE: 3}),

@@ -6,7 +6,7 @@ import subprocess
 import unittest
 
 from tests.nats.cluster import NatsRing, Ring, find_server
-from tests.process.full_disk_test import SmallDisk
+from tests.process.ring.full_disk_test import SmallDisk
 from tests.support.process import BINARIES, TIMEOUT, Dealer, enter_namespaces, main, push_text, wait_until
 
 LONG_TIMEOUT = ["--timeout", str(TIMEOUT)]

@@ -3,7 +3,7 @@
 import unittest
 
 from tests.nats.cluster import NatsRing
-from tests.process.strict_mode_test import STRICT, check_frozen_member_stops_the_ring
+from tests.process.ring.strict_mode_test import STRICT, check_frozen_member_stops_the_ring
 from tests.support.process import BINARIES, main
 
 

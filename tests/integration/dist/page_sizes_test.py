@@ -1,5 +1,5 @@
 """Runs a ring from the arm64 archive under Debian's kernels with 4 KiB and 16 KiB pages. Debian has no kernel with
-64 KiB pages, so process.page_sizes simulates those. Emulation cannot reveal memory-ordering bugs."""
+64 KiB pages, so process.ring.page_sizes simulates those. Emulation cannot reveal memory-ordering bugs."""
 
 import pathlib
 import subprocess

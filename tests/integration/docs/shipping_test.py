@@ -16,7 +16,7 @@ import unittest
 
 from tests.integration.docs import guide_runner
 from tests.integration.docs.recipes_test import Recipe
-from tests.process.forward_test import Receiver
+from tests.process.reading.forward_test import Receiver
 from tests.support.gateway import Gateway, make_certificate, read_response, request_bytes, rows_of
 from tests.support.harness import TIMEOUT, wait_until
 from tests.support.kubernetes import from_debian

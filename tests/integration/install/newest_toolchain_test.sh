@@ -18,6 +18,6 @@ tools=$root/build/tools/newest build=$root/build/newest
 )
 export ANEL_BIN=$build/bin
 /usr/bin/python3 "$root/tests/integration/install/manual_test.py"
-/usr/bin/python3 "$root/tests/process/send_test.py" Command
-/usr/bin/python3 "$root/tests/process/configuration_test.py"
-/usr/bin/python3 "$root/tests/process/terminal_test.py"
+/usr/bin/python3 "$root/tests/process/client/send_test.py" Command
+/usr/bin/python3 "$root/tests/process/ring/configuration_test.py"
+/usr/bin/python3 "$root/tests/process/cli/terminal_test.py"

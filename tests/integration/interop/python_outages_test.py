@@ -1,5 +1,5 @@
 """Tests the Python client and reader with long outages and slow networks, in simulated time. Real outages are covered by
-tests/process/outages_test.py, and the session traces check the same rules for the C++ client."""
+tests/process/client/outages_test.py, and the session traces check the same rules for the C++ client."""
 
 import heapq
 import itertools

@@ -106,7 +106,7 @@ class Observe(unittest.TestCase):
             wait_until(lambda: "anel_backup_age_seconds" in ring.metrics(), "the node knows the backup")
             # The names as they are asked for: a histogram is asked for by its parts.
             cls.names = {re.sub(r"\{.*", "", name) for name in ring.metrics()}
-        # process.gateway compares this page with a running gateway.
+        # process.client.gateway compares this page with a running gateway.
         cls.names |= set(re.findall(r"anel_gateway_\w+", read("docs", "reference", "gateway.md")))
 
     def assert_known(self, query):

@@ -37,7 +37,7 @@ class Result:
 
 @dataclass
 class Step:
-    """One kind of test: one of UNITS, `traces`, `python_session`, `simulate SEEDS`, `process NAME`,
+    """One kind of test: one of UNITS, `traces`, `python_session`, `simulate SEEDS`, `process FOLDER/NAME`,
     `chaos SECONDS SEED`."""
 
     name: str
@@ -62,7 +62,7 @@ class Step:
             # Its own bounds are those of a busy machine; it ends before.
             return Step(name, ["programs", "failing_aneld"], 600 + int(rest.split()[0]) * 20)
         raise KeyError(f"no test is called '{name}'; there are {', '.join([*UNITS, 'traces', PYTHON_SESSION])}, simulate SEEDS, "
-                       "process NAME, chaos SECONDS SEED")
+                       "process FOLDER/NAME, chaos SECONDS SEED")
 
     def commands(self, binaries, source):
         """The test in small pieces, because the first one that fails is enough. The copy has to be unbroken now."""

@@ -14,7 +14,7 @@ import shutil
 import subprocess
 from unittest import mock
 
-from tests.process.repair_hints_test import (WithHistory, damages_of, files_in, messages_in_index, records_in,
+from tests.process.repair.repair_hints_test import (WithHistory, damages_of, files_in, messages_in_index, records_in,
                                              unvouched_by)
 from tests.support.process import BINARIES, SEED, TIMEOUT, main
 

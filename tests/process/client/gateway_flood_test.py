@@ -3,8 +3,8 @@
 import re
 import select
 
-from tests.process import gateway_test
-from tests.process.gateway_test import bearer, zstd
+from tests.process.client import gateway_test
+from tests.process.client.gateway_test import bearer, zstd
 from tests.support.gateway import read_response, request_bytes
 from tests.support.process import REPOSITORY, TIMEOUT, check_memory, main
 

@@ -5,7 +5,7 @@ import os
 import re
 import subprocess
 
-from tests.process.full_disk_test import SmallDisk
+from tests.process.ring.full_disk_test import SmallDisk
 from tests.support.load import Load, verify
 from tests.support.process import BINARIES, TIMEOUT, Ring, enter_namespaces, main, try_until, wait_until
 from tests.support.reading import ANEL, ReadingTest, run

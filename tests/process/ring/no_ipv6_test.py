@@ -3,7 +3,7 @@
 import subprocess
 import unittest
 
-from tests.process import addresses_test
+from tests.process.ring import addresses_test
 from tests.support.process import BINARIES, Ring, enter_namespaces, main
 
 FIRST, SECOND = "10.99.0.1", "10.99.0.2"

@@ -6,8 +6,8 @@ import re
 import stat
 import subprocess
 
-from tests.process.backup_test import ANEL, WithRing
-from tests.process.full_disk_test import SmallDisk
+from tests.process.backup.backup_test import ANEL, WithRing
+from tests.process.ring.full_disk_test import SmallDisk
 from tests.support.process import TIMEOUT, enter_namespaces, main, wait_until
 
 

@@ -3,7 +3,7 @@ hard link."""
 
 import subprocess
 
-from tests.process import backup_test
+from tests.process.backup import backup_test
 from tests.support.process import TIMEOUT, enter_namespaces, main
 
 

@@ -1,0 +1,20 @@
+# Tests of the client libraries, `anel send` and the gateway.
+anel_test(gateway SANITIZED ASAN)
+anel_test(plain_sockets SANITIZED)
+anel_test(redirect SANITIZED NEEDS senders)
+anel_test(resume SANITIZED)
+anel_test(send SANITIZED NEEDS senders)
+anel_test(sequences SANITIZED)
+anel_test(client_resources TIER full)
+anel_test(dns_changes TIER full SANITIZED)
+anel_test(follow_log TIER full SANITIZED)
+anel_test(gateway_flood TIER full)  # a sanitizer multiplies the memory
+anel_test(gateway_killed TIER full PACKAGES golang-go)
+anel_test(outages TIER full PACKAGES e2fsprogs iproute2 iptables)
+anel_test(resume_syscalls TIER full PACKAGES strace)
+anel_test(send_outage TIER full)
+anel_test(slow_link TIER full SANITIZED)
+
+add_executable(senders senders.cpp)
+target_link_libraries(senders PRIVATE anel_client)
+anel_compile(cold senders)

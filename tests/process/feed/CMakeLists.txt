@@ -1,0 +1,2 @@
+# Tests of the feed.
+anel_test(feed SANITIZED)

@@ -1,0 +1,5 @@
+# Tests of filters, in a folder and through a node.
+anel_test(feed_search TIER full SANITIZED TSAN)
+anel_test(page_search TIER full SANITIZED TSAN)
+anel_test(reader_filters TIER full SANITIZED)
+anel_test(search TIER full SANITIZED)

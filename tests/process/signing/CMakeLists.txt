@@ -1,0 +1,6 @@
+# Tests of signed heads, proofs and excerpts.
+set(excerpt ${python} ${CMAKE_CURRENT_SOURCE_DIR}/excerpt_test.py --verbose)
+anel_test(sign SANITIZED)
+anel_test(excerpt TIER full SANITIZED COMMAND ${excerpt} Excerpts Classic)
+anel_test(excerpt_forgeries TIER full SANITIZED PACKAGES python3-cryptography python3-zstandard COMMAND ${excerpt} Forgeries)
+anel_test(tampering TIER full SANITIZED)
