@@ -33,7 +33,7 @@ anel_compile(cold reader_driver)
 anel_test(reader TIER full NEEDS reader_driver)
 
 # The Node.js module of client/node.
-anel_test(node TIER full)
+anel_test(node TIER full PACKAGES node)
 
 # The clients of docs/guides/CLIENTS.md. A language that is not installed is skipped, and the test says what is missing.
 set(example ${python} ${CMAKE_CURRENT_SOURCE_DIR}/examples_test.py)
