@@ -196,7 +196,7 @@ has_only_the_demo() {
     said=$(inside "$1" find /usr/lib -name 'libnats*')
     [ -z "$said" ] || fail "the demo's image has $said"
     said=$(inside "$1" anel backup /ring/shared_data /ring/backup 2>&1) || code=$?
-    [[ $code = 2 && $said == *"/opt/anel/anel-extras, which is missing"*"complete package or image"* ]] ||
+    [[ $code = 2 && $said == *"/opt/anel/anel-extras, which is missing"*"ANEL_BUILD_PROGRAMS=all"* ]] ||
         fail "anel backup exits with $code in the demo's image, and says: $said"
 }
 
