@@ -4,13 +4,14 @@ build only what the selected tests need."""
 import datetime
 import json
 import pathlib
+import re
 import subprocess
 import unittest
 
 import yaml
 
 from tests import run
-from tests.support.harness import BINARIES
+from tests.support.harness import BINARIES, REPOSITORY
 
 
 def labelled(label):
