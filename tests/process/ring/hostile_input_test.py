@@ -110,7 +110,8 @@ class HostileInput(unittest.TestCase):
         epoch = self.ring.status(0)["epoch"]
         one, zero = self.registered(1), self.registered(0)
         # It has seen all that a node says, and says in the name of node 1 that the epoch has to end.
-        forged = msgpack.packb([7, "suspect", 1, int(one["incarnation"], 16), int(zero["incarnation"], 16), epoch, 1, 1])
+        version = int(one["protocols"])
+        forged = msgpack.packb([version, "suspect", 1, int(one["incarnation"], 16), int(zero["incarnation"], 16), epoch, 1, 1])
         for with_key in (False, True):
             with self.ring.context.socket(zmq.DEALER) as stranger:
                 stranger.linger = 0
