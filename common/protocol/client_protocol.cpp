@@ -18,6 +18,7 @@ constexpr auto protocol = client_protocol_version;
 constexpr std::uint32_t hello_cursor_field = 5;
 constexpr std::uint32_t hello_fields_max = 6;  ///< the last field contains the options
 constexpr std::size_t hello_options_bytes_max = 4096;
+constexpr std::size_t fingerprint_bytes_max = 64;
 
 struct RejectName {
     RejectCode code;
@@ -62,12 +63,14 @@ public:
     Result<ClientRequest> read() {
         const auto [kind, fields] = ANEL_TRY(reader_.head(protocol, "the request"));
         if (kind == "push") return read_push(fields);
+        if (kind == "keyed_push") return read_keyed_push(fields);
         if (kind == "hello") return read_hello(fields);
         if (kind == "bye") return read_bye(fields);
         if (kind == "find" || kind == "fetch" || kind == "read" || kind == "commit")
             return bad(client_port_error_text, ErrorCode::unsupported);
         if (kind != "status" && kind != "nodes") {
-            return bad("unknown request kind; it must be hello, push, bye, status or nodes", ErrorCode::unsupported);
+            return bad("unknown request kind; it must be hello, push, keyed_push, bye, status or nodes",
+                       ErrorCode::unsupported);
         }
         if (fields != 0 || !reader_.done()) return bad(fmt::format("{} has no fields", kind));
         return kind == "status" ? ClientRequest{StatusRequest{}} : ClientRequest{NodesRequest{}};
@@ -81,10 +84,15 @@ public:
 private:
     static tl::unexpected<Error> trailing() { return bad("unexpected bytes after the request"); }
 
-    Result<void> read_sender() {
+    Result<void> read_client_id() {
         const auto client_id = reader_.text(1, limits::client_id_bytes_max);
         if (!client_id) return reader_.wrong("the client id", "a string of 1 to 64 bytes");
         client_id_ = *client_id;
+        return {};
+    }
+
+    Result<void> read_sender() {
+        ANEL_TRY(read_client_id());
         const auto instance = reader_.random_bits();
         if (!instance) return reader_.wrong("the instance", "a nonzero integer");
         instance_ = Instance{*instance};
@@ -146,21 +154,50 @@ private:
         const auto first = reader_.number(1);
         if (!first) return reader_.wrong("the first client sequence", "a whole number, 1 or more");
         sequence_ = ClientSequence{*first};
+        const auto count = ANEL_TRY(read_count());
+        if (*first > UINT64_MAX - count) return bad("the client sequence does not fit into 64 bits");
+        PushRequest push{client_id_, instance_, sequence_, count, reader_.rest()};
+        if (limits_ != nullptr) ANEL_TRY(check_messages(count));
+        return push;
+    }
+
+    Result<ClientRequest> read_keyed_push(std::uint32_t fields) {
+        if (fields != 7) {
+            return bad(
+                fmt::format("keyed_push must have 7 fields (client id, request, scope, key, part, fingerprint, "
+                            "messages), but has {}",
+                            fields));
+        }
+        ANEL_TRY(read_client_id());
+        const auto request = reader_.number(1);
+        if (!request) return reader_.wrong("the request number", "a whole number, 1 or more");
+        const auto scope = reader_.text(0, limits::client_id_bytes_max);
+        if (!scope) return reader_.wrong("the scope", "a string of at most 64 bytes");
+        const auto key = reader_.text(1, limits::idempotency_key_bytes_max);
+        if (!key) return reader_.wrong("the key", "a string of 1 to 255 bytes");
+        const auto part = reader_.number();
+        if (!part) return reader_.wrong("the part", "a whole number, 0 or more");
+        const auto fingerprint = reader_.text(1, fingerprint_bytes_max);
+        if (!fingerprint) return reader_.wrong("the fingerprint", "a string of 1 to 64 bytes");
+        const auto count = ANEL_TRY(read_count());
+        KeyedPush push{client_id_, *request, {*scope, *key, *part, *fingerprint}, count, reader_.rest()};
+        if (limits_ != nullptr) ANEL_TRY(check_messages(count));
+        return push;
+    }
+
+    Result<std::uint32_t> read_count() {
         const auto count = reader_.array(1);
         if (!count) return reader_.wrong("the list of messages", "a non-empty array of [timestamp, payload]");
         if (*count > limits::batch_messages_max) {
             return bad(fmt::format("the batch has {} messages; the limit is {}", *count, limits::batch_messages_max),
                        ErrorCode::too_large);
         }
-        if (*first > UINT64_MAX - *count) return bad("the client sequence does not fit into 64 bits");
-        PushRequest push{client_id_, instance_, sequence_, *count, reader_.rest()};
-        if (limits_ != nullptr) ANEL_TRY(check_messages(push));
-        return push;
+        return *count;
     }
 
     /// All calls in this function are inlined, because a node validates millions of messages per second.
-    [[gnu::flatten]] Result<void> check_messages(const PushRequest& push) {
-        for (std::uint32_t index = 0; index < push.count; ++index) {
+    [[gnu::flatten]] Result<void> check_messages(std::uint32_t count) {
+        for (std::uint32_t index = 0; index < count; ++index) {
             const auto of_message = [&](std::string_view part) { return fmt::format("{} of message {}", part, index); };
             if (!reader_.array(2, 2))
                 return reader_.wrong(fmt::format("message {}", index), "an array [timestamp, payload]");
@@ -173,7 +210,7 @@ private:
         return {};
     }
     tl::unexpected<Error> too_large(std::string_view payload, std::uint32_t index) {
-        sequence_ = ClientSequence{sequence_.value + index};
+        if (sequence_.value != 0) sequence_.value += index;  // a keyed push has no client sequences
         return bad(fmt::format("the message has {} bytes; the limit is {}", payload.size(), limits_->message_bytes),
                    ErrorCode::too_large);
     }
@@ -229,10 +266,21 @@ public:
         if (has_holder) read_field(reader_, reply.holder);
         return finish(std::move(reply));
     }
-    Result<std::optional<ClientReply>> reject() {
-        Reject reply;
+    Result<std::optional<ClientReply>> keyed_ack() {
+        KeyedAck reply;
+        read_fields(reader_, reply.client_id, reply.request, reply.first, reply.count, reply.round);
+        const auto hash = parse_hash(reader_.text().value_or("none"));
+        if (!hash || reply.count == 0 || reply.count > limits::batch_messages_max)
+            return failure(ErrorCode::malformed, "the node sent a malformed 'keyed_ack'");
+        reply.hash = *hash;
+        return finish(std::move(reply));
+    }
+    /// @param number  the field that identifies the request
+    template <class Rejection, class Number>
+    Result<std::optional<ClientReply>> reject(Number Rejection::* number) {
+        Rejection reply;
         std::string code;
-        read_fields(reader_, reply.client_id, reply.sequence, code, reply.text);
+        read_fields(reader_, reply.client_id, reply.*number, code, reply.text);
         const auto known = reject_code_named(code);
         if (reader_.ok() && !known) return failure(ErrorCode::unsupported, code + ": " + reply.text);
         if (known) reply.code = *known;
@@ -275,10 +323,12 @@ Message MessageReader::next() {
 tl::expected<ClientRequest, BadRequest> decode_request(BytesView frame, const limits::ClientLimits& limits) {
     RequestReader reader{frame, &limits};
     auto read = reader.read();
-    if (frame.size() > limits.batch_bytes) {
+    const bool is_keyed = read && std::holds_alternative<KeyedPush>(*read);
+    const auto bytes_max = is_keyed ? limits.keyed_batch_bytes() : limits.batch_bytes;
+    if (frame.size() > bytes_max) {
         // Even an oversized frame is decoded first, so that the rejection can identify the batch.
         return reader.refusal(ErrorCode::too_large,
-                              fmt::format("the frame has {} bytes; the limit is {}", frame.size(), limits.batch_bytes));
+                              fmt::format("the frame has {} bytes; the limit is {}", frame.size(), bytes_max));
     }
     if (!read) return reader.refusal(read.error().code, std::move(read.error().cause));
     return std::move(*read);
@@ -337,6 +387,11 @@ Bytes encode_push(std::string_view client_id, Instance instance, ClientSequence 
     put_message(packer, protocol, "push", client_id, instance, first, messages);
     return std::move(sink.bytes);
 }
+Bytes encode_keyed_push(std::string_view client_id, std::uint64_t request, const IdempotencyKey& key,
+                        const std::vector<Message>& messages) {
+    return message(protocol, "keyed_push", client_id, request, key.scope, Binary{key.name}, key.part,
+                   Binary{key.fingerprint}, messages);
+}
 
 /// Encodes an ack's runs as a flat array: first, count, first, count, ...
 static void put(Packer& packer, const SequenceRuns& runs) {
@@ -382,6 +437,14 @@ Bytes encode(const ClientReply& reply) {
                 return message(protocol, "reject", reject.client_id, reject.sequence, name_of(reject.code),
                                reject.text);
             },
+            [](const KeyedAck& ack) {
+                return message(protocol, "keyed_ack", ack.client_id, ack.request, ack.first, ack.count, ack.round,
+                               hash_text(ack.hash));
+            },
+            [](const KeyedReject& reject) {
+                return message(protocol, "keyed_reject", reject.client_id, reject.request, name_of(reject.code),
+                               reject.text);
+            },
             [](const ByeReply& bye_reply) { return message(protocol, "bye", bye_reply.client_id); },
             [](const StatusReply& status) { return message(protocol, "status", status.json); },
             [](const NodesReply& list) { return message(protocol, "nodes", list.ledger, list.nodes); },
@@ -409,11 +472,14 @@ Result<std::optional<ClientReply>> decode_reply(BytesView frame) {
     // Detect a rejection from a feed port. Its fields are [code, text, resume], so the second field is a string.
     if (auto fields = reader; *kind == "reject" && fields.text() && fields.text())
         return failure(ErrorCode::malformed, feed_port_error_text);
-    if (is("reject", 4)) return first(4).reject();
+    if (is("reject", 4)) return first(4).reject(&Reject::sequence);
+    if (is("keyed_ack", 6)) return first(6).keyed_ack();
+    if (is("keyed_reject", 4)) return first(4).reject(&KeyedReject::request);
     if (is("bye", 1)) return first(1).read(&ByeReply::client_id);
     if (is("nodes", 2)) return first(2).read(&NodesReply::ledger, &NodesReply::nodes);
     if (is("status", 1)) return first(1).read(&StatusReply::json);
-    constexpr std::array known{"ack", "welcome", "busy", "reject", "bye", "nodes", "status"};
+    constexpr std::array known{"ack",   "welcome", "busy",      "reject",      "bye",
+                               "nodes", "status",  "keyed_ack", "keyed_reject"};
     if (std::find(known.begin(), known.end(), *kind) == known.end()) return std::nullopt;
     return failure(ErrorCode::malformed, fmt::format("the node sent a '{}' reply with too few fields", *kind));
 }

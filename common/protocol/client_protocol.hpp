@@ -44,6 +44,24 @@ struct PushRequest {
     [[nodiscard]] ClientSequence last() const { return {first.value + count - 1}; }
 };
 
+/// Identifies a request, so that its repeats are not stored again (docs/PROTOCOL.md, "Push with a key").
+struct IdempotencyKey {
+    std::string_view scope;  ///< separates the keys of a client's users; may be empty
+    std::string_view name;
+    std::uint64_t part = 0;  ///< numbers the pushes of a request that is too large for one
+    /// A hash of the whole request. For a single message, it is the SHA-256 of the payload.
+    std::string_view fingerprint;
+};
+
+/// A batch of messages that needs no session. The views point into the frame that it was decoded from.
+struct KeyedPush {
+    std::string_view client_id;
+    std::uint64_t request = 0;  ///< a nonzero number of the client's choice, which the reply repeats
+    IdempotencyKey key;
+    std::uint32_t count = 0;  ///< at least 1
+    BytesView messages;       ///< see PushRequest
+};
+
 struct ByeRequest {
     std::string client_id;
     Instance instance;
@@ -60,7 +78,7 @@ struct NodesRequest {
     friend bool operator==(const NodesRequest&, const NodesRequest&) = default;
 };
 
-using ClientRequest = std::variant<HelloRequest, PushRequest, ByeRequest, StatusRequest, NodesRequest>;
+using ClientRequest = std::variant<HelloRequest, PushRequest, KeyedPush, ByeRequest, StatusRequest, NodesRequest>;
 
 /// One message of a batch. The payload points into the frame.
 struct Message {
@@ -69,10 +87,11 @@ struct Message {
     friend bool operator==(const Message&, const Message&) = default;
 };
 
-/// Iterates over the messages of a PushRequest.
+/// Iterates over the messages of a push.
 class MessageReader {
 public:
     explicit MessageReader(const PushRequest& push) : reader_{push.messages}, left_{push.count} {}
+    explicit MessageReader(const KeyedPush& push) : reader_{push.messages}, left_{push.count} {}
     [[nodiscard]] bool more() const { return left_ > 0; }
     /// Returns the next message. The push must already have been validated.
     Message next();
@@ -114,6 +133,8 @@ struct BadRequest {
 [[nodiscard]] Bytes encode(const NodesRequest& request);
 [[nodiscard]] Bytes encode_push(std::string_view client_id, Instance instance, ClientSequence first,
                                 const std::vector<Message>& messages);
+[[nodiscard]] Bytes encode_keyed_push(std::string_view client_id, std::uint64_t request, const IdempotencyKey& key,
+                                      const std::vector<Message>& messages);
 
 /// Whether a frame is handled, and answered, as text. That is every frame except one that starts like a request: with a
 /// msgpack array, a version and a kind. Valid UTF-8 never does.
@@ -142,8 +163,8 @@ enum class RejectCode {
     shutting_down,
     disk_full,
     ledger_away,  ///< the servers that store the replicated ledger are not responding
-    busy,         ///< sent only to plain text clients; other clients get a Busy reply instead
-    unknown,      ///< sent only to plain text clients, if the node cannot tell whether the message will be stored
+    busy,         ///< only for plain text and keyed pushes; a session gets a Busy reply instead
+    unknown,      ///< only for plain text and keyed pushes: the node cannot tell whether they will be stored
 };
 [[nodiscard]] std::string_view name_of(RejectCode code);
 [[nodiscard]] std::optional<RejectCode> reject_code_named(std::string_view name);
@@ -189,6 +210,23 @@ struct ByeReply {
     std::string client_id;
     friend bool operator==(const ByeReply&, const ByeReply&) = default;
 };
+/// Confirms that a keyed push, or an earlier one that it repeats, is durable.
+struct KeyedAck {
+    std::string client_id;
+    std::uint64_t request = 0;
+    Sequence first;  ///< the messages have consecutive sequences
+    std::uint64_t count = 0;
+    Round round;
+    std::uint64_t hash = 0;  ///< see Ack
+    friend bool operator==(const KeyedAck&, const KeyedAck&) = default;
+};
+struct KeyedReject {
+    std::string client_id;
+    std::uint64_t request = 0;
+    RejectCode code = RejectCode::malformed;
+    std::string text;
+    friend bool operator==(const KeyedReject&, const KeyedReject&) = default;
+};
 /// Replies to plain text messages: `OK <sequence>` or `ERR <code> <text>`.
 struct TextOk {
     Sequence sequence;
@@ -210,7 +248,8 @@ struct StatusReply {
     friend bool operator==(const StatusReply&, const StatusReply&) = default;
 };
 
-using ClientReply = std::variant<Welcome, Ack, Busy, Reject, ByeReply, TextOk, TextError, StatusReply, NodesReply>;
+using ClientReply = std::variant<Welcome, Ack, Busy, Reject, ByeReply, TextOk, TextError, StatusReply, NodesReply,
+                                 KeyedAck, KeyedReject>;
 
 [[nodiscard]] Bytes encode(const ClientReply& reply);
 /// Decodes a msgpack reply. Returns nullopt for an unknown kind of reply, which the client must ignore.

@@ -1,6 +1,7 @@
 // Limits shared by nodes and clients.
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 
@@ -12,6 +13,12 @@ inline constexpr std::size_t batch_messages_max = 65'535;
 /// The maximum number of messages that a node adds to one round. A single batch that exceeds this limit is still
 /// accepted. A byte limit alone is not enough, because each message adds overhead to the output.
 inline constexpr std::size_t bid_messages_max = 16'384;
+inline constexpr std::size_t idempotency_keys_max = 100'000;  ///< how many the ledger remembers
+inline constexpr std::size_t idempotency_key_bytes_max = 255;
+/// The maximum number of keyed requests that a node adds to one round. It limits the size of the round's result.
+inline constexpr std::size_t bid_keys_max = 1024;
+/// Every node accepts a keyed push of this size, so that a client can split a request without knowing the node.
+inline constexpr std::size_t keyed_push_bytes = 4 * 1024 * 1024;
 inline constexpr std::size_t address_bytes_max = 256;
 inline constexpr std::size_t control_bytes_max = 64 * 1024;
 /// The maximum total size of the pushes that a node forwards to the token holder in a `wake` message.
@@ -23,6 +30,7 @@ struct ClientLimits {
     std::size_t message_bytes = 1024 * 1024;     ///< maximum payload size
     std::size_t batch_bytes = 4 * 1024 * 1024;   ///< maximum size of a push frame
     std::size_t window_bytes = 8 * 1024 * 1024;  ///< maximum bytes in flight per client and node
+    [[nodiscard]] std::size_t keyed_batch_bytes() const { return std::max(batch_bytes, keyed_push_bytes); }
     friend bool operator==(const ClientLimits&, const ClientLimits&) = default;
 };
 static_assert(ClientLimits{}.message_bytes < ClientLimits{}.batch_bytes);

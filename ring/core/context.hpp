@@ -8,6 +8,7 @@
 
 #include "common/base/assert.hpp"
 #include "ring/core/config.hpp"
+#include "ring/core/idempotency_table.hpp"
 #include "ring/core/io.hpp"
 #include "ring/core/ledger_wait.hpp"
 #include "ring/core/membership/timeout_factor.hpp"
@@ -25,6 +26,7 @@ struct Context {
 
     Epoch highest{};  ///< the highest epoch that this node has heard of
     SessionTable sessions{};
+    IdempotencyTable keys{};
     std::optional<Instant> early_eviction_at{};  ///< when this node last evicted a session that was used recently
     Tip tip{};                                   ///< the last round that this node has applied
     Round durable{};                             ///< this node knows that every round up to here is durable
@@ -107,6 +109,7 @@ struct Context {
     /// Loads the session table and the ledger position from a checkpoint. Called by Clients::apply_snapshot().
     void jump_to(const Snapshot& snapshot) {
         sessions.reset(snapshot);
+        keys.reset(snapshot);
         tip.round = snapshot.round;
         tip.sequence = snapshot.sequence;
         tip.wall_us = snapshot.wall_us;
@@ -118,6 +121,7 @@ struct Context {
         ANEL_ASSERT(result.continues(tip.round));
         sessions.forget_ended();
         for (const auto& change : result.changes) sessions.change(change);
+        keys.add(result.keys);
         if (!config.rotation.same_period(tip.wall_us, result.wall_us)) period_has_text = false;
         if (result.count > 0) period_has_text = true;
         tip.segment = result.segment;

@@ -76,6 +76,7 @@ struct ClientArrived {
     Blob frame;
     Sender sender{};
     std::uint64_t rate = 0;  ///< the sender's rate limit in bytes per second, or 0 for unlimited
+    Blob options{};          ///< the frame before a plain text message, if there was one
 };
 /// Delivered on SIGTERM. This node should finish the requests that it accepted, and leave the ring.
 struct LeaveAsked {};

@@ -57,11 +57,38 @@ struct SessionChange {
     friend bool operator==(const SessionChange&, const SessionChange&) = default;
 };
 
-/// Stores a round's hash in the sessions that it changed, for use in their acks.
-inline void set_hash(std::vector<SessionChange>& changes, std::uint64_t hash) {
-    for (auto& change : changes) {
+/// Identifies a keyed request. All fields are truncated SHA-256 hashes.
+struct KeyDigest {
+    std::uint64_t id_high = 0;  ///< with `id_low`, the hash of the idempotency key and the names that it belongs to
+    std::uint64_t id_low = 0;
+    std::uint64_t body = 0;    ///< tells a repeat from another request with the same key
+    std::uint32_t client = 0;  ///< of the client key's name; 0 if the node made the key up, so nobody can repeat it
+    std::uint32_t scope = 0;   ///< of the scope that the client chose, such as the name of a gateway token
+
+    using Id = std::pair<std::uint64_t, std::uint64_t>;
+    [[nodiscard]] Id id() const { return {id_high, id_low}; }
+    [[nodiscard]] bool is_repeatable() const { return client != 0; }
+    friend bool operator==(const KeyDigest&, const KeyDigest&) = default;
+};
+
+/// An idempotency key, and where the messages of its request are stored. The on-disk layout matches this struct.
+struct StoredKey {
+    KeyDigest digest;
+    Sequence first;  ///< the messages have consecutive sequences
+    std::uint64_t count = 0;
+    Round round;
+    WallTime wall_us = 0;    ///< the time of `round`
+    std::uint64_t hash = 0;  ///< like SessionEntry::hash
+    friend bool operator==(const StoredKey&, const StoredKey&) = default;
+};
+
+/// Stores a round's hash in its sessions and keys, for use in their acks.
+/// @param round  a record or a result
+void set_hash(auto& round, std::uint64_t hash) {
+    for (auto& change : round.changes) {
         if (change.session) change.session->hash = hash;
     }
+    for (auto& key : round.keys) key.hash = hash;
 }
 
 /// A round to be committed. The ledger adds the output offset, checksums, and the previous record's hash.
@@ -72,6 +99,7 @@ struct RoundRecord {
     WallTime wall_us = 0;
     std::string text;  ///< the bytes for output.txt
     std::vector<SessionChange> changes;
+    std::vector<StoredKey> keys{};  ///< in the order of their messages
     friend bool operator==(const RoundRecord&, const RoundRecord&) = default;
 };
 
@@ -86,6 +114,7 @@ struct RoundResult {
     std::uint64_t output_bytes = 0;
     std::vector<SessionChange> changes;
     std::uint64_t rounds = 1;
+    std::vector<StoredKey> keys{};  ///< in the order of their messages
     /// Returns true if this result includes the round that follows `applied`.
     [[nodiscard]] bool continues(Round applied) const {
         return round > applied && round.value - applied.value <= rounds;
@@ -104,12 +133,13 @@ struct Tip {
     friend bool operator==(const Tip&, const Tip&) = default;
 };
 
-/// The complete session table as of `round`, with the least recently used session first.
+/// All sessions and idempotency keys as of `round`, with the least recently used session first.
 struct Snapshot {
     Round round;
     Sequence sequence;
     WallTime wall_us = 0;
     std::vector<std::pair<std::string, SessionEntry>> sessions;
+    std::vector<StoredKey> keys{};  ///< see IdempotencyTable::all()
     friend bool operator==(const Snapshot&, const Snapshot&) = default;
 };
 

@@ -57,7 +57,8 @@ struct BidEntry {
     /// Identifies the client's session at the time when the node accepted this request. For a hello, this is the
     /// session to be replaced, or 0 if there is none.
     Round session_epoch;
-    std::uint32_t bytes = 0;  ///< length of the frame
+    std::uint32_t bytes = 0;         ///< length of the frame
+    std::optional<KeyDigest> key{};  ///< set for a keyed push, because only its own node knows who sent it
     friend bool operator==(const BidEntry&, const BidEntry&) = default;
 };
 

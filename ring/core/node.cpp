@@ -121,7 +121,9 @@ public:
                 .clients = clients_.known(),
                 .resumable_sessions =
                     context_.sessions.resumable_since(context_.now.wall_us - context_.config.session_idle_us),
-                .early_eviction_at = context_.early_eviction_at};
+                .early_eviction_at = context_.early_eviction_at,
+                .idempotency_keys = context_.keys.size(),
+                .idempotency_window = idempotency_window()};
     }
 
     [[nodiscard]] NodeWaits waits() const {
@@ -148,11 +150,20 @@ public:
     [[nodiscard]] std::vector<Connection> unanswered_texts() const { return clients_.unanswered_texts(); }
     [[nodiscard]] Snapshot snapshot() const {
         const auto& entries = context_.sessions.by_idleness();
-        return {context_.tip.round, context_.tip.sequence, context_.tip.wall_us, {entries.begin(), entries.end()}};
+        return {context_.tip.round,
+                context_.tip.sequence,
+                context_.tip.wall_us,
+                {entries.begin(), entries.end()},
+                context_.keys.all()};
     }
 
 private:
     [[nodiscard]] bool operational() const { return membership_.phase() == Phase::operational; }
+    [[nodiscard]] std::optional<std::chrono::seconds> idempotency_window() const {
+        const auto* oldest = context_.keys.next_to_evict();
+        if (oldest == nullptr) return std::nullopt;
+        return std::chrono::seconds{std::max<WallTime>(context_.now.wall_us - oldest->wall_us, 0) / 1'000'000};
+    }
     [[nodiscard]] Readiness readiness() const {
         if (leave_until_) return Readiness::leaving;
         if (operational() ? context_.check_free_space_at.has_value() : membership_.disk_full())

@@ -55,6 +55,9 @@ struct NodeStatus {
     std::size_t clients = 0;
     std::size_t resumable_sessions = 0;          ///< those that are neither ephemeral nor idle enough to be evicted
     std::optional<Instant> early_eviction_at{};  ///< when this node last evicted a session that was used recently
+    std::size_t idempotency_keys = 0;
+    /// The age of the idempotency key that will be evicted next; only set once the table is full.
+    std::optional<std::chrono::seconds> idempotency_window{};
 };
 
 /// What a node is waiting for.
@@ -90,7 +93,7 @@ public:
     [[nodiscard]] std::optional<TokenSeen> held_token() const;
     /// Returns the member that clients should redirect to, or nullopt if they should stay.
     [[nodiscard]] std::optional<NodeId> holder_hint() const;
-    /// Returns a snapshot of the session table, for use in a checkpoint.
+    /// Returns a snapshot of the sessions and idempotency keys, for use in a checkpoint.
     [[nodiscard]] Snapshot snapshot() const;
     /// Returns the sender of each plain-text message that has not been answered.
     [[nodiscard]] std::vector<Connection> unanswered_texts() const;

@@ -111,7 +111,8 @@ Result<void> FileLedger::read_segment(Segment& segment, Round applied, History& 
                                   .count = record.header.count,
                                   .wall_us = record.header.wall_us,
                                   .output_bytes = record.header.text_bytes,
-                                  .changes = std::move(record.changes)});
+                                  .changes = std::move(record.changes),
+                                  .keys = std::move(record.keys)});
     }
     auto end = ANEL_TRY(segment.position_at(slots));
     history.tip = {.segment = segment.number(),

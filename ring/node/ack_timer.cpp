@@ -27,6 +27,9 @@ void AckTimer::arrived(const ClientArrived& arrived, Instant now, Histogram& bat
     if (const auto* push = request ? std::get_if<PushRequest>(&*request) : nullptr) {
         batches.observe(push->count);
         begin(hash_of(push->client_id), push->last().value, now);
+    } else if (const auto* keyed = request ? std::get_if<KeyedPush>(&*request) : nullptr) {
+        batches.observe(keyed->count);
+        begin(hash_of(arrived.connection.routing_id), keyed->request, now);
     }
 }
 
@@ -34,11 +37,13 @@ void AckTimer::replied(const ReplyClient& reply, Instant now, Histogram& latenci
     std::visit(Overloaded{
                    [&](const Ack& ack) { end(hash_of(ack.client_id), ack.last.value, now, latencies); },
                    [&](const TextOk&) { end(hash_of(reply.connection.routing_id), 0, now, latencies); },
+                   [&](const KeyedAck& ack) { end(hash_of(reply.connection.routing_id), ack.request, now, latencies); },
                    // The client resends the push after these replies, and the retry is timed separately.
                    [&](const Welcome& welcome) { forget(hash_of(welcome.client_id)); },
                    [&](const Busy& busy) { forget(hash_of(busy.client_id)); },
                    [&](const Reject& reject) { forget(hash_of(reject.client_id)); },
                    [&](const TextError&) { forget(hash_of(reply.connection.routing_id)); },
+                   [&](const KeyedReject&) { forget(hash_of(reply.connection.routing_id)); },
                    [](const ByeReply&) {},
                    [](const NodesReply&) {},
                    [](const StatusReply&) {},

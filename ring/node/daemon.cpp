@@ -203,7 +203,7 @@ void Daemon::take_clients() {
     for (std::size_t bytes = 0; bytes < client_bytes_per_cycle && !exit_;) {
         auto arrived = parts_.transport.next_from_client();
         if (!arrived) break;
-        bytes += arrived->frame.size();
+        bytes += arrived->options.size() + arrived->frame.size();
         if (answer_question(*arrived)) continue;
         if (pause_) refuse_while_paused(*arrived);
         else if (!parts_.cursor_checks.takes(*arrived)) step(std::move(*arrived));
@@ -331,6 +331,7 @@ void Daemon::refuse_while_paused(const ClientArrived& arrived) {
         parts_.transport.perform(ReplyClient{arrived.connection, TextError{code, text}});
     } else if (const auto request = decode_request(arrived.frame.bytes(), limits_)) {
         std::visit(Overloaded{[&](const PushRequest& push) { refuse(push.client_id, push.first); },
+                              [&](const KeyedPush& push) { refuse(push.client_id, {}); },
                               [&](const HelloRequest& hello) { refuse(hello.client_id, {}); },
                               [&](const ByeRequest& bye) { refuse(bye.client_id, {}); }, [](const auto&) {}},
                    *request);
@@ -362,6 +363,7 @@ void Daemon::perform(ReplyClient& action) {
             refusal->text = with_slow_reader(refusal->text);
     };
     explain(std::get_if<Reject>(&action.reply));
+    explain(std::get_if<KeyedReject>(&action.reply));
     explain(std::get_if<TextError>(&action.reply));
     parts_.transport.perform(action);
 }

@@ -192,7 +192,7 @@ void Observer::observe(const Action& action, Moment now) {
                    },
                    [&](const ReplyClient& reply) {
                        ack_timer_.replied(reply, now.steady, histograms_.ack_us);
-                       if (std::holds_alternative<Ack>(reply.reply)) ++counters_.acks;
+                       if (is_one_of<Ack, KeyedAck>(reply.reply)) ++counters_.acks;
                        if (const auto* reject = std::get_if<Reject>(&reply.reply)) {
                            ++counters_.rejects;
                            client_refused(reject->code, reject->text, now.steady);
@@ -201,6 +201,8 @@ void Observer::observe(const Action& action, Moment now) {
                            client_refused(error->code, error->text, now.steady);
                        }
                        if (std::holds_alternative<Busy>(reply.reply)) ++counters_.busys;
+                       if (const auto* keyed = std::get_if<KeyedReject>(&reply.reply))
+                           ++(keyed->code == RejectCode::busy ? counters_.busys : counters_.rejects);
                    },
                    [&](const DecideRound& decide) {
                        deciding_ = {decide.record.first, decide.record.count, decide.record.text.size(), now.steady};

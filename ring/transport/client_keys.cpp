@@ -14,6 +14,7 @@ Reject addressed_to_sender(const std::optional<ClientRequest>& request) {
         Overloaded{
             [](const HelloRequest& hello) { return Reject{hello.client_id, {}, {}, {}}; },
             [](const PushRequest& push) { return Reject{std::string{push.client_id}, push.first, {}, {}}; },
+            [](const KeyedPush& push) { return Reject{std::string{push.client_id}, {}, {}, {}}; },
             [](const ByeRequest& bye) { return Reject{bye.client_id, {}, {}, {}}; },
             [](const StatusRequest&) { return Reject{}; },
             [](const NodesRequest&) { return Reject{}; },

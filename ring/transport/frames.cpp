@@ -4,6 +4,7 @@
 
 #include <span>
 
+#include "common/protocol/text_options.hpp"
 #include "common/text/lines.hpp"
 
 namespace anel {
@@ -47,7 +48,7 @@ zmq::message_t sharing_message(const Blob& blob) {
 
 /// Counts the frames after the routing id, up to and including the first empty one. Returns 0 if they are no envelope.
 std::size_t envelope_frames(const Frames& frames) {
-    for (std::size_t index = 1, bytes = 0; index < frames.size(); ++index) {
+    for (std::size_t index = 1, bytes = 0; index < frames.size() && index <= envelope_frames_max; ++index) {
         bytes += 1 + frames[index].size();
         if (frames[index].size() > routing_id_bytes_max || bytes > envelope_bytes_max) break;
         if (frames[index].empty()) return index;
@@ -95,8 +96,15 @@ Connection sender_of(const Received& received) {
 
 std::optional<ClientArrived> request_of(const Received& received) {
     const auto& frames = received.frames;
-    if (received.overlong || frames.size() != envelope_frames(frames) + 2) return std::nullopt;
-    return ClientArrived{sender_of(received), frames.back()};
+    const auto envelope = envelope_frames(frames);
+    if (received.overlong || frames.size() < envelope + 2) return std::nullopt;
+    ClientArrived arrived{sender_of(received), frames.back()};
+    if (frames.size() == envelope + 2) return arrived;
+    arrived.options = frames[envelope + 1];
+    if (frames.size() > envelope + 3 || !starts_with_option(arrived.options.text()) ||
+        !is_plain_text(arrived.frame.bytes()))
+        return std::nullopt;
+    return arrived;
 }
 
 bool send_frames(Socket& socket, const Frames& frames) {

@@ -38,7 +38,7 @@ inline constexpr std::size_t envelope_bytes_max = 512;
 /// Returns the next message on a ROUTER socket, if there is one.
 [[nodiscard]] inline std::optional<Received> receive_from_peer(Socket& router, std::size_t frame_bytes_max,
                                                                Lookup lookup = Lookup::nothing) {
-    return receive_frames(router, 1 + envelope_frames_max + 1,
+    return receive_frames(router, 1 + envelope_frames_max + 2,
                           routing_id_bytes_max + envelope_bytes_max + frame_bytes_max, lookup);
 }
 /// Whether this is the empty message that a peer with ZMQ_PROBE_ROUTER sends as soon as it is connected. It needs no
@@ -61,7 +61,7 @@ inline constexpr std::size_t envelope_bytes_max = 512;
 /// Returns where to send the reply to a ROUTER's message, even if it is no request. There must be at least one frame.
 [[nodiscard]] Connection sender_of(const Received& received);
 /// Extracts the sender and its request. The expected frames are [routing id, request] or [routing id, envelope...,
-/// empty frame, request]. Returns nullopt for any other layout.
+/// empty frame, request]. Plain text may also follow a frame of options. Returns nullopt for any other layout.
 [[nodiscard]] std::optional<ClientArrived> request_of(const Received& received);
 
 /// Sends without blocking. Returns false if the queue is full or the ROUTER's peer has disconnected.

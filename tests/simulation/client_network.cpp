@@ -23,7 +23,7 @@ LineNumber ClientNetwork::open(NodeId node, OnReply on_reply) {
     return made_;
 }
 
-void ClientNetwork::send(LineNumber number, Blob frame) {
+void ClientNetwork::send(LineNumber number, Blob frame, const Blob& options) {
     const auto at = lines_.find(number);
     if (at == lines_.end()) return;
     auto& line = at->second;
@@ -35,12 +35,15 @@ void ClientNetwork::send(LineNumber number, Blob frame) {
     // What the client has sent may arrive although the client is gone meanwhile.
     const auto node = line.node;
     const auto envelope = line.numbers ? envelope_of(++line.requests) : std::string{};
-    world_.events.after(line.last_up - world_.now(), [this, number, node, envelope, frame = std::move(frame)] {
+    world_.events.after(line.last_up - world_.now(), [this, number, node, envelope, options, frame = std::move(frame)] {
         const auto life = life_of_(node);
         if (!life || number <= lost_up_to_) return;
         // A DEALER connects again by itself; the ROUTER of the next life gives it another routing id.
-        arrive_(node, ClientArrived{
-                          {fmt::format("{}.{}", number, *life), envelope}, frame, Sender::at(std::to_string(number))});
+        arrive_(node, ClientArrived{{fmt::format("{}.{}", number, *life), envelope},
+                                    frame,
+                                    Sender::at(std::to_string(number)),
+                                    0,
+                                    options});
     });
 }
 

@@ -24,7 +24,7 @@ public:
 
     // --- the client's side -----------------------------------------------------------------------
     [[nodiscard]] LineNumber open(NodeId node, OnReply on_reply);
-    void send(LineNumber number, Blob frame);
+    void send(LineNumber number, Blob frame, const Blob& options = {});
     void close(LineNumber number) { lines_.erase(number); }
     /// Which life of the node runs now; none: it is down.
     [[nodiscard]] std::optional<std::uint64_t> life_of(NodeId node) const { return life_of_(node); }

@@ -47,6 +47,8 @@ Simulation::Simulation(std::uint64_t seed, const Plan& plan, std::function<void(
     for (std::size_t index = 0; index < plan.text_clients; ++index) {
         text_clients_.push_back(
             std::make_unique<TextClient>(world_, client_network_, judge_, fmt::format("t{}", index)));
+        keyed_clients_.push_back(
+            std::make_unique<KeyedClient>(world_, client_network_, judge_, fmt::format("k{}", index)));
     }
     if (plan.rival) rival_ = std::make_unique<Client>(world_, client_network_, judge_, "c0", "rival");
 }
@@ -71,6 +73,7 @@ void Simulation::end_history() {
     client_network_.lose_all();
     for (auto& client : clients_) client->begin_anew();
     for (auto& client : text_clients_) client->begin_anew();
+    for (auto& client : keyed_clients_) client->begin_anew();
     if (rival_) rival_->begin_anew();
 }
 
@@ -108,6 +111,7 @@ void Simulation::fault_phase() {
     }
     for (auto& client : clients_) client->start();
     for (auto& client : text_clients_) client->start();
+    for (auto& client : keyed_clients_) client->start();
     if (rival_) {
         world_.strike(Fault::two_clients_with_one_id);
         rival_->start();
@@ -143,6 +147,7 @@ void Simulation::heal() {
     }
     for (auto& client : clients_) client->hurry();
     for (auto& client : text_clients_) client->hurry();
+    for (auto& client : keyed_clients_) client->hurry();
 }
 
 /// The ring shrinks, perhaps to one node.
@@ -162,6 +167,9 @@ bool Simulation::all_done() const {
     for (const auto& client : text_clients_) {
         if (!client->done()) return false;
     }
+    for (const auto& client : keyed_clients_) {
+        if (!client->done()) return false;
+    }
     return true;
 }
 
@@ -171,6 +179,9 @@ std::string Simulation::describe_stuck() const {
         if (!client->done()) text += "\n    " + client->describe();
     }
     for (const auto& client : text_clients_) {
+        if (!client->done()) text += "\n    " + client->describe();
+    }
+    for (const auto& client : keyed_clients_) {
         if (!client->done()) text += "\n    " + client->describe();
     }
     for (std::size_t id = 0; id < hosts_.size(); ++id) {

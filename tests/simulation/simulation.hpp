@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "tests/simulation/clients/client.hpp"
+#include "tests/simulation/clients/keyed_client.hpp"
 #include "tests/simulation/clients/reader.hpp"
 #include "tests/simulation/clients/text_client.hpp"
 #include "tests/simulation/faults/hostile_client.hpp"
@@ -96,6 +97,7 @@ private:
     std::vector<std::unique_ptr<Host>> seconds_;  ///< second processes of an id
     std::vector<std::unique_ptr<Client>> clients_;
     std::vector<std::unique_ptr<TextClient>> text_clients_;
+    std::vector<std::unique_ptr<KeyedClient>> keyed_clients_;
     std::unique_ptr<Client> rival_;
     std::vector<std::unique_ptr<Reader>> readers_;
     HostileClient hostile_client_;

@@ -208,7 +208,11 @@ Input input_of(const Term& term) {
     if (kind == "link") return LinkArrived{{term.number("link")}, link_message_of(term.at("message"))};
     if (kind == "dropped") return LinkDropped{{term.number("link")}};
     if (kind == "client") {
-        return ClientArrived{connection_of(term.text("from")), Blob::of(frame_of(term.at("frame")))};
+        return ClientArrived{connection_of(term.text("from")),
+                             Blob::of(frame_of(term.at("frame"))),
+                             {},
+                             0,
+                             Blob::copy(term.text("options"))};
     }
     if (kind == "leave") return LeaveAsked{};
     if (kind == "leave_now") return LeaveForced{};

@@ -19,8 +19,10 @@ Term term_of(const Input& input) {
             },
             [](const LinkDropped& dropped) { return Term{"dropped"}("link", dropped.link); },
             [](const ClientArrived& arrived) {
-                return Term{"client"}("from", term_of(arrived.connection))("frame",
-                                                                           term_of_frame(arrived.frame.bytes()));
+                Term term{"client"};
+                term("from", term_of(arrived.connection))("frame", term_of_frame(arrived.frame.bytes()));
+                if (!arrived.options.empty()) term("options", arrived.options.text());
+                return term;
             },
             [](const LeaveAsked&) { return Term{"leave"}; },
             [](const LeaveForced&) { return Term{"leave_now"}; },

@@ -248,6 +248,7 @@ Term term_of_frame(BytesView frame) {
                 }
                 return term("messages", Term::list(std::move(messages)));
             },
+            [&](const KeyedPush&) { return raw("raw"); },
             [](const ByeRequest& bye) { return Term{"bye"}("client", bye.client_id)("instance", bye.instance); },
             [](const StatusRequest&) { return Term{"status"}; },
             [](const NodesRequest&) { return Term{"nodes"}; },
@@ -274,6 +275,10 @@ Term term_of(const ClientReply& reply) {
             [](const Reject& reject) {
                 return Term{"reject"}("client", reject.client_id)("sequence", reject.sequence)(
                     "code", Term{std::string{anel::name_of(reject.code)}})("text", reject.text);
+            },
+            [](const KeyedAck& ack) { return Term{"keyed_ack"}("client", ack.client_id)("first", ack.first); },
+            [](const KeyedReject& reject) {
+                return Term{"keyed_reject"}("client", reject.client_id)("text", reject.text);
             },
             [](const ByeReply& bye_reply) { return Term{"byed"}("client", bye_reply.client_id); },
             [](const TextOk& ok) { return Term{"ok"}("sequence", ok.sequence); },

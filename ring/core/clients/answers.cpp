@@ -12,6 +12,19 @@ std::string refusal_text::another_instance(const SessionEntry& session) {
                        session.last.value + 1);
 }
 
+std::string refusal_text::maybe_written(RejectCode code, const std::string& why) {
+    return fmt::format("the message may have been written, or may be written later ({}: {})", name_of(code), why);
+}
+
+std::string refusal_text::over_rate(const ClientArrived& arrived, std::chrono::milliseconds wait) {
+    return fmt::format("{} may push {} bytes per second; try again in {} ms", arrived.sender.name, arrived.rate,
+                       wait.count());
+}
+
+std::string refusal_text::reserved_id() {
+    return fmt::format("client ids that begin with '{}' are reserved for the nodes", anonymous_prefix);
+}
+
 Ack ack_of(const std::string& client_id, const SessionEntry& session, SequenceRuns runs) {
     return {client_id, session.last, session.sequence, session.round, std::move(runs), session.hash};
 }

@@ -18,11 +18,16 @@ struct NodeRefusal {
     std::string why;
 };
 
-/// Rejection messages shared by hellos and pushes.
+/// Rejection messages shared by several kinds of request.
 namespace refusal_text {
 constexpr auto no_session = "the ledger has no session for this client id anymore";
+constexpr auto busy = "try again in a moment";
 constexpr auto no_space = "no space is left for the ledger; nothing was written";
 [[nodiscard]] std::string another_instance(const SessionEntry& session);
+/// Explains RejectCode::unknown to the sender of a request that was already in a bid.
+[[nodiscard]] std::string maybe_written(RejectCode code, const std::string& why);
+[[nodiscard]] std::string over_rate(const ClientArrived& arrived, std::chrono::milliseconds wait);
+[[nodiscard]] std::string reserved_id();
 }  // namespace refusal_text
 
 /// Builds an ack that covers everything the session has written.

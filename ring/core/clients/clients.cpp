@@ -1,21 +1,41 @@
 #include "ring/core/clients/clients.hpp"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <set>
 
 #include "common/base/assert.hpp"
+#include "common/text/escape.hpp"
 
 namespace anel {
 
 void Clients::arrived(const ClientArrived& arrived) {
-    if (!is_plain_text(arrived.frame.bytes())) {
-        handle_request(arrived);
-    } else if (refusal_) {
-        context_.act(ReplyClient{arrived.connection, TextError{refusal_->code, refusal_->why}});
-    } else {
-        for (const auto& own : own_client_.text_arrived(arrived)) handle_request({own_connection(), own});
-    }
+    if (is_plain_text(arrived.frame.bytes())) handle_text(arrived);
+    else handle_request(arrived);
     serve_own_client();
+}
+
+void Clients::handle_text(const ClientArrived& arrived) {
+    const auto refuse = [&](RejectCode code, std::string why) {
+        context_.act(ReplyClient{arrived.connection, TextError{code, std::move(why)}});
+    };
+    const auto options = arrived.options.empty() ? TextOptions{} : parse_text_options(arrived.options.text());
+    if (!options) return refuse(RejectCode::malformed, options.error().cause);
+    if (refusal_) return refuse(refusal_->code, refusal_->why);
+    const auto text = arrived.frame.text();
+    if (text.empty())
+        return refuse(RejectCode::malformed, "an empty message is not allowed; send at least one byte of UTF-8 text");
+    if (const auto limit = context_.config.client_limits.message_bytes; text.size() > limit)
+        return refuse(RejectCode::too_large,
+                      fmt::format("the message has {} bytes; the limit is {}", text.size(), limit));
+    if (!is_utf8(text)) {
+        return refuse(RejectCode::malformed,
+                      "the message is neither UTF-8 text nor a msgpack request [1, kind, ...]. Send objects as JSON, "
+                      "not as pickle or msgpack");
+    }
+    if (!arrived.options.empty()) return keyed_.text_arrived(arrived, *options);
+    for (const auto& own : own_client_.text_arrived(arrived)) handle_request({own_connection(), own});
 }
 
 void Clients::handle_request(const ClientArrived& arrived) {
@@ -32,6 +52,7 @@ void Clients::handle_request(const ClientArrived& arrived) {
     std::visit(Overloaded{
                    [&](const HelloRequest& hello) { hellos_.arrived(arrived, hello, refusal_); },
                    [&](const PushRequest& push) { pushes_.arrived(arrived, push, refusal_); },
+                   [&](const KeyedPush& push) { keyed_.push_arrived(arrived, push, refusal_); },
                    [&](const ByeRequest& bye) { pushes_.arrived(connection, bye); },
                    // Daemon::answer_question() handles `status` and `nodes` requests.
                    [&](const StatusRequest&) {},
@@ -73,6 +94,10 @@ void Clients::bid_round_closed(bool disk_full) {
     std::set<const NodeClient*> notified;
     for (const auto& pending : closed_bid_) {
         if (answer_if_decided(pending)) continue;
+        if (pending.keyed) {
+            keyed_.refuse_untaken(pending, disk_full);
+            continue;
+        }
         const bool of_present_session = pending.session_epoch == pending.client->session_epoch;
         if (pending.kind == Pending::Kind::hello) hellos_.refuse_untaken(pending, disk_full);
         else if (of_present_session && notified.insert(pending.client).second)
@@ -94,6 +119,7 @@ void Clients::bid_again() {
 /// Schedules the reply if the request has been committed. Otherwise, returns false, and the caller must either resubmit
 /// or reject the request.
 bool Clients::answer_if_decided(const Pending& pending) {
+    if (pending.keyed) return pending.keyed->is_settled;
     return pending.kind == Pending::Kind::hello ? hellos_.answer_if_decided(pending)
                                                 : pushes_.answer_if_decided(pending);
 }
@@ -103,6 +129,7 @@ void Clients::apply_round(RoundResult& result) {
     own_client_.record_sequences(result);
     pushes_.round_applied(result);
     hellos_.round_applied(result);
+    keyed_.round_applied(result);
     // Drop queued pushes that are already written. This happens if we forwarded them in a wake message or the client
     // resent them to another node.
     queue_.drop_front_while([this](const Pending& pending) {
@@ -115,11 +142,13 @@ void Clients::apply_snapshot(const Snapshot& snapshot) {
     context_.jump_to(snapshot);
     pushes_.snapshot_applied();
     hellos_.snapshot_applied();
+    keyed_.snapshot_applied();
     serve_own_client();
 }
 
 void Clients::durable_raised() {
     answers_.durable_raised();
+    keyed_.durable_raised();
     if (hellos_.any_waits()) hellos_.poll_again();
     if (!any_client_waits()) answers_.cancel_recheck();
     serve_own_client();
@@ -151,8 +180,10 @@ void Clients::judge_if_caught_up() {
 void Clients::refuse_all(RejectCode code, std::string why) {
     refuse_new(code, why);
     hellos_.refuse_all(*refusal_);
+    keyed_.refuse_all(*refusal_);
     std::vector<Pending> waiting;
     queue_.take_all(waiting);
+    std::erase_if(waiting, [](const Pending& pending) { return pending.keyed != nullptr; });
     const auto unbid = std::ranges::find_if(waiting, [](const Pending& pending) {
         return pending.client->connection == own_connection() && pending.kind == Pending::Kind::push &&
                !pending.was_bid;
@@ -174,6 +205,12 @@ void Clients::serve_own_client() {
     while (const auto answer = answers_.take_own()) {
         for (const auto& frame : own_client_.replied(*answer)) handle_request({own_connection(), frame});
     }
+}
+
+std::vector<Connection> Clients::unanswered_texts() const {
+    auto senders = own_client_.unanswered();
+    keyed_.list_unanswered_texts(senders);
+    return senders;
 }
 
 void Clients::check_invariants() const {

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "ring/core/clients/hellos.hpp"
+#include "ring/core/clients/keyed_requests.hpp"
 #include "ring/core/clients/own_client.hpp"
 #include "ring/core/clients/pushes.hpp"
 #include "ring/core/context.hpp"
@@ -39,6 +40,7 @@ namespace anel {
 ///     Answers        sends replies, immediately or once a round is durable
 ///     Hellos         accepts or rejects hellos
 ///     Pushes         accepts, acks or rejects pushes and byes
+///     KeyedRequests  does the same for requests that have an idempotency key instead of a session
 ///     OwnClient      is the internal client that pushes plain text messages
 class Clients {
 public:
@@ -135,7 +137,7 @@ public:
     }
 
     void check_invariants() const;
-    [[nodiscard]] std::vector<Connection> unanswered_texts() const { return own_client_.unanswered(); }
+    [[nodiscard]] std::vector<Connection> unanswered_texts() const;
 
 private:
     /// How this node will confirm that its session table is up to date with a remote ledger. Only one check runs at a
@@ -148,9 +150,12 @@ private:
     };
     [[nodiscard]] bool may_begin_proof() const { return context_.config.remote_ledger && proof_ == Proof::none; }
     [[nodiscard]] bool hellos_need_round() const { return may_begin_proof() && hellos_.any_waits(); }
+    void handle_text(const ClientArrived& arrived);
     void handle_request(const ClientArrived& arrived);
     [[nodiscard]] bool answer_if_decided(const Pending& pending);
-    [[nodiscard]] bool any_client_waits() const { return hellos_.any_waits() || answers_.owes_any(); }
+    [[nodiscard]] bool any_client_waits() const {
+        return hellos_.any_waits() || answers_.owes_any() || keyed_.owes_any();
+    }
     void serve_own_client();
 
     Context& context_;
@@ -160,6 +165,7 @@ private:
     Answers answers_{context_};
     Hellos hellos_{context_, known_, queue_, answers_};
     Pushes pushes_{context_, known_, queue_, answers_, rates_};
+    KeyedRequests keyed_{context_, known_, queue_, answers_, rates_};
     OwnClient own_client_{context_, rates_};
     Proof proof_ = Proof::none;
     std::optional<NodeRefusal> refusal_;  ///< set while this node rejects all new requests

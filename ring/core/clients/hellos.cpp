@@ -20,11 +20,7 @@ void Hellos::arrived(const ClientArrived& arrived, const HelloRequest& hello,
     const auto& connection = arrived.connection;
     const bool own = connection == own_connection();
     if (!own && hello.client_id.starts_with(anonymous_prefix)) {
-        answers_.reply(connection, Reject{hello.client_id,
-                                          {},
-                                          RejectCode::malformed,
-                                          fmt::format("client ids that begin with '{}' are reserved for the nodes",
-                                                      anonymous_prefix)});
+        answers_.reply(connection, Reject{hello.client_id, {}, RejectCode::malformed, refusal_text::reserved_id()});
         return;
     }
     if (refusal) {

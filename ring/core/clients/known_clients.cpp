@@ -44,14 +44,31 @@ void KnownClients::set_sender(NodeClient& client, const Sender& sender) {
 
 void KnownClients::leave_share(NodeClient& client) {
     auto* share = std::exchange(client.share, nullptr);
-    if (share && --share->clients == 0) shares_.erase(shares_.find(share->sender));
+    if (share && --share->clients == 0) erase_if_unused(*share);
+}
+
+SenderShare& KnownClients::add_keyed_request(const Sender& sender) {
+    auto& share = shares_.try_emplace(sender, SenderShare{sender}).first->second;
+    ++share.keyed_requests;
+    ++keyed_requests_;
+    return share;
+}
+
+void KnownClients::remove_keyed_request(SenderShare& share) {
+    --share.keyed_requests;
+    --keyed_requests_;
+    erase_if_unused(share);
+}
+
+void KnownClients::erase_if_unused(const SenderShare& share) {
+    if (share.clients == 0 && share.keyed_requests == 0) shares_.erase(shares_.find(share.sender));
 }
 
 void KnownClients::check_invariants() const {
     // Every client is in the name index.
     ANEL_ASSERT(clients_.size() == by_name_.size());
-    // Every SenderShare belongs to at least one client.
-    ANEL_ASSERT(shares_.size() <= clients_.size());
+    // Every SenderShare belongs to at least one client or keyed request.
+    ANEL_ASSERT(shares_.size() <= clients_.size() + keyed_requests_);
 }
 
 }  // namespace anel

@@ -16,6 +16,7 @@ namespace anel {
 struct SenderShare {
     Sender sender;
     std::size_t clients = 0;
+    std::size_t keyed_requests = 0;  ///< those that have not been answered, or are still queued
     std::size_t bytes = 0;
     std::uint64_t turn = 0;  ///< Pending::turn of the sender's most recent request
 };
@@ -74,6 +75,10 @@ public:
     /// Marks the client as the most recently used.
     void heard(NodeClient& client) { clients_.splice(clients_.end(), clients_, client.self); }
     void set_sender(NodeClient& client, const Sender& sender);
+    /// Counts a keyed request of this sender. Its share stays valid until remove_keyed_request().
+    [[nodiscard]] SenderShare& add_keyed_request(const Sender& sender);
+    void remove_keyed_request(SenderShare& share);
+    [[nodiscard]] std::size_t keyed_requests() const { return keyed_requests_; }
 
     [[nodiscard]] auto begin() { return clients_.begin(); }
     [[nodiscard]] auto end() { return clients_.end(); }
@@ -89,11 +94,13 @@ private:
     };
 
     void leave_share(NodeClient& client);
+    void erase_if_unused(const SenderShare& share);
 
     std::size_t clients_max_;
     std::list<NodeClient> clients_;                                                ///< least recently used first
     std::unordered_map<Name, std::list<NodeClient>::iterator, NameHash> by_name_;  ///< keys point into clients_
     std::map<Sender, SenderShare> shares_;
+    std::size_t keyed_requests_ = 0;
 };
 
 }  // namespace anel

@@ -4,7 +4,7 @@
 
 #include <utility>
 
-#include "common/text/escape.hpp"
+#include "ring/core/clients/answers.hpp"
 
 namespace anel {
 
@@ -22,27 +22,14 @@ std::vector<Blob> OwnClient::text_arrived(const ClientArrived& arrived) {
         context_.act(ReplyClient{arrived.connection, TextError{code, std::move(why)}});
         return std::vector<Blob>{};
     };
-    if (text.empty())
-        return refuse(RejectCode::malformed, "an empty message is not allowed; send at least one byte of UTF-8 text");
     const auto& limits = context_.config.client_limits;
-    if (text.size() > limits.message_bytes) {
-        return refuse(RejectCode::too_large,
-                      fmt::format("the message has {} bytes; the limit is {}", text.size(), limits.message_bytes));
-    }
-    if (!is_utf8(text.text())) {
-        return refuse(RejectCode::malformed,
-                      "the message is neither UTF-8 text nor a msgpack request [1, kind, ...]. Send objects as JSON, "
-                      "not as pickle or msgpack");
-    }
     // To keep one sender from filling the queue, require at least as much free space as that sender already uses.
     const auto found = bytes_of_.find(sender);
     const auto has = found == bytes_of_.end() ? 0 : found->second;
     if (!waiting_.empty() && waiting_bytes_ + has + text.size() > limits.window_bytes)
-        return refuse(RejectCode::busy, "try again in a moment");
-    if (const auto wait = rates_.take(sender, arrived.rate, text.size(), context_.now.steady).count(); wait > 0) {
-        return refuse(RejectCode::busy, fmt::format("{} may push {} bytes per second; try again in {} ms", sender.name,
-                                                    arrived.rate, wait));
-    }
+        return refuse(RejectCode::busy, refusal_text::busy);
+    if (const auto wait = rates_.take(sender, arrived.rate, text.size(), context_.now.steady); wait.count() > 0)
+        return refuse(RejectCode::busy, refusal_text::over_rate(arrived, wait));
     const bool numbered = greeting_ == Greeting::welcomed;
     if (numbered) last_ = last_.next();
     waiting_.push_back({arrived.connection, numbered ? last_ : ClientSequence{}, text, {}, sender});
@@ -89,7 +76,7 @@ std::vector<Blob> OwnClient::replied(const ClientReply& reply) {
                        }
                    },
                    [&](const Busy& busy) {
-                       refuse_from(busy.first, RejectCode::busy, "try again in a moment");
+                       refuse_from(busy.first, RejectCode::busy, refusal_text::busy);
                        if (busy.first.value == 0) greeting_ = Greeting::none;
                    },
                    [&](const Reject& reject) {
@@ -101,11 +88,7 @@ std::vector<Blob> OwnClient::replied(const ClientReply& reply) {
                        refuse_from(can_continue ? reject.sequence : ClientSequence{}, reject.code, reject.text);
                        if (!can_continue) greeting_ = Greeting::none;
                    },
-                   [&](const ByeReply&) {},
-                   [&](const NodesReply&) {},
-                   [&](const TextOk&) {},
-                   [&](const TextError&) {},
-                   [&](const StatusReply&) {},
+                   [](const auto&) {},
                },
                reply);
     return frames;
@@ -125,9 +108,7 @@ void OwnClient::record_sequences(const RoundResult& result) {
 
 void OwnClient::give_up(std::optional<ClientSequence> first_unbid, RejectCode code, const std::string& why) {
     const TextError refused{code, why};
-    const TextError unknown{
-        RejectCode::unknown,
-        fmt::format("the message may have been written, or may be written later ({}: {})", name_of(code), why)};
+    const TextError unknown{RejectCode::unknown, refusal_text::maybe_written(code, why)};
     for (const auto& waiting : std::exchange(waiting_, {})) {
         const bool is_unbid = waiting.sequence.value == 0 || (first_unbid && waiting.sequence >= *first_unbid);
         context_.act(ReplyClient{waiting.connection, is_unbid ? refused : unknown});

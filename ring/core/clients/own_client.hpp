@@ -30,7 +30,7 @@ class OwnClient {
 public:
     OwnClient(Context& context, Rates& rates);
 
-    /// Handles one plain text message. Returns the request frames to pass to the node.
+    /// Handles one valid plain text message. Returns the request frames to pass to the node.
     [[nodiscard]] std::vector<Blob> text_arrived(const ClientArrived& arrived);
     [[nodiscard]] std::vector<Blob> replied(const ClientReply& reply);
     /// Records the ledger sequences that a round assigned to this client's messages.

@@ -20,8 +20,10 @@ constexpr std::size_t bytes_per_message = 64;
 class ChunkPacker {
 public:
     explicit ChunkPacker(Bid& bid) : bid_{bid} {}
-    void add(const Blob& frame, Round session_epoch) {
-        bid_.entries.push_back({session_epoch, static_cast<std::uint32_t>(frame.size())});
+    void add(const Pending& pending) {
+        const auto& frame = pending.frame;
+        bid_.entries.push_back({pending.session_epoch, static_cast<std::uint32_t>(frame.size())});
+        if (pending.keyed) bid_.entries.back().key = pending.keyed->digest;
         if (frame.size() >= packed_below) {
             flush();
             bid_.chunks.push_back(frame);
@@ -47,42 +49,54 @@ bool RequestQueue::has_capacity(const NodeClient& client, std::size_t bytes) con
     return pending_bytes_ + std::max(bytes + client.pending_bytes, client.share->bytes) <= config_.pending_bytes;
 }
 
+bool RequestQueue::has_capacity(const SenderShare& share, std::size_t bytes) const {
+    // On a node with little memory, one keyed push can be larger than the whole queue.
+    return pending_bytes_ + share.bytes + std::min(bytes, config_.pending_bytes / 2) <= config_.pending_bytes;
+}
+
 void RequestQueue::add(Pending pending) {
-    auto& client = *pending.client;
-    auto& share = *client.share;
+    auto& share = pending.share();
     pending.turn = share.turn =
         std::max(turn_, share.bytes > 0 ? share.turn : 0) + pending.cost() + bytes_per_message * pending.messages();
     share.bytes += pending.cost();
-    client.pending_bytes += pending.cost();
-    if (pending.kind == Pending::Kind::bye) client.bye_waits = true;
+    if (auto* client = pending.client) {
+        client->pending_bytes += pending.cost();
+        ++client->references;
+        if (pending.kind == Pending::Kind::bye) client->bye_waits = true;
+    }
     if (pending.kind == Pending::Kind::hello) ++hellos_;
-    ++client.references;
+    if (pending.keyed) ++keyed_;
     pending_bytes_ += pending.cost();
     pending_messages_ += pending.messages();
     queue_.push_back(std::move(pending));
 }
 
 void RequestQueue::dequeued(const Pending& pending) {
-    pending.client->pending_bytes -= pending.cost();
-    pending.client->share->bytes -= pending.cost();
-    --pending.client->references;
+    pending.share().bytes -= pending.cost();
+    if (auto* client = pending.client) {
+        client->pending_bytes -= pending.cost();
+        --client->references;
+        if (pending.kind == Pending::Kind::bye) client->bye_waits = false;
+    }
+    if (pending.kind == Pending::Kind::hello) --hellos_;
+    if (pending.keyed) --keyed_;
     pending_bytes_ -= pending.cost();
     pending_messages_ -= pending.messages();
-    if (pending.kind == Pending::Kind::bye) pending.client->bye_waits = false;
-    if (pending.kind == Pending::Kind::hello) --hellos_;
 }
 
 std::optional<Bid> RequestQueue::make_bid(std::size_t capacity, bool token_is_empty, bool is_opener) {
     ANEL_ASSERT(in_bid_ == 0);
     if (!has_work()) return std::nullopt;
     const auto limit = is_opener ? config_.opener_bid_bytes() : config_.bid_bytes;
-    const bool all_fit = pending_bytes_ <= std::min(capacity, limit) && pending_messages_ <= limits::bid_messages_max;
+    const bool all_fit = pending_bytes_ <= std::min(capacity, limit) && pending_messages_ <= limits::bid_messages_max &&
+                         keyed_ <= limits::bid_keys_max;
     if (!all_fit) order_by_turns();
     ++bids_;
     Bid bid{config_.self, {}, {}};
     ChunkPacker packer{bid};
     std::size_t bytes = 0;
     std::size_t messages = 0;
+    std::size_t keys = 0;
     while (has_work()) {
         auto& pending = queue_[in_bid_];
         // Advance the fair queuing clock even if this request does not fit. Otherwise, newer small requests could keep
@@ -92,15 +106,16 @@ std::optional<Bid> RequestQueue::make_bid(std::size_t capacity, bool token_is_em
         if (in_bid_ > 0 && after > limit) break;
         messages += pending.messages();
         if (in_bid_ > 0 && messages > limits::bid_messages_max) break;
+        if (pending.keyed && ++keys > limits::bid_keys_max) break;
         if (after > capacity && !(token_is_empty && in_bid_ == 0)) break;
-        const bool is_clients_first = std::exchange(pending.client->last_bid, bids_) != bids_;
+        const bool is_clients_first = pending.keyed || std::exchange(pending.client->last_bid, bids_) != bids_;
         // Do not put a client's bye in the same round as its push. The bye deletes the session, so we could not tell
         // afterwards whether the push was written.
         if (pending.kind == Pending::Kind::bye && !is_clients_first) break;
         // A client's later messages never sort before its first, whatever their timestamps.
-        if (pending.kind == Pending::Kind::push && is_clients_first)
+        if (pending.messages() > 0 && is_clients_first)
             bid.earliest = std::min(pending.timestamp, bid.earliest.value_or(pending.timestamp));
-        packer.add(pending.frame, pending.session_epoch);
+        packer.add(pending);
         pending.was_bid = true;
         bytes = after;
         ++in_bid_;
@@ -130,12 +145,13 @@ void RequestQueue::order_by_turns() {
 /// a session that its client has ended.
 ///
 /// Plain text messages are not attached either. If one is rejected because the disk is full, its sequence number is
-/// reused, so a delayed duplicate could be written in place of the next message.
+/// reused, so a delayed duplicate could be written in place of the next message. Nor are keyed requests, whose
+/// duplicates are only recognized for as long as the ledger remembers the key.
 void RequestQueue::add_copies(Wake& wake) const {
     if (in_bid_ > 0) return;
     Bytes frames;
     for (const auto& pending : queue_) {
-        if (pending.client->connection == own_connection()) continue;
+        if (pending.keyed || pending.client->connection == own_connection()) continue;
         if (pending.kind != Pending::Kind::push || frames.size() + pending.frame.size() > limits::wake_bid_bytes_max)
             break;
         wake.entries.push_back({pending.session_epoch, static_cast<std::uint32_t>(pending.frame.size())});

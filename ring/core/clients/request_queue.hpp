@@ -2,19 +2,20 @@
 #pragma once
 
 #include <deque>
+#include <memory>
 #include <optional>
 #include <vector>
 
-#include "ring/core/clients/known_clients.hpp"
+#include "ring/core/clients/keyed_request.hpp"
 #include "ring/core/config.hpp"
 
 namespace anel {
 
 /// One accepted request.
 struct Pending {
-    enum class Kind { hello, push, bye };
+    enum class Kind { hello, push, bye, keyed };
 
-    NodeClient* client = nullptr;
+    NodeClient* client = nullptr;  ///< null for a keyed request
     Kind kind = Kind::push;
     /// Identifies the client's session at the time when the node accepted this request. For a hello, this is the
     /// session to be replaced, or 0 if there is none.
@@ -22,10 +23,15 @@ struct Pending {
     ClientSequence first;
     ClientSequence last;
     Blob frame;
-    Timestamp timestamp = 0;  ///< of a push's first message
-    std::uint64_t turn = 0;   ///< the fair queuing priority, lowest first; see order_by_turns()
-    bool was_bid = false;     ///< the request has been submitted, so another node may have committed it
-    [[nodiscard]] std::size_t messages() const { return kind == Kind::push ? last.value - first.value + 1 : 0; }
+    Timestamp timestamp = 0;                ///< of a push's first message
+    std::uint64_t turn = 0;                 ///< the fair queuing priority, lowest first; see order_by_turns()
+    bool was_bid = false;                   ///< the request has been submitted, so another node may have committed it
+    std::shared_ptr<KeyedRequest> keyed{};  ///< set instead of `client`
+    [[nodiscard]] SenderShare& share() const { return keyed ? keyed->share : *client->share; }
+    [[nodiscard]] std::size_t messages() const {
+        if (keyed) return keyed->messages;
+        return kind == Kind::push ? last.value - first.value + 1 : 0;
+    }
     [[nodiscard]] std::size_t cost() const { return frame.size() + sizeof(Pending); }
 };
 
@@ -39,6 +45,8 @@ public:
 
     /// Returns true if the queue has room for another `bytes` from this client.
     [[nodiscard]] bool has_capacity(const NodeClient& client, std::size_t bytes) const;
+    /// The same for a keyed request of this sender.
+    [[nodiscard]] bool has_capacity(const SenderShare& share, std::size_t bytes) const;
     void add(Pending pending);
 
     /// See Clients::make_bid().
@@ -65,6 +73,8 @@ public:
     [[nodiscard]] bool has_work() const { return in_bid_ < queue_.size(); }
     [[nodiscard]] bool has_bid() const { return in_bid_ > 0; }
     [[nodiscard]] bool has_hellos() const { return hellos_ > 0; }
+    [[nodiscard]] bool has_keyed() const { return keyed_ > 0; }
+    [[nodiscard]] const std::deque<Pending>& all() const { return queue_; }
     [[nodiscard]] bool empty() const { return queue_.empty(); }
     [[nodiscard]] std::size_t messages() const { return pending_messages_; }
     [[nodiscard]] std::size_t bytes() const { return pending_bytes_; }
@@ -80,6 +90,7 @@ private:
     std::size_t in_bid_ = 0;  ///< the number of requests in the current bid
     std::uint64_t turn_ = 0;  ///< the virtual clock for fair queuing: the highest `turn` that a bid has reached
     std::size_t hellos_ = 0;  ///< the number of queued hellos
+    std::size_t keyed_ = 0;   ///< the number of queued keyed requests
     std::uint64_t bids_ = 0;  ///< numbers the bids
     std::size_t pending_bytes_ = 0;
     std::size_t pending_messages_ = 0;

@@ -17,7 +17,7 @@ bool only_advances_sessions(const RoundResult& result) {
 }  // namespace
 
 std::size_t weight_of(const RoundResult& result) {
-    std::size_t weight = 0;
+    std::size_t weight = result.keys.size();
     for (const auto& change : result.changes) weight += std::max<std::size_t>(1, change.runs.size());
     return std::max<std::size_t>(1, weight);
 }
@@ -41,6 +41,7 @@ bool merge(RoundResult& result, const RoundResult& next) {
     // Keep the changes in chronological order, so that all members agree on the least recently used session.
     std::erase_if(result.changes, [](const SessionChange& change) { return !change.session; });
     std::ranges::move(newer, std::back_inserter(result.changes));
+    result.keys.insert(result.keys.end(), next.keys.begin(), next.keys.end());
     result.round = next.round;
     result.rounds += next.rounds;
     result.count += next.count;
@@ -67,6 +68,7 @@ RoundResult rest_after(const Tip& applied, const RoundResult& result) {
             std::ranges::partition_point(runs, [&](const SequenceRun& run) { return run.end() <= first; });
         rest.changes.push_back({client_id, session, {news, runs.end()}});
     }
+    rest.keys.assign(std::ranges::upper_bound(result.keys, applied.round, {}, &StoredKey::round), result.keys.end());
     return rest;
 }
 

@@ -10,8 +10,8 @@
 
 namespace anel {
 
-/// Estimates a result's encoded size by counting its ranges of sequence numbers. Every session change counts as at
-/// least one range.
+/// Estimates a result's encoded size by counting its ranges of sequence numbers. Every session change and every
+/// idempotency key counts as at least one range.
 [[nodiscard]] std::size_t weight_of(const RoundResult& result);
 
 /// Extends `result` to cover the next round. Returns false and leaves it unchanged if the rounds must be applied

@@ -41,12 +41,21 @@ struct ClientShare {
     SequenceRuns written;
 };
 
-/// The messages of one client that are still to be written.
+/// A keyed push whose key is new.
+struct KeyedShare {
+    KeyDigest digest;
+    std::string_view client_id;
+    std::size_t bytes = 0;
+    std::vector<Item> items{};
+    SequenceRuns written{};
+};
+
+/// The messages of one client, or of one keyed push, that are still to be written.
 struct Run {
     std::span<const Item> items;
-    std::size_t rank = 0;  ///< the client's position when the round's clients are sorted by id
+    std::size_t rank = 0;  ///< breaks ties: first the clients by id, and then the keyed pushes in order of arrival
     std::string_view client_id;
-    ClientShare* share = nullptr;
+    SequenceRuns* written = nullptr;
     /// The sort key of the first message.
     [[nodiscard]] auto key() const { return std::tuple{items.front().time, items.front().rank.value, rank}; }
 };
@@ -67,11 +76,13 @@ public:
         for (auto& [client_id, share] : shares_) choose_messages(share);
         write_in_order();
         change_sessions();
+        store_keys();
         // A node submits an empty bid when it needs a round to confirm that its session table is current
         // (Clients::judge_by_round).
         const bool is_wanted = context_.config.remote_ledger &&
                                std::ranges::any_of(bids, [](const Bid& bid) { return bid.entries.empty(); });
-        if (record_.changes.empty() && !is_wanted && !context_.round_is_due()) return std::nullopt;
+        if (record_.count == 0 && record_.changes.empty() && !is_wanted && !context_.round_is_due())
+            return std::nullopt;
         retire_replaced_nodes();
         return std::move(record_);
     }
@@ -100,6 +111,7 @@ private:
         std::visit(
             Overloaded{
                 [&](const PushRequest& push) { read(node, entry, push); },
+                [&](const KeyedPush& push) { read(node, entry, push); },
                 [&](const HelloRequest& hello) {
                     auto& share = share_of(hello.client_id);
                     // Accept the hello only if the session is the same as when the receiving node checked it.
@@ -130,6 +142,18 @@ private:
         // An earlier instance of this client has already used these sequence numbers.
         if (push.first <= session->inherited) return;
         share.batches.push_back({node, push});
+    }
+
+    /// All messages of a keyed push sort by the first one's timestamp, so they get consecutive sequences.
+    void read(NodeId node, const BidEntry& entry, const KeyedPush& push) {
+        if (!entry.key || context_.keys.find(*entry.key) != nullptr) return;
+        KeyedShare share{*entry.key, push.client_id, push.messages.size()};
+        MessageReader reader{push};
+        while (const auto message = reader.try_next()) {
+            const auto time = share.items.empty() ? message->timestamp : share.items.front().time;
+            share.items.push_back({time, node, node, {}, *message});
+        }
+        if (reader.done() && new_keys_.insert(entry.key->id()).second) keyed_.push_back(std::move(share));
     }
 
     ClientShare& share_of(std::string_view client_id) {
@@ -198,7 +222,11 @@ private:
             if (share.items.empty()) continue;
             for (const auto& batch : share.batches) bytes += batch.push.messages.size();
             bytes += share.items.size() * usual_bytes_around_message(context_.config.format);
-            runs.push_back({share.items, runs.size(), client_id, &share});
+            runs.push_back({share.items, runs.size(), client_id, &share.written});
+        }
+        for (auto& share : keyed_) {
+            bytes += share.bytes + share.items.size() * usual_bytes_around_message(context_.config.format);
+            runs.push_back({share.items, runs.size(), share.client_id, &share.written});
         }
         record_.text.reserve(bytes + 64);
         const auto later = [](const Run* left, const Run* right) { return left->key() > right->key(); };
@@ -224,7 +252,16 @@ private:
         ++record_.count;
         append_message(record_.text, context_.config.format,
                        {item.node, run.client_id, item.sequence, sequence, record_.round, item.message, time_});
-        append_run(run.share->written, {sequence, 1});
+        append_run(*run.written, {sequence, 1});
+    }
+
+    void store_keys() {
+        for (const auto& share : keyed_) {
+            ANEL_ASSERT(share.written.size() == 1);
+            const auto [first, count] = share.written.front();
+            record_.keys.push_back({share.digest, first, count, record_.round, record_.wall_us});
+        }
+        std::ranges::sort(record_.keys, {}, &StoredKey::first);
     }
 
     void change_sessions() {
@@ -367,6 +404,8 @@ private:
     RoundRecord record_;
     std::string time_;  ///< the round's formatted time
     std::map<std::string, ClientShare, std::less<>> shares_;
+    std::vector<KeyedShare> keyed_;
+    std::set<KeyDigest::Id> new_keys_;
     std::size_t sessions_after_ = 0;
     std::map<std::string, std::size_t> families_;  ///< see size_of()
     std::set<std::string_view> retired_;

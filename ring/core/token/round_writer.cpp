@@ -26,6 +26,7 @@ void RoundWriter::decide(RoundRecord record) {
     ++asked_;
     result_ = RoundResult{segment_,       record.round,       record.first,  record.count,
                           record.wall_us, record.text.size(), record.changes};
+    result_->keys = record.keys;
     context_.act(DecideRound{segment_, std::move(record)});
 }
 
@@ -52,7 +53,7 @@ void RoundWriter::rotated(SegmentNumber segment) {
 
 std::optional<RoundResult> RoundWriter::written(std::uint64_t hash) {
     if (!takes_answer()) return std::nullopt;
-    set_hash(result_->changes, hash);
+    set_hash(*result_, hash);
     return std::exchange(result_, std::nullopt);
 }
 
@@ -92,7 +93,8 @@ void RoundWriter::apply(RoundResult& result) {
     // Estimate how much the journal has grown. The size need not be exact, because it is only used to schedule segment
     // rotations and checkpoints.
     const auto changes = std::max<std::uint64_t>(result.changes.size(), result.rounds);
-    const auto journal_bytes = new_rounds * (256 + (result.output_bytes + 192 * changes) / result.rounds);
+    const auto bytes = result.output_bytes + 192 * changes + sizeof(StoredKey) * result.keys.size();
+    const auto journal_bytes = new_rounds * (256 + bytes / result.rounds);
     segment_bytes_ += journal_bytes;
     backlog_.add(journal_bytes, new_rounds);
 }

@@ -101,6 +101,12 @@ void put_state(Families& out, const Report& report, const ProcessInfo& process) 
               "Sessions that are not ephemeral and were used within the last day, so they cannot be evicted.",
               node.resumable_sessions);
     out.gauge("sessions_limit", "Maximum number of sessions.", process.settings.node.sessions);
+    out.gauge("idempotency_keys", "Number of idempotency keys that the ledger remembers.", node.idempotency_keys);
+    if (node.idempotency_window) {
+        out.gauge("idempotency_window_seconds",
+                  "Age of the oldest idempotency key of the sender with the most keys, once the table is full.",
+                  node.idempotency_window->count());
+    }
     out.gauge("clients", "Number of client ids tracked by this node.", node.clients);
     out.gauge("connections", "Open client connections.", report.transport.connections);
     out.gauge("memory_bytes", "Resident memory of this process.", resident_bytes());

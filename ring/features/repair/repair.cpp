@@ -11,7 +11,7 @@
 #include "common/files/errors.hpp"
 #include "common/files/folder_lock.hpp"
 #include "common/reading/cursor.hpp"
-#include "ring/core/sessions.hpp"
+#include "ring/core/snapshot_builder.hpp"
 #include "ring/features/repair/backup_commit.hpp"
 #include "ring/features/repair/backup_contents.hpp"
 #include "ring/features/repair/new_ledger.hpp"
@@ -110,8 +110,8 @@ private:
     Result<LedgerEnd> write_journal() {
         const auto untrimmed = ANEL_TRY(find_untrimmed_journal(view_));
         const auto checkpoint = ANEL_TRY(newest_checkpoint(view_.files, view_.folders, view_.id()));
-        SessionTable sessions;
-        if (checkpoint) sessions.reset(checkpoint->snapshot);
+        SnapshotBuilder snapshot;
+        if (checkpoint) snapshot.reset(checkpoint->snapshot);
         // When adopting, rewrite the text even if it looks correct. After a failed write-back, it may exist only in the
         // page cache.
         const auto put = [this](std::string_view text, std::uint64_t offset) {
@@ -135,18 +135,14 @@ private:
             for (end.at = ANEL_TRY(segment.position_at(0)); end.at.slots < slots;) {
                 const auto record = ANEL_TRY(segment.read_after(end.at, ahead));
                 end.at = position_after(record.header, end.at);
-                if (!checkpoint || Round{record.header.round} > checkpoint->mark.round) {
-                    for (const auto& change : record.changes) sessions.change(change);
-                    sessions.forget_ended();
-                }
+                if (!checkpoint || Round{record.header.round} > checkpoint->mark.round) snapshot.apply(record);
                 end.entry = index_entry(record.header, end.entry);
                 end.index.add(header.output, end.entry);
                 ANEL_TRY(put(record.text, record.header.output_offset));
             }
             end.epoch = segment.epoch();
         }
-        const auto& entries = sessions.by_idleness();
-        end.sessions = {end.at.round, end.at.sequence, end.at.wall_us, {entries.begin(), entries.end()}};
+        end.sessions = snapshot.build(end.at.round, end.at.sequence, end.at.wall_us);
         ANEL_TRY(output_.make_durable(report_.removed_bytes));
         if (!ANEL_TRY(output_.is_stored_from(synced))) return not_stored(output_name);
         return end;

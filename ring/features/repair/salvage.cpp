@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "common/files/durable_file.hpp"
-#include "ring/core/sessions.hpp"
+#include "ring/core/snapshot_builder.hpp"
 #include "ring/features/repair/backup_contents.hpp"
 #include "ring/features/repair/surviving_manifest.hpp"
 #include "ring/features/repair/verify/verify_output.hpp"
@@ -182,23 +182,25 @@ private:
     }
 
     /// Keeps the sessions only if every change up to round `last` is known. A session that lacks a change would let its
-    /// client store a message twice, whereas a client without a session is told so.
+    /// client store a message twice, whereas a client without a session is told so. Idempotency keys do not depend
+    /// on each other, so all that have survived are kept.
     void recover_sessions(Round last) {
         const auto& checkpoint = salvage_.journal.checkpoint;
-        SessionTable sessions;
-        if (checkpoint) sessions.reset(checkpoint->snapshot);
-        for (Round round = checkpoint ? checkpoint->mark.round.next() : Round{1}; round <= last; round = round.next()) {
-            const auto record = records_.find(round);
-            if (record == records_.end() || !record->second.whole) {
-                return report_.add({.kind = FindingKind::sessions,
-                                    .text = "the clients' sessions are lost, so a message that a client sends again "
-                                            "may be stored twice"});
-            }
-            for (const auto& change : record->second.whole->changes) sessions.change(change);
-            sessions.forget_ended();
+        SnapshotBuilder snapshot;
+        if (checkpoint) snapshot.reset(checkpoint->snapshot);
+        const auto first = checkpoint ? checkpoint->mark.round.next() : Round{1};
+        auto missing = first;
+        for (const auto& [round, record] : records_) {
+            if (round < first || round > last || !record.whole) continue;
+            snapshot.apply(*record.whole);
+            if (round == missing) missing = round.next();
         }
-        const auto& entries = sessions.by_idleness();
-        end_.sessions.sessions = {entries.begin(), entries.end()};
+        end_.sessions = snapshot.build(last, {}, 0);
+        if (missing > last) return;
+        end_.sessions.sessions.clear();
+        report_.add(
+            {.kind = FindingKind::sessions,
+             .text = "the clients' sessions are lost, so a message that a client sends again may be stored twice"});
     }
 
     LedgerView view_;

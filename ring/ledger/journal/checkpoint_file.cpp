@@ -43,6 +43,8 @@ std::optional<Snapshot> decode_body(const CheckpointHeader& header, BytesView bo
         std::string client{reader.short_text()};
         snapshot.sessions.emplace_back(std::move(client), reader.number<SessionEntry>());
     }
+    snapshot.keys.resize(reader.left() / sizeof(StoredKey));
+    for (auto& key : snapshot.keys) key = reader.number<StoredKey>();
     if (!reader.done()) return std::nullopt;
     return snapshot;
 }
@@ -107,18 +109,19 @@ Result<void> write_checkpoint(FileSystem& files, const Folders& folders, LedgerI
         writer.short_text(client);
         writer.number(session);
     }
+    const auto keys = std::as_bytes(std::span{checkpoint.snapshot.keys});
     CheckpointHeader header;
     header.ledger = ledger.value;
     header.end = static_cast<const CheckpointEnd&>(mark);
-    header.body_bytes = body.size();
+    header.body_bytes = body.size() + keys.size();
     header.sessions = checkpoint.snapshot.sessions.size();
-    header.body_crc = crc32c(body);
+    header.body_crc = crc32c(keys, crc32c(body));
     const auto gaps = std::as_bytes(std::span{mark.gaps});
     header.gaps_crc = crc32c(gaps);
     header.gaps = mark.gaps.size();
     header.crc = crc_of_header(header);
     ANEL_TRY(create_file(files, folders.checkpoint.get(), std::to_string(mark.round.value),
-                         {.kind = "checkpoint", .what = "a checkpoint"}, {bytes_of(header), gaps, body}));
+                         {.kind = "checkpoint", .what = "a checkpoint"}, {bytes_of(header), gaps, body, keys}));
     return {};
 }
 

@@ -1,5 +1,5 @@
-// `.anel/checkpoint/<round>` stores the session table after a durable round, and where that round ends in the journal
-// and the output. Startup needs nothing older, so earlier segments can be deleted.
+// `.anel/checkpoint/<round>` stores the sessions and idempotency keys after a durable round, and where that round ends
+// in the journal and the output. Startup needs nothing older, so earlier segments can be deleted.
 #pragma once
 
 #include "common/files/folder.hpp"

@@ -27,13 +27,19 @@ constexpr SessionEntry in_order{.instance = {},
                                 .inherited = {},
                                 .hash = 0};
 static_assert(sizeof in_order == 8 * sizeof(std::uint64_t));
-/// A session as stored in a record. The hash is omitted, because it equals the record's own hash.
-using RecordedSession = std::array<std::byte, offsetof(SessionEntry, hash)>;
+static_assert(std::has_unique_object_representations_v<StoredKey> && offsetof(StoredKey, hash) == 64);
 
-SessionEntry session_of(const RecordedSession& recorded) {
-    SessionEntry session;
-    std::memcpy(static_cast<void*>(&session), recorded.data(), recorded.size());
-    return session;
+// A record stores sessions and keys without their last field, the hash, because it equals the record's own hash.
+template <class Entry>
+void write_without_hash(ByteWriter& writer, const Entry& entry) {
+    writer.append(bytes_of(entry).first(offsetof(Entry, hash)));
+}
+template <class Entry>
+Entry read_without_hash(ByteReader& reader) {
+    const auto recorded = reader.number<std::array<std::byte, offsetof(Entry, hash)>>();
+    Entry entry;
+    std::memcpy(static_cast<void*>(&entry), recorded.data(), recorded.size());
+    return entry;
 }
 
 std::uint64_t body_hash(BytesView changes, std::string_view text) {
@@ -44,39 +50,42 @@ std::uint32_t crc_of(const RecordHeader& header) { return crc32c(bytes_of(header
 
 static_assert(sizeof(SequenceRun) == 2 * sizeof(std::uint64_t));
 
-void encode_changes(const std::vector<SessionChange>& changes, Bytes& into) {
+void encode_changes(const RoundRecord& record, Bytes& into) {
     ByteWriter writer{into};
-    writer.number(static_cast<std::uint32_t>(changes.size()));
-    for (const auto& change : changes) {
+    writer.number(static_cast<std::uint32_t>(record.changes.size()));
+    for (const auto& change : record.changes) {
         ANEL_ASSERT(change.client_id.size() <= 255);
         writer.short_text(change.client_id);
         writer.number(static_cast<std::uint8_t>(change.session ? 1 : 0));
-        if (change.session) writer.append(bytes_of(*change.session).first(sizeof(RecordedSession)));
+        if (change.session) write_without_hash(writer, *change.session);
         writer.number(static_cast<std::uint32_t>(change.runs.size()));
         writer.append(std::as_bytes(std::span{change.runs}));
     }
+    for (const auto& key : record.keys) write_without_hash(writer, key);
 }
 
-std::optional<std::vector<SessionChange>> decode_changes(BytesView bytes) {
+/// Returns a record without its header and text.
+std::optional<Record> decode_changes(BytesView bytes) {
     ByteReader reader{bytes};
-    std::vector<SessionChange> changes;
+    Record record;
     const auto count = reader.number<std::uint32_t>();
     if (count > reader.left()) return std::nullopt;
-    changes.reserve(count);
+    record.changes.reserve(count);
     for (std::uint32_t index = 0; index < count && reader.ok(); ++index) {
         SessionChange change;
         change.client_id = reader.short_text();
         const auto has_session = reader.number<std::uint8_t>();
         if (has_session > 1) return std::nullopt;
-        if (has_session == 1) change.session = session_of(reader.number<RecordedSession>());
+        if (has_session == 1) change.session = read_without_hash<SessionEntry>(reader);
         const auto runs = reader.number<std::uint32_t>();
         if (runs > reader.left() / (2 * sizeof(std::uint64_t))) return std::nullopt;
         change.runs.resize(runs);
         for (auto& run : change.runs) run = reader.number<SequenceRun>();
-        changes.push_back(std::move(change));
+        record.changes.push_back(std::move(change));
     }
+    while (reader.left() > 0) record.keys.push_back(read_without_hash<StoredKey>(reader));
     if (!reader.done()) return std::nullopt;
-    return changes;
+    return record;
 }
 
 }  // namespace
@@ -88,7 +97,7 @@ std::size_t padding(const RecordHeader& header) {
 RecordHeader encode_record(const RoundRecord& record, const Position& before, Bytes& into) {
     const std::size_t start = into.size();
     into.resize(start + record_header_bytes);
-    encode_changes(record.changes, into);
+    encode_changes(record, into);
     const BytesView changes = BytesView{into}.subspan(start + record_header_bytes);
     RecordHeader header;
     header.magic = record_magic;
@@ -175,7 +184,9 @@ tl::expected<Record, std::string> decode_record(const RecordHeader& header, Byte
     auto decoded = decode_changes(changes);
     if (!decoded) return tl::unexpected<std::string>{"its client session data is corrupt"};
     set_hash(*decoded, hash_of(header));
-    return Record{.header = header, .changes = std::move(*decoded), .text = as_text(text)};
+    decoded->header = header;
+    decoded->text = as_text(text);
+    return std::move(*decoded);
 }
 
 }  // namespace anel

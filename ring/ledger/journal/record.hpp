@@ -1,4 +1,5 @@
-// Encodes and validates journal records. A record consists of a fixed header, the session changes and the text.
+// Encodes and validates journal records. A record consists of a fixed header, the session changes, the idempotency
+// keys and the text.
 //
 // The header contains the checksum and hash of the body, so the hash chain can be verified from the headers alone.
 #pragma once
@@ -35,7 +36,7 @@ struct RecordHeader {
     std::uint64_t text_bytes = 0;
     std::uint64_t body_hash = 0;      ///< XXH3 of the text, seeded with XXH3 of the changes
     std::uint64_t previous_hash = 0;  ///< the hash of the preceding record, or SegmentHeader::base_hash
-    std::uint32_t changes_bytes = 0;
+    std::uint32_t changes_bytes = 0;  ///< the size of the session changes and the keys
     std::uint32_t changes_crc = 0;
     std::uint32_t text_crc = 0;
     std::uint32_t tag = 0;  ///< always 0 in memory; see toggle_tag()
@@ -50,6 +51,7 @@ struct Record {
     RecordHeader header;
     std::vector<SessionChange> changes;
     std::string_view text;
+    std::vector<StoredKey> keys{};
 };
 
 /// Appends the record's header and session changes to `into`. The caller must follow them with the text and padding()

@@ -15,6 +15,8 @@ constexpr int reads_per_turn = 256;
 /// libzmq closes sockets asynchronously, usually within a millisecond. The address is in use until then.
 constexpr std::chrono::seconds closing_max{1};
 constexpr std::chrono::milliseconds closing_step{2};
+constexpr auto several_frames_hint =
+    "the message has several frames; send it as one, optionally after a frame of options such as 'key=order-17 time=5'";
 constexpr auto other_protocol_hint =
     "this is a ZeroMQ port, but the peer sent something else, such as an HTTP request; nothing was stored";
 
@@ -107,7 +109,7 @@ std::optional<PublicPort::Message> PublicPort::receive() {
         if (is_probe(*received) || received->frames.empty()) continue;
         auto request = request_of(*received);
         if (!request) {
-            const TextError error{RejectCode::malformed, "the message has several frames; send it as one"};
+            const TextError error{RejectCode::malformed, several_frames_hint};
             (void)send(sender_of(*received), Blob::of(encode(ClientReply{error})));
         }
         return Message{std::move(request), client, std::move(address)};

@@ -52,20 +52,25 @@ template <> inline constexpr auto shape_of<View> = shape(nested, &View::epoch, &
     &View::members);
 template <> inline constexpr auto shape_of<Member> = shape(nested, &Member::id, &Member::incarnation,
     &Member::link_address);
-template <> inline constexpr auto shape_of<BidEntry> = shape(nested, &BidEntry::session_epoch, &BidEntry::bytes);
+template <> inline constexpr auto shape_of<BidEntry> = shape(nested, &BidEntry::session_epoch, &BidEntry::bytes,
+    &BidEntry::key);
 template <> inline constexpr auto shape_of<OpenRound> = shape(nested, &OpenRound::opened, &OpenRound::candidate,
     &OpenRound::votes, &OpenRound::full, &OpenRound::bids);
 template <> inline constexpr auto shape_of<ClosedRound> = shape(nested, &ClosedRound::opened, &ClosedRound::writer,
     &ClosedRound::segment, &ClosedRound::disk_full, &ClosedRound::result, &ClosedRound::checkpoint);
 template <> inline constexpr auto shape_of<RoundResult> = shape(nested, &RoundResult::segment, &RoundResult::round,
     &RoundResult::first, &RoundResult::count, &RoundResult::wall_us, &RoundResult::output_bytes, &RoundResult::changes,
-    &RoundResult::rounds);
+    &RoundResult::rounds, &RoundResult::keys);
 template <> inline constexpr auto shape_of<SessionChange> = shape(nested, &SessionChange::client_id,
     &SessionChange::session, &SessionChange::runs);
 template <> inline constexpr auto shape_of<SessionEntry> = shape(nested, &SessionEntry::instance,
     &SessionEntry::session_epoch, &SessionEntry::last, &SessionEntry::sequence, &SessionEntry::round,
     &SessionEntry::wall_us, &SessionEntry::inherited, &SessionEntry::hash);
 template <> inline constexpr auto shape_of<SequenceRun> = shape(nested, &SequenceRun::first, &SequenceRun::count);
+template <> inline constexpr auto shape_of<KeyDigest> = shape(nested, &KeyDigest::id_high, &KeyDigest::id_low,
+    &KeyDigest::body, &KeyDigest::client, &KeyDigest::scope);
+template <> inline constexpr auto shape_of<StoredKey> = shape(nested, &StoredKey::digest, &StoredKey::first,
+    &StoredKey::count, &StoredKey::round, &StoredKey::wall_us, &StoredKey::hash);
 // clang-format on
 
 template <class Message>

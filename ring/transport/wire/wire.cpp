@@ -69,8 +69,7 @@ void Writer::put(const Bid& bid) {
     for (const auto& chunk : bid.chunks) {
         packer_.pack_bin_body(chunk.text().data(), static_cast<std::uint32_t>(chunk.size()));
     }
-    array(bid.entries.size() * 2);
-    for (const auto& entry : bid.entries) fields(*this, entry);
+    put(bid.entries);
 }
 
 void Reader::get(Bid& bid) {
@@ -78,15 +77,12 @@ void Reader::get(Bid& bid) {
     get(bid.node);
     get(bid.earliest);
     const auto frames = text();
-    const auto numbers = array();
-    require(numbers % 2 == 0);
+    get(bid.entries);
     if (!ok()) return;
     if (!frames.empty()) {
         const auto offset = as_bytes(frames).data() - frame_.bytes().data();
         bid.chunks.push_back(frame_.slice(static_cast<std::size_t>(offset), frames.size()));
     }
-    bid.entries.reserve(numbers / 2);
-    while (bid.entries.size() < numbers / 2 && ok()) fields(*this, bid.entries.emplace_back());
     require(entries_fill(bid.entries, bid.bytes()));
 }
 

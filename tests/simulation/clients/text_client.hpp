@@ -56,7 +56,7 @@ private:
         }
         payload_ = fmt::format("{}/{}{}", id_, ++made_, world_.random.chance(0.2) ? "\n\\\u00e9" : "");
         judge_.pushed(payload_, {}, node_);
-        client_network_.send(*line_, Blob::copy(payload_));
+        client_network_.send(*line_, Blob::copy(payload_), Blob::copy(made_ % 3 == 0 ? "time=500" : ""));
         timeout_until_ = world_.now() + world_.random.between(500ms, 2000ms);
     }
 

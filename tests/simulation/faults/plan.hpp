@@ -23,7 +23,7 @@ struct Plan {
     std::size_t nodes = 3;
     std::size_t remain = 3;  ///< so many of them come back after the faults
     std::size_t clients = 3;
-    std::size_t text_clients = 1;
+    std::size_t text_clients = 1;  ///< there are as many keyed clients
     std::size_t readers = 1;
     bool rival = false;           ///< a second client has the first one's id
     bool hostile_client = false;  ///< somebody sends what no client sends

@@ -20,7 +20,8 @@ std::uint32_t bitwise_crc32c(std::string_view bytes) {
     return ~crc;
 }
 
-std::vector<SessionChange> read_changes(std::string_view bytes) {
+/// Leaves the idempotency keys in `bytes`.
+std::vector<SessionChange> take_changes(std::string_view& bytes) {
     const auto take = [&](std::size_t size) {
         if (bytes.size() < size) throw Violation{"a record's session changes are truncated"};
         const auto part = bytes.substr(0, size);
@@ -40,6 +41,19 @@ std::vector<SessionChange> read_changes(std::string_view bytes) {
         for (auto& run : change.runs) run = {{number()}, number()};
     }
     return changes;
+}
+
+std::vector<StoredKey> read_keys(std::string_view bytes, std::uint64_t record_hash) {
+    constexpr std::size_t key_size = 64;
+    if (bytes.size() % key_size != 0) throw Violation{"a record's idempotency keys are truncated"};
+    std::vector<StoredKey> keys;
+    for (; !bytes.empty(); bytes.remove_prefix(key_size)) {
+        const auto at = [&](std::size_t offset) { return number_at(bytes, offset); };
+        const KeyDigest digest{at(0), at(8), at(16), static_cast<std::uint32_t>(at(24)),
+                               static_cast<std::uint32_t>(at(28))};
+        keys.push_back({digest, {at(32)}, at(40), {at(48)}, static_cast<WallTime>(at(56)), record_hash});
+    }
+    return keys;
 }
 
 }  // namespace
@@ -78,7 +92,7 @@ std::optional<StoredRound> read_stored_round(std::string_view bytes, std::uint64
     const auto head = std::string{bytes.substr(0, head_size - 4)} + std::string(4, '\0');
     if (number_at(bytes, 4, 4) != bitwise_crc32c(head.substr(8))) return std::nullopt;
     if (bytes.size() < number_at(bytes, 8)) return std::nullopt;
-    const auto changes = bytes.substr(head_size, number_at(bytes, 80, 4));
+    auto changes = bytes.substr(head_size, number_at(bytes, 80, 4));
     const auto text = bytes.substr(head_size + changes.size(), number_at(bytes, 56));
     if (XXH3_64bits_withSeed(text.data(), text.size(), xxh3_of(changes)) != number_at(bytes, 64)) return std::nullopt;
     return StoredRound{.record = {.round = {number_at(bytes, 16)},
@@ -86,7 +100,8 @@ std::optional<StoredRound> read_stored_round(std::string_view bytes, std::uint64
                                   .count = number_at(bytes, 32),
                                   .wall_us = static_cast<WallTime>(number_at(bytes, 40)),
                                   .text = std::string{text},
-                                  .changes = read_changes(changes)},
+                                  .changes = take_changes(changes),
+                                  .keys = read_keys(changes, xxh3_of(head))},
                        .offset = number_at(bytes, 48),
                        .hash = xxh3_of(head),
                        .previous_hash = number_at(bytes, 72),

@@ -61,6 +61,14 @@ void Judge::text_refused(const std::string& payload, RejectCode code) {
     check_refusal(payload);
 }
 
+void Judge::key_conflicted(const std::string& key, const std::string& request) {
+    const auto written = request_of_key_.find(key);
+    if (written == request_of_key_.end() || written->second == request)
+        throw Violation{fmt::format("S6: '{}' was refused, but no other request has used its key", request)};
+    acked(written->second);
+    world_.count("key conflicts");
+}
+
 void Judge::check_refusal(const std::string& payload) const {
     const auto refusal = refused_.find(payload);
     if (refusal == refused_.end() || !written_.contains(payload)) return;
@@ -142,6 +150,8 @@ void Judge::replied(NodeId node, const ClientReply& reply) const {
     } else if (const auto* ok = std::get_if<TextOk>(&reply)) {
         check("", ok->sequence, nullptr);
         world_.count("text acks");
+    } else if (const auto* keyed = std::get_if<KeyedAck>(&reply)) {
+        check(keyed->client_id, keyed->first, &keyed->round);
     } else if (const auto* reject = std::get_if<Reject>(&reply)) {
         world_.count(fmt::format("reject {}", name_of(reject->code)));
     } else if (std::holds_alternative<Busy>(reply)) {
@@ -178,10 +188,16 @@ void Judge::snapshot_taken(NodeId node, const Snapshot& snapshot) const {
     if (snapshot.round.value < forgotten_) return;
     auto sessions = forgotten_sessions_;
     auto sequence = forgotten_sequence_;
+    std::vector<StoredKey> keys;  // all simulated keys are in one scope, and none is evicted
     for (const auto& round : rounds_) {
         if (round.record.round > snapshot.round) break;
         apply(round.record, sessions);
+        std::ranges::copy_if(round.record.keys, std::back_inserter(keys), &KeyDigest::client, &StoredKey::digest);
         sequence.value = round.record.first.value + round.record.count - 1;
+    }
+    if (keys != snapshot.keys) {
+        throw Violation{fmt::format("node {}'s snapshot of round {} has other keys than the ledger", node.value,
+                                    snapshot.round.value)};
     }
     const Sessions taken{snapshot.sessions.begin(), snapshot.sessions.end()};
     if (snapshot.round.value > newest_round() || taken != sessions || sequence != snapshot.sequence) {

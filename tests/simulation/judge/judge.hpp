@@ -19,11 +19,13 @@ namespace anel::simulation {
 
 /// A message as its client created it. Payloads are unique, so a payload identifies its message.
 struct PushedMessage {
-    std::string client_id;  ///< empty for plain text
+    std::string client_id;  ///< empty for plain text and keyed requests
     Instance instance;
     ClientSequence sequence;
     Timestamp timestamp = 0;
     std::set<NodeId> nodes;  ///< the nodes to which it was sent
+    std::string key{};       ///< the idempotency key, if any
+    std::string request{};   ///< with a key, the first payload of its request
 };
 
 class Judge {
@@ -38,6 +40,8 @@ public:
     void text_acked(const std::string& payload, Sequence sequence);
     /// A plain text message was rejected, so it must never appear in the ledger.
     void text_refused(const std::string& payload, RejectCode code);
+    /// A request was refused because of its key, so another request with that key must be durable.
+    void key_conflicted(const std::string& key, const std::string& request);
     /// Returns true if a simulated client with this instance declares its session ephemeral.
     [[nodiscard]] static bool is_ephemeral(Instance instance) { return instance.value % 2 == 0; }
     /// A client has sent `bye`, so its session may end.
@@ -145,6 +149,7 @@ private:
     std::unordered_map<std::string, PushedMessage> pushed_;
     std::map<std::pair<std::string, Instance>, PushedMessage> pushed_earlier_;  ///< pushes by earlier instances
     std::unordered_map<std::string, WrittenMessage> written_;
+    std::map<std::string, std::string> request_of_key_;  ///< the written request for each idempotency key
     std::set<std::string> acked_;
     std::unordered_map<std::string, RejectCode> refused_;
     std::vector<DecidedRound> rounds_;                            ///< all rounds except the oldest `forgotten_`

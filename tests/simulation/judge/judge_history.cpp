@@ -32,6 +32,9 @@ void Judge::add(const DecidedRound& round) {
     for (std::size_t index = 0; index < round.messages.size(); ++index) {
         written_[round.messages[index].payload] = {record.round, Sequence{record.first.value + index}};
         check_refusal(round.messages[index].payload);
+        const auto& pushed = known(round.messages[index].payload);
+        if (!pushed.key.empty() && request_of_key_.emplace(pushed.key, pushed.request).first->second != pushed.request)
+            throw Violation{fmt::format("S3: two requests with the key '{}' were written", pushed.key)};
     }
     text_.resize(round.offset);
     text_ += record.text;
@@ -62,6 +65,7 @@ void Judge::rebuild_up_to(std::uint64_t hash) {
     }
     rounds_.clear();
     written_.clear();
+    request_of_key_.clear();
     sessions_.clear();
     retired_.clear();
     text_.clear();

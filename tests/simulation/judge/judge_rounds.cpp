@@ -125,6 +125,8 @@ void Judge::check_order(const DecidedRound& round) const {
     std::vector<SortKey> keys;
     for (const auto& message : round.messages) {
         const auto& pushed = known(message.payload);
+        // Among equals, keyed requests come after all client ids.
+        if (!pushed.key.empty()) keys.emplace_back(pushed.timestamp, message.node.value, "~", 0);
         // The node assigns the timestamps of plain text messages, so the judge cannot check their order.
         if (pushed.client_id.empty()) continue;
         const std::pair own{pushed.timestamp, message.node.value};
@@ -169,6 +171,15 @@ void Judge::check_runs(const DecidedRound& round) const {
                 throw Violation{
                     fmt::format("round {}: the runs of client {} are wrong", record.round.value, change.client_id)};
             }
+        }
+    }
+    for (const auto& key : record.keys) {
+        const auto pushed = [&](std::uint64_t sequence) {
+            return known(round.messages.at(sequence - record.first.value).payload);
+        };
+        for (auto sequence = key.first.value; sequence < key.first.value + key.count; ++sequence) {
+            if (pushed(sequence).request != pushed(key.first.value).request || !covered.insert(sequence).second)
+                throw Violation{fmt::format("round {}: a key covers messages of another request", record.round.value)};
         }
     }
     if (covered.size() != record.count) {

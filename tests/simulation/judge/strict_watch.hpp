@@ -59,6 +59,7 @@ private:
             for (const auto& entry : bid.entries) {
                 const auto request = decode_taken(as_bytes(carried).subspan(offset, entry.bytes));
                 if (const auto* push = request ? std::get_if<PushRequest>(&*request) : nullptr) messages += push->count;
+                if (entry.key) messages += std::get<KeyedPush>(*request).count;
                 offset += entry.bytes;
             }
         }

@@ -16,7 +16,7 @@ import time
 
 from tests.support.process import BINARIES, FAST_FAILOVER, TIMEOUT, Ring, TimedOut, output_bytes, wait_until
 from tests.support.status_judge import StatusJudge
-from tests.verification.chaos.clients import AckTimes, TextClient, WireClient
+from tests.verification.chaos.clients import AckTimes, KeyedClient, TextClient, WireClient
 from tests.verification.chaos.containers import ContainerRing
 from tests.verification.chaos.faults import Faults
 from tests.verification.chaos.judge import Judge
@@ -48,8 +48,8 @@ class Chaos:
         senders = [Sender(ring, f"send-{number}", seed, self.acks) for number in range(1, 4)]
         self.mortals = wires + senders
         self.wires, self.senders = wires, senders
-        self.text = TextClient(ring, "text-1", seed, self.acks)
-        self.clients = self.mortals + [self.text]
+        self.texts = [TextClient(ring, "text-1", seed, self.acks), KeyedClient(ring, "keyed-1", seed, self.acks)]
+        self.clients = self.mortals + self.texts
         self.faults = Faults(ring, self.mortals, self.log)
         self.follower = Follower(os.path.join(ring.data, "output.txt"))
         self.epoch = 0
@@ -157,7 +157,8 @@ class Chaos:
             judge.judge_wire(client)
         for sender in self.senders:
             judge.judge_sender(sender)
-        judge.judge_text(self.text)
+        for client in self.texts:
+            judge.judge_text(client)
         findings = judge.findings() + list(self.follower.findings(data))
         if self.rotates and len(self.follower.files) < 2:
             findings.append("the output never went on in a new file")
@@ -168,7 +169,7 @@ class Chaos:
         return findings
 
     def report(self, judge, data):
-        acks = sum(len(client.acks) for client in self.mortals) + len(self.text.certain)
+        acks = sum(len(client.acks) for client in self.mortals) + sum(client.acked for client in self.texts)
         told = {}
         for client in self.wires:
             for code, count in client.told.items():

@@ -217,12 +217,33 @@ class TextClient(Client):
 
     def ask(self, socket):
         self.asked += 1
-        socket.send(b"%s %d " % (self.client_id.encode(), self.asked))
+        sequence = self.request(socket, b"%s %d " % (self.client_id.encode(), self.asked))
+        if sequence:
+            self.certain[self.asked] = sequence
+        return bool(sequence)
+
+    def request(self, socket, *frames):
+        """Returns the sequence, or None after an error or a timeout."""
+        socket.send_multipart(frames)
         if not socket.poll(1500):
-            return False
-        word, *rest = socket.recv().split()
+            return None
+        word, value, *_ = socket.recv().split()
         if word != b"OK":
-            return False
+            return None
         self.ack_times.note()
-        self.certain[self.asked] = int(rest[0])
-        return True
+        return int(value)
+
+
+class KeyedClient(TextClient):
+    """Repeats each request with its idempotency key until it gets an answer, and sometimes long after that."""
+
+    def ask(self, socket):
+        if self.certain and self.chance.random() < 0.2:
+            number = self.chance.randint(1, self.acked)
+        else:
+            number = self.asked = self.acked + 1
+        name = self.client_id.encode()
+        sequence = self.request(socket, b"key=%s-%d time=%d" % (name, number, number), b"%s %d " % (name, number))
+        if sequence:
+            assert self.certain.setdefault(number, sequence) == sequence, f"{self.client_id}: a repeat of {number} got {sequence}"
+        return bool(sequence)

@@ -16,6 +16,8 @@ enum class Step : std::uint8_t {
     hello,
     push,
     bye,
+    keyed_push,
+    text_with_options,
     frame,
     refresh,
     bid,
@@ -69,8 +71,14 @@ private:
             frame = Blob::of(encode_push(id, instance, number, std::vector<Message>(below(4), {1, "milk"})));
         if (step == Step::bye) frame = Blob::of(encode(ByeRequest{id, instance}));
         if (step == Step::frame) frame = Blob::copy(input.short_text());
-        if (id[0] == 'a') clients_.arrived({connection, frame, Sender::with_key("alice"), 100});
-        else clients_.arrived({connection, frame, Sender::at(connection.routing_id)});
+        if (step == Step::keyed_push) {
+            const auto key = std::to_string(number.value);
+            frame = Blob::of(encode_keyed_push(id, 1, {"", key, 0, std::to_string(below(2))}, {{1, "milk"}}));
+        }
+        if (step == Step::text_with_options) frame = Blob::copy(id);
+        const auto options = step == Step::text_with_options ? Blob::copy(input.short_text()) : Blob{};
+        if (id[0] == 'a') clients_.arrived({connection, frame, Sender::with_key("alice"), 100, options});
+        else clients_.arrived({connection, frame, Sender::at(connection.routing_id), 0, options});
     }
 
     void ring_does(Step step) {
@@ -102,6 +110,8 @@ private:
         const auto record = build_round(context_, {}, {bid});
         if (!record) return;
         RoundResult result{{1}, record->round, record->first, record->count, record->wall_us, 0, record->changes};
+        result.keys = record->keys;
+        for (const auto& key : result.keys) require(keys_.insert(key.digest.id()).second, "a key is stored once");
         clients_.apply_round(result);
     }
 
@@ -112,12 +122,15 @@ private:
         for (const auto& action : std::exchange(context_.actions, {})) {
             const auto* ack = std::get_if<Ack>(&std::get<ReplyClient>(action).reply);
             require(ack == nullptr || ack->round <= context_.durable, "nothing is acked before it is durable");
+            const auto* keyed = std::get_if<KeyedAck>(&std::get<ReplyClient>(action).reply);
+            require(keyed == nullptr || keyed->round <= context_.durable, "no key is acked before it is durable");
         }
     }
 
     Context context_{.config = config(), .incarnation = {1}, .random = std::mt19937_64{1}, .now = {}};
     Clients clients_{context_};
     std::optional<Bid> bid_;
+    std::set<KeyDigest::Id> keys_;
 };
 
 void read_conversation(BytesView bytes) {
@@ -140,6 +153,9 @@ std::vector<Bytes> conversations() {
     say(Step::push, {0, 0, 0, 1, 2});
     say(Step::frame, {1, 0, 0, 0});
     writer.short_text("plain text");
+    say(Step::keyed_push, {2, 0, 0, 1, 0});
+    say(Step::text_with_options, {1, 0, 0, 0});
+    writer.short_text("key=1 time=5");
     work();
     say(Step::bye, {0, 0, 0, 0});
     return {bytes};
@@ -212,7 +228,8 @@ void read_guarded_request(BytesView input) {
 }
 std::vector<Bytes> guarded_requests() {
     return {encode(HelloRequest{"alice", {7}, {3}, {2}}), encode(ByeRequest{"bob", {7}}), encode(StatusRequest{}),
-            encode_push("alice/1", {7}, {1}, {{1, "hello"}})};
+            encode_push("alice/1", {7}, {1}, {{1, "hello"}}),
+            encode_keyed_push("alice/1", 1, {"shop", "key", 0, "hash"}, {{1, "hello"}})};
 }
 
 /// The input is the frames of one message at a ROUTER, each with its length in front.

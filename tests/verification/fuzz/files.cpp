@@ -77,7 +77,7 @@ void read_record(BytesView input) {
     const auto record = decode_record(header, bytes);
     if (!record) return;
     Bytes packed;
-    encode_record({.round = {}, .first = {}, .text = {}, .changes = record->changes}, {}, packed);
+    encode_record({.round = {}, .first = {}, .text = {}, .changes = record->changes, .keys = record->keys}, {}, packed);
     packed.resize(record_header_bytes + input.size());
     require(std::equal(input.begin(), input.end(), packed.begin() + record_header_bytes),
             "session changes are the same bytes after packing them again");
@@ -87,7 +87,8 @@ std::vector<Bytes> records() {
     const auto header = encode_record({.round = {},
                                        .first = {},
                                        .text = {},
-                                       .changes = {{"alice", SessionEntry{}, {{{3}, 4}}}, {"bob", std::nullopt, {}}}},
+                                       .changes = {{"alice", SessionEntry{}, {{{3}, 4}}}, {"bob", std::nullopt, {}}},
+                                       .keys = {StoredKey{}}},
                                       {}, packed);
     const auto begin = packed.begin() + record_header_bytes;
     return {Bytes{begin, begin + header.changes_bytes}};

@@ -38,6 +38,7 @@ std::vector<Bytes> requests() {
     return {encode(HelloRequest{"alice", {7}, {3}, {2}}),
             Bytes{with_options.begin(), with_options.end()},
             encode(ByeRequest{"alice", {7}}),
+            encode_keyed_push("alice", 1, {"shop", "key", 2, "hash"}, {{1, "hello"}}),
             encode(StatusRequest{}),
             encode(NodesRequest{}),
             encode_push("alice", {7}, {1}, {{1'700'000'000'000'000, "hello"}, {2, "there"}})};
@@ -100,6 +101,8 @@ std::vector<Bytes> replies() {
             encode(ClientReply{Busy{"alice", {3}, 100}}),
             encode(ClientReply{Reject{"alice", {3}, RejectCode::gap, "why"}}),
             encode(ClientReply{ByeReply{"alice"}}),
+            encode(ClientReply{KeyedAck{"alice", 1, {2}, 3, {4}, 5}}),
+            encode(ClientReply{KeyedReject{"alice", 1, RejectCode::conflict, "why"}}),
             encode(ClientReply{StatusReply{"{}"}}),
             encode(ClientReply{NodesReply{{5}, {"127.0.0.1:5000"}}})};
 }

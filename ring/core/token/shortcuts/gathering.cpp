@@ -21,7 +21,7 @@ void Gathering::acks_sent(const Actions& actions, Instant now) {
     const auto before = std::exchange(acked_, {});
     for (const auto& action : actions) {
         const auto* answer = std::get_if<ReplyClient>(&action);
-        if (answer && is_one_of<Ack, TextOk>(answer->reply)) acked_.push_back(answer->connection);
+        if (answer && is_one_of<Ack, KeyedAck, TextOk>(answer->reply)) acked_.push_back(answer->connection);
     }
     // Count each client once, although it may get several acks if the sync covered several rounds.
     std::ranges::sort(acked_);

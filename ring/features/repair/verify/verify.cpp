@@ -204,7 +204,7 @@ private:
             if (report_.rounds++ == 0) report_.first_round = at_.round;
             report_.messages += record.header.count;
             if (const auto fault =
-                    sessions.take(at_.round, {record.header.first}, record.header.count, record.changes)) {
+                    sessions.take(at_.round, {record.header.first}, record.header.count, record.changes, record.keys)) {
                 report_sessions(fmt::format("round {}: {}", at_.round.value, *fault));
             }
             ANEL_TRY(check_round(segment, record, slot >= first_pending));

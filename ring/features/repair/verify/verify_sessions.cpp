@@ -37,9 +37,15 @@ std::optional<std::string> fault_of(const SessionChange& change, const SessionEn
 }  // namespace
 
 std::optional<std::string> SessionVerifier::take(Round round, Sequence first, std::uint64_t count,
-                                                 const std::vector<SessionChange>& changes) {
+                                                 const std::vector<SessionChange>& changes,
+                                                 const std::vector<StoredKey>& keys) {
     const Sequence last{first.value + count - 1};
     std::uint64_t written = 0;
+    for (const auto& key : keys) {
+        if (key.round != round || key.first < first || key.first.value + key.count > last.value + 1)
+            return "an idempotency key refers to messages of another round";
+        written += key.count;
+    }
     bool all_known = true;
     for (const auto& change : changes) {
         const auto known = table_.find(change.client_id);

@@ -14,9 +14,10 @@ public:
     /// @param complete  true if the journal starts at round 1, so that the verifier sees every session from its start
     explicit SessionVerifier(bool complete) : complete_{complete} {}
 
-    /// Applies the next round's session changes. Returns a description of any inconsistency.
+    /// Applies the next round's session changes and keys. Returns a description of any inconsistency.
     [[nodiscard]] std::optional<std::string> take(Round round, Sequence first, std::uint64_t count,
-                                                  const std::vector<SessionChange>& changes);
+                                                  const std::vector<SessionChange>& changes,
+                                                  const std::vector<StoredKey>& keys);
     /// Compares the sessions with a checkpoint of the same round, and adds any sessions not seen so far.
     [[nodiscard]] std::optional<std::string> compare(const Snapshot& snapshot);
 

@@ -309,7 +309,7 @@ Result<void> LogLedger::commit(SegmentNumber segment, RoundRecord&& record) {
             own_ = LoggedRound{{}, std::exchange(record, {}), begins_file};
             parts.emplace(*own_, replica_.end(), entry(LogEntry::Kind::part), log_->entry_bytes_max());
             committed_hash_ = position_after(own_->header, {}).hash;
-            set_hash(own_->record.changes, committed_hash_);
+            set_hash(own_->record, committed_hash_);
             const auto part_after = [&](std::size_t at, const LogLink& after) { return parts->entry(at, after); };
             made_progress = ANEL_TRY(try_append(lock, parts->count(), part_after));
         } else if (!parts->fits(log_->entry_bytes_max())) {

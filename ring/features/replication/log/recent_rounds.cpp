@@ -4,7 +4,7 @@ namespace anel {
 namespace {
 
 std::size_t memory_of(const RoundResult& result) {
-    std::size_t bytes = sizeof result;
+    std::size_t bytes = sizeof result + result.keys.size() * sizeof(StoredKey);
     for (const auto& change : result.changes)
         bytes += sizeof change + change.client_id.size() + change.runs.size() * sizeof(SequenceRun);
     return bytes;
@@ -23,7 +23,8 @@ void RecentRounds::add(const LoggedRound& round) {
                        .count = record.count,
                        .wall_us = record.wall_us,
                        .output_bytes = round.header.text_bytes,
-                       .changes = record.changes});
+                       .changes = record.changes,
+                       .keys = record.keys});
     bytes_ += memory_of(rounds_.back());
     while (bytes_ > bytes_max) {
         before_ = tip_after(1);

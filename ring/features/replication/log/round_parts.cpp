@@ -109,7 +109,8 @@ Result<LoggedRound> decode_round(BytesView record, const Position& before, bool 
                         .count = header.count,
                         .wall_us = header.wall_us,
                         .text = std::string{body->text},
-                        .changes = std::move(body->changes)},
+                        .changes = std::move(body->changes),
+                        .keys = std::move(body->keys)},
                        begins_file};
 }
 

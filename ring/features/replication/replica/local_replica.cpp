@@ -91,11 +91,8 @@ Result<void> LocalReplica::start() {
     stored_ = round();
     // Reread the history if the grant changed the last round. The disk may have lost a record since the first read.
     if (history.tip.round != round()) history = ANEL_TRY(ledger_->read(Round{}));
-    if (history.snapshot) sessions_.reset(*history.snapshot);
-    for (const auto& round : history.rounds) {
-        for (const auto& change : round.changes) sessions_.change(change);
-    }
-    sessions_.forget_ended();
+    if (history.snapshot) snapshot_.reset(*history.snapshot);
+    for (const auto& round : history.rounds) snapshot_.apply(round);
     if (history.has_many_segments) checkpoint();
     return {};
 }
@@ -120,8 +117,7 @@ Result<void> LocalReplica::write(LoggedRound next) {
         segment_ = ANEL_TRY(ledger_->rotate(segment_, round(), new_output));
         segment_bytes_ = 0;
     }
-    for (const auto& change : next.record.changes) sessions_.change(change);
-    sessions_.forget_ended();
+    snapshot_.apply(next.record);
     ANEL_TRY(ledger_->commit(segment_, std::move(next.record)));
     unsynced_bytes_ += next.header.length;
     segment_bytes_ += next.header.length;
@@ -136,9 +132,8 @@ Result<void> LocalReplica::write(LoggedRound next) {
 
 void LocalReplica::checkpoint() {
     backlog_ = {};
-    const auto& entries = sessions_.by_idleness();
     sync();
-    ledger_->checkpoint({round(), end_.position.sequence, end_.position.wall_us, {entries.begin(), entries.end()}});
+    ledger_->checkpoint(snapshot_.build(round(), end_.position.sequence, end_.position.wall_us));
 }
 
 void LocalReplica::sync() {

@@ -9,7 +9,7 @@
 #include <memory>
 
 #include "ring/core/checkpoint_backlog.hpp"
-#include "ring/core/sessions.hpp"
+#include "ring/core/snapshot_builder.hpp"
 #include "ring/features/replication/engine.hpp"
 #include "ring/features/replication/log/round_parts.hpp"
 #include "ring/ledger/file_ledger.hpp"
@@ -84,7 +84,7 @@ private:
     std::optional<RegisterFiles> lock_;  ///< keeps other nodes from writing to this folder
     std::atomic<Round> stored_;
     std::unique_ptr<FileLedger> ledger_;
-    SessionTable sessions_;  ///< the sessions as of the last round, used for checkpoints
+    SnapshotBuilder snapshot_;  ///< the sessions and keys as of the last round, used for checkpoints
     SegmentNumber segment_;
     FileLedger::End end_;
     // The number of bytes written since the last sync, segment rotation and checkpoint, respectively.

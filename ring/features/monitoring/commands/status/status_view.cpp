@@ -216,21 +216,29 @@ static std::string mode_line(const std::vector<NodeAnswer>& answers) {
                        fmt::join(strict, ","), fmt::join(fast, ","));
 }
 
+/// Returns the smallest value that any node reports for this field.
+static std::optional<std::uint64_t> smallest_of(const std::vector<NodeAnswer>& answers, const std::string& field) {
+    std::optional<std::uint64_t> smallest;
+    for (const auto& answer : answers) {
+        const auto value = answer.status ? parse_number(field_of(*answer.status, field.c_str())) : std::nullopt;
+        if (value) smallest = std::min(*value, smallest.value_or(*value));
+    }
+    return smallest;
+}
+
+static std::string rounded_age(std::uint64_t age_seconds) {
+    for (const auto& [seconds, unit] : {std::pair{86'400U, "days"}, {3'600U, "h"}, {60U, "min"}}) {
+        if (age_seconds >= 2 * seconds) return fmt::format("{} {}", age_seconds / seconds, unit);
+    }
+    return fmt::format("{} s", age_seconds);
+}
+
 /// Describes the most recent backup or upload across all nodes. Returns an empty string if there is none.
 static std::string age_line(const std::vector<NodeAnswer>& answers, const std::string& what) {
     constexpr std::uint64_t never_seconds = std::uint64_t{50} * 365 * 86'400;  // the recorded time is 0
-    const auto field = what + "_age_seconds";
-    std::optional<std::uint64_t> newest;
-    for (const auto& answer : answers) {
-        const auto age = answer.status ? parse_number(field_of(*answer.status, field.c_str())) : std::nullopt;
-        if (age) newest = std::min(*age, newest.value_or(*age));
-    }
+    const auto newest = smallest_of(answers, what + "_age_seconds");
     if (!newest) return {};
-    if (*newest > never_seconds) return fmt::format("last {}: never", what);
-    for (const auto& [seconds, unit] : {std::pair{86'400U, "days"}, {3'600U, "h"}, {60U, "min"}}) {
-        if (*newest >= 2 * seconds) return fmt::format("last {}: {} {} ago", what, *newest / seconds, unit);
-    }
-    return fmt::format("last {}: {} s ago", what, *newest);
+    return fmt::format("last {}: {}", what, *newest > never_seconds ? "never" : rounded_age(*newest) + " ago");
 }
 
 /// Lists the named readers once per data folder. In a multi-machine ring, each node has its own readers.
@@ -286,6 +294,8 @@ std::vector<std::string> table_of(const std::vector<NodeAnswer>& answers) {
     for (const auto* what : {"backup", "upload"}) {
         if (auto line = age_line(answers, what); !line.empty()) lines.push_back(std::move(line));
     }
+    if (const auto window = smallest_of(answers, "idempotency_window_seconds"))
+        lines.push_back("idempotency keys: the table is full, and the oldest key is " + rounded_age(*window) + " old");
     for (auto& line : reader_lines(answers)) lines.push_back(std::move(line));
     for (auto& line : warning_lines(answers)) lines.push_back(std::move(line));
     return lines;

@@ -1,0 +1,32 @@
+// The state of one request that has an idempotency key instead of a session.
+#pragma once
+
+#include "ring/core/clients/known_clients.hpp"
+
+namespace anel {
+
+/// It counts toward its sender's share for as long as it exists. The queue holds it until its bid has returned, and
+/// KeyedRequests holds it until its round is durable; either can come first.
+class KeyedRequest {
+public:
+    KeyedRequest(KnownClients& known, const ClientArrived& arrived)
+        : share{known.add_keyed_request(arrived.sender)}, connection{arrived.connection}, known_{known} {}
+    KeyedRequest(const KeyedRequest&) = delete;
+    KeyedRequest& operator=(const KeyedRequest&) = delete;
+    ~KeyedRequest() { known_.remove_keyed_request(share); }
+
+    [[nodiscard]] bool is_plain_text() const { return number == 0; }
+
+    SenderShare& share;
+    Connection connection;
+    std::string client_id;
+    std::uint64_t number = 0;  ///< KeyedPush::request, or 0 for plain text
+    KeyDigest digest;
+    std::size_t messages = 0;
+    bool is_settled = false;  ///< its reply has been sent, or is waiting for a sync
+
+private:
+    KnownClients& known_;
+};
+
+}  // namespace anel

@@ -1,0 +1,163 @@
+#include "ring/core/clients/keyed_requests.hpp"
+
+#include <fmt/format.h>
+
+#include "common/hash/sha256.hpp"
+#include "ring/core/clients/own_client.hpp"
+
+namespace anel {
+namespace {
+
+/// Limits the unanswered requests, including those that only wait for a sync. A sender may have as many as remain free.
+constexpr std::size_t keyed_requests_max = 32'768;
+
+/// Ledgers store these hashes, so this function must never change.
+KeyDigest digest_of(const Sender& sender, const IdempotencyKey& key) {
+    const auto client = sender.is_key ? std::string_view{sender.name} : "";
+    const auto sizes = fmt::format("{} {} {} {}\n", client.size(), key.scope.size(), key.name.size(), key.part);
+    // Only the first part can conflict. Later parts outlive it in the table, and must not block the key's next user.
+    const auto id = hash_words(sha256({sizes, client, key.scope, key.name, key.part == 0 ? "" : key.fingerprint}));
+    return {.id_high = id[0],
+            .id_low = id[1],
+            .body = hash_words(sha256({key.fingerprint}))[0],
+            .client = static_cast<std::uint32_t>(hash_words(sha256({client}))[0]) | 1U,
+            .scope = static_cast<std::uint32_t>(hash_words(sha256({key.scope}))[0])};
+}
+
+bool is_unsettled(const Pending& pending) { return pending.keyed && !pending.keyed->is_settled; }
+
+}  // namespace
+
+KeyedRequests::KeyedRequests(Context& context, KnownClients& known, RequestQueue& queue, Answers& answers, Rates& rates)
+    : context_{context},
+      known_{known},
+      queue_{queue},
+      answers_{answers},
+      rates_{rates},
+      own_id_{anonymous_client_id(context.config.self, context.incarnation)} {}
+
+void KeyedRequests::text_arrived(const ClientArrived& arrived, const TextOptions& options) {
+    const Message message{options.time.value_or(context_.now.wall_us), arrived.frame.text()};
+    const auto request = std::make_shared<KeyedRequest>(known_, arrived);
+    request->messages = 1;
+    if (options.key.empty()) request->digest = {.id_high = context_.incarnation.value, .id_low = ++made_keys_};
+    else request->digest = digest_of(arrived.sender, {"", options.key, 0, hash_bytes(sha256({message.payload}))});
+    // The writer takes the key from the bid's entry, so placeholders will do in the frame.
+    accept(arrived, request, Blob::of(encode_keyed_push(own_id_, 1, {"", "-", 0, "-"}, {message})), message.timestamp);
+}
+
+void KeyedRequests::push_arrived(const ClientArrived& arrived, const KeyedPush& push,
+                                 const std::optional<NodeRefusal>& refusal) {
+    const auto request = std::make_shared<KeyedRequest>(known_, arrived);
+    request->client_id = push.client_id;
+    request->number = push.request;
+    if (push.client_id.starts_with(anonymous_prefix))
+        return refuse(*request, RejectCode::malformed, refusal_text::reserved_id());
+    if (refusal) return refuse(*request, refusal->code, refusal->why);
+    request->digest = digest_of(arrived.sender, push.key);
+    request->messages = push.count;
+    accept(arrived, request, arrived.frame, MessageReader{push}.next().timestamp);
+}
+
+void KeyedRequests::accept(const ClientArrived& arrived, const Request& request, Blob frame, Timestamp timestamp) {
+    if (known_.keyed_requests() + request->share.keyed_requests > keyed_requests_max)
+        return refuse(*request, RejectCode::busy, refusal_text::busy);
+    if (const auto* stored = context_.keys.find(request->digest)) {
+        // The writer may have notified only that round's bidders of its sync, so ask the ledger.
+        if (stored->round > context_.durable && owed_.empty()) answers_.recheck_after({});
+        return settle(request, *stored);
+    }
+    if (!queue_.has_capacity(request->share, frame.size()))
+        return refuse(*request, RejectCode::busy, refusal_text::busy);
+    const auto wait = rates_.take(arrived.sender, arrived.rate, arrived.frame.size(), context_.now.steady);
+    if (wait.count() > 0) return refuse(*request, RejectCode::busy, refusal_text::over_rate(arrived, wait));
+    Pending pending{nullptr, Pending::Kind::keyed, {}, {}, {}, std::move(frame), timestamp};
+    pending.keyed = request;
+    queue_.add(std::move(pending));
+}
+
+void KeyedRequests::round_applied(const RoundResult& result) {
+    if (result.keys.empty() || !queue_.has_keyed()) return;
+    std::map<KeyDigest::Id, const StoredKey*> stored;
+    for (const auto& key : result.keys) stored.emplace(key.digest.id(), &key);
+    for (const auto& pending : queue_.all()) {
+        const auto found = is_unsettled(pending) ? stored.find(pending.keyed->digest.id()) : stored.end();
+        if (found != stored.end()) settle(pending.keyed, *found->second);
+    }
+    drop_settled();
+}
+
+/// A request that was in a bid may be in a round that we skipped, although the table does not have its key.
+void KeyedRequests::snapshot_applied() {
+    for (const auto& pending : queue_.all()) {
+        if (!is_unsettled(pending)) continue;
+        if (const auto* stored = context_.keys.find(pending.keyed->digest)) settle(pending.keyed, *stored);
+        else if (pending.was_bid)
+            refuse(*pending.keyed, RejectCode::unknown,
+                   "this node fell behind, so it cannot tell whether the message was written");
+    }
+    drop_settled();
+}
+
+void KeyedRequests::drop_settled() {
+    queue_.drop_waiting([](const Pending& pending) { return pending.keyed && pending.keyed->is_settled; });
+}
+
+void KeyedRequests::settle(const Request& request, const StoredKey& stored) {
+    request->is_settled = true;
+    if (stored.round <= context_.durable) return reply(*request, stored);
+    owed_.emplace(stored.round, Owed{request, stored});
+    answers_.await_durable();
+    if (!answers_.recheck_at()) answers_.recheck_after(context_.config.timing.durable_recheck);
+}
+
+void KeyedRequests::durable_raised() {
+    for (auto due = owed_.begin(); due != owed_.end() && due->first <= context_.durable; due = owed_.erase(due))
+        reply(*due->second.request, due->second.stored);
+    if (owes_any()) answers_.await_durable();
+}
+
+void KeyedRequests::reply(KeyedRequest& request, const StoredKey& stored) {
+    if (stored.digest.body != request.digest.body) {
+        refuse(request, RejectCode::conflict,
+               fmt::format("this idempotency key was used for another body, at sequence {}; use a new key",
+                           stored.first.value));
+    } else if (request.is_plain_text()) {
+        answers_.reply(request.connection, TextOk{stored.first});
+    } else {
+        answers_.reply(request.connection, KeyedAck{request.client_id, request.number, stored.first, stored.count,
+                                                    stored.round, stored.hash});
+    }
+}
+
+void KeyedRequests::refuse(KeyedRequest& request, RejectCode code, std::string why) {
+    request.is_settled = true;
+    if (request.is_plain_text()) answers_.reply(request.connection, TextError{code, std::move(why)});
+    else answers_.reply(request.connection, KeyedReject{request.client_id, request.number, code, std::move(why)});
+}
+
+void KeyedRequests::refuse_untaken(const Pending& pending, bool disk_full) {
+    if (disk_full) refuse(*pending.keyed, RejectCode::disk_full, refusal_text::no_space);
+    else refuse(*pending.keyed, RejectCode::unknown, "the round's writer left the message out; try another node");
+}
+
+void KeyedRequests::refuse_all(const NodeRefusal& refusal) {
+    const auto unknown = refusal_text::maybe_written(refusal.code, refusal.why);
+    for (const auto& [round, owed] : std::exchange(owed_, {})) refuse(*owed.request, RejectCode::unknown, unknown);
+    for (const auto& pending : queue_.all()) {
+        if (!is_unsettled(pending)) continue;
+        if (pending.was_bid) refuse(*pending.keyed, RejectCode::unknown, unknown);
+        else refuse(*pending.keyed, refusal.code, refusal.why);
+    }
+}
+
+void KeyedRequests::list_unanswered_texts(std::vector<Connection>& senders) const {
+    for (const auto& [round, owed] : owed_) {
+        if (owed.request->is_plain_text()) senders.push_back(owed.request->connection);
+    }
+    for (const auto& pending : queue_.all()) {
+        if (is_unsettled(pending) && pending.keyed->is_plain_text()) senders.push_back(pending.keyed->connection);
+    }
+}
+
+}  // namespace anel

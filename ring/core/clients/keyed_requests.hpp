@@ -1,0 +1,69 @@
+// Handles the requests that need no session: keyed pushes, and plain text with options.
+#pragma once
+
+#include <map>
+#include <memory>
+
+#include "common/protocol/text_options.hpp"
+#include "ring/core/clients/answers.hpp"
+#include "ring/core/clients/rates.hpp"
+#include "ring/core/clients/request_queue.hpp"
+
+namespace anel {
+
+/// A request is answered once its key is in a durable round, no matter who submitted that round. Only a round's writer
+/// decides whether a key is new, so it does no harm if this node's table is out of date.
+///
+/// For example, a client sends "key=order-17" to node 1, times out, and repeats it at node 2. Both nodes bid it. Round 9
+/// takes node 1's copy as message 36, and stores the key. Each node finds the key in the result, and replies `OK 36`.
+///
+/// Text with only a `time` gets a key that the node makes up, which the table does not keep. It cannot go through
+/// OwnClient, because the messages of one session are never reordered.
+class KeyedRequests {
+public:
+    KeyedRequests(Context& context, KnownClients& known, RequestQueue& queue, Answers& answers, Rates& rates);
+
+    /// @param arrived  a valid plain text message
+    void text_arrived(const ClientArrived& arrived, const TextOptions& options);
+    void push_arrived(const ClientArrived& arrived, const KeyedPush& push, const std::optional<NodeRefusal>& refusal);
+
+    /// Settles the queued requests whose keys have been stored.
+    void round_applied(const RoundResult& result);
+    void snapshot_applied();
+    /// Sends the replies that are now due.
+    void durable_raised();
+    [[nodiscard]] bool owes_any() const { return !owed_.empty(); }
+
+    /// Rejects a request that was in a bid, but was left out of the round.
+    void refuse_untaken(const Pending& pending, bool disk_full);
+    /// Rejects all unanswered requests. The caller then empties the queue.
+    void refuse_all(const NodeRefusal& refusal);
+    void list_unanswered_texts(std::vector<Connection>& senders) const;
+
+private:
+    using Request = std::shared_ptr<KeyedRequest>;
+    struct Owed {
+        Request request;
+        StoredKey stored;
+    };
+
+    /// @param frame  a keyed push
+    /// @param timestamp  of its first message
+    void accept(const ClientArrived& arrived, const Request& request, Blob frame, Timestamp timestamp);
+    /// Replies as soon as the round that stored the key is durable.
+    void settle(const Request& request, const StoredKey& stored);
+    void reply(KeyedRequest& request, const StoredKey& stored);
+    void refuse(KeyedRequest& request, RejectCode code, std::string why);
+    void drop_settled();
+
+    Context& context_;
+    KnownClients& known_;
+    RequestQueue& queue_;
+    Answers& answers_;
+    Rates& rates_;
+    std::string own_id_;           ///< the client id of plain text
+    std::uint64_t made_keys_ = 0;  ///< numbers the keys that this node has made up
+    std::multimap<Round, Owed> owed_;
+};
+
+}  // namespace anel

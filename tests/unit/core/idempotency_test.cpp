@@ -1,0 +1,165 @@
+// Tests requests with an idempotency key, and the table that remembers the keys.
+#include <fmt/format.h>
+
+#include "ring/core/token/results.hpp"
+#include "tests/unit/core/fixtures/clients_fixture.hpp"
+
+using namespace anel;
+using namespace anel::testing;
+
+BOOST_AUTO_TEST_SUITE(idempotency)
+
+namespace {
+
+struct KeyedFixture : ClientsFixture {
+    void ask(const std::string& options, const std::string& text, const Sender& sender = Sender::at("a")) {
+        clients.arrived({connection_of(sender.name), Blob::copy(text), sender, 0, Blob::copy(options)});
+        clients.check_invariants();
+    }
+    /// Returns the first two words of each new reply, such as "OK 1;ERR conflict;".
+    std::string answers() {
+        std::string all;
+        for (const auto& reply : take_replies()) {
+            const std::string text{as_text(encode(reply.reply))};
+            all += text.substr(0, text.find(' ', 4)) + ";";
+        }
+        return all;
+    }
+    Bid bid() { return clients.make_bid(context.config.token_bytes, true).value(); }
+};
+
+StoredKey numbered_key(std::uint64_t id, std::uint32_t client = 1, std::uint32_t scope = 0) {
+    return {{id, id, 0, client, scope}, {id}, 1, {id}};
+}
+
+}  // namespace
+
+BOOST_FIXTURE_TEST_CASE(repeats_and_conflicts_are_answered_only_once_the_original_is_durable, KeyedFixture) {
+    for (const auto* text : {"one", "one", "other"}) ask("key=k", text);
+    round();
+    for (const auto* text : {"one", "other"}) ask("time=3 key=k", text, Sender::at("b"));
+    BOOST_TEST(answers() == "");
+    BOOST_TEST(clients.unanswered_texts().size() == 5U);
+    BOOST_TEST(!clients.has_work());
+    make_durable();
+    BOOST_TEST(answers() == "OK 1;OK 1;ERR conflict;OK 1;ERR conflict;");
+    BOOST_TEST(context.tip.sequence.value == 1U);
+    BOOST_TEST(context.sessions.size() == 0U);
+    BOOST_TEST(clients.idle());
+}
+
+BOOST_FIXTURE_TEST_CASE(the_writer_drops_a_repeat_that_another_node_did_not_recognize, KeyedFixture) {
+    KeyedFixture stale;
+    stale.ask("key=k", "one");
+    ask("key=k", "one");
+    run();
+    BOOST_TEST(!build_round(context, view, {stale.bid()}));
+}
+
+BOOST_FIXTURE_TEST_CASE(each_time_takes_part_in_the_vote_and_the_sorting_and_uses_no_key, KeyedFixture) {
+    for (const auto* options : {"time=30", "time=-10", "time=20", "time=20"}) ask(options, "same");
+    const auto ours = bid();
+    BOOST_TEST(ours.earliest.value() == -10);
+    decide({ours});
+    make_durable();
+    BOOST_TEST(answers() == "OK 4;OK 1;OK 2;OK 3;");
+    BOOST_TEST(context.keys.size() == 0U);
+}
+
+BOOST_FIXTURE_TEST_CASE(a_batch_stays_together_whatever_its_timestamps, KeyedFixture) {
+    arrive("b", Blob::of(encode_keyed_push("tea", 9, {"", "k", 0, "f"}, {{5, "a"}, {99, "b"}, {1, "c"}})));
+    ask("time=7", "after");
+    ask("time=3", "before");
+    run();
+    BOOST_TEST((take_replies_of<KeyedAck>() == std::vector<KeyedAck>{{"tea", 9, {2}, 3, {1}, 0}}));
+}
+
+BOOST_FIXTURE_TEST_CASE(clients_and_scopes_and_parts_have_separate_keys, KeyedFixture) {
+    for (int turn = 0; turn < 2; ++turn) {
+        for (const auto* client : {"a", "ab"}) {
+            for (const IdempotencyKey& key : {IdempotencyKey{"", "bc", 0, "f"},
+                                              {"b", "c", 0, "f"},
+                                              {"", "c", 0, "f"},
+                                              {"", "c", 1, "f"},
+                                              {"", "cf", 0, "f"}})
+                arrive_with_key(client, std::to_string(turn), Blob::of(encode_keyed_push("tea", 1, key, {{0, "x"}})));
+        }
+        run();
+        BOOST_TEST(context.tip.sequence.value == 10U);
+    }
+}
+
+BOOST_FIXTURE_TEST_CASE(a_request_that_may_be_stored_is_never_reported_as_refused, KeyedFixture) {
+    ask("time=1", "decided");
+    round();
+    ask("time=1", "bid");
+    static_cast<void>(bid());
+    ask("time=1", "only queued");
+    clients.refuse_all(RejectCode::no_ring, "why");
+    BOOST_TEST(answers() == "ERR unknown;ERR unknown;ERR no_ring;");
+    BOOST_TEST(clients.idle());
+}
+
+BOOST_FIXTURE_TEST_CASE(a_node_that_skips_rounds_does_not_bid_a_request_again, KeyedFixture) {
+    ask("key=k time=1", "keyed");
+    ask("time=2", "timed");
+    KeyedFixture writer;
+    writer.decide({bid()});
+    clients.epoch_left();
+    clients.apply_snapshot({{1}, {2}, 0, {}, writer.context.keys.all()});
+    clients.bid_again();
+    run();
+    BOOST_TEST(answers() == "ERR unknown;OK 1;");
+    BOOST_TEST(context.tip.sequence.value == 2U);
+}
+
+BOOST_FIXTURE_TEST_CASE(a_flood_of_keys_does_not_delay_other_senders, KeyedFixture) {
+    open_session("session", "tea", 7);
+    for (int number = 0; number < 20'000; ++number) ask(fmt::format("key={}", number), "flood");
+    BOOST_TEST(answers().starts_with("ERR busy;"));
+    ask("key=mine", "keyed", Sender::at("b"));
+    arrive("session", push("tea", 7, 1, {"pushed"}));
+    round();
+    BOOST_TEST(output.find("keyed") != output.npos);
+    BOOST_TEST(output.find("pushed") != output.npos);
+    BOOST_TEST(context.keys.size() == limits::bid_keys_max);
+}
+
+BOOST_FIXTURE_TEST_CASE(repeats_that_wait_for_a_sync_are_limited, KeyedFixture) {
+    ask("key=k", "one");
+    round();
+    for (int number = 0; number < 20'000; ++number) ask("key=k", "one");
+    BOOST_TEST(answers().starts_with("ERR busy;"));
+}
+
+BOOST_AUTO_TEST_CASE(a_full_table_forgets_the_oldest_key_of_the_largest_sender) {
+    IdempotencyTable table{10};
+    table.add(std::array{numbered_key(1, 1, 1), numbered_key(2, 3)});
+    BOOST_TEST(table.next_to_evict() == nullptr);
+    for (std::uint64_t id = 3; id <= 100; ++id) table.add(std::array{numbered_key(id, 1, 2)});
+    for (std::uint64_t id = 1; id <= 100; ++id)
+        BOOST_TEST((table.find(numbered_key(id).digest) != nullptr) == (id <= 2 || id > 92));
+    IdempotencyTable restarted{10};
+    restarted.reset({{}, {}, 0, {}, table.all()});
+    BOOST_TEST((restarted.all() == table.all()));
+    BOOST_TEST(restarted.next_to_evict()->first.value == 93U);
+}
+
+BOOST_AUTO_TEST_CASE(a_client_gains_nothing_by_inventing_scopes) {
+    IdempotencyTable table{100};
+    for (std::uint32_t id = 1; id <= 1000; ++id)
+        table.add(std::array{id < 50 ? numbered_key(id) : numbered_key(id, 3, id)});
+    BOOST_TEST(table.find(numbered_key(1).digest) != nullptr);
+    BOOST_TEST(table.size() == 100U);
+}
+
+BOOST_AUTO_TEST_CASE(a_merged_result_gives_each_member_only_the_keys_that_it_lacks) {
+    const auto result_of = [](std::uint64_t round) {
+        return RoundResult{{1}, {round}, {round}, 1, 0, 0, {}, 1, {numbered_key(round)}};
+    };
+    auto merged = result_of(1);
+    BOOST_REQUIRE(merge(merged, result_of(2)) && merge(merged, result_of(3)));
+    BOOST_TEST((rest_after({{}, {}, {1}, {1}}, merged).keys == std::vector{numbered_key(2), numbered_key(3)}));
+}
+
+BOOST_AUTO_TEST_SUITE_END()
