@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "client/src/checks.hpp"
+#include "client/src/keyed_push.hpp"
 #include "client/src/shell.hpp"
 #include "common/base/try.hpp"
 
@@ -37,6 +38,16 @@ tl::expected<Ordinal, Refused> Client::post(std::string_view payload, Timestamp 
 
 tl::expected<Taken, Refused> Client::post(std::span<const std::string_view> payloads, Timestamp timestamp) {
     return shell_->push(payloads, timestamp, {});
+}
+
+tl::expected<Ordinal, Refused> post_keyed(Client& client, const IdempotencyKey& key,
+                                          std::span<const std::string_view> payloads, Timestamp timestamp) {
+    if (payloads.size() > limits::batch_messages_max)
+        return tl::unexpected{Refused{Code::too_large, "one idempotency key covers at most 65535 messages"}};
+    std::vector<Message> messages;
+    messages.reserve(payloads.size());
+    for (const auto payload : payloads) messages.push_back({timestamp, payload});
+    return shell_of(client).push_keyed(key, messages);
 }
 
 bool Client::wait_for_capacity(std::chrono::milliseconds timeout) { return shell_->wait_for_capacity(timeout); }

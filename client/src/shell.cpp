@@ -143,6 +143,15 @@ tl::expected<Taken, Refused> Shell::push(std::span<const std::string_view> paylo
     return taken;
 }
 
+tl::expected<Ordinal, Refused> Shell::push_keyed(const IdempotencyKey& key, const std::vector<Message>& messages) {
+    std::unique_lock lock{mutex_};
+    if (auto refused = session_.refusal({})) return tl::unexpected{std::move(*refused)};
+    const auto ordinal = session_.add_keyed(key, messages);
+    lock.unlock();
+    wake();
+    return ordinal;
+}
+
 Outcome Shell::send(std::string_view payload, Timestamp timestamp, std::chrono::milliseconds deadline) {
     const auto until = end_of_wait(deadline);
     thread_local const Shell* returned_from = nullptr;

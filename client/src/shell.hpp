@@ -43,6 +43,8 @@ public:
                                       Callback callback,
                                       std::optional<std::chrono::steady_clock::time_point> awaited_until = {},
                                       bool is_prompt = false);
+    /// See post_keyed().
+    tl::expected<Ordinal, Refused> push_keyed(const IdempotencyKey& key, const std::vector<Message>& messages);
     Outcome send(std::string_view payload, Timestamp timestamp, std::chrono::milliseconds deadline);
     bool wait_for_capacity(std::chrono::milliseconds deadline);
     /// Waits until a node accepts the session, or the session fails. Fails with `timeout`. Only works if a Claim

@@ -445,6 +445,24 @@ def push_text(ring, node, text):
     return wait_until(attempt, f"node {node} takes a message")
 
 
+def request_text(ring, node, *frames, key=None):
+    """Sends these frames from a new REQ socket, repeats them after temporary errors, and returns the answer.
+
+    key: the name of a client key.
+    """
+    def attempt():
+        with ring.context.socket(zmq.REQ) as client:
+            client.linger, client.reconnect_ivl, client.rcvtimeo = 0, 10, TIMEOUT_MS
+            if key:
+                client.curve_serverkey = ring.status_keys()[0]
+                client.curve_publickey, client.curve_secretkey = zmq.auth.load_certificate(ring.key_file(key))
+            client.connect(ring.address(node))
+            client.send_multipart(frames)
+            answer = client.recv_string()
+            return answer.split()[1] not in ("no_ring", "unknown", "ledger_away", "busy") and answer
+    return wait_until(attempt, f"node {node} answers")
+
+
 def end_session(ring, client_id):
     """Ends a client's session without its knowledge, as if the session had expired. Another instance takes over the session
     and then sends `bye`."""

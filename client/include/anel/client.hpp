@@ -129,6 +129,7 @@ public:
     [[nodiscard]] std::optional<ClientError> last_error() const;
 
 private:
+    friend Shell& shell_of(Client& client) { return *client.shell_; }
     explicit Client(std::unique_ptr<Shell, void (*)(Shell*)> shell);
     std::unique_ptr<Shell, void (*)(Shell*)> shell_;
 };

@@ -135,7 +135,12 @@ void Session::settle_acked(const Ack& ack, Actions& actions) {
         backlog_.pop_front();
     }
     acked_ = last;
-    cursor_ = {ledger_, ack.sequence, ack.hash};
+    advance_cursor(ack.sequence, ack.hash);
+}
+
+/// The ack for a repeat can name a message that is older than the cursor.
+void Session::advance_cursor(Sequence sequence, std::uint64_t hash) {
+    if (sequence >= cursor_.sequence) cursor_ = {ledger_, sequence, hash};
 }
 
 /// Returns the index of the batch that contains this client sequence.
@@ -219,6 +224,7 @@ void Session::end(const ClientError& error, Actions& actions) {
     if (!open_.empty()) seal_open();
     settle_unknown(error, actions);
     for (; !backlog_.empty(); backlog_.pop_front()) settle(backlog_.front(), Refused{error}, actions);
+    while (!keyed_.empty()) abandon_keyed(keyed_.begin()->first, error, actions);
     ANEL_ASSERT(unsettled_messages_ == 0);
     ANEL_ASSERT(unsettled_bytes_ == 0);
     actions.emplace_back(Ended{});

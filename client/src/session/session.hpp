@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <deque>
 #include <functional>
+#include <map>
 #include <optional>
 #include <set>
 #include <string>
@@ -60,6 +61,10 @@ public:
     /// Ticked.
     /// @param is_prompt  see Regrouping
     Ordinal add(Timestamp timestamp, std::string_view payload, bool is_prompt = false);
+    /// Adds a keyed push, which takes one ordinal and counts as one message. It is not ordered with other pushes. If it
+    /// becomes durable, its Settled lists the sequences of all messages that are stored under its key.
+    /// @param messages  1 to 65,535
+    Ordinal add_keyed(const IdempotencyKey& key, const std::vector<Message>& messages);
 
     /// Processes one input, and appends the actions that the shell must perform in order.
     /// @param link  the input's source; ignored for Ticked and LeaveRequested
@@ -103,6 +108,12 @@ private:
         [[nodiscard]] ClientSequence last() const { return {first.value + batch.count() - 1}; }
     };
 
+    struct Keyed {
+        Blob frame;
+        std::size_t largest_payload = 0;
+        bool was_sent = false;  ///< on any link, so it may be stored
+    };
+
     /// Tracks one node's report that acked messages are missing, while we check whether the other nodes have them.
     struct SuspectedLoss {
         Instant since;
@@ -119,6 +130,7 @@ private:
     void settle(const Entry& entry, Outcome outcome, Actions& actions);
     void settle_durable(const Entry& entry, RunReader& sequences, Round round, Actions& actions);
     void settle_acked(const Ack& ack, Actions& actions);
+    void advance_cursor(Sequence sequence, std::uint64_t hash);
     void settle_unknown(const ClientError& error, Actions& actions);
     void split(std::size_t index, std::uint32_t count);
     void cut_before(ClientSequence sequence);
@@ -128,6 +140,13 @@ private:
     void refuse_entry(std::size_t index, const ClientError& error, Actions& actions);
     void end(const ClientError& error, Actions& actions);
     void send_next_from(std::size_t index);
+
+    // session_keyed.cpp: keyed pushes
+    [[nodiscard]] bool may_send_keyed() const;
+    [[nodiscard]] bool has_sent_keyed() const { return !keyed_.empty() && keyed_.begin()->second.was_sent; }
+    void send_keyed(Actions& actions);
+    void settle_keyed(Settled settled, Actions& actions);
+    void abandon_keyed(Ordinal ordinal, const ClientError& error, Actions& actions);
 
     // session_link.cpp: connecting, sending and timeouts
     void tick(Instant now, Actions& actions);
@@ -166,8 +185,12 @@ private:
     void on_reply(const Busy& busy, Instant now, Actions& actions);
     void on_reply(const Reject& reject, Instant now, Actions& actions);
     void on_reply(const ByeReply&, Instant now, Actions& actions);
+    void on_reply(const KeyedAck& ack, Instant now, Actions& actions);
+    void on_reply(const KeyedReject& reject, Instant now, Actions& actions);
     template <class Other>
     void on_reply(const Other&, Instant, Actions&) {}  // ignore unsolicited replies, such as a status
+    void made_progress(Instant now, Actions& actions);
+    void pause_for(Duration time, Instant now);
     void learn_nodes(const std::vector<std::string>& living);
     void switch_ledger();
     void finish_leaving(Actions& actions);
@@ -217,6 +240,8 @@ private:
     std::size_t next_ = 0;     ///< index of the next batch to send over this link
     std::size_t skipped_ = 0;  ///< batches before this index are already written, but not yet acked
     Batch open_;               ///< the batch that is being filled, which follows everything in `backlog_`
+    std::map<Ordinal, Keyed> keyed_;
+    std::set<Ordinal> keyed_in_flight_;  ///< those that were sent over this link
     Regrouping regrouping_;
     Ordinal last_ordinal_{0};
     ClientSequence sent_{0};  ///< the highest client sequence that may have been pushed

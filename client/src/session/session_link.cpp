@@ -69,12 +69,13 @@ bool Session::may_send(const Entry& entry) const {
 
 bool Session::wants_step() const {
     if (state_ != LinkState::pushing) return false;
+    if (may_send_keyed()) return true;
     if (next_ < backlog_.size()) return may_send(backlog_[next_]);
     return next_ == 0 && !open_.empty() && !regrouping_.due();
 }
 
 bool Session::sends_alone() const {
-    if (redirect_.target() || regrouping_.due()) return false;
+    if (redirect_.target() || regrouping_.due() || !keyed_.empty()) return false;
     return state_ == LinkState::pushing && backlog_.empty() && !open_.empty() && !why_too_large(open_, node_limits_) &&
            !leave_requested_;
 }
@@ -165,8 +166,9 @@ Duration Session::probe_interval(Instant now) const {
 /// Checks that the node is responsive by sending a `nodes` request, which the node can answer without involving the
 /// ring.
 void Session::probe(Instant now, Actions& actions) {
-    const auto longest =
-        options_.timing.answer_timeout + time_per_kib_max * static_cast<std::int64_t>(in_flight_bytes_ / 1024);
+    auto bytes = in_flight_bytes_;
+    for (const auto ordinal : keyed_in_flight_) bytes += keyed_.at(ordinal).frame.size();
+    const auto longest = options_.timing.answer_timeout + time_per_kib_max * static_cast<std::int64_t>(bytes / 1024);
     probed_at_ = now;
     probe_deadline_ = now + std::min<Duration>(probe_timeout_.get(), longest);
     actions.emplace_back(SendFrame{link(), Blob::of(encode(NodesRequest{}))});
@@ -183,6 +185,7 @@ void Session::leave_link() {
         entry.sent_before = true;
     }
     send_next_from(0);
+    keyed_in_flight_.clear();
 }
 
 /// Updates last_error(). A rejection is more informative than a connection failure, so a connection failure only
@@ -226,7 +229,8 @@ bool Session::redirect_to_holder(Instant now, Actions& actions) {
 }
 
 bool Session::awaits_answer() const {
-    return state_ == LinkState::greeting || state_ == LinkState::leaving || (state_ == LinkState::pushing && next_ > 0);
+    if (state_ == LinkState::pushing) return next_ > 0 || !keyed_in_flight_.empty();
+    return state_ == LinkState::greeting || state_ == LinkState::leaving;
 }
 
 void Session::expect_answer(Instant now) {
@@ -263,8 +267,9 @@ void Session::send_pending(Instant now, Actions& actions) {
     if (needs_hello && unsettled_messages_ > 0 && !has_numbered()) return greet(now, actions);
     // Restart the progress timeout only if all sent messages have been acked, because resending does not count as
     // progress.
-    if (!has_numbered()) expect_progress(now);
-    if (next_ == 0) expect_answer(now);
+    if (!has_numbered() && !has_sent_keyed()) expect_progress(now);
+    if (!awaits_answer()) expect_answer(now);
+    send_keyed(actions);
     while (true) {
         // Send the open batch immediately if nothing is in flight. Otherwise, wait until it is full or an ack arrives.
         // This gives single messages low latency, and produces large batches under load.

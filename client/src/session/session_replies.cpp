@@ -189,11 +189,39 @@ void Session::on_reply(const Ack& ack, Instant now, Actions& actions) {
     settle_acked(ack, actions);
     regrouping_.acked(unsettled_messages_, now);
     confirmed_at_ = now;
+    if (!options_.stay) redirect_.acked(ack.holder, node(), now);
+    made_progress(now, actions);
+}
+
+void Session::on_reply(const KeyedAck& ack, Instant now, Actions& actions) {
+    const Ordinal ordinal{ack.request};
+    if (!keyed_in_flight_.contains(ordinal)) return;
+    Settled settled{ordinal, ordinal, Durable{ack.first, ack.round}};
+    for (std::uint64_t index = 0; index < ack.count; ++index) settled.sequences.push_back({ack.first.value + index});
+    advance_cursor(settled.sequences.back(), ack.hash);
+    settle_keyed(std::move(settled), actions);
+    made_progress(now, actions);
+}
+
+void Session::on_reply(const KeyedReject& reject, Instant now, Actions& actions) {
+    const Ordinal ordinal{reject.request};
+    if (keyed_in_flight_.erase(ordinal) == 0) return;
+    const ClientError error{reject.code == RejectCode::unknown ? Code::no_ring : code_of(reject.code), reject.text};
+    if (is_final(reject.code)) {
+        settle_keyed({ordinal, ordinal, Refused{error}}, actions);
+        made_progress(now, actions);
+    } else if (reject.code != RejectCode::busy) {
+        fail_over(error, now, actions);
+    } else if (state_ == LinkState::pushing) {
+        pause_for(options_.timing.retry_pause(), now);
+    }
+}
+
+void Session::made_progress(Instant now, Actions& actions) {
     last_error_.reset();
     dialer_.reset_backoff();
     hellos_in_row_ = 0;
     final_refusals_ = 0;
-    if (!options_.stay) redirect_.acked(ack.holder, node(), now);
     // Without a probe, all we know is that a round trip takes no longer than this ack.
     probe_timeout_.answered_in(std::exchange(slowest_probe_, std::nullopt).value_or(now - waiting_since_));
     progress_timeout_.answered_in(now - waiting_since_);
@@ -212,7 +240,11 @@ void Session::on_reply(const Busy& busy, Instant now, Actions& actions) {
     if (!find(busy.first)) return;
     resend_from(busy.first);
     const std::chrono::milliseconds asked{std::clamp<std::uint64_t>(busy.retry_after_ms, 1, 60'000)};
-    pause_until_ = now + std::min<Duration>(asked, options_.timing.answer_timeout);
+    pause_for(std::min<Duration>(asked, options_.timing.answer_timeout), now);
+}
+
+void Session::pause_for(Duration time, Instant now) {
+    pause_until_ = now + time;
     state_ = LinkState::paused;
     record_error({Code::busy, busy_text}, node());
 }
@@ -268,6 +300,7 @@ void Session::lose_history(const Lost& lost, Instant now, Actions& actions) {
     forget_suspected_loss();
     last_error_.reset();
     settle_unknown(error, actions);
+    while (has_sent_keyed()) abandon_keyed(keyed_.begin()->first, error, actions);
     renew_instance(now, actions);
 }
 
@@ -310,7 +343,7 @@ void Session::on_reply(const Reject& reject, Instant now, Actions& actions) {
             else greet(now, actions);
             return;
         case RejectCode::other_ledger: pass_over(error_of(reject), now, actions); return;
-        case RejectCode::busy:  // nodes send `busy` and `unknown` rejections only to plain text clients
+        case RejectCode::busy:  // nodes never send these two to a session
         case RejectCode::unknown:
         case RejectCode::no_ring:
         case RejectCode::too_many_sessions:

@@ -104,6 +104,10 @@ Command send_command(FindNodes find_nodes, const Run<SendOptions>& resume) {
     command.add("--repeat", &options->repeat, "Send the input N times (not with - or a pipe)", "N");
     command.add("--id", &options->id, "Client id, 1 to 64 bytes (default: random)", "ID");
     command.add("--timestamp", &options->timestamp, "Timestamp of each message (default: now, in microseconds)", "T");
+    command
+        .add("--idempotency-key", &options->idempotency_key,
+             "Store the message arguments only once, however often the command runs with this key", "KEY")
+        .excludes = {"--file", "--repeat", "--resume", "--follow", "--pull"};
     add_nodes_option(command, options->nodes);
     add_key_option(command, options->key_file);
     command.add("--first-node", &options->first_node, "Index of the node to try first, counting from 0", "N");
@@ -129,14 +133,15 @@ Command send_command(FindNodes find_nodes, const Run<SendOptions>& resume) {
         "Exit codes: 0 all messages stored, 1 some messages were rejected, or the input was interrupted, 2 usage\n"
         "error, or the position to resume from is unknown, 3 some messages may not have been stored, --follow may\n"
         "have missed lines, or acked messages were lost when a backup or snapshot was restored.\n\n"
-        "Without --resume or --follow, running the command again sends duplicates. With them, a line that exceeds\n"
-        "the ring's message size limit is split into several messages.\n\n"
+        "Without --idempotency-key, --resume or --follow, running the command again sends duplicates. The last two\n"
+        "split a line that exceeds the ring's message size limit into several messages.\n\n"
         "A name such as app.log also covers app.log.1, app.1.log, app.log-DATE and app-DATE.log, with or without\n"
         ".gz or .zst, unless they existed before the first run. For other names, use a quoted pattern;\n"
         "** matches folders at any depth.\n\n"
         "Examples:\n"
         "  anel send \"hello, ring\"\n"
         "  n=$(anel send --sequences hello)\n"
+        "  anel send --idempotency-key order-17 \"order 17 paid\"\n"
         "  find . -print0 | anel send -z -\n"
         "  anel send --pull 5555\n"
         "  anel send --id orders --resume --file orders.csv\n"

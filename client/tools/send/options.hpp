@@ -21,6 +21,7 @@ struct SendOptions {
     std::string pull;  ///< the address to bind
     std::uint64_t repeat = 1;
     std::string id;
+    std::optional<std::string> idempotency_key;
     std::optional<Timestamp> timestamp;
     std::string nodes;
     FindNodes find_nodes = nullptr;

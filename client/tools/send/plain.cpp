@@ -9,6 +9,7 @@
 #include <cstring>
 
 #include "anel/client.hpp"
+#include "client/src/keyed_push.hpp"
 #include "client/tools/send/ack_timeout.hpp"
 #include "client/tools/send/decompressor.hpp"
 #include "client/tools/send/options.hpp"
@@ -17,6 +18,7 @@
 #include "common/base/descriptor.hpp"
 #include "common/base/try.hpp"
 #include "common/cli/console.hpp"
+#include "common/hash/sha256.hpp"
 #include "common/os/clock.hpp"
 #include "common/protocol/limits.hpp"
 #include "common/text/lines.hpp"
@@ -29,6 +31,20 @@ using client::Client;
 using client::Code;
 
 using std::chrono::steady_clock;
+
+/// A single message gets the same fingerprint as plain text and the gateway's /message, so each can repeat the others.
+std::string fingerprint_of(const std::vector<std::string>& messages) {
+    std::string hashes;
+    for (const auto& message : messages) hashes += hash_bytes(sha256({message}));
+    return messages.size() == 1 ? hashes : "arguments" + hash_bytes(sha256({hashes}));
+}
+
+/// Turns the outcome of the only keyed push into that of its messages.
+Settled for_each_message(Settled push, std::size_t messages) {
+    push.last = {messages};
+    if (push.sequences.size() != messages) push.sequences.clear();
+    return push;
+}
 
 class PlainSender {
 public:
@@ -60,6 +76,16 @@ public:
         }
         show_progress();
         return true;
+    }
+
+    /// Pushes all message arguments under their idempotency key.
+    void push_keyed() {
+        const std::vector<std::string_view> messages{options_.messages.begin(), options_.messages.end()};
+        const auto fingerprint = fingerprint_of(options_.messages);
+        const auto taken = post_keyed(client_, {"", *options_.idempotency_key, 0, fingerprint}, messages,
+                                      options_.timestamp.value_or(moment_now().wall_us));
+        if (taken) return tally_.taken(messages);
+        for (const auto message : messages) tally_.not_taken(message, taken.error());
     }
 
     /// Returns false if the sender gave up.
@@ -186,6 +212,10 @@ Result<bool> push_lines(int file, const std::string& name, char separator, Plain
 }
 
 Result<void> push_all(const SendOptions& options, const Descriptor& file, PlainSender& sender) {
+    if (options.idempotency_key) {
+        sender.push_keyed();
+        return {};
+    }
     const auto stopped = failure(ErrorCode::io_failed, "stopped before the end of the input; the rest was not sent");
     const char separator = options.separator();
     for (std::uint64_t turn = 0; turn < options.repeat; ++turn) {
@@ -215,6 +245,13 @@ Result<int> send_plainly(const SendOptions& options) {
         return fail("send", fmt::format("--file {}: cannot be read", options.file), exit_usage);
     }
     const bool reads_stdin = std::ranges::count(options.messages, "-") > 0;
+    const bool is_keyed = options.idempotency_key.has_value();
+    if (is_keyed && reads_stdin)
+        return fail("send", "--idempotency-key covers only message arguments; for standard input, use --resume",
+                    exit_usage);
+    if (is_keyed &&
+        (options.idempotency_key->empty() || options.idempotency_key->size() > limits::idempotency_key_bytes_max))
+        return fail("send", "--idempotency-key must have 1 to 255 bytes", exit_usage);
     const bool read_once = reads_stdin || (file.valid() && ::lseek(file.get(), 0, SEEK_SET) < 0);
     if (options.repeat > 1 && read_once) {
         return fail("send", "--repeat: standard input or a pipe can be read only once; pass a regular file with --file",
@@ -223,7 +260,10 @@ Result<int> send_plainly(const SendOptions& options) {
     auto wanted = ANEL_TRY(client_options(options));
     Tally tally;
     tally.lists_sequences = options.sequences;
-    wanted.on_settled = [&](const Settled& settled) { tally.settled(settled); };
+    wanted.on_settled = [&](const Settled& settled) {
+        if (is_keyed) tally.settled(for_each_message(settled, options.messages.size()));
+        else tally.settled(settled);
+    };
     wanted.on_lost = [&](const client::Lost& lost) { tally.lost(lost); };
     catch_signals();
     const auto begun = steady_clock::now();

@@ -68,7 +68,7 @@ void print_list(const char* what, const std::vector<Failed>& list) {
 }
 
 /// Prints what to do about messages that are not durable. Each hint is printed once.
-void print_advice(const Client& client, const Tally::Result& result) {
+void print_advice(const SendOptions& options, const Client& client, const Tally::Result& result) {
     const auto any_has = [&](Code code) {
         const auto has = [&](const Failed& one) { return one.error.code == code; };
         return std::ranges::any_of(result.refused, has) || std::ranges::any_of(result.unknown, has);
@@ -76,9 +76,11 @@ void print_advice(const Client& client, const Tally::Result& result) {
     const auto advise = [](bool applies, std::string_view text) {
         if (applies) fmt::print(stderr, "what to do: {}\n", text);
     };
-    advise(any_has(Code::conflict), fmt::format("another process is pushing under client id '{}'. Run one at a "
-                                                "time, or give each its own --id",
-                                                client.client_id()));
+    const bool is_keyed = options.idempotency_key.has_value();
+    advise(!is_keyed && any_has(Code::conflict),
+           fmt::format("another process is pushing under client id '{}'. Run one at a "
+                       "time, or give each its own --id",
+                       client.client_id()));
     advise(
         any_has(Code::session_retired),
         fmt::format("the session of client id '{}' expired because it was idle for too long. Send the messages again",
@@ -99,7 +101,8 @@ void print_advice(const Client& client, const Tally::Result& result) {
     advise(any_has(Code::busy),
            "the ring is overloaded, or your key has a rate limit; try again with a longer --timeout");
     advise(!result.unknown.empty(),
-           "check output.txt for the messages whose outcome is unknown, and resend those that are missing");
+           is_keyed ? "run the same command again; its idempotency key prevents duplicates"
+                    : "check output.txt for the messages whose outcome is unknown, and resend those that are missing");
 }
 
 }  // namespace
@@ -135,7 +138,7 @@ int print_send_summary(const SendOptions& options, const Client& client, const T
         }
         print_list("refused", result.refused);
         print_list("outcome unknown", result.unknown);
-        print_advice(client, result);
+        print_advice(options, client, result);
     }
     if (!result.unknown.empty() || !result.lost.empty()) return exit_send_unknown;
     return result.refused.empty() ? exit_success : exit_send_refused;

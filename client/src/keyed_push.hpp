@@ -1,0 +1,17 @@
+// Keyed pushes for `anel send` and the gateway. Users of the library get the same guarantee from their session.
+#pragma once
+
+#include "anel/client.hpp"
+#include "common/protocol/client_protocol.hpp"
+
+namespace anel::client {
+
+/// Sends messages that are stored together, and only once for their key. Never blocks. Options::on_settled reports the
+/// outcome under one ordinal (see Session::add_keyed); it is Refused with `conflict` if the key has another fingerprint.
+/// @param payloads  at least one
+/// @return the ordinal, or `too_large`, `would_block`, or the error that stopped the client
+[[nodiscard]] tl::expected<Ordinal, Refused> post_keyed(Client& client, const IdempotencyKey& key,
+                                                        std::span<const std::string_view> payloads,
+                                                        Timestamp timestamp);
+
+}  // namespace anel::client

@@ -1,0 +1,155 @@
+"""Plain text and `anel send` are stored once for each idempotency key."""
+
+import concurrent.futures
+import hashlib
+import pathlib
+import subprocess
+import unittest
+
+import zmq
+
+from tests.support.gateway import rows_of
+from tests.support.process import BINARIES, Ring, check_memory, main, wait_until
+from tests.support.ring import TIMEOUT_MS, Dealer, is_stopped, request_text
+
+
+def rotate_and_checkpoint(ring):
+    ring.anel("rotate").check_returncode()
+    wait_until(lambda: list(pathlib.Path(ring.folder).glob("**/.anel/checkpoint/[0-9]*")), "a checkpoint is written")
+
+
+def check_repeats_are_stored_once(test, ring):
+    def check(number):
+        with concurrent.futures.ThreadPoolExecutor(9) as pool:
+            answers = pool.map(lambda node: request_text(ring, node.id, b"key=order-%d" % number, b"paid"), ring.nodes * 3)
+        test.assertEqual(set(answers), {f"OK {number}"})
+        test.assertRegex(request_text(ring, 1, b"key=order-%d" % number, b"unpaid"), f"^ERR conflict .*sequence {number}; use a new key")
+
+    ring.wait_healthy()
+    check(1)
+    rotate_and_checkpoint(ring)
+    check(2)
+    for node in ring.nodes:
+        node.kill()
+    for node in ring.nodes:
+        node.start()
+    for number in 1, 2, 3:
+        check(number)
+
+
+def store_keys(ring, numbers):
+    with ring.context.socket(zmq.DEALER) as client:
+        client.linger, client.rcvtimeo = 0, TIMEOUT_MS
+        client.connect(ring.address(0))
+        for start in range(0, len(numbers), 500):
+            for number in numbers[start:start + 500]:
+                client.send_multipart([b"key=%d time=%d" % (number, number), b"x"])
+            for _ in numbers[start:start + 500]:
+                assert (answer := client.recv()).startswith(b"OK"), answer
+
+
+class PlainText(unittest.TestCase):
+    def test_a_repeat_is_stored_once(self):
+        for mode in "strict", "fast":
+            with self.subTest(mode), Ring(BINARIES, 3, settings={"ANEL_MODE": mode}) as ring:
+                check_repeats_are_stored_once(self, ring)
+                self.assertEqual(ring.output().messages, [b"paid"] * 3)
+                ring.anel("verify", ring.data).check_returncode()
+
+    def test_any_other_first_frame_gets_a_hint_and_stores_nothing(self):
+        with Ring(BINARIES, 1, settings={"ANEL_FORMAT": "jsonl"}) as ring:
+            for options, hint in [(b"key=", "1 to 255"), (b"key", "of options"), (b"key=" + b"k" * 256, "1 to 255"), (b"key=a\n", "control"),
+                                  (b"time=1.5", "whole number"), (b"time=" + b"9" * 19, "64-bit"), (b"key=a b", "one space"),
+                                  (b"key=a key=b", "at most once"), (b"time=1 ttl=2", "key=KEY"), (b"", "frame of options"),
+                                  (b"topic", "frame of options")]:
+                self.assertRegex(answer := request_text(ring, 0, options, b"text"), f"^ERR malformed .*{hint}")
+            for rest in [b""], [b"\xff"], [b"a", b"b"], [b"\x92\x01\xa6status"]:
+                self.assertRegex(request_text(ring, 0, b"key=a", *rest), "^ERR malformed")
+            self.assertEqual(request_text(ring, 0, answer.split("'")[1].encode(), b"text"), "OK 1")
+            self.assertEqual([request_text(ring, 0, b"time=-1", b"text") for _ in range(2)], ["OK 2", "OK 3"])
+            self.assertEqual([row["timestamp"] for row in rows_of(ring)], [5, -1, -1])
+
+    def test_a_key_belongs_to_the_name_of_the_client_key(self):
+        with Ring(BINARIES, 1, keys=["alice", "bob"]) as ring:
+            alice, bob, *again = (request_text(ring, 0, b"key=1", name.encode(), key=name) for name in ["alice", "bob"] * 2)
+            self.assertEqual((again, bob), ([alice, bob], f"OK {int(alice[3:]) + 1}"))
+
+    def test_a_restore_keeps_the_keys_of_exactly_its_messages(self):
+        with Ring(BINARIES, 1) as ring:
+            def send(*names):
+                return [request_text(ring, 0, b"key=" + name, name) for name in names]
+            send(b"checkpoint")
+            rotate_and_checkpoint(ring)
+            send(b"journal")
+            ring.anel("backup", ring.data, ring.folder + "/backup").check_returncode()
+            send(b"lost")
+            ring.restore(ring.folder + "/backup")
+            self.assertEqual(send(b"new", b"checkpoint", b"journal", b"lost"), ["OK 3", "OK 1", "OK 2", "OK 4"])
+            next(pathlib.Path(ring.data).glob("output.0*.txt")).unlink()
+            self.assertEqual(send(b"checkpoint"), ["OK 1"])
+
+    def test_the_ledger_remembers_100000_keys_and_reports_the_age_of_the_oldest(self):
+        with Ring(BINARIES, 1, http=True, settings={"ANEL_SESSIONS": "2"}) as ring, Dealer(ring, 0, "tea", 1) as session:
+            session.hello()
+            before = ring.status(0)["memory_bytes"]
+            store_keys(ring, range(1, 100_000))
+            self.assertIsNone(ring.status(0)["idempotency_window_seconds"])
+            self.assertNotIn("anel_idempotency_window_seconds", ring.metrics())
+            store_keys(ring, [100_000])
+            wait_until(lambda: ring.metrics()["anel_idempotency_window_seconds"] >= 1, "the oldest key ages")
+            self.assertRegex(ring.anel("status").stdout, r"the oldest key is \d+ \w+ old")
+            rotate_and_checkpoint(ring)
+            check_memory("MiB for a full table of keys", (ring.status(0)["memory_bytes"] - before) / 2**20, 40)
+            ring.stop()
+            ring.start()
+            self.assertEqual([request_text(ring, 0, b"key=" + key, b"x") for key in (b"1", b"new", b"2", b"1")],
+                             ["OK 1", "OK 100001", "OK 2", "OK 100002"])
+            self.assertEqual((ring.status(0)["idempotency_keys"], session.hello(sent=1)[0]), (100_000, "welcome"))
+
+
+class Send(unittest.TestCase):
+    def setUp(self):
+        self.ring = self.enterContext(Ring(BINARIES, 2, settings={"ANEL_MESSAGE_BYTES": "1KiB"}))
+
+    def send(self, key, *words):
+        return self.ring.anel("send", "--sequences", "--idempotency-key", key, *words, input="")
+
+    def test_a_second_run_prints_the_original_sequences(self):
+        for node in 0, 1:
+            self.assertEqual(self.send("batch", "a", "b", "--first-node", node).stdout, "1\n2\n")
+        for words in ["ab"], ["a\nb"], ["a", "b", ""]:
+            refused = self.send("batch", *words)
+            self.assertEqual((refused.returncode, refused.stdout), (1, "refused\n" * len(words)))
+            self.assertIn("use a new key", refused.stderr)
+            self.assertNotIn("--id", refused.stderr)
+        self.assertEqual(self.send("new", "ab").stdout, "3\n")
+
+    def test_all_entrances_share_their_keys(self):
+        self.assertEqual((request_text(self.ring, 0, b"key=k", b"one"), self.send("k", "one").stdout), ("OK 1", "1\n"))
+        with Dealer(self.ring, 0, "tea", 1) as client:
+            client.send("keyed_push", "tea", 7, "", "k", 0, hashlib.sha256(b"one").digest(), [[0, "one"]])
+            self.assertEqual(client.receive()[:5], ["keyed_ack", "tea", 7, 1, 1])
+
+    def test_bad_input_stores_nothing(self):
+        for status, *words in [(2, "", "a"), (2, "k" * 256, "a"), (2, "k", "-"), (2, "k"), (2, "k", "--file", __file__),
+                               (2, "k", "a", "--repeat", 2), (1, "k", "a", "x" * 1025)]:
+            self.assertEqual(self.send(*words).returncode, status, words)
+        self.assertEqual(self.send("k", "a").stdout, "1\n")
+
+    def test_the_command_can_be_run_again_after_an_unknown_outcome(self):
+        # The first round opens the session, and the second one has the message.
+        with Ring(BINARIES, 1, settings={"ANEL_FAIL_POINTS": "decide.after=stop@2"}) as ring:
+            ring.wait_healthy()
+            command = [BINARIES + "/anel", "send", "--nodes", ring.addresses(), "--idempotency-key", "k", "once"]
+            with subprocess.Popen(command, stderr=subprocess.PIPE, text=True) as first:
+                wait_until(lambda: is_stopped(ring.nodes[0]), "the node has decided the message")
+                first.terminate()
+                self.assertIn("run the same command again", first.stderr.read())
+            self.assertEqual(first.returncode, 3)
+            ring.nodes[0].resume()
+            self.assertIn("(sequence 1)", subprocess.check_output(command, text=True))
+            self.assertEqual(ring.output().messages, [b"once"])
+
+
+if __name__ == "__main__":
+    main()
