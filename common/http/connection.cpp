@@ -1,8 +1,6 @@
 #include "common/http/connection.hpp"
 
 #include <fmt/format.h>
-#include <netinet/tcp.h>
-#include <poll.h>
 
 #include <array>
 #include <boost/asio/post.hpp>
@@ -27,7 +25,6 @@ constexpr std::size_t upload_step_bytes = 131'072;
 constexpr std::chrono::seconds upload_step_timeout{4};
 /// The shorter timeout that applies to peers during shutdown.
 constexpr std::chrono::seconds drain_timeout{2};
-constexpr std::chrono::milliseconds delivery_poll_interval{10};
 
 }  // namespace
 
@@ -37,7 +34,7 @@ public:
         headers,    ///< waiting for the next request, or for the rest of its headers
         body,       ///< reading the body of a request that the router has accepted
         queued,     ///< the rest of the body is not read until memory is reserved for it
-        handled,    ///< the handler is running; reading continues only to detect a disconnect
+        handled,    ///< the handler is running
         answering,  ///< writing the response
         /// The final response was sent. Discards input until the peer closes. Closing a socket with unread input resets
         /// the connection, and the peer could then lose the response.
@@ -80,19 +77,15 @@ public:
         enter(Phase::answering);
         write(text);
     }
-    void hang_up() override {
+
+    /// Closes the connection without a response.
+    void hang_up() {
         if (phase_ == Phase::closed) return;
         const auto self = shared_from_this();  // the list may hold the last reference
         enter(Phase::closed);
         error_code ignored;
         stream_.socket().close(ignored);
     }
-    [[nodiscard]] bool is_abandoned() override {
-        // Ask the kernel too, because the end of the input may have arrived together with the request.
-        pollfd peer{.fd = stream_.socket().native_handle(), .events = POLLRDHUP, .revents = 0};
-        return has_input_ended_ || ::poll(&peer, 1, 0) > 0;
-    }
-    void on_undelivered(std::function<void()> callback) override { on_undelivered_ = std::move(callback); }
 
     /// Responds to a request that was not fully read, and then closes the connection.
     void refuse(const HttpResponse& why) {
@@ -173,7 +166,6 @@ private:
         } catch (const std::exception&) {  // Beast throws if a field is too long, and a body may not fit into memory
             return hang_up();
         }
-        if (phase_ == Phase::lingering && on_undelivered_) return;  // watch_delivery() will hang up
         if (phase_ == Phase::lingering) input_.clear();
         if (has_input_ended_ && (is_in_request() || phase_ == Phase::lingering)) hang_up();
         if (has_input_ended_ || is_reading_ || phase_ == Phase::closed || input_.size() > header_bytes_max) return;
@@ -275,40 +267,14 @@ private:
 
     void written(error_code error) {
         std::string{}.swap(sending_);
-        if (error && phase_ != Phase::handled) return hang_up_after(error.value());
+        if (error && phase_ != Phase::handled) return hang_up();
         if (!unsent_.empty()) return write({});
         if (phase_ != Phase::answering) return;
         if (const auto part = rest_ ? rest_() : ""; !part.empty()) return write(part);
         rest_ = {};
-        if (!input_.empty()) on_undelivered_ = {};  // the peer has sent another request, so keep serving it
-        if (on_undelivered_) keep_alive_ = false;
         if (!keep_alive_) stream_.socket().shutdown(Socket::shutdown_send, error);
         enter(keep_alive_ ? Phase::headers : Phase::lingering);
-        if (on_undelivered_) watch_delivery();
-        else advance();
-    }
-
-    /// Both sides are shut down, so the connection ends as soon as the peer acknowledges or rejects the response. We have
-    /// to poll, because such a socket is always ready.
-    void watch_delivery() {
-        if (phase_ == Phase::closed) return;
-        const int socket = stream_.socket().native_handle();
-        tcp_info info{};
-        if (socklen_t size = sizeof info;
-            ::getsockopt(socket, IPPROTO_TCP, TCP_INFO, &info, &size) != 0 || info.tcpi_state == TCP_CLOSE) {
-            int error = 0;
-            size = sizeof error;
-            ::getsockopt(socket, SOL_SOCKET, SO_ERROR, &error, &size);
-            return hang_up_after(error);
-        }
-        auto timer = std::make_shared<asio::steady_timer>(stream_.socket().get_executor(), delivery_poll_interval);
-        timer->async_wait([timer, self = shared_from_this()](error_code) { self->watch_delivery(); });
-    }
-
-    /// @param error  an errno value. After a timeout, for example, the peer may still have received the response.
-    void hang_up_after(int error) {
-        if (on_undelivered_ && (error == EPIPE || error == ECONNRESET)) std::exchange(on_undelivered_, {})();
-        hang_up();
+        advance();
     }
 
     Connections& all_;
@@ -337,7 +303,6 @@ private:
     std::string sending_;
     std::string unsent_;
     std::function<std::string()> rest_;  ///< generates the rest of the response
-    std::function<void()> on_undelivered_;
 };
 
 Connections::Connections(asio::io_context& io, HttpOptions options, HttpRouter router)
@@ -403,8 +368,8 @@ void Connections::admit_uploads() {
     upload_timer_.async_wait([this](error_code cancelled) {
         if (!cancelled) admit_uploads();
     });
+    if (!options_.accepts_upload()) return;
     for (const auto& [rank, upload] : queued) {
-        if (!options_.accepts_upload(upload->user())) continue;
         while (reserved_bytes_ + upload->upload_bytes() > options_.uploads_bytes_max) {
             const auto stalled = std::ranges::find_if(waiting_, &Connection::is_stalled_upload);
             if (stalled == waiting_.end()) return;

@@ -19,18 +19,11 @@ namespace anel {
 /// Bodies up to this size are read without reserving memory.
 inline constexpr std::size_t small_body_bytes = 65'536;
 
-/// A complete request awaiting a response. Call either answer() or hang_up() exactly once, on the server's thread.
+/// A complete request awaiting a response. Call answer() exactly once, on the server's thread.
 class HttpExchange {
 public:
     virtual ~HttpExchange() = default;
     virtual void answer(const HttpResponse& answer) = 0;
-    /// Closes the connection without a response.
-    virtual void hang_up() = 0;
-    /// Whether the peer has closed the connection. It may have closed only its sending side, and still read a response.
-    [[nodiscard]] virtual bool is_abandoned() = 0;
-    /// Call this before answering an abandoned request. `callback` runs later if the peer resets the connection instead of
-    /// accepting the response, which shows that it had closed both sides.
-    virtual void on_undelivered(std::function<void()> callback) = 0;
 };
 
 using HttpHandler = std::function<void(std::string body, std::shared_ptr<HttpExchange>)>;
@@ -49,9 +42,9 @@ struct HttpOptions {
     std::chrono::seconds timeout{};
     std::size_t body_bytes_max = 0;     ///< larger request bodies get a 413
     std::size_t uploads_bytes_max = 0;  ///< the total memory that concurrent uploads may reserve
-    /// A user's uploads stay queued while this callback returns false. It must be set if `body_bytes_max` exceeds
+    /// Uploads stay queued while this callback returns false. It must be set if `body_bytes_max` exceeds
     /// `small_body_bytes`.
-    std::function<bool(const std::string& user)> accepts_upload{};
+    std::function<bool()> accepts_upload{};
     std::vector<int> sockets{};  ///< existing listening sockets to use instead of binding to the hosts and port
     bool keep_alive = false;
     std::string_view headers{};  ///< added to every response; each line ends with CRLF

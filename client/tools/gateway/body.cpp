@@ -5,6 +5,8 @@
 #include "common/base/random_number.hpp"
 #include "common/base/try.hpp"
 #include "common/cli/console.hpp"
+#include "common/hash/sha256.hpp"
+#include "common/protocol/limits.hpp"
 #include "common/text/base64.hpp"
 #include "common/text/escape.hpp"
 #include "common/text/json/json_payload.hpp"
@@ -18,6 +20,12 @@ namespace {
 /// Parse leniently, so that a user cannot evade an audit log by crafting an event that we reject. Go's encoding/json
 /// allows 10,000 levels of nesting, JavaScript writes lone surrogates, and Python writes NaN.
 constexpr JsonScanner::Rules element_rules{.depth_max = 10'100, .is_lenient = true};
+
+// These decide where a body's parts end. If they changed, a retry after an upgrade could skip or repeat events.
+constexpr std::size_t part_events_max = 16'384;
+constexpr std::size_t piece_text_bytes_max = (1U << 20U) - piece_mark_bytes_max;
+constexpr std::size_t part_bytes_max = 2 * piece_text_bytes_max;
+static_assert(part_bytes_max + part_events_max * 2 * (piece_mark_bytes_max + 15) < limits::keyed_push_bytes);
 
 /// Appends a valid JSON value as a line, without the whitespace between its tokens.
 void append_compact_line(std::string& lines, std::string_view value) {
@@ -91,21 +99,21 @@ std::string with_headers(std::string_view headers, std::string_view event) {
 
 }  // namespace
 
-Result<Body> Body::parse(std::string body, BodyFormat format, std::size_t bytes_max) {
+Result<Body> Body::parse(std::string body, BodyFormat format, std::size_t bytes_max, std::string_view sender) {
     if (format.compression && !body.empty()) body = ANEL_TRY(decompress(*format.compression, body, bytes_max));
+    Body parsed;
+    parsed.set_key(body, format, sender);
     // An event may consist of headers alone, like a CloudEvent without data.
     if (body.empty() && format.split == BodyFormat::Split::message && !format.headers.empty() && format.headers != "{}")
         body = with_headers(std::exchange(format.headers, {}), {});
     // Reject other empty bodies. When `curl --retry` retries an upload from a pipe, it sends no data, and a 200 response
     // would hide the loss.
     if (body.empty()) return failure(ErrorCode::malformed, "the body is empty");
-    Body parsed;
     if (format.split == BodyFormat::Split::array) {
         JsonScanner json{body, element_rules};
         parsed.text_ =
             ANEL_TRY(format.key.empty() ? take_array(json, "the body") : take_array_member(json, format.key));
         if (!json.is_at_end()) return invalid_json(json);
-        parsed.json_hash_ = std::hash<std::string>{}(body);
         for (std::string_view rest = parsed.text_; !rest.empty();) {
             if (!is_utf8(take_until('\n', rest))) ++parsed.irregular_.invalid_utf8;
         }
@@ -122,44 +130,68 @@ Result<Body> Body::parse(std::string body, BodyFormat format, std::size_t bytes_
     return parsed;
 }
 
+void Body::set_key(std::string_view body, const BodyFormat& format, std::string_view sender) {
+    const auto& source = format.key_source;
+    if (source.headers.empty() && (!source.has_body || body.empty())) return;
+    if (format.split == BodyFormat::Split::message) {
+        // The stored headers are left out, because webhooks change some of them in a redelivery.
+        fingerprint_ = hash_bytes(sha256({body}));
+    } else {
+        const auto sizes = fmt::format("{} {}\n", format.key.size(), format.headers.size());
+        fingerprint_ = format.split == BodyFormat::Split::lines ? "lines" : "array";
+        fingerprint_ += hash_bytes(sha256({sizes, format.key, format.headers, body}));
+    }
+    key_ = source.has_body ? source.headers + "\nbody " + fingerprint_ : source.headers;
+    link_seed_ = fmt::format("{}\n{}{}", sender, key_, fingerprint_);
+}
+
 Result<Body::Batch> Body::take(std::size_t message_bytes) {
-    constexpr std::size_t events_max = 4096;
-    constexpr std::size_t bytes_max = 1 << 20;
     const bool is_single = format_.split == BodyFormat::Split::message;
     Batch batch;
-    auto& [messages, wrapped] = batch;
-    for (std::size_t bytes = 0; !is_taken() && messages.size() < events_max && bytes < bytes_max;) {
-        if (!split_.event.empty()) {
-            bytes += messages.emplace_back(wrapped.emplace_front(take_piece(message_bytes))).size();
-            continue;
-        }
+    if (long_.has_more()) {
+        long_.taken = add_pieces(batch, long_.text, long_.taken, message_bytes);
+        return batch;
+    }
+    long_ = {};
+    for (std::size_t events = 0, bytes = 0; taken_ < text_.size() && events < part_events_max; ++events) {
         auto rest = std::string_view{text_}.substr(taken_);
         auto event = is_single ? std::exchange(rest, {}) : take_until('\n', rest);
-        taken_ = text_.size() - rest.size();
-        if (!format_.headers.empty()) event = wrapped.emplace_front(with_headers(format_.headers, event));
+        if (!format_.headers.empty()) event = batch.wrapped.emplace_front(with_headers(format_.headers, event));
         if (event.size() > message_bytes && is_single) {
             return failure(ErrorCode::too_large, fmt::format("the message has {} bytes; the ring's limit is {}",
                                                              event.size(), message_bytes));
         }
+        bytes += event.size();
+        if (events > 0 && bytes > part_bytes_max) break;
+        taken_ = text_.size() - rest.size();
         if (event.size() > message_bytes) ++irregular_.oversized;
-        if (event.size() <= message_bytes && !imitates_piece(event)) bytes += messages.emplace_back(event).size();
-        else split_.event = format_.headers.empty() ? std::string{event} : std::move(wrapped.front());
+        const bool is_whole = event.size() <= message_bytes && !imitates_piece(event);
+        if (is_whole) batch.messages.push_back(event);
+        else add_pieces(batch, event, 0, message_bytes);
+        if (event.size() <= part_bytes_max) continue;
+        long_ = {std::string{event}, next_piece(event, part_bytes_max).size(), is_whole};
+        break;
     }
     return batch;
 }
 
-std::string Body::take_piece(std::size_t message_bytes) {
-    const auto rest = std::string_view{split_.event}.substr(split_.taken);
-    const auto piece = next_piece(rest, message_bytes - piece_mark_bytes_max);
-    const auto after = piece.size() < rest.size() ? PieceLink{random_number()} : std::nullopt;
-    auto message = piece_mark(std::exchange(split_.link, after), after).append(piece);
-    split_.taken = after ? split_.taken + piece.size() : 0;
-    if (!after) std::string{}.swap(split_.event);
-    return message;
-}
+/// A batch that does not finish its event always has at least two pieces.
+void Body::stored_as(std::uint64_t messages) { long_.is_whole = messages == 1; }
 
-std::pair<std::string, std::string_view> Body::identity() const {
-    return {fmt::format("\n{} {}\n", json_hash_, format_.headers), text_};
+std::size_t Body::add_pieces(Batch& batch, std::string_view event, std::size_t from, std::size_t message_bytes) {
+    if (link_seed_.empty()) link_seed_ = std::to_string(random_number());
+    const auto link_at = [&](std::size_t offset) -> PieceLink {
+        if (offset == 0 || offset == event.size()) return std::nullopt;
+        return hash_words(sha256({fmt::format("{} {}\n", taken_, offset), link_seed_})).front();
+    };
+    for (auto rest = next_piece(event.substr(from), part_bytes_max); !rest.empty();) {
+        const auto piece = next_piece(rest, std::min(message_bytes - piece_mark_bytes_max, piece_text_bytes_max));
+        auto& message = batch.wrapped.emplace_front(piece_mark(link_at(from), link_at(from + piece.size())));
+        batch.messages.emplace_back(message.append(piece));
+        rest.remove_prefix(piece.size());
+        from += piece.size();
+    }
+    return from;
 }
 
 }  // namespace anel::command

@@ -13,6 +13,12 @@
 
 namespace anel::command {
 
+/// What a request's idempotency key is made of. If it is neither, the request has no key.
+struct KeySource {
+    std::string headers{};  ///< what the headers contribute
+    bool has_body = false;
+};
+
 struct BodyFormat {
     enum class Split {
         message,  ///< the body is one event, byte for byte
@@ -23,9 +29,13 @@ struct BodyFormat {
     std::string key{};  ///< if set, the body is an object, and this member contains the array
     std::optional<Compression> compression{};
     std::string headers{};  ///< an optional JSON object to store with each event
+    KeySource key_source{};
 };
 
 /// A request body. Its messages are returned in batches, so that memory use does not grow with the message count.
+///
+/// With an idempotency key, each batch is stored as one part. Where the batches end depends only on the request, never
+/// on a setting, so a retry through any gateway skips exactly the parts that are stored.
 class Body {
 public:
     /// How many events could not be stored as one well-formed message each.
@@ -40,32 +50,43 @@ public:
 
     /// Fails with `malformed` or `too_large`, and a one-line message for the sender.
     /// @param bytes_max  the size limit after decompression
-    [[nodiscard]] static Result<Body> parse(std::string body, BodyFormat format, std::size_t bytes_max);
+    /// @param sender  the name that the idempotency key belongs to
+    [[nodiscard]] static Result<Body> parse(std::string body, BodyFormat format, std::size_t bytes_max,
+                                            std::string_view sender = {});
 
     /// Returns the next batch. Lines and elements longer than `message_bytes` are split. Fails with `too_large` if the
     /// body is a single message that exceeds the limit.
     [[nodiscard]] Result<Batch> take(std::size_t message_bytes);
-    [[nodiscard]] bool is_taken() const { return taken_ == text_.size() && split_.event.empty(); }
+    [[nodiscard]] bool is_taken() const { return taken_ == text_.size() && !long_.has_more(); }
+    /// Reports how many messages the ledger has for the last batch. An earlier attempt may have stored it under another
+    /// size limit, so this shows whether a long event was stored whole, or its other pieces must follow.
+    void stored_as(std::uint64_t messages);
 
-    /// Returns the stored headers and the decompressed body, as two strings of which the first shows where it ends.
-    [[nodiscard]] std::pair<std::string, std::string_view> identity() const;
+    /// Both are empty if the request has no idempotency key.
+    [[nodiscard]] const std::string& key() const { return key_; }
+    [[nodiscard]] const std::string& fingerprint() const { return fingerprint_; }
     [[nodiscard]] std::size_t bytes() const { return text_.size() + format_.headers.size(); }
     [[nodiscard]] const Irregular& irregular() const { return irregular_; }
 
 private:
-    /// An event that is being returned in pieces.
-    struct Split {
-        std::string event{};
-        std::size_t taken = 0;
-        PieceLink link{};
+    /// An event that is longer than a batch.
+    struct LongEvent {
+        std::string text{};
+        std::size_t taken = 0;  ///< the bytes that the batches so far cover, if it is stored in pieces
+        bool is_whole = false;
+        [[nodiscard]] bool has_more() const { return !is_whole && taken < text.size(); }
     };
-    [[nodiscard]] std::string take_piece(std::size_t message_bytes);
+    void set_key(std::string_view body, const BodyFormat& format, std::string_view sender);
+    /// Adds as much of the event, starting at byte `from`, as belongs in one batch. Returns where that ends.
+    std::size_t add_pieces(Batch& batch, std::string_view event, std::size_t from, std::size_t message_bytes);
 
     BodyFormat format_;
-    std::string text_;           ///< decompressed; an array is rewritten as one line per element
-    std::size_t json_hash_ = 0;  ///< the hash of the original JSON text
-    std::size_t taken_ = 0;      ///< the number of bytes consumed from `text_`
-    Split split_;
+    std::string key_;
+    std::string fingerprint_;
+    std::string link_seed_;  ///< determines the links between pieces, which must be the same in each retry
+    std::string text_;       ///< decompressed; an array is rewritten as one line per element
+    std::size_t taken_ = 0;  ///< the number of bytes consumed from `text_`
+    LongEvent long_;
     Irregular irregular_;
 };
 

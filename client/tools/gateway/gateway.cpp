@@ -84,13 +84,13 @@ HttpRoute Gateway::route(const HttpRequest& request) {
     auto format = body_format_of(request);
     if (!format) return {format.error(), name};
     if (!sender) return {sender.error(), name};
-    if (parse_number(request.header("Content-Length").value_or("")) > small_body_bytes && !accepts_upload(name))
+    if (parse_number(request.header("Content-Length").value_or("")) > small_body_bytes && !accepts_upload())
         return {retry_later("too many requests are waiting for the ring"), name};
-    HttpHandler submit = [this, name, format, key = retry_key_of(request, *format),
-                          wants_all = wants_all_sequences(request)](std::string text,
-                                                                    std::shared_ptr<HttpExchange> exchange) {
-        auto body = Body::parse(std::move(text), *format, body_bytes_);
-        if (body) return outbox_->submit({name, key, std::move(*body), wants_all, std::move(exchange)});
+    HttpHandler submit = [this, name, format, wants_all = wants_all_sequences(request)](
+                             std::string text, std::shared_ptr<HttpExchange> exchange) {
+        auto body = Body::parse(std::move(text), *format, body_bytes_, name);
+        if (body)
+            return outbox_->submit({name, tokens_ ? name : "", std::move(*body)}, {std::move(exchange), wants_all});
         exchange->answer(plain_answer(body.error().code == ErrorCode::too_large ? 413 : 400, body.error().message()));
     };
     return {std::move(submit), name};
@@ -108,9 +108,7 @@ HttpResponse Gateway::page(const HttpRequest& request) {
 
 /// Returns whether to start receiving a large body. We stop well before the outbox is full, to leave room for uploads
 /// in progress and for small requests.
-bool Gateway::accepts_upload(const std::string& sender) const {
-    return outbox_->held_bytes() + body_bytes_ <= uploads_bytes_ / 2 || outbox_->expects_retry(sender);
-}
+bool Gateway::accepts_upload() const { return outbox_->held_bytes() + body_bytes_ <= uploads_bytes_ / 2; }
 
 /// Returns the name of the request's token, or an error response.
 tl::expected<std::string, HttpResponse> Gateway::sender_of(const HttpRequest& request) {
@@ -140,7 +138,8 @@ HttpResponse Gateway::metrics() {
     };
     family("responses_total", MetricType::Counter, "Responses, by HTTP status code");
     for (const auto& [status, count] : answers_) sample(count, {{"code", std::to_string(status)}});
-    family("messages_total", MetricType::Counter, "Messages that became durable, by the name of their token");
+    family("messages_total", MetricType::Counter,
+           "Messages that were confirmed as durable, by the name of their token");
     for (const auto& [sender, counters] : senders_) sample(counters.messages, {{"sender", sender}});
     family("oversized_events_total", MetricType::Counter, "Lines and elements that were stored in pieces");
     for (const auto& [sender, counters] : senders_) sample(counters.irregular.oversized, {{"sender", sender}});
@@ -154,7 +153,7 @@ HttpResponse Gateway::metrics() {
     family("failed_handshakes_total", MetricType::Counter, "TLS handshakes that failed");
     sample(failed_handshakes_);
     family("joined_requests_total", MetricType::Counter,
-           "Retries that were matched to an earlier request instead of being stored again");
+           "Repeats that arrived while their request was still waiting for the ring");
     sample(outbox_->joined_requests());
     family("held_requests", MetricType::Gauge, "Requests that are waiting for the ring");
     sample(outbox_->held_requests());

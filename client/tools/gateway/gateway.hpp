@@ -30,7 +30,7 @@ private:
 
     [[nodiscard]] HttpRoute route(const HttpRequest& request);
     [[nodiscard]] HttpResponse page(const HttpRequest& request);
-    [[nodiscard]] bool accepts_upload(const std::string& sender) const;
+    [[nodiscard]] bool accepts_upload() const;
     [[nodiscard]] tl::expected<std::string, HttpResponse> sender_of(const HttpRequest& request);
     [[nodiscard]] HttpResponse metrics();
     void count_answer(const std::string& address, const std::string& sender, const HttpResponse& answer);

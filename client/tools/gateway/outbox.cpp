@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "client/src/clock.hpp"
+#include "client/src/keyed_push.hpp"
 #include "common/base/random_number.hpp"
 #include "common/base/try.hpp"
 #include "common/os/log.hpp"
@@ -25,6 +26,11 @@ std::string error_text_of(const client::Outcome& outcome) {
     return {};
 }
 
+/// A 503 would imply that nothing was written, and some senders do not retry after a 500 or 504.
+HttpResponse maybe_stored(const std::string& why) {
+    return plain_answer(502, "the messages may or may not be stored: " + why);
+}
+
 /// A rate limit is not an outage.
 bool has_outage(const client::Client& client) {
     const auto error = client.last_error();
@@ -32,14 +38,6 @@ bool has_outage(const client::Client& client) {
 }
 
 }  // namespace
-
-const Sha256& Outbox::Held::get_digest() {
-    if (!digest) {
-        const auto [details, text] = request.body.identity();
-        digest = sha256({request.retry_key, details, text});
-    }
-    return *digest;
-}
 
 Outbox::Outbox(HttpServer& server, client::Options client, Limits limits, OnStored on_stored)
     : server_{server}, client_options_{std::move(client)}, limits_{limits}, on_stored_{std::move(on_stored)} {}
@@ -67,45 +65,55 @@ client::Expected<Outbox::Sender*> Outbox::sender_named(const std::string& name) 
     return &senders_.emplace(name, Sender{std::move(client)}).first->second;
 }
 
-void Outbox::submit(PostedRequest request) {
+void Outbox::submit(PostedRequest request, Waiter waiter) {
     const auto sender = sender_named(request.sender);
-    if (!sender) return request.exchange->answer(retry_later(to_text(sender.error())));
-    if (join(**sender, request)) return;
-    if (request.body.is_taken()) return request.exchange->answer(Receipt{}.answer({}, false));
-    const auto bytes = request.retry_key.size() + request.body.bytes();
+    if (!sender) return waiter.exchange->answer(retry_later(to_text(sender.error())));
+    if (request.body.is_taken()) return waiter.exchange->answer(Receipt{}.answer({}, false));
+    auto* original = find_original(**sender, request.body);
+    const auto bytes = request.body.bytes();
     const auto limit = limits_.bytes + (bytes <= small_body_bytes ? limits_.small_bytes : 0);
-    if (held_requests_ >= limits_.requests || (held_requests_ > 0 && held_bytes_ + bytes > limit))
-        return request.exchange->answer(retry_later("too many requests are waiting for the ring"));
+    const bool fits = original != nullptr || held_requests_ == 0 || held_bytes_ + bytes <= limit;
+    if (!fits || !make_room_for_waiter())
+        return waiter.exchange->answer(retry_later("too many requests are waiting for the ring"));
+    ++waiters_;
+    if (original != nullptr) {
+        ++joined_requests_;
+        return original->waiters.push_back(std::move(waiter));
+    }
     ++held_requests_;
     held_bytes_ += bytes;
-    (*sender)->waiting.push_back({std::move(request), bytes});
+    (*sender)->waiting.push_back({std::move(request), {std::move(waiter)}, bytes});
     push_waiting(**sender);
 }
 
-/// If `retry` repeats a pending request that its sender gave up on, merges the two. Without this, each retry during an
-/// outage would store the messages again. The original connection is closed without a response, because two successful
-/// responses would imply that the messages were stored twice.
-bool Outbox::join(Sender& sender, PostedRequest& retry) {
-    if (retry.retry_key.empty()) return false;
-    const auto identity = retry.body.identity();
-    for (auto* list : {&sender.pushed, &sender.waiting}) {
+/// Finds the pending request that this body repeats, so that retries during an outage need no memory.
+Outbox::Held* Outbox::find_original(Sender& sender, const Body& body) {
+    if (body.key().empty()) return nullptr;
+    for (auto* list : {&sender.keyed, &sender.waiting}) {
         for (auto& held : *list) {
-            auto& first = held.request;
-            if (first.retry_key != retry.retry_key || first.body.identity() != identity || !first.awaits_retry())
-                continue;
-            std::exchange(first.exchange, std::move(retry.exchange))->hang_up();
-            ++joined_requests_;
+            if (held.request.body.key() == body.key() && held.request.body.fingerprint() == body.fingerprint())
+                return &held;
+        }
+    }
+    return nullptr;
+}
+
+/// At the limit, gives up a connection whose request has been repeated since. Otherwise, the abandoned attempts of a long
+/// outage would keep new requests out.
+bool Outbox::make_room_for_waiter() {
+    if (waiters_ < limits_.requests) return true;
+    for (auto& [name, sender] : senders_) {
+        for (auto* list : {&sender.keyed, &sender.waiting}) {
+            const auto held = std::ranges::find_if(*list, [](const Held& one) { return one.waiters.size() > 1; });
+            if (held == list->end()) continue;
+            held->waiters.front().exchange->answer(
+                maybe_stored("a repeat of this request is still waiting for the ring"));
+            held->waiters.erase(held->waiters.begin());
+            --waiters_;
             return true;
         }
     }
     return false;
-}
-
-bool Outbox::expects_retry(const std::string& sender) const {
-    const auto found = senders_.find(sender);
-    const auto is_abandoned = [](const Held& held) { return held.request.awaits_retry(); };
-    return found != senders_.end() && (std::ranges::any_of(found->second.pushed, is_abandoned) ||
-                                       std::ranges::any_of(found->second.waiting, is_abandoned));
 }
 
 void Outbox::push_waiting(Sender& sender) {
@@ -116,18 +124,10 @@ void Outbox::push_waiting(Sender& sender) {
             break;
         }
         const auto next = sender.waiting.begin();
-        const bool is_outage = has_outage(client);
-        if (const auto kept = find_receipt(client, *next)) {
-            if (is_outage) {  // the ring may return from a backup that lacks the messages
-                poll_later();
-                break;
-            }
-            auto receipt = **kept;
-            receipts_.erase(*kept);
-            deliver(sender.waiting, std::move(receipt));
-            ++joined_requests_;
+        if (!next->request.body.key().empty()) {
+            push_part(sender, next);
         } else if (const auto refusal = push_batch(client, *next)) {
-            release(sender.waiting, next, *refusal);
+            refuse(sender.waiting, next, *refusal);
         } else if (next->request.body.is_taken() || !next->error.empty()) {
             sender.pushed.splice(sender.pushed.end(), sender.waiting, next);
         }
@@ -135,15 +135,20 @@ void Outbox::push_waiting(Sender& sender) {
     answer_settled(sender);
 }
 
-/// Finds the undelivered receipt of the request that this one repeats.
-std::optional<KeptReceipts::List::const_iterator> Outbox::find_receipt(const client::Client& client, Held& held) {
-    const auto& all = receipts_.all();
-    if (all.empty() || held.request.retry_key.empty() || held.pushed > 0 || client.ended()) return std::nullopt;
-    const std::pair origin{client.instance(), client.ledger()};
-    const auto found = std::ranges::find_if(all, [&](const KeptReceipts::Kept& kept) {
-        return kept.origin == origin && kept.request_bytes == held.bytes && kept.digest == held.get_digest();
-    });
-    return found == all.end() ? std::nullopt : std::optional{found};
+/// Pushes the next part of a waiting request with a key. Only one part is in flight at a time, which keeps them in order.
+void Outbox::push_part(Sender& sender, HeldList::iterator held) {
+    auto& body = held->request.body;
+    const auto batch = body.take(sender.client.max_message_bytes());
+    if (!batch) return refuse(sender.waiting, held, plain_answer(413, batch.error().message()));
+    if (held->parts == 0) held->instance = sender.client.instance();
+    const IdempotencyKey key{held->request.scope, body.key(), held->parts, body.fingerprint()};
+    const auto taken = post_keyed(sender.client, key, batch->messages, client::timestamp_now());
+    if (!taken) {
+        const auto why = to_text(taken.error());
+        return refuse(sender.waiting, held, held->parts == 0 ? retry_later(why) : maybe_stored(why));
+    }
+    held->first = *taken;
+    sender.keyed.splice(sender.keyed.end(), sender.waiting, held);
 }
 
 /// Pushes the request's next batch of messages. Returns an error response only if the request is rejected before any of
@@ -186,35 +191,46 @@ void Outbox::settle(const std::string& name, const client::Settled& run) {
             }
         }
     }
+    for (auto next = sender.keyed.begin(); next != sender.keyed.end() && next->first <= run.last;) {
+        if (const auto held = next++; held->first >= run.first) settle_part(sender, held, run);
+    }
     push_waiting(sender);
+}
+
+void Outbox::settle_part(Sender& sender, HeldList::iterator held, const client::Settled& run) {
+    const auto* refused = std::get_if<client::Refused>(&run.outcome);
+    if (refused != nullptr && refused->code == client::Code::conflict && !sender.client.ended())
+        return refuse(sender.keyed, held, plain_answer(422, refused->text));
+    held->error = error_text_of(run.outcome);
+    // The client starts a new session if the ring has lost messages that it acked, such as the earlier parts.
+    if (held->parts++ > 0 && held->instance != sender.client.instance())
+        held->error = "a backup may have been restored during the request";
+    for (const auto sequence : run.sequences) held->receipt.add(sequence);
+    held->request.body.stored_as(run.sequences.size());
+    if (held->request.body.is_taken() || !held->error.empty()) finish(sender.keyed, held);
+    else sender.waiting.splice(sender.waiting.end(), sender.keyed, held);
 }
 
 void Outbox::answer_settled(Sender& sender) {
     auto& pushed = sender.pushed;
-    while (!pushed.empty() && pushed.front().receipt.count() == pushed.front().pushed) {
-        auto& held = pushed.front();
-        if (held.error.empty()) {
-            on_stored_(held.request, held.pushed);
-            const std::pair origin{sender.client.instance(), sender.client.ledger()};
-            deliver(pushed, {origin, held.bytes, {}, std::move(held.receipt), held.request.body.irregular()});
-        } else {
-            // A 503 would imply that nothing was written, and some senders do not retry after a 500 or 504.
-            release(pushed, pushed.begin(), plain_answer(502, "the messages may or may not be stored: " + held.error));
-        }
-    }
+    while (!pushed.empty() && pushed.front().receipt.count() == pushed.front().pushed) finish(pushed, pushed.begin());
 }
 
-void Outbox::deliver(HeldList& list, KeptReceipts::Kept kept) {
-    auto& held = list.front();
-    if (held.request.awaits_retry()) {
-        kept.digest = held.get_digest();
-        held.request.exchange->on_undelivered([this, kept] { receipts_.add(kept); });
-    }
-    release(list, list.begin(), kept.receipt.answer(kept.irregular, held.request.wants_all_sequences));
+void Outbox::finish(HeldList& list, HeldList::iterator held) {
+    if (!held->error.empty()) return refuse(list, held, maybe_stored(held->error));
+    on_stored_(held->request, held->receipt.count());
+    for (const auto& waiter : held->waiters)
+        waiter.exchange->answer(held->receipt.answer(held->request.body.irregular(), waiter.wants_all_sequences));
+    release(list, held);
 }
 
-void Outbox::release(HeldList& list, HeldList::iterator held, const HttpResponse& answer) {
-    held->request.exchange->answer(answer);
+void Outbox::refuse(HeldList& list, HeldList::iterator held, const HttpResponse& answer) {
+    for (const auto& waiter : held->waiters) waiter.exchange->answer(answer);
+    release(list, held);
+}
+
+void Outbox::release(HeldList& list, HeldList::iterator held) {
+    waiters_ -= held->waiters.size();
     --held_requests_;
     held_bytes_ -= held->bytes;
     list.erase(held);
@@ -231,8 +247,9 @@ std::chrono::seconds Outbox::longest_wait() const {
     const auto now = std::chrono::steady_clock::now();
     auto oldest = now;
     for (const auto& [name, sender] : senders_) {
-        const auto& list = sender.pushed.empty() ? sender.waiting : sender.pushed;
-        if (!list.empty()) oldest = std::min(oldest, list.front().since);
+        for (const auto* list : {&sender.waiting, &sender.pushed, &sender.keyed}) {
+            for (const auto& held : *list) oldest = std::min(oldest, held.since);
+        }
     }
     return std::chrono::floor<std::chrono::seconds>(now - oldest);
 }
@@ -240,7 +257,7 @@ std::chrono::seconds Outbox::longest_wait() const {
 void Outbox::drop_senders(const std::function<bool(const std::string&)>& is_needed) {
     std::erase_if(senders_, [&](const auto& named) {
         const auto& [name, sender] = named;
-        if (!sender.waiting.empty() || !sender.pushed.empty()) return false;
+        if (!sender.waiting.empty() || !sender.pushed.empty() || !sender.keyed.empty()) return false;
         // Also drop clients that cannot recover, because their session has expired or the ring was reset. The sender's
         // next request creates a new client.
         const auto error = sender.client.last_error();

@@ -14,8 +14,6 @@ public:
     /// Records the sequence number of the request's next message. Pass 0 if the number is unknown.
     void add(Sequence sequence);
     [[nodiscard]] std::uint64_t count() const { return count_; }
-    /// Returns the heap memory in use.
-    [[nodiscard]] std::size_t bytes() const { return runs_.capacity() * sizeof(Run); }
     /// @param lists_all  list the sequences even if that makes the response long
     [[nodiscard]] HttpResponse answer(const Body::Irregular& irregular, bool lists_all) const;
 

@@ -5,7 +5,9 @@
 #include <array>
 #include <set>
 
+#include "common/hash/sha256.hpp"
 #include "common/http/url.hpp"
+#include "common/protocol/limits.hpp"
 #include "common/text/base64.hpp"
 #include "common/text/escape.hpp"
 #include "common/text/lines.hpp"
@@ -17,9 +19,12 @@ namespace {
 constexpr const char* opentelemetry_hint =
     "for OpenTelemetry, put Fluent Bit in front of the gateway: see docs/guides/SHIPPERS.md#opentelemetry";
 
-/// The comma-separated values of all query parameters with this name, in lower case.
+/// The comma-separated values of all query parameters with this name, in lower case. Parameters may also follow a
+/// semicolon in the path, because kube-apiserver 1.34 drops the query from its webhook's URL.
 std::set<std::string> query_values(const HttpRequest& request, std::string_view name) {
-    auto query = ascii_lower(request.query);
+    auto in_path = request.path;
+    take_until(';', in_path);
+    auto query = ascii_lower(fmt::format("{}&{}", in_path, request.query));
     for (std::size_t at = 0; (at = query.find("%2c", at)) != query.npos;) query.replace(at, 3, 1, ',');
     std::set<std::string> values;
     for (std::string_view rest = query; !rest.empty();) {
@@ -56,6 +61,25 @@ std::string headers_to_store(const HttpRequest& request) {
     return json + "}";
 }
 
+/// Uses the headers that the URL's `key` parameter names, or else Idempotency-Key. If one is missing, there is no key.
+KeySource key_source_of(const HttpRequest& request) {
+    const std::set<std::string> standard{"idempotency-key"};
+    auto names = query_values(request, "key");
+    if (names.empty()) names = standard;
+    KeySource source{.has_body = names.erase("body") > 0};
+    for (const auto& name : names) {
+        auto value = request.header(name.c_str()).value_or("");
+        if (value.size() >= 2 && value.starts_with('"') && value.ends_with('"'))
+            value = value.substr(1, value.size() - 2);
+        if (value.empty()) return {};
+        // This key is the one that plain text and `anel send` would use. All others contain a line feed.
+        if (names == standard && !source.has_body && value.size() <= limits::idempotency_key_bytes_max)
+            return {std::string{value}};
+        source.headers = "\n" + hash_bytes(sha256({source.headers, name, "\n", value}));
+    }
+    return source;
+}
+
 std::optional<BodyFormat> format_of_path(std::string_view path) {
     using enum BodyFormat::Split;
     if (path == "/message") return BodyFormat{message};
@@ -82,7 +106,7 @@ tl::expected<BodyFormat, HttpResponse> body_format_of(const HttpRequest& request
     const auto refusal = [](int status, std::string_view why, HttpHeaders headers = {}) {
         return tl::unexpected{plain_answer(status, why, std::move(headers))};
     };
-    const auto path = percent_decoded(request.path);
+    const auto path = percent_decoded(request.path.substr(0, request.path.find(';')));
     if (!path) return refusal(400, "the path has an invalid escape; write a percent sign as %25");
     auto format = format_of_path(*path);
     if (request.path == "/v1/logs") return refusal(404, std::string{"OTLP is not supported; "} + opentelemetry_hint);
@@ -102,15 +126,8 @@ tl::expected<BodyFormat, HttpResponse> body_format_of(const HttpRequest& request
     else if (!encoding.empty() && encoding != "identity")
         return refusal(415, "Content-Encoding must be gzip or zstd", {{"Accept-Encoding", "gzip, zstd"}});
     format->headers = headers_to_store(request);
+    format->key_source = key_source_of(request);
     return std::move(*format);
-}
-
-std::string retry_key_of(const HttpRequest& request, const BodyFormat& format) {
-    const auto key = request.header("Idempotency-Key").value_or("");
-    const auto source = request.header("ce-source").value_or("");
-    const auto id = request.header("ce-id").value_or("");
-    if (format.split == BodyFormat::Split::message && key.empty() && (source.empty() || id.empty())) return {};
-    return fmt::format("{}\n{}?{}\n{}\n{}\n{}\n", token_of(request), request.path, request.query, key, source, id);
 }
 
 bool wants_all_sequences(const HttpRequest& request) { return query_values(request, "sequences").contains("all"); }

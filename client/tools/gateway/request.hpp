@@ -12,10 +12,6 @@ namespace anel::command {
 /// Returns the body's format, or an error response if the request cannot post messages.
 [[nodiscard]] tl::expected<BodyFormat, HttpResponse> body_format_of(const HttpRequest& request);
 
-/// Returns what a retry must repeat, besides the body. The result is empty for a single event without an id, which is never
-/// taken for a retry: a door can report "open" twice.
-[[nodiscard]] std::string retry_key_of(const HttpRequest& request, const BodyFormat& format);
-
 /// Whether the URL has `sequences=all`.
 [[nodiscard]] bool wants_all_sequences(const HttpRequest& request);
 

@@ -11,6 +11,7 @@ import subprocess
 import unittest
 
 from tests.integration.docs.recipes_test import Recipe
+from tests.integration.docs.shipping_test import check_equal_lines_in_an_outage
 from tests.support.gateway import Gateway, make_certificate, rows_of
 from tests.support.harness import REPOSITORY, TIMEOUT, enter_namespaces, wait_until
 from tests.support.kubernetes import ApiServer, control_plane_folders, from_conda, from_debian
@@ -70,6 +71,15 @@ class Sources(Recipe):
             self.assertNotEqual(api.try_kubectl("get", "configmap", "held").returncode, 0)
             self.ring.start()
         self.assertEqual((held.returncode, self.stages()["RequestReceived"]), (0, 5))
+        wait_until(lambda: self.stages()["ResponseComplete"] == 5, "the request has ended")
+
+        self.ring.stop()
+        with subprocess.Popen(["kubectl", f"--kubeconfig={api.kubeconfig}", "create", "configmap", "retried"]):
+            try:
+                gateway.wait_for_metric("joined_requests_total", 1, {"Authorization": f"Bearer {TOKEN}"})  # after 30 s
+            finally:
+                self.ring.start()
+        self.assertEqual(self.stages()["RequestReceived"], 6)
 
     def test_the_audit_log_of_kube_apiserver_is_shipped_without_loss(self):
         options, command = self.blocks(AUDIT_LOGS)[:2]
@@ -129,6 +139,7 @@ class Sources(Recipe):
             wait_until(lambda: set(stored()) == set(self.expected), "the ledger has each line", step=0.1)
             if victim is not gateway:
                 self.assertEqual(stored(), self.expected)
+        check_equal_lines_in_an_outage(self, gateway, entrance)
 
 
 if __name__ == "__main__":

@@ -13,6 +13,7 @@ import socket
 import sqlite3
 import subprocess
 import unittest
+import uuid
 
 from tests.integration.docs import guide_runner
 from tests.integration.docs.recipes_test import Recipe
@@ -33,6 +34,24 @@ def recipe(guide, heading):
 
 def libraries_in(root):
     return ":".join(map(str, [*root.glob("lib/*-linux-gnu"), *root.glob("usr/lib/*-linux-gnu")]))
+
+
+def check_equal_lines_in_an_outage(test, gateway, entrance):
+    """Logs two equal lines in separate requests, and then a third one, to the syslog socket `entrance`."""
+    def log(text):
+        subprocess.run(["logger", "--socket", entrance, text], check=True)
+
+    def count(text):
+        return sum(text in row["message"] for row in rows_of(test.ring))
+    test.ring.stop()
+    log("door open")
+    gateway.wait_for_metric("held_requests", 1, {"Authorization": f"Bearer {TOKEN}"})
+    log("door open")
+    test.ring.start()
+    wait_until(lambda: count("door open") >= 2, "both lines are stored", step=0.1)
+    log("the end")
+    wait_until(lambda: count("the end"), "the shipper has caught up", step=0.1)
+    test.assertEqual(count("door open"), 2)
 
 
 class Shipping(Recipe):
@@ -62,7 +81,7 @@ class Fluents(Shipping):
     """Debian and conda-forge have neither program, so this replays what Fluent Bit 5.1.1 and Fluentd 1.18.0 were seen to do."""
 
     def test_fluent_bit_reads_only_4096_bytes_of_a_response(self):
-        settings = dict(line.split(None, 1) for line in recipe("SHIPPERS", "Fluent Bit").splitlines()[1:])
+        settings = dict(line.split(None, 1) for line in recipe("SHIPPERS", "Fluent Bit").splitlines() if line.startswith(" "))
         gateway, sizes = self.start_gateway(), [*range(600, 1000, 20), 5000]
         for size in sizes:
             body = json.dumps([{"date": 1.5, "log": "GET /"}] * size).encode()
@@ -70,6 +89,18 @@ class Fluents(Shipping):
                 response = connection.recv(4095, socket.MSG_WAITALL)
             self.assertEqual(json.loads(response.split(b"\r\n\r\n")[1])["count"], size)
         self.assertEqual(len(self.messages()), sum(sizes))
+
+    def test_equal_lines_are_both_stored_and_their_retries_are_not(self):
+        gateway, login = self.start_gateway(), {"Authorization": f"Bearer {TOKEN}"}
+        for name, pattern, frame in [("Fluent Bit", r"uuid_key +(\w+).*uri +(\S+)", "[%s]"),
+                                     ("Fluentd", r"(\w+) \${SecureRandom.uuid}.*8090(\S+)", "%s\n")]:
+            field, path = re.search(pattern, recipe("SHIPPERS", name), re.DOTALL).groups()
+            first, second = ((frame % json.dumps({"log": name, field: str(uuid.uuid4())})).encode() for _ in range(2))
+            with self.start_gateway() as other:
+                self.retry_during_an_outage(other, other.port, path, [first] * 3)
+            for body in second, first, second:
+                gateway.post(path, body, login)
+            self.assertEqual(sum(name in message for message in self.messages()), 2)
 
     def test_a_fluentd_chunk_is_stored_once_although_each_retry_is_compressed_anew(self):
         path, mebibytes = re.search(r"(?s):8090(\S+).*chunk_limit_size (\d+)m", recipe("SHIPPERS", "Fluentd")).groups()
@@ -96,6 +127,7 @@ class Rsyslog(Shipping):
             subprocess.run(["logger", "--socket", entrance], input="\n".join(self.new_lines()), text=True, check=True)
             victim.start()
             wait_until(lambda: self.orders() == self.expected, "the ledger has each line once", step=0.1)
+        check_equal_lines_in_an_outage(self, gateway, entrance)
 
 
 class Proxies(Shipping):
@@ -111,21 +143,19 @@ class Proxies(Shipping):
                 return probe.connect_ex(("127.0.0.1", port)) == 0
         wait_until(listens, "the proxy listens")
         events = ["x" * 999_999] * 16
-        self.retry_during_an_outage(gateway, port, "/lines", ["\n".join(events).encode()] * 4)
+        self.retry_during_an_outage(gateway, port, "/lines?key=body", ["\n".join(events).encode()] * 4)
         self.assertTrue(self.messages() == events)
         self.retry_after_an_outage(gateway, port)
 
     def retry_after_an_outage(self, gateway, port):
         login = {"Authorization": f"Bearer {TOKEN}"}
-        request = request_bytes("/lines", b"late", "Host: example.org", f"Authorization: Bearer {TOKEN}")
+        request = request_bytes("/lines?key=body", b"late", "Host: example.org", f"Authorization: Bearer {TOKEN}")
         self.ring.stop()
         with socket.create_connection(("127.0.0.1", port), TIMEOUT) as connection:
             connection.sendall(request)
             gateway.wait_for_metric("held_requests", 1, login)
-            connection.shutdown(socket.SHUT_WR)
-            self.assertEqual(connection.recv(1), b"")  # the proxy has given up too
         self.ring.start()
-        gateway.wait_for_metric("connections", 1, login)
+        gateway.wait_for_metric("held_requests", 0, login)
         with socket.create_connection(("127.0.0.1", port), TIMEOUT) as connection:
             connection.sendall(request)
             self.assertEqual((read_response(connection)[0], self.messages().count("late")), (200, 1))

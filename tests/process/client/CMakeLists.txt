@@ -1,5 +1,7 @@
 # Tests of the client libraries, `anel send` and the gateway.
 anel_test(gateway SANITIZED ASAN)
+anel_test(gateway_keys SANITIZED NEEDS failing_aneld)
+anel_test(idempotency SANITIZED NEEDS failing_aneld)
 anel_test(plain_sockets SANITIZED)
 anel_test(redirect SANITIZED NEEDS senders)
 anel_test(resume SANITIZED)

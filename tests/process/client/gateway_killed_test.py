@@ -85,11 +85,8 @@ class Killed(unittest.TestCase):
         stored = {row["sequence"]: row["message"] for row in rows_of(self.ring)}
         copies = collections.Counter(stored.values())
         for lines, sequences in (one for sender in self.senders for one in sender.acked):
-            for line, sequence in zip(lines, sequences, strict=True):
-                self.assertIn(line, copies)
-                self.assertEqual(stored.get(sequence, line), line)
-            known = list(filter(None, sequences))
-            self.assertEqual(known, sorted(known))
+            self.assertEqual([stored[sequence] for sequence in sequences], lines)
+            self.assertEqual(sequences, sorted(sequences))
         return copies
 
     def test_killing_nodes_fails_no_request_and_duplicates_no_message(self):
@@ -101,12 +98,12 @@ class Killed(unittest.TestCase):
         self.assertEqual(set(self.check_acked().values()), {1})
         self.assertEqual([sender.failures for sender in self.senders], [[], []])
 
-    def test_a_killed_gateway_loses_no_acknowledged_request(self):
+    def test_a_killed_gateway_loses_and_duplicates_no_request(self):
         for _ in range(3):
             self.kill_each_node()
             self.gateway.kill()
             self.gateway.start()
-        self.check_acked()
+        self.assertEqual(set(self.check_acked().values()), {1})
 
 
 if __name__ == "__main__":

@@ -23,7 +23,6 @@ from tests.support.reading import payload_of
 
 GZIP = {"Content-Encoding": "gzip"}
 ZSTD = {"Content-Encoding": "zstd"}
-LIKE_POST = "/lines?sequences=all"  # the URL that Gateway.post uses
 ALICE, BOB = "a" * 16, "b" * 16
 
 
@@ -57,6 +56,12 @@ class GatewayTest(unittest.TestCase):
 
     def messages(self):
         return [row["message"] for row in rows_of(self.ring)]
+
+    def hold(self, gateway, path, body, *headers):
+        before = gateway.metric("held_requests", bearer(ALICE))
+        connection = self.enterContext(gateway.connect(request_bytes(path, body, *headers)))
+        gateway.wait_for_metric("held_requests", before + 1, bearer(ALICE))
+        return connection
 
     def assert_refused(self, response, status, pattern):
         self.assertEqual(response.status, status, response.text)
@@ -135,9 +140,9 @@ class Bodies(GatewayTest):
         events = [b"1", long, b'"\xff"', b"7" * 2**21, b"2"]
         for path, body, invalid in ("/lines", b"\n".join(events), None), ("/array", b"[%s]" % b",".join(events), 1):
             receipt = json.loads(gateway.request("POST", path, body).text)
-            self.assertEqual([receipt.get(name) for name in ("count", "oversized", "invalid_utf8")], [7, 1, invalid])
+            self.assertEqual([receipt.get(name) for name in ("count", "oversized", "invalid_utf8")], [9, 1, invalid])
             wanted += events
-        self.assertEqual([bool(re.match(MARK, payload_of(row))) for row in rows_of(self.ring)], [False, *[True] * 3, *[False] * 3] * 2)
+        self.assertEqual([bool(re.match(MARK, payload_of(row))) for row in rows_of(self.ring)], [False, *[True] * 5, *[False] * 3] * 2)
         self.assertTrue(joined_lines(self.ring) == wanted)
         self.assertEqual([gateway.metric(kind + '_events_total{sender="anonymous"}') for kind in ("oversized", "invalid_utf8")], [2, 1])
         gateway.wait_for_log("anonymous sent 1 event longer than", "anonymous sent 1 event with invalid UTF-8")
@@ -167,7 +172,7 @@ class Bodies(GatewayTest):
 
     def test_a_cloud_event_without_data_is_stored_with_its_actor(self):
         gateway, event = self.start(), {"ce-type": "order.deleted", "ce-authid": "ana", "ce-authtype": "user"}
-        path = re.search(r"/message\?headers=ce-\S+", (REPOSITORY / "docs/guides/HTTP.md").read_text(encoding="utf-8"))[0]
+        path = re.search(r"/message\?key=ce-\S+", (REPOSITORY / "docs/guides/HTTP.md").read_text(encoding="utf-8"))[0]
         gateway.post(path, b"", event)
         self.assert_refused(gateway.request("POST", path, b""), 400, "empty")
         self.assertEqual(list(map(json.loads, self.messages())), [{"headers": event, "body_text": ""}])
@@ -187,12 +192,6 @@ class Bodies(GatewayTest):
 
 
 class PendingRequests(GatewayTest):
-    def hold(self, gateway, path, body, *headers):
-        before = gateway.metric("held_requests", bearer(ALICE))
-        connection = self.enterContext(gateway.connect(request_bytes(path, body, *headers)))
-        gateway.wait_for_metric("held_requests", before + 1, bearer(ALICE))
-        return connection
-
     def test_the_gateway_queues_requests_until_the_ring_starts(self):
         self.node.stop()
         gateway = self.start()
@@ -204,78 +203,6 @@ class PendingRequests(GatewayTest):
         wait_until(lambda: gateway.request("GET", "/readyz").status == 200, "the gateway is ready")
         check_memory("memory of an idle gateway, MiB", self.start().memory_mib(), 20)
 
-    def test_the_gateway_deduplicates_only_retries_of_abandoned_requests(self):
-        gateway = self.start("--tokens", self.tokens)
-        alice, bob = (f"Authorization: Bearer {token}\r\nIdempotency-Key: 1" for token in (ALICE, BOB))
-        gateway.post("/message", b"first", bearer(ALICE))
-        self.node.pause()
-        first, on_purpose = (self.hold(gateway, "/message", b"x", alice) for _ in range(2))
-        first.shutdown(socket.SHUT_WR)
-        others = [self.hold(gateway, *request) for request in [("/message", b"x", bob), ("/lines", b"x", alice),
-                                                               ("/message?a", b"x", alice), ("/message", b"y", alice)]]
-        retry = self.enterContext(gateway.connect(request_bytes("/message", b"x", alice)))
-        self.assertEqual(first.recv(1), b"")
-        self.assertEqual(gateway.metric("joined_requests_total", bearer(BOB)), 1)
-        others.append(self.hold(gateway, "/message", b"x", alice))
-        self.assertFalse(any(map(has_answer, [retry, on_purpose, *others])))
-        self.node.resume()
-        self.assertEqual([read_response(one)[0] for one in (retry, on_purpose, *others)], [200] * 7)
-        gateway.post("/message", b"x", bearer(ALICE))
-        self.assertEqual(sorted(self.messages()), ["first", *"xxxxxxx", "y"])
-
-    def store_unanswered(self, gateway, *bodies):
-        """Abandons these requests during an outage, which ends before any retry."""
-        self.node.stop()
-        for body in bodies:
-            self.hold(gateway, LIKE_POST, body).close()
-        wait_until(lambda: gateway.metric("connections") == len(bodies) + 1, "only these connections are left")
-        self.node.start()
-        gateway.wait_for_metric("connections", 1)
-
-    def test_only_the_first_retry_gets_the_sequence_numbers_of_an_unanswered_request(self):
-        gateway = self.start()
-        self.store_unanswered(gateway, b"a\nb", b"c")
-        self.assertEqual(gateway.post("/message", b"a\nb"), [4])
-        self.assertEqual(gateway.post("/lines", gzip.compress(b"a\nb"), GZIP), [1, 2])
-        self.assertEqual([gateway.post("/lines", body) for body in (b"a\nb", b"d", b"c")], [[5, 6], [7], [3]])
-        self.assertEqual(gateway.metric("joined_requests_total"), 2)
-
-    def test_an_equal_request_is_a_retry_only_if_its_id_says_so(self):
-        gateway, key, event = self.start(), {"Idempotency-Key": "1"}, {"ce-source": "door", "ce-id": "1"}
-        for number, (path, first, second, copies) in enumerate([
-                ("/message", {}, {}, 2), ("/message", key, key, 1), ("/message", key, {"Idempotency-Key": "2"}, 2),
-                ("/message", event, event, 1), ("/message", event, event | {"ce-source": "window"}, 2),
-                ("/message", {"ce-id": "1"}, {"ce-id": "1"}, 2), ("/lines", {}, {}, 1), ("/lines", key, {}, 2)]):
-            for state in "held", "stored":
-                body = f"{number} {state}"
-                self.node.pause()
-                self.hold(gateway, path, body.encode(), *map(": ".join, first.items())).close()
-                if state == "stored":
-                    self.node.resume()
-                    gateway.wait_for_metric("connections", 1)
-                joined = gateway.metric("joined_requests_total")
-                with gateway.connect(request_bytes(path, body.encode(), *map(": ".join, second.items()))) as again:
-                    if state == "held":
-                        wait_until(lambda: gateway.metric("held_requests") + gateway.metric("joined_requests_total") == joined + 2,
-                                   "the gateway has both requests")
-                        self.node.resume()
-                    self.assertEqual(read_response(again)[0], 200)
-                self.assertEqual(self.messages().count(body), copies, body)
-
-    def test_a_receipt_survives_retries_whose_senders_have_gone(self):
-        gateway = self.start()
-        self.store_unanswered(gateway, b"once")
-        self.node.stop()
-        wait_until(lambda: gateway.request("GET", "/readyz").status == 503, "the gateway misses the ring")
-        self.hold(gateway, LIKE_POST, b"once").close()
-        self.node.start()
-        gateway.wait_for_metric("connections", 1)
-        with gateway.connect() as hasty:
-            hasty.sendall(request_bytes(LIKE_POST, b"once"), socket.MSG_MORE)  # it leaves together with the FIN
-        gateway.wait_for_metric("joined_requests_total", 2)
-        gateway.wait_for_metric("connections", 1)
-        self.assertEqual((gateway.post("/lines", b"once"), self.messages()), ([1], ["once"]))
-
     def test_the_key_of_an_array_is_percent_decoded(self):
         gateway = self.start()
         for written, key in ("%40graph", "@graph"), ("a+b%20c%25", "a+b c%"), ("a%C3%A7%C3%B5es", "ações"):
@@ -286,36 +213,12 @@ class PendingRequests(GatewayTest):
     def test_the_gateway_answers_a_half_closed_connection(self):
         gateway = self.start()
         self.node.pause()
-        half_closed = self.hold(gateway, LIKE_POST, b"x")
+        half_closed = self.hold(gateway, "/lines", b"x")
         half_closed.shutdown(socket.SHUT_WR)
         self.node.resume()
         self.assertEqual((read_response(half_closed)[0], half_closed.recv(1)), (200, b""))
         gateway.wait_for_metric("connections", 1)
         self.assertEqual(gateway.post("/lines", b"x"), [2])
-
-    def test_a_retry_is_not_deduplicated_after_the_ledger_is_replaced(self):
-        gateway, backup = self.start(), self.ring.folder + "/backup"
-        gateway.post("/lines", b"first")
-        self.ring.anel("backup", self.ring.data, backup).check_returncode()
-        self.store_unanswered(gateway, b"lost")
-        self.node.stop()
-        wait_until(lambda: gateway.request("GET", "/readyz").status == 503, "the gateway misses the ring")
-        retry = self.hold(gateway, LIKE_POST, b"lost")
-        self.ring.restore(backup)
-        if read_response(retry)[0] != 200:  # a 502 reports the restore
-            gateway.post("/lines", b"lost")
-        self.assertEqual(self.messages(), ["first", "lost"])
-
-    def test_a_retry_is_recognized_even_if_it_is_compressed_differently(self):
-        gateway, path, body = self.start(), "/array/a?headers=id", b'{"a":[1],"page":1}'
-        self.node.pause()
-        self.hold(gateway, path, gzip.compress(body), "Content-Encoding: gzip", "Id: 1").close()
-        others = [self.hold(gateway, path, body, "Id: 2"), self.hold(gateway, path, b'{"a":[1],"page":2}', "Id: 1")]
-        retry = self.enterContext(gateway.connect(request_bytes(path, zstd(body), "Content-Encoding: zstd", "Id: 1")))
-        gateway.wait_for_metric("joined_requests_total", 1)
-        wait_until(lambda: gateway.metric("held_seconds") >= 1, "the age of the oldest request grows")
-        self.node.resume()
-        self.assertEqual(([read_response(one)[0] for one in (retry, *others)], len(self.messages())), ([200] * 3, 3))
 
     def test_an_overloaded_gateway_returns_503_without_storing_the_request(self):
         gateway = self.start(before=["prlimit", "--nofile=60"])  # 30 connections, and 24 requests
