@@ -57,6 +57,7 @@ class Readme(unittest.TestCase):
                 wait_until(lambda: up.poll() is not None or shown in without_numbers(screen.read_text()), "a round is shown")
                 for name in "README.md", "README.pt-BR.md":
                     self.check_the_client(block(name, "python"), folder)
+                self.check_the_options(folder)
                 self.check_the_default_ports(screen)
             finally:
                 up.send_signal(signal.SIGINT)
@@ -74,6 +75,19 @@ class Readme(unittest.TestCase):
         sequence = re.fullmatch(r"OK (\d+)\n", printed)[1]
         stored = subprocess.check_output([BINARIES / "anel", "read", folder, "--sequence", sequence, "--raw"], text=True)
         self.assertEqual([re.search(r'send_string\("(.*)"', program)[1]], stored.splitlines())
+
+    def check_the_options(self, folder):
+        """Both READMEs and the guide send the same key, and its early time wins the vote."""
+        answers = set()
+        for name in "README.md", "README.pt-BR.md":
+            client, line = re.findall(r"(?ms)^```python\n(.*?)^```", text(name))
+            program = re.sub(r"socket\.send_string.*\n", line, client)
+            answers.add(subprocess.check_output([sys.executable, "-I", "-c", program], text=True, timeout=TIMEOUT))
+        store = re.search(r"(?s)import itertools.*?(?=```)", text("docs/guides/CLIENTS.md"))[0] + "print('OK', store('order-17', 'order 17 paid'))"
+        answers.add(subprocess.check_output([sys.executable, "-I", "-c", store], text=True, timeout=TIMEOUT))
+        self.assertRegex("".join(answers), r"\AOK \d+\n\Z")
+        before, _ = (folder / "output.txt").read_text().split("Container 0 \nMensagem: order 17 paid\n")
+        self.assertRegex(before, r"(#| time: [0-5] .*)\n\Z")
 
     def check_the_default_ports(self, screen):
         """From a folder that has no ledger."""
