@@ -96,8 +96,8 @@ class Fluents(Shipping):
                                      ("Fluentd", r"(\w+) \${SecureRandom.uuid}.*8090(\S+)", "%s\n")]:
             field, path = re.search(pattern, recipe("SHIPPERS", name), re.DOTALL).groups()
             first, second = ((frame % json.dumps({"log": name, field: str(uuid.uuid4())})).encode() for _ in range(2))
-            with self.start_gateway() as other:
-                self.retry_during_an_outage(other, other.port, path, [first] * 3)
+            other = self.start_gateway()
+            self.retry_during_an_outage(other, other.port, path, [first] * 3)
             for body in second, first, second:
                 gateway.post(path, body, login)
             self.assertEqual(sum(name in message for message in self.messages()), 2)
