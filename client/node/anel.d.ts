@@ -20,7 +20,7 @@ export class Client {
    * @param options.key the path of a file from `anel key new`.
    * @throws TypeError if an argument is invalid, or the error from reading the key file.
    */
-  constructor(nodes: Addresses, options?: { name?: string; key?: string });
+  constructor(nodes: Addresses, options?: { name?: string | undefined; key?: string | undefined });
   /**
    * Resolves once the message is durable, however long that takes. `sequence` may be null if an ack was lost.
    * @throws AnelError `too_large`, `would_block` or `session_retired`, after which the client continues; `closed`,
@@ -52,7 +52,7 @@ export class Reader implements AsyncIterable<Message> {
    * @param options.key the path of a file from `anel key new`.
    * @throws TypeError if an argument is invalid, or the error from reading the key file.
    */
-  constructor(feeds: Addresses, options?: { start?: string | number; key?: string });
+  constructor(feeds: Addresses, options?: { start?: string | number | undefined; key?: string | undefined });
   /** @throws AnelError `removed`, `damaged`, `other_history`, `other_ledger` or `malformed`. */
   [Symbol.asyncIterator](): AsyncIterator<Message>;
   /** Ends the loop, even while it waits for a message. */

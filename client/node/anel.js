@@ -7,7 +7,8 @@ export { AnelError };
 
 const BATCH_BYTES = 256 * 1024; // a larger message goes in a batch of its own
 const QUEUE_BYTES_MAX = 64 * 1024 * 1024;
-const OVERHEAD_BYTES = 128; // counted for each message; it also covers the header of a push
+const PENDING_BYTES = 800; // the memory of a queued message besides its payload: a Buffer, promises and closures
+const OVERHEAD_BYTES = 128; // counted for each message of a batch; it also covers the header of a push
 const NAME_BYTES_MAX = 47; // leaves room for the random part of a client id
 const EVICTABLE_AFTER_MS = 1000; // an idle session is confirmed first, so that its eviction costs no message
 const EMPTY_FETCHES_MAX = 5;
@@ -44,7 +45,7 @@ export class Client {
     if (this.#error) throw new AnelError(this.#error.code, this.#error.message);
     if (this.#queueBytes >= QUEUE_BYTES_MAX) throw new AnelError("would_block", "the queue is full; await earlier sends");
     const payload = Buffer.from(message); // a copy, so the caller may reuse its buffer
-    this.#queueBytes += payload.length + OVERHEAD_BYTES;
+    this.#queueBytes += payload.length + PENDING_BYTES;
     return new Promise((resolve, reject) => {
       this.#queue.push({ timestamp: Date.now() * 1000, payload, sequence: null, resolve, reject });
       this.#draining ??= this.#drain();
@@ -107,12 +108,12 @@ export class Client {
       const size = message.payload.length;
       if (count && bytes + size + OVERHEAD_BYTES > Math.min(BATCH_BYTES, frameBytes)) break;
       count++;
+      this.#queueBytes -= size + PENDING_BYTES;
       bytes += size + OVERHEAD_BYTES;
       if (size <= largest) this.#batch.push(message);
       else message.reject(new AnelError("too_large", `the message has ${size} bytes, but the limit is ${largest}`));
     }
     this.#queue.splice(0, count);
-    this.#queueBytes -= bytes;
   }
 
   async #push() {

@@ -1,10 +1,12 @@
 // A connection to one node at a time, which fails over to the next one. Both the client and the reader use it.
+import { lookup } from "node:dns/promises";
 import { readFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 import { Packr } from "msgpackr";
 import { Dealer } from "zeromq";
 
 const FINAL = ["too_large", "malformed", "conflict", "wrong_name", "other_ledger", "other_history", "removed", "damaged"];
+const SILENT = ["EAGAIN", "unreachable"];
 const TIMEOUT_MS = 2000; // grows while no node answers, to allow for slow disks and networks
 const TIMEOUT_MS_MAX = 128_000;
 const SILENT_NODE_MS = 10_000; // how long a silent node may take to contradict a final rejection
@@ -35,6 +37,11 @@ export function readKey(file) {
   return { curve, ids: field("ids")?.split(/\s*,\s*/) };
 }
 
+async function connects(events) {
+  for await (const { type } of events) if (type !== "connect:delay") return type === "connect";
+  return false;
+}
+
 export class Link {
   #nodes; // the current node comes first
   #curve;
@@ -53,15 +60,34 @@ export class Link {
 
   /** Sends a request, and returns the fields of the first response of the wanted kind. */
   async ask(request, wanted) {
-    if (this.isClosed) throw new AnelError("closed", "the connection was closed");
-    if (!this.#socket) {
-      this.#socket = new Dealer({ linger: 0, sendTimeout: TIMEOUT_MS, ipv6: this.#nodes[0].startsWith("["), ...this.#curve });
-      this.#socket.connect(`tcp://${this.#nodes[0]}`);
-    }
     const laps = Math.floor(this.#timeouts / this.#nodes.length);
-    this.#socket.receiveTimeout = Math.min(TIMEOUT_MS * 2 ** laps, TIMEOUT_MS_MAX);
+    const timeout = Math.min(TIMEOUT_MS * 2 ** laps, TIMEOUT_MS_MAX);
+    if (!this.#socket?.writable) await this.#connect(timeout);
+    this.#socket.receiveTimeout = timeout;
     await this.#socket.send(["", msgpack.pack([1, ...request])]); // the envelope turns off updates of the node list
     return this.receive(wanted);
+  }
+
+  /** Tries each address of the current node. libzmq would use only one, and would not say why it failed. */
+  async #connect(timeout) {
+    const [, host, port] = this.#nodes[0].match(/^\[?(.*?)\]?:(\d+)$/);
+    const addresses = await lookup(host, { all: true }).catch(({ code }) => {
+      throw new AnelError("unreachable", `cannot resolve the host name '${host}' (${code})`);
+    });
+    for (const { address, family } of addresses.sort((one, other) => one.family - other.family)) {
+      if (this.isClosed) throw new AnelError("closed", "the connection was closed");
+      this.#socket?.close();
+      // Without reconnects, a lost connection makes the socket unwritable, and its unread events cannot pile up.
+      const options = { linger: 0, sendTimeout: timeout, reconnectInterval: -1, ipv6: family === 6 };
+      const socket = (this.#socket = new Dealer({ ...options, ...this.#curve }));
+      const { events } = socket;
+      socket.connect(`tcp://${family === 6 ? `[${address}]` : address}:${port}`);
+      const timer = setTimeout(() => (this.#timeouts++, socket.close()), timeout); // this ends its events
+      const isConnected = await connects(events);
+      clearTimeout(timer);
+      if (isConnected) return;
+    }
+    throw new AnelError("unreachable", `${this.#nodes[0]}: cannot connect; check that the node is running`);
   }
 
   async receive(wanted) {
@@ -94,7 +120,7 @@ export class Link {
         this.switchNode();
       }
       if (errors.size < this.#nodes.length) continue;
-      const answers = [...errors.values()].filter(({ code }) => code !== "EAGAIN");
+      const answers = [...errors.values()].filter(({ code }) => !SILENT.includes(code));
       const areFinal = answers.every(({ code }) => FINAL.includes(code));
       const ours = answers.find(({ code }) => code !== "other_ledger"); // another ring knows nothing about our silent nodes
       deadline = areFinal && ours ? Math.min(deadline, performance.now() + SILENT_NODE_MS) : Infinity;

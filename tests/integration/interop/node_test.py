@@ -15,7 +15,8 @@ import msgpack
 import zmq
 
 import anel
-from tests.support.harness import BINARIES, REPOSITORY, TIMEOUT, skip_file, wait_until
+from tests.support.harness import BINARIES, REPOSITORY, TIMEOUT, check_memory, skip_file, wait_until
+from tests.support.ports import free_ports
 from tests.support.relay import fake_server
 from tests.support.ring import FAST_FAILOVER, Dealer, Ring, push_text
 
@@ -123,8 +124,10 @@ class Module(unittest.TestCase):
         wait_until(lambda: ring.status(0)["sessions"] == 0, "the session has ended")
         cursor, payload = self.start("read.js")[1].get(timeout=TIMEOUT).split()
         self.assertEqual((payload, self.start("read.js", cursor)[1].get(timeout=TIMEOUT).split()[1]), ("one", "two"))
-        subprocess.run("node_modules/.bin/tsc --strict --noEmit --checkJs --module nodenext --lib es2022 send.js read.js".split(),
-                       cwd=PROJECT, check=True)
+        for name in "send", "read":
+            shutil.copy(PROJECT / f"{name}.js", PROJECT / f"{name}.ts")
+        for options in "--init", "--noEmit --skipLibCheck false --lib es2022":
+            subprocess.run(["node_modules/.bin/tsc", *options.split()], cwd=PROJECT, check=True)
         self.assertEqual(json.loads((PROJECT / "node_modules/anel/package.json").read_bytes())["version"], anel.__version__)
 
     def test_each_message_is_stored_and_read_once_through_kills_and_freezes(self):
@@ -291,6 +294,36 @@ class Module(unittest.TestCase):
                  for rows in ([], [[2, 1, 0, 0, b"two", ":2:"]])]
         self.create("Reader", [*feeds, ring.feed(0)], start=1)
         self.assertEqual(self.js("read('one')"), ["one"])
+
+    def test_a_node_that_cannot_be_reached_is_named_with_the_reason(self):
+        """A refused connection that had to time out would be reported as "no answer"."""
+        ring, (port,) = self.ring(), free_ports(1)
+        for address, why in (f"127.0.0.1:{port}", f"{port}: cannot connect"), ("no..name:1", "cannot resolve the host name 'no..name'"):
+            self.create("Client", [address, ring.address(0)])
+            self.assertIn("sequence", self.js("client.send('second node')"))
+            self.create("Client", address)
+            self.js("void send('nowhere')")
+            wait_until(lambda: why in str(self.js("warnings")), "the client warns", step=0.1)
+            self.js("client.close(0)")
+        self.assert_exits()
+
+    def test_a_host_name_with_only_an_ipv6_address_is_reached(self):
+        if subprocess.run(["unshare", "--map-root-user", "--mount", "true"], check=False).returncode != 0:
+            self.skipTest("this user cannot create a mount namespace")
+        with Ring(BINARIES, 1, settings={"ANEL_BIND": "::1"}) as ring:
+            (PROJECT / "hosts").write_text("::1 ring.internal\n")
+            (PROJECT / "ipv6.js").write_text(SEND.replace("127.0.0.1:5001..5003", f"ring.internal:{ring.nodes[0].port}"))
+            subprocess.run(["unshare", "--map-root-user", "--mount", "sh", "-c", "mount --bind hosts /etc/hosts && exec node ipv6.js"],
+                           cwd=PROJECT, timeout=TIMEOUT, check=True)
+            self.assertEqual(len(ring.output().messages), 3)
+
+    def test_a_full_queue_of_short_messages_takes_64_mib(self):
+        self.shell, self.answers = self.start("--no-warnings", "--expose-gc", "shell.js")
+        self.create("Client", f"127.0.0.1:{free_ports(1)[0]}")
+        used = "gc(), process.memoryUsage().heapUsed + process.memoryUsage().arrayBuffers"
+        before = self.js(used)
+        self.js("""(async () => { while (!isDone) await void client.send("x".repeat(100)).catch(() => (isDone = true)); })()""")
+        check_memory("a full queue in Node.js, MiB", (self.js(used) - before) / 2**20, 64 * 1.15)
 
     def test_mistakes_are_explained(self):
         ring = self.ring()
