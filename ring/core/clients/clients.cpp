@@ -9,6 +9,21 @@
 #include "common/text/escape.hpp"
 
 namespace anel {
+namespace {
+
+/// Gives the advice that fits a frame that is not UTF-8.
+const char* why_not_text(BytesView frame) {
+    FieldReader reader{frame};
+    const bool is_pickle = frame.front() == std::byte{0x80};
+    const bool is_msgpack =
+        frame.front() < std::byte{0xe0} && reader.skip(1) && reader.done();  // 0xe9 alone is a letter
+    if (!is_pickle && !is_msgpack)
+        return "the message is not valid UTF-8; if it is text in Latin-1 or another encoding, convert it to UTF-8";
+    return "the message is neither UTF-8 text nor a msgpack request [1, kind, ...]. Send objects as JSON, not as "
+           "pickle or msgpack";
+}
+
+}  // namespace
 
 void Clients::arrived(const ClientArrived& arrived) {
     if (is_plain_text(arrived.frame.bytes())) handle_text(arrived);
@@ -29,11 +44,7 @@ void Clients::handle_text(const ClientArrived& arrived) {
     if (const auto limit = context_.config.client_limits.message_bytes; text.size() > limit)
         return refuse(RejectCode::too_large,
                       fmt::format("the message has {} bytes; the limit is {}", text.size(), limit));
-    if (!is_utf8(text)) {
-        return refuse(RejectCode::malformed,
-                      "the message is neither UTF-8 text nor a msgpack request [1, kind, ...]. Send objects as JSON, "
-                      "not as pickle or msgpack");
-    }
+    if (!is_utf8(text)) return refuse(RejectCode::malformed, why_not_text(arrived.frame.bytes()));
     if (!arrived.options.empty()) return keyed_.text_arrived(arrived, *options);
     for (const auto& own : own_client_.text_arrived(arrived)) handle_request({own_connection(), own});
 }

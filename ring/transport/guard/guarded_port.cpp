@@ -7,7 +7,8 @@ namespace {
 
 constexpr auto wrong_socket_hint =
     "a connection closed during the handshake, so no messages were received from it. This is normal for a port probe. "
-    "If the client has a PUSH or PUB socket, use REQ instead, or PUSH to anel send --pull (port 5555 in the demo)";
+    "If the client has a PAIR, SUB, PUSH or PUB socket, use REQ instead, or PUSH to anel send --pull (port 5555 in the "
+    "demo)";
 
 /// libzmq does not report which connection has authenticated, so we infer that from the bytes sent to it. An
 /// unauthenticated peer gets at most a greeting (64 bytes), a WELCOME (170) and an ERROR (12). An admitted peer gets a
@@ -66,7 +67,8 @@ void GuardedPort::read_events() {
 
 const char* GuardedPort::why_refused() const {
     if (!is_public())
-        return "the peer used the wrong security mechanism for a cluster port, or the key of another ring";
+        return "the peer used the wrong security mechanism for a cluster port, or the key of another ring; to send "
+               "messages, connect a REQ socket to PORT";
     return encrypted_ ? "this ring needs a key, but the peer has no key or a key for another ring"
                       : "this ring has no keys, and the peer presented one or failed the handshake";
 }

@@ -30,11 +30,12 @@ void RefusalLog::add(Reason reason, std::string_view address, std::string_view w
     lines_.put(std::move(line));
 }
 
-void RefusalLog::add_hint(std::string_view address, std::string_view hint) {
+void RefusalLog::add_hint(std::string_view address, std::string_view hint, Clock::time_point now) {
     constexpr std::size_t hinted_max = 64;
     address = without_ipv4_mapping(address);
     const std::lock_guard lock{mutex_};
-    if (hinted_.size() < hinted_max && hinted_.emplace(address).second)
+    std::erase_if(hinted_, [now](const auto& one) { return now - one.second >= 10 * period; });
+    if (hinted_.size() < hinted_max && hinted_.emplace(address, now).second)
         lines_.put(fmt::format("{}: {}", address, hint));
 }
 

@@ -8,7 +8,6 @@
 #include <cstdint>
 #include <map>
 #include <mutex>
-#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -30,9 +29,9 @@ public:
     /// @param address  numeric, without a port
     /// @param why  the reason to log, which must not contain data from the peer
     void add(Reason reason, std::string_view address, std::string_view why, Clock::time_point now = Clock::now());
-    /// Logs advice about a peer that may be misconfigured. This does not count as a rejection. Logs once per address,
-    /// for up to 64 addresses.
-    void add_hint(std::string_view address, std::string_view hint);
+    /// Logs advice about a peer that may be misconfigured. This does not count as a rejection. Logs once per address
+    /// in ten minutes, for up to 64 addresses.
+    void add_hint(std::string_view address, std::string_view hint, Clock::time_point now = Clock::now());
     [[nodiscard]] RefusalCounters counters() const;
     /// Readable while lines are queued.
     [[nodiscard]] int descriptor() const { return lines_.descriptor(); }
@@ -43,7 +42,7 @@ private:
     mutable std::mutex mutex_;  ///< guards the members below
     RefusalCounters counters_;
     std::map<std::string, Clock::time_point> logged_;  ///< when each address was logged in the last minute
-    std::set<std::string> hinted_;
+    std::map<std::string, Clock::time_point> hinted_;
     std::uint64_t left_out_ = 0;  ///< rejections that were not logged since the last log line
 };
 
