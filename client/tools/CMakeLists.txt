@@ -2,7 +2,7 @@
 
 # `anel send`. Its input may be compressed with gzip or zstd.
 target_sources(command_streams PRIVATE send/decompressor.cpp send/line_reader.cpp)
-target_sources(commands PRIVATE send/command.cpp send/plain.cpp send/pull.cpp send/summary.cpp)
+target_sources(commands PRIVATE send/command.cpp send/plain.cpp send/pull.cpp send/pull_guard.cpp send/summary.cpp)
 
 # Optional: `anel send --resume` and `--follow`.
 target_sources(extra_streams PRIVATE send/one_source.cpp send/state.cpp send/state_file.cpp)

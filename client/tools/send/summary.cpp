@@ -55,15 +55,15 @@ nlohmann::json lost_as_json(const std::vector<client::Lost>& list) {
     return out;
 }
 
-void print_list(const char* what, const std::vector<Failed>& list) {
+void print_list(const SendOptions& options, const char* what, const std::vector<Failed>& list) {
     for (std::size_t index = 0; index < std::min(list.size(), listed_max); ++index) {
         const auto& one = list[index];
         const auto number = one.message == 0 ? std::string{"not sent"} : fmt::format("message {}", one.message);
         fmt::print(stderr, "{}: {}: '{}': {}\n", what, number, shown(one.text), to_text(one.error));
     }
     if (list.size() > listed_max) {
-        fmt::print(stderr, "{}: and {} more up to message {}; use --json to list them all\n", what,
-                   list.size() - listed_max, list.back().message);
+        fmt::print(stderr, "{}: and {} more up to message {}{}\n", what, list.size() - listed_max, list.back().message,
+                   options.pull.empty() ? "; use --json to list them all" : "");
     }
 }
 
@@ -136,8 +136,8 @@ int print_send_summary(const SendOptions& options, const Client& client, const T
             const auto number = sequence ? std::to_string(sequence->value) : "unknown";
             print_stored(result.durable, (result.durable == 1 ? "sequence " : "last sequence ") + number, seconds);
         }
-        print_list("refused", result.refused);
-        print_list("outcome unknown", result.unknown);
+        print_list(options, "refused", result.refused);
+        print_list(options, "outcome unknown", result.unknown);
         print_advice(options, client, result);
     }
     if (!result.unknown.empty() || !result.lost.empty()) return exit_send_unknown;

@@ -201,8 +201,8 @@ class Up(unittest.TestCase):
                 self.connect(zmq.REQ, self.port + node).send_multipart(frames)
         warnings = "use REQ instead", "because it has several frames", "neither UTF-8"
         wait_until(lambda: all(one in log.read_text() for one in warnings for log in self.top.glob("anel-up-*/node_*")), "all warn")
-        self.connect(zmq.PUSH, self.pull).send_multipart([b"topic", b"text"])
-        self.wait_shown("PULL port: refused.*'topic'")
+        self.connect(zmq.PUSH, self.pull).send_multipart([b"topic", b"x" * 2**20])
+        self.wait_shown("PULL port: refused.*'topic xxx")
         self.stop()
         self.assertEqual([self.terminal().count(one) for one in warnings], [1, 1, 1], self.terminal())
         self.assertIn("warning: a connection closed", self.terminal(), "without the address, which not every node knows")

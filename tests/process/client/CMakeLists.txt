@@ -14,6 +14,7 @@ anel_test(gateway_flood TIER full)  # a sanitizer multiplies the memory
 anel_test(gateway_killed TIER full PACKAGES golang-go)
 anel_test(outages TIER full PACKAGES e2fsprogs iproute2 iptables)
 anel_test(resume_syscalls TIER full PACKAGES strace)
+anel_test(rsyslog_push TIER full PACKAGES rsyslog libczmq4)
 anel_test(send_outage TIER full)
 anel_test(slow_link TIER full SANITIZED)
 

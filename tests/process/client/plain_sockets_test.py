@@ -1,17 +1,23 @@
 """What a program gets that has only a ZeroMQ socket, or none: a node's answers, and `anel send --pull`."""
 
+import logging
 import pathlib
 import pickle
+import re
+import resource
 import socket
 import subprocess
+import sys
 import unittest
 
 import msgpack
 import zmq
+import zmq.log.handlers
 
-from tests.support.process import BINARIES, TIMEOUT, TIMEOUT_MS, Ring, check_memory, free_ports, main, push_text, wait_until
+from tests.support.process import BINARIES, REPOSITORY, TIMEOUT, TIMEOUT_MS, Ring, check_memory, free_ports, main, push_text, wait_until
 
 HTTP = b"POST /lines HTTP/1.1\r\nHost: example.org\r\n\r\n" + b"order 12 was paid by card\n" * 400
+GUIDE = (REPOSITORY / "docs/guides/CLIENTS.md").read_text(encoding="utf-8")
 
 
 class WithRing(unittest.TestCase):
@@ -46,6 +52,24 @@ class Node(WithRing):
                     peer.send_multipart(frames)
                     self.assertRegex(peer.recv_string(), "^ERR malformed .*" + ("send it as one" if frames[1:] else hint))
         self.assertEqual(self.stored(), [])
+
+    def test_text_in_latin_1_gets_advice_about_its_encoding(self):
+        peer = self.connect(zmq.REQ, self.ring.address(0))
+        for number, text in enumerate(["café", "é", "Über 5 °C", "¡Hola!"], 1):
+            peer.send(text.encode("latin-1"))
+            self.assertRegex(peer.recv_string(), "^ERR malformed .*Latin-1.*convert it to UTF-8$")
+            self.assertEqual(push_text(self.ring, 0, text), number)
+
+    def test_a_wrong_socket_type_causes_one_warning_at_each_port(self):
+        node, = self.ring.nodes
+        for kind, port, hint in [(zmq.PAIR, node.port, "PAIR.*use REQ"), (zmq.SUB, self.ring.feed_port(0), "SUB.*use REQ"),
+                                 (zmq.PAIR, node.environment["CLUSTER_PORT"], "connect a REQ socket to PORT")]:
+            node.stop()
+            pathlib.Path(node.log).unlink()
+            node.start()
+            self.ring.wait_healthy()
+            with self.connect(kind, f"tcp://127.0.0.1:{port}"):
+                wait_until(lambda: re.search(hint, self.ring.log_tail(0)), f"the node warns at port {port}")
 
     def test_msgpack_that_is_valid_utf8_is_text(self):
         peer = self.connect(zmq.REQ, self.ring.address(0))
@@ -87,14 +111,14 @@ class Node(WithRing):
         self.assertRegex(peer.recv_string(), "^ERR unknown the node has stopped")
 
 
-class Pull(WithRing):
-    def pull(self, nodes=1, grace_period=TIMEOUT):
+class WithPull(WithRing):
+    def pull(self, nodes=1, grace_period=TIMEOUT, before=()):
         self.start(nodes)
         self.port, = free_ports(1)
         self.log = pathlib.Path(self.ring.folder, "pull.log")
         with self.log.open("wb") as log:
             self.puller = self.enterContext(subprocess.Popen(
-                [f"{BINARIES}/anel", "send", "--pull", str(self.port), "--nodes", self.ring.addresses(),
+                [*before, f"{BINARIES}/anel", "send", "--pull", str(self.port), "--nodes", self.ring.addresses(),
                  "--grace-period", str(grace_period)], stdout=log, stderr=log))
         self.addCleanup(self.puller.kill)
         self.pusher = self.connect(zmq.PUSH, f"tcp://127.0.0.1:{self.port}")
@@ -107,8 +131,84 @@ class Pull(WithRing):
 
     def wait_read(self):
         """Waits until all that was pushed has been read, which the refusal of one more message shows."""
-        self.pusher.send_multipart([b"topic", b"text"])
-        wait_until(lambda: "'topic': malformed: the message has several frames" in self.log.read_text(), "it is named")
+        self.pusher.send_multipart([b"topic", b"x" * 2**20])
+        wait_until(lambda: "'topic xxx" in self.log.read_text(), "it is named")
+
+    def wait_stored(self, count):
+        wait_until(lambda: len(self.stored()) >= count, f"{count} messages are stored", 0.1)
+
+
+class Pull(WithPull):
+    def test_the_frames_of_a_message_are_joined_by_spaces(self):
+        self.pull()
+        logger = logging.Logger("shop")
+        logger.addHandler(handler := zmq.log.handlers.PUBHandler(self.pusher))
+        handler.setFormatter(logging.Formatter("%(message)s"))
+        logger.warning("std::vector is full")
+        self.pusher.send_multipart([b"", b"a", b"", b"b"])
+        self.wait_stored(3)
+        self.assertEqual((self.stop(), self.stored()[1:]), (0, [b"WARNING.std vector is full", b" a  b"]))
+
+    def test_the_relay_in_the_guide_stores_what_a_pub_logger_sends(self):
+        self.pull()
+        publisher = self.enterContext(self.ring.context.socket(zmq.XPUB))
+        port = publisher.bind_to_random_port("tcp://127.0.0.1")
+        program = re.search(r"(?s)### Loggers.*?```python\n(.*?)```", GUIDE)[1].replace(":6000", f":{port}").replace(':5555"', f':{self.port}"')
+        self.addCleanup(self.enterContext(subprocess.Popen([sys.executable, "-c", program])).kill)
+        self.assertTrue(publisher.poll(TIMEOUT_MS), "the relay subscribes")
+        publisher.send_multipart([b"INFO", b"order paid\n"])
+        wait_until(lambda: b"INFO order paid" in self.stored(), "the record is stored")
+
+    def test_the_case_of_a_property_name_does_not_matter(self):
+        """gomq spells it like this, which ZMTP allows."""
+        self.pull()
+        ready = b"\x05READY\x0bsocket-type\x00\x00\x00\x04PUSH"
+        with socket.create_connection(("127.0.0.1", self.port), TIMEOUT) as peer, peer.makefile("rb") as answer:
+            peer.sendall(b"\xff" + bytes(8) + b"\x7f\x03\x00" + b"NULL".ljust(52, b"\0") + bytes([4, len(ready)]) + ready)
+            answer.read(answer.read(66)[-1])
+            peer.sendall(b"\x00\x05hello")
+            wait_until(lambda: b"hello" in self.stored(), "its message is stored")
+
+    def test_wrong_socket_types_cause_one_warning(self):
+        self.pull()
+        for kind in zmq.PAIR, zmq.PUB, zmq.REQ, zmq.DEALER:
+            self.connect(kind, f"tcp://127.0.0.1:{self.port}")
+        wait_until(lambda: "use PUSH instead" in self.log.read_text(), "the command warns")
+        self.assertEqual((self.stop(), self.log.read_text().count("PAIR")), (0, 1))
+
+    def connect_crowd(self, count):
+        resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
+        crowd = self.connect(zmq.PUSH, f"tcp://127.0.0.1:{self.port}")
+        for _ in range(count - 1):
+            crowd.connect(f"tcp://127.0.0.1:{self.port}")
+        for number in range(count):  # the socket uses its connections in turn
+            crowd.send(b"%d" % number)
+        return crowd
+
+    def test_thousands_of_senders_are_served_despite_the_usual_soft_limit(self):
+        self.pull(before=["prlimit", "--nofile=1024:"])
+        self.connect_crowd(2500)
+        self.wait_stored(2501)
+
+    def test_at_the_hard_limit_the_ring_stays_reachable_and_new_senders_lose_nothing(self):
+        self.pull(before=["prlimit", "--nofile=200"])
+        crowd = self.connect_crowd(300)
+        wait_until(lambda: "raise it with ulimit -n" in self.log.read_text(), "the command warns")
+        self.ring.stop()
+        self.ring.start()
+        self.pusher.send(b"after the restart")
+        wait_until(lambda: b"after the restart" in self.stored(), "the command reaches the node again")
+        crowd.close(linger=TIMEOUT_MS)  # each connection that has delivered its message makes room for another
+        self.wait_stored(302)
+
+    def test_sigterm_under_steady_traffic_claims_no_certain_loss(self):
+        self.pull(grace_period=1)
+        self.pusher.sndhwm = 0
+        self.puller.terminate()
+        wait_until(lambda: self.pusher.send(b"steady") or self.puller.poll() is not None, "the command exits")
+        self.assertNotRegex(self.log.read_text(), "were not stored|--json")
+        if "may be lost" in self.log.read_text():  # unless this process was too slow to keep the port busy
+            self.assertEqual(self.puller.returncode, 3)
 
     def test_messages_are_stored_once_and_in_order_through_failovers(self):
         self.pull(nodes=3)
