@@ -39,9 +39,14 @@ Result<void> flag_lost_rounds(FileSystem& files, const Folders& fresh, const Rea
     return changed.write(files, fresh);
 }
 
-/// Accepts one file as it is, and appends the checksums of the text that belongs to no intact round to `gaps`.
+struct Accepted {
+    std::vector<TextSum> gaps;       ///< the checksums of the text that belongs to no intact round
+    std::vector<Round> lost_rounds;  ///< in ascending order
+};
+
+/// Accepts one file as it is.
 Result<void> accept_text(FileSystem& files, const Folders& fresh, const OutputReader& output, const OutputFile& file,
-                         const TextEnd& end, std::span<const TextSum> old_gaps, std::vector<TextSum>& gaps) {
+                         const TextEnd& end, std::span<const TextSum> old_gaps, Accepted& accepted) {
     const ReadAt read = output.text();
     ANEL_TRY(flag_lost_rounds(files, fresh, read, file, end));
     auto index = ANEL_TRY(IndexReader::open(files, fresh, file));
@@ -53,20 +58,21 @@ Result<void> accept_text(FileSystem& files, const Folders& fresh, const OutputRe
     const auto accept = [&](const TextPart& part) -> Result<void> {
         if (part.entry) {
             const auto entry = ANEL_TRY(index.stored(part.entry->round, part.entry->round)).value_or(*part.entry);
+            if (entry.is_lost() || entry.is_placeholder()) accepted.lost_rounds.push_back(entry.round);
             is_lost = entry.is_lost() || entry.is_placeholder() || (is_lost && entry.text_bytes == 0);
             return {};
         }
         const auto crc = ANEL_TRY(crc_of_text(ahead, read, part.bytes));
         if (!crc) return changed({});
-        gaps.push_back({part.bytes, *crc, is_lost ? 1U : 0U});
+        accepted.gaps.push_back({part.bytes, *crc, is_lost ? 1U : 0U});
         return {};
     };
     return walk_index(index, file, end, old_gaps, {accept, changed});
 }
 
-/// Writes the new ledger's manifest and index. Returns the checksums of its gaps.
-Result<std::vector<TextSum>> accept_output(const LedgerView& old, const Folders& fresh, const OutputReader& output,
-                                           const LedgerEnd& end, std::uint64_t output_end) {
+/// Writes the new ledger's manifest and index.
+Result<Accepted> accept_output(const LedgerView& old, const Folders& fresh, const OutputReader& output,
+                               const LedgerEnd& end, std::uint64_t output_end) {
     auto manifest = output.manifest();
     auto newest = manifest.back();
     newest.identity = output.identity();
@@ -75,28 +81,33 @@ Result<std::vector<TextSum>> accept_output(const LedgerView& old, const Folders&
     const auto index = ANEL_TRY(hold_index(old.files, old.folders, output.newest()));
     ANEL_TRY(copy_text_metadata(old, fresh, manifest, index));
     ANEL_TRY(end.index.write(old.files, fresh));
-    std::vector<TextSum> gaps;
+    Accepted accepted;
     for (const auto& file : manifest) {
         const auto file_end = file.number < manifest.back().number ? end_before(manifest.after(file.number))
                                                                    : TextEnd{end.at.round, end.at.sequence, output_end};
         if (!ANEL_TRY(output.is_removed(file))) {
-            ANEL_TRY(accept_text(old.files, fresh, output, file, file_end, end.gaps, gaps));
+            ANEL_TRY(accept_text(old.files, fresh, output, file, file_end, end.gaps, accepted));
             continue;
         }
         // This file was deleted but may be restored later, so keep the existing checksums for its gaps (see
         // text_sums.hpp).
-        std::ranges::copy_if(end.gaps, std::back_inserter(gaps), [&](const TextSum& gap) {
+        std::ranges::copy_if(end.gaps, std::back_inserter(accepted.gaps), [&](const TextSum& gap) {
             return gap.bytes.begin >= file.base && gap.bytes.end <= file_end.offset;
         });
     }
-    return gaps;
+    return accepted;
 }
 
 Result<void> make_journal(const LedgerView& old, const Folders& fresh, LedgerId id, const OutputReader& output,
                           const LedgerEnd& end, std::uint64_t output_end) {
-    auto gaps = ANEL_TRY(accept_output(old, fresh, output, end, output_end));
-    const auto tail =
-        has_loss_before(gaps, output_end, OutputReader::tail_bytes) ? 0 : ANEL_TRY(output.tail_hash(output_end));
+    auto accepted = ANEL_TRY(accept_output(old, fresh, output, end, output_end));
+    // Forget the idempotency keys of lost messages, so that their senders can store them again.
+    auto snapshot = end.sessions;
+    std::erase_if(snapshot.keys,
+                  [&](const StoredKey& key) { return std::ranges::binary_search(accepted.lost_rounds, key.round); });
+    const auto tail = has_loss_before(accepted.gaps, output_end, OutputReader::tail_bytes)
+                          ? 0
+                          : ANEL_TRY(output.tail_hash(output_end));
     SegmentHeader header;
     header.ledger = id.value;
     header.number = end.segment.next().value;
@@ -117,12 +128,12 @@ Result<void> make_journal(const LedgerView& old, const Folders& fresh, LedgerId 
                                .hash = end.at.hash,
                                .tail_hash = tail,
                                .rising_from = end.entry.rising_from},
-                              std::move(gaps)};
+                              std::move(accepted.gaps)};
     auto segment = ANEL_TRY(NewFile::create(old.files, fresh.journal.get(), {.kind = "repair", .what = "a segment"}));
     write_in_place(segment.fd());
     ANEL_TRY(segment.append({Segment::first_pages(header)}));
     ANEL_TRY(segment.publish(std::to_string(header.number)));
-    return write_checkpoint(old.files, fresh, id, {.mark = mark, .snapshot = end.sessions});
+    return write_checkpoint(old.files, fresh, id, {.mark = mark, .snapshot = std::move(snapshot)});
 }
 
 Result<std::string> free_name(const Folders& folders) {

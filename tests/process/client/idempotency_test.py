@@ -3,7 +3,9 @@
 import concurrent.futures
 import hashlib
 import pathlib
+import shutil
 import subprocess
+import tempfile
 import unittest
 
 import zmq
@@ -87,6 +89,20 @@ class PlainText(unittest.TestCase):
             self.assertEqual(send(b"new", b"checkpoint", b"journal", b"lost"), ["OK 3", "OK 1", "OK 2", "OK 4"])
             next(pathlib.Path(ring.data).glob("output.0*.txt")).unlink()
             self.assertEqual(send(b"checkpoint"), ["OK 1"])
+
+    def test_a_message_whose_loss_was_accepted_can_be_sent_again(self):
+        with Ring(BINARIES, 1) as ring:
+            def send():
+                return [request_text(ring, 0, b"key=" + name, name) for name in (b"before", b"lost", b"after")]
+            send()
+            ring.stop()
+            output = pathlib.Path(ring.data, "output.txt")
+            for text in output.read_bytes(), output.read_bytes().replace(b"lost", b"XXXX"):
+                shutil.copytree(shutil.move(ring.data, tempfile.mkdtemp(dir=ring.folder)), ring.data)
+                output.write_bytes(text)
+                ring.anel("repair", "--adopt", "--accept-loss", ring.data).check_returncode()  # the first one empties the journal
+            ring.start()
+            self.assertEqual(send(), ["OK 1", "OK 4", "OK 3"])
 
     def test_the_ledger_remembers_100000_keys_and_reports_the_age_of_the_oldest(self):
         with Ring(BINARIES, 1, http=True, settings={"ANEL_SESSIONS": "2"}) as ring, Dealer(ring, 0, "tea", 1) as session:
