@@ -219,6 +219,7 @@ private:
     std::size_t final_refusals_ = 0;  ///< permanent rejections of resent messages since the last ack
     AdaptiveTimeout probe_timeout_{options_.timing.probe_timeout(), 256 * options_.timing.probe_timeout()};
     AdaptiveTimeout progress_timeout_{options_.timing.progress_timeout(), 32 * options_.timing.progress_timeout()};
+    AdaptiveTimeout keyed_pause_{options_.timing.retry_pause(), options_.timing.answer_timeout};  ///< after `busy`
     Instant waiting_since_{};                ///< when we started waiting for the next welcome, ack or bye
     Instant probe_deadline_{};               ///< when to send a probe, or when the outstanding probe times out
     std::optional<Instant> probed_at_;       ///< when the outstanding probe was sent, if there is one

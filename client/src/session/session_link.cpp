@@ -269,7 +269,8 @@ void Session::send_pending(Instant now, Actions& actions) {
     // progress.
     if (!has_numbered() && !has_sent_keyed()) expect_progress(now);
     if (!awaits_answer()) expect_answer(now);
-    send_keyed(actions);
+    // The kind of push that has waited longer goes first, or a rate limit would starve the other.
+    if (!keyed_.empty() && !backlog_.empty() && keyed_.begin()->first < backlog_.front().ordinal) send_keyed(actions);
     while (true) {
         // Send the open batch immediately if nothing is in flight. Otherwise, wait until it is full or an ack arrives.
         // This gives single messages low latency, and produces large batches under load.
@@ -291,6 +292,7 @@ void Session::send_pending(Instant now, Actions& actions) {
             return;
         }
     }
+    send_keyed(actions);
     leave_if_asked(now, actions);
 }
 

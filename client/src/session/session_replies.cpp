@@ -198,6 +198,7 @@ void Session::on_reply(const KeyedAck& ack, Instant now, Actions& actions) {
     if (!keyed_in_flight_.contains(ordinal)) return;
     Settled settled{ordinal, ordinal, Durable{ack.first, ack.round}};
     for (std::uint64_t index = 0; index < ack.count; ++index) settled.sequences.push_back({ack.first.value + index});
+    keyed_pause_.answered_in({});
     advance_cursor(settled.sequences.back(), ack.hash);
     settle_keyed(std::move(settled), actions);
     made_progress(now, actions);
@@ -213,7 +214,8 @@ void Session::on_reply(const KeyedReject& reject, Instant now, Actions& actions)
     } else if (reject.code != RejectCode::busy) {
         fail_over(error, now, actions);
     } else if (state_ == LinkState::pushing) {
-        pause_for(options_.timing.retry_pause(), now);
+        pause_for(keyed_pause_.get(), now);
+        keyed_pause_.grow();
     }
 }
 
