@@ -3,6 +3,10 @@
 namespace anel {
 namespace {
 
+/// Scopes never expire, so with one for each key, no sender would have room for a second key.
+constexpr std::size_t scopes_per_client_max = 256;
+constexpr std::uint32_t overflow_scope = UINT32_MAX;  // all() lists it last, so reset() assigns the same scopes
+
 /// Sets the size of a client or scope, and updates its place in the ranking.
 void resize(auto& group, std::size_t size, auto& ranking, std::uint32_t name) {
     ranking.erase({group.size, name});
@@ -50,9 +54,11 @@ void IdempotencyTable::reset(const Snapshot& snapshot) {
     add(snapshot.keys);
 }
 
-void IdempotencyTable::insert(const StoredKey& key) {
-    const auto* entry = &*entries_.insert(Entry{key}).first;
+void IdempotencyTable::insert(StoredKey key) {
     auto& client = clients_[key.digest.client];
+    if (client.scopes.size() >= scopes_per_client_max && !client.scopes.contains(key.digest.scope))
+        key.digest.scope = overflow_scope;
+    const auto* entry = &*entries_.insert(Entry{key}).first;
     auto& scope = client.scopes[key.digest.scope];
     if (scope.size == 0) scope.oldest = entry;
     else scope.newest->newer = entry;

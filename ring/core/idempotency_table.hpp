@@ -12,7 +12,7 @@
 namespace anel {
 
 /// Only decided rounds add keys. When the table is full, the client with the most keys loses one: the oldest of its
-/// largest scope. A client therefore gains nothing by inventing scopes.
+/// largest scope. A client therefore gains nothing by inventing scopes. Beyond 256, its scopes count as one.
 ///
 /// For example, alice has 10 keys and the gateway has 99,990, most of them for its token "shop". Whoever adds the next
 /// key, "shop" loses its oldest. Alice loses none until she has half of the table.
@@ -54,7 +54,7 @@ private:
         Ranking ranking;
     };
 
-    void insert(const StoredKey& key);
+    void insert(StoredKey key);
     /// @param key  the oldest of its scope
     void evict(StoredKey key);
 

@@ -87,12 +87,12 @@ void KeyedRequests::round_applied(const RoundResult& result) {
     drop_settled();
 }
 
-/// A request that was in a bid may be in a round that we skipped, although the table does not have its key.
+/// A request may be in a round that we skipped, although the table does not have its key, or no longer has it.
 void KeyedRequests::snapshot_applied() {
     for (const auto& pending : queue_.all()) {
         if (!is_unsettled(pending)) continue;
         if (const auto* stored = context_.keys.find(pending.keyed->digest)) settle(pending.keyed, *stored);
-        else if (pending.was_bid)
+        else
             refuse(*pending.keyed, RejectCode::unknown,
                    "this node fell behind, so it cannot tell whether the message was written");
     }

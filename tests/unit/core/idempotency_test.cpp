@@ -105,11 +105,12 @@ BOOST_FIXTURE_TEST_CASE(a_node_that_skips_rounds_does_not_bid_a_request_again, K
     ask("time=2", "timed");
     KeyedFixture writer;
     writer.decide({bid()});
+    ask("key=evicted", "stored through another node");
     clients.epoch_left();
     clients.apply_snapshot({{1}, {2}, 0, {}, writer.context.keys.all()});
     clients.bid_again();
     run();
-    BOOST_TEST(answers() == "ERR unknown;OK 1;");
+    BOOST_TEST(answers() == "ERR unknown;ERR unknown;OK 1;");
     BOOST_TEST(context.tip.sequence.value == 2U);
 }
 
@@ -151,6 +152,15 @@ BOOST_AUTO_TEST_CASE(a_client_gains_nothing_by_inventing_scopes) {
         table.add(std::array{id < 50 ? numbered_key(id) : numbered_key(id, 3, id)});
     BOOST_TEST(table.find(numbered_key(1).digest) != nullptr);
     BOOST_TEST(table.size() == 100U);
+}
+
+BOOST_AUTO_TEST_CASE(abandoned_scopes_do_not_take_the_whole_table) {
+    IdempotencyTable table{1000};
+    for (std::uint32_t id = 1; id <= 1500; ++id) table.add(std::array{numbered_key(id, 1, id <= 1000 ? id : 0)});
+    BOOST_TEST(table.find(numbered_key(1001).digest) != nullptr);
+    IdempotencyTable restarted{1000};
+    restarted.reset({{}, {}, 0, {}, table.all()});
+    BOOST_TEST((restarted.all() == table.all()));
 }
 
 BOOST_AUTO_TEST_CASE(a_merged_result_gives_each_member_only_the_keys_that_it_lacks) {
