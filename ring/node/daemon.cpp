@@ -82,7 +82,10 @@ void Daemon::run_cycle() {
     }
     publish_durable_round();
     parts_.progress.update(steady_now());
-    if (check_progress_at_ <= steady_now()) check_progress();
+    if (check_progress_at_ <= steady_now()) {
+        check_progress();
+        heap_.trim_if_quiet();
+    }
     observer_.observe(parts_.transport.counters(), steady_now());
     if (ready_.refusals) {
         for (const auto& line : parts_.transport.refusals().take_lines()) log_warning("{}", line);

@@ -15,6 +15,7 @@
 #include "ring/node/backend.hpp"
 #include "ring/node/cursor_checks.hpp"
 #include "ring/node/disk_watchdog.hpp"
+#include "ring/node/heap.hpp"
 #include "ring/node/hop_delay.hpp"
 #include "ring/node/ledger_queue.hpp"
 #include "ring/node/observer.hpp"
@@ -145,6 +146,7 @@ private:
     std::vector<std::string> mismatches_;  ///< a warning for each live node with a different protocol
     Instant check_folder_at_{};
     Instant check_progress_at_{};
+    HeapTrimmer heap_;
     std::vector<Connection> status_asked_;
     std::set<Connection> listeners_;  ///< clients that subscribe to the list of live nodes
     std::size_t listeners_max_ = 1024;

@@ -1,5 +1,4 @@
 #include <fmt/format.h>
-#include <malloc.h>
 
 #include <atomic>
 #include <functional>
@@ -23,6 +22,7 @@
 #include "ring/features/reading/folder_reader.hpp"
 #include "ring/features/replication/health_monitor.hpp"
 #include "ring/node/daemon.hpp"
+#include "ring/node/heap.hpp"
 #include "ring/node/run_node.hpp"
 #include "ring/node/settings/command_line.hpp"
 #include "ring/node/settings/ledger_settings.hpp"
@@ -101,14 +101,6 @@ Result<void> fit_connections(Settings& settings) {
         settings.connections = *most;
     }
     return {};
-}
-
-/// Tells glibc to keep freed memory for reuse. A node constantly allocates and frees multi-megabyte buffers, and
-/// getting fresh pages from the kernel each time is slow. The Guard thread releases the unused memory if the process
-/// reaches its memory limit.
-void keep_freed_memory() {
-    mallopt(M_MMAP_THRESHOLD, 32 * 1024 * 1024);  // the maximum that glibc accepts
-    mallopt(M_TRIM_THRESHOLD, 64 * 1024 * 1024);
 }
 
 LedgerOptions ledger_options_of(const Settings& settings, FileSystem& files, Synchronized<Histogram>& sync_us,

@@ -9,6 +9,7 @@ anel_test(fast_mode SANITIZED)
 anel_test(hostile_input SANITIZED ASAN)
 anel_test(lifecycle SANITIZED TSAN)
 anel_test(link_ports SANITIZED)
+anel_test(memory)  # a sanitizer has an allocator of its own
 anel_test(page_sizes NEEDS large_pages)  # a sanitizer has an mmap of its own
 anel_test(restart SANITIZED)
 anel_test(round_trip SANITIZED)
