@@ -12,6 +12,7 @@ from tests.bench.rows import P50, Limit, Row, in_turn, pair, repeated, side
 
 KIB = 1024
 LIBRARY_DEFAULTS = {"batch": 256, "window": 65536}
+BULK_WARM_UP = 2.5  # s; a client drains its window through its first node before it moves to the holder, which can take 1.4 s
 EQUAL = ((1, 1), (5, 1), (50, 1), (5, 256))  # clients, and messages per request
 
 
@@ -62,7 +63,7 @@ def bulk(nodes=5, **options):
     """Each run has a ring of its own, because it writes gigabytes."""
     def once(place, _, seconds):
         with rings.shared(place, nodes) as ring:
-            return measure.load(place, "bulk", seconds, rings.ports_of(ring), **LIBRARY_DEFAULTS | options)
+            return measure.load(place, "bulk", seconds, rings.ports_of(ring), warm_up=BULK_WARM_UP, **LIBRARY_DEFAULTS | options)
     return side(contextlib.nullcontext, once)
 
 
