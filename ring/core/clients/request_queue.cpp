@@ -108,7 +108,8 @@ std::optional<Bid> RequestQueue::make_bid(std::size_t capacity, bool token_is_em
         if (in_bid_ > 0 && messages > limits::bid_messages_max) break;
         if (pending.keyed && ++keys > limits::bid_keys_max) break;
         if (after > capacity && !(token_is_empty && in_bid_ == 0)) break;
-        const bool is_clients_first = pending.keyed || std::exchange(pending.client->last_bid, bids_) != bids_;
+        const bool is_clients_first = pending.keyed || pending.client->last_bid != bids_;
+        if (pending.client && pending.kind != Pending::Kind::bye) pending.client->last_bid = bids_;
         // Do not put a client's bye in the same round as its push. The bye deletes the session, so we could not tell
         // afterwards whether the push was written.
         if (pending.kind == Pending::Kind::bye && !is_clients_first) break;
