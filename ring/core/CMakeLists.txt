@@ -3,8 +3,9 @@ add_library(ring_core STATIC
   clients/answers.cpp clients/clients.cpp clients/hellos.cpp clients/keyed_requests.cpp clients/known_clients.cpp
   clients/own_client.cpp clients/pushes.cpp clients/request_queue.cpp idempotency_table.cpp
   membership/calling.cpp membership/membership.cpp node.cpp output_format.cpp sessions.cpp
-  token/results.cpp token/round_builder.cpp token/round_writer.cpp token/token_handler.cpp token/waking.cpp
-  token/shortcuts/fast_token_handler.cpp token/shortcuts/gathering.cpp)
+  token/results.cpp token/round_builder.cpp token/round_writer.cpp token/rounds.cpp token/strict_ring.cpp
+  token/token_handler.cpp token/token_passing.cpp token/waking.cpp
+  token/shortcuts/fast_ring.cpp token/shortcuts/gathering.cpp)
 target_link_libraries(ring_core PUBLIC anel_common PRIVATE common_system)  # only for SHA-256
 
 # The version and the commit are known to one small library, so that a new commit compiles nothing else. ANEL_COMMIT is for

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <chrono>
 #include <cstddef>
+#include <string_view>
 
 #include "anel/ids.hpp"
 #include "common/base/instant.hpp"
@@ -24,7 +25,8 @@ struct Timing {
     /// How long a member of a working ring may be unresponsive; only used if longer than `token_timeout`.
     Duration silence;
     Duration hop_resend;         ///< how long to wait for a HopAck before resending the token
-    Duration hold_token;         ///< how long the holder may delay sending results around the ring
+    Duration hold_token;         ///< how long a fast holder may delay sending results around the ring
+    Duration keep_result;        ///< how long a strict writer may keep the token for its sync or for the next message
     Duration wake_resend;        ///< how long a wake may go unanswered before it is sent to all members
     Duration wake_delay;         ///< how long to wait before sending a wake if the token is known to be on its way
     Duration ping_holder;        ///< how often the holder's successor pings it while the ring is in use
@@ -52,6 +54,7 @@ struct Timing {
             .silence = silence,
             .hop_resend = token_timeout / 6,
             .hold_token = std::min<Duration>(token_timeout * 10 / 3, std::chrono::seconds{1}),
+            .keep_result = std::min<Duration>(token_timeout / 15, std::chrono::milliseconds{20}),
             .wake_resend = token_timeout / 15,
             .wake_delay = token_timeout / 3,
             .ping_holder = token_timeout / 2,
@@ -79,8 +82,9 @@ struct Timing {
 
 enum class Mode {
     fast,    ///< the ring takes shortcuts (token/shortcuts/)
-    strict,  ///< the textbook ring: every round is a full lap (token/token_handler.hpp)
+    strict,  ///< the textbook ring: every round is a full lap (token/strict_ring.hpp)
 };
+[[nodiscard]] constexpr std::string_view name_of(Mode mode) { return mode == Mode::strict ? "strict" : "fast"; }
 
 struct NodeConfig {
     NodeId self;
@@ -111,7 +115,7 @@ struct NodeConfig {
     std::uint64_t segment_bytes = 64 * 1024 * 1024;     ///< the size at which the journal starts a new segment
     std::uint64_t checkpoint_bytes = 32 * 1024 * 1024;  ///< journal bytes between checkpoints
     std::uint64_t checkpoint_rounds = 10'000;
-    Mode mode = Mode::strict;
+    Mode mode = Mode::strict;  ///< the mode that this node asks for; View::mode is the one in use
 
     /// Returns the maximum bid size for the node that opens a round. With a remote ledger, this is the only bid that
     /// does not have to be encrypted and sent to another node. It therefore gets a higher limit, and busy members take

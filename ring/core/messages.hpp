@@ -9,6 +9,7 @@
 
 #include "anel/ids.hpp"
 #include "common/base/blob.hpp"
+#include "ring/core/config.hpp"
 #include "ring/core/ledger.hpp"
 
 namespace anel {
@@ -29,6 +30,7 @@ struct View {
     NodeId coordinator;
     SegmentNumber segment;  ///< the epoch's first segment
     std::vector<Member> members;
+    Mode mode = Mode::strict;  ///< fast only if every member has asked for it
     friend bool operator==(const View&, const View&) = default;
 
     /// Returns null if the node is not a member.
@@ -76,6 +78,7 @@ struct Answer {
     CallId call;
     Epoch highest;
     std::string link_address;
+    Mode mode = Mode::strict;  ///< the sender's setting
     friend bool operator==(const Answer&, const Answer&) = default;
 };
 /// Tells a candidate that a working ring already exists, and that it should send Join to the ring's coordinator.
@@ -202,6 +205,10 @@ struct OpenRound {
         for (const auto& bid : bids) sum += bid.bytes();
         return sum;
     }
+    /// Returns true if a member other than the candidate has bid.
+    [[nodiscard]] bool is_shared() const {
+        return std::ranges::any_of(bids, [&](const Bid& bid) { return bid.node != candidate; });
+    }
     /// Returns Bid::earliest of a member's bid, or nullopt if the member has no messages in this round.
     [[nodiscard]] std::optional<Timestamp> earliest_of(NodeId member) const {
         const auto bid = std::ranges::find(bids, member, &Bid::node);
@@ -220,6 +227,7 @@ struct ClosedRound {
     bool disk_full = false;             ///< there was no space, and nothing was written
     std::optional<RoundResult> result;  ///< nullopt if nothing was decided, because the round had nothing new
     bool checkpoint = false;  ///< the writer started a checkpoint at this round, so other members need not write one
+    bool durable = false;     ///< the writer has synced `result`, and will open the next round when the token returns
     friend bool operator==(const ClosedRound&, const ClosedRound&) = default;
 };
 

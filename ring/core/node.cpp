@@ -4,7 +4,7 @@
 #include "ring/core/clients/clients.hpp"
 #include "ring/core/context.hpp"
 #include "ring/core/membership/membership.hpp"
-#include "ring/core/token/shortcuts/fast_token_handler.hpp"
+#include "ring/core/token/token_handler.hpp"
 
 namespace anel {
 namespace {
@@ -37,8 +37,7 @@ public:
     Body(NodeConfig config, Incarnation incarnation, const History& loaded, std::mt19937_64 random, Moment now)
         : context_{.config = std::move(config), .incarnation = incarnation, .random = random, .now = now},
           clients_{context_},
-          token_handler_{context_.config.mode == Mode::strict ? strict_.emplace(context_, clients_)
-                                                              : fast_.emplace(context_, clients_)},
+          token_handler_{context_, clients_},
           membership_{context_, clients_, token_handler_} {
         apply_history(loaded);
         membership_.start();
@@ -144,8 +143,9 @@ public:
     }
 
     [[nodiscard]] std::optional<NodeId> holder_hint() const {
-        return fast_ && operational() ? fast_->holder_hint() : std::nullopt;
+        return operational() ? token_handler_.holder_hint() : std::nullopt;
     }
+    [[nodiscard]] bool may_sync_in_loop() const { return token_handler_.may_sync_in_loop(); }
 
     [[nodiscard]] std::vector<Connection> unanswered_texts() const { return clients_.unanswered_texts(); }
     [[nodiscard]] Snapshot snapshot() const {
@@ -216,8 +216,9 @@ private:
                 // harmless, because we request missing results again and eventually check the journal ourselves.
                 [&](const DurableNotice& notice) {
                     if (!membership_.is_member(arrived.from, arrived.incarnation)) return;
-                    if (fast_ && operational() && notice.epoch == membership_.view()->epoch) {
-                        fast_->results_arrived(arrived.from, notice.results);
+                    auto* fast = token_handler_.fast();
+                    if (fast && operational() && notice.epoch == membership_.view()->epoch) {
+                        fast->results_arrived(arrived.from, notice.results);
                     }
                     raise_durable(notice.round);
                 },
@@ -250,12 +251,15 @@ private:
         if (is_duplicate) return;
         membership_.token_came();
         membership_.answer_callers();
+        for (const auto& closed : token.closed) {
+            if (closed.durable && closed.result) raise_durable(closed.result->round);
+        }
         token_handler_.token_arrived(token);
         if (!is_large && token_handler_.stays_here()) context_.act(SendLink{link, ack});
     }
     void handle(const ClientArrived& arrived) {
         clients_.arrived(arrived);
-        if (fast_) fast_->request_arrived(arrived.connection);
+        if (auto* fast = token_handler_.fast()) fast->request_arrived(arrived.connection);
         work_waits_ = true;
     }
     void handle(const LeaveAsked&) { leave_within(context_.config.timing.leave_timeout); }
@@ -267,7 +271,6 @@ private:
     }
     void handle(const BecameDurable& durable) {
         raise_durable(durable.round);
-        if (fast_) fast_->acks_sent();
         token_handler_.became_durable(durable.round);
     }
     /// With a remote ledger, a sync of the local replica does not show that the servers are making progress.
@@ -356,7 +359,7 @@ private:
         if (!awaits_outcome()) clients_.judge_if_caught_up();
         if (operational()) {
             if (!work_waits_) token_handler_.act_on_work();
-            if (const auto suspicion = token_handler_.take_suspicion()) membership_.suspect(*suspicion);
+            if (const auto suspicion = token_handler_.suspicion()) membership_.suspect(*suspicion);
         }
         if (!awaits_outcome()) {
             serve_or_refuse();
@@ -430,9 +433,7 @@ private:
 
     Context context_;
     Clients clients_;
-    std::optional<TokenHandler> strict_;
-    std::optional<FastTokenHandler> fast_;
-    TokenHandler& token_handler_;  ///< whichever of the two exists
+    TokenHandler token_handler_;
     Membership membership_;
     /// Set if this step queued a request, in which case more may be waiting on the sockets. To batch them into one
     /// round, the node schedules an immediate tick, and postpones TokenHandler::act_on_work() until no more requests
@@ -466,6 +467,7 @@ NodeWaits Node::waits() const { return body_->waits(); }
 std::optional<Round> Node::durable_round() const { return body_->durable_round(); }
 std::optional<TokenSeen> Node::held_token() const { return body_->held_token(); }
 std::optional<NodeId> Node::holder_hint() const { return body_->holder_hint(); }
+bool Node::may_sync_in_loop() const { return body_->may_sync_in_loop(); }
 Snapshot Node::snapshot() const { return body_->snapshot(); }
 std::vector<Connection> Node::unanswered_texts() const { return body_->unanswered_texts(); }
 

@@ -93,6 +93,9 @@ public:
     [[nodiscard]] std::optional<TokenSeen> held_token() const;
     /// Returns the member that clients should redirect to, or nullopt if they should stay.
     [[nodiscard]] std::optional<NodeId> holder_hint() const;
+    /// Returns false if even a quick sync must run in the background. A strict writer has to pass the token on in time,
+    /// which it could not do if that sync stalled.
+    [[nodiscard]] bool may_sync_in_loop() const;
     /// Returns a snapshot of the sessions and idempotency keys, for use in a checkpoint.
     [[nodiscard]] Snapshot snapshot() const;
     /// Returns the sender of each plain-text message that has not been answered.

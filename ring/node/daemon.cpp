@@ -76,7 +76,7 @@ void Daemon::run_cycle() {
     // Check timeouts last, because one of the inputs above may have cancelled them.
     if (const auto wakeup = parts_.node.next_wakeup(); wakeup && *wakeup <= steady_now()) step(Ticked{});
     if (unsynced_) {
-        sync(true);
+        sync(parts_.node.may_sync_in_loop());
         take_answers();  // sends the acks immediately if the sync ran on this thread
         sync(false);     // syncs any new rounds that were committed during take_answers()
     }

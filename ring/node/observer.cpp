@@ -40,17 +40,7 @@ std::string text_of(NodeId reporter, const Suspect& suspect) {
     return "?";
 }
 
-/// Describes what a node did with the token that it is forwarding.
-std::string text_of(NodeId self, const Token& token) {
-    const auto* result = token.closed.empty() || !token.closed.back().result ? nullptr : &*token.closed.back().result;
-    if (!token.open) {
-        if (result == nullptr) return "passes the token on";
-        if (token.closed.back().writer != self)
-            return fmt::format("passes on the result of round {}", result->round.value);
-        return fmt::format("won the vote, and wrote {} as round {}", plural(result->count, "message"),
-                           result->round.value);
-    }
-    const auto& open = *token.open;
+std::string text_of(NodeId self, const OpenRound& open) {
     std::string bids;
     for (const auto& bid : open.bids) {
         bids += fmt::format("{}node {} ({})", bids.empty() ? "" : ", ", bid.node.value,
@@ -60,6 +50,17 @@ std::string text_of(NodeId self, const Token& token) {
         "{}; {}; bids: {}",
         open.candidate == self ? "stands as the candidate" : fmt::format("votes for node {}", open.candidate.value),
         plural(static_cast<std::uint64_t>(std::popcount(open.votes)), "vote"), bids.empty() ? "none" : bids);
+}
+
+/// Describes what a node did with the token that it is forwarding.
+std::string text_of(NodeId self, const Token& token) {
+    const auto* result = token.closed.empty() || !token.closed.back().result ? nullptr : &*token.closed.back().result;
+    if (result != nullptr && result->rounds == 1 && token.closed.back().writer == self) {
+        return fmt::format("won the vote, and wrote {} as round {}{}", plural(result->count, "message"),
+                           result->round.value, token.open ? "; " + text_of(self, *token.open) : "");
+    }
+    if (token.open) return text_of(self, *token.open);
+    return result ? fmt::format("passes on the result of round {}", result->round.value) : "passes the token on";
 }
 
 /// Explains why a node is missing from a new view. The default reason is that it did not respond to the coordinator.
@@ -239,9 +240,9 @@ void Observer::token_goes(const Token& token, Instant now) {
     if (is_logged(LogLevel::debug))
         log_debug("hop {}: node {} {}", token.hop.value, self_.value, text_of(self_, token));
     // Measure the lap time only if the token will circle the ring without stopping. That is guaranteed if this node
-    // is the candidate, or if the round contains messages. Otherwise, the token may sit idle at another node, which
-    // would distort the measurement.
-    if (token.open && (token.open->candidate == self_ || !token.open->bids.empty())) lap_began_ = now;
+    // is the candidate, or if a voter has bid. Otherwise, the token may sit idle at another node, which would distort
+    // the measurement.
+    if (token.open && (token.open->candidate == self_ || token.open->is_shared())) lap_began_ = now;
     token_.observe(token);
 }
 

@@ -47,7 +47,7 @@ private:
         SimTime last_up{0};
         SimTime last_down{0};
     };
-    [[nodiscard]] Duration delay() { return world_.random.between(Duration{30}, Duration{500}); }
+    [[nodiscard]] Duration delay() { return world_.random.between(Duration{30}, world_.plan.client_delay_max); }
 
     World& world_;
     Arrive arrive_;

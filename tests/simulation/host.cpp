@@ -133,7 +133,7 @@ void Host::live() {
     auto config = world_.plan.config;
     config.self = node_id_;
     if (world_.plan.is_mixed && (node_id_.value + life_) % 2 == 0) config.mode = Mode::strict;
-    strict_watch_ = {};
+    strict_watch_ = StrictWatch{config.mode};
     node_.emplace(config, incarnation_, *history, std::mt19937_64{world_.random.number()}, clock_.read(world_.now()));
     cluster_.living.insert(self_);
     cluster_.registered();
@@ -151,7 +151,7 @@ void Host::run_cycle() {
     take_inbox();
     const auto wakeup = node_->next_wakeup();
     if (wakeup && *wakeup <= clock_.read(world_.now()).steady) step(Ticked{});
-    sync(true);
+    sync(node_->may_sync_in_loop());
 }
 
 /// Gives the core one input, and then the outcomes of the actions that follow from it.
@@ -182,8 +182,9 @@ void Host::step_core(const Input& input) {
         if (print(traces::input_of(traces::Term::parse(text))) != text) throw Violation{"the trace language: " + text};
         return fmt::format("node {} <- {}", self_.value, text);
     });
-    auto actions = node_->step(input, clock_.read(world_.now()));
-    if (world_.plan.config.mode == Mode::strict) strict_watch_.check(*node_, node_id_, input, actions);
+    const auto now = clock_.read(world_.now());
+    auto actions = node_->step(input, now);
+    strict_watch_.check(*node_, node_id_, input, actions, now.steady);
     for (auto& action : actions) {
         world_.trace.mix(action.index());
         // Faults strike between any two actions.

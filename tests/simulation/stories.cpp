@@ -147,6 +147,7 @@ Plan plan_of_stories() {
     plan.text_clients = 0;
     plan.delay_min = 200us;
     plan.delay_max = 200us;
+    plan.client_delay_max = 30us;  // so that pushes arrive in the order of the story
     plan.calm_sync_max = 1500us;
     plan.is_disk_even = true;
     plan.readers = 0;

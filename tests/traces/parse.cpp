@@ -77,13 +77,16 @@ Token token_of(const Term& term) {
                            std::nullopt};
         if (each.has("result")) closed.result = result_of(each.at("result"));
         closed.checkpoint = each.has("checkpoint");
+        closed.durable = each.has("durable");
         token.closed.push_back(std::move(closed));
     }
     return token;
 }
 
+Mode mode_of(const Term& term) { return term.has("fast") ? Mode::fast : Mode::strict; }
+
 View view_of(const Term& term) {
-    View view{{term.number("epoch")}, {term.number("coordinator")}, {term.number("segment")}, {}};
+    View view{{term.number("epoch")}, {term.number("coordinator")}, {term.number("segment")}, {}, mode_of(term)};
     for (const auto& member : term.items("members")) {
         view.members.push_back({{member.number("id")}, {member.number("incarnation")}, member.text("link")});
     }
@@ -116,7 +119,7 @@ Control control_of(const Term& term) {
     const Epoch epoch{term.number("epoch")};
     const Epoch highest{term.number("highest")};
     if (kind == "call") return Call{{term.number("call")}, highest, term.has("disk_full")};
-    if (kind == "answer") return Answer{{term.number("call")}, highest, term.text("link")};
+    if (kind == "answer") return Answer{{term.number("call")}, highest, term.text("link"), mode_of(term)};
     if (kind == "ring_works") return RingWorks{epoch, {term.number("coordinator")}};
     if (kind == "join") return Join{highest};
     if (kind == "view") return NewView{view_of(term.at("view"))};

@@ -89,7 +89,7 @@ Term term_of_token(const Token& token) {
                  each("opened", closed.opened)("writer", closed.writer)("segment", closed.segment);
                  each.flag("disk_full", closed.disk_full);
                  if (closed.result) each("result", term_of(*closed.result));
-                 each.flag("checkpoint", closed.checkpoint);
+                 each.flag("checkpoint", closed.checkpoint).flag("durable", closed.durable);
                  return each;
              }));
     }
@@ -124,6 +124,7 @@ std::string_view name_of(SuspectReason reason) {
 Term term_of(const View& view) {
     Term term;
     term("epoch", view.epoch)("coordinator", view.coordinator)("segment", view.segment);
+    term.flag("fast", view.mode == Mode::fast);
     return term("members", list_of(view.members, [](const Member& member) {
                     Term each;
                     return each("id", member.id)("incarnation", member.incarnation)("link", member.link_address);
@@ -172,7 +173,8 @@ Term term_of(const Control& message) {
                 return Term{"call"}("call", call.call)("highest", call.highest).flag("disk_full", call.disk_full);
             },
             [](const Answer& answer) {
-                return Term{"answer"}("call", answer.call)("highest", answer.highest)("link", answer.link_address);
+                return Term{"answer"}("call", answer.call)("highest", answer.highest)("link", answer.link_address)
+                    .flag("fast", answer.mode == Mode::fast);
             },
             [](const RingWorks& works) {
                 return Term{"ring_works"}("epoch", works.epoch)("coordinator", works.coordinator);

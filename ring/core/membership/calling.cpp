@@ -193,7 +193,7 @@ void Calling::link_bound(LinkId link, const std::string& address) {
 
 /// Sends the candidate the address for this node's predecessor to connect to, and postpones this node's own call.
 void Calling::answer(const Offer& offer) {
-    context_.send(offer.candidate, Answer{offer.call, context_.highest, offer.address});
+    context_.send(offer.candidate, Answer{offer.call, context_.highest, offer.address, context_.config.mode});
     again(context_.adapted(&Timing::answer_backoff));
 }
 
@@ -205,7 +205,7 @@ void Calling::answer_arrived(NodeId from, Incarnation incarnation, const Answer&
     if (phase_ == Phase::seeking && is_repeat) return;
     if (phase_ == Phase::seeking || answer.call != call_) return answer_came_late(from);
     const bool had_most = most_answered();
-    answers_[from] = {Member{from, incarnation, answer.link_address}, context_.now.steady};
+    answers_[from] = {Member{from, incarnation, answer.link_address}, context_.now.steady, answer.mode};
     if (phase_ == Phase::granting) return;
     context_.highest = std::max(context_.highest, answer.highest);
     if (most_answered()) late_.clear();
@@ -268,9 +268,13 @@ void Calling::repeat_call(const Waiting& waiting) {
 View Calling::view_of(const Grant& grant) {
     const auto* offer = offer_by_call(call_);
     ANEL_ASSERT(offer);
-    answers_[context_.config.self].member = Member{context_.config.self, context_.incarnation, offer->address};
-    View view{grant.epoch, context_.config.self, grant.segment, {}};
-    for (const auto& [id, answered] : answers_) view.members.push_back(answered.member);
+    answers_[context_.config.self] = {Member{context_.config.self, context_.incarnation, offer->address},
+                                      context_.now.steady, context_.config.mode};
+    View view{grant.epoch, context_.config.self, grant.segment, {}, Mode::fast};
+    for (const auto& [id, answered] : answers_) {
+        view.members.push_back(answered.member);
+        if (answered.mode == Mode::strict) view.mode = Mode::strict;
+    }
     return view;
 }
 

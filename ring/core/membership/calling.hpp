@@ -137,6 +137,7 @@ private:
     struct Answered {
         Member member;
         Instant at;
+        Mode mode = Mode::strict;
     };
     std::map<NodeId, Answered> answers_;
     Instant granting_since_;

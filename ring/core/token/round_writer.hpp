@@ -46,7 +46,8 @@ public:
     void checkpoint_began();
 
     [[nodiscard]] SegmentNumber segment() const { return segment_; }
-    [[nodiscard]] bool is_all_durable() const { return undurable_.empty(); }
+    /// Returns the number of rounds that this node has written but not yet synced.
+    [[nodiscard]] std::size_t unsynced() const { return undurable_.size(); }
     /// Returns when the ledger was last asked to commit a round.
     [[nodiscard]] Instant committing_since() const { return committing_since_; }
 

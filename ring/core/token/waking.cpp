@@ -9,7 +9,7 @@ void TokenWait::begin() {
 }
 
 void TokenWait::end() {
-    left_with_bids_ = probing_ = false;
+    will_return_ = probing_ = false;
     voted_at_.reset();
     pinged_at_.reset();
     since_.reset();
@@ -20,7 +20,7 @@ void TokenWait::wait_if_needed() {
     if (since_ || !needs_token()) return;
     since_ = context_.now.steady;
     last_heard_at_ = std::exchange(pinged_at_, std::nullopt).value_or(*since_);
-    if (left_with_bids_) {
+    if (will_return_) {
         // The token is circulating and should return on its own. Only send a wake if it is late.
         wake_at_ = last_heard_at_ + context_.adapted(&Timing::wake_delay);
         return;
@@ -82,7 +82,7 @@ bool TokenWait::ticked() {
 
 void TokenWait::wake(NodeId member, bool is_retry) {
     Wake message{view_.epoch, {}, {}};
-    if (fill_) fill_(message);
+    if (view_.mode == Mode::fast) clients_.add_copies(message);  // see shortcuts/direct_bids.hpp
     if (is_retry) message.all = false;  // the holder's reply may have been lost, so ask it to send the token this time
     context_.send(member, std::move(message));
 }

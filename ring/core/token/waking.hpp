@@ -2,7 +2,6 @@
 // message.
 #pragma once
 
-#include <functional>
 #include <optional>
 
 #include "ring/core/clients/clients.hpp"
@@ -31,17 +30,15 @@ public:
 
     /// Records where the token is likely to be parked. Wakes are sent to this member first.
     void holder_is(NodeId node) { presumed_holder_ = node; }
-    /// Records that this node forwarded the token. If the token carries bids, it will come around again to deliver the
-    /// round's result, so we do not need to request it.
-    void token_left(bool with_bids) {
-        left_with_bids_ = with_bids;
-        if (with_bids) voted_at_ = context_.now.steady;
+    /// Records that this node is forwarding the token.
+    /// @param will_return  the token will come around again by itself, so we do not need to request it
+    void token_left(const Token& token, bool will_return) {
+        will_return_ = will_return;
+        if (token.open && !token.open->bids.empty()) voted_at_ = context_.now.steady;
     }
-    [[nodiscard]] bool left_with_bids() const { return left_with_bids_; }
+    [[nodiscard]] bool will_return() const { return will_return_; }
     /// Returns true if this node is waiting for the token in order to submit client requests.
     [[nodiscard]] bool is_for_clients() const { return since_ && !probing_; }
-    /// Sets a function that may add to each wake before it is sent.
-    void on_wake(std::function<void(Wake&)> fill) { fill_ = std::move(fill); }
 
     /// Records that the ring is in use. A busy holder reports its rounds at least once per `hold_token`.
     void round_applied() { in_use_until_ = context_.now.steady + 3 * context_.config.timing.hold_token; }
@@ -72,9 +69,8 @@ private:
     Context& context_;
     const Clients& clients_;
     const View& view_;
-    std::function<void(Wake&)> fill_;
     NodeId presumed_holder_;
-    bool left_with_bids_ = false;
+    bool will_return_ = false;
     std::optional<Instant> voted_at_;  ///< when the token left with bids, until it comes back
     std::optional<Instant> since_;
     bool probing_ = false;

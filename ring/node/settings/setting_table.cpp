@@ -222,7 +222,7 @@ const std::vector<Setting>& setting_table() {
             at(&S::log_level), "Minimum level of the messages logged to standard error; debug shows each hop"),
         one_of<Mode>({"mode", "ANEL_MODE"}, {{"strict", Mode::strict}, {"fast", Mode::fast}},
                      at(node, &NodeConfig::mode),
-                     "In strict mode, the nodes elect each round's writer; fast mode skips that for speed"),
+                     "In strict mode, the nodes elect each round's writer; fast mode skips that, if all nodes have it"),
         milliseconds({"hop_delay_ms", "ANEL_HOP_DELAY_MS"}, {0, 2000}, at(&S::hop_delay),
                      "How long a token with messages waits at each hop, so that you can watch the vote"),
         milliseconds({"token_timeout_ms", "ANEL_TOKEN_TIMEOUT_MS"}, {60, 60'000},

@@ -26,7 +26,7 @@ inline constexpr std::string_view nested;  ///< the kind of a type that occurs o
 template <class Message> inline constexpr auto shape_of = Shape<>{};
 template <> inline constexpr auto shape_of<Call> = shape("call", &Call::call, &Call::highest, &Call::disk_full);
 template <> inline constexpr auto shape_of<Answer> = shape("answer", &Answer::call, &Answer::highest,
-    &Answer::link_address);
+    &Answer::link_address, &Answer::mode);
 template <> inline constexpr auto shape_of<RingWorks> = shape("ring_works", &RingWorks::epoch, &RingWorks::coordinator);
 template <> inline constexpr auto shape_of<Join> = shape("join", &Join::highest);
 template <> inline constexpr auto shape_of<NewView> = shape("view", &NewView::view);
@@ -49,7 +49,7 @@ template <> inline constexpr auto shape_of<HopAck> = shape("hop_ack", &HopAck::e
 template <> inline constexpr auto shape_of<Token> = shape("token", &Token::epoch, &Token::hop, &Token::open,
     &Token::closed);
 template <> inline constexpr auto shape_of<View> = shape(nested, &View::epoch, &View::coordinator, &View::segment,
-    &View::members);
+    &View::members, &View::mode);
 template <> inline constexpr auto shape_of<Member> = shape(nested, &Member::id, &Member::incarnation,
     &Member::link_address);
 template <> inline constexpr auto shape_of<BidEntry> = shape(nested, &BidEntry::session_epoch, &BidEntry::bytes,
@@ -57,7 +57,8 @@ template <> inline constexpr auto shape_of<BidEntry> = shape(nested, &BidEntry::
 template <> inline constexpr auto shape_of<OpenRound> = shape(nested, &OpenRound::opened, &OpenRound::candidate,
     &OpenRound::votes, &OpenRound::full, &OpenRound::bids);
 template <> inline constexpr auto shape_of<ClosedRound> = shape(nested, &ClosedRound::opened, &ClosedRound::writer,
-    &ClosedRound::segment, &ClosedRound::disk_full, &ClosedRound::result, &ClosedRound::checkpoint);
+    &ClosedRound::segment, &ClosedRound::disk_full, &ClosedRound::result, &ClosedRound::checkpoint,
+    &ClosedRound::durable);
 template <> inline constexpr auto shape_of<RoundResult> = shape(nested, &RoundResult::segment, &RoundResult::round,
     &RoundResult::first, &RoundResult::count, &RoundResult::wall_us, &RoundResult::output_bytes, &RoundResult::changes,
     &RoundResult::rounds, &RoundResult::keys);

@@ -24,6 +24,7 @@ public:
     void put(std::int64_t number) { packer_.pack_int64(number); }
     void put(std::string_view text) { anel::put(packer_, text); }
     void put(const Blob& blob) { anel::put(packer_, Binary{blob.text()}); }
+    void put(Mode mode) { put(mode == Mode::fast); }
     void put(SuspectReason reason) { put(static_cast<std::uint64_t>(reason)); }
     template <class Tag>
     void put(Strong<Tag> number) {
@@ -80,6 +81,11 @@ public:
     void get(std::int64_t& number) { number = reader_.timestamp().value_or(0); }
     void get(std::string& name) { name = reader_.text(0, limits::address_bytes_max).value_or(""); }
     void get(Blob& blob) { blob = Blob::copy(text()); }
+    void get(Mode& mode) {
+        bool is_fast = false;
+        get(is_fast);
+        mode = is_fast ? Mode::fast : Mode::strict;
+    }
     void get(SuspectReason& reason) {
         const auto number = reader_.number().value_or(0);
         require(number <= static_cast<std::uint64_t>(suspect_reason_last));

@@ -15,8 +15,8 @@ AGAIN = "run ./dev pictures, look at the new picture, and see whether docs/inter
 # What the text says of each picture, in this order.
 POINTS = {
     "lap": ["candidate 0, voted: 0,", "candidate 1, voted: 1, bids of 0, 1", "candidate 1, voted: 0, 1, 2", "1: decides round",
-            "writes round", "starts a sync", "token, hop .*: result of round", "is durable",
-            "ack, round"],
+            "writes round", "starts a sync", "is durable", "b: ack, round",
+            "token, hop .*: result of round 7, durable", "c: ack, round", "a: ack, round", "candidate 1, voted: 1$"],
     "standing_votes": ["push", "wake, with a copy of the push", "decides round", "writes round", "starts a sync",
                        "is durable", "with its result", "ack, round", "token, hop .*: result of round"],
     "killed_holder": ["decides round 7", "is about to write round 7", "dies: kill -9", "suspect: link dropped", "call", "answer", "is granted epoch 2",

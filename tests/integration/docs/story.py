@@ -49,6 +49,7 @@ def describe_token(token):
     for closed in token.get("closed", []):
         result = closed.get("result")
         parts.append(f"result of round {result['round']}" if result else "result: nothing new")
+        parts[-1] += ", durable" * ("durable" in closed)
     if "open" in token:
         round_ = token["open"]
         votes = f"voted: {listed(round_['votes'])}" if round_["votes"] else "no votes yet"

@@ -38,6 +38,23 @@ class SlowSyncs(unittest.TestCase):
             ring.wait_healthy([0, 1])
             self.assertRegex(log_of(ring.nodes[0]), r"slow storage: a sync took \d+\.\d s")
 
+    def test_a_sync_that_suddenly_hangs_does_not_hold_a_strict_token(self):
+        ring = Ring(BINARIES, nodes=3)
+        disk = SlowDisk(ring.nodes[0])
+        with ring, Dealer(ring, 0, "tea", 7) as client:
+            ring.wait_healthy()
+            client.hello()
+            for number in range(1, 21):
+                client.push(number, [[0, b"quick"]])
+                client.receive_ack(number)
+            epoch = ring.status(1)["epoch"]
+            disk.syncs_take(FOREVER)
+            client.push(21, [[0, b"hangs"]])
+            wait_until(lambda: ring.status(1)["sequence"] == 21, "the token has brought the result")
+            self.assertEqual(ring.status(1)["epoch"], epoch)
+            disk.syncs_take(0)
+            client.receive_ack(21)
+
     def test_slow_acks_cause_a_warning_but_fail_no_health_probe(self):
         ring = Ring(BINARIES, nodes=3, http=True)
         disk = SlowDisk(*ring.nodes)

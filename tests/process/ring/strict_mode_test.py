@@ -37,14 +37,21 @@ class StrictMode(unittest.TestCase):
 
     def test_the_status_shows_the_mode_while_nodes_switch_one_by_one(self):
         with Ring(BINARIES, nodes=2, settings=FAST_MODE) as ring:
-            for node, mode in zip([*ring.nodes, None], ["fast\n", "mixed (strict: 0; fast: 1)", "strict\n"]):
+            for node, mode in zip([*ring.nodes, None], ["fast\n", "strict, because the settings differ (strict: 0; fast: 1)", "strict\n"]):
                 ring.wait_healthy()
                 self.assertIn(f"mode: {mode}", ring.anel("status").stdout)
+                self.assertTrue(all(mode.startswith(ring.status(one)["mode"]) for one in range(2)))
                 self.assertEqual(ring.anel("send", "--nodes", ring.addresses(), "hello").returncode, 0)
                 if node:
                     node.stop()
                     del node.environment["ANEL_MODE"]  # the default is strict
                     node.start()
+            for node, mode in zip(ring.nodes, ["strict", "fast"]):
+                node.stop()
+                node.environment.update(FAST_MODE)
+                node.start()
+                ring.wait_healthy()
+                self.assertEqual([ring.status(one)["mode"] for one in range(2)], [mode, mode])
 
     def test_the_demo_runs_in_strict_mode_and_has_no_hop_delay_without_clients(self):
         folder, port = self.enterContext(tempfile.TemporaryDirectory(dir="/dev/shm")), free_ports(2)[0]

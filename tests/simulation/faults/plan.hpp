@@ -34,6 +34,8 @@ struct Plan {
     Duration liveness_bound = std::chrono::seconds{30};
     Duration whole_within = std::chrono::seconds{8};  ///< after the last ack, the ring has all nodes and rests
 
+    Duration client_delay_max = std::chrono::microseconds{500};  ///< between a client and its node
+
     // Between nodes.
     Duration delay_min = std::chrono::microseconds{50};
     Duration delay_max = std::chrono::microseconds{400};

@@ -9,10 +9,16 @@
 
 namespace anel::simulation {
 
-/// Checks one node. If every node passes, each round visits all members, and the winner of its vote writes it.
+/// Checks one node in its strict epochs. If every node passes, each round visits all members, and the winner of its vote writes it.
 class StrictWatch {
 public:
-    void check(const Node& node, NodeId self, const Input& input, const Actions& actions) {
+    explicit StrictWatch(Mode setting = Mode::strict) : setting_{setting} {}
+
+    void check(const Node& node, NodeId self, const Input& input, const Actions& actions, Instant now) {
+        const auto status = node.status();
+        if (!status.holder) wrote_at_.reset();
+        if (!status.view) return;
+        if (status.view->mode == Mode::fast) return require(setting_ == Mode::fast, "is in a fast epoch");
         require(!node.holder_hint(), "redirects clients");
         if (const auto* arrived = std::get_if<LinkArrived>(&input)) {
             const auto* token = std::get_if<Token>(&arrived->message);
@@ -22,12 +28,17 @@ public:
         for (const auto& action : actions) {
             if (const auto* control = std::get_if<SendControl>(&action)) check(control->message);
             if (const auto* send = std::get_if<SendLink>(&action)) check(*send, self);
-            if (const auto* decide = std::get_if<DecideRound>(&action))
-                check(decide->record, node.status().view.value(), self);
+            if (const auto* decide = std::get_if<DecideRound>(&action)) check(decide->record, *status.view, self);
         }
-        if (!std::holds_alternative<RoundWritten>(input) || !node.held_token()) return;
-        // There is no view if the node has left the ring in this step.
-        if (const auto view = node.status().view) require(view->members.size() == 1, "keeps the token after a write");
+        if (!status.holder || status.view->members.size() == 1) return;
+        if (std::holds_alternative<RoundWritten>(input)) {
+            returned_.reset();  // each write needs a lap of its own
+            wrote_at_ = now;
+        }
+        if (!wrote_at_) return;
+        const auto due = node.next_wakeup();
+        require(due && *due <= std::max<Instant>(now, *wrote_at_ + std::chrono::milliseconds{20}),
+                "keeps the token too long after a write");
     }
 
 private:
@@ -71,6 +82,8 @@ private:
             require(written.front().node == self, "writes although another member has the earliest timestamp");
     }
 
+    Mode setting_;
+    std::optional<Instant> wrote_at_;    ///< set from a write until the token leaves
     Token token_;                        ///< the token that this node last sent
     std::optional<OpenRound> returned_;  ///< the round that has come back with this node as its candidate
 };

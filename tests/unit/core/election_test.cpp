@@ -1,4 +1,4 @@
-// Tests which member writes a round in strict mode, and how a ring copes with large tokens and long laps.
+// Tests which member writes a round in strict mode, when the token leaves it, and how a ring copes with large tokens and long laps.
 #include <algorithm>
 #include <array>
 
@@ -81,13 +81,83 @@ BOOST_FIXTURE_TEST_CASE(a_member_that_had_nothing_can_still_win_when_the_token_p
     check_one_round_by(1);
 }
 
-BOOST_AUTO_TEST_CASE(a_fast_member_votes_but_never_stands) {
+BOOST_FIXTURE_TEST_CASE(a_push_that_follows_its_clients_bye_competes, Voters) {
+    send_request(1, "c", Blob::of(encode(ByeRequest{"1", {7}})));
+    say(1, 10);
+    say(2, 20);
+    check_one_round_by(1);
+}
+
+BOOST_AUTO_TEST_CASE(a_member_that_is_set_to_fast_can_win_in_a_strict_epoch) {
     Voters ring{3, {1}};
     ring.say(1, 10);
     ring.say(2, 20);
-    ring.run(1s);
-    BOOST_TEST((ring.writers == std::vector<std::uint64_t>{2}));
-    BOOST_TEST(ring.is_acked(1));
+    ring.check_one_round_by(1);
+}
+
+BOOST_AUTO_TEST_CASE(a_backlog_does_not_starve_a_member_that_is_set_to_fast) {
+    Voters ring{3, {2}};
+    for (int message = 0; message < 100; ++message) ring.say(0, 0, 200);
+    ring.say(2, 50, 900);
+    while (ring.writers.size() < 4) ring.run(1ms);
+    BOOST_TEST(ring.is_acked(2));
+}
+
+BOOST_FIXTURE_TEST_CASE(the_token_brings_the_acks_after_the_sync_and_then_collects_without_wakes, Voters) {
+    sync_time = 10ms;
+    for (std::uint64_t node = 0; node < 3; ++node) say(node, 1);
+    run(12ms);
+    should_drop = [](const Control& message) {
+        BOOST_TEST((!is_one_of<Wake, DurableNotice>(message)));
+        return false;
+    };
+    BOOST_TEST(writers.size() == 1U);
+    BOOST_TEST((status(0).holder && !is_acked(0) && !is_acked(1) && !is_acked(2)));
+    for (std::uint64_t node = 0; node < 3; ++node) {
+        run(1ms);
+        BOOST_TEST(is_acked(node));
+        if (node > 0) say(node, 2);
+    }
+    run(20ms);
+    BOOST_TEST((writers == std::vector<std::uint64_t>{0, 1}));
+    BOOST_TEST((is_acked(1) && is_acked(2)));
+}
+
+BOOST_FIXTURE_TEST_CASE(a_slow_sync_holds_the_token_for_20_ms_and_the_acks_until_it_ends, Voters) {
+    sync_time = 60ms;
+    say(0, 1);
+    say(1, 2);
+    run(22ms);  // the lap takes 3 ms
+    BOOST_TEST(status(0).holder);
+    run(1ms);
+    BOOST_TEST(!status(0).holder);
+    run(39ms);
+    BOOST_TEST((!is_acked(0) && !is_acked(1)));
+    run(1ms);
+    BOOST_TEST((is_acked(0) && is_acked(1)));
+}
+
+BOOST_FIXTURE_TEST_CASE(the_sync_of_an_earlier_round_does_not_start_an_ack_lap, Voters) {
+    sync_time = 8ms;
+    say(0, 1);
+    run(4ms);
+    say(0, 2);
+    say(1, 3);
+    run(14ms);  // the syncs end after 11 and 19 ms
+    BOOST_TEST((writers.size() == 2U && !is_acked(1)));
+    run(2ms);
+    BOOST_TEST(is_acked(1));
+}
+
+BOOST_AUTO_TEST_CASE(a_lone_writer_does_not_keep_the_token_from_a_member_that_needs_it) {
+    for (const auto after : {1500us, 5000us}) {  // before and after the write
+        Voters ring;
+        ring.say(0, 1);
+        ring.run(after);
+        ring.say(1, 2);
+        ring.run(6ms);
+        BOOST_TEST(ring.is_acked(1));
+    }
 }
 
 // Node 0 always has the earliest timestamp, and node 1 never leaves enough room for the message of node 2.

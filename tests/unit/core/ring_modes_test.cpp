@@ -26,16 +26,37 @@ void on_every_ring(std::initializer_list<Mode> modes, void (*check)(SmallRing&, 
 
 }  // namespace
 
-BOOST_AUTO_TEST_CASE(a_strict_round_takes_one_lap_to_vote_and_one_for_its_result) {
+BOOST_AUTO_TEST_CASE(an_epoch_is_fast_only_if_every_member_is_set_to_fast) {
+    for (std::uint64_t odd = 0; odd < 3; ++odd) {
+        SmallRing ring{3};
+        ring.hosts[{odd}].config.mode = Mode::strict;
+        const auto check = [&](Mode mode, std::size_t members, const std::string& client) {
+            ring.run(2s);
+            check_service(ring, client);
+            check_one_ring(ring, members);
+            BOOST_TEST((ring.status((odd + 1) % 3).view.value().mode == mode));
+        };
+        ring.boot_all();
+        check(Mode::strict, 3, "a");
+        ring.kill(odd);
+        check(Mode::fast, 2, "b");
+        ring.boot(odd);
+        check(Mode::strict, 3, "c");
+    }
+}
+
+BOOST_AUTO_TEST_CASE(a_lone_clients_round_takes_one_lap_which_carries_the_previous_result) {
     on_every_ring({Mode::strict}, [](SmallRing& ring, std::uint64_t node) {
         for (std::uint64_t number = 1; number <= 20; ++number) {
             ring.hops = 0;
             ring.send_request(node, "tea", push("tea", 7, number, {"x"}));
             ring.run(10ms);
-            if (number > 1) BOOST_TEST(ring.hops == 6U);  // the first round also brings the token here
+            if (number > 1) BOOST_TEST(ring.hops == 3U);  // the first round also brings the token here
             BOOST_TEST(ring.replies_at<Ack>(node, "tea").size() == number);
             BOOST_TEST(!ring.hosts[{node}].node->holder_hint());
         }
+        ring.run(10ms);  // the last result makes a lap of its own
+        BOOST_TEST(ring.status((node + 2) % 3).tip.sequence.value == 20U);
     });
 }
 

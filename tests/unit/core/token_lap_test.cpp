@@ -65,14 +65,14 @@ BOOST_AUTO_TEST_CASE(the_token_is_retransmitted_unchanged_until_its_hop_is_acked
     fixture.token_handler.hop_acked({{1}, {6}});
     fixture.wait(1h);
     BOOST_TEST(fixture.sent_tokens().empty());
-    BOOST_TEST(!fixture.token_handler.take_suspicion().has_value());
+    BOOST_TEST(!fixture.token_handler.suspicion().has_value());
 }
 
 BOOST_AUTO_TEST_CASE(a_hop_that_is_never_acked_ends_the_epoch) {
     TokenFixture fixture;
     fixture.receive_token(fixture.opened_by_other(5));
     fixture.wait(fixture.context.config.timing.token_timeout);
-    const auto warning = fixture.token_handler.take_suspicion();
+    const auto warning = fixture.token_handler.suspicion();
     BOOST_REQUIRE(warning);
     BOOST_TEST((warning->reason == SuspectReason::token_overdue));
     BOOST_TEST(warning->about.value == 2U);
@@ -110,7 +110,7 @@ BOOST_AUTO_TEST_CASE(a_fenced_holder_ends_the_epoch_and_does_not_forward_the_tok
     fixture.token_handler.round_refused(DecideRefusal::epoch_must_end);
     BOOST_TEST(fixture.sent_tokens().empty());
     BOOST_TEST((fixture.context.tip.round == before));
-    BOOST_REQUIRE(fixture.token_handler.take_suspicion().has_value());
+    BOOST_REQUIRE(fixture.token_handler.suspicion().has_value());
     fixture.token_handler.end();
     fixture.token_handler.check_invariants();
     BOOST_TEST(fixture.clients.has_bid());  // it is bid again in the next epoch
@@ -137,7 +137,7 @@ BOOST_AUTO_TEST_CASE(a_round_without_every_vote_is_not_elected) {
     token.open->votes = 0b001;
     fixture.receive_token(token);
     BOOST_TEST(fixture.actions_of<DecideRound>().empty());
-    BOOST_TEST(fixture.token_handler.take_suspicion().has_value());
+    BOOST_TEST(fixture.token_handler.suspicion().has_value());
 }
 
 BOOST_AUTO_TEST_CASE(a_round_with_a_vote_from_outside_the_view_is_not_elected) {
@@ -148,7 +148,7 @@ BOOST_AUTO_TEST_CASE(a_round_with_a_vote_from_outside_the_view_is_not_elected) {
     token.open->votes |= bit_of(NodeId{7});
     fixture.receive_token(token);
     BOOST_TEST(fixture.actions_of<DecideRound>().empty());
-    BOOST_TEST(fixture.token_handler.take_suspicion().has_value());
+    BOOST_TEST(fixture.token_handler.suspicion().has_value());
 }
 
 BOOST_AUTO_TEST_SUITE_END()

@@ -95,7 +95,7 @@ BOOST_AUTO_TEST_CASE(the_votes_of_an_empty_round_are_reused_only_if_all_members_
     token.open->votes = 0b001;
     fixture.receive_token(token);
     BOOST_TEST(!fixture.token_handler.parked());
-    BOOST_TEST(fixture.token_handler.take_suspicion().has_value());
+    BOOST_TEST(fixture.token_handler.suspicion().has_value());
 }
 
 BOOST_AUTO_TEST_SUITE_END()

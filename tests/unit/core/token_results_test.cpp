@@ -62,12 +62,12 @@ BOOST_AUTO_TEST_CASE(applying_a_merged_result_equals_applying_its_rounds_one_by_
     auto merged = rounds[1];
     for (const std::size_t next : {2U, 3U, 4U}) BOOST_REQUIRE(merge(merged, rounds[next]));
     TokenFixture one_by_one;
-    one_by_one.token_handler.results_arrived({0}, rounds);
+    one_by_one.token_handler.fast()->results_arrived({0}, rounds);
     BOOST_REQUIRE_EQUAL(one_by_one.context.tip.round.value, 5U);
     for (int has = 0; has <= 5; ++has) {
         TokenFixture fixture;
-        fixture.token_handler.results_arrived({0}, {rounds.begin(), rounds.begin() + has});
-        fixture.token_handler.results_arrived({0}, {merged});
+        fixture.token_handler.fast()->results_arrived({0}, {rounds.begin(), rounds.begin() + has});
+        fixture.token_handler.fast()->results_arrived({0}, {merged});
         BOOST_TEST((fixture.context.tip == one_by_one.context.tip) == (has > 0));
         BOOST_TEST((fixture.context.sessions.by_idleness() == one_by_one.context.sessions.by_idleness()) == (has > 0));
     }
@@ -151,7 +151,7 @@ BOOST_AUTO_TEST_CASE(a_member_applies_results_from_the_holder_only_if_none_is_mi
         SessionEntry after = *fixture.context.sessions.find("id");
         after.last = {1};
         after.round = {fixture.context.tip.round.value + 1 + missed};
-        fixture.token_handler.results_arrived({0}, {{{1}, after.round, {1}, 1, 0, 10, {{"id", after, {}}}}});
+        fixture.token_handler.fast()->results_arrived({0}, {{{1}, after.round, {1}, 1, 0, 10, {{"id", after, {}}}}});
         BOOST_TEST(fixture.clients.has_work() == (missed != 0));
         fixture.wait(fixture.context.config.timing.wake_resend);
         BOOST_TEST(fixture.actions_of<SendControl>().empty() == (missed == 0));
@@ -179,7 +179,7 @@ BOOST_AUTO_TEST_CASE(a_node_leaves_the_epoch_if_a_result_skips_rounds) {
     auto token = TokenFixture::parked(5);
     token.closed.push_back({{2}, {0}, {1}, false, RoundResult{{1}, {7}, {1}, 0, 0, 0, {}}});
     fixture.receive_token(token);
-    BOOST_TEST(fixture.token_handler.take_suspicion().has_value());
+    BOOST_TEST(fixture.token_handler.suspicion().has_value());
     BOOST_TEST(fixture.context.tip.round.value == 0U);
     BOOST_TEST(fixture.sent_tokens().empty());
 }
@@ -199,7 +199,7 @@ BOOST_AUTO_TEST_CASE(a_result_that_has_already_been_applied_changes_nothing) {
     fixture.receive_token(token);
     BOOST_TEST((fixture.context.tip == tip));
     BOOST_TEST((*fixture.context.sessions.find("id") == session));
-    BOOST_TEST(!fixture.token_handler.take_suspicion().has_value());
+    BOOST_TEST(!fixture.token_handler.suspicion().has_value());
     BOOST_TEST(fixture.sent_tokens().size() == 1U);
 }
 

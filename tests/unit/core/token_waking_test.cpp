@@ -135,7 +135,7 @@ BOOST_AUTO_TEST_CASE(a_member_keeps_waking_a_silent_holder_and_eventually_suspec
     fixture.wait(fixture.context.config.timing.wake_resend);
     BOOST_TEST(fixture.actions_of<SendControl>().empty());
     fixture.wait(fixture.context.config.timing.token_timeout);
-    BOOST_TEST(fixture.token_handler.take_suspicion().has_value());
+    BOOST_TEST(fixture.token_handler.suspicion().has_value());
 }
 
 BOOST_AUTO_TEST_SUITE_END()

@@ -40,6 +40,7 @@ struct Filler {
     void operator()(Blob&) {}
     void operator()(bool& field) { field = random.below(2) == 0; }
     void operator()(std::string& field) { field = random.text(1, 64); }
+    void operator()(Mode& field) { field = random.below(2) == 0 ? Mode::strict : Mode::fast; }
     void operator()(SuspectReason& field) { field = static_cast<SuspectReason>(random.below(7)); }
     template <class Tag>
     void operator()(Strong<Tag>& field) {

@@ -7,7 +7,8 @@
  * may end and start again: the new incarnation is in no view.
  *
  * With STAMPS, the members are strict: each may bid once in a round, with a timestamp from 1 to STAMPS, and then stands
- * against a later candidate unless the token is full. Without it, nobody stands, as in fast mode.
+ * against a later candidate unless the token is full. The writer then takes the result along with its next round, or
+ * syncs and starts an ack lap, in which nobody opens a round, or gives up waiting. Without STAMPS, the epoch is fast.
  *
  * Sizes:   NODES, HOPS (the epoch ends there), RESTARTS, KEEPS (how often a token is held); HOLDERS_ALONE checks only that there is one holder
  * Breaks:  NO_HOP_FILTER   a hop that was seen is taken again
@@ -16,6 +17,7 @@
  *          KEEP_FORGETS    a token that was held tells only the last result
  *          NO_VOTE_CHECK   a holder that is not the candidate closes the round as well
  *          LATEST_WINS     a member stands against an earlier timestamp
+ *          EARLY_ACK_LAP   a writer that gives up waiting for its sync says that the round is durable
  */
 #ifndef NODES
 #define NODES 3
@@ -50,6 +52,8 @@ byte decided;                     /* the segment's word */
 byte voted;                       /* ghost: who really voted in the open round */
 byte stamp[NODES];                /* the bids of the open round, 0: none; kept here because there is only one token */
 bool no_room;                     /* the token is full */
+bool ack_lap;                     /* the token says that its result is durable */
+bool synced;                      /* ghost: the writer has waited for the sync of the last round */
 hidden byte i, held_by;
 
 #if NODES == 2
@@ -163,7 +167,13 @@ proctype node(byte k) {
     /* serve */
     :: atomic { held[k].hop != 0 && held[k].hop < HOPS && !deciding ->
             if
-            :: held[k].candidate == NOBODY ->
+            :: ack_lap && held[k].result[0] + held[k].result[1] + R2(held[k]) != 0 ->
+                CHECK(synced && tip[k] == decided);                 /* S2: the member acks its clients */
+                forward(k)
+            :: ack_lap && held[k].result[0] + held[k].result[1] + R2(held[k]) == 0 ->   /* back at the writer */
+                ack_lap = 0; synced = 0;
+                held[k].candidate = k; voted = 0; vote(k); forward(k)
+            :: !ack_lap && held[k].candidate == NOBODY ->
                 if
                 :: held[k].candidate = k; voted = 0; vote(k); forward(k)   /* open a round */
                 :: forward(k)
@@ -201,7 +211,15 @@ proctype node(byte k) {
                 held[k].votes = 0;
                 if
                 :: held[k].candidate = NOBODY                          /* somebody found no capacity: another opens */
+#ifdef STAMPS
+                :: held[k].candidate = k; voted = 0; vote(k)           /* the next round takes the result along */
+                :: held[k].result[k] != 0 -> held[k].candidate = NOBODY; synced = 1; ack_lap = 1
+#ifdef EARLY_ACK_LAP
+                :: held[k].result[k] != 0 -> held[k].candidate = NOBODY; ack_lap = 1
+#endif
+#else
                 :: held[k].candidate = k; voted = 0                    /* the lap of the result gathers the next votes */
+#endif
                 fi;
                 deciding = 0;
 #ifdef EARLY_RESULT_OFF

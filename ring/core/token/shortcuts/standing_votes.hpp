@@ -36,12 +36,6 @@ public:
     }
     [[nodiscard]] Instant deliver_at() const { return deliver_at_; }
 
-    /// Returns a finished round as an empty one that lacks only the holder's vote.
-    [[nodiscard]] static OpenRound reopened(OpenRound round) {
-        round.bids.clear();
-        return round;
-    }
-
 private:
     static constexpr std::size_t weight_max = 4096;  ///< as measured by weight_of()
 

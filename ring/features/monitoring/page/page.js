@@ -109,7 +109,7 @@ function ringOf(picture) {
     gone: all.filter((id) => !alive.includes(id)),
     tokenAt: seenAt?.id ?? null,
     held: Boolean(seenAt?.status.holder || (seenAt?.status.hop_delay_ms && token?.open)),
-    strict: talking.every((node) => node.status.mode === "strict"),
+    strict: (newest ?? talking[0])?.status.mode !== "fast",
     parked: Boolean(seenAt?.status.holder && seenAt.status.parked),
     degraded: talking.some((node) => faultsOf(node, picture).length > 0),
     serving: inRing.some((node) => node.status.taking_pushes),
@@ -193,11 +193,11 @@ function openRoundText(ring, open) {
   const bids = bidders.length > 0 ? `, and ${nodes(bidders)} ${has(bidders)} added messages` : "";
   return `Node ${open.candidate} is the candidate. So far, ${votes}${bids}.`;
 }
-function modeText(picture) {
-  const modes = new Set(picture.nodes.filter((node) => node.status).map((node) => node.status.mode ?? "fast"));
-  if (modes.size > 1) return "The ring is mixed: it is strict only if every node has ANEL_MODE=strict.";
-  return modes.has("strict") ? "The ring is in strict mode: the earliest timestamp wins the vote."
-                             : "The ring is in fast mode: the holder may reuse the votes.";
+function modeText(ring, picture) {
+  if (!ring.strict) return "The ring is in fast mode: the holder may reuse the votes.";
+  const differ = picture.nodes.some((node) => ring.alive.includes(node.id) && node.status.configured_mode === "fast");
+  const why = differ ? ", because not every node has ANEL_MODE=fast" : "";
+  return `The ring is in strict mode${why}: the earliest timestamp wins the vote.`;
 }
 function roundText(ring, picture) {
   if (ring.members.length === 0) return "There is no ring, so no messages are accepted.";
@@ -211,7 +211,7 @@ function roundText(ring, picture) {
     const hops = picture.point.hops;
     if (hops > 0 && hopDelayOf(picture) === 0) sentences.push(`The token makes ${short(hops)} hops per second.`);
   }
-  sentences.push(modeText(picture));
+  sentences.push(modeText(ring, picture));
   if (hopDelayOf(picture) > 0) sentences.push(`Each hop with messages takes ${time(hopDelayOf(picture))} (ANEL_HOP_DELAY_MS).`);
   return sentences.join(" ");
 }

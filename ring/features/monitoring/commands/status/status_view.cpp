@@ -206,14 +206,20 @@ static std::vector<std::string> settings_lines(const std::vector<NodeAnswer>& an
 static std::string mode_line(const std::vector<NodeAnswer>& answers) {
     std::vector<std::string> strict;
     std::vector<std::string> fast;
+    std::string mode;
     for (const auto& answer : answers) {
-        if (answer.status)
-            (field_of(*answer.status, "mode") == "strict" ? strict : fast).push_back(field_of(*answer.status, "node"));
+        if (!answer.status) continue;
+        const auto& status = *answer.status;
+        if (mode.empty() || field_of(status, "state") == "operational") mode = field_of(status, "mode");
+        (field_of(status, "configured_mode") == "fast" ? fast : strict).push_back(field_of(status, "node"));
     }
-    if (strict.empty()) return fast.empty() ? "" : "mode: fast";
-    if (fast.empty()) return "mode: strict";
-    return fmt::format("mode: mixed (strict: {}; fast: {}); a ring is strict only if every node has ANEL_MODE=strict",
-                       fmt::join(strict, ","), fmt::join(fast, ","));
+    if (mode.empty()) return "";
+    if (mode == "fast" || fast.empty()) return "mode: " + mode;
+    if (strict.empty()) strict.emplace_back("another node");
+    return fmt::format(
+        "mode: strict, because the settings differ (strict: {}; fast: {}); fast mode needs ANEL_MODE=fast on every "
+        "node",
+        fmt::join(strict, ","), fmt::join(fast, ","));
 }
 
 /// Returns the smallest value that any node reports for this field.

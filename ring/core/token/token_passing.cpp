@@ -1,0 +1,84 @@
+#include "ring/core/token/token_passing.hpp"
+
+#include <utility>
+
+#include "common/base/assert.hpp"
+
+namespace anel {
+
+void TokenPassing::begin(std::optional<LinkId> outbound) {
+    outbound_ = outbound;
+    last_hop_ = Hop{};
+}
+
+void TokenPassing::end() {
+    held_.reset();
+    sent_.reset();
+    is_resting_ = false;
+}
+
+void TokenPassing::create() {
+    ANEL_ASSERT(last_hop_ == Hop{});
+    ANEL_ASSERT(view_.coordinator == context_.config.self);
+    held_ = Token{view_.epoch, Hop{1}, std::nullopt, {}};
+    last_hop_ = held_->hop;
+}
+
+bool TokenPassing::accept(Token token) {
+    if (token.epoch != view_.epoch || !outbound_) return false;
+    if (has_seen(token.hop) || held_) return false;
+    last_hop_ = token.hop;
+    held_ = std::move(token);
+    sent_.reset();  // the token has come back, so there is no need to resend it
+    return true;
+}
+
+void TokenPassing::forward() {
+    is_resting_ = false;
+    held_->hop = held_->hop.next();
+    if (is_solo()) {
+        last_hop_ = held_->hop;
+        held_->closed.clear();
+        return;
+    }
+    sent_ = std::exchange(held_, std::nullopt);
+    sent_at_ = context_.now.steady;
+    send();
+}
+
+void TokenPassing::send() {
+    resend_at_ = is_large(*sent_) ? std::nullopt : std::optional{context_.after(&Timing::hop_resend)};
+    context_.act(SendLink{*outbound_, *sent_});
+}
+
+bool TokenPassing::is_on_slow_hop() const {
+    return sent_ && (is_large(*sent_) || context_.now.steady >= sent_at_ + context_.config.timing.wake_resend);
+}
+
+void TokenPassing::hop_acked(const HopAck& ack) {
+    if (ack.epoch == view_.epoch && sent_ && ack.hop == sent_->hop) sent_.reset();
+}
+
+bool TokenPassing::ticked() {
+    if (!sent_) return true;
+    const auto now = context_.now.steady;
+    if (now >= sent_at_ + context_.overdue_after()) return false;
+    if (resend_at_ && now >= *resend_at_) send();
+    return true;
+}
+
+std::optional<Instant> TokenPassing::next_wakeup() const {
+    if (!sent_) return std::nullopt;
+    auto soonest = resend_at_;
+    sooner(soonest, sent_at_ + context_.overdue_after());
+    return soonest;
+}
+
+void TokenPassing::check_invariants() const {
+    // The token cannot be both held and in flight to the successor.
+    ANEL_ASSERT(!held_ || !sent_);
+    // A resting token is here, and carries no messages.
+    ANEL_ASSERT(!is_resting_ || (held_ && (!held_->open || held_->open->bids.empty())));
+}
+
+}  // namespace anel
