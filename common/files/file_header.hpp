@@ -11,6 +11,7 @@
 #include "common/files/bytes.hpp"
 #include "common/files/files.hpp"
 #include "common/hash/crc32c.hpp"
+#include "common/protocol/format.hpp"
 
 namespace anel {
 
@@ -20,20 +21,27 @@ template <class Header>
     return crc32c(bytes_of(header).subspan(offsetof(Header, crc) + sizeof header.crc));
 }
 
-/// The format version of a data folder. It covers all files in `.anel`, with or without a header, and the names of the
+/// The format version of a new data folder. It covers all files in `.anel`, with or without a header, and the names of the
 /// output files. Every release stores it at the same offset in `.anel/ledger`. Decision 0056 explains how to increase
 /// it.
-inline constexpr std::uint32_t folder_version = 8;
+inline constexpr std::uint32_t folder_version = 9;
+/// Folders of this version are continued without an upgrade. Settings and checkpoints have this version in all folders.
+inline constexpr std::uint32_t oldest_folder_version = 8;
 inline constexpr std::array<char, 8> ledger_magic{'A', 'N', 'E', 'L', 'L', 'E', 'D', '\n'};
 
-/// Fails with `unsupported` unless the version is the current one. A corrupt version field fails this check too, which
-/// is why the header's checksum need not cover it.
-[[nodiscard]] inline Result<void> check_version(std::uint32_t found, std::string_view what) {
-    if (found == folder_version) return {};
-    if (found > folder_version) return newer_format(what, found, folder_version);
+/// Returns the version of a ledger's `.anel/ledger` and of its segments.
+[[nodiscard]] constexpr std::uint32_t folder_version_of(OutputFormat format) {
+    return is_v8(format) ? oldest_folder_version : folder_version;
+}
+
+/// Fails with `unsupported` unless the version is between the oldest one and `newest`. The header's checksum does not
+/// cover the version, so a caller that accepts several must also compare it with folder_version_of().
+[[nodiscard]] inline Result<void> check_version(std::uint32_t found, std::uint32_t newest, std::string_view what) {
+    if (found >= oldest_folder_version && found <= newest) return {};
+    if (found > newest) return newer_format(what, found, newest);
     return failure(ErrorCode::unsupported,
                    fmt::format("{} is older than any release (it has format version {}, and this program reads {})",
-                               what, found, folder_version),
+                               what, found, newest),
                    "use the build that wrote it, or another data folder");
 }
 

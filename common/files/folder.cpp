@@ -131,7 +131,7 @@ Result<void> check_not_newer(const Folders& folders) {
     if (!file.valid()) return {};
     const auto start = read_header<Start>(file.get(), MappedPage::bytes, name).value_or(Start{});
     if (start.magic != ledger_magic || start.version <= folder_version) return {};
-    return check_version(start.version, (folders.path / name).string());
+    return check_version(start.version, folder_version, (folders.path / name).string());
 }
 
 Result<Folders> open_data_folder(const std::filesystem::path& path, std::optional<long> magic) {

@@ -129,7 +129,7 @@ bool MessageParser::parse_classic(std::string_view& text) {
 
 bool MessageParser::parse_jsonl(std::string_view& text) {
     std::string_view line;
-    if (!take_rest_of_line(text, "\"}\n", line)) return false;
+    if (!take_rest_of_line(text, "}\n", line)) return false;
     auto& client = message_.client.emplace(ParsedMessage::ClientFields{});
     std::uint64_t sequence = 0;
     std::uint64_t round = 0;
@@ -140,13 +140,25 @@ bool MessageParser::parse_jsonl(std::string_view& text) {
         take_prefix(line, R"(,"node":)") && take_number(line, message_.node.value) &&               //
         take_prefix(line, R"(,"client)") && take_json_value(line, client_id_, client.client_id) &&  //
         take_prefix(line, R"(,"client_sequence":)") && take_number(line, client.client_sequence.value) &&
-        take_prefix(line, R"(,"timestamp":)") && take_number(line, client.timestamp) &&  //
-        take_prefix(line, R"(,"message)");
-    message_.is_base64 = take_prefix(line, "_base64");
-    // The payload is the last member, so there is no need to scan for its closing quote.
-    if (!has_head || !take_prefix(line, R"(":")")) return false;
-    message_.encoded_ = line;
-    return true;
+        take_prefix(line, R"(,"timestamp":)") && take_number(line, client.timestamp);
+    return has_head && parse_payload(line);
+}
+
+bool MessageParser::parse_payload(std::string_view members) {
+    constexpr std::string_view json_key = R"(,"json":)";
+    const bool has_json = members.ends_with('}');
+    if (take_prefix(members, json_key)) {
+        message_.is_base64 = false;
+        message_.payload_ = members;
+        return has_json && members.starts_with('{');
+    }
+    if (!take_prefix(members, R"(,"message)")) return false;
+    message_.is_base64 = take_prefix(members, "_base64");
+    if (!take_prefix(members, R"(":")")) return false;
+    // The key cannot occur inside the string, where all quotation marks are escaped.
+    if (has_json) members = members.substr(0, members.find(json_key));
+    message_.encoded_ = members.substr(0, members.size() - 1);
+    return members.ends_with('"');
 }
 
 }  // namespace anel

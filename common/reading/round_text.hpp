@@ -68,6 +68,8 @@ public:
 private:
     [[nodiscard]] bool parse_classic(std::string_view& text);
     [[nodiscard]] bool parse_jsonl(std::string_view& text);
+    /// @param members  the rest of a `jsonl` line after its timestamp, without the closing brace
+    [[nodiscard]] bool parse_payload(std::string_view members);
 
     std::string_view rest_;
     Sequence next_;

@@ -63,6 +63,13 @@ constexpr Spellings spellings_of(char kind, unsigned digits, std::initializer_li
 }
 constexpr auto classic_spellings = spellings_of('x', 2, {{'\n', 'n'}, {'\r', 'r'}, {'\t', 't'}, {'\\', '\\'}});
 constexpr auto json_spellings = spellings_of('u', 4, {{'"', '"'}, {'\\', '\\'}});
+/// For text that is JSON already. Its backslashes begin escapes, and its line breaks and tabs are between tokens.
+constexpr auto one_line_spellings = [] {
+    auto all = spellings_of('u', 4, {});
+    all['\n'] = all['\r'] = all['\t'] = all[' '];
+    all['\\'] = {{'\\'}, 1};
+    return all;
+}();
 
 /// Moves a few bytes from `raw` to `text`, and stops early at a byte for which `stops` returns true. Binary data needs
 /// millions of escapes, and appending them one by one could exceed the token timeout.
@@ -89,17 +96,17 @@ void append_json_plain(std::string& text, std::string_view plain) {
     text.append(plain);
 }
 
-/// Appends the contents of a JSON string. Returns false, leaving partial output, if `raw` is not valid UTF-8.
-bool append_json_text(std::string& text, std::string_view raw) {
+/// Appends text with JSON's escapes. Returns false, leaving partial output, if `raw` is not valid UTF-8.
+bool append_json_text(std::string& text, std::string_view raw, const Spellings& spellings, auto append_printable) {
     while (!raw.empty()) {
-        append_json_plain(text, take_printable(raw));
-        append_bytes(text, raw, json_spellings, [](unsigned byte) { return byte >= 0x80; });
+        append_printable(text, take_printable(raw));
+        append_bytes(text, raw, spellings, [](unsigned byte) { return byte >= 0x80; });
         if (raw.empty() || static_cast<unsigned char>(raw.front()) < 0x80 || printable_length(raw) > 0) continue;
         const std::size_t length = utf8_length(raw);
         if (length == 0) return false;
         // A control character's code point equals its last byte. Only U+2028 and U+2029 have three bytes.
         const unsigned last = static_cast<unsigned char>(raw[length - 1]);
-        const auto spelling = length < 3 ? json_spellings[last] : escape('u', 0x2000U | (last & 0x3fU), 4);
+        const auto spelling = length < 3 ? spellings[last] : escape('u', 0x2000U | (last & 0x3fU), 4);
         text.append(spelling.text.data(), spelling.size);
         raw.remove_prefix(length);
     }
@@ -180,12 +187,16 @@ void append_json_member(std::string& text, std::string_view key, std::string_vie
     text += key;
     const auto after_key = text.size();
     text += R"(":")";
-    if (!append_json_text(text, raw)) {
+    if (!append_json_text(text, raw, json_spellings, append_json_plain)) {
         text.resize(after_key);
         text += R"(_base64":")";
         append_base64(text, raw);
     }
     text += '"';
+}
+
+bool append_json_on_one_line(std::string& text, std::string_view json) {
+    return append_json_text(text, json, one_line_spellings, [](std::string& to, std::string_view part) { to += part; });
 }
 
 bool append_unescaped(std::string& raw, std::string_view text) {

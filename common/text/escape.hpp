@@ -14,6 +14,10 @@ void append_escaped(std::string& text, std::string_view payload);
 /// Appends `"key":"text"` to a JSON object. If the value is not valid UTF-8, appends `"key_base64":"..."` instead.
 void append_json_member(std::string& text, std::string_view key, std::string_view raw);
 
+/// Appends well-formed JSON without changing its value. Line breaks and tabs between its tokens become spaces. Control
+/// characters and line separators in its strings are escaped. Returns false, leaving partial output, if it is not UTF-8.
+bool append_json_on_one_line(std::string& text, std::string_view json);
+
 /// Reverses append_escaped(), or decodes the contents of a JSON string written by append_json_member(). Returns false
 /// on an escape sequence that neither function produces.
 [[nodiscard]] bool append_unescaped(std::string& raw, std::string_view text);

@@ -6,7 +6,7 @@ add_library(ring_core STATIC
   token/results.cpp token/round_builder.cpp token/round_writer.cpp token/rounds.cpp token/strict_ring.cpp
   token/token_handler.cpp token/token_passing.cpp token/waking.cpp
   token/shortcuts/fast_ring.cpp token/shortcuts/gathering.cpp)
-target_link_libraries(ring_core PUBLIC anel_common PRIVATE common_system)  # only for SHA-256
+target_link_libraries(ring_core PUBLIC anel_common common_json PRIVATE common_system)  # the last only for SHA-256
 
 # The version and the commit are known to one small library, so that a new commit compiles nothing else. ANEL_COMMIT is for
 # sources without their history. `git archive` writes the commit into the next line.

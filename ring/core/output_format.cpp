@@ -5,6 +5,7 @@
 #include <array>
 
 #include "common/text/escape.hpp"
+#include "common/text/json/json_payload.hpp"
 
 namespace anel {
 namespace {
@@ -21,7 +22,7 @@ void append(std::string& text, auto format, std::integral auto... numbers) {
 }  // namespace
 
 void append_message(std::string& text, OutputFormat format, const OutputLine& line) {
-    if (format == OutputFormat::classic) {
+    if (!is_jsonl(format)) {
         append(text, FMT_COMPILE("Container {} \nMensagem: "), line.node.value);
         append_escaped(text, line.message.payload);
         text += '\n';
@@ -33,12 +34,13 @@ void append_message(std::string& text, OutputFormat format, const OutputLine& li
     append_json_member(text, "client", line.client_id);
     append(text, FMT_COMPILE(R"(,"client_sequence":{},"timestamp":{},)"), line.client_sequence.value,
            line.message.timestamp);
-    append_json_member(text, "message", line.message.payload);
+    if (is_v8(format)) append_json_member(text, "message", line.message.payload);
+    else append_payload_members(text, line.message.payload);
     text += "}\n";
 }
 
 void append_round_end(std::string& text, OutputFormat format) {
-    if (format == OutputFormat::classic) text += classic_separator;
+    if (!is_jsonl(format)) text += classic_separator;
 }
 
 }  // namespace anel

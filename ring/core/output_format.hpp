@@ -21,7 +21,7 @@ struct OutputLine {
 };
 
 /// Appends one message. Control characters, line breaks, backslashes and invalid UTF-8 are escaped, so a payload cannot
-/// forge another message or a round separator.
+/// forge another message or a round separator. In `jsonl`, a JSON object stays an object (see json_payload.hpp).
 void append_message(std::string& text, OutputFormat format, const OutputLine& line);
 
 /// Appends the separator that follows a non-empty round: a line of 56 '#' characters in `classic`, and nothing in
@@ -29,8 +29,6 @@ void append_message(std::string& text, OutputFormat format, const OutputLine& li
 void append_round_end(std::string& text, OutputFormat format);
 
 /// Returns a generous estimate of the bytes that append_message() adds to a payload.
-constexpr std::size_t usual_bytes_around_message(OutputFormat format) {
-    return format == OutputFormat::classic ? 32 : 224;
-}
+constexpr std::size_t usual_bytes_around_message(OutputFormat format) { return is_jsonl(format) ? 224 : 32; }
 
 }  // namespace anel

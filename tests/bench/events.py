@@ -93,7 +93,7 @@ def search(place, days, turns):
                  "sequence": (command(*read, ring.data, "--sequence", str(near_end)),
                               command("grep", "-m1", "-F", f'"sequence":{near_end},', output)),
                  "field": (command(*read, ring.data, "--grep", '"outcome":"denied"'),
-                           command("rg", "-F", r'\"outcome\":\"denied\"', output)),
+                           command("rg", "-F", '"outcome":"denied"', output)),
                  "word": (command(*read, packed.data, "-w", "--grep", user), shell(f"{unpack} | grep -Fw {user}")),
                  "part": (command(*read, packed.data, "--grep", user), shell(f"{unpack} | grep -F {user}"))}
         sizes = {"events": days * EVENTS_OF_A_DAY, "text_bytes": os.path.getsize(output), "archive_bytes": archive_bytes(packed),
@@ -168,7 +168,7 @@ def plain(place, days, count):
         read, output, user = (place.program("anel"), "read"), f"{ring.data}/output.txt", re.search(r"u\d{7}", events.decode())[0]
         pairs = {
             "client": (command(*read, ring.data, "--client", "rare-sender"), command("grep", "-F", '"client":"rare-sender"', output)),
-            "field": (command(*read, ring.data, "--grep", '"outcome":"denied"'), command("rg", "-F", r'\"outcome\":\"denied\"', output)),
+            "field": (command(*read, ring.data, "--grep", '"outcome":"denied"'), command("rg", "-F", '"outcome":"denied"', output)),
             "part": (command(*read, ring.data, "--grep", user), command("rg", "-F", user, output)),
             "any_case": (command(*read, ring.data, "-i", "--grep", user), command("rg", "-iF", user, output)),
             "parse_json": (command(*read, ring.data, "--parse-json"), command("cat", output)),

@@ -10,6 +10,7 @@ import subprocess
 
 from tests.support.process import TIMEOUT, free_ports, wait_until
 from tests.support.readers import ANEL
+from tests.support.reading import json_rows, payload_of
 from tests.support.watched_process import Watched, check_exits, reap
 
 
@@ -23,10 +24,10 @@ def make_certificate(folder, name):
 
 
 def rows_of(ring):
-    """Returns all messages, as `anel read --json` prints them."""
+    """Returns all messages, as `anel read --json` prints them, but with JSON events also as text in `message`."""
     done = ring.anel("read", ring.data, "--json")
     done.check_returncode()
-    return [json.loads(line) for line in done.stdout.split("\n")[:-1]]
+    return [row | {"message": payload_of(row).decode()} if "json" in row else row for row in json_rows(done.stdout.encode())]
 
 
 def request_bytes(path, body, *headers):

@@ -39,14 +39,25 @@ def lines(messages):
     return b"".join(message + b"\n" for message in messages)
 
 
+class JsonRow(dict):
+    """A parsed row that keeps its text, which has the exact bytes of a JSON event."""
+
+    def __init__(self, line):
+        super().__init__(json.loads(line))
+        self.line = line
+
+
 def payload_of(row):
     """Returns the message in a JSON or CSV row, as bytes."""
+    if "json" in row and "message" not in row:
+        rest = row.line.partition(',"json":')[2]
+        return rest[:json.JSONDecoder().raw_decode(rest)[1]].encode()
     encoded = row.get("message_base64")
     return base64.b64decode(encoded, validate=True) if encoded else row["message"].encode()
 
 
 def json_rows(text):
-    return [json.loads(line) for line in text.decode().split("\n")[:-1]]
+    return [JsonRow(line) for line in text.decode().split("\n")[:-1]]
 
 
 def rows_in(path):

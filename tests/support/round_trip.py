@@ -68,7 +68,7 @@ class RoundTrip(ReadingTest):
             rows = json_rows(self.run_ok("read", where, "--json"))
             self.assert_same(list(map(payload_of, rows)), messages, "--json")
             self.assert_same([row["sequence"] for row in rows], range(1, len(messages) + 1), "sequences")
-            self.assert_same(["message" in row for row in rows],
+            self.assert_same(["message_base64" not in row for row in rows],
                              [message.decode(errors="ignore").encode() == message for message in messages], "UTF-8")
             for sequence in random.Random(SEED).sample(range(1, len(messages) + 1), 5):
                 self.assertEqual(self.run_ok("read", where, "--raw", "--sequence", sequence),

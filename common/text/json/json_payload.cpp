@@ -1,40 +1,43 @@
 #include "common/text/json/json_payload.hpp"
 
-#include <fmt/format.h>
-
 #include "common/text/escape.hpp"
 #include "common/text/json/json_scanner.hpp"
-#include "common/text/text_scan.hpp"
 
-namespace anel::command {
+namespace anel {
+namespace {
+
+constexpr int payload_depth_max = 100;
+/// A string needs at most six bytes for each byte of the payload, and a node's memory budget relies on that.
+constexpr std::size_t payload_growth_max = 6;
+
+/// Returns the payload without surrounding whitespace, if it is one object. Does not check UTF-8.
+std::optional<std::string_view> object_in(std::string_view payload, JsonScanner::Rules rules) {
+    JsonScanner json{payload, rules};
+    if (!JsonScanner{json}.take_mark('{')) return std::nullopt;
+    const auto object = json.take_value();
+    return json.is_at_end() ? object : std::nullopt;
+}
+
+}  // namespace
 
 bool is_json_object(std::string_view payload) {
-    JsonScanner json{payload, {.depth_max = 100, .is_lenient = false}};
-    const auto value = json.take_value();
-    return value && value->starts_with('{') && json.is_at_end() && is_utf8(payload);
+    return object_in(payload, {.depth_max = payload_depth_max}) && is_utf8(payload);
 }
 
-void append_json_object(std::string& row, std::string_view object) {
-    while (true) {
-        const auto usual = plain_length(object);
-        row.append(object.substr(0, usual));
-        object.remove_prefix(usual);
-        if (object.empty()) return;
-        const auto at = [&](std::size_t index) { return static_cast<unsigned char>(object[index]); };
-        std::size_t size = 1;
-        if (at(0) < ' ') {
-            row += ' ';
-        } else if (at(0) == 0x7f || (at(0) == 0xc2 && at(1) < 0xa0)) {
-            size = at(0) == 0x7f ? 1 : 2;
-            row += fmt::format("\\u{:04x}", at(size - 1));
-        } else if (object.starts_with("\u2028") || object.starts_with("\u2029")) {
-            size = 3;
-            row += at(2) == 0xa8 ? "\\u2028" : "\\u2029";
-        } else {
-            row += object.front();
-        }
-        object.remove_prefix(size);
-    }
+void append_payload_members(std::string& line, std::string_view payload) {
+    constexpr std::string_view key = R"("json":)";
+    const auto object = object_in(payload, {.depth_max = payload_depth_max, .is_cautious = true});
+    if (!object) return append_json_member(line, "message", payload);
+    const auto begin = line.size();
+    const bool is_text = append_json_on_one_line(line.append(key), *object);
+    const auto written = std::string_view{line}.substr(begin + key.size());
+    if (written == payload) return;
+    // `message` comes first, so that readers never have to look for the end of the object.
+    const std::string json{written};
+    line.resize(begin);
+    append_json_member(line, "message", payload);
+    const auto value_bytes = line.size() - begin - std::string_view{R"("message":"")"}.size() + json.size();
+    if (is_text && value_bytes <= payload_growth_max * payload.size()) line.append(",").append(key).append(json);
 }
 
-}  // namespace anel::command
+}  // namespace anel

@@ -1,18 +1,22 @@
-// Embeds a JSON payload in a row verbatim, so that its numbers and keys are preserved.
+// Embeds a JSON payload in a line verbatim, so that its numbers and keys are preserved.
 #pragma once
 
 #include <string>
 #include <string_view>
 
-namespace anel::command {
+namespace anel {
 
 /// Whether the payload is one JSON object (RFC 8259) that common tools can read: it is UTF-8, has no unpaired
 /// surrogate, and is nested at most 100 levels deep. We are this strict because jq and DuckDB abort the whole query if
 /// they cannot parse one row.
 [[nodiscard]] bool is_json_object(std::string_view payload);
 
-/// Appends an object that passed is_json_object(), on one line. Line breaks between its tokens become spaces. Control
-/// characters and line separators in its strings are escaped, as in the output.
-void append_json_object(std::string& row, std::string_view object);
+/// Appends the members of a `jsonl` line that hold the payload:
+/// - `json` for an object that can be written byte for byte;
+/// - `message` and then `json` for an object that cannot, for example because it has line breaks;
+/// - `message` or `message_base64` for anything else, including objects that some readers would reject.
+///
+/// These rules are part of the ledger's format, and docs/reference/JSON.md lists them.
+void append_payload_members(std::string& line, std::string_view payload);
 
-}  // namespace anel::command
+}  // namespace anel

@@ -4,11 +4,12 @@
 #include <bit>
 #include <cstdint>
 #include <cstring>
+#include <limits>
 #include <string>
 
 #include "common/text/escape.hpp"
 
-namespace anel::command {
+namespace anel {
 namespace {
 
 /// Returns the number of bytes before the first control character, quotation mark or backslash. It tests eight bytes at
@@ -43,7 +44,7 @@ inline bool JsonScanner::take(std::string_view literal) {
 }
 
 inline bool JsonScanner::take_one_of(std::string_view bytes) {
-    if (text_.empty() || bytes.find(text_.front()) == bytes.npos) return false;
+    if (text_.empty() || std::ranges::find(bytes, text_.front()) == bytes.end()) return false;
     text_.remove_prefix(1);
     return true;
 }
@@ -74,20 +75,29 @@ bool JsonScanner::take_digits() {
 }
 
 bool JsonScanner::take_number() {
+    constexpr std::size_t digits_max = std::numeric_limits<double>::max_exponent10;
     take('-');
+    const auto begin = offset();
     if (rules_.is_lenient && (take("NaN") || take("Infinity"))) return true;
     if (!take('0') && !take_digits()) return false;
     if (take('.') && !take_digits()) return false;
-    if (!take_one_of("eE")) return true;
-    take_one_of("+-");
-    return take_digits();
+    const auto length = offset() - begin;
+    std::size_t exponent = 0;
+    if (take_one_of("eE")) {
+        take_one_of("+-");
+        const auto rest = text_;
+        if (!take_digits()) return false;
+        for (const char digit : rest.substr(0, rest.size() - text_.size()))
+            exponent = std::min(10 * exponent + static_cast<std::size_t>(digit - '0'), digits_max);
+    }
+    return !rules_.is_cautious || length + exponent <= digits_max;
 }
 
 /// Call this after consuming the backslash.
 bool JsonScanner::take_escape() {
     if (take_one_of(R"("\/bfnrt)")) return true;
     const auto unit = take('u') ? take_hex(text_, 4) : std::nullopt;
-    if (!unit) return false;
+    if (!unit || (rules_.is_cautious && *unit == 0)) return false;
     if (rules_.is_lenient) return true;
     const auto is_low_surrogate = [](unsigned code) { return code >= 0xdc00 && code < 0xe000; };
     if (*unit < 0xd800 || *unit >= 0xdc00) return !is_low_surrogate(*unit);
@@ -147,4 +157,4 @@ std::optional<std::string_view> JsonScanner::take_value() {
     return all_.substr(begin, offset() - begin);
 }
 
-}  // namespace anel::command
+}  // namespace anel

@@ -5,7 +5,7 @@
 #include <optional>
 #include <string_view>
 
-namespace anel::command {
+namespace anel {
 
 /// Each `take` function skips whitespace, and then consumes its token if present. It does not check UTF-8.
 class JsonScanner {
@@ -14,6 +14,9 @@ public:
         int depth_max = 0;  ///< the maximum nesting of objects and arrays
         /// Allows lone surrogates, NaN, Infinity, and control characters other than a line feed in strings.
         bool is_lenient = false;
+        /// Rejects valid JSON that common readers refuse: `\u0000` (PostgreSQL), and numbers whose length and exponent
+        /// add up to more than 308 (Python, PostgreSQL, and parsers that need a finite double).
+        bool is_cautious = false;
     };
     JsonScanner(std::string_view text, Rules rules) : all_{text}, text_{text}, rules_{rules} {}
 
@@ -46,4 +49,4 @@ private:
     Rules rules_;
 };
 
-}  // namespace anel::command
+}  // namespace anel

@@ -66,7 +66,7 @@ public:
         record_.round = context.tip.round.next();
         record_.first = context.tip.sequence.next();
         record_.wall_us = time_of_round(context.now.wall_us, context.tip.wall_us);
-        if (context.config.format == OutputFormat::jsonl) time_ = utc_text(record_.wall_us);
+        if (is_jsonl(context.config.format)) time_ = utc_text(record_.wall_us);
         sessions_after_ = context.sessions.size();
     }
 

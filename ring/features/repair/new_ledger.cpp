@@ -131,7 +131,7 @@ Result<void> make_journal(const LedgerView& old, const Folders& fresh, LedgerId 
                               std::move(accepted.gaps)};
     auto segment = ANEL_TRY(NewFile::create(old.files, fresh.journal.get(), {.kind = "repair", .what = "a segment"}));
     write_in_place(segment.fd());
-    ANEL_TRY(segment.append({Segment::first_pages(header)}));
+    ANEL_TRY(segment.append({Segment::first_pages(header, old.file.identity().format)}));
     ANEL_TRY(segment.publish(std::to_string(header.number)));
     return write_checkpoint(old.files, fresh, id, {.mark = mark, .snapshot = std::move(snapshot)});
 }

@@ -4,6 +4,8 @@
 
 #include <algorithm>
 
+#include "common/protocol/format.hpp"
+
 namespace anel {
 namespace {
 
@@ -29,8 +31,8 @@ TextPattern::TextPattern(std::string_view text, const FilterOptions& options)
       letters_{options.unicode_words ? Letters::unicode : Letters::ascii},
       folds_unicode_{options.ignores_case && longest_plain_part(text) != text},
       needle_{folds_unicode_ ? fold_case(text) : std::string{text}, options.ignores_case},
-      in_classic_{longest_plain_part(text), options.ignores_case},
-      in_jsonl_{with_escaped_quotes(in_classic_.text), options.ignores_case} {}
+      verbatim_{longest_plain_part(text), options.ignores_case},
+      in_string_{with_escaped_quotes(verbatim_.text), options.ignores_case} {}
 
 bool TextPattern::any_match(std::string_view text, const auto& stops) const {
     const auto folded = folds_unicode_ ? fold_case(text) : std::string{};
@@ -43,8 +45,11 @@ bool TextPattern::any_match(std::string_view text, const auto& stops) const {
 }
 
 bool TextPattern::may_be_in(std::string_view output) const {
-    static const Needle backslash{R"(\\)"};  // an escape in the payload might hide a match
-    return (output.starts_with('{') ? in_jsonl_ : in_classic_).is_in(output) || backslash.is_in(output);
+    static const Needle backslash{R"(\\)"};               // an escape in the payload might hide a match
+    static const Needle json_member{json_member_ending};  // in which the payload's backslashes are not doubled
+    if (output.find('\\') == output.npos) return verbatim_.is_in(output);
+    if (!output.starts_with('{')) return verbatim_.is_in(output) || backslash.is_in(output);
+    return json_member.is_in(output) || in_string_.is_in(output) || backslash.is_in(output);
 }
 
 bool TextPattern::is_in(const ParsedMessage& message) const {

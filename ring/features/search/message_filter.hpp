@@ -33,9 +33,9 @@ private:
     Letters letters_;
     bool folds_unicode_;
     Needle needle_;
-    // The longest run of plain ASCII in the pattern, as it would appear in each output format.
-    Needle in_classic_;
-    Needle in_jsonl_;
+    // The longest run of plain ASCII in the pattern, as it is and as it would appear in a JSON string.
+    Needle verbatim_;
+    Needle in_string_;
 };
 
 /// Not thread-safe. Give each thread its own instance.

@@ -29,7 +29,7 @@ ReadResult<void> FolderSearch::prepare(const FilterOptions& filter) {
 }
 
 ReadResult<void> check_applicable(const FilterOptions& filter, OutputFormat format) {
-    if (filter.names_clients() && format == OutputFormat::classic) {
+    if (filter.names_clients() && !is_jsonl(format)) {
         return read_failure(ReadFault::malformed,
                             "this output uses the classic format, which does not record client ids; filtering by "
                             "client requires jsonl");

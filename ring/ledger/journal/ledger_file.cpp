@@ -15,13 +15,14 @@ namespace {
 
 struct LedgerHeader {
     std::array<char, 8> magic = ledger_magic;
-    std::uint32_t version = folder_version;
+    std::uint32_t version = 0;
     std::uint32_t crc = 0;  ///< CRC32C of the fields that follow
     LedgerIdentity identity;
 };
 
 Result<NewFile> new_ledger_file(FileSystem& files, const Folders& folders, const LedgerIdentity& identity) {
     LedgerHeader header;
+    header.version = folder_version_of(identity.format);
     header.identity = identity;
     auto file = ANEL_TRY(NewFile::create(files, folders.anel.get(), {.kind = "ledger", .what = ".anel/ledger"}));
     write_in_place(file.fd());
@@ -43,8 +44,9 @@ Result<std::optional<LedgerFile>> LedgerFile::open(FileSystem& files, const Fold
     if (header.magic != ledger_magic) {
         return ledger_damaged(fmt::format("{} is not a ledger file", what), hints::salvage(folders.path));
     }
-    ANEL_TRY(check_version(header.version, what));
-    if (header.crc != crc_of_header(header) || header.identity.format > OutputFormat::jsonl) {
+    ANEL_TRY(check_version(header.version, folder_version, what));
+    if (header.crc != crc_of_header(header) || header.identity.format > OutputFormat::jsonl ||
+        header.version != folder_version_of(header.identity.format)) {
         return ledger_damaged(fmt::format("{} is damaged (its checksum is wrong)", what), hints::salvage(folders.path));
     }
     LedgerFile file;

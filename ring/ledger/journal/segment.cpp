@@ -53,9 +53,9 @@ Result<BootId> this_boot() {
     return boot;
 }
 
-Bytes Segment::first_pages(SegmentHeader header) {
+Bytes Segment::first_pages(SegmentHeader header, OutputFormat format) {
     header.magic = segment_magic;
-    header.version = folder_version;
+    header.version = folder_version_of(format);
     header.crc = crc_of_header(header);
     Bytes pages(records_begin);
     std::memcpy(pages.data() + MappedPage::bytes, &header, sizeof header);
@@ -77,7 +77,7 @@ Result<std::unique_ptr<Segment>> Segment::open(FileSystem& files, const Folders&
     if (header.magic != segment_magic) {
         return ledger_damaged(fmt::format("{} is not a journal segment", what), hints::salvage(folders.path));
     }
-    ANEL_TRY(check_version(header.version, what));
+    ANEL_TRY(check_version(header.version, folder_version, what));
     if (header.crc != crc_of_header(header) || header.number != number.value || header.ledger != ledger.value) {
         return ledger_damaged(fmt::format("the header of {} is damaged or belongs to another ledger", what),
                               hints::salvage(folders.path));

@@ -18,6 +18,7 @@
 
 #include "common/files/files.hpp"
 #include "common/files/mapped_page.hpp"
+#include "common/protocol/format.hpp"
 #include "ring/ledger/journal/record.hpp"
 #include "ring/ledger/output/output_file.hpp"
 
@@ -32,8 +33,8 @@ using BootId = std::array<char, 40>;
 /// journal.
 struct SegmentHeader {
     std::array<char, 8> magic{};
-    std::uint32_t version = 0;
-    std::uint32_t crc = 0;  ///< CRC32C of the fields that follow
+    std::uint32_t version = 0;  ///< the ledger's version, which a repair needs if `.anel/ledger` is lost
+    std::uint32_t crc = 0;      ///< CRC32C of the fields that follow
     std::uint64_t ledger = 0;
     std::uint64_t number = 0;
     std::uint64_t epoch = 0;
@@ -73,7 +74,7 @@ public:
                                                                SegmentNumber number, LedgerId ledger,
                                                                const BootId& boot, Access access);
     /// The first two pages of a new segment.
-    [[nodiscard]] static Bytes first_pages(SegmentHeader header);
+    [[nodiscard]] static Bytes first_pages(SegmentHeader header, OutputFormat format);
     /// The position before the first record of a segment with this header.
     [[nodiscard]] static Position base_of(const SegmentHeader& header);
 

@@ -95,7 +95,7 @@ Result<bool> OutputReader::ends_with_line_feed() const {
 }
 
 Result<bool> OutputReader::has_torn_round_at(std::uint64_t offset, OutputFormat format) const {
-    const std::string_view start = format == OutputFormat::jsonl ? R"({"sequence":)" : "Container ";
+    const std::string_view start = is_jsonl(format) ? R"({"sequence":)" : "Container ";
     Bytes found(start.size());
     found.resize(ANEL_TRY(read(found, offset)));
     return !found.empty() && classify_text(found, start) != TextState::foreign;

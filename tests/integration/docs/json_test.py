@@ -18,7 +18,7 @@ SECTIONS = dict(re.findall(r"^### (.*)\n((?s:.*?))(?=^##|\Z)", PAGE, re.MULTILIN
 STATUS = "The status of a node"
 # Only a ring on several machines prints these, so it is enough that the source has them.
 ON_SEVERAL_MACHINES = {(STATUS, name) for name in ("copies", "copies_wanted", "folder_round", "unreached")}
-PLAIN_TYPES = {"string": (str,), "enum": (str,), "integer": (int,), "number": (int, float), "boolean": (bool,)}
+PLAIN_TYPES = {"string": (str,), "enum": (str,), "integer": (int,), "number": (int, float), "boolean": (bool,), "any object": (dict,)}
 
 Field = collections.namedtuple("Field", "section path type meaning")
 
@@ -129,7 +129,7 @@ class Printed(unittest.TestCase):
         self.assertEqual(on_page - self.seen, ON_SEVERAL_MACHINES, "the page has fields that nothing has printed")
 
     def send_and_read(self):
-        self.send("one", "two")
+        self.send("one", '{"two":2}')
         self.send("--id", b"\xff", b"\xfe")
         text, binary = self.send("x" * 2000, b"\xfe" * 2000, code=1)["refused"]
         self.assertEqual((text["message"], base64.b64decode(binary["message_base64"])), ("x" * 2000, b"\xfe" * 2000))

@@ -190,8 +190,12 @@ class WithPostgreSQL(Recipe):
         return programs
 
 
+def with_text(row):
+    return {"message": json.dumps(row.get("json"))} | row
+
+
 class Sinks(WithPostgreSQL):
-    AWKWARD = ['C:\\new "quoted" a|b,c', "\\.", "two\nlines\t\x01\x02\x1f", "José"]
+    AWKWARD = ['C:\\new "quoted" a|b,c', "\\.", "two\nlines\t\x01\x02\x1f", "José", '{"id": 12345678901234567890123, "time": 1}']
 
     def forward(self, options=""):
         return self.start("sh", "-c", f"exec {next(guide_runner.blocks('FORWARDING'))[2].strip()} {self.ring.data} {options}",
@@ -216,10 +220,11 @@ class Sinks(WithPostgreSQL):
 
     @staticmethod
     def query(*command):
-        return [json.loads(row)["message"] for row in subprocess.run(command, capture_output=True, check=False).stdout.splitlines()]
+        return [with_text(json.loads(row))["message"] for row in subprocess.run(command, capture_output=True, check=False).stdout.splitlines()]
 
     def test_the_http_sink_receives_each_message_once(self):
-        receiver = self.enterContext(Receiver(lambda: 200, json.loads))  # like Fluentd, it reads JSON as one document
+        # Like Fluentd, the receiver reads JSON as one document.
+        receiver = self.enterContext(Receiver(lambda: 200, lambda body: list(map(with_text, json.loads(body)))))
         self.addCleanup(receiver.shutdown)
         self.environment.update(SIEM_URL=f"http://127.0.0.1:{receiver.server_port}/", no_proxy="*")
         self.check("HTTP", lambda: [payload.decode() for payload in list(receiver.rows.values())])

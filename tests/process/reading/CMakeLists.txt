@@ -2,6 +2,7 @@
 anel_test(export SANITIZED)
 anel_test(forward SANITIZED)
 anel_test(gaps SANITIZED)
+anel_test(json_events SANITIZED)
 anel_test(mirror SANITIZED)
 anel_test(named_readers SANITIZED NEEDS reader_driver)
 anel_test(read SANITIZED)

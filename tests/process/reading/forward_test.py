@@ -12,13 +12,9 @@ import subprocess
 import threading
 import time
 
+from tests.support.json_events import nested
 from tests.support.process import TIMEOUT, main, wait_until
 from tests.support.reading import FORMATS, ReadingTest, SingleNodeRing, exported, json_rows, lines, numbered, payload_of, run
-
-
-def nested(levels):
-    return b'{"a":' * levels + b"1" + b"}" * levels
-
 
 OBJECTS = [b'{"verb":"create"}', b' {\r\n\t"a" : [1, -0.5e+3, true, null, {}, []]\n}\n', b"{}", nested(100),
            b'{"big":12345678901234567890123}', r'{"a":"\"\\\/\n\ud83d\ude00 ã'.encode() + '\x7f\x85\u2028"}'.encode()]
@@ -38,7 +34,8 @@ class ParsedJson(ReadingTest):
                              (0, [*map(json.loads, OBJECTS), *[None] * len(OTHERS)]))
             self.assertEqual([payload_of({"message": row.get("message_text")} | row) for row in rows[len(OBJECTS):]], OTHERS)
             for parsed, plain in zip(rows, json_rows(self.run_ok("read", ring.data, "--json")), strict=True):
-                self.assertEqual(*({key: row[key] for key in row if not key.startswith("message")} for row in (parsed, plain)))
+                self.assertEqual(*({key: row[key] for key in row if not key.startswith(("message", "json"))}
+                                   for row in (parsed, plain)))
             verbs = subprocess.check_output(["jq", "-r", ".message.verb // empty"], input=out, timeout=TIMEOUT)
             self.assertEqual(verbs, b"create\n")
             self.assertIn("cursor", json.loads(self.run_ok("read", ring.data, "--parse-json", "--show-cursor", "-n", 1)))

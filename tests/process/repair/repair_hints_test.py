@@ -445,7 +445,7 @@ class Journal(WithHistory):
     def test_the_documented_steps_fix_a_damaged_version_field(self):
         for path in (self.data / ".anel/ledger", self.segment_with(max(self.acked))):
             self.reset()
-            path.write_bytes(flipped(path.read_bytes(), 4104))
+            path.write_bytes(flipped(path.read_bytes(), 4105))
             self.assertIn("newer", self.anel("verify", self.data).stderr)
             if path.name == "ledger":
                 path.unlink()

@@ -98,6 +98,15 @@ class LargeMessages(unittest.TestCase):
                 self.assertTrue(written == payloads * BATCHES, f"messages of node {node}")
             self.assertEqual(ring.stop(), [0] * 3)
 
+    def test_a_round_with_megabytes_of_json_that_is_stored_twice_finishes_within_the_token_timeout(self):
+        payloads = [b'{"a":[%s0]}\n' % (b"0,[]," * (MIB // 5 - 2)), b'{"a":"%s"}' % ("\u2028".encode() * (MIB // 3 - 3)),
+                    b'{"a":"%s"}' % (b"ab\x7f" * (MIB // 3 - 3))]
+        with Ring(BINARIES, nodes=3, settings={"ANEL_FORMAT": "jsonl"}) as ring:
+            self.push_from_all_nodes(ring, payloads, factor=11)
+            rows = [json.loads(line) for line in output_bytes(ring.data).splitlines()[:len(payloads)]]
+            self.assertTrue(all(row["message"].encode() in payloads and row["json"] == json.loads(row["message"]) for row in rows))
+            self.assertEqual(ring.stop(), [0] * 3)
+
 
 if __name__ == "__main__":
     main()

@@ -17,6 +17,13 @@ BOOST_AUTO_TEST_CASE(a_stream_from_a_newer_release_is_reported_as_such) {
     BOOST_TEST(error.hint.text == "do not modify it; upgrade Anel");
 }
 
+BOOST_AUTO_TEST_CASE(the_layout_of_a_stream_tells_a_new_replica_which_lines_to_write) {
+    const std::string start = "anel ledger 0000000000000007 jsonl after round 0 0000000000000000 layout ";
+    BOOST_TEST((parse_description(start + "5").value().format == OutputFormat::jsonl_v8));
+    BOOST_TEST((parse_description(start + "6").value().format == OutputFormat::jsonl));
+    BOOST_TEST(!parse_description(start + "7"));
+}
+
 BOOST_AUTO_TEST_CASE(a_node_announcement_lists_its_release_and_tolerates_extra_fields) {
     const Announcement told{"lives", {2}, 5, {{9}, "a:6000", "a:5000", "key", "1.0.0", {7, 8}}, {3}};
     BOOST_TEST((parse_announcement(to_text(told) + " later words").value().node == told.node));

@@ -96,7 +96,8 @@ std::vector<Bytes> records() {
 
 /// The input is what follows the header of a segment from an earlier start of the machine: which records count?
 void read_segment(BytesView input) {
-    auto bytes = Segment::first_pages({.ledger = ledger.value, .number = 1, .boot = {'a'}, .output = {}});
+    auto bytes =
+        Segment::first_pages({.ledger = ledger.value, .number = 1, .boot = {'a'}, .output = {}}, OutputFormat::classic);
     bytes.insert(bytes.end(), input.begin(), input.end());
     data().write(".anel/journal/1", bytes);
     auto segment = Segment::open(data().files, data().folders, {1}, ledger, {'b'}, Access::read);
@@ -178,7 +179,7 @@ std::vector<Bytes> outputs() {
     std::vector<Bytes> all;
     for (const auto format : {OutputFormat::classic, OutputFormat::jsonl}) {
         std::string text;
-        for (std::uint64_t number = 1; const auto* payload : {"hello", "a \"word\"\n", "\xff"}) {
+        for (std::uint64_t number = 1; const auto* payload : {"{}", "{\"a\":1}\n", "\xff"}) {
             append_message(text, format, {{1}, "alice", {number}, {number}, {1}, {0, payload}, "noon"});
             ++number;
         }

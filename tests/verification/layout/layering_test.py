@@ -33,7 +33,7 @@ ALLOWED_INCLUDES = {
     HTTP: SYSTEM,
     JSON: [],
     OS: [FILES],
-    "ring/core": [HASH],
+    "ring/core": [HASH, JSON],
     "ring/ledger/output": ["ring/core", *SYSTEM],
     "ring/ledger/journal": ["ring/core", *SYSTEM, "ring/ledger/output"],
     "ring/ledger": ["ring/core", *SYSTEM],

@@ -157,6 +157,8 @@ const bytesOf = (row, key) =>
 
 function parse({ line, marks }) {
   const row = JSON.parse(line);
+  // Cut the event out of the line, because JSON.stringify() would change its numbers and escapes.
+  if ("json" in row) row.message ??= line.slice(line.indexOf(',"json":') + ',"json":'.length, line.lastIndexOf("}"));
   const client = decoder.decode(bytesOf(row, "client"));
   return { row, marks, client, sender: visible(client) || `node ${row.node}`, payload: bytesOf(row, "message") };
 }

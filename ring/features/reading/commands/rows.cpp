@@ -40,13 +40,13 @@ void append_parsed(std::string& rows, std::string_view payload) {
     if (!is_json_object(payload))
         return append_json_member(rows, is_utf8(payload) ? "message_text" : "message", payload);
     rows += R"("message":)";
-    append_json_object(rows, payload);
+    append_json_on_one_line(rows, payload);
 }
 
 }  // namespace
 
 std::string_view csv_head(OutputFormat format) {
-    if (format == OutputFormat::classic) return "sequence,round,time,node,message,message_base64\n";
+    if (!is_jsonl(format)) return "sequence,round,time,node,message,message_base64\n";
     return "sequence,round,time,node,client,client_base64,client_sequence,timestamp,message,message_base64\n";
 }
 
@@ -96,7 +96,8 @@ void RowWriter::append_json(std::string& rows, const RoundText& round, const Par
     if (format_ == RowFormat::parsed_json) {
         // Copy the fields that precede the message. The search cannot match inside a client id, because quotation marks
         // are escaped there.
-        if (message.client) rows.append(message.text.substr(0, message.text.find(R"(,"message)") + 1));
+        const auto line = message.text;
+        if (message.client) rows.append(line.substr(0, line.find(',', line.find(R"(,"timestamp":)") + 1) + 1));
         append_parsed(rows, payload);
     } else if (message.client) {
         rows.append(message.text.substr(0, message.text.size() - 2));  // without the brace and the line feed

@@ -19,7 +19,7 @@ struct StreamDescription {
     OutputFormat format = OutputFormat::classic;
 };
 [[nodiscard]] std::string to_text(const StreamDescription& about);
-/// Returns nullopt if the stream is not a ledger or has a different layout version.
+/// Returns nullopt if the stream is not a ledger or has an unknown layout version.
 [[nodiscard]] std::optional<StreamDescription> parse_description(std::string_view text);
 
 /// A node's broadcast, for example "lives 2 5d1c07a9e5b7f3a2 8f11c07a9e5b7f01 10.0.0.3:6000 10.0.0.3:5000 rq:rM...
@@ -68,7 +68,7 @@ struct StreamFacts {
 /// Returns nullopt for an error response, or if the stream has no leader.
 [[nodiscard]] std::optional<LogReplicas> log_replicas_of(const JetStreamAnswer& info);
 
-/// Fails with `bad_configuration` if the stream is not a ledger or has a different layout version.
+/// Fails with `bad_configuration` if the stream is not a ledger or has an unknown layout version.
 [[nodiscard]] Result<StreamDescription> description_of(const StreamFacts& stream, const EngineAddress& address);
 
 /// The header that specifies which position an append must follow. The servers store it with the entry.

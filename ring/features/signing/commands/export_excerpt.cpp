@@ -40,7 +40,7 @@ struct CoveringFiles {
 
 ReadResult<CoveringFiles> choose_files(FolderReader& reader, const ExcerptRequest& request) {
     const auto bounds = ANEL_TRY(reader.find(request.period));
-    if (bounds.format == OutputFormat::classic) {
+    if (!is_jsonl(bounds.format)) {
         return read_failure(ReadFault::malformed,
                             "--heads: this output uses the classic format, whose lines have no sequence numbers, so "
                             "exported files could not be audited; this option requires jsonl");

@@ -210,11 +210,12 @@ void add_output_options(Command& command, ReadFlags& flags) {
     command
         .add("--json", &flags.json,
              "Print one JSON object per message: sequence, round, time, node, and message (message_base64 if it is not "
-             "UTF-8)")
+             "UTF-8); for a jsonl ledger, print its lines, which have JSON events in json")
         .excludes = {"--raw", "-z"};
     command
         .add("--parse-json", &flags.parse_json,
-             "Like --json, but embed JSON payloads as objects instead of strings; other payloads go in message_text")
+             "Like --json, but with JSON payloads as objects in message, also for classic and older ledgers; other "
+             "payloads go in message_text")
         .excludes = {"--raw", "-z"};
     command.add("--show-cursor", &flags.options.show_cursor,
                 "Include each message's key and cursor; requires --json or --parse-json");

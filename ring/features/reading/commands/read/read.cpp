@@ -167,7 +167,7 @@ private:
             bounds = ANEL_TRY(find({}));
         }
         if (!bounds) return {};
-        if (options_.filter.names_clients() && bounds->format == OutputFormat::classic) {
+        if (options_.filter.names_clients() && !is_jsonl(bounds->format)) {
             return read_failure(ReadFault::malformed,
                                 "--client: this output uses the classic format, which does not record client ids; "
                                 "filtering by client requires jsonl");
