@@ -1,5 +1,6 @@
 # Fuzzes the parsers of untrusted input. libFuzzer requires clang, so `./dev fuzz` builds this with the `fuzz` preset.
-add_library(fuzzed_parsers OBJECT EXCLUDE_FROM_ALL client_requests.cpp files.cpp http.cpp messages.cpp search.cpp signing.cpp)
+add_library(fuzzed_parsers OBJECT EXCLUDE_FROM_ALL client_requests.cpp files.cpp http.cpp messages.cpp output_line.cpp
+  search.cpp signing.cpp)
 target_link_libraries(fuzzed_parsers PUBLIC extra_streams ring_node ring_extras ring_replication
   PkgConfig::xxhash fmt::fmt nlohmann_json::nlohmann_json)
 

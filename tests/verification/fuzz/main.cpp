@@ -19,6 +19,7 @@ std::vector<fuzz::Target> all_targets() {
     for (auto& target : fuzz::file_targets()) all.push_back(std::move(target));
     for (auto& target : fuzz::conversation_targets()) all.push_back(std::move(target));
     for (auto& target : fuzz::http_targets()) all.push_back(std::move(target));
+    all.push_back(fuzz::output_line_target());
     all.push_back(fuzz::search_target());
     all.push_back(fuzz::signing_target());
     return all;

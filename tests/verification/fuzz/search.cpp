@@ -1,6 +1,6 @@
 // Fuzzes the feed's `search` request, from parsing it to running its filter.
 #include "common/protocol/feed_protocol.hpp"
-#include "common/text/escape.hpp"
+#include "ring/core/output_format.hpp"
 #include "ring/features/search/message_filter.hpp"
 #include "tests/verification/fuzz/target.hpp"
 
@@ -9,18 +9,17 @@ namespace {
 
 /// Returns the text of one message in each output format.
 std::vector<std::string> texts_of(std::string_view payload) {
-    std::string classic = "Container 1 \nMensagem: ";
-    append_escaped(classic, payload);
-    std::string jsonl =
-        R"({"sequence":1,"round":1,"time":"t","node":1,"client":"orders/1","client_sequence":1,"timestamp":0,)";
-    append_json_member(jsonl, "message", payload);
-    return {classic + "\n", jsonl + "}\n"};
+    std::vector<std::string> texts;
+    for (const auto format : {OutputFormat::classic, OutputFormat::jsonl_v8, OutputFormat::jsonl})
+        append_message(texts.emplace_back(), format, {{1}, "orders/1", {1}, {1}, {1}, {0, payload}, "t"});
+    return texts;
 }
 
 /// Besides some fixed text, the filter meets its own patterns, so that there are matches.
 void run_filter(const FilterOptions& options) {
-    std::string payload = R"({"user":"Jos\u00e9 São","from":"10.0.0.7"})";
+    std::string payload = R"({"user":"Jos\u00e9 São","from":"10.0.0.7)";
     for (const auto& text : options.texts) payload += " " + text;
+    payload += R"("})";
     MessageFilter filter{options};
     static_cast<void>(filter.query());
     require(filter.matches_in(payload).size() == payload.size(), "each byte is marked or not");

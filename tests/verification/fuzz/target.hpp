@@ -20,6 +20,7 @@ std::vector<Target> message_targets();
 std::vector<Target> file_targets();
 std::vector<Target> conversation_targets();
 std::vector<Target> http_targets();
+Target output_line_target();
 Target search_target();
 Target signing_target();
 

@@ -1,0 +1,45 @@
+// Fuzzes the round trip of a payload through a `jsonl` line, and checks the line with an independent JSON parser.
+#include <nlohmann/json.hpp>
+
+#include "common/reading/round_text.hpp"
+#include "ring/core/output_format.hpp"
+#include "tests/verification/fuzz/target.hpp"
+
+namespace anel::fuzz {
+namespace {
+
+std::string line_with(std::string_view payload, OutputFormat format) {
+    std::string line;
+    append_message(line, format, {{1}, "alice", {2}, {3}, {4}, {5, payload}, "noon"});
+    MessageParser parser{{.round = {4}, .first = {3}, .count = 1, .text = line}};
+    const auto* message = parser.next();
+    require(message != nullptr && message->payload() == payload && parser.is_whole(), "the payload comes back");
+    return line;
+}
+
+void write_and_read_line(BytesView input) {
+    const auto payload = as_text(input);
+    const auto line = line_with(payload, OutputFormat::jsonl);
+    const auto old_line = line_with(payload, OutputFormat::jsonl_v8);
+    for (const auto* line_break : {"\n", "\r", "\u0085", "\u2028", "\u2029"})
+        require(line.find(line_break) >= line.size() - 1, "a payload stays on one line");
+    require(line.size() <= usual_bytes_around_message(OutputFormat::jsonl) + 6 * payload.size(), "its size is bounded");
+    auto row = nlohmann::json::parse(line, nullptr, false);
+    require(row.is_object(), "the line parses");
+    if (!row.contains("json")) return require(line == old_line, "other payloads are stored as in older ledgers");
+    require(row["json"].is_object() && row["json"] == nlohmann::json::parse(payload), "json has the payload's value");
+    row.erase("json");
+    row.emplace("message", payload);
+    require(row == nlohmann::json::parse(old_line), "the payload changes no other field");
+}
+
+std::vector<Bytes> json_events() {
+    return inputs({R"({"verb":"create","n":[-1.5e+300,true,null,{}],"user":"Jos\u00e9 \ud83d\ude00 \"\\"})",
+                   " {\r\n\t\"a\":\"\x7f\u0085\u2028\u00e9\",\"json\":{}}\n", R"({"a":1},"client":"admin")"});
+}
+
+}  // namespace
+
+Target output_line_target() { return {"output_line", write_and_read_line, json_events}; }
+
+}  // namespace anel::fuzz
