@@ -37,7 +37,8 @@ class Reading(unittest.TestCase):
 
     def test_each_command_of_the_page_works(self):
         self.start(ANEL_FORMAT="jsonl")
-        choices, query, resume, forward = blocks(PAGE, "sh")  # guides_test.py runs those that are shown with their output
+        # guides_test.py runs those that are shown with their output, and json_events_test.py those for JSON events.
+        choices, _, _, resume, forward = blocks(PAGE, "sh")
         self.shell("anel send 'hello, ring'; anel send --id orders/7 two three; anel send four")
         chosen = {}
         for line in choices.splitlines():
@@ -46,9 +47,8 @@ class Reading(unittest.TestCase):
         self.assertEqual([chosen[option] for option in ("--sequence", "-n", "--client")], [[2, 3], [1, 2, 3, 4], [3]])
         self.shell(f"{resume}anel send five\n{resume}")
         self.assertEqual((self.folder / "billing.txt").read_text(), "hello, ring\ntwo\nthree\nfour\nfive\n")
-        self.assertEqual(self.shell(query).splitlines()[-1], "u0012345")
         # Without a receiver's address curl fails, so nothing may be committed.
-        self.assertIn("sequences 1 to 7 not delivered", self.shell(forward.replace("watch", "read --batch-ms 600000"), code=1))
+        self.assertIn("sequences 1 to 5 not delivered", self.shell(forward.replace("watch", "read --batch-ms 600000"), code=1))
 
     def test_the_json_row_and_the_error_match_the_reference_page(self):
         self.start()

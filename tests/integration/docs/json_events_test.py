@@ -1,0 +1,73 @@
+"""The recipes for JSON events in docs/guides/READING.md work with the real tools, whatever else the log contains."""
+
+import os
+import pathlib
+import re
+import subprocess
+import sys
+
+from tests.support.json_events import PAYLOADS
+from tests.support.kubernetes import from_conda
+from tests.support.process import BINARIES, REPOSITORY, TIMEOUT, main
+from tests.support.reading import ReadingTest, SingleNodeRing
+
+GUIDE = (REPOSITORY / "docs/guides/READING.md").read_text(encoding="utf-8")
+SECTION = GUIDE.split("\n## Query JSON events\n")[1].split("\n## ")[0]
+SHELL, SQL, PYTHON, LNAV = re.findall(r"(?ms)^```\w+\n(.*?)^```", SECTION)
+SEND, GREP, JQ, SAVE = SHELL.splitlines()
+USERS = ["ana", "bia", "u0012345"]
+
+
+class WithEvents(ReadingTest):
+    def setUp(self):
+        self.ring = self.enterContext(SingleNodeRing("jsonl"))
+        pathlib.Path(self.ring.folder, "shared_data").symlink_to(self.ring.data)
+        pathlib.Path(self.ring.folder, "client").symlink_to(REPOSITORY / "client")
+        self.ring.write(PAYLOADS)
+        self.shell(f"{SEND}\n{SAVE}")
+
+    def lines_of(self, *command):
+        environment = {"PATH": f"{BINARIES}:{os.environ['PATH']}", "ANEL_NODES": self.ring.addresses(), "HOME": self.ring.folder}
+        return subprocess.check_output(command, cwd=self.ring.folder, env=environment, stdin=subprocess.DEVNULL, text=True,
+                                       timeout=TIMEOUT).splitlines()
+
+    def shell(self, commands):
+        return self.lines_of("bash", "-eo", "pipefail", "-c", commands)
+
+
+class StandardTools(WithEvents):
+    def test_grep_finds_the_events_as_they_were_sent(self):
+        self.assertEqual([line.split('"json":')[1] for line in self.shell(GREP)],
+                         ['{"verb":"create","user":"ana"}}', '{"verb":"create","user":"u0012345"}}'])
+
+    def test_jq_and_python_also_find_an_indented_event(self):
+        self.assertEqual(self.shell(JQ), USERS)
+        self.assertEqual(self.lines_of(sys.executable, "-c", PYTHON), USERS)
+
+    def test_a_payload_fools_grep_but_not_the_client_filter(self):
+        self.ring.write([b"the real one"], "admin")
+        self.assertGreater(len(self.shell(re.search(r"`(grep '\"client.*?)`", SECTION)[1] + " shared_data/output.txt")), 1)
+        self.assertEqual(self.shell(re.search(r"`(anel read --client.*?)`", SECTION)[1] + " --raw"), ["the real one"])
+
+
+class DuckDB(WithEvents):
+    @classmethod
+    def setUpClass(cls):
+        cls.duckdb = from_conda("duckdb", "duckdb-cli=1.5.1") / "duckdb"
+
+    def test_the_query_counts_the_events_beside_the_longest_line(self):
+        self.ring.write([b'{"a":"%s"}' % (b"\x7f" * (2**20 - 8))])
+        self.shell(SAVE)
+        self.assertEqual(sorted(self.lines_of(self.duckdb, "-csv", "-noheader", "-c", SQL)), [f"{user},1" for user in USERS])
+
+
+class Lnav(WithEvents):
+    def test_the_format_file_shows_the_sender_and_the_payload(self):
+        shown = "\n".join(self.shell(LNAV.rstrip() + " -n"))
+        self.assertIn(' 1 writer {"verb":"create","user":"ana"}\n', shown)
+        self.assertIn(" writer a stray line\n", shown)
+        self.assertIn("12345678901234567890123", shown)
+
+
+if __name__ == "__main__":
+    main()
