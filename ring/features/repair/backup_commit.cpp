@@ -69,7 +69,7 @@ Result<void> cut_off(FileSystem& files, int folder, const std::string& name, std
     if (!file.valid()) return {};
     if (ANEL_TRY(status_of(file.get(), name)).bytes > bytes &&
         files.truncate(file.get(), static_cast<off_t>(bytes)) != 0)
-        return io_failure("shorten " + name, errno);
+        return io_failure("truncate " + name, errno);
     return files.fsync(file.get()) == 0 ? Result<void>{} : sync_failure(name, errno);
 }
 

@@ -118,7 +118,7 @@ Result<void> OutputWriter::write_filler(std::uint64_t begin, std::uint64_t end) 
 Result<void> OutputWriter::cut_off(std::uint64_t end) {
     if (ANEL_TRY(size()) <= end) return {};
     const auto left = static_cast<off_t>(end - std::min(end, newest().base));
-    if (files_->truncate(open_.rbegin()->second.fd.get(), left) != 0) return io_failure("shorten output.txt", errno);
+    if (files_->truncate(open_.rbegin()->second.fd.get(), left) != 0) return io_failure("truncate output.txt", errno);
     return {};
 }
 

@@ -34,7 +34,7 @@ std::string describe_call(const FileCall& call, const std::string& file) {
         case FileCall::write: return fmt::format("write {}, {} bytes at {}", file, bytes_to_write(call), call.offset);
         case FileCall::reserve:
         case FileCall::extend: return fmt::format("reserve {}, {} bytes at {}", file, call.bytes, call.offset);
-        case FileCall::truncate: return fmt::format("shorten {} to {}", file, call.offset);
+        case FileCall::truncate: return fmt::format("truncate {} to {}", file, call.offset);
         case FileCall::sync: return "sync " + file;
         case FileCall::sync_all: return "sync everything";
         case FileCall::link: return "link " + path;
