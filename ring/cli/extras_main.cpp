@@ -17,7 +17,6 @@ int main(int argc, char** argv) {
     using namespace anel::command;
     const auto accepted = anel::accept_caller("anel", "anel-extras", anel::version_text());
     if (!accepted) return fail(argc > 1 ? argv[1] : "", accepted.error());
-    const FindNodes find_nodes = [](const std::string& option) { return nodes_of(option); };
     const auto run_export = [](const ExportFlags& flags) {
         return flags.heads ? export_excerpt(flags) : export_rows(flags);
     };

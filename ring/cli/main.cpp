@@ -42,7 +42,6 @@ std::vector<Command> all_commands() {
     const auto add = [&all](const char* group, std::initializer_list<Command> commands) {
         for (const auto& command : commands) all.emplace_back(with_variable_check(command)).group = group;
     };
-    const FindNodes find_nodes = [](const std::string& option) { return nodes_of(option); };
     const auto in_extras = [](const auto& /*flags*/) { return needs_extras; };
     add("Basic",
         {up_command(), send_command(find_nodes, in_extras), watch_command(), read_command(), status_command()});

@@ -44,6 +44,8 @@ inline constexpr auto default_folder_help = "default: ANEL_DATA, shared_data, th
 /// Also fails like enter_data_folder().
 [[nodiscard]] Result<std::vector<std::string>> nodes_of(const std::string& option,
                                                         const std::string& folder = default_data_folder());
+/// nodes_of() with the default data folder, for commands that take a FindNodes. Fails like nodes_of().
+[[nodiscard]] inline Result<std::vector<std::string>> find_nodes(const std::string& option) { return nodes_of(option); }
 /// Adds the data folder as an optional positional argument.
 void add_folder_argument(Command& command, std::string& folder);
 
