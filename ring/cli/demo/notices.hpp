@@ -15,10 +15,15 @@ namespace anel::command {
 class Notices {
 public:
     /// Prints a problem, unless its text up to the first semicolon has been printed before. Counts follow a semicolon.
-    void show(const std::string& text) {
+    /// Once a refused repair has said what to do, other hints to repair are left out, because they know less.
+    void show(std::string text) {
+        if (const auto hint = text.find("anel repair"); has_advised_ && hint != text.npos)
+            text = text.substr(0, text.rfind(": ", hint));
         if (shown_.insert(text.substr(0, text.find(';'))).second) fmt::print(stderr, "anel up: {}\n", printable(text));
     }
+    /// Prints why the data folder cannot be repaired automatically.
     void show(const Error& error) {
+        has_advised_ = has_advised_ || !error.hint.text.empty();
         if (shown_.insert(error.cause).second) fail("up", error);
     }
 
@@ -51,6 +56,7 @@ public:
 
 private:
     std::set<std::string> shown_;
+    bool has_advised_ = false;
     std::map<pid_t, std::string> fatal_;  ///< the last words of each node that has failed
 };
 

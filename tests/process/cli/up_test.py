@@ -102,6 +102,7 @@ class Up(unittest.TestCase):
         self.assertEqual(self.up.wait(TIMEOUT), 1)
         self.assertEqual(self.terminal().count(f"not repaired automatically, because {why}"), 1, self.terminal())
         self.assertEqual(self.terminal().count("a node has stopped: "), 1, self.terminal())
+        self.assertEqual(len(re.findall("anel (repair|restore|reset) ", self.terminal())), 1, self.terminal())
         self.assertEqual(files(), before)
         return re.search("what to do: .*run (anel [^,\n]*)", self.terminal())[1]
 
@@ -155,6 +156,18 @@ class Up(unittest.TestCase):
         self.shell(command)
         self.start()
         self.push()
+
+    def test_a_running_ring_gives_one_piece_of_advice_if_messages_would_be_lost(self):
+        self.start_with_messages()
+        self.stop()
+        self.shell("mv data old; cp -r old data")
+        self.start()
+        self.push()
+        self.shell(": > output.txt", self.data)
+        for node in range(3):
+            self.connect(zmq.REQ, self.port + node).send(b"makes the node write")
+        self.assertEqual(self.up.wait(TIMEOUT), 1)
+        self.assertEqual(self.terminal().count("anel repair "), 1, self.terminal())
 
     def test_it_leaves_a_folder_that_is_more_than_a_demo_to_the_operator(self):
         self.start_with_messages()
