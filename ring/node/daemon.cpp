@@ -26,7 +26,11 @@ Daemon::Daemon(Parts parts, NodeId self, limits::ClientLimits limits)
       space_check_{parts.backend.space_check()},
       self_{self},
       limits_{limits},
-      observer_{self, [this](const Member& member) { return nodes_.has_left(member.id, member.incarnation); }} {}
+      observer_{self, [this](const Member& member) { return nodes_.has_left(member.id, member.incarnation); },
+                [this](const Member& member) {
+                    read_register();
+                    return is_known(member.id, member.incarnation);
+                }} {}
 
 ExitStatus Daemon::run() {
     reload_keys();
@@ -183,13 +187,14 @@ bool Daemon::is_from_stranger(const Input& input) {
     // sender was a member.
     const auto* suspect = std::get_if<Suspect>(&arrived->message);
     if (suspect != nullptr && suspect->reason == SuspectReason::leave) return false;
-    const auto is_known = [&] {
-        const auto node = nodes_.known().find(arrived->from);
-        return node != nodes_.known().end() && node->second.incarnation == arrived->incarnation;
-    };
-    if (is_known()) return false;
+    if (is_known(arrived->from, arrived->incarnation)) return false;
     read_register();  // the sender may have started since the last read
-    return !is_known();
+    return !is_known(arrived->from, arrived->incarnation);
+}
+
+bool Daemon::is_known(NodeId id, Incarnation incarnation) const {
+    const auto node = nodes_.known().find(id);
+    return node != nodes_.known().end() && node->second.incarnation == incarnation;
 }
 
 void Daemon::take_answers() {
@@ -273,7 +278,8 @@ Report Daemon::report() {
             parts_.transport.is_open(),
             std::move(warnings),
             !pause_ && parts_.progress.are_acks_slow(),
-            parts_.backend.replica_progress()};
+            parts_.backend.replica_progress(),
+            observer_.history()};
 }
 
 void Daemon::step(Input input) {

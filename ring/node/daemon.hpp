@@ -84,6 +84,8 @@ private:
     void take_verdicts();
     /// Returns true for a control message whose sender is not a live node of this ring.
     [[nodiscard]] bool is_from_stranger(const Input& input);
+    /// Whether this process was in the register when we last read it.
+    [[nodiscard]] bool is_known(NodeId id, Incarnation incarnation) const;
     void read_register();
     /// Reloads the client keys and applies them to the ports.
     void reload_keys();

@@ -11,6 +11,7 @@ namespace {
 
 constexpr std::size_t views_kept = 12;
 constexpr std::chrono::seconds log_interval{5};
+constexpr std::chrono::seconds time_to_die{2};  ///< see LostMember
 
 double seconds_in(Duration time) { return std::chrono::duration<double>{time}.count(); }
 
@@ -99,9 +100,11 @@ std::string Observer::why_ended(Instant now) const {
 }
 
 void Observer::awake(Instant now) {
+    settle_departures(now);
     const auto gap = now - std::exchange(awake_at_, now).value_or(now);
     if (gap < stall) return;
     resumed_at_ = now;
+    if (refusing_since_) *refusing_since_ += gap;
     log_warning("this node was paused for {:.1f} s: its process was stopped, short of CPU, or blocked by the disk",
                 seconds_in(gap));
 }
@@ -125,6 +128,39 @@ std::string Observer::why_changed_to(const std::vector<NodeId>& members) const {
         if (std::ranges::count(before, node) == 0) add(node, "joined");
     }
     return text.empty() ? reason_ : text;
+}
+
+std::map<NodeId, Departure> Observer::departures_before(const View& view, Instant now) {
+    std::map<NodeId, Departure> departures;
+    for (const auto& member : members_) {
+        if (view.has(member.id, member.incarnation)) continue;
+        if (reported_.contains(member.id) && reported_.at(member.id) == SuspectReason::leave) {
+            departures[member.id] = Departure::left;
+        } else if (is_registered_ && is_registered_(member)) {
+            departures[member.id] = Departure::lost;
+            lost_.push_back({member, view.epoch, now + time_to_die});
+        } else {
+            departures[member.id] = Departure::died;
+        }
+    }
+    return departures;
+}
+
+void Observer::settle_departures(Instant now) {
+    for (; !lost_.empty() && lost_.front().look_at <= now; lost_.pop_front()) {
+        const auto& member = lost_.front().member;
+        const auto view = std::ranges::find(views_, lost_.front().missing_from, &ViewSeen::epoch);
+        const bool has_survived = is_registered_(member) || has_left_(member);
+        if (view != views_.end()) view->departures[member.id] = has_survived ? Departure::silent : Departure::died;
+    }
+}
+
+void Observer::write_begins(Round round) {
+    writing_round_ = round;
+    writing_token_ = token_;
+    if (token_.epoch >= granted_) return;
+    writing_token_ = {};  // the token of a lone node never crosses a link, so we have not seen it
+    writing_token_.epoch = granted_;
 }
 
 void Observer::extend_written_range() {
@@ -154,6 +190,7 @@ void Observer::observe(const Input& input, Moment now) {
                    [&](const LeaveForced&) { reason_ = "this node is leaving"; },
                    [&](const Granted& granted) {
                        ++counters_.grants;
+                       granted_ = granted.grant.epoch;
                        log_debug("granted epoch {}", granted.grant.epoch.value);
                    },
                    [&](const GrantRefused& refused) {
@@ -164,6 +201,7 @@ void Observer::observe(const Input& input, Moment now) {
                        const bool fenced = refused.why == DecideRefusal::epoch_must_end;
                        ++(fenced ? counters_.rounds_fenced : counters_.rounds_disk_full);
                        if (!fenced) return;
+                       history_.add(TokenEvent::Kind::fenced, writing_token_);
                        reason_ = fmt::format("node {} was fenced while writing a round", self_.value);
                        log_info("fenced: the ledger refused this node's round, because its epoch has ended");
                    },
@@ -175,6 +213,7 @@ void Observer::observe(const Input& input, Moment now) {
                        histograms_.round_messages.observe(deciding_.messages);
                        counters_.output_bytes += deciding_.bytes;
                        extend_written_range();
+                       history_.add(TokenEvent::Kind::write, writing_token_, writing_round_, deciding_.messages);
                    },
                    [](const auto&) {},
                },
@@ -205,7 +244,9 @@ void Observer::observe(const Action& action, Moment now) {
                        if (const auto* keyed = std::get_if<KeyedReject>(&reply.reply))
                            ++(keyed->code == RejectCode::busy ? counters_.busys : counters_.rejects);
                    },
+                   [&](const RotateSegment&) { write_begins({}); },
                    [&](const DecideRound& decide) {
+                       write_begins(decide.record.round);
                        deciding_ = {decide.record.first, decide.record.count, decide.record.text.size(), now.steady};
                    },
                    [&](const WriteCheckpoint&) { ++counters_.checkpoints; },
@@ -244,6 +285,8 @@ void Observer::token_goes(const Token& token, Instant now) {
     // the measurement.
     if (token.open && (token.open->candidate == self_ || token.open->is_shared())) lap_began_ = now;
     token_.observe(token);
+    const bool has_result = !token.closed.empty() && token.closed.back().result;
+    history_.add(TokenEvent::Kind::hop, token_, has_result ? token.closed.back().result->round : Round{});
 }
 
 void Observer::observe(const TransportCounters& counters, Instant now) {
@@ -312,7 +355,8 @@ void Observer::after(const NodeStatus& status, Moment now) {
         std::vector<NodeId> members;
         for (const auto& member : status.view->members) members.push_back(member.id);
         const auto why = why_changed_to(members);
-        views_.push_back({status.view->epoch, status.view->coordinator, members, why, now.wall_us});
+        views_.push_back({status.view->epoch, status.view->coordinator, members, why, now.wall_us,
+                          departures_before(*status.view, now.steady)});
         if (views_.size() > views_kept) views_.pop_front();
         log_info("epoch {}: nodes {}, coordinator {}; why: {}", status.view->epoch.value,
                  names_of(status.view->members), status.view->coordinator.value, why);
@@ -322,16 +366,26 @@ void Observer::after(const NodeStatus& status, Moment now) {
         reason_ = "a node asked for a new epoch";  // the default reason for the next view change
     }
     if (status.phase != phase_) log_debug("{}", name_of(status.phase));
-    const bool without_ring = status.refuses_all && !status.leaving;
-    const bool awaits_ledger = status.readiness == Readiness::slow_ledger || status.readiness == Readiness::no_ledger;
-    if (without_ring && !without_ring_ && awaits_ledger) {
-        log_warning("the replicated ledger is slow or unavailable, so clients are told to wait");
-    } else if (without_ring && !without_ring_) {
-        log_warning("this node is not part of a ring, so clients are told to try another node; anel doctor shows why");
-    }
-    without_ring_ = without_ring;
+    warn_if_refusing(status, now.steady);
     epoch_ = epoch;
     phase_ = status.phase;
+}
+
+void Observer::warn_if_refusing(const NodeStatus& status, Instant now) {
+    if (!status.refuses_all || status.leaving) {
+        refusing_since_.reset();
+        has_logged_refusing_ = false;
+        return;
+    }
+    if (!refusing_since_) refusing_since_ = now;
+    const bool awaits_ledger = status.readiness == Readiness::slow_ledger || status.readiness == Readiness::no_ledger;
+    if (!awaits_ledger && now < *refusing_since_ + no_ring_warning_after) return;
+    if (std::exchange(has_logged_refusing_, true)) return;
+    if (awaits_ledger) {
+        log_warning("the replicated ledger is slow or unavailable, so clients are told to wait");
+    } else {
+        log_warning("this node is not part of a ring, so clients are told to try another node; anel doctor shows why");
+    }
 }
 
 }  // namespace anel

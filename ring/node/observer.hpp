@@ -14,6 +14,7 @@
 #include "ring/core/io.hpp"
 #include "ring/core/node.hpp"
 #include "ring/node/ack_timer.hpp"
+#include "ring/node/token_history.hpp"
 #include "ring/transport/counters.hpp"
 
 namespace anel {
@@ -47,6 +48,14 @@ struct RingHistograms {
     Histogram batch_messages;  ///< messages per push received by this node
 };
 
+/// What has become of a member that is missing from the next view.
+enum class Departure {
+    left,    ///< it shut down gracefully
+    died,    ///< its process has ended without leaving
+    lost,    ///< it does not respond, and we do not know why yet
+    silent,  ///< it is still registered, so it is frozen or cut off
+};
+
 /// A view that this node entered, with the reason for the change.
 struct ViewSeen {
     Epoch epoch;
@@ -54,6 +63,7 @@ struct ViewSeen {
     std::vector<NodeId> members;
     std::string why;  ///< for example, "node 2 was dropped because it stopped responding"
     std::int64_t wall_us = 0;
+    std::map<NodeId, Departure> departures{};
 };
 
 /// Rate-limits a log message to one line every few seconds.
@@ -72,11 +82,15 @@ class Observer {
 public:
     /// Syncs and process pauses are logged if they last at least this long. The value equals the default token timeout.
     static constexpr std::chrono::milliseconds stall{300};
+    /// A node warns after refusing clients for this long. On a busy machine, even a normal start takes a few seconds.
+    static constexpr std::chrono::seconds no_ring_warning_after{10};
 
     /// @param has_left  checks whether a member shut down gracefully. We cannot rely on the member's leave message,
     ///     which may be delayed or lost
-    explicit Observer(NodeId self, std::function<bool(const Member&)> has_left = {})
-        : self_{self}, has_left_{std::move(has_left)} {}
+    /// @param is_registered  checks whether a member's process still exists
+    explicit Observer(NodeId self, std::function<bool(const Member&)> has_left = {},
+                      std::function<bool(const Member&)> is_registered = {})
+        : self_{self}, has_left_{std::move(has_left)}, is_registered_{std::move(is_registered)} {}
     /// The main loop must call this at least twice per `stall` interval. A longer gap is treated as a pause.
     void awake(Instant now);
     void observe(const Input& input, Moment now);
@@ -98,6 +112,7 @@ public:
     [[nodiscard]] const TokenSeen& token() const { return token_; }
     /// The most recent views, oldest first.
     [[nodiscard]] const std::deque<ViewSeen>& views() const { return views_; }
+    [[nodiscard]] const TokenHistory& history() const { return history_; }
 
 private:
     void suspected(NodeId reporter, const Suspect& suspect);
@@ -108,6 +123,11 @@ private:
     /// Describes which nodes left or joined since the last view, and why. If the members are unchanged, describes what
     /// ended that view.
     [[nodiscard]] std::string why_changed_to(const std::vector<NodeId>& members) const;
+    [[nodiscard]] std::map<NodeId, Departure> departures_before(const View& view, Instant now);
+    void settle_departures(Instant now);
+    void warn_if_refusing(const NodeStatus& status, Instant now);
+    /// Remembers the token with which this node starts to write a round or rotate a segment.
+    void write_begins(Round round);
     void token_came(const Token& token, Instant now);
     void token_goes(const Token& token, Instant now);
     void client_refused(RejectCode code, const std::string& text, Instant now);
@@ -120,9 +140,18 @@ private:
         Instant since;
     };
 
+    /// A killed process closes its connections a moment before it disappears from the register, so we look again later.
+    struct LostMember {
+        Member member;
+        Epoch missing_from;
+        Instant look_at;
+    };
+
     NodeId self_;
     std::function<bool(const Member&)> has_left_;
+    std::function<bool(const Member&)> is_registered_;
     std::vector<Member> members_;  ///< the members of the last view
+    std::deque<LostMember> lost_;
     std::optional<Instant> awake_at_;
     std::optional<Instant> resumed_at_;  ///< when this process last resumed from a pause; reset for each view
     RingCounters counters_;
@@ -130,6 +159,10 @@ private:
     RingHistograms histograms_;
     AckTimer ack_timer_;
     TokenSeen token_;
+    Epoch granted_;  ///< the last epoch that this node coordinated
+    TokenSeen writing_token_;
+    Round writing_round_;
+    TokenHistory history_;
     std::optional<Instant> lap_began_;
     std::deque<ViewSeen> views_;
     TransportCounters logged_;  ///< the value of each counter when it was last logged
@@ -145,7 +178,8 @@ private:
     std::map<NodeId, SuspectReason> reported_;  ///< the problem reported for each member of the last view, if any
     std::optional<Epoch> epoch_;
     Phase phase_ = Phase::seeking;
-    bool without_ring_ = false;  ///< clients were told to go to another node
+    std::optional<Instant> refusing_since_;  ///< since when clients are turned away, not counting this node's pauses
+    bool has_logged_refusing_ = false;
 };
 
 }  // namespace anel

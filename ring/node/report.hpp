@@ -35,6 +35,7 @@ struct Report {
     std::vector<std::string> warnings{};  ///< the main loop's warnings, each with a hint
     bool slow_acks = false;
     std::optional<ReplicaProgress> replica{};
+    TokenHistory history{};
 };
 /// A request for a report from another thread.
 using ReportRequest = std::promise<Report>;

@@ -1,3 +1,5 @@
+#include <bit>
+
 #include "ring/features/monitoring/report_text.hpp"
 
 namespace anel {
@@ -35,15 +37,54 @@ Json token_of(const TokenSeen& token) {
     return json;
 }
 
+const char* code_of(TokenEvent::Kind kind) {
+    switch (kind) {
+        case TokenEvent::Kind::hop: return "hop";
+        case TokenEvent::Kind::write: return "write";
+        case TokenEvent::Kind::fenced: return "fenced";
+    }
+    return "";
+}
+
+const char* code_of(Departure departure) {
+    switch (departure) {
+        case Departure::left: return "left";
+        case Departure::died: return "died";
+        case Departure::lost: return "lost";
+        case Departure::silent: return "silent";
+    }
+    return "";
+}
+
+/// Returns the events, newest first. A large ring reports fewer, so that the document fits into a control message.
+Json events_of(const TokenHistory& history, NodeId self) {
+    constexpr std::size_t bids_and_votes_max = 256;
+    auto list = Json::array();
+    for (std::size_t age = 0, listed = 0; age < history.size() && listed < bids_and_votes_max; ++age) {
+        const auto& event = history.recent(age);
+        listed += event.token.bids.size() + static_cast<std::size_t>(std::popcount(event.token.votes));
+        auto& json = list.emplace_back(token_of(event.token));
+        json["kind"] = code_of(event.kind);
+        json["node"] = self.value;
+        json["round"] = event.round.value;
+        json["messages"] = event.messages;
+    }
+    return list;
+}
+
 Json views_of(const std::deque<ViewSeen>& views) {
     auto list = Json::array();
     for (const auto& view : views) {
         auto members = Json::array();
         for (const auto id : view.members) members.push_back(id.value);
+        auto departures = Json::array();
+        for (const auto& [id, how] : view.departures)
+            departures.push_back({{"node", id.value}, {"kind", code_of(how)}});
         list.push_back({{"epoch", view.epoch.value},
                         {"coordinator", view.coordinator.value},
                         {"members", members},
                         {"why", view.why},
+                        {"departures", departures},
                         {"wall_ms", view.wall_us / 1000}});
     }
     return list;
@@ -63,6 +104,7 @@ std::string metrics_json(const Report& report, const ProcessInfo& process) {
                     {"token", token_of(report.token)},
                     {"written", {ring.written_first.value, ring.written_last.value}},
                     {"views", views_of(report.views)},
+                    {"events", events_of(report.history, process.settings.node.self)},
                     {"acks", ring.acks},
                     {"rejects", ring.rejects},
                     {"busys", ring.busys},

@@ -109,6 +109,43 @@ BOOST_AUTO_TEST_CASE(the_log_explains_why_each_node_left_the_view) {
     BOOST_TEST(enter({0}) == "node 3 was dropped because it stopped responding");
 }
 
+BOOST_AUTO_TEST_CASE(a_killed_node_that_is_slow_to_leave_the_register_is_not_called_frozen) {
+    bool has_died = false;
+    Observer observer{NodeId{0}, [](const Member&) { return false; },
+                      [&](const Member& member) { return member.id != NodeId{1} || !has_died; }};
+    NodeStatus status;
+    status.view = View{Epoch{1}, NodeId{0}, {}, {Member{}, {NodeId{1}, {}, {}}, {NodeId{2}, {}, {}}}};
+    observer.after(status, {});
+    status.view = View{Epoch{2}, NodeId{0}, {}, {Member{}}};
+    observer.after(status, {});
+    const auto& departures = observer.views().back().departures;
+    BOOST_TEST((departures.at(NodeId{1}) == Departure::lost));
+    has_died = true;
+    observer.awake(Instant{10s});
+    BOOST_TEST((departures.at(NodeId{1}) == Departure::died));
+    BOOST_TEST((departures.at(NodeId{2}) == Departure::silent));
+}
+
+BOOST_AUTO_TEST_CASE(a_slow_start_is_not_reported_as_a_missing_ring) {
+    Observer observer{NodeId{0}};
+    NodeStatus status;
+    status.refuses_all = true;
+    Moment now;
+    const auto warns_within = [&](int steps, Duration each) {
+        const auto log = log_of([&] {
+            for (int step = 0; step < steps; ++step) {
+                observer.awake(now.steady += each);
+                observer.after(status, now);
+            }
+        });
+        return log.find("not part of a ring") != std::string::npos;
+    };
+    BOOST_TEST(!warns_within(90, 100ms));
+    BOOST_TEST(!warns_within(3, 20s));  // the node itself got no CPU time
+    BOOST_TEST(warns_within(20, 100ms));
+    BOOST_TEST(!warns_within(200, 100ms));
+}
+
 BOOST_AUTO_TEST_CASE(a_node_that_was_paused_does_not_blame_its_neighbour) {
     Observer observer{NodeId{0}};
     auto why_after_a_gap_of = [&, now = Moment{}, epoch = Epoch{}](Duration gap) mutable {

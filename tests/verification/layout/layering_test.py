@@ -21,7 +21,7 @@ FEATURES = "ring/features"
 SUPPORT = "ring/cli/support"
 BASE = [*RING, "ring/transport"]
 # Features see a node's report and settings, but not its main loop.
-REPORT = ["ring/node/settings", *(f"ring/node/{name}.hpp" for name in ("report", "observer", "ack_timer", "histogram"))]
+REPORT = ["ring/node/settings", *(f"ring/node/{name}.hpp" for name in ("report", "observer", "ack_timer", "histogram", "token_history"))]
 # What each module may include beside itself and the library's part of `common`. A file is in the module with the longest
 # path that it begins with.
 ALLOWED_INCLUDES = {
