@@ -86,7 +86,8 @@ std::optional<HttpResponse> check_access(const HttpRequest& request, const std::
     if (may_see_page && (!is_search || message_text_for(request, search) == MessageText::shown)) return std::nullopt;
     refusals.add(&RefusalCounters::http_without_token, request.address, "the status page requires a token");
     return plain_answer(401,
-                        fmt::format("an access token is required: run anel status {} to get a link that includes it",
+                        fmt::format("an access token is required: run anel status {} to get a link that includes it "
+                                    "(with Compose, put docker compose exec cluster_sync_1 before it)",
                                     is_search ? "--search" : "--page"),
                         {{"WWW-Authenticate", "Bearer"}});
 }

@@ -82,6 +82,7 @@ std::optional<HttpResponse> StatusPage::static_file(std::string_view path) const
         return start;
     }
     if (path == "/page.js") return file("javascript", page::script);
+    if (path == "/diagram.js") return file("javascript", page::diagram_script);
     if (path == "/page.css") return file("css", page::style);
     if (path.starts_with(search_path) && !has_search)
         return plain_answer(404, "the search view is turned off on this node, because ANEL_HTTP_SEARCH is off");

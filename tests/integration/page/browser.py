@@ -17,6 +17,7 @@ from tests.support.process import enter_namespaces, wait_until
 FLAGS = ["--headless", "--no-sandbox", "--disable-gpu", "--disable-quic", "--no-first-run",
          "--disable-background-networking", "--disable-component-update", "--disable-sync", "--disable-dev-shm-usage",
          "--hide-scrollbars", "--remote-debugging-port=0", "--remote-allow-origins=*"]
+KEY_CODES = {"Tab": 9, "Enter": 13, " ": 32, "ArrowLeft": 37, "ArrowUp": 38, "ArrowRight": 39}
 START_SECONDS = 150  # on a busy machine
 
 
@@ -136,7 +137,7 @@ class Browser:
     def press(self, key, code=None, text=""):
         for kind in ("keyDown", "keyUp"):
             self.call("Input.dispatchKeyEvent", type=kind, key=key, code=code or key,
-                      windowsVirtualKeyCode={"Tab": 9, "Enter": 13, " ": 32}[key], text=text if kind == "keyDown" else "")
+                      windowsVirtualKeyCode=KEY_CODES[key], text=text if kind == "keyDown" else "")
 
     def screen(self, width, height, phone=False):
         self.call("Emulation.setDeviceMetricsOverride", width=width, height=height, deviceScaleFactor=2 if phone else 1,

@@ -20,7 +20,7 @@ from tests.integration.page.browser import Browser, enter_private_network
 
 PICTURES = os.environ.get("ANEL_PICTURES")  # a folder: what the page looks like is kept there
 WARNINGS = "document.getElementById('warnings').textContent"
-VIEWS = "document.getElementById('views')?.textContent"
+VIEWS = "document.getElementById('hops')?.textContent"
 
 
 class Page(unittest.TestCase):
@@ -93,14 +93,11 @@ class Page(unittest.TestCase):
                 const at = (kind) => all(kind).map((badge) => badge.closest('.member').dataset.node).join();
                 return {voted: at('badge_vote'), ticks: at('tick'), bid: at('badge_bid'),
                         texts: all('bid_text').map((one) => one.textContent).join(),
-                        fills: all('badge_vote, .badge_bid').map((one) => getComputedStyle(one).fill),
-                        round: document.getElementById('round').textContent};
+                        fills: all('badge_vote, .badge_bid').map((one) => getComputedStyle(one).fill)};
             }; 0""")
         seen = self.browser.ask("drawn(half_way)")
         self.assertEqual((seen["voted"], seen["ticks"]), ("0,3,4", "0,3,4"))
         self.assertEqual((seen["bid"], seen["texts"]), ("0,3", "99+,7"))
-        self.assertIn("Node 2 is the candidate. So far, 3 of 5 nodes have voted for it, and nodes 0 and 3 have added messages.",
-                      seen["round"])
         self.assertEqual(len({*seen["fills"], "rgb(0, 0, 0)"}), 3, "a vote and a bid have a colour each")
         self.assertEqual(self.browser.ask("document.querySelector('.halo').parentNode.dataset.node"), "2")
         self.assertEqual(self.browser.ask("[...at('ballots').rows].map((row) => [...row.cells].map((cell) => cell.textContent).join())"),
@@ -111,9 +108,6 @@ class Page(unittest.TestCase):
         self.assertEqual((seen["voted"], seen["bid"], seen["texts"]), ("0,4", "0", "99+"))
         seen = self.browser.ask("drawn(null)")
         self.assertEqual((seen["voted"], seen["bid"]), ("", ""))
-        self.assertNotIn("candidate", seen["round"])
-        seen = self.browser.ask("drawn({candidate: 2, votes: [3], bids: []})")
-        self.assertIn("So far, 1 of 5 nodes has voted for it.", seen["round"])
         # A token that rests has nothing under way: its round is open for whoever comes next.
         seen = self.browser.ask("drawn(half_way, null, 2)")
         self.assertEqual((seen["voted"], seen["bid"]), ("", ""))
@@ -136,12 +130,9 @@ class Page(unittest.TestCase):
         self.until(f"/Node 2 is not responding. At .*node 2 was dropped because its connection was lost/.test({WARNINGS})",
                    "the page says what happened")
         self.look("gone")
-        without = json.dumps(self.browser.ask("document.querySelector('#views li').innerText"))
         self.ring.nodes[2].start()
         self.until(f"!{gone} && document.querySelectorAll('#arcs path').length === 5", "node 2 is back")
-        # The newest view is the first, and on a busy machine it may take several.
-        since = f"[...document.querySelectorAll('#views li')].map(view => view.innerText).join().split({without})[0]"
-        self.until(f"/node 2 joined/i.test({since})", "the reason is told")
+        self.until(f"/Node 2 is dead.*node 2 joined/.test({VIEWS})", "the reason is told")
 
     def test_a_frozen_node_is_shown_as_dropped(self):
         with Ring(BINARIES, 3, settings={"ANEL_SILENCE_MS": "0"}, http=True) as ring:  # the shared ring would wait for it
@@ -228,7 +219,8 @@ class Page(unittest.TestCase):
             self.assertNotIn(self.browser.ask("getComputedStyle(document.activeElement).outlineStyle"), ("none", ""),
                              reached[-1])
             self.assertLess(len(reached), 50, reached)
-        self.assertEqual(reached, ["skip", "search", "pause", "scroll", "views", "output", "status", "metrics", "readyz"])
+        self.assertEqual(reached, ["skip", "search", "epoch_back", "back", "forward", "pause", "hops", "output", "scroll",
+                                   "status", "metrics", "readyz"])
         self.browser.ask("document.getElementById('pause').focus()")
         self.browser.press(" ", "Space", " ")
         self.assertEqual(self.browser.ask("document.getElementById('pause').getAttribute('aria-pressed')"), "true")
@@ -251,7 +243,7 @@ class Page(unittest.TestCase):
                 const delay = (arc) => arc.getAnimations()[0]?.effect.getTiming().delay;
                 return [all('.member .body').map(centre).findIndex(([a, b]) => Math.hypot(a - x, b - y) < 50),
                         all('#nodes tbody tr').map((row) => row.cells[2].textContent).join(),
-                        at('round').textContent.match(/The token (.*?node \\d)/)[1],
+                        at('picture_text').textContent.match(/The token (.*?node \\d)/)[1],
                         all('.arc').filter((arc) => delay(arc) != null).sort((a, b) => delay(a) - delay(b))
                             .map((arc) => all('.arc').indexOf(arc))];
             }; 0""")
@@ -320,7 +312,7 @@ class Page(unittest.TestCase):
                 self.look(f"{scheme}-{name}")
             ground, ink, quiet = (self.browser.ask(f"getComputedStyle(document.querySelector('{element}')).{what}")
                                   for element, what in (("section", "backgroundColor"), ("body", "color"),
-                                                        (".caption", "color")))
+                                                        (".quiet", "color")))
             self.assertGreater(contrast(ground, ink), 7)
             self.assertGreater(contrast(ground, quiet), 4.5)
             grounds.add(ground)

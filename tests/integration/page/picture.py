@@ -10,8 +10,10 @@ FOLDER = os.path.abspath(sys.argv[1]) if len(sys.argv) > 1 else sys.exit(__doc__
 from tests.integration.page.browser import Browser
 from tests.support.process import BINARIES, Ring, wait_until
 
-WIDTH, HEIGHT = 1200, 1705
-SHOWN_AFTER_S = 55  # the charts show one minute, and are almost full by then
+WIDTH, HEIGHT = 1200, 720
+# A vote for a candidate that has replaced another one, in a round with a bid of each node.
+VOTE = """diagram.rows.findLast((row, index, rows) => index > 60 && index < rows.length - 15 && row.kind === 'hop' &&
+    row.open?.bids.length === 5 && row.open.votes.length === 3 && row.open.bids[2].node === row.open.candidate)"""
 
 
 def clients(ring):
@@ -27,9 +29,8 @@ def take(ring):
         browser.screen(WIDTH, HEIGHT)
         browser.open(f"http://127.0.0.1:{ring.http[0]}/")
         wait_until(lambda: browser.ask("document.querySelectorAll('#members .member').length === 5"), "the ring is drawn")
-        wait_until(lambda: browser.ask(f"performance.now() > {SHOWN_AFTER_S * 1000}"), "the charts have run", step=0.5)
-        wait_until(lambda: browser.ask("paused = shown.ring.token?.open?.bids.length >= 4 && shown.ring.token.open.votes.length === 3"),
-                   "an election is under way")
+        browser.until(VOTE, "there has been such an election")
+        browser.ask(f"stepTo({VOTE}); at('hops').scrollTop -= 80")
         browser.ask("at('warned').hidden = true")  # any warnings are about this machine's disk
         for scheme in ("light", "dark"):
             browser.prefer(color_scheme=scheme, reduced_motion="reduce")

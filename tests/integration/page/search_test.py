@@ -225,7 +225,7 @@ class SearchView(ReadingTest):
             ring.anel_key("new", "alice")
             wait_until(lambda ring=ring: ring.get("/search")[0] == 401, "the view needs a token")
             self.browser.open(ring.link("--page"))
-            self.browser.until("/[(]hidden[)].*anel status --search/s.test(document.body?.innerText)", "the status page hides the text")
+            self.browser.until("/anel status --search.*[(]hidden[)]/s.test(document.body?.innerText)", "the status page hides the text")
             self.look("page-hidden")
             self.open(ring.link("--search") + "&text=hello", "Found 1 message")
             self.assertEqual(self.browser.ask("location.href"), ring.search_url(text="hello"))

@@ -55,12 +55,11 @@ function span(ms) {
 }
 const count = (value, noun) => `${number(value)} ${noun}${value === 1 ? "" : "s"}`;
 const nodes = (ids) => (ids.length === 1 ? "node " : "nodes ") + new Intl.ListFormat("en").format(ids.map(String));
-const has = (ids) => (ids.length === 1 ? "has" : "have");
 const capitalized = (text) => text.charAt(0).toUpperCase() + text.slice(1);
 const clock = (ms) => new Date(ms).toLocaleTimeString();
 
 function make(parent, tag, attributes, text) {
-  const svg = parent.namespaceURI === SVG;
+  const svg = tag === "svg" || parent.namespaceURI === SVG;
   const element = svg ? document.createElementNS(SVG, tag) : document.createElement(tag);
   for (const [name, value] of Object.entries(attributes || {})) element.setAttribute(name, value);
   if (text != null) element.textContent = text;
@@ -98,8 +97,8 @@ function ringOf(picture) {
   const members = newest ? newest.status.members : [];
   const alive = members.filter((id) => talking.some((node) => node.id === id));
   const token = picture.token && newest && picture.token.epoch === newest.status.epoch ? picture.token : null;
-  // Nodes respond at slightly different times, so several of them, or none, may claim the token. The diagram, its
-  // caption and the table all use the single position that is chosen here.
+  // Nodes respond at slightly different times, so several of them, or none, may claim the token. The ring and the
+  // table both use the single position that is chosen here.
   const current = inRing.filter((node) => node.status.epoch === newest.status.epoch);
   const seenAt = current.find((node) => node.id === token?.seen_by) ?? current.find((node) => node.status.holder);
   return {
@@ -114,6 +113,14 @@ function ringOf(picture) {
     degraded: talking.some((node) => faultsOf(node, picture).length > 0),
     serving: inRing.some((node) => node.status.taking_pushes),
   };
+}
+/// The ring as it was at a row of the diagram.
+function ringAt(row, now) {
+  const members = membersAt(row) ?? now.members;
+  const all = [...new Set([...now.all, ...members])].sort((a, b) => a - b);
+  const tokenAt = holderAt(row);
+  return { all, members, alive: members, gone: all.filter((id) => !members.includes(id)), epoch: row.epoch,
+           tokenAt, token: tokenAt == null ? null : row, held: true, strict: now.strict };
 }
 function healthOf(ring) {
   if (ring.members.length === 0) return ["bad", "no ring"];
@@ -168,7 +175,7 @@ function drawMember(ring, node, open) {
   group.dataset.node = node.id;
   make(group, "circle", { class: "body", r: MEMBER });
   make(group, "text", { y: 0 }, String(node.id));
-  const said = node.answers ? node.status.state : "down";
+  const said = node.answers ? node.status.state : diagram.selected ? "out" : "down";
   make(group, "text", { y: 15, class: "small" }, gone ? (said === "operational" ? "alone" : said) : "");
   if (gone || !open) {
     if (!gone) group.children[1].setAttribute("y", 7);
@@ -187,64 +194,49 @@ function drawMember(ring, node, open) {
   }
 }
 
-function openRoundText(ring, open) {
-  const bidders = open.bids.map((bid) => bid.node).sort((a, b) => a - b);
-  const votes = `${open.votes.length} of ${count(ring.members.length, "node")} ${has(open.votes)} voted for it`;
-  const bids = bidders.length > 0 ? `, and ${nodes(bidders)} ${has(bidders)} added messages` : "";
-  return `Node ${open.candidate} is the candidate. So far, ${votes}${bids}.`;
-}
 function modeText(ring, picture) {
-  if (!ring.strict) return "The ring is in fast mode: the holder may reuse the votes.";
-  const differ = picture.nodes.some((node) => ring.alive.includes(node.id) && node.status.configured_mode === "fast");
-  const why = differ ? ", because not every node has ANEL_MODE=fast" : "";
-  return `The ring is in strict mode${why}: the earliest timestamp wins the vote.`;
+  const delay = hopDelayOf(picture);
+  const pace = delay > 0 ? `slowed to ${time(delay)} a hop` : picture.point.hops > 0 && `${short(picture.point.hops)} hops per second`;
+  const modes = new Set(picture.nodes.flatMap(({ status }) => status?.configured_mode ?? status?.mode ?? []));
+  return [ring.strict ? "strict mode" : "fast mode", modes.size > 1 && "because not every node has the same ANEL_MODE", pace]
+    .filter(Boolean).join(", ");
 }
-function roundText(ring, picture) {
-  if (ring.members.length === 0) return "There is no ring, so no messages are accepted.";
-  const sentences = [];
-  if (ring.parked) {
-    const until = picture.point.queue > 0 ? "the next round" : "a message arrives";
-    sentences.push(`The token is parked at node ${ring.tokenAt} until ${until}.`);
-  } else {
-    if (ring.tokenAt != null) sentences.push(`The token ${ring.held ? "is" : "was last seen"} at node ${ring.tokenAt}.`);
-    if (ring.token?.open) sentences.push(openRoundText(ring, ring.token.open));
-    const hops = picture.point.hops;
-    if (hops > 0 && hopDelayOf(picture) === 0) sentences.push(`The token makes ${short(hops)} hops per second.`);
-  }
-  sentences.push(modeText(ring, picture));
-  if (hopDelayOf(picture) > 0) sentences.push(`Each hop with messages takes ${time(hopDelayOf(picture))} (ANEL_HOP_DELAY_MS).`);
-  return sentences.join(" ");
+function totalsText(picture) {
+  const most = (key) => Math.max(0, ...picture.nodes.map((node) => node.status?.[key] ?? 0));
+  return `${count(most("sequence"), "message")}, ${count(most("round"), "round")}`;
+}
+/// Describes the drawing for screen readers.
+function ringText(ring) {
+  const where = ring.parked ? "is parked" : ring.held ? "is" : "was last seen";
+  return [ring.members.length > 0 ? `A ring of ${nodes(ring.alive)}.` : "There is no ring, so no messages are accepted.",
+          ring.gone.length > 0 && `Missing: ${nodes(ring.gone)}.`,
+          ring.tokenAt != null && `The token ${where} at node ${ring.tokenAt}.`].filter(Boolean).join(" ");
 }
 
-/// Lists each member's bid and vote. Every member always has a row, so the layout stays stable.
+/// Lists each node's bid and vote. Every node always has a row, so the layout stays stable.
 function drawBallots(ring, open) {
   at("vote").hidden = !ring.strict;
   at("ballots").replaceChildren();
-  for (const id of ring.members) {
+  for (const id of ring.all) {
     const bid = open?.bids.find((one) => one.node === id);
     const stands = open?.candidate === id;
-    const row = make(at("ballots"), "tr", stands ? { class: "candidate" } : {});
+    const row = make(at("ballots"), "tr", { class: stands ? "candidate" : ring.gone.includes(id) ? "gone" : "" });
     make(row, "th", { scope: "row" }, String(id));
     const vote = stands ? "candidate" : open?.votes.includes(id) ? `for node ${open.candidate}` : "–";
     for (const text of [number(bid?.frames), bid?.earliest ?? "–", vote]) make(row, "td", {}, text);
   }
 }
 
-function drawRing(ring, picture) {
+function drawRing(ring, allNodes, subtitle) {
   const open = ring.token && !ring.parked ? ring.token.open : null;
   drawArcs(ring);
   drawBallots(ring, open);
   at("members").replaceChildren();
-  for (const node of picture.nodes) drawMember(ring, node, open);
+  for (const node of allNodes) drawMember(ring, node, open);
   put(at("centre_1"), ring.epoch == null ? "no ring" : "epoch " + number(ring.epoch));
-  const tops = picture.nodes.filter((node) => node.answers).map((node) => node.status);
-  const round = tops.reduce((most, status) => Math.max(most, status.round), 0);
-  const sequence = tops.reduce((most, status) => Math.max(most, status.sequence), 0);
-  put(at("centre_2"), `${count(sequence, "message")}, ${count(round, "round")}`);
-  const text = roundText(ring, picture);
-  put(at("round"), text);
-  const gone = ring.gone.length > 0 ? ` Missing: ${nodes(ring.gone)}.` : "";
-  put(at("picture_text"), ring.members.length > 0 ? `A ring of ${nodes(ring.alive)}.${gone} ${text}` : text + gone);
+  put(at("centre_2"), subtitle);
+  put(at("picture_text"), ringText(ring));
+  drawToken(ring);
 }
 
 function drawToken(ring) {
@@ -323,11 +315,7 @@ function makeCharts() {
     make(caption, "span", {}, chart.title);
     chart.value = make(caption, "span", { class: "value" });
     chart.yLabels = makeAxis(figure, "y_axis");
-    chart.svg = document.createElementNS(SVG, "svg");
-    figure.append(chart.svg);
-    for (const [name, value] of [["viewBox", "0 0 300 60"], ["preserveAspectRatio", "none"], ["role", "img"]]) {
-      chart.svg.setAttribute(name, value);
-    }
+    chart.svg = make(figure, "svg", { viewBox: "0 0 300 60", preserveAspectRatio: "none", role: "img" });
     make(chart.svg, "path", { class: "grid", d: "M0 0H300V60M0 30H300M150 0V60" });
     make(chart.svg, "path", { class: "axes", d: "M0 0V60H300" });
     chart.lines = chart.keys.map((_, index) => make(chart.svg, "path", { class: "line_" + (index + 1) }));
@@ -444,17 +432,6 @@ function drawOutput(output) {
   if (output.lines.length === 0) make(box, "span", { class: "separator" }, "No messages yet.");
   if (atEnd) box.scrollTop = box.scrollHeight;
 }
-function drawViews(views) {
-  const key = views.map((view) => view.epoch + view.why).join();
-  if (at("views").dataset.key === key) return;
-  at("views").dataset.key = key;
-  at("views").replaceChildren();
-  for (const view of views.slice().reverse()) {
-    const item = make(at("views"), "li");
-    make(item, "p", {}, capitalized(view.why) + ".");
-    make(item, "p", { class: "quiet" }, `${clock(view.wall_ms)} · epoch ${number(view.epoch)} · members: ${view.members.join(", ")}`);
-  }
-}
 function drawWarnings(lines) {
   const box = at("warnings");
   if (box.textContent === lines.join("")) return; // redrawing would clear a selection
@@ -469,8 +446,8 @@ function draw(picture) {
   put(at("served"), `as seen from node ${picture.served_by}`);
   put(at("version"), `Anel ${picture.version}`);
   drawWarnings(warningsOf(ring, picture));
-  drawRing(ring, picture);
-  drawToken(ring);
+  put(at("mode"), modeText(ring, picture));
+  drawRing(ring, picture.nodes, totalsText(picture));
   drawTrail(ring, before);
   drawLastRound(ring, picture.last_round);
   drawCharts();
@@ -479,7 +456,40 @@ function draw(picture) {
   const own = picture.nodes.find((node) => node.id === picture.served_by && node.answers);
   put(at("settings"), own?.status.settings?.summary ?? "");
   drawOutput(picture.output);
-  drawViews(picture.views);
+}
+
+// ---- stepping -------------------------------------------------------------------------------------------------
+
+/// Pauses the page at a row of the diagram, or resumes it if the row is null.
+function pauseAt(row) {
+  paused = Boolean(row);
+  at("pause").setAttribute("aria-pressed", String(paused));
+  selectRow(row);
+}
+/// Pauses the page, and draws the ring and the ballots as they were at this row of the diagram.
+function stepTo(row) {
+  if (!row) return;
+  pauseAt(row);
+  const ring = ringAt(row, shown.ring);
+  drawRing(ring, ring.all.map((id) => ({ id })), row.hop > 0 ? `paused at hop ${number(row.hop)}` : "paused");
+}
+function listenForSteps() {
+  at("pause").addEventListener("click", () => (paused ? pauseAt(null) : stepTo(rowBeside(-1))));
+  at("back").addEventListener("click", () => stepTo(rowBeside(-1)));
+  at("forward").addEventListener("click", () => stepTo(rowBeside(1)));
+  at("epoch_back").addEventListener("click", () => stepTo(rowBeside(-1, (row) => row.kind === "epoch")));
+  // Live rows move between the press and the release of a button, so the press already pauses the page.
+  const rowOf = ({ target }) => diagram.rows.find((row) => row.key === target.closest("li")?.dataset.key);
+  for (const type of ["mousedown", "click"]) at("hops").addEventListener(type, (event) => stepTo(rowOf(event)));
+  document.addEventListener("keydown", (event) => {
+    if (event.altKey || event.ctrlKey || event.metaKey || event.shiftKey || event.target.closest?.(".scroll")) return;
+    // Elsewhere, the up and down keys scroll the page.
+    const vertical = at("diagram").contains(event.target) ? { ArrowUp: -1, ArrowDown: 1 } : {};
+    const direction = { ArrowLeft: -1, ArrowRight: 1, ...vertical }[event.key];
+    if (!direction) return;
+    event.preventDefault();
+    stepTo(rowBeside(direction));
+  });
 }
 
 // ---- polling --------------------------------------------------------------------------------------------------
@@ -526,14 +536,14 @@ async function poll() {
   setTimeout(poll, document.hidden ? POLL_MS : pollMs());
   if (!picture) return;
   latest = picture;
-  showHealth(healthOf(ringOf(picture))); // even while paused
+  const ring = ringOf(picture);
+  showHealth(healthOf(ring)); // even while paused
   if (points.length === 0 || Math.abs(picture.point.t - points.at(-1).t) >= POLL_MS) keepPoint(picture.point);
   if (!paused) draw(picture);
+  collectEvents(picture, ring.strict, paused);
+  drawDiagram(paused);
 }
 
-at("pause").addEventListener("click", () => {
-  paused = !paused;
-  at("pause").setAttribute("aria-pressed", String(paused));
-});
+listenForSteps();
 makeCharts();
 poll();
