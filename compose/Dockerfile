@@ -33,6 +33,9 @@ RUN printf '%s\n' '#!/bin/sh -e' 'user=$(stat -c %u "$1") group=$(stat -c %g "$1
         'exec setpriv --reuid "$user" --regid "$group" --clear-groups --inh-caps=-all --bounding-set=-all "$@"' \
         >/usr/local/bin/as-owner \
     && chmod 755 /usr/local/bin/as-owner
+# The scripts of docker-compose.yml. Their modes in a clone depend on its umask.
+COPY compose/demo /opt/demo
+RUN chmod -R 755 /opt/demo
 ARG PROGRAMS
 RUN [ "$PROGRAMS" = demo ] || { apt-get update \
     && apt-get install -y --no-install-recommends '^libnats3[.][0-9]+' \

@@ -7,7 +7,7 @@
 # key, example.com/anel). If clients need keys, give the signer one, as share/readers.secure.yml does for its reader.
 
 x-audit: &audit
-  image: ${ANEL_IMAGE:-localhost/anel:local}
+  image: ${ANEL_IMAGE:-localhost/anel-audit:local}
   pull_policy: never
   read_only: true
   cap_drop: [ALL]
@@ -57,11 +57,14 @@ services:
   auditor:
     <<: *audit
     profiles: [auditor]
-    user: "${ANEL_UID:-1000}:${ANEL_GID:-1000}"
+    entrypoint: [as-owner, /demo/owner]
+    user: "0:0"
+    cap_add: [SETUID, SETGID, SETPCAP]
     network_mode: none
     environment: {ANEL_DATA: /ring/shared_data}
     volumes:
       - ${ANEL_SHARED_DATA:-../shared_data}:/shared_data:ro,z
       - ring:/ring:ro
+      - demo:/demo:ro
       - ${ANEL_AUDIT:-../audit}:/audit:ro,z
     command: [anel, verify, --heads, heads, --public-key, signing.key.pub]

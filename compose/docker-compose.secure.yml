@@ -29,14 +29,14 @@ services:
     mem_limit: 2g
     pids_limit: 256
     environment: {ANEL_DATA: /ring/shared_data}
-    volumes: ["${ANEL_SHARED_DATA:-../shared_data}:/shared_data:z", "ring:/ring", "${ANEL_KEYS:-../keys}:/keys:z"]
+    volumes: ["${ANEL_SHARED_DATA:-../shared_data}:/shared_data:z", "ring:/ring", "demo:/demo:ro", "${ANEL_KEYS:-../keys}:/keys:z"]
     working_dir: /keys
     # Where a desktop refuses chown, any user may read a key, but only the owner of the folder can get to it.
     command:
       - sh
       - -euc
       - |
-        give() { chown ${ANEL_UID:-1000}:${ANEL_GID:-1000} "$$1" 2>/dev/null || chmod "$$2" "$$1"; }
+        give() { chown "$$(stat -c %u:%g /demo/owner)" "$$1" 2>/dev/null || chmod "$$2" "$$1"; }
         give . 700
         for client in client_1 client_2 client_3 client_4 client_5 feed_reader gateway; do
           if ! [ -e $$client.key_secret ] || ! [ -e $$ANEL_DATA/.anel/clients/$$client.key ]; then
@@ -48,6 +48,13 @@ services:
 
   # A PULL port accepts messages from anybody, so it is not started, and gets no key.
   pull: {profiles: [never]}
+  # The terminal shows no token and no message, but the nodes' complete logs, with every client that they refuse.
+  rounds: {profiles: [never]}
+  cluster_sync_1: &logged {environment: {ANEL_LOG: "${ANEL_LOG:-info}"}}
+  cluster_sync_2: *logged
+  cluster_sync_3: *logged
+  cluster_sync_4: *logged
+  cluster_sync_5: *logged
 
   client_1: {environment: {ANEL_KEY: /run/secrets/client_1}, secrets: [client_1]}
   client_2: {environment: {ANEL_KEY: /run/secrets/client_2}, secrets: [client_2]}

@@ -2,7 +2,9 @@
 #
 #   docker compose up --build        in the root of the repository; docker-compose 1.29 works as well
 #
-# Settings, from the environment: ANEL_UID and ANEL_GID (owner of the files, 1000), ANEL_SHARED_DATA (the folder),
+# Settings, from the environment: ANEL_SHARED_DATA (the folder; the ring runs as its owner),
+# ANEL_UID and ANEL_GID (who gets the folder if root owns it; by default the owner of this clone, or 1000),
+# ANEL_LOG (info or debug: the nodes' complete logs; by default each warning is shown once),
 # ANEL_BUILD_TARGET (runtime: build in the image; prebuilt: take build/release/bin),
 # ANEL_BUILD_PROGRAMS (demo: only aneld and anel; all: also the optional programs, for commands such as `anel backup`),
 # ANEL_DEMO_IMAGE and ANEL_IMAGE (the names of the demo's image, and of the complete one that the gateway needs),
@@ -17,7 +19,7 @@
 # ANEL_RETENTION_BYTES and ANEL_RETENTION_DAYS (how much of the output is retained; by default all),
 # ANEL_COMPRESS (zstd: archives).
 #
-# docs/guides/CONTAINERS.md is the guide.
+# docs/guides/CONTAINERS.md is the guide. The scripts in /opt/demo come from compose/demo.
 #
 # With `--profile gateway` the ring takes messages over HTTP (ANEL_HOST_GATEWAY_PORT, 8090; docs/guides/HTTP.md).
 # With `--profile observe` Prometheus (ANEL_HOST_PROMETHEUS_PORT, 9090) and Grafana (ANEL_HOST_GRAFANA_PORT, 3000) run
@@ -35,6 +37,7 @@ x-image: &image
 x-volumes: &volumes
   - ${ANEL_SHARED_DATA:-../shared_data}:/shared_data:z
   - ring:/ring
+  - demo:/demo
 
 # What a container of ours may do: write to its volumes, and no more. A node keeps itself below ANEL_MEMORY_BYTES,
 # by default 2 GiB, whatever its clients do. Change that and mem_limit together.
@@ -45,28 +48,28 @@ x-confined: &confined
   mem_limit: 2g
   pids_limit: 256
 
+# Compose cannot ask who owns the data folder. So a container starts as root, and at once becomes the user that `setup` has
+# chosen, without any capability.
+x-as-owner: &as_owner
+  entrypoint: [as-owner, /demo/owner]
+  user: "0:0"
+  cap_add: [SETUID, SETGID, SETPCAP]
+
 x-node: &node
-  <<: [*image, *confined]
-  user: "${ANEL_UID:-1000}:${ANEL_GID:-1000}"
+  <<: [*image, *confined, *as_owner]
   volumes: *volumes
   depends_on:
     setup: {condition: service_completed_successfully}
     # So the mirror is stopped after the nodes, and has their last messages.
     mirror: {condition: service_started}
-  # The shell only adds a line if the node exits because of its data folder.
-  command:
-    - sh
-    - -c
-    - |
-      trap 'kill $$!; wait $$!; exit $$?' TERM INT
-      aneld & wait $$!
-      code=$$?
-      [ $$code != 12 ] || echo "If output.txt was changed, run 'docker compose stop' and 'docker compose up': the demo repairs it, or says why not"
-      exit $$code
+  command: [/opt/demo/quietly.sh, aneld]
+  # Each check starts a process through the engine, which costs more CPU time than the node does in seconds.
+  healthcheck: {interval: 15s, retries: 3}
   # A node that is told to stop writes what it has accepted and leaves the ring, usually within a second or two.
   stop_grace_period: 10s
 
 x-node-environment: &node_environment
+  PATH: /opt/demo:/opt/anel:/usr/local/bin:/usr/bin:/bin
   ANEL_NODES_EXPECTED: 5
   ANEL_DATA: /ring/shared_data
   # A token with messages waits this long at each hop, so you can watch the vote, and each round has a line of each client.
@@ -81,32 +84,26 @@ x-node-environment: &node_environment
   ANEL_RETENTION_BYTES:
   ANEL_RETENTION_DAYS:
   ANEL_COMPRESS:
-  # Status page and metrics, for requests with the token: `anel status --page` in a node prints a link.
+  # Status page and metrics, for requests with the token: the service `rounds` prints a link.
   ANEL_HTTP_PORT: 8080
   ANEL_HTTP_BIND: "*"
   # Durable messages for readers that do not have the volume: anel watch cluster_sync_1:7000 ...
   ANEL_FEED_PORT: 7000
 
 x-client: &client
-  <<: [*image, *confined]
-  user: "${ANEL_UID:-1000}:${ANEL_GID:-1000}"
+  <<: [*image, *confined, *as_owner]
+  volumes: ["demo:/demo"]
   # The health check of the image is for nodes.
   healthcheck:
     disable: true
-  # One healthy node is enough. Compose prints a line for each such condition that fails, after the node's own reason.
-  depends_on:
-    cluster_sync_1: {condition: service_healthy}
-    cluster_sync_2: {condition: service_started}
-    cluster_sync_3: {condition: service_started}
-    cluster_sync_4: {condition: service_started}
-    cluster_sync_5: {condition: service_started}
+  # Clients retry until there is a ring, so they need not wait for a health check.
+  depends_on: [cluster_sync_1, cluster_sync_2, cluster_sync_3, cluster_sync_4, cluster_sync_5]
   stop_grace_period: 10s
 
 # The demo clients share a scratch file, in which they agree on when message 0 is due.
 x-demo-client: &demo_client
   <<: *client
-  entrypoint: [anel, demo, --together, "/var/tmp/start-${ANEL_UID:-1000}", --interval-ms, "${ANEL_DEMO_INTERVAL_MS:-1000}"]
-  volumes: ["demo:/var/tmp"]
+  entrypoint: [as-owner, /demo/owner, /opt/demo/quietly.sh, anel, demo, --together, /demo/owner/start, --interval-ms, "${ANEL_DEMO_INTERVAL_MS:-1000}"]
 
 services:
   # Builds the image, and chooses where the ledger lies. A ledger that is in the host's folder stays there. It is root,
@@ -118,8 +115,6 @@ services:
       dockerfile: compose/Dockerfile
       target: ${ANEL_BUILD_TARGET:-runtime}
       args:
-        UID: ${ANEL_UID:-1000}
-        GID: ${ANEL_GID:-1000}
         PROGRAMS: ${ANEL_BUILD_PROGRAMS:-demo}
         ANEL_DEBIAN:
     user: "0:0"
@@ -127,34 +122,28 @@ services:
     network_mode: none
     healthcheck:
       disable: true
-    volumes: *volumes
-    command:
-      - sh
-      - -euc
-      - |
-        give() { chown ${ANEL_UID:-1000}:${ANEL_GID:-1000} "$$1"; }
-        take_from_root() { find "$$1" -user 0 -exec chown -h ${ANEL_UID:-1000}:${ANEL_GID:-1000} {} + || true; }
-        can_hold_ledger() { anel doctor --file-system /shared_data && give /shared_data; } >/dev/null 2>&1
-        if [ "$$(stat -c %u /shared_data/.anel 2>/dev/null)" = 0 ]; then  # root has run ./dev up here
-          take_from_root /shared_data
-        fi
-        if [ -n "$$(ls -A /shared_data/.anel 2>/dev/null)" ] || can_hold_ledger; then
-          ln -sfn /shared_data /ring/shared_data
-        else
-          mkdir -p /ring/ledger
-          give /ring/ledger
-          ln -sfn ledger /ring/shared_data
-          echo "shared_data cannot hold a ledger here, so that lies on this project's volume 'ring', which 'down -v' removes; shared_data gets a live copy of output.txt"
-        fi
-        # Undo accidents with output.txt. If that is refused, the nodes decide whether they can start.
-        take_from_root /ring/shared_data/output.txt 2>/dev/null
-        run="docker compose stop && docker compose run --rm --no-deps cluster_sync_1"
-        if ! repaired=$$(anel repair --auto "$$(readlink -f /ring/shared_data)"); then
-          echo "To run such a command: $$run anel ..." >&2
-        elif [ -n "$$repaired" ]; then
-          echo "$$repaired"
-          echo "Only the ring may change output.txt. To start over: $$run anel reset --yes"
-        fi
+    environment: [ANEL_UID, ANEL_GID]
+    volumes:
+      - ${ANEL_SHARED_DATA:-../shared_data}:/shared_data:z
+      - ring:/ring
+      - demo:/demo
+      - ./Dockerfile:/clone/Dockerfile:ro,z  # only to see who owns it
+    command: [/opt/demo/setup.sh]
+
+  # Prints the link to the status page, where to send, and each round.
+  rounds:
+    <<: *client
+    depends_on:
+      setup: {condition: service_completed_successfully}
+    environment:
+      PAGE_PORT: ${ANEL_HOST_HTTP_PORT:-8080}
+      REQ_PORT: ${ANEL_HOST_PORT_1:-5001}
+      PUSH_PORT: ${ANEL_HOST_PULL_PORT:-5555}
+    volumes: ["${ANEL_SHARED_DATA:-../shared_data}:/shared_data:ro,z", "ring:/ring:ro", "demo:/demo:ro"]
+    command: [/opt/demo/rounds.sh, "cluster_sync_1:7000", "cluster_sync_2:7000", "cluster_sync_3:7000", "cluster_sync_4:7000", "cluster_sync_5:7000"]
+    logging:
+      driver: json-file
+      options: {max-size: 50m}
 
   # Copies the output to the host's folder if the ledger is not there, and otherwise only waits.
   mirror:
@@ -228,18 +217,18 @@ services:
   # Stores what PUSH sockets send.
   pull:
     <<: *client
-    command: [anel, send, --pull, "*:5555", --nodes, "cluster_sync_1:5001,cluster_sync_2:5002,cluster_sync_3:5003,cluster_sync_4:5004,cluster_sync_5:5005"]
+    command: [/opt/demo/quietly.sh, anel, send, --pull, "*:5555", --nodes, "cluster_sync_1:5001,cluster_sync_2:5002,cluster_sync_3:5003,cluster_sync_4:5004,cluster_sync_5:5005"]
     ports: ["127.0.0.1:${ANEL_HOST_PULL_PORT:-5555}:5555"]
 
   # Other containers can reach it, so it needs tokens. Mounting their folder lets it see a file that was replaced.
   gateway:
     <<: *client
     profiles: [gateway]
-    # The complete image. It has its own name here, because an overlay may build localhost/anel:local at the same time.
+    # The complete image. Like each overlay, it has its own name for it, because they may be built at the same time.
     image: ${ANEL_IMAGE:-localhost/anel-gateway:local}
     build: {context: .., dockerfile: compose/Dockerfile, target: "${ANEL_BUILD_TARGET:-runtime}", args: [ANEL_DEBIAN]}
     command: [anel, gateway, --bind, "*", --tokens, /etc/gateway/tokens, --nodes, "cluster_sync_1:5001,cluster_sync_2:5002,cluster_sync_3:5003,cluster_sync_4:5004,cluster_sync_5:5005"]
-    volumes: ["./gateway:/etc/gateway:ro,z"]
+    volumes: ["./gateway:/etc/gateway:ro,z", "demo:/demo:ro"]
     ports: ["127.0.0.1:${ANEL_HOST_GATEWAY_PORT:-8090}:8090"]
 
   prometheus:

@@ -9,7 +9,9 @@ x-reader: &reader
   image: ${ANEL_DEMO_IMAGE:-localhost/anel-demo:local}
   pull_policy: never
   # Any user that can read the files would do. The nodes' own user always can, whatever their umask.
-  user: "${ANEL_UID:-1000}:${ANEL_GID:-1000}"
+  entrypoint: [as-owner, /demo/owner]
+  user: "0:0"
+  cap_add: [SETUID, SETGID, SETPCAP]
   read_only: true
   cap_drop: [ALL]
   security_opt: ["no-new-privileges:true"]
@@ -21,6 +23,7 @@ x-reader: &reader
   volumes:
     - ${ANEL_SHARED_DATA:-../shared_data}:/shared_data:ro,z
     - ring:/ring:ro
+    - demo:/demo:ro
   environment: {ANEL_DATA: /ring/shared_data}
   depends_on:
     setup: {condition: service_completed_successfully}
@@ -50,7 +53,7 @@ services:
   # Reads durable messages from the nodes, without the volume. When a node is silent it asks the next one.
   feed_reader:
     <<: *reader
-    volumes: []
+    volumes: ["demo:/demo:ro"]
     command: [anel, watch, "cluster_sync_1:7000", "cluster_sync_2:7000", "cluster_sync_3:7000", --from, start]
 
   # Turns rotated files of the output into files of rows. Each gets its name only when it is complete, so it can be
@@ -58,11 +61,9 @@ services:
   exporter:
     <<: *reader
     # The demo's image cannot export. Paths in an overlay are relative to the first file.
-    image: ${ANEL_IMAGE:-localhost/anel:local}
+    image: ${ANEL_IMAGE:-localhost/anel-exporter:local}
     build: {context: .., dockerfile: compose/Dockerfile, target: "${ANEL_BUILD_TARGET:-runtime}", args: [ANEL_DEBIAN]}
     entrypoint: [as-owner, /exports]
-    user: "0:0"
-    cap_add: [SETUID, SETGID, SETPCAP]
     network_mode: none
     command: [anel, export, /ring/shared_data, /exports, --format, csv, --follow]
     volumes:
@@ -76,9 +77,10 @@ services:
   # The engine makes a missing folder as root. This gives it to the ring's user, if the desktop allows that.
   exports_owner:
     <<: *reader
-    user: "0:0"
+    entrypoint: [sh, -c]
     cap_add: [CHOWN]
     network_mode: none
     volumes:
       - ${ANEL_EXPORTS:-../exports}:/exports:z
-    command: [sh, -c, "chown ${ANEL_UID:-1000}:${ANEL_GID:-1000} /exports 2>/dev/null || true"]
+      - demo:/demo:ro
+    command: ["[ ! -O /exports ] || chown $$(stat -c %u:%g /demo/owner) /exports 2>/dev/null || true"]

@@ -6,7 +6,7 @@
 # Kill a sidecar or a node, start it again, and look for "shop" and "billing" in output.txt.
 
 x-beside: &beside
-  image: ${ANEL_IMAGE:-localhost/anel:local}
+  image: ${ANEL_IMAGE:-localhost/anel-sidecars:local}
   pull_policy: never
   user: "${ANEL_UID:-1000}:${ANEL_GID:-1000}"
   read_only: true

@@ -55,5 +55,7 @@ must 5
 [ "$(state '{{.State.ExitCode}}' signer)" = 0 ] || fail "the signer has not ended well"
 ! step 6 || fail "the audit passes after the change"
 printed "^NOT AS SIGNED: sequences? [0-9]"
+must 7
+[ -z "$(find audit shared_data -mindepth 1)" ] || fail "starting over leaves files"
 down
 say "passed"

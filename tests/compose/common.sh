@@ -76,7 +76,7 @@ clean_up() {
     check_exits || result=1
     if [ -f "$stage/up" ]; then
         if [ "$result" -ne 0 ]; then
-            tail -n 24 "$ANEL_SHARED_DATA/output.txt" 2>/dev/null | cut -c1-120 || true
+            tail -n 24 "${ANEL_SHARED_DATA:-$stage/shared_data}/output.txt" 2>/dev/null | cut -c1-120 || true
             ring ps -a || true
             ring logs --no-color --tail 40 || true
             say "the last health checks:"
@@ -118,6 +118,11 @@ containers() {
 # inside SERVICE COMMAND...: in the oldest container of the service.
 inside() { docker exec -i "$(containers "$1" | sed -n 1p)" "${@:2}"; }
 
+# terminal SERVICE...: what an attached `up` would have shown of them (of all, if none is named).
+terminal() { containers "$@" | xargs -n 1 docker logs 2>&1; }
+# has_said SERVICE PATTERN
+has_said() { grep -q "$2" <(terminal "$1"); }
+
 # host_address SERVICE PORT: where the host reaches that port.
 host_address() { docker port "$(containers "$1")" "$2"; }
 
@@ -158,7 +163,7 @@ stage_clone() {
 load_image() {
     local name names
     local -A own
-    for name in localhost/anel{,-demo,-gateway}:local; do
+    for name in localhost/anel{,-demo,-gateway,-audit,-exporter,-sidecars}:local; do
         own[$name]=$(docker image inspect -f '{{.Id}}' "$name" 2>/dev/null) || own[$name]=
     done
     names=$(docker load -i "$ANEL_IMAGE_FILE" | sed -n 's/^Loaded image: //p')

@@ -29,10 +29,11 @@ count_full_rounds() {
 }
 has_full_rounds() { local now; now=$(count_full_rounds); [ "${now:-0}" -ge "$1" ]; }
 
+is_whole() { inside cluster_sync_1 anel status --healthy --nodes "$(echo cluster_sync_{1:5001,2:5002,3:5003,4:5004,5:5005} | tr ' ' ,)" &>/dev/null; }
 start() {
     up
-    wait_until "$healthy_within" "not all nodes are healthy" healthy "${nodes[@]}"
-    say "all nodes are healthy"
+    wait_until "$healthy_within" "not all nodes accept messages" is_whole
+    say "all nodes accept messages"
 }
 
 # Stops the ring as people do; each container must leave by itself, in time, with exit code 0, at its first attempt.
@@ -42,7 +43,7 @@ stop() {
     ring stop >"$stage/stop.log" 2>&1 || { cat "$stage/stop.log"; fail "stop"; }
     spent=$(((${EPOCHREALTIME/[.,]/} - ${before/[.,]/}) / 1000))
     say "stopped in $spent ms"
-    wrong=$(state '{{.Name}} {{.State.ExitCode}} restarts={{.RestartCount}}' setup mirror pull "${nodes[@]}" "${clients[@]}" |
+    wrong=$(state '{{.Name}} {{.State.ExitCode}} restarts={{.RestartCount}}' setup mirror rounds pull "${nodes[@]}" "${clients[@]}" |
         grep -v ' 0 restarts=0$' || true)
     [ -z "$wrong" ] || fail "exit codes: $wrong"
 }
@@ -58,7 +59,8 @@ owner() {
 # For a node in a container, a browser on the host is one from elsewhere: it needs the token, which the link has.
 page() {
     local link address
-    link=$(inside cluster_sync_1 anel status --page) || fail "anel status --page"
+    wait_until "$rounds_within" "the terminal shows no round" has_said rounds "^Mensagem: client"
+    link=$(terminal rounds | sed -n 's/^Status page: //p')
     address=http://$(host_address cluster_sync_1 8080)
     /usr/bin/python3 - "$address/" "$address/${link##*/}" <<'END' || fail "the status page is not as told: $link"
 import sys, urllib.error, urllib.request
@@ -106,9 +108,12 @@ fi
 # As people type it in the root of a clone: without -f.
 files=()
 start
+wait_until "$healthy_within" "not all nodes are healthy" healthy "${nodes[@]}"
 page
 wait_until "$rounds_within" "less than $full_rounds full rounds in output.txt" has_full_rounds "$full_rounds"
 owner
+[ "$(terminal | grep -c "anyone who can reach")" = 1 ] || fail "the warning about keys is not shown exactly once"
+! grep "not part of a ring" <(terminal) || fail "a normal start is reported as a fault"
 stop
 check_output --min-full-rounds "$full_rounds"
 down
@@ -140,12 +145,16 @@ ends_with() { grep -q "$2" <(docker logs --tail 2 "$(containers "$1")" 2>&1) || 
 # Like an editor that saves a new file, which belongs to whoever ran it.
 edit_output() { sed "1i my note" "$output" >"$output.new" && mv "$output.new" "$output"; }
 
+advice() { terminal | grep -E "anel repair [-/]|the demo repairs it" || true; }
+
 # survives WORDS COMMAND...: the command stops the nodes, and the next `up` repairs the file and says WORDS.
 survives() {
+    local before
+    before=$(advice | wc -l)
     cp "$output" "$stage/before.txt"
     "${@:2}"
     wait_until "$healthy_within" "the nodes go on although $1" nodes_have_stopped
-    ends_with cluster_sync_1 "the demo repairs it"
+    [ "$(advice | wc -l)" = $((before + 1)) ] && ! grep "anel repair" <(advice) || fail "not one piece of advice: $(advice)"
     start
     ends_with setup "$1.*no message was lost"
     ends_with setup "To start over: .*anel reset --yes"
@@ -159,6 +168,23 @@ pushes "before the accidents"
 survives "output.txt was replaced" edit_output
 grep -rq "my note" "$ANEL_SHARED_DATA/.anel.discarded" || fail "the note is not saved"
 survives "output.txt was deleted" rm "$output"
+
+# A copy is adopted, which begins a new journal. So an emptied file then needs a decision, and gets one command.
+down
+mv "$ANEL_SHARED_DATA" "$stage/original"
+cp -r "$stage/original" "$ANEL_SHARED_DATA"
+start
+ends_with setup "the folder was copied.*no message was lost"
+[ -z "$(advice)" ] || fail "a repaired accident gets advice: $(advice)"
+down
+: >"$output"
+up
+wait_until "$healthy_within" "the nodes go on with an empty file" nodes_have_stopped
+[ "$(advice | wc -l)" = 1 ] || fail "not one piece of advice"
+eval "$(advice | sed 's/.* run \(docker compose stop[^,;(]*\).*/\1/; s/docker compose/ring/g')" </dev/null >"$stage/repair.log" 2>&1 ||
+    { cat "$stage/repair.log"; fail "the advice does not work"; }
+start
+pushes "after following the advice"
 
 # ---- the optional programs ---------------------------------------------------------------------------------
 

@@ -8,6 +8,7 @@ import yaml
 from tests.support.harness import REPOSITORY
 
 FOLDER = REPOSITORY / "compose"
+ALONE = ("elastic.yml", "three-machines.yml", "two-rings.yml")  # the other files extend docker-compose.yml
 
 
 def documents(name):
@@ -27,12 +28,11 @@ class Compose(unittest.TestCase):
     def test_one_service_builds_each_image_and_the_others_depend_on_it(self):
         """Builds of one name at once fail with the containerd store, and 1.29 pulls an image that is not there yet."""
         demo = documents("docker-compose.yml")[0]["services"]
-        alone = ("elastic.yml", "three-machines.yml", "two-rings.yml")
         for path in FOLDER.rglob("*.yml"):
             own = documents(path)[0].get("services", {})
             if not own or path.name == "podman.yml":
                 continue
-            below = {} if path.name in alone else demo
+            below = {} if path.name in ALONE else demo
             services = below | {name: below.get(name, {}) | service for name, service in own.items()}
 
             def comes_after(builder, name):
@@ -41,6 +41,15 @@ class Compose(unittest.TestCase):
                 users = [name for name, service in services.items() if service.get("image") == image]
                 [builder] = [name for name in users if "build" in services[name]]
                 self.assertEqual([name for name in users if not comes_after(builder, name)], [], path.name)
+
+    def test_overlays_can_be_combined_without_building_one_name_twice(self):
+        built = [service["image"] for name, service in self.ours.items() if "build" in service and not name.startswith(ALONE)]
+        self.assertCountEqual(built, set(built))
+
+    def test_the_demo_checks_health_rarely_and_no_client_waits_for_it(self):
+        services = documents("docker-compose.yml")[0]["services"]
+        self.assertGreaterEqual(int(services["cluster_sync_1"]["healthcheck"]["interval"].removesuffix("s")), 15)
+        self.assertNotIn("service_healthy", str(services))
 
     def test_only_the_demo_image_lacks_the_optional_programs(self):
         small = [service["image"] for service in self.ours.values() if "PROGRAMS" in service.get("build", {}).get("args", [])]

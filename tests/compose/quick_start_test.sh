@@ -29,8 +29,9 @@ is_attached() { kill -0 "$attached" || { tail -n 40 "$log"; fail "docker compose
 has_containers() { is_attached && [ -n "$(containers)" ]; }
 has_started() {
     is_attached
-    [ "$(state '{{.State.Running}}' client_{1,2,3,4,5} | grep -c true)" -eq 5 ] && healthy "${nodes[@]}"
+    grep -q "Mensagem: client" "$log" && [ "$(state '{{.State.Running}}' client_{1,2,3,4,5} | grep -c true)" -eq 5 ] && healthy "${nodes[@]}"
 }
+opens() { /usr/bin/python3 -c 'import sys, urllib.request as web; web.build_opener(web.HTTPCookieProcessor).open(sys.argv[1])' "$1"; }
 first_command() {
     set -m  # or the shell would let it ignore Ctrl-C
     docker compose up --build >"$log" 2>&1 </dev/null &
@@ -39,6 +40,7 @@ first_command() {
     # The image comes first, and its packages or its compilers take minutes on a busy machine.
     (wait_until 1800 "the image is not built" has_containers &&
         wait_until "$healthy_within" "the ring does not start" has_started) || { tail -n 60 "$log"; exit 1; }
+    opens "$(grep -om 1 'http://127.0.0.1:[0-9]*/?token=[0-9a-f]*' "$log")" || fail "the terminal has no working link"
 }
 press_ctrl_c() {
     # Only to docker, which tells Compose. If Compose gets the signal itself it may count it twice, and kills everything.
@@ -86,8 +88,7 @@ page_of_node_1_goes_on_without_node_0() {
     local link
     link=$(inside cluster_sync_1 anel status --page | sed -n 1p)
     docker kill "$(containers cluster_sync_1)" >/dev/null
-    /usr/bin/python3 -c 'import sys, urllib.request as web; web.build_opener(web.HTTPCookieProcessor).open(sys.argv[1])' \
-        "${link/:8080/:8081}" || fail "there is no status page at 8081"
+    opens "${link/:8080/:8081}" || fail "there is no status page at 8081"
     docker start "$(containers cluster_sync_1)" >/dev/null
     wait_until "$healthy_within" "node 0 does not come back" healthy cluster_sync_1
 }
@@ -127,8 +128,8 @@ docker compose run --rm -T setup >"$log" 2>&1 || { cat "$log"; fail "setup"; }
 
 may_exit=12
 rm -r shared_data/.anel
-! docker compose up >"$log" 2>&1 </dev/null || fail "up succeeds without the ledger"
-tail -n 20 "$log" | grep -q "and the folder has no ledger" || { cat "$log"; fail "the reason is not among the last lines"; }
+docker compose up "${nodes[@]}" >"$log" 2>&1 </dev/null || true
+[ "$(tail -n 20 "$log" | grep -c "and the folder has no ledger")" = 1 ] || { cat "$log"; fail "the last lines do not give the reason once"; }
 docker compose stop >/dev/null 2>&1
 docker compose run --rm --no-deps -T cluster_sync_1 anel reset --yes >"$log" 2>&1 || { cat "$log"; fail "anel reset"; }
 [ ! -e shared_data/output.txt ] || fail "anel reset has left the output"
@@ -158,6 +159,9 @@ docker compose run --rm -T --no-deps cluster_sync_1 cat /ring/shared_data/output
 
 cp "$output" "$stage/before.txt"
 docker compose down -v >/dev/null 2>&1
+# Other programs have taken two ports, so follow the README's advice.
+for port in 8080 5555; do (cd / && /usr/bin/python3 -m http.server -b 127.0.0.1 -d "$stage/compose" $port &>/dev/null 8>&- 9>&- &); done
+eval "$(grep -o 'export ANEL_HOST_[^`]*' "$root/README.md")"
 first_command
 pushes_and_sees "$stage/shared_data" "on a new volume"
 cmp "$stage/before.txt" "$stage/shared_data/earlier.1/output.txt" || fail "the old volume's text is not kept"

@@ -35,6 +35,7 @@ output=$ANEL_SHARED_DATA/output.txt
 all_clients_write() { [ "$(awk '/^Mensagem: client/ { all[$3] } END { print length(all) }' "$output" || true)" = 5 ]; }
 wait_until 60 "not all clients with keys are served" all_clients_write
 [ -z "$(containers pull)" ] || fail "a ring with keys has a PULL port"
+! grep -E "token=|Mensagem" <(terminal) || fail "the terminal shows a token or a message"
 say "all five clients with keys are served"
 
 # ---- strangers, from the host: the engine's network is open to it ---------------------------------------------

@@ -29,6 +29,7 @@ gather_files() {
 
     # shellcheck disable=SC2086  # several flags
     "$triplet-gcc" --sysroot="$sysroot" -O2 -s $link_flags "$here/as_owner.c" -o "$files/usr/local/bin/as-owner"
+    install -D -t "$files/opt/demo" "$root"/compose/demo/*
     cp -r "$work/$archive"/{bin/*,LICENSE,licences} "$files/opt/anel/"
     cp "$build/busybox/usr/share/doc/busybox/copyright" "$licences/busybox.copyright"
 }
@@ -55,7 +56,8 @@ END
     # With the :local tags, the Compose files use this image instead of building one.
     cat >"$image/manifest.json" <<END
 [{"Config": "config.json", "Layers": ["layer.tar"], "RepoTags": ["localhost/anel:$version",
-  "localhost/anel:local", "localhost/anel-demo:local", "localhost/anel-gateway:local"]}]
+  "localhost/anel:local", "localhost/anel-demo:local", "localhost/anel-gateway:local",
+  "localhost/anel-audit:local", "localhost/anel-exporter:local", "localhost/anel-sidecars:local"]}]
 END
 }
 
