@@ -21,12 +21,12 @@ TIMEOUT = 120  # only ends a hang
 # What differs from run to run. In the assignment that is every number, and the row in which the token is parked.
 VARIES = {
     "FIRST-LOG.md": r'in \d+ m?s$|round"?[ :]\d+|\d+ (round|segment|byte)s?|"time":"[^"]+"|"timestamp":\d+',
-    "ASSIGNMENT.md": r"(?<=^Stored 1 message).*|(?<= message)s?$|\d+|\b(parked|no)(?= +\d+$)",
+    "ASSIGNMENT.md": r"(?<=token=)\w+|(?<=^Stored 1 message).*|(?<= message)s?$|\d+|\b(parked|no)(?= +\d+$)",
 }
 # This depends on the disk of the machine, so the pages leave it out.
 UNSAFE_DISK = re.compile(r"^warning: .* a power cut can lose acked messages.*\n", re.MULTILINE)
 # These only look at the ring. They are typed again until it has come that far, as a person would do.
-LOOKS = ("tail ", "anel status")
+LOOKS = ("tail ", "anel status", "docker compose logs rounds")
 # `wait` has the exit code of the process that SIGKILL or SIGTERM has ended.
 REPORT_FAILURES = """set -o pipefail; trap '[[ "$? $BASH_COMMAND" =~ ^(137|143)\\ wait ]] || echo "FAILED: $BASH_COMMAND"' ERR\n"""
 END = "-- end of the block --\n"
