@@ -217,6 +217,7 @@ services:
   # Stores what PUSH sockets send.
   pull:
     <<: *client
+    restart: on-failure # its senders have no other address
     command: [/opt/demo/quietly.sh, anel, send, --pull, "*:5555", --nodes, "cluster_sync_1:5001,cluster_sync_2:5002,cluster_sync_3:5003,cluster_sync_4:5004,cluster_sync_5:5005"]
     ports: ["127.0.0.1:${ANEL_HOST_PULL_PORT:-5555}:5555"]
 

@@ -197,8 +197,18 @@ private:
             auto ended = std::exchange(ended_, {});
             if (std::ranges::any_of(ended, failed_on_output) && restart_repaired())
                 std::erase_if(ended, failed_on_output);
-            for (const auto& child : ended) notices_.show_end(child);
+            for (const auto& child : ended) {
+                if (!restart_if_crashed(child)) notices_.show_end(child);
+            }
         }
+    }
+
+    /// Restarts the PULL command if a signal has ended it, because its senders cannot fail over. Returns whether it did.
+    bool restart_if_crashed(const Children::Child& child) {
+        if (child.name != "pull" || child.exit_code >= 0 || signalled()) return false;
+        fmt::print(stderr, "anel up: restarting the PULL port, which ended with {}; its queued messages are lost\n",
+                   child.ending);
+        return start_pull().empty();
     }
 
     void show_logs() {

@@ -4,6 +4,7 @@ import os
 import pathlib
 import re
 import shutil
+import signal
 import socket
 import subprocess
 import tempfile
@@ -227,6 +228,19 @@ class Up(unittest.TestCase):
         self.wait_shown("(?s)warning: node 0 has no status page.*warning: there is no PULL port")
         self.shell(f"anel send --timeout {TIMEOUT} --nodes 127.0.0.1:{self.port} hello")
         urllib.request.urlopen(re.search("status page: (.*)", self.terminal())[1], timeout=TIMEOUT).close()
+        self.stop()
+
+    def test_the_pull_port_is_restarted_after_a_kill_during_a_flood(self):
+        self.start_with_messages()
+        for kills in 1, 2:
+            children = pathlib.Path(f"/proc/{self.up.pid}/task/{self.up.pid}/children").read_text().split()
+            pull, = (pid for pid in children if b"--pull" in pathlib.Path(f"/proc/{pid}/cmdline").read_bytes())
+            with self.connect(zmq.PUSH, self.pull) as flood:
+                for _ in range(5000):
+                    flood.send(b"flood")
+                os.kill(int(pull), signal.SIGKILL)
+            wait_until(lambda: self.terminal().count("restarting the PULL port") == kills, "it is restarted")
+            self.push()
         self.stop()
 
     def test_a_ring_with_keys_has_no_pull_port(self):
