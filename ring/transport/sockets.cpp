@@ -34,9 +34,7 @@ constexpr int client_answers_waiting_max = 1000;
 /// The listen backlog for bursts of clients, such as after a view change.
 constexpr int client_backlog = 4096;
 /// A peer that has vanished without closing its connection is noticed within about two minutes.
-constexpr int keepalive_idle_s = 60;
-constexpr int keepalive_interval_s = 15;
-constexpr int keepalive_probes = 4;
+constexpr Heartbeat port_keepalive{.every = std::chrono::seconds{30}, .timeout = std::chrono::seconds{90}};
 // Keep the feed's queues short, because responses can be large. Nothing is lost, since a reader resends its request
 // after reconnecting.
 constexpr int feed_requests_waiting_max = 16;
@@ -91,15 +89,21 @@ void set_heartbeat(zmq::socket_t& socket, Heartbeat heartbeat) {
     constexpr std::chrono::milliseconds ttl_max{65'500};
     socket.set(zmq::sockopt::heartbeat_ttl, heartbeat.timeout <= ttl_max ? as_int(heartbeat.timeout) : 0);
 }
+/// Detects a vanished machine with TCP keepalive. Unlike ZeroMQ's heartbeats, its probes never wait behind a large
+/// message, so a slow connection stays open.
+void set_keepalive(zmq::socket_t& socket, Heartbeat heartbeat) {
+    const auto every = std::chrono::ceil<std::chrono::seconds>(std::max(heartbeat.every, heartbeat.timeout / 10));
+    socket.set(zmq::sockopt::tcp_keepalive, 1);
+    socket.set(zmq::sockopt::tcp_keepalive_idle, static_cast<int>(every.count()));
+    socket.set(zmq::sockopt::tcp_keepalive_intvl, static_cast<int>(every.count()));
+    socket.set(zmq::sockopt::tcp_keepalive_cnt, std::max(2, static_cast<int>(heartbeat.timeout / every)));
+}
 /// Sets the options shared by all ROUTER ports.
 void make_port(zmq::socket_t& socket) {
     // Report an error when sending to a disconnected peer, instead of silently dropping the message.
     socket.set(zmq::sockopt::router_mandatory, true);
     socket.set(zmq::sockopt::router_handover, true);  // lets a peer reconnect with the same routing id
-    socket.set(zmq::sockopt::tcp_keepalive, 1);
-    socket.set(zmq::sockopt::tcp_keepalive_idle, keepalive_idle_s);
-    socket.set(zmq::sockopt::tcp_keepalive_intvl, keepalive_interval_s);
-    socket.set(zmq::sockopt::tcp_keepalive_cnt, keepalive_probes);
+    set_keepalive(socket, port_keepalive);
 }
 /// Sets the options for client and feed ports. With a key, the port is encrypted.
 void make_public_port(zmq::socket_t& socket, const KeyPair& own, const char* whom) {
@@ -156,12 +160,13 @@ Socket open_socket(zmq::context_t& context, SocketKind kind, std::size_t message
         case SocketKind::link_in:
             admit(socket, keys.own, zap_nodes);
             set_queues(socket, link_waiting_max, link_waiting_max);
+            set_keepalive(socket, heartbeat);
             break;
         case SocketKind::link_out:
             // Links never reconnect. Messages sent while connecting are queued, and the core enforces the timeout.
             socket.set(zmq::sockopt::reconnect_ivl, -1);
             set_queues(socket, link_waiting_max, link_waiting_max);
-            set_heartbeat(socket, heartbeat);
+            set_keepalive(socket, heartbeat);
             show_key(socket, keys);
             break;
         case SocketKind::zap_handler: break;

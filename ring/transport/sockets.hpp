@@ -89,7 +89,7 @@ private:
 /// The settings for ZeroMQ heartbeats, which detect and close connections to unresponsive peers. Detection does not
 /// need to be fast, because the token timeouts already catch failed nodes. Only the connecting side sends heartbeats,
 /// because enabling them on a bound socket can crash libzmq. Each heartbeat includes the timeout, so the bound side can
-/// detect a dead peer too.
+/// detect a dead peer too. Links use TCP keepalive with these settings instead.
 struct Heartbeat {
     std::chrono::milliseconds every{1000};
     std::chrono::milliseconds timeout{3000};

@@ -84,10 +84,20 @@ BOOST_AUTO_TEST_CASE(only_outgoing_connections_send_heartbeats) {
         const bool finds_readers_that_stand_still = bound.raw().get(zmq::sockopt::tcp_maxrt) > 0;
         BOOST_TEST(finds_readers_that_stand_still == (kind == SocketKind::feed_port));
     }
-    for (const auto kind : {SocketKind::control_peer, SocketKind::link_out}) {
-        auto connecting = open_socket(context, kind, 1000, heartbeat, keys);
-        BOOST_TEST(connecting.raw().get(zmq::sockopt::heartbeat_ivl) == 1000);
-        BOOST_TEST(connecting.raw().get(zmq::sockopt::heartbeat_ttl) == 3000);
+    auto connecting = open_socket(context, SocketKind::control_peer, 1000, heartbeat, keys);
+    BOOST_TEST(connecting.raw().get(zmq::sockopt::heartbeat_ivl) == 1000);
+    BOOST_TEST(connecting.raw().get(zmq::sockopt::heartbeat_ttl) == 3000);
+}
+
+// Regression: heartbeats waited behind a large token, and closed every link whose hop took longer than their timeout.
+BOOST_AUTO_TEST_CASE(links_use_tcp_keepalive_instead_of_heartbeats) {
+    zmq::context_t context;
+    const NodeKeys keys{*new_key_pair(), new_key_pair()->public_key};
+    for (const auto kind : {SocketKind::link_in, SocketKind::link_out}) {
+        auto link = open_socket(context, kind, 1000, {.every = 1000ms, .timeout = 3000ms}, keys);
+        BOOST_TEST(link.raw().get(zmq::sockopt::heartbeat_ivl) == 0);
+        BOOST_TEST(link.raw().get(zmq::sockopt::tcp_keepalive_idle) == 1);
+        BOOST_TEST(link.raw().get(zmq::sockopt::tcp_keepalive_cnt) == 3);
     }
 }
 
@@ -95,8 +105,8 @@ BOOST_AUTO_TEST_CASE(a_heartbeats_time_to_live_never_overflows_at_the_receiver) 
     zmq::context_t context;
     const NodeKeys keys{*new_key_pair(), new_key_pair()->public_key};
     for (const auto& [timeout, ttl] : {std::pair{65'500ms, 65'500}, {66'000ms, 0}}) {
-        auto link = open_socket(context, SocketKind::link_out, 1000, {.every = 1000ms, .timeout = timeout}, keys);
-        BOOST_TEST(link.raw().get(zmq::sockopt::heartbeat_ttl) == ttl);
+        auto peer = open_socket(context, SocketKind::control_peer, 1000, {.every = 1000ms, .timeout = timeout}, keys);
+        BOOST_TEST(peer.raw().get(zmq::sockopt::heartbeat_ttl) == ttl);
     }
 }
 

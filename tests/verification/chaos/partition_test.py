@@ -6,6 +6,7 @@ The data folder stays shared; only the network is cut.
 
 import contextlib
 import os
+import pathlib
 import subprocess
 import threading
 import time
@@ -89,6 +90,14 @@ class Partition(unittest.TestCase):
             time.sleep(0.002)
 
     # --- whole partitions -----------------------------------------------------------------------------
+    def test_an_idle_ring_notices_that_a_machine_has_vanished(self):
+        with NetworkRing(BINARIES) as ring:
+            ring.wait_healthy()
+            ring.part([4], ALL[:4])
+            # Only read the log, because any request could wake the ring.
+            log = pathlib.Path(ring.nodes[0].log)
+            wait_until(lambda: ": nodes 0 1 2 3, " in log.read_text().rpartition(": nodes 0 1 2 3 4, ")[2], "the others form a ring")
+
     def test_only_the_larger_partition_accepts_messages(self):
         with ring_under_load(ALL) as (ring, load):
             for smaller in ([0, 3], [4]):
