@@ -28,6 +28,7 @@ anel_test(all_faults SANITIZED COMMAND simulate --seeds 100 --nodes 1..7 --fault
 anel_test(large_rings SANITIZED COMMAND simulate --seeds 4 --nodes 10..64 --faults all)
 anel_test(no_faults SANITIZED COMMAND simulate --seeds 15 --nodes 1..7 --faults none)
 anel_test(slow_machine COMMAND simulate --seeds 10 --nodes 2..24 --faults slow)
+anel_test(two_slow_nodes COMMAND simulate --from 2500 --seeds 10 --nodes 2 --faults slow)
 anel_test(slow_disk SANITIZED COMMAND simulate --seeds 10 --nodes 1..5 --faults slow_disk)
 anel_test(more_slow_disks TIER full COMMAND simulate --from 11 --seeds 60 --nodes 1..5 --faults slow_disk)
 anel_test(same_seed_same_history SANITIZED COMMAND simulate --seeds 15 --twice)
@@ -37,6 +38,9 @@ anel_test(more_seeds TIER full COMMAND simulate --from 101 --seeds 700 --nodes 1
 anel_test(more_large_rings TIER full COMMAND simulate --from 5 --seeds 4 --nodes 10..64 --faults all)
 anel_test(many_large_rings TIER release COMMAND simulate --seeds 80 --nodes 10..64 --faults all)
 anel_test(more_months_of_one_epoch TIER release COMMAND simulate --months 50000)
+foreach(faults none slow slow_disk links crash)
+  anel_test(only_faults.${faults} TIER release COMMAND simulate --from 2500 --seeds 300 --nodes 1..7 --faults ${faults})
+endforeach()
 foreach(half 1 2)
   anel_test(campaign.${half} TIER release COMMAND sh -c "exec $<TARGET_FILE:simulate> \
     --from $((\${ANEL_SEED:-1} + ${half} * 25000)) --seeds 25000 --nodes 1..7 --faults all --every-kind")

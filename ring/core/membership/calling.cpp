@@ -214,10 +214,10 @@ void Calling::answer_arrived(NodeId from, Incarnation incarnation, const Answer&
 }
 
 /// Increases the timeouts if most nodes answer late. One late answer is not enough, because that node may have been
-/// frozen.
+/// frozen, unless there is no other node to answer.
 void Calling::answer_came_late(NodeId from) {
     late_.insert(from);
-    if (late_.size() < 2 || 2 * late_.size() < living_.size()) return;
+    if (2 * late_.size() < living_.size()) return;
     late_.clear();
     context_.note_false_suspicion();
 }
