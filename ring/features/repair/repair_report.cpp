@@ -49,6 +49,7 @@ std::string line_of(const VerifyFinding& finding, const RepairReport& report, co
                    finding.text;
         case file_extra: return wrote ? finding.text : finding.line();
         case unreadable: return finding.text;
+        case accepted_loss:
         case discarded:
         case file_missing:
         case file_expired:

@@ -50,6 +50,29 @@ class RepairFromCopy(ReadingTest):
         self.assertEqual(code, 1, said)
         self.assertRegex(out.decode(), "cannot heal " + why)
 
+    def with_lost_checkpoint_and_file(self):
+        ring = self.backed_up(3)
+        for node in ring.nodes:
+            node.stop()
+        self.everything = self.run_ok("read", ring.data, "--raw")
+        for path in *pathlib.Path(ring.data).glob(".anel/checkpoint/[0-9]*"), ring.file(2):
+            path.unlink()
+        return ring
+
+    def test_an_accepted_loss_is_reported_until_it_is_healed(self):
+        ring = self.with_lost_checkpoint_and_file()
+        lost = (self.backup / ring.file(2).name).read_bytes().count(b"\nMensagem: ")
+        self.run_ok("repair", "--adopt", "--accept-loss", ring.data)
+        for options in ["--json"], []:
+            copy, restored = (f"{ring.folder}/{name}{len(options)}" for name in ("copy", "restored"))
+            for command in ("backup", ring.data, copy), ("restore", copy, restored), ("verify", ring.data):
+                said = self.run_ok(*command, *options).decode()
+                self.assertRegex(said, rf"\b{lost} messages cannot be read.* --from BACKUP")
+        self.assertNotIn("clean", said)
+        self.run_ok(*re.search("run anel (.*) BACKUP", said)[1].split(), self.backup)
+        self.assertIn(b"clean", self.run_ok("verify", ring.data))
+        self.assertEqual(self.run_ok("read", ring.data, "--raw"), self.everything)
+
     def test_each_kind_of_old_file_is_repaired_while_the_ring_runs(self):
         for settings in {}, {"ANEL_COMPRESS": "zstd"}:
             ring = self.backed_up(3, **settings)

@@ -52,7 +52,8 @@ std::string why_not_current(const std::string& folder) {
     return needed ? "its node is not up to date with the ring" : "its node does not answer";
 }
 
-void print_report(const BackupReport& report, const BackupFlags& flags, bool is_current) {
+void print_report(BackupReport report, const BackupFlags& flags, bool is_current) {
+    report.check.add_accepted_loss(flags.folder);
     if (flags.json) {
         return print_json({{"complete", report.is_intact() && report.damage.empty()},
                            {"current", is_current},
@@ -64,6 +65,7 @@ void print_report(const BackupReport& report, const BackupFlags& flags, bool is_
                            {"checked_from", report.check.checked_from},
                            {"findings", json_of(report.check.findings)}});
     }
+    if (const auto* loss = report.check.find(FindingKind::accepted_loss)) fmt::print("{}\n", loss->line());
     const auto advice = how_to_restore(report, flags);
     if (report.updated_from) {
         fmt::print("updated: from sequence {} to {}, now {} of output\n", report.updated_from->value,

@@ -65,6 +65,7 @@ int run_restore(const RestoreFlags& flags) {
     progress.clear();
     if (!report) return fail("restore", report.error());
     std::erase_if(report->findings, std::not_fn(&VerifyFinding::is_fault));
+    report->add_accepted_loss(flags.folder);
     if (flags.json) {
         print_json({{"last_round", report->last_round.value},
                     {"last_sequence", report->last_sequence.value},
@@ -73,8 +74,10 @@ int run_restore(const RestoreFlags& flags) {
                     {"key_names", clients_in(flags.folder)}});
         return exit_success;
     }
-    for (const auto& finding : report->findings)
-        fmt::print("{}: {}\n", flags.accept_loss ? "accepted" : "repaired", finding.text);
+    for (const auto& finding : report->findings) {
+        if (finding.is_fault) fmt::print("{}: {}\n", flags.accept_loss ? "accepted" : "repaired", finding.text);
+        else fmt::print("{}\n", finding.line());
+    }
     print_reservations(*report, flags);
     fmt::print("restored and verified: {} of output, up to sequence {}. Start {} on {}\n",
                plural(report->output_bytes - report->removed_bytes, "byte"), report->last_sequence.value,

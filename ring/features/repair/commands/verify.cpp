@@ -95,6 +95,7 @@ int print_verdict(const VerifyFlags& flags, const std::string& folder, VerifyRep
                   const std::optional<AuditOutcome>& audit) {
     const bool differs_from_heads = audit && audit->difference;
     const bool is_evidence = (audit || report.is_backup) && (report.difference || differs_from_heads);
+    report.add_accepted_loss(report.is_backup ? "DATA_FOLDER" : folder);
     if (is_evidence) drop_hints(report);
     if (differs_from_heads) report.difference = audit->difference;
     if (flags.json) {

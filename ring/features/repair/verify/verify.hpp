@@ -30,6 +30,7 @@ enum class FindingKind {
     changed,          ///< text that is no longer in the journal fails its checksum
     unchecked,        ///< text that is no longer in the journal cannot be verified by checksum
     lost,             ///< text is missing from the output and is no longer in the journal
+    accepted_loss,    ///< an earlier repair or restore gave up some messages
     appended,         ///< another program wrote after the last round
     trailing,         ///< there is text after the last round, probably left by a crash or restore
     discarded,        ///< recovery has removed text from the output, and kept a copy
@@ -80,6 +81,7 @@ struct VerifyReport {
     std::uint64_t removed_bytes = 0;  ///< the total size of the deleted files
     std::uint64_t checked_from = 0;   ///< the output was verified from this offset onward
     std::uint64_t exact_from = 0;     ///< from this offset onward, it was compared byte for byte with the journal
+    std::uint64_t given_up = 0;       ///< the number of messages whose loss was accepted earlier
     std::uint64_t filler_lines = 0;   ///< blank lines left by power cuts
     std::uint64_t filler_bytes = 0;   ///< the total size of those lines
     bool is_backup = false;           ///< the folder is a backup, so it is expected to be a copy
@@ -90,6 +92,9 @@ struct VerifyReport {
 
     /// Adds a finding, merging it into the previous one if they are adjacent.
     void add(VerifyFinding finding);
+    /// Adds a finding about `given_up`, unless it is 0.
+    /// @param data  the data folder that a backup could heal
+    void add_accepted_loss(const std::filesystem::path& data);
     [[nodiscard]] const VerifyFinding* find(FindingKind kind) const {
         const auto found = std::ranges::find(findings, kind, &VerifyFinding::kind);
         return found == findings.end() ? nullptr : &*found;

@@ -170,11 +170,15 @@ Result<void> verify_older_text(const LedgerView& view, const OutputReader& outpu
             is_newest ? std::optional{ANEL_TRY(output.size()) - file.base} : ANEL_TRY(output.size_of(file));
         if (!size) continue;
         FileVerifier text{output, file, *size, report};
+        std::uint64_t indexed = 0;
+        bool is_index_intact = true;
         const auto check = [&](const TextPart& part) {
+            if (part.entry) indexed += part.entry->count;
             progress("checking", part.bytes.end - retained_from, journal_begin.offset - retained_from);
             return text.check(part, mark.has_value());
         };
         const auto bad_entry = [&](Round round) {
+            is_index_intact = false;
             report.add(
                 {.kind = FindingKind::index_lost, .file = file.number, .first_round = round, .last_round = round});
             return Result<void>{};
@@ -185,6 +189,10 @@ Result<void> verify_older_text(const LedgerView& view, const OutputReader& outpu
         }
         ANEL_TRY(walk_index(index, rest, {std::min(end.round, journal_begin.round), end.sequence, end.offset}, gaps,
                             {check, bad_entry}));
+        // A round that was given up has an empty index entry, but its sequences stay used.
+        const auto accounted_for = rest.base_sequence.value + indexed;
+        if (is_index_intact && end.sequence.value > accounted_for)
+            report.given_up += end.sequence.value - accounted_for;
     }
     if (mark) report.checked_from = std::max(retained_from, std::min(from.offset, journal_begin.offset));
     return {};

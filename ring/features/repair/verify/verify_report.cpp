@@ -5,6 +5,7 @@
 
 #include "common/text/plural.hpp"
 #include "ring/features/repair/verify/verify.hpp"
+#include "ring/features/repair/verify/verify_output.hpp"
 
 namespace anel {
 
@@ -24,6 +25,14 @@ void VerifyReport::add(VerifyFinding finding) {
     last->last_round = std::max(last->last_round, finding.last_round);
 }
 
+void VerifyReport::add_accepted_loss(const std::filesystem::path& data) {
+    if (given_up == 0) return;
+    add({.kind = FindingKind::accepted_loss,
+         .is_fault = false,
+         .text = plural(given_up, "message") + " cannot be read, because a loss was accepted",
+         .hint = "if an older backup is intact, run " + heal_command(data)});
+}
+
 std::vector<ByteRange> VerifyReport::ranges(FindingKind kind) const {
     std::vector<ByteRange> all;
     for (const auto& finding : findings) {
@@ -33,10 +42,11 @@ std::vector<ByteRange> VerifyReport::ranges(FindingKind kind) const {
 }
 
 std::string_view name_of(FindingKind kind) {
-    constexpr std::array names{"ledger_copied", "output_replaced", "output_missing", "file_missing",  "file_extra",
-                               "file_expired",  "differs",         "changed",        "unchecked",     "lost",
-                               "appended",      "trailing",        "discarded",      "index_differs", "index_lost",
-                               "word_index",    "sessions",        "incomplete",     "unreadable",    "damaged"};
+    constexpr std::array names{"ledger_copied", "output_replaced", "output_missing", "file_missing", "file_extra",
+                               "file_expired",  "differs",         "changed",        "unchecked",    "lost",
+                               "accepted_loss", "appended",        "trailing",       "discarded",    "index_differs",
+                               "index_lost",    "word_index",      "sessions",       "incomplete",   "unreadable",
+                               "damaged"};
     static_assert(names.size() == static_cast<std::size_t>(FindingKind::damaged) + 1);
     return names[static_cast<std::size_t>(kind)];
 }
@@ -101,7 +111,8 @@ std::vector<std::string> describe(const VerifyReport& report) {
     }
     for (const auto& finding : report.findings) {
         using enum FindingKind;
-        if (finding.kind == trailing || finding.kind == discarded || finding.kind == file_expired)
+        if (finding.kind == trailing || finding.kind == discarded || finding.kind == file_expired ||
+            finding.kind == accepted_loss)
             add_line(finding.line());
     }
     if (report.is_of_replica) {
@@ -110,7 +121,8 @@ std::vector<std::string> describe(const VerifyReport& report) {
     } else if (report.is_backup) {
         add_line("backup: anel restore creates a data folder from it; anel repair --adopt converts it in place");
     }
-    add_line("clean: output and ledger agree");
+    add_line(report.given_up == 0 ? "clean: output and ledger agree"
+                                  : "output and ledger agree, apart from the accepted loss");
     return lines;
 }
 
