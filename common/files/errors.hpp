@@ -43,8 +43,8 @@ inline Hint adopt(const std::filesystem::path& folder, std::string_view before =
 /// the newest messages, and may contain keys that have been revoked since.
 /// @param before  text to prepend, such as a preferred alternative
 inline Hint salvage(const std::filesystem::path& folder, std::string_view before = "") {
-    return {fmt::format("{}stop all nodes and run anel repair --adopt --accept-loss {}, which keeps the keys and all "
-                        "intact messages",
+    return {fmt::format("{}stop all nodes and run anel repair --adopt --accept-loss {} --from BACKUP (leave out --from "
+                        "if you have no backup), which keeps the keys and all intact messages",
                         before, folder.string()),
             fmt::format("{}{}", before, start_on_backup)};
 }

@@ -73,6 +73,12 @@ class RepairFromCopy(ReadingTest):
         self.assertIn(b"clean", self.run_ok("verify", ring.data))
         self.assertEqual(self.run_ok("read", ring.data, "--raw"), self.everything)
 
+    def test_the_hint_for_a_salvage_also_heals(self):
+        ring = self.with_lost_checkpoint_and_file()
+        said = run("repair", ring.data)[2]
+        self.run_ok(*re.search("run anel (repair --adopt .*) BACKUP", said)[1].split(), self.backup)
+        self.assertEqual(self.run_ok("read", ring.data, "--raw"), self.everything)
+
     def test_each_kind_of_old_file_is_repaired_while_the_ring_runs(self):
         for settings in {}, {"ANEL_COMPRESS": "zstd"}:
             ring = self.backed_up(3, **settings)

@@ -196,6 +196,8 @@ class WithHistory(unittest.TestCase):
         """Runs one of the commands in a message. @return its output if it failed"""
         found = re.findall(r"\b(?:anel (?:repair|reader)|rm|cp) [^,;\n]*/data\b[^,;()\n]*", text)
         self.assertTrue(found, f"no command in: {text}")
+        if not backup and "leave out --from" in text:
+            found[which] = found[which].replace(" --from BACKUP", "")
         if "stop all nodes" in text:
             self.node.stop()
         done = subprocess.run(found[which].replace("BACKUP", str(backup)), shell=True, cwd=tempfile.mkdtemp(dir=self.top),

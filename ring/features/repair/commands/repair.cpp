@@ -120,20 +120,22 @@ int run(const RepairFlags& flags) {
     auto healed = flags.from.empty() ? HealReport{} : heal_and_print(flags, options, progress);
     const auto code = healed ? std::nullopt : std::optional{healed.error().code};
     // A damaged ledger has to be salvaged first, and is healed afterwards.
-    if (flags.accept_loss && (code == ErrorCode::ledger_damaged || code == ErrorCode::modified_externally))
-        healed = HealReport{};
+    const bool is_postponed =
+        flags.accept_loss && (code == ErrorCode::ledger_damaged || code == ErrorCode::modified_externally);
+    if (is_postponed) healed = HealReport{};
     if (!healed) return fail_repair(healed.error());
-    const bool has_healed = !healed->healed.empty() || !healed->deleted.empty();
+    bool has_healed = !healed->healed.empty() || !healed->deleted.empty();
     // The check below would only list the same damage again.
     if (flags.dry_run && has_healed && !flags.json) return healed->left.empty() ? exit_success : exit_unrepaired;
     auto report = flags.from.empty() ? repair(options) : repair_rest(options);
     progress.clear();
     if (!report) return fail_repair(report.error());
     report->saved_text.insert(report->saved_text.begin(), healed->saved_text.begin(), healed->saved_text.end());
-    if (!flags.from.empty() && !flags.dry_run && report->adopted && report->gives_up_text()) {
+    if (!flags.from.empty() && !flags.dry_run && (report->adopted ? report->gives_up_text() : is_postponed)) {
         const auto more = heal_and_print(flags, options, progress);
         if (!more) return fail_repair(more.error());
         healed->healed.insert(healed->healed.end(), more->healed.begin(), more->healed.end());
+        has_healed = has_healed || !more->healed.empty();
     }
     const bool is_whole = !report->needs_adoption() && !report->needs_operator();
     if (flags.json) {
