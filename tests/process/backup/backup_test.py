@@ -153,7 +153,9 @@ class Update(WithRing):
         self.anel("send", "one")
         self.anel("backup", self.data, self.backup)
         shutil.rmtree(self.backup / ".anel/checkpoint")
-        self.assertIn(f"mkdir {self.backup}/.anel/checkpoint", self.anel("verify", self.backup, code=1))
+        self.assertIn(f"run anel restore --accept-loss {self.backup}", self.anel("verify", self.backup, code=1))
+        self.anel("restore", "--accept-loss", self.backup, self.copy)
+        self.assertEqual(self.messages(self.copy), ["one"])
         self.anel("repair", "--adopt", self.backup)
         self.assertEqual(self.messages(self.backup), ["one"])
 

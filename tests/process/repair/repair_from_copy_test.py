@@ -79,6 +79,25 @@ class RepairFromCopy(ReadingTest):
         self.run_ok(*re.search("run anel (repair --adopt .*) BACKUP", said)[1].split(), self.backup)
         self.assertEqual(self.run_ok("read", ring.data, "--raw"), self.everything)
 
+    def test_a_damaged_backup_gets_the_advice_for_a_backup(self):
+        ring = self.backed_up(3)
+
+        def follow(command, data):
+            code, out, said = run("verify", self.backup)
+            self.assertEqual(code, 1)
+            self.assertNotRegex(out.decode() + said, "anel repair|anel reset|stop all nodes")
+            hint = re.search(f"run anel ({command} [^;]*)", said)[1]
+            self.run_ok(*hint.replace("DATA_FOLDER", str(data)).replace("NEW_BACKUP", f"{ring.folder}/new").split())
+
+        flip(self.backup / ring.file(2).name)
+        follow("backup", ring.data)
+        self.run_ok("verify", self.backup)
+        for path in self.backup.glob(".anel/checkpoint/[0-9]*"):
+            cut(path)
+        follow("backup", ring.data)
+        follow("restore", f"{ring.folder}/restored")
+        self.assertEqual(self.run_ok("read", f"{ring.folder}/restored"), self.run_ok("read", ring.data))
+
     def test_each_kind_of_old_file_is_repaired_while_the_ring_runs(self):
         for settings in {}, {"ANEL_COMPRESS": "zstd"}:
             ring = self.backed_up(3, **settings)

@@ -12,6 +12,7 @@
 #include "ring/cli/support/this_machine.hpp"
 #include "ring/features/repair/commands/report_json.hpp"
 #include "ring/features/repair/commands/verify.hpp"
+#include "ring/ledger/markers.hpp"
 #include "ring/ledger/output_settings.hpp"
 
 namespace anel::command {
@@ -22,6 +23,24 @@ void drop_hints(VerifyReport& report) {
     for (auto& finding : report.findings) finding.hint.clear();
     const auto fault = std::ranges::find_if(report.findings, &VerifyFinding::is_fault);
     if (fault != report.findings.end()) report.difference = fault->line();
+}
+
+/// Works even if the ledger is too damaged to open.
+bool has_backup_marker(const std::string& folder) {
+    auto folders = open_folder_to_read(folder);
+    if (!folders) return false;
+    static_cast<void>(open_inner_folders(*folders));  // only `.anel` itself is needed
+    return folders->anel.valid() && has_marker(*folders, Marker::backup).value_or(false);
+}
+
+/// Replaces the hints for a data folder, after which the folder would no longer be a backup.
+void advise_on_backup(VerifyReport& report, const std::string& folder) {
+    drop_hints(report);
+    // An update needs a ledger that it can read.
+    const auto renew = report.failure ? "DATA_FOLDER NEW_BACKUP" : "--update --verify DATA_FOLDER " + folder;
+    *report.difference +=
+        fmt::format(": run anel backup {}; if the data folder is lost, run anel restore --accept-loss {} DATA_FOLDER",
+                    renew, folder);
 }
 
 int verify_checksums(const VerifyFlags& flags) {
@@ -53,6 +72,7 @@ Result<VerifyTarget> open_verify_target(const VerifyFlags& flags) {
 Result<VerifyReport> verify_with_settings(const std::string& folder, VerifyScope scope) {
     BadBlocks bad_blocks;
     auto report = ANEL_TRY(verify_ledger(folder, scope, ProgressLine{"verify"}.callback()));
+    report.is_backup = report.is_backup || has_backup_marker(folder);
     if (report.difference) return report;
     FileSystem files;
     auto folders = ANEL_TRY(open_folder_to_read(folder));
@@ -94,9 +114,10 @@ nlohmann::json report_as_json(const VerifyReport& report) {
 int print_verdict(const VerifyFlags& flags, const std::string& folder, VerifyReport report,
                   const std::optional<AuditOutcome>& audit) {
     const bool differs_from_heads = audit && audit->difference;
-    const bool is_evidence = (audit || report.is_backup) && (report.difference || differs_from_heads);
+    const bool is_evidence = audit && (report.difference || differs_from_heads);
     report.add_accepted_loss(report.is_backup ? "DATA_FOLDER" : folder);
     if (is_evidence) drop_hints(report);
+    else if (report.is_backup && report.difference) advise_on_backup(report, folder);
     if (differs_from_heads) report.difference = audit->difference;
     if (flags.json) {
         auto json = report_as_json(report);

@@ -57,7 +57,7 @@ std::vector<std::string> describe(const VerifyReport& report) {
     const auto add_line = [&lines](std::string line) { lines.push_back(std::move(line)); };
     if (report.difference) {
         for (const auto& finding : report.findings) {
-            if (!finding.is_fault || finding.line() == *report.difference) continue;
+            if (!finding.is_fault || report.difference->starts_with(finding.line())) continue;
             // Always show the error that stopped the verification, even though it comes last.
             if (lines.size() < faults_max || finding.kind == FindingKind::damaged) add_line(finding.line());
             else if (lines.size() == faults_max) add_line("... and more (use --json to list all)");
