@@ -1,6 +1,7 @@
 """A ring on three machines loses no message when its nodes or its NATS servers fail."""
 
 import glob
+import json
 import os
 import re
 import shutil
@@ -360,7 +361,7 @@ class NatsTest(unittest.TestCase):
                                          "--http_port", "8222"]
             self.assertIn(f"runs nats-server {version}: use 2.14 or newer", self.refusal_of(nats, folder))
 
-    def test_a_ledger_on_a_single_server_is_refused_unless_explicitly_allowed(self):
+    def test_one_address_gives_three_replicas_and_fewer_are_reported(self):
         with NatsRing(BINARIES, nodes=1) as ring:
             ring.wait_healthy()
             node = ring.nodes[0]
@@ -372,10 +373,17 @@ class NatsTest(unittest.TestCase):
                 return self.refused_start(dict(node.environment, ANEL_LEDGER=address), 2)
 
             one_server = f"nats://{ring.nats.hosts[0]}:4222/small"
-            self.assertIn("specify at least 3 servers", refusal(one_server))
             node.environment["ANEL_LEDGER"] = one_server + "?unchecked"
             node.start()
             ring.wait_healthy()
+            for stream in "ANELKEYS_small", "ANEL_small":
+                config = wait_until(lambda: ring.nats.request(f"$JS.API.STREAM.INFO.{stream}").get("config"), "the stream exists")
+                self.assertEqual(config["num_replicas"], 3)
+            for replicas in 1, 3, 1:
+                edited = json.dumps(config | {"num_replicas": replicas}).encode()
+                wait_until(lambda: "config" in ring.nats.request("$JS.API.STREAM.UPDATE.ANEL_small", edited), "the stream is edited")
+                wait_until(lambda: ("nats stream edit ANEL_small --replicas 3" in str(ring.status(0)["warnings"])) == (replicas == 1),
+                           "the status follows", 0.2)
             node.kill()
             self.assertIn("has too few replicas (1)", refusal(ring.nats.address + "/small"))
             ring.nats.servers[2].stop()

@@ -140,7 +140,7 @@ class ServersTest(unittest.TestCase):
             ring.use(f"ca={authority}.pem", f"cert={client}.pem", f"key={client}.lost", scheme="tls")
             self.assertRegex(ring.doctor(), "^fail: .*client.lost cannot be read")
             ring.use(f"ca={authority}.pem", f"cert={client}.pem", f"key={client}.key", scheme="tls")
-            self.assertRegex(ring.doctor(), "^warn: the ledger would be stored on only one disk[^.]*$")  # and the page has answered
+            self.assertRegex(ring.doctor(), "^warn: a server without a cluster stores the ledger on only one disk[^.]*$")  # and the page has answered
             ring.node.start()
             self.assertEqual(ring.send_large().returncode, 0)
 
@@ -201,7 +201,7 @@ class ServersTest(unittest.TestCase):
             ring.wait_warning("_INBOX")
             ring.serve(user_of_the_page())
             push_text(ring, 0, "after")
-            wait_until(lambda: ring.doctor().startswith("warn: the stream"), "the doctor misses no permission")
+            wait_until(lambda: ring.doctor().startswith("warn: a server without a cluster"), "the doctor misses no permission")
 
     def test_a_node_works_undisturbed_without_the_permission_to_check_the_key_stream(self):
         with OneNode() as ring:

@@ -187,9 +187,6 @@ void ClusterHealth::add_failover_warnings(std::vector<std::string>& lines) const
         if (!server.accepts_login() && failed_logins_.at(server.address) >= polls_before_warning)
             lines.push_back(server.login_warning());
     }
-    if (servers_.size() == 1 && copies_wanted() > 1)
-        lines.emplace_back(
-            "ANEL_LEDGER lists too few servers for this node to fail over: list them all, and restart the node");
 }
 
 void ClusterHealth::add_node_warnings(std::vector<std::string>& lines) const {

@@ -99,7 +99,7 @@ BOOST_AUTO_TEST_CASE(a_healthy_log_does_not_hide_a_weak_key_stream_or_an_unusabl
     BOOST_TEST(says(survey(whole, {.address = "b:4222", .answers = true, .refusal = "expired"}), "expired"));
     BOOST_TEST(survey(whole).warnings().empty());
     health.observe(std::vector<ServerHealth>{{.address = "a:4222", .answers = true, .keys = whole}});
-    BOOST_TEST(says(health, "lists too few servers"));
+    BOOST_TEST(health.warnings().empty());  // one address may be a load balancer
 }
 
 BOOST_AUTO_TEST_CASE(a_growing_log_proves_that_the_servers_have_a_quorum) {

@@ -24,9 +24,9 @@ inline constexpr auto free_space_hint =
 [[nodiscard]] inline std::string register_subject_of(const EngineAddress& address) {
     return "anel.nodes." + address.name;
 }
-/// Returns the number of replicas for a new stream.
+/// Returns the number of replicas for a new stream in a cluster. One address may stand for many servers.
 [[nodiscard]] inline std::size_t replicas_for(const EngineAddress& address) {
-    return address.servers.size() >= 5 ? 5 : address.servers.size() >= 3 ? 3 : 1;
+    return address.servers.size() >= 5 ? 5 : 3;
 }
 
 /// Builds an error about the `ledger` setting or its servers.

@@ -77,16 +77,6 @@ std::optional<Error> fault_of(const ServerFacts& server) {
         fmt::format("set sync_interval: always in its jetstream block and restart the server, {}", unless));
 }
 
-std::optional<Error> replica_shortage(const EngineAddress& address, const std::optional<StreamFacts>& stream) {
-    if ((stream ? stream->copies.wanted : replicas_for(address)) >= nats_servers_min) return {};
-    if (!stream) {
-        return unsafe("the ledger would be stored on only one disk",
-                      fmt::format("specify at least {} servers, {}", nats_servers_min, unless));
-    }
-    return unsafe(fmt::format("the stream {} has too few replicas ({})", stream_of(address), stream->copies.wanted),
-                  fmt::format("it needs at least {}", nats_servers_min));
-}
-
 std::string space_shortage(const PagesRead& read, const EngineAddress& address) {
     const auto with_space = static_cast<std::size_t>(std::ranges::count_if(
         read.by_name, [](const auto& server) { return server.second.free_bytes >= nats_log_bytes; }));
@@ -96,6 +86,12 @@ std::string space_shortage(const PagesRead& read, const EngineAddress& address) 
 }
 
 }  // namespace
+
+std::optional<Error> replica_shortage(const EngineAddress& address, const StreamFacts& stream) {
+    if (stream.copies.wanted >= nats_servers_min || !stream.is_clustered) return {};
+    return unsafe(fmt::format("the stream {} has too few replicas ({})", stream_of(address), stream.copies.wanted),
+                  fmt::format("run nats stream edit {} --replicas {}", stream_of(address), replicas_for(address)));
+}
 
 ServersVerdict assess_servers(NatsPages& pages, const EngineAddress& address,
                               const std::optional<StreamFacts>& stream) {
@@ -119,7 +115,12 @@ ServersVerdict assess_servers(NatsPages& pages, const EngineAddress& address,
         if (!is_known(name)) unknown.push_back(name);
         else if (!verdict.unsafe) verdict.unsafe = fault_of(read.by_name.at(name));
     }
-    if (!verdict.unsafe) verdict.unsafe = replica_shortage(address, stream);
+    verdict.is_standalone = stream ? !stream->is_clustered : read.by_name.size() == 1 && read.silent.empty();
+    if (!verdict.unsafe && stream) verdict.unsafe = replica_shortage(address, *stream);
+    if (!verdict.unsafe && verdict.is_standalone) {
+        verdict.unsafe = unsafe("a server without a cluster stores the ledger on only one disk",
+                                fmt::format("use a cluster of at least {} servers, {}", nats_servers_min, unless));
+    }
     if (!stream) verdict.no_space = space_shortage(read, address);
     if (unknown.empty()) return verdict;
     if (read.silent.empty()) read.silent.emplace_back("they are not listed in ANEL_LEDGER");

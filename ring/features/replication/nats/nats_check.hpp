@@ -19,8 +19,12 @@ struct ServersVerdict {
     std::optional<Error> unsafe;  ///< a server is too old or does not sync, or there are too few servers
     std::string unknown;          ///< lists the servers whose settings could not be read
     bool none_reported = false;
-    std::string no_space;  ///< there is not enough storage to create the stream
+    bool is_standalone = false;  ///< the server is not part of a cluster
+    std::string no_space;        ///< there is not enough storage to create the stream
 };
+
+/// Returns a warning if a cluster keeps fewer than three replicas of the stream. `unchecked` does not hide this one.
+[[nodiscard]] std::optional<Error> replica_shortage(const EngineAddress& address, const StreamFacts& stream);
 
 /// Checks the servers that host the stream's replicas, even if the address does not list them.
 /// @param stream  nullopt if the stream does not exist yet, in which case the listed servers are checked

@@ -216,6 +216,15 @@ void NatsConnection::report_refusal(const JetStreamAnswer& answer) const {
     if (answer.is_refusal()) warnings_->report(refusal_in(answer));
 }
 
+std::optional<JetStreamAnswer> NatsConnection::create_stream(nlohmann::json config, std::chrono::milliseconds timeout) {
+    const auto create = [&](std::size_t replicas) {
+        config["num_replicas"] = replicas;
+        return ask("STREAM.CREATE." + config["name"].get<std::string>(), config, timeout);
+    };
+    const auto answer = create(replicas_for(address_));
+    return address_.unchecked && answer && answer->error_code == JetStreamAnswer::not_clustered ? create(1) : answer;
+}
+
 Result<void> NatsConnection::try_subjects(const std::vector<std::string>& to_publish,
                                           const std::vector<std::string>& to_subscribe) {
     const auto lost = [] { return failure(ErrorCode::unreachable, "the server has stopped responding"); };

@@ -57,6 +57,10 @@ public:
     [[nodiscard]] std::optional<JetStreamAnswer> ask(const std::string& what,
                                                      const nlohmann::json& body = nlohmann::json::object(),
                                                      std::chrono::milliseconds timeout = usual_timeout);
+    /// Creates a replicated stream. A server without a cluster gets one replica, but only with `unchecked`.
+    /// @param config  JetStream's stream configuration, without `num_replicas`
+    [[nodiscard]] std::optional<JetStreamAnswer> create_stream(nlohmann::json config,
+                                                               std::chrono::milliseconds timeout);
     /// Returns the log's STREAM.INFO, which may be a second old. Waits up to a second for it.
     [[nodiscard]] std::optional<JetStreamAnswer> recent_log_info();
     /// Tests permissions by publishing `{}` to some subjects and briefly subscribing to others. Fails with

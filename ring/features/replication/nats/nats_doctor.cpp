@@ -52,11 +52,11 @@ Result<void> try_append(NatsConnection& connection, const EngineAddress& address
 }
 
 /// Checks that this account could create the stream and write to it.
-Result<void> try_new_stream(NatsConnection& connection, const EngineAddress& address) {
+Result<void> try_new_stream(NatsConnection& connection, const EngineAddress& address, std::size_t replicas) {
     ANEL_TRY(connection.try_subjects({"$JS.API.STREAM.CREATE." + stream_of(address), log_subject_of(address, {})}, {}));
     ANEL_TRY(connection.try_subjects({"$JS.API.STREAM.CREATE." + keys_stream_of(address)}, {}));
     const auto account = connection.ask("INFO");
-    const auto free_bytes = account ? free_space_of_account(*account, replicas_for(address)) : std::nullopt;
+    const auto free_bytes = account ? free_space_of_account(*account, replicas) : std::nullopt;
     if (!free_bytes || *free_bytes >= nats_log_bytes) return {};
     return failure(ErrorCode::unreachable,
                    fmt::format("the NATS account has only {} MiB of storage left on each server; {}",
@@ -77,7 +77,8 @@ Result<ServersFound> check_servers(const EngineAddress& address) {
     if (!address.unchecked && verdict.unsafe) return wrong_ledger(verdict.unsafe->cause, verdict.unsafe->hint);
     if (!address.unchecked && verdict.none_reported) return failure(ErrorCode::unreachable, verdict.unknown);
     if (!verdict.no_space.empty()) return failure(ErrorCode::unreachable, verdict.no_space);
-    ANEL_TRY(stream ? try_append(connection, address, *stream) : try_new_stream(connection, address));
+    ANEL_TRY(stream ? try_append(connection, address, *stream)
+                    : try_new_stream(connection, address, verdict.is_standalone ? 1 : replicas_for(address)));
     if (verdict.unsafe) warnings.push_back(verdict.unsafe->message());
     if (!verdict.unknown.empty()) warnings.push_back(verdict.unknown);
     if (const auto lossy = stream ? assess_stream(address, *stream) : std::nullopt)

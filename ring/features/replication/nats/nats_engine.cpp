@@ -63,12 +63,13 @@ tl::unexpected<Error> make_stream(NatsConnection& connection, const EngineAddres
                                 {"description", to_text(about)},
                                 {"subjects", nlohmann::json::array({log_subject_of(address, about.start.id)})},
                                 {"storage", "file"},
-                                {"num_replicas", replicas_for(address)},
                                 {"max_bytes", nats_log_bytes},
                                 {"discard", "old"},
                                 {"deny_delete", true},
                                 {"deny_purge", true}};
-    const auto answer = connection.ask("STREAM.CREATE." + stream_of(address), config, 2s);
+    const auto answer = connection.create_stream(config, 2s);
+    if (answer && answer->error_code == JetStreamAnswer::not_clustered)
+        return wrong_ledger("the servers do not form a cluster", "add a cluster block to their configuration");
     if (answer && answer->is_refusal()) return tl::unexpected{refusal_in(*answer)};
     const auto permitted = connection.try_subjects({"$JS.API.STREAM.CREATE." + stream_of(address)}, {});
     if (!permitted) return tl::unexpected{permitted.error()};

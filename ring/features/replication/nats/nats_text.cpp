@@ -132,13 +132,14 @@ JetStreamAnswer parse_answer(std::string_view text) {
 }
 
 bool JetStreamAnswer::is_refusal() const {
-    constexpr std::array<std::uint64_t, 8> ordinary{
+    constexpr std::array<std::uint64_t, 9> ordinary{
         10008,           // the cluster has no leader
         10009,           // this server is not the leader
         no_such_entry,   // handled by the caller
         10058,           // another node has created the stream
         no_such_stream,  // handled by the caller
         10071,           // wrong last sequence
+        not_clustered,   // handled by the caller
         10118,           // the stream's servers are offline
         10164,           // wrong last sequence, counting appends in flight
     };
@@ -174,6 +175,7 @@ std::optional<StreamFacts> stream_facts_of(const JetStreamAnswer& info) {
     stream.copies.leader = text_in(cluster, "leader");
     stream.copies.leader_since = text_in(cluster, "leader_since");
     for (const auto& peer : member(cluster, "replicas")) stream.copies.replicas.push_back(replica_in(peer));
+    stream.is_clustered = !text_in(cluster, "name").empty();  // a standalone server of 2.15 names a leader too
     stream.has_leader = !stream.copies.leader.empty() || stream.copies.wanted == 1;
     return stream;
 }

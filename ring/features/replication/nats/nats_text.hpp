@@ -39,6 +39,7 @@ struct Announcement {
 struct JetStreamAnswer {
     static constexpr std::uint64_t no_such_entry = 10037;
     static constexpr std::uint64_t no_such_stream = 10059;
+    static constexpr std::uint64_t not_clustered = 10074;
     nlohmann::json body;
     std::uint64_t error_code = 0;  ///< the JetStream error code
     std::string error;             ///< the error message; empty on success
@@ -58,6 +59,7 @@ struct JetStreamAnswer {
 struct StreamFacts {
     std::string description;
     ReplicatedLog::Range range;
+    bool is_clustered = false;
     bool has_leader = false;  ///< if false, the range may be stale and the replica list incomplete
     LogReplicas copies;
     /// Settings that discard entries sooner than Anel's defaults, such as "max_msgs = 1000".

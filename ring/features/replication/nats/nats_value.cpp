@@ -32,8 +32,7 @@ NatsValue::NatsValue(std::shared_ptr<NatsConnection> connection, const EngineAdd
     : connection_{std::move(connection)},
       stream_{keys_stream_of(address)},
       subjects_{fmt::format("anel.{}.keys.*", address.name)},
-      subject_{fmt::format("anel.{}.keys.{:016x}{}", address.name, ledger.value, suffix)},
-      replicas_{replicas_for(address)} {}
+      subject_{fmt::format("anel.{}.keys.{:016x}{}", address.name, ledger.value, suffix)} {}
 
 tl::unexpected<Error> NatsValue::failed(const std::optional<JetStreamAnswer>& answer) const {
     const auto why =
@@ -49,11 +48,13 @@ Result<SharedValue::Versioned> NatsValue::read() {
     };
     auto answer = get();
     if (answer && answer->error_code == JetStreamAnswer::no_such_stream) {
-        const nlohmann::json config{{"name", stream_},           {"subjects", nlohmann::json::array({subjects_})},
-                                    {"storage", "file"},         {"num_replicas", replicas_},
-                                    {"max_msgs_per_subject", 1}, {"max_bytes", value_stream_bytes},
+        const nlohmann::json config{{"name", stream_},
+                                    {"subjects", nlohmann::json::array({subjects_})},
+                                    {"storage", "file"},
+                                    {"max_msgs_per_subject", 1},
+                                    {"max_bytes", value_stream_bytes},
                                     {"discard", "old"}};
-        answer = connection_->ask("STREAM.CREATE." + stream_, config, read_timeout_.get());
+        answer = connection_->create_stream(config, read_timeout_.get());
         if (answer && answer->error.empty()) answer = get();
     }
     if (answer && answer->error_code == JetStreamAnswer::no_such_entry) return Versioned{};

@@ -31,7 +31,6 @@ private:
     /// A wildcard, because the stream may also hold values of an earlier ledger with the same name.
     std::string subjects_;
     std::string subject_;
-    std::uint64_t replicas_;
     // Each has its own timeout, so that a quick read cannot make us abandon a slow write and send it again.
     GrowingTimeout read_timeout_{std::chrono::seconds{1}, 3};
     GrowingTimeout write_timeout_{std::chrono::seconds{5}, 1};  ///< a write waits for two syncs on the servers

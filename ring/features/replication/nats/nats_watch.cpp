@@ -31,9 +31,13 @@ void watch_servers(const std::stop_token& stop, const std::shared_ptr<NatsConnec
         if (!stream) continue;              // leave the warnings unchanged
         warnings.set("stream", *stream ? std::nullopt : std::optional{missing});
         warnings.set("limits", *stream ? assess_stream(address, **stream) : std::nullopt);
-        if (!*stream || address.unchecked) continue;
+        if (!*stream) continue;
+        if (address.unchecked) {
+            warnings.set("settings", replica_shortage(address, **stream));
+            continue;
+        }
         const auto verdict = assess_servers(pages, address, *stream);
-        if (!verdict.none_reported) warnings.set("settings", verdict.unsafe);
+        if (!verdict.none_reported || verdict.unsafe) warnings.set("settings", verdict.unsafe);
         if (std::exchange(all_reported, verdict.unknown.empty()) && !all_reported) {
             log_warning("ledger (ANEL_LEDGER): {}", verdict.unknown);
         }
