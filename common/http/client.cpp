@@ -127,4 +127,12 @@ Result<HttpResponse> HttpClient::get(HttpScheme scheme, const Endpoint& server, 
     return web::unreachable(error.what());
 }
 
+bool greets_with(const Endpoint& server, std::string_view greeting, std::chrono::microseconds timeout) {
+    boost::asio::ip::tcp::iostream stream;
+    stream.expires_after(timeout);
+    stream.connect(server.host, std::to_string(server.port));
+    std::string received(greeting.size(), ' ');
+    return stream.read(received.data(), std::ssize(received)) && received == greeting;
+}
+
 }  // namespace anel

@@ -28,4 +28,8 @@ private:
     std::unique_ptr<Authorities> authorities_;
 };
 
+/// Opens a TCP connection, sends nothing, and returns whether the server's first bytes are `greeting`.
+/// @param timeout  covers everything except the DNS lookup
+[[nodiscard]] bool greets_with(const Endpoint& server, std::string_view greeting, std::chrono::microseconds timeout);
+
 }  // namespace anel

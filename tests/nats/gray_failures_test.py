@@ -87,7 +87,6 @@ class Routes(GrayTest):
             node.start()
         wait_green(ring)
         trust(new)  # as with an expiry, the open connections stay
-        wait_status(ring, "cannot connect to .*cert= and key=")
         certificate(ring.folder, "client", new)
         wait_green(ring)
         with cut_routes(ring, 0):

@@ -203,7 +203,7 @@ class ServersTest(unittest.TestCase):
             push_text(ring, 0, "after")
             wait_until(lambda: ring.doctor().startswith("warn: a server without a cluster"), "the doctor misses no permission")
 
-    def test_a_node_works_undisturbed_without_the_permission_to_check_the_key_stream(self):
+    def test_a_node_works_but_warns_without_the_permission_to_check_the_key_stream(self):
         with OneNode() as ring:
             ring.use(login="anel:secret@")
             ring.serve(user_of_the_page(without="$JS.API.STREAM.INFO.ANELKEYS_orders"))
@@ -211,8 +211,26 @@ class ServersTest(unittest.TestCase):
             ring.wait_said("the replicas of the key stream cannot be checked")
             push_text(ring, 0, "hello")
             self.assertRegex(ring.doctor(), "^warn: .*STREAM.INFO.ANELKEYS_orders")
-            self.assertNotIn("ANELKEYS", str(ring.status(0)["warnings"]))
-            self.assertEqual(ring.said().count("Permissions Violation"), 1)
+            ring.wait_warning("Grant this one, and restart the node")
+            ring.node.stop()
+            ring.serve(user_of_the_page())
+            ring.node.start()
+            push_text(ring, 0, "again")
+            self.assertNotIn("ANELKEYS", ring.doctor() + str(ring.status(0)["warnings"]))
+
+    def test_an_idle_node_checks_the_servers_without_logging_in(self):
+        with OneNode() as ring:
+            ring.use(login="anel:secret@")
+            ring.serve(user_of_the_page())
+            ring.node.start()
+            push_text(ring, 0, "hello")
+
+            def closed():
+                return ring.nats.page(ring.nats.servers[0], "connz?state=closed")["connections"]
+
+            before = {one["cid"] for one in closed()}
+            checks = wait_until(lambda: [one for one in closed() if one["cid"] not in before], "the next check", 0.2)
+            self.assertEqual([one for one in checks if "name" in one], [])  # a login sends the name
 
     def test_idle_nodes_form_one_ring_again_after_they_reconnect(self):
         """As after a short partition. No client pushes, so no refused round tells a node that its epoch is over."""

@@ -187,6 +187,7 @@ void ClusterHealth::add_failover_warnings(std::vector<std::string>& lines) const
         if (!server.accepts_login() && failed_logins_.at(server.address) >= polls_before_warning)
             lines.push_back(server.login_warning());
     }
+    if (!servers_.empty() && !servers_.front().keys_hidden.empty()) lines.push_back(servers_.front().keys_hidden);
 }
 
 void ClusterHealth::add_node_warnings(std::vector<std::string>& lines) const {

@@ -67,12 +67,7 @@ std::optional<Report> HealthMonitor::ask_loop(const std::stop_token& stop) const
 void HealthMonitor::ask_servers() {
     if (servers_.valid()) {
         if (servers_.wait_for(std::chrono::seconds{0}) == std::future_status::timeout) return;
-        const auto servers = servers_.get();
-        health_.observe(servers);
-        for (const auto& server : servers) {
-            if (!server.keys_hidden.empty() && !std::exchange(has_logged_permission_, true))
-                log_warning("{}", server.keys_hidden);
-        }
+        health_.observe(servers_.get());
     }
     const auto now = std::chrono::steady_clock::now();
     if (now < next_survey_ && !health_.suspects_servers()) return;

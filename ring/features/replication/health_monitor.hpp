@@ -42,7 +42,6 @@ private:
     AskServers ask_servers_;
     std::future<std::vector<ServerHealth>> servers_;
     std::chrono::steady_clock::time_point next_survey_;
-    bool has_logged_permission_ = false;
     ClusterHealth health_;
     std::jthread thread_;  ///< declared last, because it uses the other members
 };

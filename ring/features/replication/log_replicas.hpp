@@ -41,7 +41,7 @@ struct ServerHealth {
     std::string name{};                 ///< empty if its monitoring pages cannot be read
     std::string error{};                ///< from its `/healthz` page
     std::string refusal{};              ///< why the login failed
-    std::optional<LogReplicas> keys{};  ///< the key stream, as seen through this server
+    std::optional<LogReplicas> keys{};  ///< the key stream's status
     std::string keys_hidden{};          ///< a warning if we may not ask about that stream
 
     [[nodiscard]] bool accepts_login() const { return answers && refusal.empty(); }

@@ -11,6 +11,7 @@
 
 #include "common/base/thread_name.hpp"
 #include "common/base/try.hpp"
+#include "common/http/client.hpp"
 #include "common/os/address.hpp"
 #include "ring/features/replication/nats/nats.hpp"
 
@@ -77,6 +78,8 @@ std::optional<Error> fault_of(const ServerFacts& server) {
         fmt::format("set sync_interval: always in its jetstream block and restart the server, {}", unless));
 }
 
+constexpr auto keys_hidden_text = "the replicas of the key stream cannot be checked, because ";
+
 std::string space_shortage(const PagesRead& read, const EngineAddress& address) {
     const auto with_space = static_cast<std::size_t>(std::ranges::count_if(
         read.by_name, [](const auto& server) { return server.second.free_bytes >= nats_log_bytes; }));
@@ -132,37 +135,69 @@ ServersVerdict assess_servers(NatsPages& pages, const EngineAddress& address,
     return verdict;
 }
 
-ServerSurvey::ServerSurvey(const NatsConnection& connection, EngineAddress address)
-    : connection_{connection}, address_{std::move(address)}, pages_{address_.ca, connection} {
-    while (logins_.size() < address_.servers.size()) logins_.emplace_back(address_);
-}
+ServerSurvey::ServerSurvey(NatsConnection& connection, EngineAddress address)
+    : connection_{connection},
+      address_{std::move(address)},
+      pages_{address_.ca, connection},
+      key_info_subject_{"$JS.API.STREAM.INFO." + keys_stream_of(address_)} {}
 
 std::vector<ServerHealth> ServerSurvey::ask() {
+    auto asked = std::async([this] { return ask_about_keys(); });
+    auto servers = check_all(&ServerSurvey::check_greeting);
+    const auto keys = asked.get();
+    for (auto& server : servers) {
+        server.keys = keys;
+        server.keys_hidden = keys_hidden_;
+    }
+    return servers;
+}
+
+std::vector<ServerHealth> ServerSurvey::log_in() { return check_all(&ServerSurvey::check_login); }
+
+std::vector<ServerHealth> ServerSurvey::check_all(Check check) {
     std::vector<std::future<ServerHealth>> asked;
-    for (std::size_t at = 0; at < logins_.size(); ++at)
-        asked.push_back(std::async([this, at] { return ask_one(address_.servers[at], logins_[at]); }));
+    for (const auto& server : address_.servers) {
+        asked.push_back(std::async([this, check, &server] {
+            name_this_thread("anel-nats-check");
+            return (this->*check)(server);
+        }));
+    }
     std::vector<ServerHealth> answers;
     for (auto& one : asked) answers.push_back(one.get());
     return answers;
 }
 
-ServerHealth ServerSurvey::ask_one(const std::string& server, NatsLogin& login) {
-    name_this_thread("anel-nats-check");
-    const auto timeout = std::chrono::seconds{2} + connection_.extra_time();
+ServerHealth ServerSurvey::check_greeting(const std::string& server) {
+    const auto at = endpoint_of(server).value_or(Endpoint{});
+    auto health = pages_.health_of(at);
+    health.answers = greets_with(at, "INFO", timeout());
+    return health;
+}
+
+ServerHealth ServerSurvey::check_login(const std::string& server) {
     auto health = pages_.health_of(endpoint_of(server).value_or(Endpoint{}));
-    auto handle = login.to(server, timeout);
+    auto handle = NatsLogin{address_}.to(server, timeout());
     health.answers = !handle || *handle;
     if (!handle) health.refusal = handle.error().message();
     if (!handle || !*handle) return health;
-    // Ask on this temporary connection, so that a missing permission disturbs nothing else.
+    // Try the permission on this temporary connection, so that a refusal disturbs nothing else.
     NatsSocket socket{std::move(*handle), server};
-    const auto response = socket.request({.subject = "$JS.API.STREAM.INFO." + keys_stream_of(address_)});
-    socket.ping(timeout);
-    if (const auto refusal = socket.refusal(); !refusal.empty())
-        health.keys_hidden = "the replicas of the key stream cannot be checked, because " + refusal;
-    else if (const auto info = response->pop_answer(std::chrono::steady_clock::now() + timeout))
-        health.keys = log_replicas_of(*info);
+    socket.publish({.subject = key_info_subject_});
+    socket.ping(timeout());
+    if (const auto refusal = socket.refusal(); !refusal.empty()) health.keys_hidden = keys_hidden_text + refusal;
     return health;
+}
+
+std::optional<LogReplicas> ServerSurvey::ask_about_keys() {
+    if (!keys_hidden_.empty()) return std::nullopt;
+    const auto response = connection_.begin_request({.subject = key_info_subject_});
+    if (const auto allowed = connection_.try_subjects({}, {});
+        !allowed && allowed.error().cause.find(key_info_subject_) != std::string::npos) {
+        keys_hidden_ = keys_hidden_text + allowed.error().cause + ". Grant this one, and restart the node";
+        return std::nullopt;
+    }
+    const auto info = response->pop_answer(std::chrono::steady_clock::now() + timeout());
+    return info ? log_replicas_of(*info) : std::nullopt;
 }
 
 std::optional<Error> assess_stream(const EngineAddress& address, const StreamFacts& stream) {

@@ -31,20 +31,31 @@ struct ServersVerdict {
 [[nodiscard]] ServersVerdict assess_servers(NatsPages& pages, const EngineAddress& address,
                                             const std::optional<StreamFacts>& stream);
 
-/// Finds out whether a node could fail over to each server in ANEL_LEDGER, by logging in to it. Not thread-safe.
+/// Finds out whether a node could fail over to each server in ANEL_LEDGER. Not thread-safe.
 class ServerSurvey {
 public:
-    /// @param connection  supplies the timeouts, and must outlive this object
-    ServerSurvey(const NatsConnection& connection, EngineAddress address);
+    /// @param connection  must outlive this object
+    ServerSurvey(NatsConnection& connection, EngineAddress address);
+    /// Waits for each server's greeting, and asks about the key stream on the existing connection.
     [[nodiscard]] std::vector<ServerHealth> ask();
+    /// Also checks the credentials. Do not poll with this: in a nearly full account, logins disconnect other programs.
+    [[nodiscard]] std::vector<ServerHealth> log_in();
 
 private:
-    [[nodiscard]] ServerHealth ask_one(const std::string& server, NatsLogin& login);
+    using Check = ServerHealth (ServerSurvey::*)(const std::string& server);
+    [[nodiscard]] std::vector<ServerHealth> check_all(Check check);
+    [[nodiscard]] ServerHealth check_greeting(const std::string& server);
+    [[nodiscard]] ServerHealth check_login(const std::string& server);
+    [[nodiscard]] std::optional<LogReplicas> ask_about_keys();
+    [[nodiscard]] std::chrono::milliseconds timeout() const {
+        return std::chrono::seconds{2} + connection_.extra_time();
+    }
 
-    const NatsConnection& connection_;
+    NatsConnection& connection_;
     EngineAddress address_;
     NatsPages pages_;
-    std::vector<NatsLogin> logins_;  ///< one for each server
+    std::string key_info_subject_;
+    std::string keys_hidden_;  ///< once this warning is set, we stop asking, because each refusal costs a reconnect
 };
 
 /// Returns a warning if the stream's settings can discard rounds that a node still needs. This does not prevent

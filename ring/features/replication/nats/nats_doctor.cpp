@@ -34,7 +34,7 @@ Result<std::optional<StreamFacts>> wait_for_stream(NatsConnection& connection, S
         std::this_thread::sleep_for(std::chrono::milliseconds{200});
     }
     if (stream) return stream;
-    for (const auto& server : survey.ask()) {
+    for (const auto& server : survey.log_in()) {
         if (!server.error.empty()) stream.error().cause += "; " + server.warning();
     }
     return stream;
@@ -70,7 +70,7 @@ Result<ServersFound> check_servers(const EngineAddress& address) {
     NatsConnection connection{address, std::make_shared<Warnings>(), doctor_timeout};
     ANEL_TRY(check_connection(connection, address));
     ServerSurvey survey{connection, address};
-    auto warnings = login_warnings(survey.ask());
+    auto warnings = login_warnings(survey.log_in());
     NatsPages pages{address.ca, connection};
     const auto stream = ANEL_TRY(wait_for_stream(connection, survey, address));
     const auto verdict = assess_servers(pages, address, stream);
