@@ -20,21 +20,27 @@ enum class LogLevel { debug, info, warning, error };
 /// are queued, and are dropped once the queue is full (log_writer.hpp).
 void write_log(LogLevel level, fmt::string_view format, fmt::format_args arguments);
 
+/// fmt 12 deprecates the implicit conversion, but fmt 9 has no get().
+fmt::string_view format_text(const auto& format) {
+    if constexpr (requires { format.get(); }) return format.get();
+    else return format;
+}
+
 template <class... Args>
 void log_debug(fmt::format_string<Args...> format, Args&&... args) {
-    write_log(LogLevel::debug, format, fmt::make_format_args(args...));
+    write_log(LogLevel::debug, format_text(format), fmt::make_format_args(args...));
 }
 template <class... Args>
 void log_info(fmt::format_string<Args...> format, Args&&... args) {
-    write_log(LogLevel::info, format, fmt::make_format_args(args...));
+    write_log(LogLevel::info, format_text(format), fmt::make_format_args(args...));
 }
 template <class... Args>
 void log_warning(fmt::format_string<Args...> format, Args&&... args) {
-    write_log(LogLevel::warning, format, fmt::make_format_args(args...));
+    write_log(LogLevel::warning, format_text(format), fmt::make_format_args(args...));
 }
 template <class... Args>
 void log_error(fmt::format_string<Args...> format, Args&&... args) {
-    write_log(LogLevel::error, format, fmt::make_format_args(args...));
+    write_log(LogLevel::error, format_text(format), fmt::make_format_args(args...));
 }
 
 /// Starts the thread that writes the log. Until then, messages go directly to standard error, without a time or level.
