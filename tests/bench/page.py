@@ -11,6 +11,7 @@ import re
 import statistics
 import sys
 
+from tests.bench.pauses import KILL_BOUND_MS
 from tests.bench.rows import P50, P99, RATE, figure_at
 from tests.support.harness import REPOSITORY
 
@@ -20,6 +21,20 @@ ROWS = ("equal-1-1", "equal-5-1", "equal-50-1", "equal-5-256", "python-one", "py
         "idle-nats", "wait-slow-5", "wait-slow-16", "watch-feed", "search")
 EQUAL = ("fast", "strict", "redis", "flock")
 REPLICATED = ("anel", "nats", "etcd")
+
+ENGLISH = """The disk took {sync} ms per sync. With five clients, Redis is twice as fast as Anel on a much quicker disk,
+but with 5 ms syncs, fast mode reaches {ratio} times Redis's rate.
+
+{rates}
+
+Acks pause for {killed} ms when the holder is killed (bound: {bound} ms), and for {frozen} ms when it freezes (medians)."""
+
+PORTUGUESE = """O disco levou {sync} ms em cada sync. Com cinco clientes, o Redis tem o dobro da taxa do Anel em um disco bem mais rápido,
+mas, com syncs de 5 ms, o modo fast chega a {ratio}× a taxa do Redis.
+
+{rates}
+
+Os acks param por {killed} ms quando o detentor cai (limite: {bound} ms), e por {frozen} ms quando ele trava (medianas)."""
 
 
 def number(value):
@@ -106,21 +121,23 @@ def performance(results):
     }
 
 
-def readme(results, head, batches, pauses, localize=str):
+def readme(results, head, batches, template, localize=str):
     rates = table(head, *((title, *(localize(number(results.median(row, side, *RATE))) for side in EQUAL))
                           for row, title in workloads(batches).items()))
-    killed, frozen = (localize(number(results.median(row, "pause_ms"))) for row in ("pause-kill", "pause-freeze"))
-    return {"readme": f"\n{rates}\n\n{pauses.format(killed, frozen)}\n"}
+    figures = {"sync": results.median("equal-1-1", "flock", *P50) / 1000,  # a lone flock client only appends and syncs
+               "ratio": results.median("wait-slow-5", "fast", *RATE) / results.median("wait-slow-5", "redis", *RATE),
+               "killed": results.median("pause-kill", "pause_ms"), "bound": KILL_BOUND_MS,
+               "frozen": results.median("pause-freeze", "pause_ms")}
+    text = template.format(rates=rates, **{name: localize(number(value)) for name, value in figures.items()})
+    return {"readme": f"\n{text}\n"}
 
 
 def blocks(results):
     """{page: {marker: text}}"""
     english = readme(results, ("clients", "Anel, fast", "Anel, strict", "Redis, `appendfsync always`", "a plain file with `flock`"),
-                     "with batches of", "Acks pause for {} ms when the holder is killed, and for {} ms when it freezes (medians).")
+                     "with batches of", ENGLISH)
     portuguese = readme(results, ("clientes", "Anel, fast", "Anel, strict", "Redis, `appendfsync always`", "um arquivo comum com `flock`"),
-                        "com lotes de",
-                        "Os acks param por {} ms quando o nó com o token cai, e por {} ms quando ele trava (medianas).",
-                        lambda figure: figure.translate(str.maketrans(",.", ".,")))
+                        "com lotes de", PORTUGUESE, lambda figure: figure.translate(str.maketrans(",.", ".,")))
     return dict(zip(PAGES, ({name: f"\n{text}\n" for name, text in performance(results).items()}, english, portuguese)))
 
 

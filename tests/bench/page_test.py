@@ -9,7 +9,7 @@ import types
 import unittest
 import unittest.mock
 
-from tests.bench import bench, measure, page, scenarios
+from tests.bench import bench, measure, page, pauses, scenarios
 from tests.bench.rows import Limit, Row, pair
 from tests.support.harness import REPOSITORY
 
@@ -98,6 +98,21 @@ class Pages(unittest.TestCase):
             self.assertIn("1.230.000" if "pt-BR" in name else "1,230,000", after)
             self.assertEqual(without_blocks(after), without_blocks(before))
             self.assertEqual(page.rewritten(after, blocks), after)
+
+    def test_the_pause_after_a_kill_has_one_bound_and_the_published_figure_keeps_it(self):
+        bound = 1000 * float(re.search(r"nodes are killed.*\| ([\d.]+) s", text_of("docs/DESIGN.md"))[1])
+        limits = [limit.at_most for row in pauses.rows() if row.name in ("pause-kill", "pause-all-but-one") for limit in row.limits]
+        self.assertEqual(limits, [bound, bound])
+        measured, stated = re.search(r"(\S+) ms when the holder is killed \(bound: (\d+) ms", text_of("README.md")).groups()
+        self.assertEqual(int(stated), bound)
+        self.assertLessEqual(float(measured), bound)
+
+    def test_the_readme_describes_the_disk_before_the_table(self):
+        results = MadeUp()
+        known = {("equal-1-1", "flock", "latency", "p50_us"): 250, ("wait-slow-5", "fast", "messages_per_second"): 600,
+                 ("wait-slow-5", "redis", "messages_per_second"): 400}
+        results.values = lambda row, path: [known.get((row, *path), 1)]
+        self.assertRegex(page.blocks(results)["README.md"]["readme"], r"\A[^|]* 0\.25 ms per sync[^|]* 1\.5 times")
 
     def test_a_page_without_markers_is_refused(self):
         with self.assertRaisesRegex(ValueError, "machine"):

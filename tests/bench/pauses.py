@@ -9,6 +9,8 @@ from tests.bench import measure, rings
 from tests.bench.rows import Limit, Row, repeated
 from tests.support.harness import wait_until
 
+KILL_BOUND_MS = 200  # on the median, as in docs/DESIGN.md
+
 
 def pause(place, ring, fault):
     options = measure.flags({"ports": ",".join(map(str, rings.ports_of(ring))), "batch": 256, "window": 4096, "warm_up": 1})
@@ -62,10 +64,10 @@ def longest(ms):
 
 
 def rows():
-    return [row("kill", "the holder is killed", lambda ring: holder(ring).kill(), [median(100), longest(250)]),
+    return [row("kill", "the holder is killed", lambda ring: holder(ring).kill(), [median(KILL_BOUND_MS)]),
             row("freeze", "the holder freezes", lambda ring: holder(ring).pause(), [longest(1000)]),
             row("leave", "the holder is stopped", lambda ring: holder(ring).stop(), [longest(100)]),
             row("join", "a node joins", join, [longest(250)], prepare=leave_out_first),
-            row("all-but-one", "four of five nodes are killed at once", kill_all_but_one, [median(1000)]),
+            row("all-but-one", "four of five nodes are killed at once", kill_all_but_one, [median(KILL_BOUND_MS)]),
             row("nats-leader", "the NATS leader is killed", lambda ring: ring.nats.wait_leader("ANEL_orders").kill(),
                 start=rings.replicated, turns=3)]
