@@ -29,7 +29,7 @@ inline constexpr std::uint32_t folder_version = 9;
 inline constexpr std::uint32_t oldest_folder_version = 8;
 inline constexpr std::array<char, 8> ledger_magic{'A', 'N', 'E', 'L', 'L', 'E', 'D', '\n'};
 
-/// Returns the version of a ledger's `.anel/ledger` and of its segments.
+/// Returns the version of a ledger's segments, and of its `.anel/ledger` until LedgerFile::allow_keys() raises that.
 [[nodiscard]] constexpr std::uint32_t folder_version_of(OutputFormat format) {
     return is_v8(format) ? oldest_folder_version : folder_version;
 }

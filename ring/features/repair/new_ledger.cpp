@@ -175,7 +175,7 @@ Result<std::string> replace_ledger(const LedgerView& old, const OutputReader& ou
     identity.adopted_bytes = identity.base_offset = size;
     identity.unnumbered_bytes += end.unnumbered_bytes;
     if (end.at.round.value > 0) ANEL_TRY(make_journal(old, fresh, identity.id, output, end, size));
-    ANEL_TRY(LedgerFile::create(old.files, fresh, identity));
+    ANEL_TRY(LedgerFile::create(old.files, fresh, identity, !end.sessions.keys.empty()));
     // The program that copied the folder may not have synced it, but the new ledger assumes that everything is durable.
     if (old.files.sync_all(old.folders.data.get()) != 0) return sync_failure("the data folder", errno);
     ANEL_TRY(rename_folder(old.files, old.folders, ledger_folder, aside));

@@ -5,6 +5,8 @@
 #include <unistd.h>
 
 #include <array>
+#include <cerrno>
+#include <cstddef>
 
 #include "common/files/durable_file.hpp"
 #include "common/files/errors.hpp"
@@ -20,9 +22,10 @@ struct LedgerHeader {
     LedgerIdentity identity;
 };
 
-Result<NewFile> new_ledger_file(FileSystem& files, const Folders& folders, const LedgerIdentity& identity) {
+Result<NewFile> new_ledger_file(FileSystem& files, const Folders& folders, const LedgerIdentity& identity,
+                                bool with_keys) {
     LedgerHeader header;
-    header.version = folder_version_of(identity.format);
+    header.version = with_keys ? folder_version : folder_version_of(identity.format);
     header.identity = identity;
     auto file = ANEL_TRY(NewFile::create(files, folders.anel.get(), {.kind = "ledger", .what = ".anel/ledger"}));
     write_in_place(file.fd());
@@ -46,23 +49,36 @@ Result<std::optional<LedgerFile>> LedgerFile::open(FileSystem& files, const Fold
     }
     ANEL_TRY(check_version(header.version, folder_version, what));
     if (header.crc != crc_of_header(header) || header.identity.format > OutputFormat::jsonl ||
-        header.version != folder_version_of(header.identity.format)) {
+        header.version < folder_version_of(header.identity.format)) {
         return ledger_damaged(fmt::format("{} is damaged (its checksum is wrong)", what), hints::salvage(folders.path));
     }
     LedgerFile file;
     file.identity_ = header.identity;
+    file.allows_keys_ = header.version > oldest_folder_version;
     file.counters_ = ANEL_TRY(MappedPage::map(fd.get(), writable, what));
     file.present_ = ANEL_TRY(identity_of(fd.get(), what));
     file.fd_ = std::move(fd);
     return std::optional{std::move(file)};
 }
 
-Result<bool> LedgerFile::create(FileSystem& files, const Folders& folders, const LedgerIdentity& identity) {
-    return ANEL_TRY(new_ledger_file(files, folders, identity)).publish("ledger");
+Result<bool> LedgerFile::create(FileSystem& files, const Folders& folders, const LedgerIdentity& identity,
+                                bool with_keys) {
+    return ANEL_TRY(new_ledger_file(files, folders, identity, with_keys)).publish("ledger");
 }
 
-Result<void> LedgerFile::replace(FileSystem& files, const Folders& folders, const LedgerIdentity& identity) {
-    return ANEL_TRY(new_ledger_file(files, folders, identity)).replace("ledger");
+Result<void> LedgerFile::replace(FileSystem& files, const Folders& folders, const LedgerIdentity& identity,
+                                 bool with_keys) {
+    return ANEL_TRY(new_ledger_file(files, folders, identity, with_keys)).replace("ledger");
+}
+
+/// Only one byte changes, and the checksum does not cover it, so neither a reader nor a power cut can find it torn.
+Result<void> LedgerFile::allow_keys(FileSystem& files) {
+    if (allows_keys_) return {};
+    const std::uint64_t offset = MappedPage::bytes + offsetof(LedgerHeader, version);
+    ANEL_TRY(write_all(files, fd(), {bytes_of(folder_version)}, offset, "ledger.version", ".anel/ledger"));
+    if (files.fdatasync(fd()) != 0) return sync_failure(".anel/ledger", errno);
+    allows_keys_ = true;
+    return {};
 }
 
 Result<void> LedgerFile::check_name(const Folders& folders) const {

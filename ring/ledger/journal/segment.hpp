@@ -33,7 +33,7 @@ using BootId = std::array<char, 40>;
 /// journal.
 struct SegmentHeader {
     std::array<char, 8> magic{};
-    std::uint32_t version = 0;  ///< the ledger's version, which a repair needs if `.anel/ledger` is lost
+    std::uint32_t version = 0;  ///< folder_version_of(), which a repair needs if `.anel/ledger` is lost
     std::uint32_t crc = 0;      ///< CRC32C of the fields that follow
     std::uint64_t ledger = 0;
     std::uint64_t number = 0;

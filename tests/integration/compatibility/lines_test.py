@@ -59,16 +59,30 @@ class Folders(WithLedger):
                 self.workplace.run("repair --adopt --accept-loss data")
                 self.check(output_format, 8)
 
-    def test_a_bit_that_flips_the_version_to_the_new_one_is_reported_as_damage(self):
-        for pattern in "ledger", "journal/[0-9]*":
-            self.begin("jsonl")
-            with open(max(self.data.glob(f".anel/{pattern}")), "r+b") as file:
-                file.seek(4104)
-                file.write(b"\x09")
-            done = self.workplace.run("verify data", exit_code=None)
-            self.assertRegex(done.stdout + done.stderr, r"(?s)is damaged.*--accept-loss")
-            self.workplace.run("repair --adopt --accept-loss data")
-            self.check("jsonl", 8)
+    def test_a_bit_that_flips_the_version_of_a_segment_to_the_new_one_is_reported_as_damage(self):
+        self.begin("jsonl")
+        with open(max(self.data.glob(".anel/journal/[0-9]*")), "r+b") as file:
+            file.seek(4104)
+            file.write(b"\x09")
+        done = self.workplace.run("verify data", exit_code=None)
+        self.assertRegex(done.stdout + done.stderr, r"(?s)is damaged.*--accept-loss")
+        self.workplace.run("repair --adopt --accept-loss data")
+        self.check("jsonl", 8)
+
+    def test_an_idempotency_key_makes_older_programs_refuse_an_old_ledger(self):
+        def send_with_key():
+            with self.workplace.node(ANEL_FORMAT="jsonl") as ring:
+                sent = self.workplace.run(f"send --nodes {ring.addresses()} --timeout {TIMEOUT} {self.key} --sequences --idempotency-key 1 {EVENT}")
+                self.assertEqual(ring.stop(), [0])
+            self.assertEqual((self.data / ".anel/ledger").read_bytes()[4104], 9)
+            self.assertEqual(self.workplace.run(f"read data --grep {EVENT} -n 9").stdout.encode().count(AS_STRING), 1)
+            return sent.stdout
+        self.begin("jsonl")
+        sequence = send_with_key()
+        self.workplace.run("backup data with-key")
+        shutil.rmtree(self.data)
+        self.workplace.run("restore with-key data")
+        self.assertEqual(send_with_key(), sequence)
 
 
 class Replicas(WithLedger):
