@@ -131,6 +131,8 @@ struct Wake {
 /// member's requests, the holder skips this reply and sends only a DurableNotice.
 struct WakeAck {
     Epoch epoch;
+    bool ledger_away = false;  ///< the token is waiting for a remote ledger that is much slower than usual
+    bool relayed = false;      ///< a copy of the reply that the sender got when it woke all members
     friend bool operator==(const WakeAck&, const WakeAck&) = default;
 };
 /// Announces that every round up to `round` is durable. The announcement remains true even if it arrives in a later

@@ -205,7 +205,8 @@ private:
                 },
                 [&](const WakeAck& ack) {
                     if (!operational() || ack.epoch != membership_.view()->epoch) return;
-                    token_handler_.wake_acked();
+                    if (!token_handler_.wake_acked(ack)) return;
+                    if (ack.ledger_away) reported_away_until_ = context_.after(&Timing::token_timeout);
                     membership_.answer_callers();
                 },
                 [&](const Waiting& waiting) {

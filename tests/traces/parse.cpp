@@ -130,7 +130,7 @@ Control control_of(const Term& term) {
         return Wake{epoch, std::move(bid.entries), bid.chunks.empty() ? Blob{} : bid.chunks.front(), term.has("all")};
     }
     if (kind == "waiting") return Waiting{epoch, term.has("ledger_away")};
-    if (kind == "wake_ack") return WakeAck{epoch};
+    if (kind == "wake_ack") return WakeAck{epoch, term.has("ledger_away"), term.has("relayed")};
     if (kind == "durable") {
         DurableNotice notice{{term.number("round")}, epoch, {}};
         for (const auto& result : term.items("results")) notice.results.push_back(result_of(result));

@@ -199,7 +199,13 @@ Term term_of(const Control& message) {
                 if (waiting.ledger_away) term("ledger_away", Term{"yes"});
                 return term;
             },
-            [](const WakeAck& ack) { return Term{"wake_ack"}("epoch", ack.epoch); },
+            [](const WakeAck& ack) {
+                Term term{"wake_ack"};
+                term("epoch", ack.epoch);
+                if (ack.ledger_away) term("ledger_away", Term{"yes"});
+                if (ack.relayed) term("relayed", Term{"yes"});
+                return term;
+            },
             [](const DurableNotice& notice) {
                 Term term{"durable"};
                 term("round", notice.round)("epoch", notice.epoch);

@@ -53,10 +53,10 @@ void TokenHandler::wake_arrived(NodeId from, const Wake& wake) {
     if (!wake.is_ping()) {
         mode_->wake_arrived(from, wake);
         if (wake.all) return;  // the result will be the answer
+        wait_.other_member_waits();
     }
     if ((!holds() && !token_.is_on_slow_hop()) || context_.ledger_hangs()) return;
-    context_.send(from, WakeAck{view_.epoch});
-    if (context_.ledger_is_away()) context_.send(from, Waiting{view_.epoch, true});
+    context_.send(from, WakeAck{view_.epoch, context_.ledger_is_away()});
 }
 
 void TokenHandler::probe() {
@@ -71,7 +71,7 @@ void TokenHandler::found_sealed() {
 void TokenHandler::ticked() {
     if (holds()) return;  // act_on_work() handles the holder's deadlines
     if (!token_.ticked()) overdue_at_ = view_.successor(context_.config.self).id;
-    else if (!wait_.ticked()) overdue_at_ = context_.config.self;
+    else if (!wait_.ticked(token_.is_on_slow_hop())) overdue_at_ = context_.config.self;
 }
 
 void TokenHandler::forgive() {

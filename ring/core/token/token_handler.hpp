@@ -47,7 +47,8 @@ public:
     /// node defers this call while requests are still arriving, so that they share one round.
     void act_on_work();
     void wake_arrived(NodeId from, const Wake& wake);
-    void wake_acked() { wait_.wake_acked(); }
+    /// See TokenWait::wake_acked().
+    [[nodiscard]] bool wake_acked(const WakeAck& ack) { return wait_.wake_acked(ack); }
     /// Checks that the holder is still responsive.
     void probe();
     /// Called when the current journal segment turns out to be sealed. Either the holder has started a new segment, or

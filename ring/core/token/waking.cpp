@@ -1,5 +1,8 @@
 #include "ring/core/token/waking.hpp"
 
+#include <algorithm>
+#include <utility>
+
 namespace anel {
 
 void TokenWait::begin() {
@@ -9,7 +12,7 @@ void TokenWait::begin() {
 }
 
 void TokenWait::end() {
-    will_return_ = probing_ = false;
+    will_return_ = probing_ = owes_reply_ = false;
     voted_at_.reset();
     pinged_at_.reset();
     since_.reset();
@@ -22,10 +25,10 @@ void TokenWait::wait_if_needed() {
     last_heard_at_ = std::exchange(pinged_at_, std::nullopt).value_or(*since_);
     if (will_return_) {
         // The token is circulating and should return on its own. Only send a wake if it is late.
-        wake_at_ = last_heard_at_ + context_.adapted(&Timing::wake_delay);
+        wake_at_ = turn_after(&Timing::wake_delay) - (*since_ - last_heard_at_);
         return;
     }
-    wake_at_ = context_.after(&Timing::wake_resend);
+    wake_at_ = turn_after(&Timing::wake_resend);
     if (presumed_holder_ != context_.config.self) wake(presumed_holder_, false);
 }
 
@@ -39,10 +42,26 @@ void TokenWait::heard() {
     pinged_at_.reset();
 }
 
-void TokenWait::wake_acked() {
+bool TokenWait::wake_acked(const WakeAck& ack) {
+    if (ack.relayed && !since_) return false;
     heard();
     probing_ = false;
-    if (wake_at_) wake_at_ = context_.after(&Timing::wake_delay);
+    if (wake_at_) wake_at_ = turn_after(&Timing::wake_delay);
+    if (std::exchange(owes_reply_, false) && !ack.relayed) {
+        for (const auto& member : view_.members) {
+            if (member.id != context_.config.self) context_.send(member.id, WakeAck{ack.epoch, ack.ledger_away, true});
+        }
+    }
+    return true;
+}
+
+void TokenWait::other_member_waits() {
+    if (wake_at_) wake_at_ = std::max(*wake_at_, turn_after(&Timing::wake_resend));
+}
+
+Instant TokenWait::turn_after(Duration Timing::* time) const {
+    const auto position = view_.find(context_.config.self) - view_.members.data();
+    return context_.after(time) + context_.adapted(&Timing::wake_resend) * position / std::ssize(view_.members);
 }
 
 void TokenWait::served() {
@@ -55,10 +74,10 @@ void TokenWait::served() {
     heard();
     wake_at_.reset();
     since_.reset();
-    probing_ = false;
+    probing_ = owes_reply_ = false;
 }
 
-bool TokenWait::ticked() {
+bool TokenWait::ticked(bool is_on_slow_hop) {
     const auto now = context_.now.steady;
     if (!needs_token()) since_.reset();
     if (const auto due = ping_due(); due && now >= *due) {
@@ -71,8 +90,13 @@ bool TokenWait::ticked() {
     }
     if (!since_) return true;
     if (now >= last_heard_at_ + context_.overdue_after()) return false;
-    if (wake_at_ && now >= *wake_at_) {
-        wake_at_ = context_.after(&Timing::wake_resend);
+    if (!wake_at_ || now < *wake_at_) return true;
+    if (is_on_slow_hop) {
+        heard();
+        wake_at_ = turn_after(&Timing::wake_delay);
+    } else {
+        wake_at_ = turn_after(&Timing::wake_resend);
+        owes_reply_ = true;
         for (const auto& member : view_.members) {
             if (member.id != context_.config.self) wake(member.id, true);
         }

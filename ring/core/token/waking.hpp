@@ -16,6 +16,11 @@ namespace anel {
 /// 0. If neither the token nor a reply arrives, it resends the wake to all members every 20 ms. After the 300 ms token
 /// timeout, node 2 ends the epoch.
 ///
+/// In a slow lap, every member may be waiting. One of them then asks for all: the others postpone their wakes when they
+/// get its wake, and it relays the reply to them. Each member's timer is a little longer than those of the members before
+/// it, so that they do not all ask at once. A relayed reply is never relayed again, so only the token itself can keep a
+/// member from timing out.
+///
 /// If all clients are at the holder, no member would notice it freezing. Its successor therefore pings it for a few
 /// seconds after each round. If a ping is not answered promptly, the successor asks for the token as above.
 class TokenWait {
@@ -46,12 +51,15 @@ public:
     void wait_if_needed();
     /// Requests the token even though no client needs it, to check that the holder is responsive.
     void probe();
-    /// Records that the holder is alive and will forward the token.
-    void wake_acked();
+    /// Records that the holder is alive and will forward the token. Returns false if the reply is of no concern to us.
+    [[nodiscard]] bool wake_acked(const WakeAck& ack);
+    /// Postpones our next wake, because another member is asking for the token.
+    void other_member_waits();
     /// Stops waiting, because the token has arrived or is no longer needed.
     void served();
     /// Resends the Wake message when it is due. Returns false if the token is overdue.
-    [[nodiscard]] bool ticked();
+    /// @param is_on_slow_hop  this node is still sending the token, so only it could answer a wake
+    [[nodiscard]] bool ticked(bool is_on_slow_hop);
 
     /// Returns true if we have seen the token or heard from its holder within the last token timeout.
     [[nodiscard]] bool token_is_alive() const;
@@ -64,6 +72,8 @@ private:
     void heard();
     /// Returns when to send a ping, or when the outstanding one is late.
     [[nodiscard]] std::optional<Instant> ping_due() const;
+    /// Returns when to wake all members if nothing happens for this long.
+    [[nodiscard]] Instant turn_after(Duration Timing::* time) const;
     void wake(NodeId member, bool is_retry);
 
     Context& context_;
@@ -76,6 +86,7 @@ private:
     bool probing_ = false;
     Instant last_heard_at_;           ///< when we last saw the token or heard from its holder
     std::optional<Instant> wake_at_;  ///< when the next wake is due
+    bool owes_reply_ = false;         ///< we have woken all members, and they are waiting for us to relay the reply
     Instant in_use_until_;
     std::optional<Instant> pinged_at_;  ///< when the outstanding ping was sent
 };

@@ -35,7 +35,8 @@ template <> inline constexpr auto shape_of<Suspect> = shape("suspect", &Suspect:
     &Suspect::about);
 template <> inline constexpr auto shape_of<Wake> = shape("wake", &Wake::epoch, &Wake::entries, &Wake::frames,
     &Wake::all);
-template <> inline constexpr auto shape_of<WakeAck> = shape("wake_ack", &WakeAck::epoch);
+template <> inline constexpr auto shape_of<WakeAck> = shape("wake_ack", &WakeAck::epoch, &WakeAck::ledger_away,
+    &WakeAck::relayed);
 template <> inline constexpr auto shape_of<DurableNotice> = shape("durable", &DurableNotice::round,
     &DurableNotice::epoch, &DurableNotice::results);
 template <> inline constexpr auto shape_of<Waiting> = shape("waiting", &Waiting::epoch, &Waiting::ledger_away);

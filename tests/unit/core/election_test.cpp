@@ -188,6 +188,28 @@ BOOST_AUTO_TEST_CASE(a_long_lap_ends_no_epoch_and_a_large_token_crosses_each_lin
     }
 }
 
+// Every 100 ms, one member wakes the others and relays the reply, which makes about 20 messages per member and second.
+BOOST_AUTO_TEST_CASE(in_a_long_lap_one_member_asks_for_all) {
+    for (const std::uint64_t members : {8U, 32U}) {
+        for (const auto hop : {30ms, 200ms}) {
+            Voters ring{members};
+            const auto epoch = ring.ledger.tip().epoch;
+            std::uint64_t wakes_and_replies = 0;
+            ring.should_drop = [&](const Control& message) {
+                if (is_one_of<Wake, WakeAck>(message)) ++wakes_and_replies;
+                return false;
+            };
+            ring.bid_delay = hop;
+            for (std::uint64_t node = 0; node < members; ++node) ring.say(node, 0);
+            ring.run(1s);
+            BOOST_TEST(wakes_and_replies < 30 * members);
+            ring.run(30s);
+            for (std::uint64_t node = 0; node < members; ++node) BOOST_TEST(ring.is_acked(node));
+            BOOST_TEST((ring.ledger.tip().epoch == epoch));
+        }
+    }
+}
+
 BOOST_AUTO_TEST_CASE(a_lost_large_token_costs_one_epoch_even_if_laps_are_long) {
     Voters ring{5};
     const auto epoch = ring.ledger.tip().epoch;

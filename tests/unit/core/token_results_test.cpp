@@ -153,7 +153,7 @@ BOOST_AUTO_TEST_CASE(a_member_applies_results_from_the_holder_only_if_none_is_mi
         after.round = {fixture.context.tip.round.value + 1 + missed};
         fixture.token_handler.fast()->results_arrived({0}, {{{1}, after.round, {1}, 1, 0, 10, {{"id", after, {}}}}});
         BOOST_TEST(fixture.clients.has_work() == (missed != 0));
-        fixture.wait(fixture.context.config.timing.wake_resend);
+        fixture.wait(2 * fixture.context.config.timing.wake_resend);
         BOOST_TEST(fixture.actions_of<SendControl>().empty() == (missed == 0));
     }
 }

@@ -129,12 +129,43 @@ BOOST_AUTO_TEST_CASE(a_member_keeps_waking_a_silent_holder_and_eventually_suspec
     fixture.token_handler.act_on_work();
     BOOST_REQUIRE_EQUAL(fixture.actions_of<SendControl>().size(), 1U);
     BOOST_TEST(fixture.actions_of<SendControl>()[0].to.value == 0U);  // where a young epoch's token is
-    fixture.wait(fixture.context.config.timing.wake_resend);
+    fixture.wait(2 * fixture.context.config.timing.wake_resend);
     BOOST_TEST(fixture.actions_of<SendControl>().size() == 2U);
-    fixture.token_handler.wake_acked();
-    fixture.wait(fixture.context.config.timing.wake_resend);
+    BOOST_TEST(fixture.token_handler.wake_acked({{1}}));
+    fixture.wait(2 * fixture.context.config.timing.wake_resend);
     BOOST_TEST(fixture.actions_of<SendControl>().empty());
     fixture.wait(fixture.context.config.timing.token_timeout);
+    BOOST_TEST(fixture.token_handler.suspicion().has_value());
+}
+
+// Otherwise, two members could keep reassuring each other after the token has been lost.
+BOOST_AUTO_TEST_CASE(a_member_relays_only_the_first_reply_and_only_if_it_is_first_hand) {
+    for (const bool relayed : {false, true}) {
+        TokenFixture fixture;
+        const WakeAck ack{{1}, false, relayed};
+        BOOST_TEST(fixture.token_handler.wake_acked(ack) == !relayed);  // it is not waiting yet
+        fixture.queue_batch();
+        fixture.token_handler.act_on_work();
+        fixture.wait(2 * fixture.context.config.timing.wake_resend);
+        fixture.clear_actions();
+        for (int reply = 0; reply < 2; ++reply) BOOST_TEST(fixture.token_handler.wake_acked(ack));
+        const auto sent = fixture.actions_of<SendControl>();
+        BOOST_TEST(sent.size() == (relayed ? 0U : 2U));
+        for (const auto& copy : sent) BOOST_TEST(std::get<WakeAck>(copy.message).relayed);
+    }
+}
+
+BOOST_AUTO_TEST_CASE(the_wakes_of_another_member_replace_ours_but_do_not_extend_the_timeout) {
+    TokenFixture fixture;
+    fixture.queue_batch();
+    fixture.token_handler.act_on_work();
+    const auto& timing = fixture.context.config.timing;
+    for (Duration waited{0}; waited < timing.token_timeout; waited += timing.wake_resend) {
+        BOOST_TEST(!fixture.token_handler.suspicion().has_value());
+        fixture.receive_wake(0, TokenFixture::wake());
+        fixture.wait(timing.wake_resend);
+        BOOST_TEST(fixture.actions_of<SendControl>().empty());
+    }
     BOOST_TEST(fixture.token_handler.suspicion().has_value());
 }
 
