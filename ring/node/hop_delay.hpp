@@ -10,7 +10,8 @@
 
 namespace anel {
 
-/// Delays only tokens that carry messages, so sessions, results and view changes are as quick as ever.
+/// Delays only tokens that carry messages, so view changes are as quick as ever. A hello or a result is quick too, unless
+/// it must wait for such a token or share it.
 class HopDelay {
 public:
     explicit HopDelay(Duration delay) : delay_{delay} {}

@@ -133,7 +133,14 @@ public:
     }
 
 private:
-    bool given_up() { return signalled() || timeout_.has_expired(std::max(tally_.last_progress(), last_push_)); }
+    bool given_up() {
+        // Messages leave only after the welcome, which brings the size limit. In a slow ring, it takes a lap of its own.
+        if (!is_welcomed_ && client_.max_message_bytes() != SIZE_MAX) {
+            is_welcomed_ = true;
+            last_push_ = steady_clock::now();
+        }
+        return signalled() || timeout_.has_expired(std::max(tally_.last_progress(), last_push_));
+    }
     void show_progress() {
         print_sequences();
         const auto now = steady_clock::now();
@@ -150,6 +157,7 @@ private:
     Tally& tally_;
     AckTimeout timeout_;
     bool terminal_;
+    bool is_welcomed_ = false;
     steady_clock::time_point begun_ = steady_clock::now();
     steady_clock::time_point last_push_ = begun_;
     steady_clock::time_point last_shown_ = begun_;

@@ -46,6 +46,18 @@ class SlowLap(unittest.TestCase):
             push_text(ring, 0, "with node 0")
             self.assertEqual(ring.output().messages, [b"without node 0", b"with node 0"])
 
+    def test_the_wait_for_a_session_does_not_count_against_the_wait_for_an_ack(self):
+        """A lap takes 6 s. The hello waits for the lap of another client, and the message then needs its own."""
+        with slow_ring(2000) as ring:
+            ring.wait_healthy()
+            with Dealer(ring, 0, "tea", 7) as client:
+                client.hello()
+                client.push(1, [[42, b"first"]])
+                wait_until(lambda: "bids: node 0 (time 42)" in log_of(ring), "the first lap has begun")
+                sent = ring.anel("send", "--first-node", 0, "--timeout", 10, "second")
+            self.assertEqual(sent.returncode, 0, sent.stderr)
+            self.assertEqual(ring.output().messages, [b"first", b"second"])
+
     def test_the_demo_clients_get_back_in_step_after_a_client_or_a_node_restarts(self):
         ring = self.enterContext(slow_ring(60))
         ring.wait_healthy()
