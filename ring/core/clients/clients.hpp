@@ -23,12 +23,12 @@ namespace anel {
 ///    apply_round() updates the session table and schedules a cumulative ack for message 5. The ack includes the ledger
 ///    sequences of both messages.
 /// 4. bid_round_closed() removes the batch from the queue, because the session table now shows it as written.
-/// 5. When the holder's sync completes, it sends node 1 a DurableNotice for round 9, and durable_raised() sends the
-///    ack.
+/// 5. When the holder's sync completes, the token or a DurableNotice tells node 1 that round 9 is durable, and
+///    durable_raised() sends the ack.
 ///
-/// Steps 2 to 4 differ if the token is idle at another node. In that case, add_copies() attaches a copy of the batch to
-/// the wake message. The holder writes the copy and returns the result in the DurableNotice, and apply_round() removes
-/// the batch from the queue.
+/// In fast mode, steps 2 to 4 differ if the token is idle at another node. In that case, add_copies() attaches a copy of
+/// the batch to the wake message. The holder writes the copy and returns the result in the DurableNotice, and
+/// apply_round() removes the batch from the queue.
 ///
 /// If "tea" later resends 4 and 5, arrived() finds them in the session table and acks them again. This second ack
 /// reports only the ledger sequence of message 5, because the table does not store earlier ones.
