@@ -9,6 +9,7 @@ import unittest.mock
 from tests.bench import measure, peers, rings
 from tests.bench.measure import script, warm_up
 from tests.bench.rows import P50, Limit, Row, in_turn, pair, repeated, side
+from tests.support.ring import store_keys
 
 KIB = 1024
 LIBRARY_DEFAULTS = {"batch": 256, "window": 65536}
@@ -59,10 +60,11 @@ def slow_disk(clients):
     return Row(f"wait-slow-{clients}", f"{clients} clients and syncs of 5 ms: both modes, Redis and flock", runs, [share], turns=5)
 
 
-def bulk(nodes=5, **options):
+def bulk(nodes=5, idempotency_keys=0, **options):
     """Each run has a ring of its own, because it writes gigabytes."""
     def once(place, _, seconds):
         with rings.shared(place, nodes) as ring:
+            store_keys(ring, range(idempotency_keys))
             return measure.load(place, "bulk", seconds, rings.ports_of(ring), warm_up=BULK_WARM_UP, **LIBRARY_DEFAULTS | options)
     return side(contextlib.nullcontext, once)
 
@@ -106,5 +108,7 @@ def rows():
             bulk_row("bulk-unbatched", "bulk load with one message per request", 300_000, batch=1, window=1024, stay="true"),
             pair("bulk-flock", "bulk load, against flock with 1,024 lines per sync", bulk(), flock(5, batch=1024),
                  at_least=0.945, seconds=3),
+            pair("bulk-keys", "bulk load with a full table of idempotency keys, against an empty one",
+                 bulk(idempotency_keys=100_000), bulk(), at_least=0.8, turns=5, seconds=3),
             pair("bulk-nodes", "bulk load on 33 nodes, against 3", bulk(33), bulk(3), at_least=0.5, turns=3, seconds=3),
             *(disk_share(size * KIB) for size in (4, 16, 64, 256, 1024))]

@@ -463,6 +463,18 @@ def request_text(ring, node, *frames, key=None):
     return wait_until(attempt, f"node {node} answers")
 
 
+def store_keys(ring, numbers):
+    """Stores one message for each number, with that number as its idempotency key."""
+    with ring.context.socket(zmq.DEALER) as client:
+        client.linger, client.rcvtimeo = 0, TIMEOUT_MS
+        client.connect(ring.address(0))
+        for start in range(0, len(numbers), 500):
+            for number in numbers[start:start + 500]:
+                client.send_multipart([b"key=%d time=%d" % (number, number), b"x"])
+            for _ in numbers[start:start + 500]:
+                assert (answer := client.recv()).startswith(b"OK"), answer
+
+
 def end_session(ring, client_id):
     """Ends a client's session without its knowledge, as if the session had expired. Another instance takes over the session
     and then sends `bye`."""

@@ -8,11 +8,9 @@ import subprocess
 import tempfile
 import unittest
 
-import zmq
-
 from tests.support.gateway import rows_of
 from tests.support.process import BINARIES, Ring, check_memory, main, wait_until
-from tests.support.ring import TIMEOUT_MS, Dealer, is_stopped, request_text
+from tests.support.ring import Dealer, is_stopped, request_text, store_keys
 
 
 def rotate_and_checkpoint(ring):
@@ -37,17 +35,6 @@ def check_repeats_are_stored_once(test, ring):
         node.start()
     for number in 1, 2, 3:
         check(number)
-
-
-def store_keys(ring, numbers):
-    with ring.context.socket(zmq.DEALER) as client:
-        client.linger, client.rcvtimeo = 0, TIMEOUT_MS
-        client.connect(ring.address(0))
-        for start in range(0, len(numbers), 500):
-            for number in numbers[start:start + 500]:
-                client.send_multipart([b"key=%d time=%d" % (number, number), b"x"])
-            for _ in numbers[start:start + 500]:
-                assert (answer := client.recv()).startswith(b"OK"), answer
 
 
 class PlainText(unittest.TestCase):
