@@ -413,11 +413,14 @@ void Membership::join_arrived(NodeId from, Incarnation incarnation) {
     }
     calling_.heard_of(from);
     // Delay the view change briefly, so that other nodes can join at the same time. On a slow disk, wait long enough
-    // for a few syncs, so that clients still get acks between view changes.
+    // for a few syncs, so that clients still get acks between view changes. A remote ledger gets less time, because two
+    // outages in a row look like a slow disk.
     if (admit_at_) return;
     joiner_ = from;
     const auto delay = context_.ledger_wait.scaled(context_.adapted(&Timing::admit_after));
-    admit_at_ = std::max(context_.now.steady, since_ + std::min(delay, context_.config.timing.ledger_timeout));
+    const auto& timing = context_.config.timing;
+    const auto delay_max = context_.config.remote_ledger ? timing.no_ring_after : timing.ledger_timeout;
+    admit_at_ = std::max(context_.now.steady, since_ + std::min(delay, delay_max));
     if (*admit_at_ <= context_.now.steady) admit(from);
 }
 

@@ -241,6 +241,20 @@ BOOST_AUTO_TEST_CASE(the_ring_continues_without_a_node_whose_ledger_never_replie
     }
 }
 
+BOOST_FIXTURE_TEST_CASE(two_outages_in_a_row_do_not_keep_a_node_outside_the_ring, RemoteRing) {
+    for (int outage = 0; outage < 2; ++outage) {
+        ring.ledger_delay = std::chrono::seconds{5};
+        ring.kill(2);
+        ring.run(std::chrono::seconds{1});
+        ring.ledger_delay = {};
+        ring.run(std::chrono::seconds{5});
+        check_one_ring(ring, 2);
+        ring.boot(2);
+        ring.run(std::chrono::seconds{1});
+        check_one_ring(ring, 3);
+    }
+}
+
 BOOST_AUTO_TEST_CASE(busy_members_take_turns_making_the_largest_bid_of_a_round) {
     auto config = RemoteRing::config();
     config.bid_bytes = 2000;  // one of the pushes below
