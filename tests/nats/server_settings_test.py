@@ -45,6 +45,11 @@ class OneNode(NatsRing):
             file.write(text)
         return path
 
+    def edit_configurations(self, old, new):
+        for server in self.nats.servers:
+            name = f"server_{server.id}.conf"
+            self.write(name, file_bytes(os.path.join(self.folder, name)).decode().replace(old, new))
+
     def said(self):
         return file_bytes(self.node.log).decode()
 
@@ -143,6 +148,29 @@ class ServersTest(unittest.TestCase):
             self.assertRegex(ring.doctor(), "^warn: a server without a cluster stores the ledger on only one disk[^.]*$")  # and the page has answered
             ring.node.start()
             self.assertEqual(ring.send_large().returncode, 0)
+
+    def test_one_address_is_enough_for_a_cluster_that_does_not_advertise_its_servers(self):
+        with OneNode(servers=3) as ring:
+            ring.edit_configurations("cluster { ", "cluster { no_advertise: true, ")
+            ring.nats.start()
+            ring.node.environment["ANEL_LEDGER"] = f"nats://{ring.nats.hosts[0]}:4222/orders"
+            ring.node.start()
+            push_text(ring, 0, "hello")
+            config = wait_until(lambda: ring.nats.request("$JS.API.STREAM.INFO.ANEL_orders").get("config"), "the leader answers")
+            self.assertEqual(config["num_replicas"], 3)
+
+    def test_several_standalone_servers_are_refused_until_they_form_a_cluster(self):
+        with OneNode(servers=3) as ring:
+            ring.edit_configurations("cluster { ", "# cluster { ")
+            ring.nats.start()
+            ring.use("unchecked")
+            ring.node.start()
+            self.assertEqual(ring.node.process.wait(TIMEOUT), 2)
+            self.assertIn("add a cluster block", ring.said())
+            ring.nats.stop()
+            ring.serve()
+            ring.node.start()
+            push_text(ring, 0, "hello")
 
     def test_a_monitoring_endpoint_with_an_untrusted_certificate_is_reported(self):
         with OneNode() as ring:

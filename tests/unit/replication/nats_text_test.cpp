@@ -64,6 +64,16 @@ BOOST_AUTO_TEST_CASE(a_server_monitoring_page_without_sync_settings_is_inconclus
     }
 }
 
+BOOST_AUTO_TEST_CASE(a_standalone_leaf_node_is_not_a_cluster) {
+    const auto is_clustered = [](const std::string& cluster) {
+        const auto info = R"({"config": {"num_replicas": 1}, "state": {}, "cluster": )" + cluster + "}";
+        return stream_facts_of(parse_answer(info)).value().is_clustered;
+    };
+    BOOST_TEST(is_clustered(R"({"name": "east", "leader": "a"})"));
+    BOOST_TEST(!is_clustered(R"({"leader": "a"})"));
+    BOOST_TEST(!is_clustered(R"({"name": "a", "leader": "a"})"));
+}
+
 BOOST_AUTO_TEST_CASE(both_formats_of_a_delivered_nats_message_are_parsed) {
     for (const auto* subject : {"$JS.ACK.ANEL_a.c.1.70.2.99.0", "$JS.ACK._.hash.ANEL_a.c.1.70.2.99.0"}) {
         const auto delivery = parse_delivery(subject);

@@ -118,7 +118,8 @@ ServersVerdict assess_servers(NatsPages& pages, const EngineAddress& address,
         if (!is_known(name)) unknown.push_back(name);
         else if (!verdict.unsafe) verdict.unsafe = fault_of(read.by_name.at(name));
     }
-    verdict.is_standalone = stream ? !stream->is_clustered : read.by_name.size() == 1 && read.silent.empty();
+    const auto is_alone = [](const auto& server) { return !server.second.is_clustered; };
+    verdict.is_standalone = stream ? !stream->is_clustered : std::ranges::any_of(read.by_name, is_alone);
     if (!verdict.unsafe && stream) verdict.unsafe = replica_shortage(address, *stream);
     if (!verdict.unsafe && verdict.is_standalone) {
         verdict.unsafe = unsafe("a server without a cluster stores the ledger on only one disk",

@@ -222,7 +222,9 @@ std::optional<JetStreamAnswer> NatsConnection::create_stream(nlohmann::json conf
         return ask("STREAM.CREATE." + config["name"].get<std::string>(), config, timeout);
     };
     const auto answer = create(replicas_for(address_));
-    return address_.unchecked && answer && answer->error_code == JetStreamAnswer::not_clustered ? create(1) : answer;
+    // Several standalone servers would each get a ledger of their own.
+    const bool may_be_alone = address_.unchecked && address_.servers.size() == 1;
+    return may_be_alone && answer && answer->error_code == JetStreamAnswer::not_clustered ? create(1) : answer;
 }
 
 Result<void> NatsConnection::try_subjects(const std::vector<std::string>& to_publish,

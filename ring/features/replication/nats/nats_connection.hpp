@@ -57,7 +57,7 @@ public:
     [[nodiscard]] std::optional<JetStreamAnswer> ask(const std::string& what,
                                                      const nlohmann::json& body = nlohmann::json::object(),
                                                      std::chrono::milliseconds timeout = usual_timeout);
-    /// Creates a replicated stream. A server without a cluster gets one replica, but only with `unchecked`.
+    /// Creates a replicated stream. A server without a cluster gets one replica, but only if it is the only one listed, and with `unchecked`.
     /// @param config  JetStream's stream configuration, without `num_replicas`
     [[nodiscard]] std::optional<JetStreamAnswer> create_stream(nlohmann::json config,
                                                                std::chrono::milliseconds timeout);

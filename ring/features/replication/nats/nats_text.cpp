@@ -175,7 +175,9 @@ std::optional<StreamFacts> stream_facts_of(const JetStreamAnswer& info) {
     stream.copies.leader = text_in(cluster, "leader");
     stream.copies.leader_since = text_in(cluster, "leader_since");
     for (const auto& peer : member(cluster, "replicas")) stream.copies.replicas.push_back(replica_in(peer));
-    stream.is_clustered = !text_in(cluster, "name").empty();  // a standalone server of 2.15 names a leader too
+    // A standalone server names itself as the leader, and as the cluster too if it is a leaf node.
+    const auto cluster_name = text_in(cluster, "name");
+    stream.is_clustered = stream.copies.wanted > 1 || (!cluster_name.empty() && cluster_name != stream.copies.leader);
     stream.has_leader = !stream.copies.leader.empty() || stream.copies.wanted == 1;
     return stream;
 }
@@ -249,6 +251,7 @@ std::optional<ServerFacts> parse_server_facts(std::string_view varz, std::string
                       text_in(server, "version"),
                       member(config, "sync_always") == true,
                       remaining_of(number_in(config, "max_storage"), number_in(jetstream, "reserved_storage")),
+                      number_in(member(server, "cluster"), "cluster_port") != 0,
                       {}};
     if (facts.version.empty() || text_in(config, "store_dir").empty()) return std::nullopt;
     for (const auto& other : member(server, "connect_urls")) {

@@ -100,8 +100,9 @@ struct ServerFacts {
     std::string name;
     std::string version;
     bool syncs_always = false;
-    std::uint64_t free_bytes = 0;      ///< storage that no stream has reserved
-    std::vector<std::string> cluster;  ///< the client addresses (host:port) of the cluster's servers
+    std::uint64_t free_bytes = 0;  ///< storage that no stream has reserved
+    bool is_clustered = false;
+    std::vector<std::string> cluster;  ///< the client addresses (host:port) that the cluster advertises, if any
 };
 /// Returns a top-level string of a monitoring page, or an empty string if the page lacks it.
 [[nodiscard]] std::string field_of_page(std::string_view page, const char* name);
