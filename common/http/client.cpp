@@ -127,12 +127,17 @@ Result<HttpResponse> HttpClient::get(HttpScheme scheme, const Endpoint& server, 
     return web::unreachable(error.what());
 }
 
-bool greets_with(const Endpoint& server, std::string_view greeting, std::chrono::microseconds timeout) {
+bool greets_with(const Endpoint& server, std::string_view greeting, std::string_view reply,
+                 std::chrono::microseconds timeout) {
+    constexpr std::streamsize line_bytes_max = 64 * 1024;
     boost::asio::ip::tcp::iostream stream;
     stream.expires_after(timeout);
     stream.connect(server.host, std::to_string(server.port));
     std::string received(greeting.size(), ' ');
-    return stream.read(received.data(), std::ssize(received)) && received == greeting;
+    if (!stream.read(received.data(), std::ssize(received)) || received != greeting) return false;
+    stream.ignore(line_bytes_max, '\n');  // closing with unread data would reset the connection
+    stream << reply << std::flush;
+    return true;
 }
 
 }  // namespace anel

@@ -28,8 +28,10 @@ private:
     std::unique_ptr<Authorities> authorities_;
 };
 
-/// Opens a TCP connection, sends nothing, and returns whether the server's first bytes are `greeting`.
+/// Opens a TCP connection, and returns whether the server's first line starts with `greeting`.
+/// @param reply  is sent after that line, before the connection is closed
 /// @param timeout  covers everything except the DNS lookup
-[[nodiscard]] bool greets_with(const Endpoint& server, std::string_view greeting, std::chrono::microseconds timeout);
+[[nodiscard]] bool greets_with(const Endpoint& server, std::string_view greeting, std::string_view reply,
+                               std::chrono::microseconds timeout);
 
 }  // namespace anel

@@ -246,10 +246,12 @@ class ServersTest(unittest.TestCase):
             push_text(ring, 0, "again")
             self.assertNotIn("ANELKEYS", ring.doctor() + str(ring.status(0)["warnings"]))
 
-    def test_an_idle_node_checks_the_servers_without_logging_in(self):
+    def test_an_idle_node_checks_the_servers_without_logins_or_errors_in_their_logs(self):
         with OneNode() as ring:
-            ring.use(login="anel:secret@")
-            ring.serve(user_of_the_page())
+            authority = certificate(ring.folder, "authority")
+            server = certificate(ring.folder, "server", authority, ring.nats.hosts)
+            ring.use(f"ca={authority}.pem", scheme="tls", login="anel:secret@")
+            ring.serve(f'{user_of_the_page()}\ntls {{ cert_file: "{server}.pem", key_file: "{server}.key" }}')
             ring.node.start()
             push_text(ring, 0, "hello")
 
@@ -257,8 +259,10 @@ class ServersTest(unittest.TestCase):
                 return ring.nats.page(ring.nats.servers[0], "connz?state=closed")["connections"]
 
             before = {one["cid"] for one in closed()}
+            logged = len(file_bytes(ring.nats.servers[0].log))
             checks = wait_until(lambda: [one for one in closed() if one["cid"] not in before], "the next check", 0.2)
             self.assertEqual([one for one in checks if "name" in one], [])  # a login sends the name
+            self.assertNotIn(b"[ERR]", file_bytes(ring.nats.servers[0].log)[logged:])
 
     def test_idle_nodes_form_one_ring_again_after_they_reconnect(self):
         """As after a short partition. No client pushes, so no refused round tells a node that its epoch is over."""

@@ -171,7 +171,8 @@ std::vector<ServerHealth> ServerSurvey::check_all(Check check) {
 ServerHealth ServerSurvey::check_greeting(const std::string& server) {
     const auto at = endpoint_of(server).value_or(Endpoint{});
     auto health = pages_.health_of(at);
-    health.answers = greets_with(at, "INFO", timeout());
+    // A server with TLS logs an error if a client leaves in silence, but not after an unfinished command.
+    health.answers = greets_with(at, "INFO", "CONNECT ", timeout());
     return health;
 }
 
