@@ -259,7 +259,10 @@ bool NatsSubscriber::subscribe(std::chrono::milliseconds timeout) {
     if (present == socket_) return present != nullptr;
     unsubscribe();
     if (!present) return false;
-    queue_ = std::make_shared<NatsQueue>();
+    {
+        const std::lock_guard lock{mutex_};
+        queue_ = std::make_shared<NatsQueue>();
+    }
     subscription_ = present->subscribe(subject_, std::bind_front(&NatsQueue::push, queue_));
     if (subscription_) socket_ = present;
     else connection_.check(present);
@@ -271,6 +274,11 @@ NatsMessage NatsSubscriber::next(std::chrono::milliseconds timeout) {
     auto message = queue_->pop(Clock::now() + timeout);
     if (!message) connection_.check(socket_);
     return message;
+}
+
+void NatsSubscriber::interrupt() {
+    const std::lock_guard lock{mutex_};
+    if (queue_) queue_->interrupt();
 }
 
 bool NatsSubscriber::publish(const NatsOutgoing& message) { return subscribe({}) && socket_->publish(message); }

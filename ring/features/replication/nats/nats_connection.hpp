@@ -119,7 +119,7 @@ private:
     std::jthread thread_;          ///< declared last because it uses the other members
 };
 
-/// A subscription that is renewed after each reconnect. Messages sent in between are missed. Not thread-safe.
+/// A subscription that is renewed after each reconnect. Messages sent in between are missed. Only interrupt() is thread-safe.
 class NatsSubscriber {
 public:
     /// @param connection  must outlive this object
@@ -130,6 +130,8 @@ public:
 
     /// Returns null on timeout, on a lost connection, or if a request had no responders.
     [[nodiscard]] NatsMessage next(std::chrono::milliseconds timeout);
+    /// Makes next() return early, unless it is waiting for a connection.
+    void interrupt();
     /// Like NatsConnection::publish(), but subscribes first so that the response is received.
     bool publish(const NatsOutgoing& message);
     /// Makes a round trip to the server. On success, next() returns all earlier messages without waiting.
@@ -145,6 +147,7 @@ private:
     std::string subject_;
     NatsConnection::Socket socket_;
     NatsSubscription subscription_;
+    std::mutex mutex_;  ///< held to replace `queue_`, and to use it from another thread
     std::shared_ptr<NatsQueue> queue_;
 };
 

@@ -16,7 +16,6 @@ namespace {
 using namespace std::chrono_literals;
 
 constexpr auto announce_interval = 500ms;
-constexpr auto receive_timeout = 25ms;
 constexpr auto silent_max = 2s;
 /// Every live node sends an announcement within this time.
 constexpr auto listen_first = 700ms;
@@ -32,6 +31,7 @@ NatsRegister::NatsRegister(std::shared_ptr<NatsConnection> connection, std::stri
 
 void NatsRegister::run(const std::stop_token& stop) {
     name_this_thread("anel-register");
+    const std::stop_callback on_stop{stop, [this] { subscriber_.interrupt(); }};
     auto announced_at = Clock::time_point{};
     while (!stop.stop_requested()) {
         const auto now = Clock::now();
@@ -40,12 +40,23 @@ void NatsRegister::run(const std::stop_token& stop) {
             announce("lives");
         }
         if (beats_now_.exchange(false)) announce("beats");
-        if (const auto message = subscriber_.next(receive_timeout)) take(text_of(message.get()));
+        const auto until_due = std::chrono::ceil<std::chrono::milliseconds>(announced_at + announce_interval - now);
+        if (const auto message = subscriber_.next(until_due)) take(text_of(message.get()));
     }
     std::unique_lock lock{mutex_};
     own_.incarnation = {};  // clear the incarnation, so that other nodes do not mistake this for a graceful exit
     lock.unlock();
     announce("leaves");
+}
+
+void NatsRegister::announce_now() {
+    announces_now_ = true;
+    subscriber_.interrupt();
+}
+
+void NatsRegister::heartbeat() {
+    beats_now_ = true;
+    subscriber_.interrupt();
 }
 
 void NatsRegister::announce(std::string_view what) {
@@ -71,8 +82,8 @@ void NatsRegister::take(std::string_view text) {
         claimed_ = claimed_ || node == self_;
     } else if (node == self_) {
         lost_ = lost_ || (what == "lives" && number < number_);
-        announces_now_ = true;  // announce our id now, so that the other node also detects the conflict
-        changes_.put({});       // if we lost the id, the next register_node() fails
+        announce_now();    // so that the other node also detects the conflict
+        changes_.put({});  // if we lost the id, the next register_node() fails
     } else if (what == "leaves") {
         heard_.erase(node);
         left_[node] = registration.incarnation;
@@ -128,7 +139,7 @@ Result<NodeId> NatsRegister::take_id(std::optional<NodeId> wanted) {
                            "choose another id, or leave it out to get the lowest free one");
         }
         self_ = node;
-        announces_now_ = true;
+        announce_now();
         claimed_ = lost_ = false;
         announcement_arrived_.wait(lock, [this] { return claimed_ || lost_; });
         listen(lock, claim_settle_time);
@@ -143,7 +154,7 @@ Result<void> NatsRegister::register_node(const Registration& own) {
     if (!self_) return {};  // this node has deregistered
     if (lost_)
         return failure(ErrorCode::id_taken, fmt::format("id = {}: also used by another running node", self_->value));
-    if (own_ != own) announces_now_ = true;
+    if (own_ != own) announce_now();
     own_ = own;
     return {};
 }

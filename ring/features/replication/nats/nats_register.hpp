@@ -36,7 +36,7 @@ public:
     [[nodiscard]] const Registrations& known() const override { return known_; }
     [[nodiscard]] int descriptor() const override { return changes_.descriptor(); }
     [[nodiscard]] bool take_changes() override { return !changes_.take().empty(); }
-    void heartbeat() override { beats_now_ = true; }
+    void heartbeat() override;
     [[nodiscard]] std::uint64_t beats() const override { return beats_; }
 
 private:
@@ -52,6 +52,7 @@ private:
     /// Waits long enough to hear from every live node on the current connection.
     void discover_nodes(std::unique_lock<std::mutex>& lock);
     void take(std::string_view text);
+    void announce_now();
     void announce(std::string_view what);
     [[nodiscard]] bool is_taken(NodeId node) const;
 

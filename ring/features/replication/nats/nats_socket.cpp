@@ -4,6 +4,7 @@
 
 #include <future>
 #include <map>
+#include <utility>
 
 #include "common/base/random_number.hpp"
 #include "common/base/thread_name.hpp"
@@ -51,9 +52,16 @@ void NatsQueue::push(NatsMessage message) {
     changed_.notify_all();
 }
 
+void NatsQueue::interrupt() {
+    const std::lock_guard lock{mutex_};
+    is_interrupted_ = true;
+    changed_.notify_all();
+}
+
 bool NatsQueue::wait(Time until) {
     std::unique_lock lock{mutex_};
-    return changed_.wait_until(lock, until, [this] { return is_closed_ || !messages_.empty(); });
+    return changed_.wait_until(
+        lock, until, [this] { return std::exchange(is_interrupted_, false) || is_closed_ || !messages_.empty(); });
 }
 
 NatsMessage NatsQueue::pop(Time until) {

@@ -36,6 +36,8 @@ public:
 
     /// Drops the message if 256 MiB are unread. A null message closes the queue.
     void push(NatsMessage message);
+    /// Makes the current or the next wait() or pop() return at once.
+    void interrupt();
     /// Waits until pop() would not block. Returns false on timeout.
     [[nodiscard]] bool wait(Time until);
     /// Returns null on timeout, if the queue is closed, or if a request had no responders.
@@ -52,6 +54,7 @@ private:
     std::size_t bytes_ = 0;
     std::int64_t total_ = 0;
     bool is_closed_ = false;
+    bool is_interrupted_ = false;
 };
 
 /// Thread-safe.
