@@ -238,7 +238,7 @@ Result<std::optional<StreamFacts>> ask_for_stream(NatsConnection& connection, co
     return failure(
         ErrorCode::unreachable,
         "JetStream is not responding: the servers are electing a leader, most of them are down, or JetStream is "
-        "disabled");
+        "disabled or in another domain (reference/machines.md, \"Accounts and domains\")");
 }
 
 }  // namespace anel
