@@ -63,6 +63,8 @@ public:
             if (file == manifest_.back() || (is_expected && !ANEL_TRY(old_.output().is_expired(file.number))))
                 ANEL_TRY(check(file));
         }
+        if (faults.empty() && healed_.given_up > 0 && !healed_.replaced.empty())
+            ANEL_TRY(verify_old_text());  // count again, because the source may have brought messages back
         const auto remaining = faults.empty() ? faults : ANEL_TRY(verify_old_text());
         healed_.is_verified = healed_.is_verified && remaining.empty();
         if (!remaining.empty() && healed_.damage.empty()) healed_.damage.push_back(remaining.front().text);
@@ -74,6 +76,7 @@ private:
     /// with files that the update replaces anyway.
     Result<std::vector<VerifyFinding>> verify_old_text() {
         auto report = ANEL_TRY(verify_ledger(folders_.path, VerifyScope::all_of_any_copy, progress_));
+        healed_.given_up = report.given_up;
         std::erase_if(report.findings, [](const VerifyFinding& finding) {
             return !finding.is_fault || finding.kind == FindingKind::incomplete ||
                    finding.kind == FindingKind::file_missing;

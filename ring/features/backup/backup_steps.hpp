@@ -47,7 +47,8 @@ struct Healed {
     BackupContents::Files text;         ///< the rotated files that the backup should have
     std::vector<std::string> replaced;  ///< see BackupReport
     std::vector<std::string> damage;
-    bool is_verified = true;  ///< false if damage remains that only a full check can detect
+    std::uint64_t given_up = 0;  ///< see VerifyReport; 0 unless all text was read
+    bool is_verified = true;     ///< false if damage remains that only a full check can detect
 };
 /// Repairs a backup's output and index files if they are missing or have the wrong size. A round can be repaired only if
 /// it is still intact in the source. Also replaces plain files with the source's archives.

@@ -249,6 +249,7 @@ Result<BackupReport> update(FileSystem& files, const fs::path& folder, const Fol
     ANEL_TRY(commit(files, target.path, *report, healed));
     report->replaced = healed.replaced;
     report->damage = healed.damage;
+    report->check.given_up = std::max(report->check.given_up, healed.given_up);
     return report;
 }
 

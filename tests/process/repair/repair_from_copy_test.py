@@ -65,12 +65,14 @@ class RepairFromCopy(ReadingTest):
         self.run_ok("repair", "--adopt", "--accept-loss", ring.data)
         for options in ["--json"], []:
             copy, restored = (f"{ring.folder}/{name}{len(options)}" for name in ("copy", "restored"))
-            for command in ("backup", ring.data, copy), ("restore", copy, restored), ("verify", ring.data):
+            for command in ("backup", ring.data, copy), ("backup", "--update", "--verify", ring.data, copy), \
+                    ("restore", copy, restored), ("verify", ring.data):
                 said = self.run_ok(*command, *options).decode()
                 self.assertRegex(said, rf"\b{lost} messages cannot be read.* --from BACKUP")
         self.assertNotIn("clean", said)
         self.run_ok(*re.search("run anel (.*) BACKUP", said)[1].split(), self.backup)
         self.assertIn(b"clean", self.run_ok("verify", ring.data))
+        self.assertNotIn(b"cannot be read", self.run_ok("backup", "--update", ring.data, copy))
         self.assertEqual(self.run_ok("read", ring.data, "--raw"), self.everything)
 
     def test_the_hint_for_a_salvage_also_heals(self):
