@@ -184,6 +184,9 @@ private:
         if (report.first_ledger)
             return tl::unexpected{explained({ErrorCode::ledger_damaged, ".anel/ledger is missing"})};
         if (options_.as_replica) ANEL_TRY(clear_contents());
+        if (options_.accept_loss)  // the adoption may have given up more
+            report.given_up =
+                ANEL_TRY(verify_ledger(options_.folder, VerifyScope::checksums, options_.progress)).given_up;
         return report_of(std::move(report));
     }
 

@@ -85,9 +85,6 @@ struct RepairReport : VerifyReport {
 /// that it cannot undo, or with `try_again` if another program is still appending to output.txt.
 [[nodiscard]] Result<RepairReport> repair(const RepairOptions& options);
 
-/// Tells the operator how to undo an accepted loss.
-[[nodiscard]] std::string heal_later_hint(const std::filesystem::path& folder);
-
 /// Formats the report as human-readable lines, ending with the outcome.
 [[nodiscard]] std::vector<std::string> describe(const RepairReport& report, const RepairOptions& options);
 

@@ -99,17 +99,16 @@ std::string outcome_line(const RepairReport& report, const RepairOptions& option
 
 }  // namespace
 
-std::string heal_later_hint(const std::filesystem::path& folder) {
-    return "if another copy has the lost messages, you can bring them back at any time with " + heal_command(folder);
-}
-
 std::vector<std::string> describe(const RepairReport& report, const RepairOptions& options) {
     std::vector<std::string> lines;
     for (const auto round : report.repaired_records)
         lines.push_back(fmt::format("the damaged journal record of round {} was rebuilt from the output", round.value));
     for (const auto& finding : report.findings) lines.push_back(line_of(finding, report, options));
     if (report.adopted && !options.dry_run && !report.first_ledger) {
-        if (report.gives_up_text()) lines.push_back(heal_later_hint(options.folder));
+        if (report.gives_up_text()) {
+            lines.push_back("if another copy has the lost messages, you can bring them back at any time with " +
+                            heal_command(options.folder));
+        }
         lines.emplace_back("existing backups can no longer be updated: keep them, and back up into a new folder");
     }
     for (const auto& name : report.archives_put_aside) {

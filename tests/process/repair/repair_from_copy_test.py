@@ -75,6 +75,17 @@ class RepairFromCopy(ReadingTest):
         self.assertNotIn(b"cannot be read", self.run_ok("backup", "--update", ring.data, copy))
         self.assertEqual(self.run_ok("read", ring.data, "--raw"), self.everything)
 
+    def test_a_restore_counts_the_messages_that_it_gives_up(self):
+        ring = self.backed_up(3)
+        damaged = shutil.copytree(self.backup, self.backup.with_name("damaged"))
+        (damaged / ring.file(2).name).unlink()
+        for options in ["--json"], []:
+            restored = f"{ring.folder}/restored{len(options)}"
+            said = self.run_ok("restore", "--accept-loss", damaged, restored, *options).decode()
+            hint = re.search(r"\b6 messages cannot be read.* run anel (repair .* --from) BACKUP", said)
+            self.run_ok(*hint[1].split(), self.backup)
+            self.assertEqual(self.run_ok("read", restored, "--raw").splitlines(), numbered(1, 20))
+
     def test_the_hint_for_a_salvage_also_heals(self):
         ring = self.with_lost_checkpoint_and_file()
         said = run("repair", ring.data)[2]

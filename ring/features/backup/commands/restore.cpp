@@ -31,7 +31,6 @@ std::optional<mode_t> prepare_package_modes(const std::filesystem::path& folder)
 }
 
 void print_reservations(const RestoreReport& report, const RestoreFlags& flags) {
-    if (report.gives_up_text()) fmt::print("{}\n", heal_later_hint(flags.folder));
     if (report.files_left_out > 0) {
         fmt::print("left out: {}, with the messages before sequence {}. Keep {}, which still has them\n",
                    plural(report.files_left_out, "old file"), report.first_sequence.value, flags.backup);
