@@ -42,10 +42,11 @@ struct RepairReport : VerifyReport {
 
     std::vector<std::string> archives_put_aside;  ///< the new names of damaged archives that were unpacked
     std::vector<std::string> saved_text;          ///< the paths of the copies of text that was overwritten
-    std::vector<Round> repaired_records;    ///< the rounds whose damaged journal records were rebuilt from the output
-    bool is_bound_to_log = false;           ///< the folder is a replica, so it cannot be adopted
-    bool adopted = false;                   ///< a new ledger was created (in a dry run: would be created)
-    std::optional<std::string> old_ledger;  ///< the folder to which the old ledger was moved
+    std::vector<Round> repaired_records;  ///< the rounds whose damaged journal records were rebuilt from the output
+    bool is_bound_to_log = false;         ///< the folder is a replica, so it cannot be adopted
+    bool adopted = false;                 ///< a new ledger was created (in a dry run: would be created)
+    bool is_loss_healed = false;          ///< after the adoption, `--from` brought back every message that was given up
+    std::optional<std::string> old_ledger;     ///< the folder to which the old ledger was moved
     std::optional<OutputFormat> first_ledger;  ///< the new ledger's format, if the folder had no ledger before
 
     /// Whether there is damage that can be fixed from the journal, or by removing what the ring did not write.

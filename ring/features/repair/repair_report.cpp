@@ -105,7 +105,9 @@ std::vector<std::string> describe(const RepairReport& report, const RepairOption
         lines.push_back(fmt::format("the damaged journal record of round {} was rebuilt from the output", round.value));
     for (const auto& finding : report.findings) lines.push_back(line_of(finding, report, options));
     if (report.adopted && !options.dry_run && !report.first_ledger) {
-        if (report.gives_up_text()) {
+        if (report.is_loss_healed) {
+            lines.emplace_back("the backup has since healed the lost text, so every message can be read");
+        } else if (report.gives_up_text()) {
             lines.push_back("if another copy has the lost messages, you can bring them back at any time with " +
                             heal_command(options.folder));
         }

@@ -89,7 +89,16 @@ class RepairFromCopy(ReadingTest):
     def test_the_hint_for_a_salvage_also_heals(self):
         ring = self.with_lost_checkpoint_and_file()
         said = run("repair", ring.data)[2]
-        self.run_ok(*re.search("run anel (repair --adopt .*) BACKUP", said)[1].split(), self.backup)
+        said = self.run_ok(*re.search("run anel (repair --adopt .*) BACKUP", said)[1].split(), self.backup)
+        self.assertIn(b"every message can be read", said)
+        self.assertNotIn(b"--from BACKUP", said)
+        self.assertEqual(self.run_ok("read", ring.data, "--raw"), self.everything)
+
+    def test_an_interrupted_salvage_heals_when_it_is_run_again(self):
+        ring = self.with_lost_checkpoint_and_file()
+        self.run_ok("repair", "--adopt", "--accept-loss", ring.data)
+        os.rename(f"{ring.data}/.anel", f"{ring.data}/.anel.new")  # as before the salvage's last step
+        self.run_ok("repair", "--adopt", "--accept-loss", ring.data, "--from", self.backup)
         self.assertEqual(self.run_ok("read", ring.data, "--raw"), self.everything)
 
     def test_a_damaged_backup_gets_the_advice_for_a_backup(self):

@@ -131,11 +131,17 @@ int run(const RepairFlags& flags) {
     progress.clear();
     if (!report) return fail_repair(report.error());
     report->saved_text.insert(report->saved_text.begin(), healed->saved_text.begin(), healed->saved_text.end());
-    if (!flags.from.empty() && !flags.dry_run && (report->adopted ? report->gives_up_text() : is_postponed)) {
+    if (!flags.from.empty() && !flags.dry_run && (is_postponed || (report->adopted && report->gives_up_text()))) {
         const auto more = heal_and_print(flags, options, progress);
         if (!more) return fail_repair(more.error());
         healed->healed.insert(healed->healed.end(), more->healed.begin(), more->healed.end());
+        healed->left = more->left;
         has_healed = has_healed || !more->healed.empty();
+        if (report->gives_up_text() && !more->healed.empty()) {
+            const auto after = verify_ledger(options.folder, VerifyScope::checksums, options.progress);
+            progress.clear();
+            report->is_loss_healed = after && !after->difference && after->given_up == 0;
+        }
     }
     const bool is_whole = !report->needs_adoption() && !report->needs_operator();
     if (flags.json) {
