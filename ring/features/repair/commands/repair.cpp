@@ -76,6 +76,11 @@ Result<RepairReport> repair_rest(const RepairOptions& options) {
     return report && report->needs_rewrite() && report->may_rewrite() ? repair(options) : report;
 }
 
+bool serves_every_message(const RepairOptions& options) {
+    const auto report = verify_ledger(options.folder, VerifyScope::checksums, options.progress);
+    return report && !report->difference && report->given_up == 0;
+}
+
 int fail_repair(Error error) {
     if (error.code == ErrorCode::disk_full) error.hint = "free some space, and run this command again";
     return fail("repair", error.message(), error.code == ErrorCode::folder_unusable ? exit_usage : exit_unrepaired);
@@ -131,17 +136,15 @@ int run(const RepairFlags& flags) {
     progress.clear();
     if (!report) return fail_repair(report.error());
     report->saved_text.insert(report->saved_text.begin(), healed->saved_text.begin(), healed->saved_text.end());
-    if (!flags.from.empty() && !flags.dry_run && (is_postponed || (report->adopted && report->gives_up_text()))) {
-        const auto more = heal_and_print(flags, options, progress);
-        if (!more) return fail_repair(more.error());
+    const bool heals_again =
+        !flags.from.empty() && !flags.dry_run && (is_postponed || (report->adopted && report->gives_up_text()));
+    const auto more = heals_again ? heal_and_print(flags, options, progress) : HealReport{};
+    if (heals_again && more) healed->left = more->left;
+    if (more && !more->healed.empty()) {
         healed->healed.insert(healed->healed.end(), more->healed.begin(), more->healed.end());
-        healed->left = more->left;
-        has_healed = has_healed || !more->healed.empty();
-        if (report->gives_up_text() && !more->healed.empty()) {
-            const auto after = verify_ledger(options.folder, VerifyScope::checksums, options.progress);
-            progress.clear();
-            report->is_loss_healed = after && !after->difference && after->given_up == 0;
-        }
+        has_healed = true;
+        report->is_loss_healed = report->gives_up_text() && serves_every_message(options);
+        progress.clear();
     }
     const bool is_whole = !report->needs_adoption() && !report->needs_operator();
     if (flags.json) {
@@ -156,6 +159,7 @@ int run(const RepairFlags& flags) {
         for (const auto& line : lines) fmt::print("{}\n", line);
         if (flags.adopt && report->has(FindingKind::ledger_copied)) print_restored_keys(options.folder);
     }
+    if (!more) return fail_repair(more.error());  // after the report, which says what the salvage has given up
     return report->adopted || is_whole ? exit_success : exit_unrepaired;
 }
 
