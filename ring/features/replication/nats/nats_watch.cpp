@@ -16,12 +16,14 @@ void watch_servers(const std::stop_token& stop, const std::shared_ptr<NatsConnec
                    const EngineAddress& address) {
     name_this_thread("anel-nats-watch");
     constexpr std::chrono::seconds pause{4};
+    constexpr int polls_per_settings_check = 3;  // the monitoring pages cost much more than a question about the stream
     const Error missing{ErrorCode::log_missing,
                         fmt::format("the servers report that there is no stream {}", stream_of(address)),
                         fmt::format("if the problem persists, {}", keep_folder_hint)};
     auto& warnings = connection->warnings();
     NatsPages pages{address.ca, *connection};
     bool all_reported = true;  // whether all servers reported their settings in the last poll
+    int polls = 0;
     std::mutex mutex;
     std::unique_lock lock{mutex};
     std::condition_variable_any never;
@@ -36,6 +38,7 @@ void watch_servers(const std::stop_token& stop, const std::shared_ptr<NatsConnec
             warnings.set("settings", replica_shortage(address, **stream));
             continue;
         }
+        if (polls++ % polls_per_settings_check != 0) continue;
         const auto verdict = assess_servers(pages, address, *stream);
         if (!verdict.none_reported || verdict.unsafe) warnings.set("settings", verdict.unsafe);
         if (std::exchange(all_reported, verdict.unknown.empty()) && !all_reported) {
