@@ -27,7 +27,7 @@ std::size_t printable_length(std::string_view text) {
 constexpr std::size_t quoted_part_bytes = 2048;
 
 /// Removes and returns the text before the first character that must be escaped.
-std::string_view take_printable(std::string_view& text) {
+[[gnu::flatten]] std::string_view take_printable(std::string_view& text) {
     const auto whole = text;
     while (!text.empty()) {
         const std::size_t length = is_plain(text.front()) ? plain_length(text) : printable_length(text);
@@ -71,18 +71,44 @@ constexpr auto one_line_spellings = [] {
     return all;
 }();
 
-/// Moves a few bytes from `raw` to `text`, and stops early at a byte for which `stops` returns true. Binary data needs
+/// Moves a few bytes from `raw` to `text`, and stops early at a printable character that is not ASCII. Binary data needs
 /// millions of escapes, and appending them one by one could exceed the token timeout.
-void append_bytes(std::string& text, std::string_view& raw, const Spellings& spellings, auto stops) {
+void append_classic_bytes(std::string& text, std::string_view& raw) {
     std::array<char, 64> buffer;
     std::size_t used = 0;
     for (; !raw.empty() && used + sizeof(Spelling) <= buffer.size(); raw.remove_prefix(1)) {
         const auto byte = static_cast<unsigned char>(raw.front());
-        if (stops(byte)) break;
-        std::memcpy(&buffer[used], &spellings[byte], sizeof(Spelling));
-        used += spellings[byte].size;
+        if (byte >= 0xc2 && printable_length(raw) > 0) break;
+        std::memcpy(&buffer[used], &classic_spellings[byte], sizeof(Spelling));
+        used += classic_spellings[byte].size;
     }
     text.append(buffer.data(), used);
+}
+
+/// Like append_classic_bytes(), but for JSON, which escapes whole characters. Returns how many bytes of `raw` it has
+/// appended, or 0 if they are not valid UTF-8.
+[[gnu::flatten]] std::size_t append_json_characters(std::string& text, std::string_view raw,
+                                                    const Spellings& spellings) {
+    static constexpr std::array separators{escape('u', 0x2028, 4), escape('u', 0x2029, 4)};
+    std::array<char, 128> buffer;
+    std::size_t used = 0;
+    auto rest = raw;
+    while (!rest.empty() && used + sizeof(Spelling) <= buffer.size()) {
+        const std::size_t length = utf8_length(rest);
+        if (length == 0) return 0;
+        if (length > 1 && printable_length(rest) > 0) {
+            for (const char byte : rest.substr(0, length)) buffer[used++] = byte;
+        } else {
+            // A control character's code point equals its last byte. Only U+2028 and U+2029 have three bytes.
+            const unsigned last = static_cast<unsigned char>(rest[length - 1]);
+            const auto& spelling = length < 3 ? spellings[last] : separators[last & 1U];
+            std::memcpy(&buffer[used], &spelling, sizeof spelling);
+            used += spelling.size;
+        }
+        rest.remove_prefix(length);
+    }
+    text.append(buffer.data(), used);
+    return raw.size() - rest.size();
 }
 
 /// Appends printable text to a JSON string, where only the quotation mark needs an escape.
@@ -100,14 +126,9 @@ void append_json_plain(std::string& text, std::string_view plain) {
 bool append_json_text(std::string& text, std::string_view raw, const Spellings& spellings, auto append_printable) {
     while (!raw.empty()) {
         append_printable(text, take_printable(raw));
-        append_bytes(text, raw, spellings, [](unsigned byte) { return byte >= 0x80; });
-        if (raw.empty() || static_cast<unsigned char>(raw.front()) < 0x80 || printable_length(raw) > 0) continue;
-        const std::size_t length = utf8_length(raw);
+        if (raw.empty()) break;
+        const std::size_t length = append_json_characters(text, raw, spellings);
         if (length == 0) return false;
-        // A control character's code point equals its last byte. Only U+2028 and U+2029 have three bytes.
-        const unsigned last = static_cast<unsigned char>(raw[length - 1]);
-        const auto spelling = length < 3 ? spellings[last] : escape('u', 0x2000U | (last & 0x3fU), 4);
-        text.append(spelling.text.data(), spelling.size);
         raw.remove_prefix(length);
     }
     return true;
@@ -177,8 +198,7 @@ bool is_utf8(std::string_view text) {
 void append_escaped(std::string& text, std::string_view payload) {
     while (!payload.empty()) {
         text += take_printable(payload);
-        append_bytes(text, payload, classic_spellings,
-                     [&](unsigned byte) { return byte >= 0xc2 && printable_length(payload) > 0; });
+        append_classic_bytes(text, payload);
     }
 }
 

@@ -50,8 +50,8 @@ SCENARIOS = [
     Scenario("health", "tests/process/monitoring/http_test.py", ["health_checks_stay_fast"],
              {"seconds of a health check beside 20 browsers": 1.5, "seconds of a health check after unfinished requests": 3}),
     Scenario("long-epoch", "tests/process/ring/journal_test.py", [], {"seconds until a node is back": 10}),
-    # The default token timeout is 0.3 s.
-    Scenario("largest-round", "tests/process/ring/large_messages_test.py", ["token_timeout"], {"seconds of the largest round": 0.3}),
+    # The limit is half of the default token timeout.
+    Scenario("largest-round", "tests/process/ring/large_messages_test.py", ["token_timeout"], {"seconds of the largest round": 0.15}),
     Scenario("outage-all", OUTAGES, ["all_nodes_freeze", "file_system_freezes"], {OUTAGE: 3, NEXT_FREEZE: 4}),
     Scenario("outage-one", OUTAGES, ["stays_frozen"], {OUTAGE: 4, NEXT_FREEZE: 4}),
     Scenario("outage-loop", OUTAGES, ["event_loop"], {OUTAGE: 3}),

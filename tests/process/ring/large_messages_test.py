@@ -14,7 +14,7 @@ from tests.support.ring import output_bytes
 
 MIB = 1024 * 1024
 BATCHES = 4
-ROUND_MIB = 8  # the most that a round takes
+ROUND_MIB = 4  # the most that a token carries
 
 
 def seconds_with_the_token(node):
@@ -57,7 +57,7 @@ class LargeMessages(unittest.TestCase):
 
     def push_from_all_nodes(self, ring, payloads, factor):
         """Pushes BATCHES batches of these payloads to each of three nodes. The nodes may use `factor` times the CPU time of
-        Python's encoder. That is about 2.5 times what they need, and would bring a round close to the token timeout."""
+        Python's encoder. That is about 2.5 times what they need, and would bring a round close to half of the token timeout."""
         batch = [[1, payload] for payload in payloads]
         ring.wait_healthy()
         before = sum(map(seconds_with_the_token, ring.nodes))
@@ -102,7 +102,7 @@ class LargeMessages(unittest.TestCase):
         payloads = [b'{"a":[%s0]}\n' % (b"0,[]," * (MIB // 5 - 2)), b'{"a":"%s"}' % ("\u2028".encode() * (MIB // 3 - 3)),
                     b'{"a":"%s"}' % (b"ab\x7f" * (MIB // 3 - 3))]
         with Ring(BINARIES, nodes=3, settings={"ANEL_FORMAT": "jsonl"}) as ring:
-            self.push_from_all_nodes(ring, payloads, factor=11)
+            self.push_from_all_nodes(ring, payloads, factor=6)
             rows = [json.loads(line) for line in output_bytes(ring.data).splitlines()[:len(payloads)]]
             self.assertTrue(all(row["message"].encode() in payloads and row["json"] == json.loads(row["message"]) for row in rows))
             self.assertEqual(ring.stop(), [0] * 3)
