@@ -286,9 +286,12 @@ Result<int> send_plainly(const SendOptions& options) {
     // A random client id is never reused, so ask the ring to drop its session. It is harmless if this request times
     // out.
     const bool leave = options.id.empty() && client.unsettled() == 0 && !signalled();
+    const auto ended = client.ended();  // before close(), which also ends the client
     (void)client.close(leave ? 2s : 0s, leave ? client::OnClose::end_session : client::OnClose::keep_session);
     sender.print_sequences();
     const int exit_code = print_send_summary(options, client, tally.result(), took.count());
+    if (!pushed && ended && exit_code == exit_success)  // no message has failed, so the summary does not say why
+        return fail("send", to_text(*ended) + "; the rest of the input was not sent", exit_send_refused);
     return pushed ? exit_code : fail("send", pushed.error(), std::max(exit_code, exit_send_refused));
 }
 

@@ -74,9 +74,11 @@ public:
         bool has_more = true;
         while (has_more && !client_.ended() && steady_clock::now() < until) has_more = pull();
         port_.reset();
+        const auto ended = client_.ended();  // before close(), which also ends the client
         (void)client_.close(std::chrono::ceil<std::chrono::milliseconds>(until + half - steady_clock::now()));
         report(tally_.result(), std::chrono::duration<double>{steady_clock::now() - begun}.count());
         if (!has_more) return exit_code_;
+        if (ended) return fail("send", to_text(*ended) + "; the senders' last messages may be lost", exit_send_unknown);
         return fail("send",
                     "stopped while senders may still have been sending, so their last messages may be lost; next time, "
                     "stop them first",

@@ -1,6 +1,7 @@
 """What a program gets that has only a ZeroMQ socket, or none: a node's answers, and `anel send --pull`."""
 
 import logging
+import os
 import pathlib
 import pickle
 import re
@@ -260,6 +261,15 @@ class Pull(WithPull):
         self.assertNotEqual(self.stop(), 0)
         self.assertRegex(self.log.read_text(), "(?s)'largelarge.*too_large.*'too late'")
         self.assertEqual(self.stored(), [b"first", b"second"])
+
+    def test_a_final_rejection_is_reported_even_if_no_message_is_waiting(self):
+        with Ring(BINARIES, 1, keys=["alice"]) as ring:
+            for source in ["--pull", *free_ports(1)], ["-"]:
+                reading, writing = os.pipe()
+                with open(reading, "rb") as silent, open(writing, "wb"):
+                    done = ring.anel("send", *source, "--id", "bob", "--key", ring.key_file("alice"), stdin=silent)
+                self.assertNotEqual(done.returncode, 0)
+                self.assertRegex(done.stderr, "^anel send: wrong_name: .*\n$")
 
     def test_it_binds_only_loopback_and_explains_a_bad_address(self):
         self.pull()
