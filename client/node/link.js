@@ -126,7 +126,8 @@ export class Link {
       deadline = areFinal && ours ? Math.min(deadline, performance.now() + SILENT_NODE_MS) : Infinity;
       if (areFinal && (answers.length === errors.size || performance.now() > deadline)) throw ours ?? answers[0];
       if (hasWarned || ours?.code === "busy") continue;
-      process.emitWarning(`still trying: ${(ours ?? errors.get(this.#nodes[0])).message}`, "AnelWarning");
+      const reasons = new Set((ours ? [ours] : [...errors.values()]).map(({ message }) => message));
+      process.emitWarning(`still trying: ${[...reasons].join(". ")}`, "AnelWarning");
       hasWarned = true;
     }
   }

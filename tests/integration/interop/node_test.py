@@ -298,13 +298,14 @@ class Module(unittest.TestCase):
     def test_a_node_that_cannot_be_reached_is_named_with_the_reason(self):
         """A refused connection that had to time out would be reported as "no answer"."""
         ring, (port,) = self.ring(), free_ports(1)
-        for address, why in (f"127.0.0.1:{port}", f"{port}: cannot connect"), ("no..name:1", "cannot resolve the host name 'no..name'"):
-            self.create("Client", [address, ring.address(0)])
-            self.assertIn("sequence", self.js("client.send('second node')"))
-            self.create("Client", address)
-            self.js("void send('nowhere')")
-            wait_until(lambda: why in str(self.js("warnings")), "the client warns", step=0.1)
-            self.js("client.close(0)")
+        unreachable = [f"127.0.0.1:{port}", "no..name:1"]
+        self.create("Client", [*unreachable, ring.address(0)])
+        self.assertIn("sequence", self.js("client.send('third node')"))
+        self.create("Client", unreachable)
+        self.js("void send('nowhere')")
+        warning = wait_until(lambda: self.js("warnings"), "the client warns", step=0.1)[-1]
+        self.assertRegex(warning, f"{port}: cannot connect.*cannot resolve the host name 'no..name'")
+        self.js("client.close(0)")
         self.assert_exits()
 
     def test_a_host_name_with_only_an_ipv6_address_is_reached(self):
