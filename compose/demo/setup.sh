@@ -5,6 +5,10 @@ set -eu
 # shellcheck source=advice.sh
 . /opt/demo/advice.sh
 
+# The ring never runs as the host's root. With a rootless engine, uid 0 is only the user who runs that engine.
+is_rootless() { grep -Eq '^ *0 +[1-9][0-9]* +1$' /proc/self/uid_map; }
+without_root() { if is_rootless; then cat; else grep -v '^0:'; fi; }
+
 # Data stays its owner's. The engine creates a missing folder as root, so that one goes to whoever owns the clone.
 owner_of() { stat -c %u:%g "$@" 2>/dev/null || true; }
 owner=$({
@@ -12,7 +16,7 @@ owner=$({
     [ -z "${ANEL_UID:-}" ] || echo "$ANEL_UID:${ANEL_GID:-$ANEL_UID}"
     owner_of /clone/Dockerfile
     echo 1000:1000
-} | grep -v '^0:' | sed -n 1p)
+} | without_root | sed -n 1p)
 take_from_root() { find "$@" -user 0 -exec chown -h "$owner" {} +; }
 
 # The other services run as the owner of this folder, and keep their scratch files in it.

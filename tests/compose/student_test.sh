@@ -48,6 +48,14 @@ all_is_hers shared_data
 as_student rm -r shared_data
 say "both demos share the student's folder"
 
+# A rootless engine shows the student as uid 0, in a user namespace like this one.
+as_student mkdir shared_data
+docker run --rm --cap-add SYS_ADMIN -u 0 -v "$stage/shared_data:/shared_data" --tmpfs /demo:mode=777 --tmpfs /ring:mode=777 \
+    "$ANEL_DEMO_IMAGE" setpriv --reuid $student --regid $student --clear-groups --inh-caps +sys_admin --ambient-caps +sys_admin \
+    unshare --map-root-user sh -c '/opt/demo/setup.sh && [ -O /demo/owner ] && /opt/demo/anel --version' >/dev/null ||
+    fail "a rootless engine does not run the ring as the student"
+as_student rmdir shared_data
+
 # Now the engine creates each folder, as root.
 files+=(-f compose/docker-compose.secure.yml -f compose/share/readers.yml -f compose/share/readers.secure.yml)
 build
