@@ -47,6 +47,7 @@ readers() {
     curl -fsS --retry 100 --retry-delay 1 --retry-all-errors -H "Authorization: Bearer 0123456789abcdef" --data-binary "shared four" \
         "http://$(host_address gateway 8090)/message" >/dev/null || fail "the gateway does not take a message"
     wait_until "$read_within" "the sidecar does not have the gateway's message" rows_said 4
+    [ "$(inside cluster_sync_1 stat -c %u /shared_data/.anel)" = "$ANEL_UID" ] || fail "a named volume ignores ANEL_UID"
     COMPOSE_PROFILES=gateway down
     say "named volume: tail, sidecar and feed have the same, and cannot write; the gateway can"
 }
