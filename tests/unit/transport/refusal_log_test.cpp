@@ -53,7 +53,6 @@ BOOST_AUTO_TEST_CASE(at_most_ten_addresses_are_logged_in_any_minute) {
 }
 
 BOOST_AUTO_TEST_CASE(an_early_port_probe_does_not_use_up_the_hint_for_its_address) {
-    RefusalLog log;
     for (const int minutes : {0, 9, 10, 11})
         log.add_hint("192.0.2.7", "hint", RefusalLog::Clock::time_point{std::chrono::minutes{minutes}});
     BOOST_TEST(log.take_lines().size() == 2U);
