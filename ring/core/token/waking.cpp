@@ -91,11 +91,10 @@ bool TokenWait::ticked(bool is_on_slow_hop) {
     if (!since_) return true;
     if (now >= last_heard_at_ + context_.overdue_after()) return false;
     if (!wake_at_ || now < *wake_at_) return true;
+    wake_at_ = turn_after(&Timing::wake_resend);
     if (is_on_slow_hop) {
         heard();
-        wake_at_ = turn_after(&Timing::wake_delay);
     } else {
-        wake_at_ = turn_after(&Timing::wake_resend);
         owes_reply_ = true;
         for (const auto& member : view_.members) {
             if (member.id != context_.config.self) wake(member.id, true);

@@ -13,8 +13,8 @@ namespace anel {
 /// Wakes the holder when this node needs the token, and detects when the token is overdue.
 ///
 /// For example, a client pushes to node 2 while the token is parked at node 0. Node 2 immediately sends a wake to node
-/// 0. If neither the token nor a reply arrives, it resends the wake to all members every 20 ms. After the 300 ms token
-/// timeout, node 2 ends the epoch.
+/// 0. If neither the token nor a reply arrives, it resends the wake to all members every 20 to 40 ms. After the 300 ms
+/// token timeout, node 2 ends the epoch.
 ///
 /// In a slow lap, every member may be waiting. One of them then asks for all: the others postpone their wakes when they
 /// get its wake, and it relays the reply to them. Each member's timer is a little longer than those of the members before
