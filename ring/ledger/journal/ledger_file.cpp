@@ -73,11 +73,12 @@ Result<void> LedgerFile::replace(FileSystem& files, const Folders& folders, cons
 
 /// Only one byte changes, and the checksum does not cover it, so neither a reader nor a power cut can find it torn.
 Result<void> LedgerFile::allow_keys(FileSystem& files) {
-    if (allows_keys_) return {};
+    // Finding version 9 is not enough, because the node that wrote it may have died before its sync.
+    if (!is_v8(identity_.format) || has_raised_version_) return {};
     const std::uint64_t offset = MappedPage::bytes + offsetof(LedgerHeader, version);
     ANEL_TRY(write_all(files, fd(), {bytes_of(folder_version)}, offset, "ledger.version", ".anel/ledger"));
     if (files.fdatasync(fd()) != 0) return sync_failure(".anel/ledger", errno);
-    allows_keys_ = true;
+    allows_keys_ = has_raised_version_ = true;
     return {};
 }
 

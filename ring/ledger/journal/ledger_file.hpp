@@ -93,6 +93,7 @@ private:
     LedgerIdentity identity_;
     FileIdentity present_;
     bool allows_keys_ = false;
+    bool has_raised_version_ = false;  ///< this process has written and synced it
 };
 
 }  // namespace anel
