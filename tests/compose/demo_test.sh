@@ -166,8 +166,8 @@ may_exit=12
 start
 pushes "before the accidents"
 
-# Docker does not restart a container after `docker kill`, so kill the command from inside.
-inside pull sh -c 'for p in /proc/[0-9]*; do [ "$(cat "$p/comm")" != anel ] || kill -9 "${p#/proc/}"; done' || true
+# Docker does not restart a container after `docker kill`, so kill the command from inside, as its own user.
+inside pull as-owner /demo/owner sh -c 'for p in /proc/[0-9]*; do [ "$(cat "$p/comm")" != anel ] || kill -9 "${p#/proc/}"; done' || true
 pull_is_back() { [ "$(state '{{.RestartCount}}' pull)" = 1 ] && inside pull grep -qs ':15B3 .* 0A ' /proc/net/tcp /proc/net/tcp6; }
 wait_until "$healthy_within" "the PULL command does not listen again" pull_is_back
 pushes "after a crash of the PULL command"
