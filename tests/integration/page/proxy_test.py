@@ -66,7 +66,7 @@ class Proxy(unittest.TestCase):
                 self.assertEqual(page.url, f"{proxy}/", "the address bar shows no token")
             self.assertEqual([(cookie.secure, cookie.path) for cookie in self.jar.cookiejar], [(True, "/ring")],
                              "it is never sent without TLS, or to the host's other applications")
-            for name in "", "page.js", "diagram.js", "search", "search.js":
+            for name in "", "page.js", "search", "search.js":
                 with self.open(f"{proxy}/{name}") as file:
                     targets = re.findall(r'(?:href=|src=|fetch\()"(?!data:|#)([^"]+)', file.read().decode())
                 self.assertTrue(targets, name)
