@@ -24,6 +24,8 @@ class SlowLap(unittest.TestCase):
             ring.wait_healthy()
             with Dealer(ring, 1, "tea", 7) as client:
                 client.hello()
+                # Otherwise, the message's round could take that result along.
+                wait_until(lambda: "node 0 passes on the result of round 1" in log_of(ring), "the hello's result has made its lap")
                 client.push(1, [[42, b"x"]])
                 client.receive_ack(1)
             wait_until(lambda: "node 0 passes on the result of round 2" in log_of(ring), "the result has made its lap")
