@@ -128,7 +128,9 @@ int print_verdict(const VerifyFlags& flags, const std::string& folder, VerifyRep
         if (audit && !audit->verdict_label.empty())
             lines.back() = fmt::format("{}: {}", audit->verdict_label, *report.difference);
         auto more = audit ? audit->lines : std::vector<std::string>{};
-        if (is_evidence) more.emplace_back("keep this folder unchanged as evidence; work on a copy");
+        const std::string keep = "keep this folder unchanged as evidence; work on a copy";
+        if (is_evidence) more.push_back(keep);
+        else if (report.is_backup && report.difference) more.push_back("if you suspect tampering, " + keep);
         lines.insert(lines.end() - 1, more.begin(), more.end());  // the verdict stays the last line
         for (const auto& line : lines) fmt::print("{}\n", line);
     }
