@@ -236,7 +236,7 @@ class Tampering(SigningTest):
                                       stdout=subprocess.PIPE, stderr=subprocess.STDOUT, check=False)
                 self.assertEqual(done.returncode, 1, done.stdout)
                 self.assertIn("keep this folder unchanged", done.stdout)
-                self.assertNotRegex(done.stdout, "crash|power cut|repair|truncate|start a|put .* back|"
+                self.assertNotRegex(done.stdout, r"crash|power cut|repair|truncate|start a|\bput .* back\b|"
                                                  "restore (it, |these files|an intact|the original|the correct)")
 
     def test_missing_data_fails_the_audit_even_after_a_repair(self):
