@@ -248,7 +248,8 @@ class Tampering(SigningTest):
             shutil.move(aside, path)
         change(ring.file(2), b"message 9", b"message 0")
         self.run_ok("repair", "--adopt", ring.data)
-        self.assertEqual(self.assert_only_heads_find(ring, "sequences 9 to 10 cannot be read")["differing"], [(7, 12)])
+        self.assertIn(b"2 messages cannot be read", self.run_ok("verify", ring.data))
+        self.assertEqual(self.assert_caught(ring.data, "sequences 9 to 10 cannot be read")["differing"], [(7, 12)])
 
     def test_the_audit_reports_removed_old_files_as_unverified(self):
         ring = self.signed_ring()
