@@ -35,6 +35,10 @@ class Body:
             self.node.resume()
             self.wait_heeds_sigterm()
             self.may_end.add(0)
+            if "=stop" in self.node.environment.get("ANEL_FAIL_POINTS", ""):
+                # It may freeze at its fail point while it leaves, and our lock keeps stop_at() from resuming it.
+                self.node.signal(signal.SIGTERM)
+                wait_until(lambda: self.node.resume() or not self.node.running, f"node {self.node.id} has left")
             self.node.stop()
             return True
 
