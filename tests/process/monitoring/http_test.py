@@ -125,6 +125,7 @@ class Http(unittest.TestCase):
                       for name in re.findall(r"[`(](anel_(?!gateway_)[a-z_]+)", page.read_text(encoding="utf-8"))}
         documented.remove("anel_backup_age_seconds")  # it appears with the first backup; process.backup checks it
         documented.remove("anel_upload_age_seconds")  # likewise; docs.offsite checks it
+        documented.remove("anel_idempotency_window_seconds")  # it needs a full table; process.client.idempotency checks it
         self.assertGreater(len(documented), 20)
         self.assertLessEqual(documented, set(re.findall(r"^# TYPE (anel_\w+)", text, re.MULTILINE)))
 
