@@ -90,7 +90,7 @@ def tidy_commands(units, compilers):
     """One for each target. clang-tidy spends most of its time in the headers of libraries, so it gets the files together."""
     targets = collections.defaultdict(list)
     for unit in sorted(units):
-        targets[re.search(r"CMakeFiles/(\w+)\.dir/", " ".join(compilers[unit]))[1]].append(unit)
+        targets[re.search(r"CMakeFiles/([^/]+)\.dir/", " ".join(compilers[unit]))[1]].append(unit)
     for target, files in sorted(targets.items(), key=lambda one: -len(one[1])):
         joined, words = BUILD / f"lint_{target}.cpp", compilers[files[0]]
         joined.write_text("".join(f'#include "{file}"  // NOLINT\n' for file in files), encoding="utf-8")
