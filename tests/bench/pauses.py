@@ -12,8 +12,8 @@ from tests.support.harness import wait_until
 KILL_BOUND_MS = 200  # on the median, as in docs/DESIGN.md
 
 
-def pause(place, ring, fault):
-    options = measure.flags({"ports": ",".join(map(str, rings.ports_of(ring))), "batch": 256, "window": 4096, "warm_up": 1})
+def pause(place, ring, fault, clients):
+    options = measure.flags({"ports": ",".join(map(str, rings.ports_of(ring))), "batch": 256, "window": 4096, "warm_up": 1, **clients})
     with measure.started(place.program("bench_load"), "pause", *options, stdin=subprocess.PIPE, stdout=subprocess.PIPE) as load:
         time.sleep(1.5)
         fault(ring)
@@ -47,11 +47,11 @@ def join(ring):
     ring.wait_healthy()
 
 
-def row(name, title, fault, limits=(), start=rings.shared, prepare=lambda _: None, turns=5):
+def row(name, title, fault, limits=(), start=rings.shared, prepare=lambda _: None, turns=5, **clients):
     def once(place, _):
         with start(place) as ring:
             prepare(ring)
-            return pause(place, ring, fault)
+            return pause(place, ring, fault, clients)
     return Row(f"pause-{name}", title, repeated(once), limits, turns)
 
 
@@ -66,6 +66,8 @@ def longest(ms):
 def rows():
     return [row("kill", "the holder is killed", lambda ring: holder(ring).kill(), [median(KILL_BOUND_MS)]),
             row("freeze", "the holder freezes", lambda ring: holder(ring).pause(), [longest(1000)]),
+            row("freeze-spread", "the holder freezes, and each client stays at its own node", lambda ring: holder(ring).pause(),
+                [median(500)], stay="true"),
             row("leave", "the holder is stopped", lambda ring: holder(ring).stop(), [longest(100)]),
             row("join", "a node joins", join, [longest(250)], prepare=leave_out_first),
             row("all-but-one", "four of five nodes are killed at once", kill_all_but_one, [median(KILL_BOUND_MS)]),
