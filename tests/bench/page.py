@@ -22,14 +22,14 @@ ROWS = ("equal-1-1", "equal-5-1", "equal-50-1", "equal-5-256", "python-one", "py
 EQUAL = ("fast", "strict", "redis", "flock")
 REPLICATED = ("anel", "nats", "etcd")
 
-ENGLISH = """The disk took {sync} ms per sync. With five clients, Redis is twice as fast as Anel on a much quicker disk,
+ENGLISH = """The disk took {sync} ms per sync. With five clients, Redis is up to four times as fast on a quicker disk,
 but with 5 ms syncs, fast mode reaches {ratio} times Redis's rate.
 
 {rates}
 
 Acks pause for {killed} ms when the holder is killed (bound: {bound} ms), and for {frozen} ms when it freezes (medians)."""
 
-PORTUGUESE = """O disco levou {sync} ms em cada sync. Com cinco clientes, o Redis tem o dobro da taxa do Anel em um disco bem mais rápido,
+PORTUGUESE = """O disco levou {sync} ms em cada sync. Com cinco clientes, o Redis é até quatro vezes mais rápido em um disco mais veloz,
 mas, com syncs de 5 ms, o modo fast chega a {ratio}× a taxa do Redis.
 
 {rates}
