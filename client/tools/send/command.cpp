@@ -111,7 +111,7 @@ Command send_command(FindNodes find_nodes, const Run<SendOptions>& resume) {
     add_nodes_option(command, options->nodes);
     add_key_option(command, options->key_file);
     command.add("--first-node", &options->first_node, "Index of the node to try first, counting from 0", "N");
-    command.add("--stay", &options->stay, "Stay connected to that node instead of switching to the token holder");
+    command.add("--stay", &options->stay, "In fast mode, stay at that node instead of switching to the token holder");
     command.add("--timeout", timeout.get(),
                 "Give up after waiting this long for an ack (default: 30, but never while the input is an open pipe)",
                 "SECONDS");

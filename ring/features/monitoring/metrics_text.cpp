@@ -176,9 +176,9 @@ void put_ring_counters(Families& out, const RingCounters& ring) {
     out.counter("checkpoints_total", "Checkpoints started by this node.", ring.checkpoints);
     out.counter("client_frames_total", "Frames received from clients.", ring.client_frames);
     out.counter("acks_total", "Acks sent to clients, excluding plain text clients.", ring.acks);
-    out.counter("rejects_total", "Reject responses sent to clients.", ring.rejects);
+    out.counter("rejects_total", "Reject responses sent to clients, excluding plain text clients.", ring.rejects);
     out.counter("client_unusable_total", "Client requests that were malformed or too large.", ring.unusable);
-    out.counter("busys_total", "Busy responses sent to clients.", ring.busys);
+    out.counter("busys_total", "Busy responses sent to clients, excluding plain text clients.", ring.busys);
 }
 
 void put_transport_counters(Families& out, const TransportCounters& counters) {

@@ -13,7 +13,7 @@ namespace {
 
 tl::unexpected<Error> wrong(std::string text) { return failure(ErrorCode::bad_configuration, std::move(text)); }
 
-/// Computes the derived values (see also share_memory()). With default settings, they equal the defaults in NodeConfig.
+/// Computes the derived values. share_memory() computes those that depend on `memory_bytes`.
 void compute(Settings& settings) {
     auto& node = settings.node;
     auto& client = node.client_limits;
