@@ -74,11 +74,11 @@ void Clients::handle_request(const ClientArrived& arrived) {
 
 std::optional<Bid> Clients::make_bid(std::size_t capacity, bool token_is_empty, bool is_opener) {
     auto bid = queue_.make_bid(capacity, token_is_empty, is_opener);
-    // This bid, or else an empty one, also confirms that the session table is up to date (see judge_by_round).
-    if (!bid && hellos_need_round()) bid = Bid{context_.config.self, {}, {}};
+    // This bid, or else an empty one, also confirms that our tables are up to date (see judge_by_round).
+    if (!bid && poll_needs_round()) bid = Bid{context_.config.self, {}, {}};
     if (bid && may_begin_proof()) {
         proof_ = bid->entries.empty() ? Proof::empty_bid : Proof::bid;
-        hellos_.poll_begins();
+        polls_.begin();
     }
     return bid;
 }
@@ -86,7 +86,7 @@ std::optional<Bid> Clients::make_bid(std::size_t capacity, bool token_is_empty, 
 void Clients::judge_by_round(bool was_decided) {
     if (proof_ != Proof::bid && proof_ != Proof::empty_bid) return;
     proof_ = !was_decided && proof_ == Proof::empty_bid ? Proof::poll : Proof::none;
-    if (!was_decided || !hellos_.any_waits()) return;
+    if (!was_decided || !any_awaits_poll()) return;
     context_.durable = std::max(context_.durable, context_.tip.round);
     durable_raised();
     segment_state_read(context_.tip.round);
@@ -94,9 +94,9 @@ void Clients::judge_by_round(bool was_decided) {
 
 void Clients::add_copies(Wake& wake) const {
     queue_.add_copies(wake);
-    // If a hello is waiting, ask the holder to send the token around. The hello needs an up-to-date session table, and
-    // ours falls behind while another node keeps the token and decides rounds.
-    if (hellos_.any_waits()) wake.all = false;
+    // If a request is waiting for a poll, ask the holder to send the token around, because our tables fall behind while
+    // another node keeps the token and decides rounds.
+    if (any_awaits_poll()) wake.all = false;
 }
 
 void Clients::bid_round_closed(bool disk_full) {
@@ -121,7 +121,7 @@ void Clients::bid_round_closed(bool disk_full) {
 void Clients::bid_again() {
     ANEL_ASSERT(!queue_.has_bid());
     queue_.drop_waiting([this](const Pending& pending) { return answer_if_decided(pending); });
-    hellos_.poll_again();
+    polls_.request();
     // Check the ledger immediately, because we may never get a DurableNotice for the previous epoch's rounds.
     answers_.recheck_after({});
     serve_own_client();
@@ -141,6 +141,7 @@ void Clients::apply_round(RoundResult& result) {
     pushes_.round_applied(result);
     hellos_.round_applied(result);
     keyed_.round_applied(result);
+    if (any_awaits_poll()) polls_.request();
     // Drop queued pushes that are already written. This happens if we forwarded them in a wake message or the client
     // resent them to another node.
     queue_.drop_front_while([this](const Pending& pending) {
@@ -160,7 +161,7 @@ void Clients::apply_snapshot(const Snapshot& snapshot) {
 void Clients::durable_raised() {
     answers_.durable_raised();
     keyed_.durable_raised();
-    if (hellos_.any_waits()) hellos_.poll_again();
+    if (any_awaits_poll()) polls_.request();
     if (!any_client_waits()) answers_.cancel_recheck();
     serve_own_client();
 }
@@ -168,24 +169,29 @@ void Clients::durable_raised() {
 bool Clients::wants_segment_state() const {
     if (context_.config.remote_ledger) return proof_ == Proof::poll;
     const auto recheck_at = answers_.recheck_at();
-    return (recheck_at && *recheck_at <= context_.now.steady) || hellos_.want_poll();
+    if (recheck_at && *recheck_at <= context_.now.steady) return true;
+    const bool waits_for_rounds = polls_.awaits_round() && recheck_at;
+    return polls_.is_requested() && any_awaits_poll() && !waits_for_rounds;
 }
 
 void Clients::segment_state_asked() {
-    hellos_.poll_begins();
+    polls_.begin();
     answers_.cancel_recheck();
 }
 
 void Clients::segment_state_read(std::optional<Round> decided) {
     proof_ = Proof::none;
-    hellos_.polled(decided);
+    if (polls_.end(decided)) {
+        hellos_.polled();
+        keyed_.polled();
+    }
     if (any_client_waits()) answers_.recheck_after(context_.config.timing.durable_recheck);
     else answers_.await_nothing();
     serve_own_client();
 }
 
 void Clients::judge_if_caught_up() {
-    if (const auto decided = hellos_.caught_up_to()) segment_state_read(decided);
+    if (const auto decided = polls_.caught_up_to()) segment_state_read(decided);
 }
 
 void Clients::refuse_all(RejectCode code, std::string why) {

@@ -38,6 +38,7 @@ namespace anel {
 ///     KnownClients   tracks the clients that have sent a hello to this node
 ///     RequestQueue   holds undecided requests, and builds bids
 ///     Answers        sends replies, immediately or once a round is durable
+///     Polls          confirms that the node's tables are up to date
 ///     Hellos         accepts or rejects hellos
 ///     Pushes         accepts, acks or rejects pushes and byes
 ///     KeyedRequests  does the same for requests that have an idempotency key instead of a session
@@ -53,7 +54,7 @@ public:
     void arrived(const ClientArrived& arrived);
 
     /// Returns true if any request is waiting to be put in a bid.
-    [[nodiscard]] bool has_work() const { return queue_.has_work() || hellos_need_round(); }
+    [[nodiscard]] bool has_work() const { return queue_.has_work() || poll_needs_round(); }
     /// Returns true if this node has a bid in a round that is still open.
     [[nodiscard]] bool has_bid() const { return queue_.has_bid() || proof_ == Proof::empty_bid; }
 
@@ -71,16 +72,16 @@ public:
     /// Called after the round with this node's bid has been closed and applied. If `disk_full` is set, nothing was
     /// written.
     void bid_round_closed(bool disk_full);
-    /// Evaluates waiting hellos after bid_round_closed(). A hello needs an up-to-date session table, but polling a
-    /// remote ledger adds a log entry, which makes the holder's next append fail. We therefore wait for a round that
-    /// contains our bid instead. Once we have applied that round, the table is recent enough for every hello that
-    /// arrived before the bid. If the node has nothing else to submit, it submits an empty bid for this purpose.
+    /// Evaluates the requests that wait for a poll, after bid_round_closed(). Polling a remote ledger adds a log
+    /// entry, which makes the holder's next append fail. We therefore wait for a round that contains our bid instead.
+    /// Once we have applied that round, the tables are recent enough for every request that arrived before the bid.
+    /// If the node has nothing else to submit, it submits an empty bid for this purpose.
     void judge_by_round(bool was_decided);
     /// Abandons the current bid when the epoch ends. We find out whether the bid was written when we next read the
     /// ledger.
     void epoch_left() {
         queue_.give_up_bid();
-        hellos_.forget_poll();
+        polls_.forget_round();
         proof_ = Proof::none;
     }
     /// Called once all rounds from earlier epochs have been applied. Dequeues the requests that were written, and
@@ -97,15 +98,15 @@ public:
     void durable_raised();
 
     /// Returns true if this node should poll the segment for its last decided and durable rounds. We poll before
-    /// answering a hello, to confirm that the session table is up to date. We also poll if acks are waiting for an
-    /// overdue DurableNotice.
+    /// answering a hello or a repeated idempotency key (see Polls), and if acks are waiting for an overdue
+    /// DurableNotice.
     [[nodiscard]] bool wants_segment_state() const;
-    /// Marks the start of a ledger poll. Hellos that arrive later must wait for the next poll.
+    /// Marks the start of a ledger poll. Requests that arrive later must wait for the next poll.
     void segment_state_asked();
-    /// Evaluates the hellos that arrived before the poll, provided that the session table has caught up with `decided`.
+    /// Evaluates the requests that arrived before the poll, provided that the tables have caught up with `decided`.
     /// @param decided  the last decided round, or nullopt if the ledger has moved on to another segment
     void segment_state_read(std::optional<Round> decided);
-    /// Evaluates waiting hellos if the session table was behind at the last poll and has since caught up.
+    /// Evaluates waiting requests if the tables were behind at the last poll and have since caught up.
     void judge_if_caught_up();
     /// Returns true if replies have waited a full token timeout without any round becoming durable. The writer may have
     /// frozen before syncing, in which case any member may sync on its behalf.
@@ -140,8 +141,7 @@ public:
     [[nodiscard]] std::vector<Connection> unanswered_texts() const;
 
 private:
-    /// How this node will confirm that its session table is up to date with a remote ledger. Only one check runs at a
-    /// time.
+    /// How this node will confirm that its tables are up to date with a remote ledger. Only one check runs at a time.
     enum class Proof {
         none,
         bid,        ///< wait for the round that contains this node's bid
@@ -149,12 +149,13 @@ private:
         poll,       ///< poll the ledger instead, because the round was not decided, for example for lack of space
     };
     [[nodiscard]] bool may_begin_proof() const { return context_.config.remote_ledger && proof_ == Proof::none; }
-    [[nodiscard]] bool hellos_need_round() const { return may_begin_proof() && hellos_.any_waits(); }
+    [[nodiscard]] bool any_awaits_poll() const { return hellos_.any_waits() || keyed_.any_awaits_poll(); }
+    [[nodiscard]] bool poll_needs_round() const { return may_begin_proof() && any_awaits_poll(); }
     void handle_text(const ClientArrived& arrived);
     void handle_request(const ClientArrived& arrived);
     [[nodiscard]] bool answer_if_decided(const Pending& pending);
     [[nodiscard]] bool any_client_waits() const {
-        return hellos_.any_waits() || answers_.owes_any() || keyed_.owes_any();
+        return any_awaits_poll() || answers_.owes_any() || keyed_.owes_any();
     }
     void serve_own_client();
 
@@ -163,9 +164,10 @@ private:
     KnownClients known_{context_.config.clients};
     RequestQueue queue_{context_.config};
     Answers answers_{context_};
-    Hellos hellos_{context_, known_, queue_, answers_};
+    Polls polls_{context_};
+    Hellos hellos_{context_, known_, queue_, answers_, polls_};
     Pushes pushes_{context_, known_, queue_, answers_, rates_};
-    KeyedRequests keyed_{context_, known_, queue_, answers_, rates_};
+    KeyedRequests keyed_{context_, known_, queue_, answers_, polls_, rates_};
     OwnClient own_client_{context_, rates_};
     Proof proof_ = Proof::none;
     std::optional<NodeRefusal> refusal_;  ///< set while this node rejects all new requests

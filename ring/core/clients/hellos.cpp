@@ -46,7 +46,7 @@ void Hellos::arrived(const ClientArrived& arrived, const HelloRequest& hello,
     client->dropping = false;
     client->has_moved = false;
     // Check the ledger again even for a repeated hello, because the client may have written through another node.
-    client->poll = polls_ + 1;
+    client->poll = polls_.next();
     if (client->greeting == NodeClient::Greeting::none || client->greeting == NodeClient::Greeting::welcomed) {
         judge_later(*client, NodeClient::Greeting::asking);
     }
@@ -76,37 +76,25 @@ void Hellos::displace_connections(NodeClient& client, const Connection& by, bool
 /// be dropped as a duplicate. The poll shows that round 9 is decided, so the hello waits until node 1 has applied it.
 void Hellos::judge_later(NodeClient& client, NodeClient::Greeting greeting) {
     client.greeting = greeting;
+    keep_waiting(client);
+    polls_.request();
+}
+
+/// The hello is evaluated again after the next round, or when the poll timer next fires.
+void Hellos::keep_waiting(NodeClient& client) {
     ++client.references;
     to_judge_.push_back(&client);
-    poll_due_ = true;
 }
 
-bool Hellos::want_poll() const {
-    const bool waits_for_rounds = awaited_round_ && answers_.recheck_at();
-    return poll_due_ && any_waits() && !waits_for_rounds;
-}
-
-void Hellos::poll_begins() {
-    ++polls_;
-    poll_due_ = false;
-    awaited_round_.reset();
-}
-
-void Hellos::polled(std::optional<Round> decided) {
-    const bool fresh = decided && *decided <= context_.tip.round;
-    awaited_round_ = fresh ? std::nullopt : decided;
-    if (!fresh) return;
-    const bool more_came = poll_due_;
+void Hellos::polled() {
     const auto later = std::stable_partition(to_judge_.begin(), to_judge_.end(),
-                                             [&](const NodeClient* client) { return client->poll <= polls_; });
+                                             [&](const NodeClient* client) { return polls_.has_begun(client->poll); });
     const std::vector<NodeClient*> asked{to_judge_.begin(), later};
     to_judge_.erase(to_judge_.begin(), later);
     for (auto* client : asked) {
         --client->references;
         judge_hello(*client);
     }
-    // Any remaining hellos are evaluated after the next round, or when the poll timer next fires.
-    poll_due_ = more_came;
 }
 
 /// Accepts, queues or rejects a hello. The caller must have confirmed that the session table is up to date.
@@ -114,7 +102,7 @@ void Hellos::judge_hello(NodeClient& client) {
     const auto* session = context_.sessions.find(client.client_id);
     const bool continues = client.continues.value != 0;
     if (session && session->instance == client.instance && (!continues || client.continues == session->session_epoch)) {
-        if (!welcome(client, *session)) judge_later(client, client.greeting);
+        if (!welcome(client, *session)) keep_waiting(client);
         return;
     }
     const bool may_begin_anew = !continues && client.sent.value == 0;
@@ -209,7 +197,6 @@ void Hellos::round_applied(const RoundResult& result) {
     std::set<std::string_view> changed;
     for (const auto& change : result.changes) changed.insert(change.client_id);
     drop_hellos([&](const std::string& client_id) { return changed.contains(client_id); });
-    if (any_waits()) poll_again();
 }
 
 void Hellos::snapshot_applied() {

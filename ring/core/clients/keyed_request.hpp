@@ -23,7 +23,7 @@ public:
     std::uint64_t number = 0;  ///< KeyedPush::request, or 0 for plain text
     KeyDigest digest;
     std::size_t messages = 0;
-    bool is_settled = false;  ///< its reply has been sent, or is waiting for a sync
+    bool is_settled = false;  ///< its reply has been sent, or is waiting for a poll or a sync
 
 private:
     KnownClients& known_;

@@ -8,7 +8,7 @@
 namespace anel {
 namespace {
 
-/// Limits the unanswered requests, including those that only wait for a sync. A sender may have as many as remain free.
+/// Limits the unanswered requests, including those that only wait for a poll or a sync. A sender may have as many as remain free.
 constexpr std::size_t keyed_requests_max = 32'768;
 
 /// Ledgers store these hashes, so this function must never change.
@@ -28,11 +28,13 @@ bool is_unsettled(const Pending& pending) { return pending.keyed && !pending.key
 
 }  // namespace
 
-KeyedRequests::KeyedRequests(Context& context, KnownClients& known, RequestQueue& queue, Answers& answers, Rates& rates)
+KeyedRequests::KeyedRequests(Context& context, KnownClients& known, RequestQueue& queue, Answers& answers, Polls& polls,
+                             Rates& rates)
     : context_{context},
       known_{known},
       queue_{queue},
       answers_{answers},
+      polls_{polls},
       rates_{rates},
       own_id_{anonymous_client_id(context.config.self, context.incarnation)} {}
 
@@ -62,11 +64,7 @@ void KeyedRequests::push_arrived(const ClientArrived& arrived, const KeyedPush& 
 void KeyedRequests::accept(const ClientArrived& arrived, const Request& request, Blob frame, Timestamp timestamp) {
     if (known_.keyed_requests() + request->share.keyed_requests > keyed_requests_max)
         return refuse(*request, RejectCode::busy, refusal_text::busy);
-    if (const auto* stored = context_.keys.find(request->digest)) {
-        // The writer may have notified only that round's bidders of its sync, so ask the ledger.
-        if (stored->round > context_.durable && owed_.empty()) answers_.recheck_after({});
-        return settle(request, *stored);
-    }
+    if (const auto* stored = context_.keys.find(request->digest)) return settle_after_poll(request, *stored);
     if (!queue_.has_capacity(request->share, frame.size()))
         return refuse(*request, RejectCode::busy, refusal_text::busy);
     const auto wait = rates_.take(arrived.sender, arrived.rate, arrived.frame.size(), context_.now.steady);
@@ -81,8 +79,8 @@ void KeyedRequests::round_applied(const RoundResult& result) {
     std::map<KeyDigest::Id, const StoredKey*> stored;
     for (const auto& key : result.keys) stored.emplace(key.digest.id(), &key);
     for (const auto& pending : queue_.all()) {
-        const auto found = is_unsettled(pending) ? stored.find(pending.keyed->digest.id()) : stored.end();
-        if (found != stored.end()) settle(pending.keyed, *found->second);
+        const auto key = is_unsettled(pending) ? stored.find(pending.keyed->digest.id()) : stored.end();
+        if (key != stored.end()) found(pending, *key->second);
     }
     drop_settled();
 }
@@ -91,7 +89,7 @@ void KeyedRequests::round_applied(const RoundResult& result) {
 void KeyedRequests::snapshot_applied() {
     for (const auto& pending : queue_.all()) {
         if (!is_unsettled(pending)) continue;
-        if (const auto* stored = context_.keys.find(pending.keyed->digest)) settle(pending.keyed, *stored);
+        if (const auto* stored = context_.keys.find(pending.keyed->digest)) found(pending, *stored);
         else
             refuse(*pending.keyed, RejectCode::unknown,
                    "this node fell behind, so it cannot tell whether the message was written");
@@ -101,6 +99,23 @@ void KeyedRequests::snapshot_applied() {
 
 void KeyedRequests::drop_settled() {
     queue_.drop_waiting([](const Pending& pending) { return pending.keyed && pending.keyed->is_settled; });
+}
+
+/// A round that follows our bid is newer than the request. Any other may have waited in a socket during a pause.
+void KeyedRequests::found(const Pending& pending, const StoredKey& stored) {
+    if (pending.was_bid) settle(pending.keyed, stored);
+    else settle_after_poll(pending.keyed, stored);
+}
+
+void KeyedRequests::settle_after_poll(const Request& request, const StoredKey& stored) {
+    request->is_settled = true;
+    repeats_.push_back({polls_.next(), {request, stored}});
+    polls_.request();
+}
+
+void KeyedRequests::polled() {
+    for (; !repeats_.empty() && polls_.has_begun(repeats_.front().poll); repeats_.pop_front())
+        settle(repeats_.front().owed.request, repeats_.front().owed.stored);
 }
 
 void KeyedRequests::settle(const Request& request, const StoredKey& stored) {
@@ -144,6 +159,7 @@ void KeyedRequests::refuse_untaken(const Pending& pending, bool disk_full) {
 void KeyedRequests::refuse_all(const NodeRefusal& refusal) {
     const auto unknown = refusal_text::maybe_written(refusal.code, refusal.why);
     for (const auto& [round, owed] : std::exchange(owed_, {})) refuse(*owed.request, RejectCode::unknown, unknown);
+    for (const auto& [poll, owed] : std::exchange(repeats_, {})) refuse(*owed.request, RejectCode::unknown, unknown);
     for (const auto& pending : queue_.all()) {
         if (!is_unsettled(pending)) continue;
         if (pending.was_bid) refuse(*pending.keyed, RejectCode::unknown, unknown);
@@ -152,11 +168,13 @@ void KeyedRequests::refuse_all(const NodeRefusal& refusal) {
 }
 
 void KeyedRequests::list_unanswered_texts(std::vector<Connection>& senders) const {
-    for (const auto& [round, owed] : owed_) {
-        if (owed.request->is_plain_text()) senders.push_back(owed.request->connection);
-    }
+    const auto add = [&](const KeyedRequest& request) {
+        if (request.is_plain_text()) senders.push_back(request.connection);
+    };
+    for (const auto& [round, owed] : owed_) add(*owed.request);
+    for (const auto& [poll, owed] : repeats_) add(*owed.request);
     for (const auto& pending : queue_.all()) {
-        if (is_unsettled(pending) && pending.keyed->is_plain_text()) senders.push_back(pending.keyed->connection);
+        if (is_unsettled(pending)) add(*pending.keyed);
     }
 }
 

@@ -1,18 +1,21 @@
 // Handles the requests that need no session: keyed pushes, and plain text with options.
 #pragma once
 
+#include <deque>
 #include <map>
 #include <memory>
 
 #include "common/protocol/text_options.hpp"
 #include "ring/core/clients/answers.hpp"
+#include "ring/core/clients/polls.hpp"
 #include "ring/core/clients/rates.hpp"
 #include "ring/core/clients/request_queue.hpp"
 
 namespace anel {
 
 /// A request is answered once its key is in a durable round, no matter who submitted that round. Only a round's writer
-/// decides whether a key is new, so it does no harm if this node's table is out of date.
+/// decides whether a key is new, so it does no harm if this node's table lacks a key. But the table may also have a key
+/// that a restore has discarded, so a repeat that this node has not bid waits for a poll (see Polls).
 ///
 /// For example, a client sends "key=order-17" to node 1, times out, and repeats it at node 2. Both nodes bid it. Round 9
 /// takes node 1's copy as message 36, and stores the key. Each node finds the key in the result, and replies `OK 36`.
@@ -21,7 +24,8 @@ namespace anel {
 /// OwnClient, because the messages of one session are never reordered.
 class KeyedRequests {
 public:
-    KeyedRequests(Context& context, KnownClients& known, RequestQueue& queue, Answers& answers, Rates& rates);
+    KeyedRequests(Context& context, KnownClients& known, RequestQueue& queue, Answers& answers, Polls& polls,
+                  Rates& rates);
 
     /// @param arrived  a valid plain text message
     void text_arrived(const ClientArrived& arrived, const TextOptions& options);
@@ -30,6 +34,9 @@ public:
     /// Settles the queued requests whose keys have been stored.
     void round_applied(const RoundResult& result);
     void snapshot_applied();
+    [[nodiscard]] bool any_awaits_poll() const { return !repeats_.empty(); }
+    /// Settles the repeats that arrived before the latest poll, which has found the table up to date.
+    void polled();
     /// Sends the replies that are now due.
     void durable_raised();
     [[nodiscard]] bool owes_any() const { return !owed_.empty(); }
@@ -46,10 +53,16 @@ private:
         Request request;
         StoredKey stored;
     };
+    struct Repeat {
+        std::uint64_t poll = 0;  ///< the one that it waits for
+        Owed owed;
+    };
 
     /// @param frame  a keyed push
     /// @param timestamp  of its first message
     void accept(const ClientArrived& arrived, const Request& request, Blob frame, Timestamp timestamp);
+    void found(const Pending& pending, const StoredKey& stored);
+    void settle_after_poll(const Request& request, const StoredKey& stored);
     /// Replies as soon as the round that stored the key is durable.
     void settle(const Request& request, const StoredKey& stored);
     void reply(KeyedRequest& request, const StoredKey& stored);
@@ -60,9 +73,11 @@ private:
     KnownClients& known_;
     RequestQueue& queue_;
     Answers& answers_;
+    Polls& polls_;
     Rates& rates_;
     std::string own_id_;           ///< the client id of plain text
     std::uint64_t made_keys_ = 0;  ///< numbers the keys that this node has made up
+    std::deque<Repeat> repeats_;   ///< in the order of their polls
     std::multimap<Round, Owed> owed_;
 };
 

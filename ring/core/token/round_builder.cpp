@@ -77,7 +77,7 @@ public:
         write_in_order();
         change_sessions();
         store_keys();
-        // A node submits an empty bid when it needs a round to confirm that its session table is current
+        // A node submits an empty bid when it needs a round to confirm that its tables are current
         // (Clients::judge_by_round).
         const bool is_wanted = context_.config.remote_ledger &&
                                std::ranges::any_of(bids, [](const Bid& bid) { return bid.entries.empty(); });

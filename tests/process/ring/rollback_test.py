@@ -5,7 +5,9 @@ import shutil
 import subprocess
 import unittest
 
-from tests.support.process import BINARIES, TIMEOUT, Ring, main, push_text, wait_until
+import zmq
+
+from tests.support.process import BINARIES, TIMEOUT, Ring, is_stopped, main, push_text, wait_until
 
 
 def copy_in_place(source, target):
@@ -56,6 +58,27 @@ class Rollback(unittest.TestCase):
 
     def test_a_node_exits_if_its_segment_is_gone(self):
         self.check_sleeper(same_segment=False)
+
+    def test_a_node_does_not_ack_the_repeat_of_a_message_that_was_rolled_back(self):
+        request = [b"key=order-17", b"lost"]
+        with Ring(BINARIES, nodes=1) as ring, ring.context.socket(zmq.DEALER) as client:
+            node, = ring.nodes
+            ring.wait_healthy()
+            push_text(ring, 0, "first")
+            self.assertEqual(ring.anel("backup", ring.data, ring.data + ".backup").returncode, 0)
+            client.linger = 0
+            client.connect(ring.address(0))
+            client.send_multipart(request)
+            self.assertTrue(client.poll(TIMEOUT * 1000))
+            self.assertEqual(client.recv(), b"OK 2")
+            node.pause()
+            wait_until(lambda: is_stopped(node), "the node is frozen")
+            os.rename(ring.data, ring.data + ".old")
+            self.assertEqual(ring.anel("restore", ring.data + ".backup", ring.data).returncode, 0)
+            client.send_multipart(request)
+            self.check_ends_and_starts_again(ring, node, "was moved, removed or replaced while this node was running", ["first"])
+            if client.poll(0):
+                self.assertNotEqual(client.recv(), b"OK 2")
 
     def test_a_node_exits_if_its_folder_is_replaced_by_a_backup(self):
         with Ring(BINARIES, nodes=1) as ring:

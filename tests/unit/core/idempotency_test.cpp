@@ -38,6 +38,8 @@ BOOST_FIXTURE_TEST_CASE(repeats_and_conflicts_are_answered_only_once_the_origina
     for (const auto* text : {"one", "one", "other"}) ask("key=k", text);
     round();
     for (const auto* text : {"one", "other"}) ask("time=3 key=k", text, Sender::at("b"));
+    BOOST_TEST(clients.unanswered_texts().size() == 5U);
+    answer_segment_polls();
     BOOST_TEST(answers() == "");
     BOOST_TEST(clients.unanswered_texts().size() == 5U);
     BOOST_TEST(!clients.has_work());
@@ -45,6 +47,51 @@ BOOST_FIXTURE_TEST_CASE(repeats_and_conflicts_are_answered_only_once_the_origina
     BOOST_TEST(answers() == "OK 1;OK 1;ERR conflict;OK 1;ERR conflict;");
     BOOST_TEST(context.tip.sequence.value == 1U);
     BOOST_TEST(context.sessions.size() == 0U);
+    BOOST_TEST(clients.idle());
+}
+
+BOOST_FIXTURE_TEST_CASE(a_repeat_waits_for_a_poll_that_began_after_it_arrived, KeyedFixture) {
+    ask("key=k", "one");
+    run();
+    BOOST_TEST(answers() == "OK 1;");
+    ask("key=k", "one");
+    answer_segment_polls(false);
+    BOOST_TEST(answers() == "");
+    clients.segment_state_asked();
+    ask("key=k", "other");
+    clients.segment_state_read(context.tip.round);
+    BOOST_TEST(answers() == "OK 1;");
+    answer_segment_polls();
+    BOOST_TEST(answers() == "ERR conflict;");
+    BOOST_TEST(clients.idle());
+}
+
+BOOST_FIXTURE_TEST_CASE(a_request_that_was_never_bid_waits_for_a_poll_when_a_round_brings_its_key, KeyedFixture) {
+    KeyedFixture other;
+    other.ask("key=k", "one");
+    ask("key=k", "one");
+    decide({other.bid()});
+    make_durable();
+    BOOST_TEST(answers() == "");
+    BOOST_TEST(!clients.has_work());
+    answer_segment_polls();
+    BOOST_TEST(answers() == "OK 1;");
+}
+
+BOOST_FIXTURE_TEST_CASE(with_a_remote_ledger_a_repeat_waits_for_a_round, KeyedFixture) {
+    context.config.remote_ledger = true;
+    ask("key=k", "one");
+    round();
+    clients.judge_by_round(true);
+    make_durable();
+    BOOST_TEST(answers() == "OK 1;");
+    ask("key=k", "one");
+    BOOST_REQUIRE(clients.has_work() && !clients.wants_segment_state());
+    round();
+    BOOST_TEST(answers() == "");
+    clients.judge_by_round(true);
+    BOOST_TEST(answers() == "OK 1;");
+    BOOST_TEST(context.tip.sequence.value == 1U);
     BOOST_TEST(clients.idle());
 }
 
@@ -90,13 +137,14 @@ BOOST_FIXTURE_TEST_CASE(clients_and_scopes_and_parts_have_separate_keys, KeyedFi
 }
 
 BOOST_FIXTURE_TEST_CASE(a_request_that_may_be_stored_is_never_reported_as_refused, KeyedFixture) {
-    ask("time=1", "decided");
+    ask("key=k", "decided");
     round();
+    ask("key=k", "decided");
     ask("time=1", "bid");
     static_cast<void>(bid());
     ask("time=1", "only queued");
     clients.refuse_all(RejectCode::no_ring, "why");
-    BOOST_TEST(answers() == "ERR unknown;ERR unknown;ERR no_ring;");
+    BOOST_TEST(answers() == "ERR unknown;ERR unknown;ERR unknown;ERR no_ring;");
     BOOST_TEST(clients.idle());
 }
 
