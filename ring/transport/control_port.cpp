@@ -8,7 +8,7 @@ namespace {
 constexpr int messages_per_cycle = 256;
 /// Each node needs two connections: one to send control messages and one to fetch metrics. Allow 32 more for handshakes
 /// in progress.
-constexpr std::size_t connections_max = 2 * limits::nodes_max + 32;
+constexpr std::size_t control_connections_max = 2 * limits::nodes_max + 32;
 
 }  // namespace
 
@@ -18,7 +18,7 @@ ControlPort::ControlPort(zmq::context_t& context, const Endpoint& at, NodeId sel
       incarnation_{incarnation},
       socket_{open_socket(context, SocketKind::control_port, limits::control_bytes_max, {}, {key, {}})},
       guard_{guard},
-      guarded_{guard, context, socket_, at, connections_max, nullptr},
+      guarded_{guard, context, socket_, at, control_connections_max, nullptr},
       counters_{counters} {}
 
 void ControlPort::receive(std::vector<Input>& inputs) {
