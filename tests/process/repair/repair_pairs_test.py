@@ -178,6 +178,15 @@ class Pairs(WithHistory):
             self.assertIn(f"replaced: {name}", self.run_ok("backup", "--update", "--verify", self.data, self.backup))
             self.run_ok("verify", self.backup)
 
+    def test_the_backup_heals_a_folder_that_has_lost_an_index_and_its_entry_in_the_manifest(self):
+        manifest = ".anel/manifest.2"
+        for entries_left in range(len(self.original[manifest]) // 128 - 1):
+            with self.subTest(entries_left):
+                self.inflict([(self.data, manifest, "", self.original[manifest][:128 * entries_left] or None),
+                              (self.data, f".anel/index/{2 + entries_left}", "", None)])
+                self.run_ok("repair", "--adopt", "--accept-loss", self.data, "--from", self.backup)
+                self.check_outcome(self.acked, set(self.acked))
+
     def test_the_backup_heals_a_folder_that_has_lost_its_journal_and_its_newest_text(self):
         names = "output.txt", *fnmatch.filter(self.original, ".anel/journal/*")
         self.inflict([(self.data, name, "", None) for name in names])
