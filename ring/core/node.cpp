@@ -312,6 +312,9 @@ private:
             clients_.segment_state_read(std::nullopt);  // the result is for an older segment
             return;
         }
+        // The ledger has lost rounds that we applied. Before we join another epoch, Ledger::check_contains() says so.
+        if (!read.state.sealed && read.state.decided < tip_at_poll_)
+            return membership_.suspect({SuspectReason::epoch_must_end, context_.config.self});
         raise_durable(read.state.durable);
         // A sealed segment means that the epoch has ended or the segment was rotated. Only the holder knows which.
         if (read.state.sealed) token_handler_.found_sealed();
@@ -377,6 +380,7 @@ private:
         if (!operational() || poll_) return;
         if (!clients_.wants_segment_state() && !may_be_over) return;
         poll_ = {token_handler_.segment(), context_.config.remote_ledger && !clients_.wants_segment_state()};
+        tip_at_poll_ = context_.tip.round;
         if (!poll_->may_be_stale) clients_.segment_state_asked();
         context_.act(*poll_);
     }
@@ -442,6 +446,7 @@ private:
     /// round.
     bool work_waits_ = false;
     std::optional<ReadSegmentState> poll_;  ///< the pending request for the journal segment's state
+    Round tip_at_poll_;
     /// When another node reports that the remote ledger is unreachable, we treat it as unreachable until this time.
     Instant reported_away_until_;
     std::optional<Instant> away_since_;  ///< when we first reported `ledger_away` since the ledger last made progress

@@ -20,6 +20,18 @@ def copy_in_place(source, target):
 
 
 class Rollback(unittest.TestCase):
+    def take_snapshot(self, ring, snapshot, same_segment):
+        if not same_segment:
+            ring.stop()
+        shutil.copytree(ring.data, snapshot, ignore=shutil.ignore_patterns("nodes"))
+        if not same_segment:
+            ring.start()
+            ring.wait_healthy()
+
+    def roll_back(self, ring, snapshot):
+        shutil.copytree(os.path.join(ring.data, ".anel", "nodes"), os.path.join(snapshot, ".anel", "nodes"))
+        copy_in_place(snapshot, ring.data)
+
     def check_ends_and_starts_again(self, ring, sleeper, why, messages):
         sleeper.resume()
         self.assertEqual(sleeper.process.wait(TIMEOUT), 12)
@@ -35,17 +47,11 @@ class Rollback(unittest.TestCase):
             snapshot = os.path.join(ring.folder, "snapshot")
             ring.wait_healthy()
             push_text(ring, 0, "first")
-            if not same_segment:
-                ring.stop()
-            shutil.copytree(ring.data, snapshot, ignore=shutil.ignore_patterns("nodes"))
-            if not same_segment:
-                ring.start()
-                ring.wait_healthy()
+            self.take_snapshot(ring, snapshot, same_segment)
             push_text(ring, 0, "lost")
             sleeper.pause()
             good.kill()
-            shutil.copytree(os.path.join(ring.data, ".anel", "nodes"), os.path.join(snapshot, ".anel", "nodes"))
-            copy_in_place(snapshot, ring.data)
+            self.roll_back(ring, snapshot)
             good.start()
             ring.wait_healthy([1])
             later = [f"later {number}" for number in range(5)]
@@ -59,26 +65,32 @@ class Rollback(unittest.TestCase):
     def test_a_node_exits_if_its_segment_is_gone(self):
         self.check_sleeper(same_segment=False)
 
-    def test_a_node_does_not_ack_the_repeat_of_a_message_that_was_rolled_back(self):
+    def check_repeat(self, same_segment):
+        """A client sends a message again because the rollback has lost it, and reaches the node that stored it."""
         request = [b"key=order-17", b"lost"]
         with Ring(BINARIES, nodes=1) as ring, ring.context.socket(zmq.DEALER) as client:
-            node, = ring.nodes
+            sleeper, = ring.nodes
+            snapshot = os.path.join(ring.folder, "snapshot")
             ring.wait_healthy()
             push_text(ring, 0, "first")
-            self.assertEqual(ring.anel("backup", ring.data, ring.data + ".backup").returncode, 0)
-            client.linger = 0
+            self.take_snapshot(ring, snapshot, same_segment)
+            client.linger, client.reconnect_ivl, client.rcvtimeo = 0, -1, TIMEOUT * 1000
             client.connect(ring.address(0))
             client.send_multipart(request)
-            self.assertTrue(client.poll(TIMEOUT * 1000))
             self.assertEqual(client.recv(), b"OK 2")
-            node.pause()
-            wait_until(lambda: is_stopped(node), "the node is frozen")
-            os.rename(ring.data, ring.data + ".old")
-            self.assertEqual(ring.anel("restore", ring.data + ".backup", ring.data).returncode, 0)
+            sleeper.pause()
+            wait_until(lambda: is_stopped(sleeper), "the node is frozen")
+            self.roll_back(ring, snapshot)
             client.send_multipart(request)
-            self.check_ends_and_starts_again(ring, node, "was moved, removed or replaced while this node was running", ["first"])
+            self.check_ends_and_starts_again(ring, sleeper, "was rolled back to an earlier state", ["first"])
             if client.poll(0):
-                self.assertNotEqual(client.recv(), b"OK 2")
+                self.assertRegex(client.recv(), b"^ERR ")
+
+    def test_a_node_does_not_ack_a_repeat_if_its_segment_was_rolled_back(self):
+        self.check_repeat(same_segment=True)
+
+    def test_a_node_does_not_ack_a_repeat_if_its_segment_is_gone(self):
+        self.check_repeat(same_segment=False)
 
     def test_a_node_exits_if_its_folder_is_replaced_by_a_backup(self):
         with Ring(BINARIES, nodes=1) as ring:
