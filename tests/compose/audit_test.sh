@@ -56,6 +56,8 @@ must 5
 ! step 6 || fail "the audit passes after the change"
 printed "^NOT AS SIGNED: sequences? [0-9]"
 must 7
-[ -z "$(find audit shared_data -mindepth 1)" ] || fail "starting over leaves files"
+# On a share, the host's shared_data is only a copy, which the next start moves aside.
+left=$(find audit -mindepth 1 && ring run --rm -T --no-deps cluster_sync_1 find /ring/shared_data/ -mindepth 1)
+[ -z "$left" ] || fail "starting over leaves files: $left"
 down
 say "passed"
