@@ -10,6 +10,15 @@
 #include "ring/ledger/output/unreadable.hpp"
 
 namespace anel {
+namespace {
+
+/// Fails with `cancelled` if the segment's file is newer than `output`. Its text would go to a rotated file then.
+Result<void> check_has_file_of(const Segment& segment, const OutputWriter& output) {
+    if (segment.header().output.number <= output.newest().number) return {};
+    return failure(ErrorCode::cancelled, "the output has been rotated meanwhile");
+}
+
+}  // namespace
 
 CheckpointThread::CheckpointThread(const LedgerView& view, SyncThread& sync, OutputWriter output)
     : view_{view}, sync_{sync}, output_{std::move(output)}, thread_{[this] { run(); }} {}
@@ -41,12 +50,13 @@ Result<void> CheckpointThread::catch_up(SegmentNumber newest) {
     if (written > (mark ? mark->round : Round{})) {
         // Wait for durability first, so that we never write the text of a round that is later lost.
         auto walk = sync_.wait_durable(newest, written).and_then([&] { return walk_to(written, mark); });
-        // It is not an error if the epoch ended or the journal was trimmed in the meantime. The next checkpoint will
-        // rewrite the text instead.
+        // It is not an error if the epoch ended, the journal was trimmed or the output was rotated in the meantime. The
+        // next checkpoint will rewrite the text instead.
         if (!walk) {
             const auto code = walk.error().code;
-            return code == ErrorCode::epoch_must_end || code == ErrorCode::try_again ? Result<void>{}
-                                                                                     : forward_error(walk);
+            const bool is_outdated =
+                code == ErrorCode::epoch_must_end || code == ErrorCode::try_again || code == ErrorCode::cancelled;
+            return is_outdated ? Result<void>{} : forward_error(walk);
         }
     }
     output_.opened_before({});
@@ -128,7 +138,8 @@ Result<void> CheckpointThread::write(Job& job) {
         if (previous && previous->round >= round) return {};
         auto done =
             walk_to(round, previous).and_then([&](const Walk& walk) { return finish(walk, previous, job.snapshot); });
-        if (done || done.error().code != ErrorCode::try_again) return done;
+        if (done || done.error().code == ErrorCode::cancelled) return {};  // the next checkpoint makes up for it
+        if (done.error().code != ErrorCode::try_again) return done;
         if (ANEL_TRY(view_.newest_mark()) == previous) {
             return ledger_damaged(fmt::format("part of the journal in {} is missing, after the newest checkpoint",
                                               view_.folders.path.string()),
@@ -270,6 +281,7 @@ Result<CheckpointThread::Walk> CheckpointThread::begin_walk(const std::optional<
 Result<void> CheckpointThread::take_gap(Walk& walk) {
     const auto& header = walk.segment->header();
     if (header.gap_begin == header.base_offset) return {};
+    ANEL_TRY(check_has_file_of(*walk.segment, output_));
     // Rewrite the padding that precedes this segment's text. The segment's creator may not have written it, or a
     // write-back may have failed unnoticed.
     ANEL_TRY(output_.write_filler(header.gap_begin, header.base_offset));
@@ -309,6 +321,7 @@ Result<CheckpointThread::Walk> CheckpointThread::walk_to(Round round, const std:
 }
 
 Result<void> CheckpointThread::take_slot(Walk& walk, std::uint64_t slot, Round last) {
+    ANEL_TRY(check_has_file_of(*walk.segment, output_));
     auto after = ANEL_TRY(walk.segment->position_at(slot));
     auto header = ANEL_TRY(walk.segment->header_at(slot));
     auto is_reported = ANEL_TRY(output_.reports_write_errors(after.round, header.output_offset));

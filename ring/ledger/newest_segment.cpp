@@ -77,13 +77,14 @@ Result<void> FileLedger::find_newest() {
 
 Result<void> FileLedger::enter_output(const Segment& segment) {
     const auto& file = segment.header().output;
-    if (file.number <= output_.newest().number) return output_.show_move();
-    ANEL_TRY(output_.rename_next(file));
-    output_.forget_rotated();
-    if (is_starting()) return output_.show_move();
+    if (file.number > output_.newest().number) {
+        ANEL_TRY(output_.rename_next(file));
+        output_.forget_rotated();
+    }
     // Open the file as early as possible, because Linux does not report write errors that occurred before the
-    // descriptor was opened.
-    handover_.hold(ANEL_TRY(OutputWriter::reopen(files_, folders_)));
+    // descriptor was opened. If that fails, the next call tries again.
+    if (!is_starting() && handover_.newest_file() < output_.newest().number)
+        handover_.hold(ANEL_TRY(OutputWriter::reopen(files_, folders_)));
     return output_.show_move();
 }
 

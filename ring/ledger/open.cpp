@@ -144,6 +144,7 @@ Result<void> FileLedger::start(const LedgerOptions& options) {
     }
     own.opened_before(written);
     output_.forget_rotated();
+    handover_.start(own);
     checkpoints_ = std::make_unique<CheckpointThread>(view(), *sync_, std::move(own));
     return {};
 }

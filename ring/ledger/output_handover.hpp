@@ -13,8 +13,14 @@ namespace anel {
 
 class OutputHandover {
 public:
+    /// @param own  the files that the thread starts with
+    void start(const OutputWriter& own) { newest_file_ = own.newest().number; }
+    /// Returns the number of the newest file that the thread has, or that is held for it.
+    [[nodiscard]] std::uint64_t newest_file() const { return newest_file_; }
+
     /// Step 1: stores a newly opened file while the ledger works out which rounds may already have been written to it.
     void hold(OutputWriter output) {
+        newest_file_ = output.newest().number;
         if (held_) held_->take(std::move(output));
         else held_ = std::move(output);
     }
@@ -37,6 +43,7 @@ public:
     }
 
 private:
+    std::uint64_t newest_file_ = 0;
     std::optional<OutputWriter> held_;
     bool needs_catch_up_ = false;
 };

@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <atomic>
 #include <boost/test/unit_test.hpp>
+#include <cerrno>
 #include <csignal>
 #include <fstream>
 #include <functional>
@@ -59,6 +60,17 @@ public:
 
 private:
     std::function<void()> poll_;
+};
+
+/// Lets one call to open() fail, as if the process had run out of descriptors for a moment.
+class FailingOpen : public FileSystem {
+public:
+    std::atomic<int> successes_left = -1;
+    int open(int folder, const char* name, int flags, mode_t mode) override {
+        if (successes_left-- != 0) return FileSystem::open(folder, name, flags, mode);
+        errno = EMFILE;
+        return -1;
+    }
 };
 
 /// Tails a name as `tail -F` does, and is quick: it sees every file that ever has it.
@@ -316,6 +328,37 @@ BOOST_AUTO_TEST_CASE(a_holder_that_pauses_during_a_rotation_never_deletes_the_ne
         }
     }
     BOOST_TEST(calls > 15);
+}
+
+// Regression: the member's checkpoint thread never got the new file, so it wrote later rounds into the rotated one.
+BOOST_AUTO_TEST_CASE(a_member_that_fails_to_open_the_new_file_never_writes_to_the_rotated_one) {
+    int calls = 0;
+    for (bool has_failed = true; has_failed; ++calls) {
+        BOOST_TEST_CONTEXT("open() fails after " << calls << " calls") {
+            const Folder folder;
+            auto holder = must_open(options_for(folder));
+            const auto first = must_grant(*holder, 0).segment;
+            must_append(*holder, first, make_round(1));
+            FailingOpen files;
+            auto options = options_for(folder);
+            options.files = &files;
+            auto member = must_open(options);
+            BOOST_REQUIRE(holder->rotate(first, {1}, 1).has_value());
+            holder.reset();
+
+            files.successes_left = calls;
+            BOOST_REQUIRE(member->refresh().has_value());
+            has_failed = files.successes_left.exchange(-1) < 0;
+            const auto segment = must_grant(*member, 1).segment;
+            must_append(*member, segment, make_round(2));
+            must_sync(*member, segment, 2);
+            must_checkpoint(*member, 2);
+            BOOST_TEST(content_of(folder.path() / "output.000001.txt") == text_of(1));
+            BOOST_TEST(content_of(folder.path() / "output.txt") == text_of(2));
+            BOOST_TEST(fs::exists(folder.path() / ".anel/checkpoint/2"));
+        }
+    }
+    BOOST_TEST(calls > 5);
 }
 
 BOOST_AUTO_TEST_CASE(the_next_node_completes_a_rotation_that_crashed_at_any_point) {
