@@ -91,7 +91,7 @@ failed=()
 for release; do
     prepare "$release"
     say "$release: ./dev up"
-    if within "$first_ring" && say "$release: ./dev test" && within "./dev install test" &&
+    if within "$first_ring" && say "$release: ./dev test" && within "./dev install build test" &&
         within --alone "$as_a_user ./dev test"; then
         say "$release: passed"
     else
