@@ -225,10 +225,13 @@ Result<SegmentState> FileLedger::segment_state(SegmentNumber number) {
     // Count the records, because the decided counter may be too low. The node could otherwise miss a round, and answer
     // a client's `hello` from a stale session table.
     const std::uint64_t slots = ANEL_TRY(segment.count_records(segment.from_earlier_boot() ? 0 : segment.decided()));
+    SegmentState state{.sealed = is_closed(segment), .decided = {base + slots}, .durable = {base + segment.durable()}};
+    if (state.sealed) return state;
     // A restore may have deleted the segment that we have open, and then nobody would seal it.
     auto named = check_names(segment, 0);
     if (!named && named.error().code != ErrorCode::epoch_must_end) return forward_error(named);
-    return SegmentState{.sealed = is_closed(segment), .decided = {base + slots}, .durable = {base + segment.durable()}};
+    state.sealed = !named;
+    return state;
 }
 
 }  // namespace anel

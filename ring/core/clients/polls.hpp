@@ -9,7 +9,7 @@
 namespace anel {
 
 /// A node that was paused may have missed rounds, or may remember rounds that a restore has since discarded. So before
-/// it answers a new connection from its tables, it waits for a "poll" that began after the request arrived. A poll
+/// it answers a hello or a repeat from its tables, it waits for a "poll" that began after the request arrived. A poll
 /// reads the number of the last decided round from the journal. With a remote ledger, the node waits for a new round
 /// instead (see Clients::judge_by_round).
 class Polls {
