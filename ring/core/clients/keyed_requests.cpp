@@ -8,7 +8,8 @@
 namespace anel {
 namespace {
 
-/// Limits the unanswered requests, including those that only wait for a poll or a sync. A sender may have as many as remain free.
+/// Limits the unanswered requests, including those that only wait for a poll or a sync. A sender may have as many as
+/// remain free.
 constexpr std::size_t keyed_requests_max = 32'768;
 
 /// Ledgers store these hashes, so this function must never change.
@@ -64,11 +65,12 @@ void KeyedRequests::push_arrived(const ClientArrived& arrived, const KeyedPush& 
 void KeyedRequests::accept(const ClientArrived& arrived, const Request& request, Blob frame, Timestamp timestamp) {
     if (known_.keyed_requests() + request->share.keyed_requests > keyed_requests_max)
         return refuse(*request, RejectCode::busy, refusal_text::busy);
-    if (const auto* stored = context_.keys.find(request->digest)) return settle_after_poll(request, *stored);
-    if (!queue_.has_capacity(request->share, frame.size()))
+    const auto* stored = context_.keys.find(request->digest);
+    if (!stored && !queue_.has_capacity(request->share, frame.size()))
         return refuse(*request, RejectCode::busy, refusal_text::busy);
     const auto wait = rates_.take(arrived.sender, arrived.rate, arrived.frame.size(), context_.now.steady);
     if (wait.count() > 0) return refuse(*request, RejectCode::busy, refusal_text::over_rate(arrived, wait));
+    if (stored) return settle_after_poll(request, *stored);
     Pending pending{nullptr, Pending::Kind::keyed, {}, {}, {}, std::move(frame), timestamp};
     pending.keyed = request;
     queue_.add(std::move(pending));

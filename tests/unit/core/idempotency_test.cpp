@@ -174,6 +174,17 @@ BOOST_FIXTURE_TEST_CASE(a_flood_of_keys_does_not_delay_other_senders, KeyedFixtu
     BOOST_TEST(context.keys.size() == limits::bid_keys_max);
 }
 
+BOOST_FIXTURE_TEST_CASE(repeats_count_toward_the_rate_of_their_client_key, KeyedFixture) {
+    const std::string text(1000, 'x');
+    const auto frame = Blob::of(encode_keyed_push("tea", 1, {"", "k", 0, "f"}, {{0, text}}));
+    arrive_with_key("tea", "a", frame);
+    run();
+    for (int number = 0; number < 100; ++number) arrive_with_key("tea", "a", frame, 1000);
+    const auto rejects = take_replies_of<KeyedReject>();
+    BOOST_REQUIRE(!rejects.empty());
+    BOOST_TEST((rejects.back().code == RejectCode::busy));
+}
+
 BOOST_FIXTURE_TEST_CASE(repeats_that_wait_for_a_sync_are_limited, KeyedFixture) {
     ask("key=k", "one");
     round();
