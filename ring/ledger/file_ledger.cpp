@@ -189,7 +189,9 @@ void FileLedger::checkpoint(Snapshot snapshot) {
         known = go_to_newest();
     }
     if (!known) {
-        return;  // skip the checkpoint; the next call that needs the journal will report the error
+        // Skip the checkpoint. The next call that needs the journal will hit the error again, unless a sync failed.
+        if (known.error().code == ErrorCode::sync_failed) sync_->fail(known.error());
+        return;
     }
     checkpoints_->begin(newest()->number(), std::move(snapshot));
 }
