@@ -82,7 +82,11 @@ Result<void> OutputRecovery::rewrite_output(SegmentNumber last, Round end) {
 }
 
 Result<void> OutputRecovery::recover_previous_file(const Segment& next) {
-    if (!may_lack_text_ || next.header().output.number <= output_.newest().number) return {};
+    // If the ring has gone further, our manifest would send later rounds to the wrong file. recover_agreed_text() then
+    // restores the text instead.
+    const auto& file = next.header().output;
+    const bool follows_ours = file.number == output_.newest().number + 1 && file.segment == next.number().value;
+    if (!may_lack_text_ || !follows_ours) return {};
     return rewrite_output({next.number().value - 1}, next.base_round());
 }
 
