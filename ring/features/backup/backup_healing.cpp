@@ -9,6 +9,7 @@
 #include "common/hash/crc32c.hpp"
 #include "ring/features/backup/backup_steps.hpp"
 #include "ring/features/repair/healing/heal_steps.hpp"
+#include "ring/features/repair/surviving_manifest.hpp"
 #include "ring/ledger/output/output_writer.hpp"
 
 namespace anel {
@@ -124,6 +125,7 @@ private:
         old_.close_files();
         auto backup = ANEL_TRY(open_to_read(files_, folders_.path));
         if (!source_) {
+            ANEL_TRY(check_manifest_is_whole(backup.view(files_), backup.output));
             source_.emplace(ANEL_TRY(HealSource::open(files_, from_.folders.path)));
             recent_ = ANEL_TRY(recent_parts(backup.view(files_), backup.output));
         }

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <set>
 
+#include "ring/ledger/check_start.hpp"
 #include "ring/ledger/output/archive.hpp"
 
 namespace anel {
@@ -136,6 +137,14 @@ Result<Manifest> reconstruct_manifest(FileSystem& files, const Folders& folders,
     Manifest manifest;
     for (auto number = first; number <= newest; ++number) manifest.push_back(known[number]);
     return manifest;
+}
+
+Result<void> check_manifest_is_whole(const LedgerView& view, const OutputReader& output) {
+    // That settles it for a running ring, which may have rotated its output since it was opened.
+    if (same_file(output.identity(), output_of(view.file.identity(), output.newest()))) return {};
+    const auto journal = ANEL_TRY(read_surviving_journal(view.files, view.folders));
+    const auto whole = ANEL_TRY(reconstruct_manifest(view.files, view.folders, journal));
+    return whole.back().number > output.newest().number ? manifest_is_cut(view.folders.path) : Result<void>{};
 }
 
 }  // namespace anel

@@ -7,6 +7,7 @@
 
 #include "ring/features/repair/surviving_journal.hpp"
 #include "ring/ledger/output/manifest_file.hpp"
+#include "ring/ledger/output/output_reader.hpp"
 
 namespace anel {
 
@@ -14,6 +15,11 @@ namespace anel {
 /// Fails with `io_failed`.
 [[nodiscard]] Result<Manifest> reconstruct_manifest(FileSystem& files, const Folders& folders,
                                                     const SurvivingJournal& journal);
+
+/// Checks that the manifest's last entry describes output.txt. If it has lost entries, it describes an older file, and
+/// healing would overwrite output.txt with that file's text, and give that file the index entries of later rounds.
+/// Fails with `ledger_damaged` then, or like read_surviving_journal().
+[[nodiscard]] Result<void> check_manifest_is_whole(const LedgerView& view, const OutputReader& output);
 
 /// Returns how many entries the index of an output file has, including damaged ones.
 [[nodiscard]] std::uint64_t count_index_entries(const Folders& folders, std::uint64_t file);

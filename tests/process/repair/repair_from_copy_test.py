@@ -59,6 +59,21 @@ class RepairFromCopy(ReadingTest):
             path.unlink()
         return ring
 
+    def test_output_txt_is_not_mistaken_for_the_file_before_it_if_the_manifest_lacks_its_last_entry(self):
+        ring = self.backed_up(3)
+        ring.stop()
+        everything = self.run_ok("read", ring.data, "--raw")
+        for folder, command in ((self.backup, ["backup", "--update", "--verify", ring.data, self.backup]),
+                                (pathlib.Path(ring.data), ["repair", ring.data, "--from", self.backup])):
+            manifest, text = folder / ".anel/manifest.2", (folder / "output.txt").read_bytes()
+            entries = manifest.read_bytes()
+            manifest.write_bytes(entries[:(len(entries) - 1) // 128 * 128])
+            code, _, said = run(*command)
+            self.assertEqual((folder / "output.txt").read_bytes(), text, command[0])
+            self.assertNotEqual(code, 0, said)
+        self.run_ok(*re.search("run anel (repair --adopt .*) BACKUP", said)[1].split(), self.backup)
+        self.assertEqual(self.run_ok("read", ring.data, "--raw"), everything)
+
     def test_an_accepted_loss_is_reported_until_it_is_healed(self):
         ring = self.with_lost_checkpoint_and_file()
         lost = (self.backup / ring.file(2).name).read_bytes().count(b"\nMensagem: ")

@@ -180,7 +180,7 @@ class Pairs(WithHistory):
 
     def test_the_backup_heals_a_folder_that_has_lost_an_index_and_its_entry_in_the_manifest(self):
         manifest = ".anel/manifest.2"
-        for entries_left in range(len(self.original[manifest]) // 128 - 1):
+        for entries_left in range(len(self.original[manifest]) // 128):
             with self.subTest(entries_left):
                 self.inflict([(self.data, manifest, "", self.original[manifest][:128 * entries_left] or None),
                               (self.data, f".anel/index/{2 + entries_left}", "", None)])

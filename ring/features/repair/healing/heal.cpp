@@ -2,27 +2,17 @@
 
 #include <fmt/format.h>
 
-#include <algorithm>
-
 #include "common/files/folder_lock.hpp"
 #include "common/files/privilege.hpp"
 #include "common/reading/cursor.hpp"
 #include "ring/features/repair/healing/heal_steps.hpp"
+#include "ring/features/repair/surviving_manifest.hpp"
 #include "ring/features/repair/verify/verify_output.hpp"
 #include "ring/features/search/word_index.hpp"
-#include "ring/ledger/check_start.hpp"
 #include "ring/ledger/output/output_writer.hpp"
 
 namespace anel {
 namespace {
-
-/// Whether the manifest has lost its last entries, so that it mistakes output.txt for a file that has been rotated.
-Result<bool> is_manifest_behind(const Healing& healing) {
-    const auto& newest = healing.output.newest();
-    if (same_file(healing.output.identity(), output_of(healing.view.file.identity(), newest))) return false;
-    const auto names = ANEL_TRY(list_names(healing.view.folders.data.get(), "the data folder"));
-    return std::ranges::any_of(names, [&](const auto& name) { return rotated_number(name) >= newest.number; });
-}
 
 Result<void> heal_text(const Healing& healing, const OutputFile& file) {
     const auto& output = healing.output;
@@ -48,18 +38,13 @@ Result<void> delete_wrong_word_indexes(const Healing& healing) {
 
 Result<void> heal_files(const Healing& healing) {
     IndexHealer indexes{healing};
-    const bool is_behind = ANEL_TRY(is_manifest_behind(healing));
-    const auto heal_index = [&](const OutputFile& file) {
-        // That index would get the rounds of all later files, and a salvage would then misplace those files.
-        return is_behind && file == healing.output.newest() ? Result<void>{} : indexes.heal(file);
-    };
     for (const auto& file : healing.output.manifest()) {
         if (file.base_round > healing.mark.round.value) break;
         // Check this for each file, because retention may be running.
         if (ANEL_TRY(healing.output.is_removed(file)) && ANEL_TRY(healing.output.oldest()).number > file.number)
             continue;
         // The index comes first, because it has the checksums of the text. One failure must not keep other files damaged.
-        const auto healed = heal_index(file).and_then([&] { return heal_text(healing, file); });
+        const auto healed = indexes.heal(file).and_then([&] { return heal_text(healing, file); });
         if (!healed)
             healing.report.left.push_back(
                 fmt::format("{}: {}", healing.output.name_of(file), healed.error().message()));
@@ -90,6 +75,7 @@ Result<HealReport> heal(FileSystem& files, const HealOptions& options) {
     }
     if (file && options.creates_output && !options.dry_run) ANEL_TRY(OutputWriter::create(files, folders));
     auto ledger = ANEL_TRY(open_to_read(files, options.folder));
+    ANEL_TRY(check_manifest_is_whole(ledger.view(files), ledger.output));
     HealReport report;
     if (ledger.mark) ANEL_TRY(heal_files({ledger.view(files), ledger.output, *ledger.mark, source, options, report}));
     return report;

@@ -36,7 +36,8 @@ struct HealReport {
 /// retention and operators delete the oldest files on purpose.
 ///
 /// Fails with `folder_unusable` if a folder has no ledger, the two belong to different rings, or a repair is running.
-/// Also fails like open_to_read() or OutputWriter::create(). An error in a single file is recorded in the report.
+/// Also fails like open_to_read(), OutputWriter::create() or check_manifest_is_whole(). An error in a single file is
+/// recorded in the report.
 [[nodiscard]] Result<HealReport> heal(FileSystem& files, const HealOptions& options);
 
 }  // namespace anel
