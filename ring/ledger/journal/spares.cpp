@@ -54,7 +54,10 @@ bool is_still_segment(int fd, std::uint64_t number) {
 void drop_unchecked_pages(int fd) {
     std::uint64_t stored = 0;
     const auto into = std::as_writable_bytes(std::span{&stored, 1});
-    drop_cache(fd, read_at(fd, into, Segment::stored_bytes_counter * sizeof stored, "a spare") ? stored : 0);
+    if (!read_at(fd, into, Segment::stored_bytes_counter * sizeof stored, "a spare")) stored = 0;
+    // The kernel keeps a folio (a group of pages) that the range covers only in part, so start at a folio boundary.
+    constexpr std::uint64_t folio_bytes_max = 2 * 1024 * 1024;
+    drop_cache(fd, stored / folio_bytes_max * folio_bytes_max);
 }
 
 /// Returns the file's creation time in Unix seconds, or nullopt if the file is gone or the time is unavailable.

@@ -167,6 +167,24 @@ BOOST_FIXTURE_TEST_CASE(only_the_newest_spares_are_kept, SparesFixture) {
     BOOST_TEST(folder.numbers("spare") == (std::vector<std::uint64_t>{4, 5, 6, 7, 8, 9}));
 }
 
+// Regression: the page in which the old records ended stayed cached, although its write-back may have failed.
+BOOST_FIXTURE_TEST_CASE(reusing_a_spare_drops_the_whole_page_in_which_its_records_end, SparesFixture) {
+    struct Drops : Env {
+        std::atomic<std::int64_t> last_offset{-1};
+        Drops() { set_env(this); }
+        ~Drops() override { set_env(nullptr); }
+        std::int64_t call(const FileCall& what, const std::function<std::int64_t()>& make) override {
+            if (what.kind == FileCall::drop_cache) last_offset = what.offset;
+            return Env::call(what, make);
+        }
+    } drops;
+    leave_a_spare();
+    granted().reset();
+    BOOST_REQUIRE(life() != 0U);
+    BOOST_REQUIRE(drops.last_offset >= 0);
+    BOOST_TEST(drops.last_offset % 4096 == 0);
+}
+
 // Regression: old text stays forever at the end of a file that is reused only for shorter segments.
 BOOST_FIXTURE_TEST_CASE(a_spare_older_than_a_day_is_deleted_along_with_its_old_text, SparesFixture) {
     struct Aging : Env {
