@@ -202,8 +202,9 @@ const std::vector<Setting>& setting_table() {
                  "Data folder, which contains output.txt and the journal"),
         {"ledger", "ANEL_LEDGER", ledger_form, ledger_help, set_ledger,
          [](const Settings& settings) { return hide_passwords(settings.ledger); }},
-        verbatim({"bind", "ANEL_BIND"}, &S::bind, is_bind_host, bind_form,
-                 "Listen address; defaults to localhost, or to all interfaces with --ledger or a non-local --advertise"),
+        verbatim(
+            {"bind", "ANEL_BIND"}, &S::bind, is_bind_host, bind_form,
+            "Listen address; defaults to localhost, or to all interfaces with --ledger or a non-local --advertise"),
         number({"http_port", "ANEL_HTTP_PORT"}, {0, port_max}, at(&S::http_port),
                "HTTP port for the status page, metrics and health checks; 0 disables it"),
         verbatim({"http_bind", "ANEL_HTTP_BIND"}, &S::http_bind, is_bind_host, bind_form,
