@@ -18,14 +18,21 @@ def log_of(ring):
     return "".join(path.read_text(encoding="utf-8") for path in Path(ring.folder).glob("node_*.log"))
 
 
+def has_reached_all_nodes(ring, round_number):
+    """Returns whether the token has carried a round's result to both nodes that did not write it."""
+    log = log_of(ring)
+    written = re.search(rf"hop (\d+): .* as round {round_number}\b", log)
+    return written and f"hop {int(written[1]) + 2}:" in log
+
+
 class SlowLap(unittest.TestCase):
     def test_the_log_shows_each_hop_of_an_election(self):
         with slow_ring(20) as ring:
             ring.wait_healthy()
             with Dealer(ring, 1, "tea", 7) as client:
                 client.hello()
-                # Otherwise, the message's round could take that result along.
-                wait_until(lambda: "node 0 passes on the result of round 1" in log_of(ring), "the hello's result has made its lap")
+                # Otherwise, the message's round could take that result along. Any node may have written the hello's round.
+                wait_until(lambda: has_reached_all_nodes(ring, 1), "the hello's result has made its lap")
                 client.push(1, [[42, b"x"]])
                 client.receive_ack(1)
             wait_until(lambda: "node 0 passes on the result of round 2" in log_of(ring), "the result has made its lap")
