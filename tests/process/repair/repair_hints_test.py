@@ -174,14 +174,16 @@ class WithHistory(unittest.TestCase):
     # --- following advice ---------------------------------------------------------------------------
     def complaint(self):
         """Starts the node if necessary. @return what it, `anel verify` or the named reader finds wrong"""
-        if not self.node.running:
+        was_running = self.node.running
+        if not was_running:
             open(self.node.log, "wb").close()
             self.node.start()
             self.ring.may_exit(11, 12)
         wait_until(lambda: not self.node.running or re.search(r"epoch \d+: nodes", self.log()), "the node starts")
         if not self.node.running:
             return self.log().splitlines()[-1]
-        if warnings := re.findall(r" W .*(?:\.key|\.token|/settings).*", self.log()):
+        # If the node was already running, its warnings may be about damage that the previous hint has repaired.
+        if not was_running and (warnings := re.findall(r" W .*(?:\.key|\.token|/settings).*", self.log())):
             self.node.stop()
             return warnings[0]
         for command in (("verify", self.data), ("settings", self.data)):
