@@ -4,9 +4,11 @@
 #include <fcntl.h>
 #include <fmt/format.h>
 #include <linux/fs.h>
+#include <linux/magic.h>
 #include <signal.h>
 #include <sys/ioctl.h>
 #include <sys/mman.h>
+#include <sys/statfs.h>
 #include <sys/statvfs.h>
 #include <sys/sysmacros.h>
 #include <unistd.h>
@@ -24,6 +26,19 @@
 #include "common/text/lines.hpp"
 
 namespace anel {
+namespace {
+
+/// Call this before every sync of `fd`. On f2fs, the first sync after a checkpoint of the file system can return before
+/// the file's inode is durable, and a power cut then loses the new data (seen with Linux 6.1 and 6.12; the cause is
+/// sequence number 0 in f2fs_wait_on_node_pages_writeback). syncfs() writes a checkpoint, which is not affected.
+void prepare_sync(int fd) {
+    struct statfs volume{};
+    if (::fstatfs(fd, &volume) != 0 || static_cast<std::uint32_t>(volume.f_type) != F2FS_SUPER_MAGIC) return;
+    // An error may concern any file. The sync that follows reports those that concern this one.
+    static_cast<void>(::syncfs(fd));
+}
+
+}  // namespace
 
 std::optional<FileStatus> status_at(int fd, const char* name) {
     const auto path = fd == AT_FDCWD ? reachable(name) : std::filesystem::path{};
@@ -79,14 +94,23 @@ int FileSystem::extend(int fd, off_t offset, off_t bytes) {
                      [&] { return ::fallocate(fd, 0, offset, bytes); });
 }
 int FileSystem::fdatasync(int fd) {
-    return file_call({.kind = FileCall::sync, .fd = fd}, [&] { return ::fdatasync(fd); });
+    return file_call({.kind = FileCall::sync, .fd = fd}, [&] {
+        prepare_sync(fd);
+        return ::fdatasync(fd);
+    });
 }
 int FileSystem::sync_tail(int fd, const MappedTail& tail) {
     return file_call({.kind = FileCall::sync, .fd = fd, .offset = tail.begin(), .bytes = tail.end() - tail.begin()},
-                     [&] { return ::msync(tail.at_.get(), tail.bytes(), MS_SYNC); });
+                     [&] {
+                         prepare_sync(fd);
+                         return ::msync(tail.at_.get(), tail.bytes(), MS_SYNC);
+                     });
 }
 int FileSystem::fsync(int fd) {
-    return file_call({.kind = FileCall::sync, .fd = fd}, [&] { return ::fsync(fd); });
+    return file_call({.kind = FileCall::sync, .fd = fd}, [&] {
+        prepare_sync(fd);
+        return ::fsync(fd);
+    });
 }
 void FileSystem::start_write_back(int fd, off_t offset, off_t bytes) {
     // Ignore errors, because the next sync writes these pages anyway.

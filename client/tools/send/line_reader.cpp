@@ -13,6 +13,7 @@
 #include "client/tools/send/pieces.hpp"
 #include "common/base/assert.hpp"
 #include "common/cli/console.hpp"
+#include "common/files/files.hpp"
 #include "common/hash/xxh3.hpp"
 
 namespace anel::command {
@@ -297,7 +298,7 @@ Result<ReadLines> LineReader::give(ReadLines lines, std::size_t bytes, std::uint
         // The trailing zeros of a memory-mapped log will be overwritten later, so they do not count as synced.
         synced_ = archive_ ? UINT64_MAX : is_log_ ? text_bytes_ : ANEL_TRY(status_of(file_->get(), name())).bytes;
         // Some read-only file systems do not support syncing.
-        if (::fdatasync(file_->get()) != 0 && errno != EINVAL && errno != EROFS)
+        if (FileSystem{}.fdatasync(file_->get()) != 0 && errno != EINVAL && errno != EROFS)
             return io_failure("sync " + name(), errno);
     }
     lines.batch.begin = position_.bytes;

@@ -89,7 +89,7 @@ Result<void> StateFile::append(const std::string& line) {
     FileSystem files;
     const auto what = "the state file " + name();
     ANEL_TRY(write_all(files, file_.get(), {as_bytes(line)}, bytes_, "send_state.write", what));
-    if (::fdatasync(file_.get()) != 0) return io_failure("sync " + what, errno);
+    if (files.fdatasync(file_.get()) != 0) return io_failure("sync " + what, errno);
     bytes_ += line.size();
     return {};
 }

@@ -89,6 +89,9 @@ block_fails_on_f2fs() {
     sync
     echo short | tee -a /tmp/acked | anel send --quiet --timeout "$TIMEOUT" -
     stop
+    # On f2fs, an ack syncs the output too. Make the block dirty again, as a node that died before its sync would leave it.
+    block=$((150000 / 4096))
+    dd if=$ANEL_DATA/output.txt of=$ANEL_DATA/output.txt bs=4096 skip=$block seek=$block count=1 conv=notrunc status=none
     switch_to "0 400000 error"
     # A direct read starts the write-back, and reports its error.
     fails dd if=$ANEL_DATA/output.txt of=/dev/null bs=1M iflag=direct

@@ -28,6 +28,9 @@ class Rows:
     def test_every_guarantee_holds_on_f2fs(self):
         self.check_cuts("f2fs", 20)
 
+    def test_the_first_ack_after_an_f2fs_checkpoint_is_durable(self):
+        self.check_first_syncs("f2fs", 20)
+
     def test_every_guarantee_holds_with_data_writeback(self):
         self.check_cuts("ext4 data=writeback", 20)
 

@@ -93,6 +93,20 @@ class CutsTest(unittest.TestCase):
                                  f"To see one again: PYTHONPATH=.:client/python ANEL_CUT={file.name}:{min(failed)} {sys.executable} {sys.argv[0]} "
                                  + self.id().removeprefix("__main__.")]))
 
+    def check_first_syncs(self, file_system, count):
+        """Cuts the power right after each ack of first_syncs.sh."""
+        drive = self.machine.drive
+        empty = drive.format(file_system)
+        drive.fill(empty)
+        reports = self.machine.run_script("first_syncs.sh", file_system, MESSAGES=count)
+        self.assertEqual(reports["script"].code, 0, (reports["mount"].output + reports["script"].output).decode())
+        recording, lost = Recording(file_system, empty, drive.intervals(), {}), []
+        for sequence in range(1, count + 1):
+            drive.fill(empty + Cut(recording.interval_of("acked", sequence)).writes(recording.intervals))
+            if sequence not in judge.messages_in(self.machine.run_script("read.sh", file_system)["found"]):
+                lost.append(sequence)
+        self.assertEqual(lost, [], judge.LOST)
+
     def replay(self, name):
         path, number = name.rsplit(":", 1)
         with open(path, "rb") as file:

@@ -18,7 +18,7 @@ def tearDownModule():
 
 
 class PowerCuts(CutsTest):
-    MODULES = ["btrfs"]
+    MODULES = ["btrfs", "f2fs"]
 
     def test_a_disk_that_lies_about_flushes_is_caught(self):
         """It has stored nothing since the first step, so all that was acked in the second one must be missed."""
@@ -31,6 +31,9 @@ class PowerCuts(CutsTest):
 
     def test_every_guarantee_holds_on_btrfs(self):
         self.check_cuts("btrfs", 6)
+
+    def test_the_first_ack_after_an_f2fs_checkpoint_is_durable(self):
+        self.check_first_syncs("f2fs", 10)
 
 
 if __name__ == "__main__":

@@ -9,6 +9,7 @@
 #include <string_view>
 
 #include "common/cli/console.hpp"
+#include "common/files/files.hpp"
 
 namespace anel::command {
 
@@ -35,6 +36,8 @@ namespace anel::command {
 }
 
 /// Syncs standard output if it is a file. Returns false on failure.
-[[nodiscard]] inline bool sync_out() { return ::fdatasync(STDOUT_FILENO) == 0 || errno == EINVAL || errno == EROFS; }
+[[nodiscard]] inline bool sync_out() {
+    return FileSystem{}.fdatasync(STDOUT_FILENO) == 0 || errno == EINVAL || errno == EROFS;
+}
 
 }  // namespace anel::command
