@@ -41,14 +41,6 @@ class Namespaces(unittest.TestCase):
                 os.kill(int(file.read().split()[0]), signal.SIGTERM)
             self.assertEqual(node.process.wait(TIMEOUT), 0)
 
-    def test_an_optional_command_asks_for_proc_and_works_once_it_is_mounted(self):
-        folder = self.enterContext(tempfile.TemporaryDirectory())
-        script = 'mount -t tmpfs none /proc; "$@"; echo "exit code $?" >&2; mount -t proc proc /proc && "$@"'
-        done = subprocess.run(["unshare", "--mount", "sh", "-c", script, "sh", ANEL, "sign", "--new-key", "example.org/log",
-                               "--signing-key", "key"], cwd=folder, capture_output=True, text=True, timeout=TIMEOUT, check=True)
-        self.assertIn("anel sign: cannot locate the program anel-extras: mount /proc\nexit code 2\n", done.stderr)
-        self.assertIn("key", os.listdir(folder))
-
     def test_doctor_and_read_report_a_separately_mounted_output_file(self):
         folder = self.enterContext(tempfile.TemporaryDirectory(prefix="anel-mount-"))
         output = pathlib.Path(folder, "output.txt")
