@@ -19,7 +19,8 @@ T value_of(tl::expected<T, E>& found) {
 ///
 ///     const auto slots = ANEL_TRY(segment.slots());
 ///
-/// This relies on statement expressions, a GCC and Clang extension.
+/// This relies on statement expressions, a GCC and Clang extension. Do not use it in an aggregate's braces after a
+/// member that has a destructor: GCC 12 leaks that member if the macro returns.
 #define ANEL_TRY(...)                                  \
     __extension__({                                    \
         auto tried = (__VA_ARGS__);                    \

@@ -66,7 +66,8 @@ Result<VerifyTarget> open_verify_target(const VerifyFlags& flags) {
     ANEL_TRY(enter_data_folder(folder));
     // The default folder is a ring's own, so the loss of its ledger must not turn it into an excerpt.
     if (flags.folder.empty()) return VerifyTarget{folder, std::nullopt};
-    return VerifyTarget{folder, ANEL_TRY(open_excerpt(folder))};
+    auto excerpt = ANEL_TRY(open_excerpt(folder));
+    return VerifyTarget{folder, std::move(excerpt)};
 }
 
 Result<VerifyReport> verify_with_settings(const std::string& folder, VerifyScope scope) {

@@ -80,8 +80,10 @@ Result<std::vector<signing::HeadFile>> choose_heads(const std::filesystem::path&
     std::vector<signing::HeadFile> chosen;
     for (const auto& path : ANEL_TRY(signing::list_heads(folder))) {
         const auto last = signing::is_signers_own(path) ? signing::last_by_name(path) : std::nullopt;
-        if (last && *last >= before && *last <= covering.last)
-            chosen.push_back({path, ANEL_TRY(signing::read_head(path, nullptr))});
+        if (last && *last >= before && *last <= covering.last) {
+            auto head = ANEL_TRY(signing::read_head(path, nullptr));
+            chosen.push_back({path, std::move(head)});
+        }
     }
     std::ranges::sort(chosen, {}, [](const signing::HeadFile& file) { return file.head.size; });
     if (!chosen.empty() && chosen.back().head.last() == covering.last) {
