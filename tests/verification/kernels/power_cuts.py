@@ -57,12 +57,17 @@ class CutsTest(unittest.TestCase):
         cls.machine = cls.enterClassContext(Machine(folder, cls.RELEASE, modules=cls.MODULES))
         cls.recordings = {}
 
+    def run_on_new_disk(self, script, file_system, **variables):
+        """@return (the writes of mkfs, the script's reports)"""
+        empty = self.machine.drive.format(file_system)
+        self.machine.drive.fill(empty)
+        reports = self.machine.run_script(script, file_system, **variables)
+        self.assertEqual(reports["script"].code, 0, (reports["mount"].output + reports["script"].output).decode())
+        return empty, reports
+
     def record(self, file_system):
         if file_system not in self.recordings:
-            empty = self.machine.drive.format(file_system)
-            self.machine.drive.fill(empty)
-            reports = self.machine.run_script("workload.sh", file_system)
-            self.assertEqual(reports["script"].code, 0, (reports["mount"].output + reports["script"].output).decode())
+            empty, reports = self.run_on_new_disk("workload.sh", file_system)
             recording = Recording(file_system, empty, self.machine.drive.intervals(), judge.messages_in(reports["history"]))
             self.assertEqual(set(EVENTS) - dict(recording.marks()).keys(), set(), "this never happened in the recording")
             self.recordings[file_system] = recording
@@ -96,10 +101,7 @@ class CutsTest(unittest.TestCase):
     def check_first_syncs(self, file_system, count):
         """Cuts the power right after each ack of first_syncs.sh."""
         drive = self.machine.drive
-        empty = drive.format(file_system)
-        drive.fill(empty)
-        reports = self.machine.run_script("first_syncs.sh", file_system, MESSAGES=count)
-        self.assertEqual(reports["script"].code, 0, (reports["mount"].output + reports["script"].output).decode())
+        empty, _ = self.run_on_new_disk("first_syncs.sh", file_system, MESSAGES=count)
         recording, lost = Recording(file_system, empty, drive.intervals(), {}), []
         for sequence in range(1, count + 1):
             drive.fill(empty + Cut(recording.interval_of("acked", sequence)).writes(recording.intervals))
