@@ -243,7 +243,8 @@ std::optional<MonitorEvent> Monitor::next() {
             case ZMQ_EVENT_HANDSHAKE_SUCCEEDED: return MonitorEvent{ConnectionEvent::greeted, -1};
             case ZMQ_EVENT_HANDSHAKE_FAILED_PROTOCOL: return MonitorEvent{ConnectionEvent::bad_handshake, -1};
             case ZMQ_EVENT_HANDSHAKE_FAILED_NO_DETAIL:
-                if (value == EPIPE || value == ECONNRESET) return MonitorEvent{ConnectionEvent::left_handshake, -1};
+                if (value == EPIPE) return MonitorEvent{ConnectionEvent::left_handshake, -1};
+                if (value == ECONNRESET) return MonitorEvent{ConnectionEvent::reset_handshake, -1};
                 break;
             case ZMQ_EVENT_CLOSED: return MonitorEvent{ConnectionEvent::failed, value};
             case ZMQ_EVENT_DISCONNECTED: return MonitorEvent{ConnectionEvent::closed, value};

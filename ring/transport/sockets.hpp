@@ -133,12 +133,13 @@ struct Traffic {
 
 /// An event on one of a socket's connections.
 enum class ConnectionEvent {
-    opened,          ///< a TCP connection was established
-    greeted,         ///< the ZeroMQ handshake is done
-    bad_handshake,   ///< the handshake violated the protocol; followed by `closed`
-    left_handshake,  ///< the peer disconnected during the handshake; followed by `closed`
-    failed,          ///< no connection could be made; libzmq may try again
-    closed,          ///< the connection was closed
+    opened,           ///< a TCP connection was established
+    greeted,          ///< the ZeroMQ handshake is done
+    bad_handshake,    ///< the handshake violated the protocol; followed by `closed`
+    left_handshake,   ///< the peer closed the connection during the handshake; followed by `closed`
+    reset_handshake,  ///< the same with a TCP reset, as when the peer has not read all that we sent
+    failed,           ///< no connection could be made; libzmq may try again
+    closed,           ///< the connection was closed
 };
 struct MonitorEvent {
     ConnectionEvent event = ConnectionEvent::opened;

@@ -9,6 +9,10 @@ constexpr auto wrong_socket_hint =
     "a connection closed during the handshake, so no messages were received from it. This is normal for a port probe. "
     "If the client has a PAIR, SUB, PUSH or PUB socket, use REQ instead, or PUSH to anel send --pull (port 5555 in the "
     "demo)";
+constexpr auto wrong_port_hint =
+    "a connection closed during the handshake on the cluster port. This is normal for a port probe, or after a node "
+    "was "
+    "paused or killed. To send messages, connect a REQ socket to PORT";
 
 /// libzmq does not report which connection has authenticated, so we infer that from the bytes sent to it. An
 /// unauthenticated peer gets at most a greeting (64 bytes), a WELCOME (170) and an ERROR (12). An admitted peer gets a
@@ -23,6 +27,7 @@ GuardedPort::GuardedPort(Guard& guard, zmq::context_t& context, Socket& of, cons
       connections_max_{connections_max},
       open_{open},
       encrypted_{of.raw().get(zmq::sockopt::mechanism) == ZMQ_CURVE},
+      is_link_{of.raw().get(zmq::sockopt::type) == ZMQ_PAIR},
       monitor_{context, of.raw()},
       port_{listen_at(of, at)} {
     const auto lock = guard_.pause();
@@ -54,7 +59,11 @@ void GuardedPort::read_events() {
             case ConnectionEvent::opened: opened(event->descriptor); break;
             case ConnectionEvent::closed: closed(event->descriptor); break;
             case ConnectionEvent::bad_handshake: refusal_ = why_refused(); break;
-            case ConnectionEvent::left_handshake:  // a client without a key may disconnect before we reject it
+            // A peer without a key sees in our greeting that it needs one, and may leave before we can reject it.
+            case ConnectionEvent::left_handshake:
+                if (!is_public() && !is_link_) hint_ = wrong_port_hint;
+                [[fallthrough]];
+            case ConnectionEvent::reset_handshake:
                 if (is_public() && encrypted_)
                     refusal_ = "this ring needs a key, and the peer disconnected without presenting one";
                 break;
@@ -90,21 +99,23 @@ void GuardedPort::opened(int descriptor) {
 
 void GuardedPort::closed(int descriptor) {
     const char* refusal = std::exchange(refusal_, nullptr);
+    const char* hint = std::exchange(hint_, nullptr);
     const auto gone = connections_.extract(descriptor);
     if (gone.empty()) return;
     if (descriptor == watched_) watched_ended_();
     const auto address = gone.mapped().serial <= confirmed_serial_ ? gone.mapped().address : unknown_address;
-    if (refusal != nullptr && !gone.mapped().cut)
-        guard_.refusals().add(&RefusalCounters::bad_handshakes, address, refusal);
     // A peer with the wrong socket type disconnects during the handshake. libzmq does not report the reason, or which
     // connections have completed their handshakes, so we have to guess. Assume a wrong socket type if any handshake is
     // unfinished and this peer never sent a message.
     if (ungreeted_ > 0 && !guard_.has_spoken(descriptor)) {
         --ungreeted_;
-        if (is_public() && refusal == nullptr && !gone.mapped().cut)
-            guard_.refusals().add_hint(address, wrong_socket_hint);
+        if (is_public()) hint = wrong_socket_hint;
     }
-    if (!gone.mapped().cut) give_up(descriptor, gone.mapped());
+    if (!gone.mapped().cut) {
+        if (refusal != nullptr) guard_.refusals().add(&RefusalCounters::bad_handshakes, address, refusal);
+        else if (hint != nullptr) guard_.refusals().add_hint(address, hint);
+        give_up(descriptor, gone.mapped());
+    }
     guard_.has_spoken(descriptor) = false;
     if (open_ != nullptr) --*open_;
 }

@@ -64,6 +64,7 @@ private:
     std::size_t connections_max_;
     std::atomic<std::uint64_t>* open_;
     bool encrypted_;
+    bool is_link_;     ///< nodes close links at any time, also during the handshake
     Monitor monitor_;  ///< created before binding, so that it sees every connection
     std::uint16_t port_;
     std::map<int, Known> connections_;
@@ -78,6 +79,7 @@ private:
     /// Open connections on an encrypted port that are not known to have completed their handshake.
     std::set<int> unauthenticated_;
     const char* refusal_ = nullptr;  ///< why the last handshake failed; applies to the next `closed` event
+    const char* hint_ = nullptr;     ///< the same for a failure that may be harmless, and is therefore not counted
     int watched_ = -1;
     std::function<void()> watched_ended_;
     bool has_events_ = false;

@@ -32,11 +32,10 @@ void RefusalLog::add(Reason reason, std::string_view address, std::string_view w
 
 void RefusalLog::add_hint(std::string_view address, std::string_view hint, Clock::time_point now) {
     constexpr std::size_t hinted_max = 64;
-    address = without_ipv4_mapping(address);
+    auto line = fmt::format("{}: {}", without_ipv4_mapping(address), hint);
     const std::lock_guard lock{mutex_};
     std::erase_if(hinted_, [now](const auto& one) { return now - one.second >= 10 * period; });
-    if (hinted_.size() < hinted_max && hinted_.emplace(address, now).second)
-        lines_.put(fmt::format("{}: {}", address, hint));
+    if (hinted_.size() < hinted_max && hinted_.emplace(line, now).second) lines_.put(std::move(line));
 }
 
 RefusalCounters RefusalLog::counters() const {

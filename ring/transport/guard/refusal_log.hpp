@@ -29,8 +29,8 @@ public:
     /// @param address  numeric, without a port
     /// @param why  the reason to log, which must not contain data from the peer
     void add(Reason reason, std::string_view address, std::string_view why, Clock::time_point now = Clock::now());
-    /// Logs advice about a peer that may be misconfigured. This does not count as a rejection. Logs once per address
-    /// in ten minutes, for up to 64 addresses.
+    /// Logs advice about a peer that may be misconfigured. This does not count as a rejection. In ten minutes, it logs
+    /// each hint once per address, and at most 64 lines.
     void add_hint(std::string_view address, std::string_view hint, Clock::time_point now = Clock::now());
     [[nodiscard]] RefusalCounters counters() const;
     /// Readable while lines are queued.
@@ -42,8 +42,8 @@ private:
     mutable std::mutex mutex_;  ///< guards the members below
     RefusalCounters counters_;
     std::map<std::string, Clock::time_point> logged_;  ///< when each address was logged in the last minute
-    std::map<std::string, Clock::time_point> hinted_;
-    std::uint64_t left_out_ = 0;  ///< rejections that were not logged since the last log line
+    std::map<std::string, Clock::time_point> hinted_;  ///< when each line of add_hint() was logged
+    std::uint64_t left_out_ = 0;                       ///< rejections that were not logged since the last log line
 };
 
 }  // namespace anel

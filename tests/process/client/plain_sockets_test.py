@@ -16,6 +16,7 @@ import zmq
 import zmq.log.handlers
 
 from tests.support.process import BINARIES, REPOSITORY, TIMEOUT, TIMEOUT_MS, Ring, check_memory, free_ports, main, push_text, wait_until
+from tests.support.zmtp import GREETING, Raw
 
 HTTP = b"POST /lines HTTP/1.1\r\nHost: example.org\r\n\r\n" + b"order 12 was paid by card\n" * 400
 GUIDE = (REPOSITORY / "docs/guides/CLIENTS.md").read_text(encoding="utf-8")
@@ -71,6 +72,15 @@ class Node(WithRing):
             self.ring.wait_healthy()
             with self.connect(kind, f"tcp://127.0.0.1:{port}"):
                 wait_until(lambda: re.search(hint, self.ring.log_tail(0)), f"the node warns at port {port}")
+
+    def test_a_peer_that_leaves_the_cluster_port_before_it_is_rejected_causes_a_warning(self):
+        """libzmq 4.3.4 does this if it reads the node's mechanism before it has sent its own."""
+        node, = self.ring.nodes
+        with Raw(int(node.environment["CLUSTER_PORT"]), greet=False) as peer:
+            peer.socket.sendall(GREETING[:11])
+            peer.read_exactly(len(GREETING))
+        wait_until(lambda: "connect a REQ socket to PORT" in self.ring.log_tail(0), "the node warns")
+        self.assertEqual(push_text(self.ring, 0, "at the right port"), 1)
 
     def test_msgpack_that_is_valid_utf8_is_text(self):
         peer = self.connect(zmq.REQ, self.ring.address(0))

@@ -8,6 +8,7 @@ import subprocess
 import tempfile
 
 from tests.support.process import BINARIES, TIMEOUT, Ring, free_ports, is_stopped, main, unittest, wait_until
+from tests.support.zmtp import Raw
 
 ANEL = os.path.join(BINARIES, "anel")
 
@@ -95,6 +96,17 @@ class Doctor(unittest.TestCase):
             self.assertNotIn("node 2", found)
             self.assert_finding(found["node 0"], "fail", "does not answer", "paused")
             self.assertEqual(code, 3)
+
+    def test_the_probe_of_a_cluster_port_causes_no_warning(self):
+        with Ring(BINARIES, nodes=1) as ring:
+            ring.wait_healthy()
+            node, = ring.nodes
+            _, found, _ = self.ask("--timeout", str(TIMEOUT), ANEL_DATA=ring.data)
+            self.assert_finding(found["node 0"], "ok", "operational")
+            # The node logs in order, so a warning about the probe would precede this one.
+            with Raw(int(node.environment["CLUSTER_PORT"])):
+                wait_until(lambda: "refused " in ring.log_tail(0), "the node rejects a stranger")
+            self.assertNotIn("on the cluster port", ring.log_tail(0))
 
     def test_doctor_fails_on_an_invalid_address_in_a_registration(self):
         with Ring(BINARIES, nodes=1) as ring:

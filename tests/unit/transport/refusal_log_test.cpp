@@ -58,4 +58,9 @@ BOOST_AUTO_TEST_CASE(an_early_port_probe_does_not_use_up_the_hint_for_its_addres
     BOOST_TEST(log.take_lines().size() == 2U);
 }
 
+BOOST_AUTO_TEST_CASE(a_hint_does_not_hide_another_for_the_same_address) {
+    for (const auto* hint : {"wrong port", "wrong socket", "wrong port"}) log.add_hint("192.0.2.7", hint);
+    BOOST_TEST(log.take_lines().size() == 2U);
+}
+
 BOOST_AUTO_TEST_SUITE_END()

@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <cerrno>
 #include <cstring>
+#include <tuple>
 
 #include "common/files/privilege.hpp"
 #include "common/os/address.hpp"
@@ -30,7 +31,13 @@ std::string connecting_problem(const std::string& numeric_address, int timeout_m
     const int error = try_socket(*endpoint, SOCK_STREAM, [&](int socket, const sockaddr* address, socklen_t length) {
         const timeval timeout{timeout_ms / 1000, timeout_ms % 1000 * 1000};
         (void)::setsockopt(socket, SOL_SOCKET, SO_SNDTIMEO, &timeout, sizeof timeout);
-        return ::connect(socket, address, length);
+        (void)::setsockopt(socket, SOL_SOCKET, SO_RCVTIMEO, &timeout, sizeof timeout);
+        if (::connect(socket, address, length) != 0) return -1;
+        // Wait for the node's greeting, and leave it unread. Closing then resets the connection, and the node does not
+        // warn of a client at the wrong port.
+        char byte = 0;
+        std::ignore = ::recv(socket, &byte, 1, MSG_PEEK);
+        return 0;
     });
     return error == 0 ? "" : error == EINPROGRESS ? "no answer" : std::strerror(error);
 }
