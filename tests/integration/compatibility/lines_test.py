@@ -3,10 +3,11 @@
 import pathlib
 import shutil
 import struct
+import subprocess
 import tempfile
 import unittest
 
-from tests.integration.compatibility.scenario import FORMATS, Workplace
+from tests.integration.compatibility.scenario import ANEL, FORMATS, Workplace
 from tests.support.process import TIMEOUT, wait_until
 from tests.support.ring import output_bytes
 
@@ -83,6 +84,18 @@ class Folders(WithLedger):
         shutil.rmtree(self.data)
         self.workplace.run("restore with-key data")
         self.assertEqual(send_with_key(), sequence)
+
+    def test_an_old_ledger_gets_no_idempotency_key_before_its_new_version(self):
+        self.begin("jsonl")
+        with self.workplace.node(ANEL_FORMAT="jsonl", ANEL_FAIL_POINTS="ledger.version=exit") as ring:
+            send = f"send --nodes {ring.addresses()} {self.key} --idempotency-key 1 keyed"
+            with subprocess.Popen([ANEL, *send.split()], cwd=self.workplace.path, stderr=subprocess.DEVNULL) as sender:
+                try:
+                    self.assertEqual(ring.nodes[0].process.wait(TIMEOUT), 77)
+                finally:
+                    sender.kill()
+        self.check("jsonl", 8)
+        self.assertNotIn("keyed", self.workplace.run("read data").stdout)
 
 
 class Replicas(WithLedger):
