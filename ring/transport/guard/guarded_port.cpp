@@ -11,8 +11,7 @@ constexpr auto wrong_socket_hint =
     "demo)";
 constexpr auto wrong_port_hint =
     "a connection closed during the handshake on the cluster port. This is normal for a port probe, or after a node "
-    "was "
-    "paused or killed. To send messages, connect a REQ socket to PORT";
+    "was paused or killed. To send messages, connect a REQ socket to PORT";
 
 /// libzmq does not report which connection has authenticated, so we infer that from the bytes sent to it. An
 /// unauthenticated peer gets at most a greeting (64 bytes), a WELCOME (170) and an ERROR (12). An admitted peer gets a
