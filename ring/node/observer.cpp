@@ -10,7 +10,6 @@ namespace anel {
 namespace {
 
 constexpr std::size_t views_kept = 12;
-constexpr std::chrono::seconds log_interval{5};
 constexpr std::chrono::seconds time_to_die{2};  ///< see LostMember
 
 double seconds_in(Duration time) { return std::chrono::duration<double>{time}.count(); }
@@ -318,15 +317,6 @@ void Observer::link_bind_failed(const Error& error, Instant now) {
     if (has_logged_link_port_ || !link_port_log_.may_log(now)) return;
     has_logged_link_port_ = true;
     log_warning("{}", *link_port_warning_);
-}
-
-std::optional<std::uint64_t> LogLimit::may_log(Instant now) {
-    if (logged_at_ && now - *logged_at_ < log_interval) {
-        ++held_back_;
-        return std::nullopt;
-    }
-    logged_at_ = now;
-    return std::exchange(held_back_, 0);
 }
 
 bool Observer::may_change_view(const Input& input) const {

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "common/base/result.hpp"
+#include "common/os/log_limit.hpp"
 #include "ring/core/io.hpp"
 #include "ring/core/node.hpp"
 #include "ring/node/ack_timer.hpp"
@@ -64,18 +65,6 @@ struct ViewSeen {
     std::string why;  ///< for example, "node 2 was dropped because it stopped responding"
     std::int64_t wall_us = 0;
     std::map<NodeId, Departure> departures{};
-};
-
-/// Rate-limits a log message to one line every few seconds.
-class LogLimit {
-public:
-    /// Returns the number of lines suppressed since the last one was logged, or nullopt if this line must be suppressed
-    /// too.
-    [[nodiscard]] std::optional<std::uint64_t> may_log(Instant now);
-
-private:
-    std::optional<Instant> logged_at_;
-    std::uint64_t held_back_ = 0;
 };
 
 class Observer {
