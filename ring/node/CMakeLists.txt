@@ -10,5 +10,5 @@ target_link_libraries(ring_daemon PUBLIC ring_shared)
 
 target_sources(ring_node PRIVATE run_node.cpp backend/folder_backend.cpp)
 
-add_executable(aneld main.cpp)
+add_executable(aneld main.cpp cached_pid.cpp)
 target_link_libraries(aneld PRIVATE ring_node)

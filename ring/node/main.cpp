@@ -1,17 +1,8 @@
 // `aneld`: a node of a ring on one machine. It leaves a ring on several machines to `aneld-nats`.
-#include <sys/syscall.h>
-#include <unistd.h>
-
 #include "common/os/optional_program.hpp"
 #include "ring/core/version.hpp"
 #include "ring/node/backend/folder_backend.hpp"
 #include "ring/node/run_node.hpp"
-
-/// Replaces the C library's function. libzmq calls it eleven times per hop to detect a fork, and a node never forks.
-extern "C" [[gnu::visibility("default")]] pid_t getpid() noexcept {
-    static const auto pid = static_cast<pid_t>(::syscall(SYS_getpid));
-    return pid;
-}
 
 int main(int argc, char** argv) {
     using namespace anel;
