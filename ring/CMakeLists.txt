@@ -25,10 +25,10 @@ add_library(ring_replication STATIC)
 target_link_libraries(ring_replication PUBLIC ring_shared nlohmann_json::nlohmann_json
                       PRIVATE PkgConfig::xxhash PkgConfig::zstd)
 
-foreach(folder core ledger transport node cli features)
+foreach(folder core ledger transport driver node cli features)
   add_subdirectory(${folder})
 endforeach()
 
-anel_compile(hot ring_core ring_transport ring_daemon ring_reading command_streams extra_streams)
+anel_compile(hot ring_core ring_transport ring_driver ring_daemon ring_reading command_streams extra_streams)
 anel_compile(cold ring_version ring_ledger ring_shared ring_node commands ring_extras ring_replication
              aneld anel anel-extras)

@@ -1,5 +1,5 @@
-// The core's inputs and actions. Inputs are dispatched by handle() in node.cpp. The daemon (see Daemon::step()) or the
-// simulator performs the resulting actions one at a time, in order.
+// The core's inputs and actions. Inputs are dispatched by handle() in node.cpp. The driver (ring/driver/driver.hpp)
+// performs the resulting actions one at a time, in order.
 #pragma once
 
 #include <set>
@@ -182,7 +182,7 @@ struct DecideRound {
     SegmentNumber segment;
     RoundRecord record;
 };
-/// Calls Ledger::sync. BecameDurable follows eventually, unless the sync fails and the node exits. The daemon defers
+/// Calls Ledger::sync. BecameDurable follows eventually, unless the sync fails and the node exits. The driver defers
 /// the sync until it is about to send on a link or wait for input, so that one sync can cover several rounds.
 struct MakeDurable {
     SegmentNumber segment;
@@ -213,6 +213,8 @@ using Action = std::variant<SendControl, BindLink, ConnectLink, CloseLink, SendL
                             SendHeartbeat, Deregister, AskGrant, CatchUp, DecideRound, MakeDurable, RotateSegment,
                             WriteCheckpoint, CheckFreeSpace, ReadSegmentState, Stop>;
 using Actions = std::vector<Action>;
+/// What performing an action gives: the next input for the core, nullopt if there is none yet, or a fatal error.
+using ActionOutcome = Result<std::optional<Input>>;
 
 template <class... Kinds>
 [[nodiscard]] bool is_one_of(const auto& variant) {

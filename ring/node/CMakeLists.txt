@@ -3,10 +3,11 @@ target_sources(ring_shared PRIVATE
   settings/command_line.cpp settings/ledger_settings.cpp settings/memory.cpp settings/own_address.cpp
   settings/setting_table.cpp settings/settings.cpp settings/variables.cpp)
 
-add_library(ring_daemon STATIC ack_timer.cpp daemon.cpp ledger_calls.cpp ledger_queue.cpp observer.cpp
+add_library(ring_daemon STATIC ack_timer.cpp daemon.cpp observer.cpp
                                cursor_checks.cpp disk_watch.cpp disk_watchdog.cpp progress_watch.cpp slow_acks.cpp
                                space_check.cpp)
-target_link_libraries(ring_daemon PUBLIC ring_shared)
+# These two libraries use each other. They are apart only because `ring_daemon` is optimized more.
+target_link_libraries(ring_daemon PUBLIC ring_driver ring_shared ring_node)
 
 target_sources(ring_node PRIVATE run_node.cpp backend/folder_backend.cpp)
 

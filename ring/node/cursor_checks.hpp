@@ -16,8 +16,8 @@
 
 #include "common/os/worker.hpp"
 #include "ring/core/io.hpp"
+#include "ring/driver/ledger_queue.hpp"
 #include "ring/features/reading/folder_reader.hpp"
-#include "ring/node/ledger_queue.hpp"
 #include "ring/transport/mailbox.hpp"
 
 namespace anel {

@@ -2,7 +2,6 @@
 
 #include <atomic>
 #include <functional>
-#include <random>
 #include <thread>
 
 #include "common/base/exit_status.hpp"
@@ -104,7 +103,7 @@ Result<void> fit_connections(Settings& settings) {
 }
 
 LedgerOptions ledger_options_of(const Settings& settings, FileSystem& files, Synchronized<Histogram>& sync_us,
-                                Mailbox<Result<Input>>& answers) {
+                                LedgerAnswers& answers) {
     LedgerOptions options;
     options.folder = settings.data;
     options.files = &files;
@@ -196,9 +195,6 @@ private:
         return health_.now().reaches_quorum() ? "" : "it cannot find a working leader among the NATS servers";
     }
 
-    /// Returns null unless the data folder is a replica of a remote ledger.
-    LedgerQueue* remote_ledger() { return settings_.node.remote_ledger ? &*ledger_queue_ : nullptr; }
-
     /// A replica's node hears of a round from the log or from the token, whichever is first.
     Round known_round() const {
         const auto replica = backend_->replica_progress();
@@ -209,8 +205,8 @@ private:
 
     FeedOptions feed_options() {
         CursorsAhead::AskLog ask_log;
-        if (auto* ledger = remote_ledger())
-            ask_log = [ledger](auto found) { ledger->submit(FindLastRound{std::move(found)}); };
+        if (settings_.node.remote_ledger)
+            ask_log = [this](auto found) { ledger_queue_->submit(FindLastRound{std::move(found)}); };
         return {
             .folder = settings_.data,
             .at = {bind_host_, settings_.feed_port},
@@ -230,44 +226,29 @@ private:
     }
 
     ExitStatus run_loop(const History& history) {
-        HopDelay hop_delay{settings_.hop_delay};
-        Node node{hop_delay.allowed_in(settings_.node), process_->incarnation, history,
-                  std::mt19937_64{random_number()}, moment_now()};
         const auto at = transport_->registration();
         log_info("anel {} incarnation {:016x}: clients at {}, nodes at {}, ledger {} up to round {}", version_text(),
                  process_->incarnation.value, at.clients, at.nodes, settings_.data, history.tip.round.value);
-        CursorChecks cursor_checks{settings_.data, backend_->ledger().id(), remote_ledger()};
         const auto set_feed_keys = [this](const ClientKeys& keys) {
             note_keys(keys);
             if (feed_) feed_->set_client_keys(keys);
         };
-        std::function<std::string()> slow_servers;
-        if (remote_ledger() != nullptr) slow_servers = [this] { return health_.now().slow_leader_text(); };
-        ProgressWatch progress{node, settings_.node, settings_.hop_delay, slow_servers};
-        Daemon daemon{{.node = node,
+        Daemon daemon{{.process = *process_,
                        .backend = *backend_,
                        .ledger = *ledger_queue_,
-                       .cursor_checks = cursor_checks,
-                       .progress = progress,
-                       .disk = disk_.get(),
-                       .transport = *transport_,
-                       .set_feed_keys = set_feed_keys,
-                       .known_durable = known_durable_,
-                       .hop_delay = hop_delay,
-                       .signals = signals_,
                        .answers = answers_,
+                       .transport = *transport_,
+                       .signals = signals_,
+                       .disk = disk_.get(),
                        .report_requests = report_requests_,
-                       .may_change_id = !settings_.id,
-                       .on_pause = [this](const char* why) { why_paused_ = why; },
-                       .space_held = [this] { return retention_->last_scan().held; },
-                       .status = [this](const Report& report) { return as_text(status_object(report, *process_)); },
-                       .metrics = [this](const Report& report) { return metrics_json(report, *process_); }},
-                      settings_.node.self,
-                      settings_.node.client_limits};
+                       .known_durable = known_durable_,
+                       .why_paused = why_paused_,
+                       .set_feed_keys = set_feed_keys},
+                      history};
         notify_ready();
         auto status = begin_shutdown(daemon.run());
         if (status.exit_code != 0 || why_paused_ != nullptr) return status;
-        const auto finished = backend_->ledger().finish(node.status().tip.round);
+        const auto finished = backend_->ledger().finish(daemon.node().status().tip.round);
         if (!finished) return begin_shutdown(exit_status_of(finished.error()));
         log_info("left the ring");
         return status;
@@ -286,7 +267,7 @@ private:
     std::unique_ptr<DiskWatchdog> disk_;
     std::jthread exit_on_signal_;
     Synchronized<Histogram> sync_us_;
-    Mailbox<Result<Input>> answers_;
+    LedgerAnswers answers_;
     TimedFiles files_{[this](Duration took) { answers_.put(Input{SyncEnded{took}}); }};
     std::unique_ptr<Backend> backend_;
     std::string power_cut_risk_;

@@ -12,7 +12,7 @@ add_library(simulation STATIC
   system/fiber.cpp system/kernel.cpp system/kernel_calls.cpp system/servers.cpp
   stories.cpp workers.cpp world.cpp)
 target_link_libraries(simulation PUBLIC anel_common ring_core ring_ledger simulated_disk trace_text fmt::fmt
-                                 PRIVATE ring_daemon ring_extras ring_replication Boost::context
+                                 PRIVATE ring_driver ring_extras ring_replication Boost::context
                                          PkgConfig::xxhash PkgConfig::zstd_of_judge)
 
 add_executable(simulate main.cpp)
@@ -31,6 +31,7 @@ anel_test(slow_machine COMMAND simulate --seeds 10 --nodes 2..24 --faults slow)
 anel_test(two_slow_nodes COMMAND simulate --from 2500 --seeds 10 --nodes 2 --faults slow)
 anel_test(slow_disk SANITIZED COMMAND simulate --seeds 10 --nodes 1..5 --faults slow_disk)
 anel_test(more_slow_disks TIER full COMMAND simulate --from 11 --seeds 60 --nodes 1..5 --faults slow_disk)
+anel_test(pauses SANITIZED COMMAND simulate --from 101 --seeds 100 --with disk_hangs --needs paused)
 anel_test(same_seed_same_history SANITIZED COMMAND simulate --seeds 15 --twice)
 anel_test(trace_can_be_read_back SANITIZED COMMAND simulate --seed 7 --nodes 3 --calls all)
 anel_test(months_of_one_epoch SANITIZED COMMAND simulate --months 10000)

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "common/base/try.hpp"
 #include "tests/traces/print.hpp"
 #include "tests/traces/terms.hpp"
 
@@ -69,12 +70,13 @@ void Host::kill(std::string_view why) {
 }
 
 void Host::ended() {
+    driver_.reset();
     close_ledger();
     program_ = nullptr;
     node_.reset();
     inbox_.clear();
-    outcomes_.clear();
-    unsynced_.reset();
+    has_answers_ = is_disk_hung_ = false;
+    paused_until_.reset();
     if (kernel_.is_shut_down()) return;
     world_.count("deaths");
     world_.trace.mix(life_ << 8U | self_.value);
@@ -100,19 +102,22 @@ void Host::jump_wall() {
     clock_.wall_offset_us += static_cast<std::int64_t>(world_.random.below(20'000'000'000)) - 10'000'000'000;
 }
 
-void Host::pause(Duration length) {
+void Host::freeze(Duration length) {
     if (started()) kernel_.freeze(*program_, length);
 }
 
-void Host::resume() {
+void Host::thaw() {
     if (started()) kernel_.thaw(*program_);
 }
 
-void Host::arrive(Input input) {
-    if (alive()) take(std::move(input));
+void Host::hang_disk() {
+    if (!alive() || !cluster_.has_log()) return;
+    is_disk_hung_ = true;
+    kernel_.wake(*program_, &inbox_);
 }
 
-void Host::take(Result<Input> input) {
+void Host::arrive(Input input) {
+    if (!alive()) return;
     inbox_.push_back(std::move(input));
     kernel_.wake(*program_, &inbox_);
 }
@@ -138,33 +143,41 @@ void Host::live() {
     cluster_.living.insert(self_);
     cluster_.registered();
     kernel_.sleep(1us);
-    check_path_at_ = world_.now() + 1s;
-    while (true) run_cycle();
-}
-
-void Host::run_cycle() {
-    if (inbox_.empty()) {
-        const auto wakeup = node_->next_wakeup();
-        kernel_.wait_for(&inbox_, wakeup ? std::min(clock_.when(*wakeup), check_path_at_) : check_path_at_);
+    start_driver();
+    inbox_.push_front(Ticked{});
+    while (!paused_until_ || world_.now() < *paused_until_) {
+        const auto ran = run_cycle();
+        kernel_.check_alive();
+        const bool is_own_disk_full =
+            !ran && ran.error().code == ErrorCode::disk_full && cluster_.has_log() && program_->met_full_disk;
+        if (!ran && !is_own_disk_full) end(ran.error());
+        if (is_own_disk_full || is_disk_hung_) pause();
     }
-    if (check_path_at_ <= world_.now()) check_path();
-    take_inbox();
-    const auto wakeup = node_->next_wakeup();
-    if (wakeup && *wakeup <= clock_.read(world_.now()).steady) step(Ticked{});
-    sync(node_->may_sync_in_loop());
+    kernel_.exit("its disk works again");
 }
 
-/// Gives the core one input, and then the outcomes of the actions that follow from it.
-void Host::step(Input input) {
-    for (outcomes_.push_back(std::move(input)); !outcomes_.empty();) {
-        auto next = std::move(outcomes_.front());
-        outcomes_.pop_front();
-        if (is_ledger_answer(next)) note_answer(next);
-        step_core(next);
+Result<void> Host::run_cycle() {
+    const auto now = [this] { return clock_.read(world_.now()).steady; };
+    if (inbox_.empty() && !has_answers_) kernel_.wait_for(&inbox_, clock_.when(driver_->next_wakeup()));
+    ANEL_TRY(driver_->begin_cycle(now(), std::exchange(has_answers_, false)));
+    for (auto& input : std::exchange(inbox_, {})) {
+        // While it is paused, aneld refuses clients without asking the core.
+        if (!paused_until_ || !is_one_of<ClientArrived>(input)) ANEL_TRY(driver_->step(std::move(input)));
     }
+    return driver_->end_cycle(now());
 }
 
-void Host::step_core(const Input& input) {
+void Host::pause() {
+    if (paused_until_) return;
+    world_.strike(Fault::paused);
+    world_.tell([&] { return fmt::format("node {} pauses, because its disk is full or has hung", self_.value); });
+    paused_until_ = world_.now() + world_.random.between(1ms, 1000ms);
+    driver_->leave_now();
+}
+
+Actions Host::step_core(const Input& input) {
+    kernel_.check_alive();
+    if (is_ledger_answer(input)) note_answer(input);
     world_.count("inputs");
     if (instant_ != world_.now()) {
         instant_ = world_.now();
@@ -185,17 +198,7 @@ void Host::step_core(const Input& input) {
     const auto now = clock_.read(world_.now());
     auto actions = node_->step(input, now);
     strict_watch_.check(*node_, node_id_, input, actions, now.steady);
-    for (auto& action : actions) {
-        world_.trace.mix(action.index());
-        // Faults strike between any two actions.
-        if (world_.fault(world_.plan.pause_at_action, Fault::frozen_between_actions)) {
-            pause(world_.random.between(Duration{100}, world_.plan.pause_max));
-            kernel_.sleep(1us);
-        } else if (world_.fault(world_.plan.crash_at_action, Fault::killed_between_actions)) {
-            kernel_.exit("between two actions");
-        }
-        perform(action);
-    }
+    return actions;
 }
 
 }  // namespace anel::simulation

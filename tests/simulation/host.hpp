@@ -1,14 +1,13 @@
-// The simulated process that runs one node. Like aneld, it uses the real core and the real ledger, but its network and
-// register are simulated. It can be frozen, killed and restarted.
+// The simulated process that runs one node. Like aneld, it uses the real core, driver and ledger, but its network and
+// register are simulated. It can be frozen, paused, killed and restarted.
 #pragma once
 
 #include <deque>
 #include <functional>
 #include <optional>
 
-#include "ring/core/node.hpp"
+#include "ring/driver/driver.hpp"
 #include "ring/ledger/output_settings.hpp"
-#include "ring/node/ledger_calls.hpp"
 #include "tests/simulation/client_network.hpp"
 #include "tests/simulation/cluster.hpp"
 #include "tests/simulation/judge/strict_watch.hpp"
@@ -16,12 +15,12 @@
 
 namespace anel::simulation {
 
-class Host {
+class Host final : Driver::Host {
 public:
     Host(Cluster& cluster, Process self, Network& network, ClientNetwork& client_network);
     Host(const Host&) = delete;
     Host& operator=(const Host&) = delete;
-    ~Host();
+    ~Host() override;
 
     void start();
     /// The process ends for good.
@@ -29,8 +28,10 @@ public:
     /// The process ends as by SIGKILL.
     void kill(std::string_view why);
     /// SIGSTOP for so long.
-    void pause(Duration length);
-    void resume();
+    void freeze(Duration length);
+    void thaw();
+    /// The node finds that its own disk has hung, and pauses.
+    void hang_disk();
     /// So much time passes at once, by the wall clock.
     void leap(std::int64_t us) { clock_.wall_offset_us += us; }
     /// Somebody sets the wall clock.
@@ -44,7 +45,7 @@ public:
     [[nodiscard]] bool started() const { return program_ != nullptr; }
     [[nodiscard]] bool alive() const { return node_.has_value(); }
     [[nodiscard]] bool removed() const { return removed_; }
-    [[nodiscard]] bool paused() const { return started() && program_->is_frozen; }
+    [[nodiscard]] bool frozen() const { return started() && program_->is_frozen; }
     /// Counts the starts; names one life.
     [[nodiscard]] std::optional<std::uint64_t> life() const;
     [[nodiscard]] const std::optional<Node>& node() const { return node_; }
@@ -66,10 +67,10 @@ private:
     /// What this node is given. It may not be what its ledger stores.
     [[nodiscard]] OutputSettings given_settings() const;
     void live();
-    void run_cycle();
-    void step(Input input);
-    void step_core(const Input& input);
-    void take(Result<Input> input);
+    [[nodiscard]] Result<void> run_cycle();
+    Actions step_core(const Input& input) override;
+    /// Leaves the ring as aneld does when its own disk is full or has hung. The process restarts a while later.
+    void pause();
     void ended();
     /// The ledger has an error, and the process ends.
     [[noreturn]] void end(const Error& error);
@@ -77,22 +78,20 @@ private:
     [[nodiscard]] bool is_judged() const { return !program_->knows_lost_rounds; }
 
     // host_actions.cpp
-    void perform(Action& action);
+    ActionOutcome perform(Action& action) override;
     void perform_send(const SendControl& send);
     void perform_link(SendLink& send);
     [[nodiscard]] LivingNodes living_nodes() const;
 
     // host_ledger.cpp
     [[nodiscard]] Result<History> open_ledger();
+    void start_driver();
     [[nodiscard]] Result<void> open_folder();
     [[nodiscard]] Result<void> open_log();
     void close_ledger();
-    void check_path();
-    void ask_ledger(Action& action);
-    /// @param is_idle  as in Ledger::sync
-    void sync(bool is_idle);
-    void ask(LedgerAction question);
-    void take_inbox();
+    Result<void> check_folder() override;
+    /// Receives what the ledger's threads deliver.
+    void take_answer(Result<Input> answer);
     void note_answer(const Input& answer);
 
     Cluster& cluster_;
@@ -112,10 +111,11 @@ private:
     StrictWatch strict_watch_;
     Incarnation incarnation_;
     Clock clock_;
-    std::deque<Result<Input>> inbox_;
-    std::deque<Input> outcomes_;
-    std::optional<MakeDurable> unsynced_;
-    SimTime check_path_at_{0};
+    std::optional<Driver> driver_;
+    std::deque<Input> inbox_;
+    bool has_answers_ = false;
+    bool is_disk_hung_ = false;
+    std::optional<SimTime> paused_until_;
     std::size_t rounds_read_ = 0;
 
     std::uint64_t life_ = 0;

@@ -6,13 +6,25 @@
 
 namespace anel::simulation {
 
-void Host::perform(Action& action) {
+using namespace std::chrono_literals;
+
+ActionOutcome Host::perform(Action& action) {
+    kernel_.check_alive();
+    world_.trace.mix(action.index());
+    // Faults strike between any two actions.
+    if (world_.fault(world_.plan.pause_at_action, Fault::frozen_between_actions)) {
+        freeze(world_.random.between(Duration{100}, world_.plan.pause_max));
+        kernel_.sleep(1us);
+    } else if (world_.fault(world_.plan.crash_at_action, Fault::killed_between_actions)) {
+        kernel_.exit("between two actions");
+    }
     world_.tell([&] { return fmt::format("node {} -> {}", self_.value, print(action)); });
+    std::optional<Input> outcome;
     std::visit(Overloaded{
                    [&](SendControl& send) { perform_send(send); },
                    [&](BindLink& bind) {
                        const bool none = world_.fault(world_.plan.no_port, Fault::link_without_port);
-                       outcomes_.push_back(LinkBound{bind.link, none ? "" : network_.bind(self_, bind.link)});
+                       outcome = LinkBound{bind.link, none ? "" : network_.bind(self_, bind.link)};
                    },
                    [&](ConnectLink& connect) { network_.connect(self_, connect.link, connect.address); },
                    [&](CloseLink& close) { network_.close(self_, close.link); },
@@ -21,17 +33,28 @@ void Host::perform(Action& action) {
                        if (is_judged()) judge_.replied(node_id_, reply.reply);
                        client_network_.reply(reply.connection, reply.reply);
                    },
-                   [&](ReadRegister&) { outcomes_.push_back(living_nodes()); },
+                   [&](ReadRegister&) { outcome = living_nodes(); },
                    [&](SendHeartbeat&) { ++cluster_.beats; },
                    [&](Deregister&) { cluster_.living.erase(self_); },
-                   [&](MakeDurable& make) { unsynced_ = make; },
                    [&](Stop&) {
+                       if (paused_until_) return network_.process_died(self_);  // closes its links
                        world_.strike(Fault::left);
                        kernel_.exit("it has left");
                    },
-                   [&](auto&) { ask_ledger(action); },
+                   // The driver performs the rest, so we only watch.
+                   [&](AskGrant&) {
+                       if (!world_.candidates.empty()) world_.strike(Fault::two_candidates);
+                       world_.candidates.insert(self_);
+                   },
+                   [&](WriteCheckpoint&) {
+                       if (!is_judged()) return;
+                       world_.count("checkpoints asked");
+                       judge_.snapshot_taken(node_id_, node_->snapshot());
+                   },
+                   [](auto&) {},
                },
                action);
+    return outcome;
 }
 
 LivingNodes Host::living_nodes() const {
@@ -48,7 +71,6 @@ void Host::perform_send(const SendControl& send) {
 }
 
 void Host::perform_link(SendLink& send) {
-    sync(false);
     if (auto* token = std::get_if<Token>(&send.message)) {
         if (is_judged()) judge_.token_sent(self_, *token);
         world_.count("tokens");

@@ -1,7 +1,6 @@
-// Connects a simulated node to its ledger. This mirrors what Daemon and ring/node/backend do in a real node.
+// Connects a simulated node to its ledger. In aneld, a Backend does this.
 #include "common/files/timed_files.hpp"
 #include "ring/features/replication/log/log_ledger.hpp"
-#include "ring/node/ledger_queue.hpp"
 #include "tests/simulation/host.hpp"
 
 namespace anel::simulation {
@@ -9,6 +8,7 @@ namespace anel::simulation {
 using namespace std::chrono_literals;
 
 struct Host::OpenLedger {
+    LedgerAnswers answers;
     std::optional<TimedFiles> timed_files;
     std::unique_ptr<Ledger> ledger;
     std::function<Result<void>()> check_path;
@@ -35,9 +35,13 @@ Result<History> Host::open_ledger() {
     if (history.has_many_segments) judge_.checkpoint_requested();
     ledger_->queue.emplace(*ledger_->ledger, [this](Result<Input> answer) {
         kernel_.check_alive();
-        take(std::move(answer));
+        take_answer(std::move(answer));
     });
     return history;
+}
+
+void Host::start_driver() {
+    driver_.emplace(static_cast<Driver::Host&>(*this), *node_, *ledger_->queue, ledger_->answers);
 }
 
 void Host::close_ledger() { ledger_.reset(); }
@@ -56,9 +60,9 @@ Result<void> Host::open_folder() {
     LedgerOptions options;
     options.folder = station_->data();
     options.settings = given_settings();
-    options.files = &ledger_->timed_files.emplace([this](Duration took) { take(Input{SyncEnded{took}}); });
+    options.files = &ledger_->timed_files.emplace([this](Duration took) { take_answer(Input{SyncEnded{took}}); });
     options.durable = [this](const Result<Round>& durable) {
-        take(durable.map([](Round round) -> Input { return BecameDurable{round}; }));
+        take_answer(durable.map([](Round round) -> Input { return BecameDurable{round}; }));
     };
     auto opened = ANEL_TRY(FileLedger::open(options));
     ledger_->check_path = [files = opened.get()] { return files->check_path(); };
@@ -84,58 +88,22 @@ Result<void> Host::open_log() {
     if (!start_of_log) start_of_log = new_log;
     while (!start_of_log) kernel_.sleep(50ms);
     ledger_->check_path = [files = copy.get()] { return files->check_path(); };
-    const auto failed = [this](const Result<Round>& durable) { take(tl::unexpected{durable.error()}); };
+    const auto failed = [this](const Result<Round>& durable) { take_answer(tl::unexpected{durable.error()}); };
     ledger_->ledger = ANEL_TRY(LogLedger::open(cluster_.servers.connect(), std::move(copy), *start_of_log,
                                                {.rotation = given_settings().rotation, .durable = failed}));
     return {};
 }
 
-void Host::check_path() {
-    check_path_at_ = world_.now() + 1s;
-    if (const auto same = ledger_->check_path(); !same) end(same.error());
-    ask(RefreshLedger{});
-}
-
-void Host::ask(LedgerAction question) {
-    auto answer = ledger_->queue->call(std::move(question));
+Result<void> Host::check_folder() {
     kernel_.check_alive();
-    if (!answer) end(answer.error());
-    if (*answer) outcomes_.push_back(std::move(**answer));
+    return ledger_->check_path();
 }
 
-void Host::take_inbox() {
-    for (auto& input : std::exchange(inbox_, {})) {
-        if (!input) end(input.error());
-        ledger_->queue->taken(*input);
-        step(std::move(*input));
-    }
-}
-
-void Host::ask_ledger(Action& action) {
-    if (is_slow_call(action)) sync(false);
-    const bool begins_epoch = is_one_of<AskGrant, CatchUp>(action);
-    if (begins_epoch) check_path();
-    if (is_one_of<AskGrant>(action)) {
-        if (!world_.candidates.empty()) world_.strike(Fault::two_candidates);
-        world_.candidates.insert(self_);
-    }
-    auto question = std::visit(
-        [&]<class Kind>(Kind& one) -> LedgerAction {
-            if constexpr (std::is_constructible_v<LedgerAction, Kind>) return std::move(one);
-            else return node_->snapshot();
-        },
-        action);
-    if (const auto* snapshot = std::get_if<Snapshot>(&question); snapshot != nullptr && is_judged()) {
-        world_.count("checkpoints asked");
-        judge_.snapshot_taken(node_id_, *snapshot);
-    }
-    if (begins_epoch) ask(CheckContains{node_->status().tip});
-    ask(std::move(question));
-}
-
-void Host::sync(bool is_idle) {
-    const auto written = std::exchange(unsynced_, std::nullopt);
-    if (written) ask(SyncRounds{written->segment, written->round, is_idle});
+void Host::take_answer(Result<Input> answer) {
+    if (!ledger_) return;  // it is being closed
+    ledger_->answers.put(std::move(answer));
+    has_answers_ = true;
+    kernel_.wake(*program_, &inbox_);
 }
 
 void Host::note_answer(const Input& answer) {

@@ -28,6 +28,7 @@ struct Options {
     std::uint64_t jobs = std::thread::hardware_concurrency();
     std::uint64_t months = 0;
     std::string with;
+    std::string needs;
     std::string story;
     std::string calls;
     bool kinds = false;
@@ -117,9 +118,9 @@ private:
         };
         bool active = at_least("worlds", 1) && at_least("acked messages", seeds * 5) && at_least("rounds", seeds * 3) &&
                       at_least("grants", seeds);
-        if (!options_.every_kind) return active;
         for (std::size_t kind = 0; kind < fault_kinds; ++kind) {
-            if (struck_[kind] > 0) continue;
+            const bool is_needed = options_.every_kind || name_of(Fault{kind}) == options_.needs;
+            if (!is_needed || struck_[kind] > 0) continue;
             fmt::print("too little happened: no fault of the kind '{}'\n", name_of(Fault{kind}));
             active = false;
         }
@@ -190,6 +191,13 @@ int run_single(const Options& options) {
     return verdict.ok() ? 0 : 1;
 }
 
+bool is_kind(std::string_view name) {
+    for (std::size_t kind = 0; kind < fault_kinds; ++kind) {
+        if (name_of(Fault{kind}) == name) return true;
+    }
+    return false;
+}
+
 /// A line for each kind of fault.
 int print_kinds() {
     for (std::size_t kind = 0; kind < fault_kinds; ++kind) fmt::print("{}\n", name_of(Fault{kind}));
@@ -235,6 +243,7 @@ int main(int argc, char** argv) {
         {"--story", &options.story, "the trace of one thing that happens at an exact moment"},
         {"--kinds", &options.kinds, "names every kind of fault"},
         {"--every-kind", &options.every_kind, "each kind must happen; that takes a thousand seeds"},
+        {"--needs", &options.needs, "this kind of fault must happen"},
         {"--verbose", &options.verbose, "a line for each seed"},
         {"--trace", &options.trace, "with --seed: every input and action"},
         {"--calls", &options.calls,
@@ -251,6 +260,8 @@ int main(int argc, char** argv) {
     try {
         if (options.kinds) return print_kinds();
         static_cast<void>(options.range());
+        if (!options.needs.empty() && !is_kind(options.needs))
+            return refuse("--needs must be one of the kinds that --kinds lists");
         const auto alone = !options.story.empty() ? tell_story
                            : options.months > 0   ? run_long_epoch
                            : options.seed         ? run_single

@@ -141,7 +141,7 @@ void Simulation::heal() {
     for (auto& reader : readers_) reader->restart();
     for (auto& host : hosts_) {
         world_.events.after(world_.random.between(0us, Duration{200ms}), [&host = *host] {
-            host.resume();
+            host.thaw();
             host.start();
         });
     }
@@ -192,7 +192,7 @@ std::string Simulation::describe_stuck() const {
         }
         const auto status = host.node()->status();
         text += fmt::format("\n    node {}: {}{} epoch {} members {} round {} durable {} pending {}{}{}", id,
-                            name_of(status.phase), host.paused() ? " (frozen)" : "",
+                            name_of(status.phase), host.frozen() ? " (frozen)" : "",
                             status.view ? status.view->epoch.value : 0, status.view ? status.view->members.size() : 0,
                             status.tip.round.value, status.durable.value, status.pending_messages,
                             status.holder ? " holder" : "", status.parked ? " parked" : "");

@@ -113,7 +113,7 @@ private:
         std::vector<NodeStatus> awake;
         for (const auto& host : simulation_.hosts_) {
             if (host->started() && !host->alive()) return false;
-            if (host->alive() && !host->paused()) awake.push_back(host->node()->status());
+            if (host->alive() && !host->frozen()) awake.push_back(host->node()->status());
         }
         const auto stands = [&](const NodeStatus& status) {
             return status.phase == Phase::operational && status.view->members.size() == awake.size();
@@ -124,7 +124,7 @@ private:
     }
     [[nodiscard]] bool nobody_sleeps() const {
         return std::none_of(simulation_.hosts_.begin(), simulation_.hosts_.end(),
-                            [](const auto& host) { return host->paused(); });
+                            [](const auto& host) { return host->frozen(); });
     }
     [[nodiscard]] bool clients_rest() const {
         return std::all_of(clients_.begin(), clients_.end(), [](const auto& client) { return client->at_rest(); });
@@ -183,7 +183,7 @@ void fenced_sleeper(Storyteller& teller) {
     auto& client = teller.client_of(holder);
     teller.say(holder, "hello");
     teller.until_told("-> decide");
-    holder.pause(2s);
+    holder.freeze(2s);
     teller.say(teller.behind(holder), "anybody there?");
     teller.ring_rests();
     client.meet(teller.behind(holder).node_id());

@@ -1,4 +1,5 @@
 #include <bit>
+#include <nlohmann/json.hpp>
 
 #include "ring/features/monitoring/report_text.hpp"
 

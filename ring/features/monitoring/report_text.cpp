@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <nlohmann/json.hpp>
 
 #include "common/os/clock.hpp"
 #include "ring/core/version.hpp"
@@ -175,6 +176,10 @@ nlohmann::ordered_json status_object(const Report& report, const ProcessInfo& pr
 
 std::string as_text(const nlohmann::ordered_json& json) {
     return json.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace);
+}
+
+std::string status_json(const Report& report, const ProcessInfo& process) {
+    return as_text(status_object(report, process));
 }
 
 }  // namespace anel

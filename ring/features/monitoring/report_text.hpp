@@ -2,7 +2,7 @@
 #pragma once
 
 #include <functional>
-#include <nlohmann/json.hpp>
+#include <nlohmann/json_fwd.hpp>
 #include <optional>
 #include <string>
 #include <vector>
@@ -40,6 +40,8 @@ struct ProcessInfo {
 /// Serializes JSON on one line, replacing invalid UTF-8 with U+FFFD.
 [[nodiscard]] std::string as_text(const nlohmann::ordered_json& json);
 
+/// The reply to a `status` request.
+[[nodiscard]] std::string status_json(const Report& report, const ProcessInfo& process);
 /// The JSON document that nodes send each other for the status page: the status, the counters and the histograms.
 [[nodiscard]] std::string metrics_json(const Report& report, const ProcessInfo& process);
 /// Returns the metrics in the Prometheus text format. The metrics reference is generated from the HELP lines.

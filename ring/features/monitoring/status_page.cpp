@@ -97,7 +97,7 @@ HttpResponse StatusPage::answer(std::string_view path, MessageText text) {
     // All other paths query the main loop, so health checks fail if the loop is stuck.
     const auto report = ask_loop();
     if (!report) return plain_answer(503, "the node is not responding");
-    if (path == "/status") return {200, "application/json", as_text(status_object(*report, process_)) + "\n"};
+    if (path == "/status") return {200, "application/json", status_json(*report, process_) + "\n"};
     if (path == "/metrics") return {200, prometheus_content_type, metrics_text(*report, process_)};
     if (path == "/picture") return {200, "application/json", picture_with(text, picture(*report)) + "\n"};
     const auto state = state_of(report->node);

@@ -32,6 +32,7 @@ std::string_view name_of(Fault fault) {
         case Fault::all_killed: return "all killed";
         case Fault::second_process: return "second process of an id";
         case Fault::left: return "left";
+        case Fault::paused: return "paused";
         case Fault::removed: return "removed for good";
         case Fault::clock_drift: return "clock drifts";
         case Fault::wall_clock_wrong: return "wall clock wrong";

@@ -39,6 +39,7 @@ enum class Fault : std::size_t {
     all_killed,
     second_process,
     left,
+    paused,
     removed,
     clock_drift,
     wall_clock_wrong,

@@ -34,6 +34,7 @@ void Simulation::begin_faults() {
     repeat_fault(plan.deaf_mean, [this] { deafen_one(); });
     repeat_fault(plan.stale_control_mean, [this] { network_.repeat_stale_control(); });
     repeat_fault(plan.disk_full_mean, [this] { fill_disk(); });
+    repeat_fault(plan.disk_hangs_mean, [this] { any_host().hang_disk(); });
     repeat_fault(plan.no_descriptors_mean, [this] { use_up_descriptors(); });
     repeat_fault(plan.log_away_mean, [this] { take_log_away(); });
     repeat_fault(plan.leap_mean, [this] {
@@ -76,15 +77,15 @@ void Simulation::crash_one() {
 void Simulation::pause_one() {
     world_.strike(Fault::frozen);
     const bool is_long = world_.random.chance(world_.plan.long_pause);
-    any_host().pause(is_long ? world_.random.between(1s, Duration{4s})
-                             : world_.random.between(100us, world_.plan.pause_max));
+    any_host().freeze(is_long ? world_.random.between(1s, Duration{4s})
+                              : world_.random.between(100us, world_.plan.pause_max));
 }
 
 /// Kills whoever holds the token or starts one, again and again, as soon as the others have made do without it.
 void Simulation::hunt(std::uint64_t left) {
     if (left == 0 || !world_.faults) return;
     for (auto& host : hosts_) {
-        if (!host->alive() || host->paused()) continue;
+        if (!host->alive() || host->frozen()) continue;
         const auto status = host->node()->status();
         const bool coordinates =
             status.view && status.view->coordinator == host->node_id() && status.phase == Phase::entering;

@@ -282,6 +282,8 @@ Plan plan_of(std::uint64_t seed, const PlanRange& range) {
     if (plan.prune_mean > Duration{0} && !retires_soon && random.chance(0.3)) retain_days(plan, random);
     plan.settings_differ = random.chance(0.5);
     if (range.level == FaultLevel::all) draw_cache_losses(plan, random);
+    if (range.level == FaultLevel::all && plan.config.remote_ledger && random.chance(0.5))
+        plan.disk_hangs_mean = random.between(200ms, 2000ms);
     return plan;
 }
 
@@ -328,6 +330,7 @@ std::string describe(const Plan& plan) {
     mean("failover", plan.failover_mean);
     mean("link_reset", plan.link_reset_mean);
     mean("disk_full", plan.disk_full_mean);
+    mean("disk_hangs", plan.disk_hangs_mean);
     mean("no_descriptors", plan.no_descriptors_mean);
     mean("log_away", plan.log_away_mean);
     mean("prune", plan.prune_mean);

@@ -87,6 +87,7 @@ struct Plan {
     double freeze_tool = 0;        ///< a reader or a command beside the nodes is frozen before a call
     double stop_at_link = 0;       ///< a process is killed or frozen just before or after a file gets its name
     Duration disk_full_mean{0};
+    Duration disk_hangs_mean{0};    ///< only a node with a disk of its own notices, and pauses
     double keeps_boot_id = 0;       ///< such a cut hits only the volume, which is mounted again
     Duration pages_lost_mean{0};    ///< a write-back fails, and its pages are evicted sooner or later
     double pages_lost_at_word = 0;  ///< the same, while a node that has just changed a word is paused

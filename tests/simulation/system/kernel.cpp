@@ -105,7 +105,7 @@ void Kernel::wake_all(const void* what) {
 void Kernel::freeze(Program& program, Duration length) {
     if (program.is_frozen || program.is_dead) return;
     program.is_frozen = true;
-    world_.count("pauses");
+    world_.count("freezes");
     world_.tell([&] { return fmt::format("{} freezes for {} us", program.name, length.count()); });
     world_.events.after(length, [this, &program, number = ++program.freezes] {
         if (number == program.freezes) thaw(program);

@@ -19,7 +19,7 @@ SYSTEM = [FILES, HASH, OS]
 RING = ["ring/core", *SYSTEM, "ring/ledger"]
 FEATURES = "ring/features"
 SUPPORT = "ring/cli/support"
-BASE = [*RING, "ring/transport"]
+BASE = [*RING, "ring/transport", "ring/driver"]
 # Features see a node's report and settings, but not its main loop.
 REPORT = ["ring/node/settings", *(f"ring/node/{name}.hpp" for name in ("report", "observer", "ack_timer", "histogram", "token_history"))]
 # What each module may include beside itself and the library's part of `common`. A file is in the module with the longest
@@ -38,11 +38,13 @@ ALLOWED_INCLUDES = {
     "ring/ledger/journal": ["ring/core", *SYSTEM, "ring/ledger/output"],
     "ring/ledger": ["ring/core", *SYSTEM],
     "ring/transport": ["ring/core", "common/os/address.hpp"],
+    "ring/driver": ["ring/core", *SYSTEM, "ring/transport/mailbox.hpp"],
+    "ring/example": BASE,
     "ring/node": [*BASE, f"{FEATURES}/reading"],
     "ring/node/settings": [*BASE, CLI, f"{FEATURES}/replication/engine_address.hpp"],
     # These put a node together.
     **{module: [*BASE, HTTP, "ring/node", FEATURES]
-       for module in ("ring/node/backend", "ring/node/run_node.cpp", f"{FEATURES}/*/node")},
+       for module in ("ring/node/backend", "ring/node/daemon.*", "ring/node/run_node.cpp", f"{FEATURES}/*/node")},
     f"{FEATURES}/*": [*BASE, HTTP, *REPORT, FEATURES],
     f"{FEATURES}/*/commands": [*FOR_PROGRAMS, *BASE, *REPORT, "client", SUPPORT, FEATURES, f"{FEATURES}/*/commands"],
     SUPPORT: [*FOR_PROGRAMS, *BASE, *REPORT, "client"],
@@ -82,7 +84,7 @@ def matching(names, patterns):
 def includes(root):
     """{source file: what it includes}. Headers of the system are named and not read."""
     files = sorted(str(path.relative_to(root)) for folder in ("common", "ring", "client")
-                   for path in (root / folder).rglob("*.[ch]pp") if "example" not in path.parts)
+                   for path in (root / folder).rglob("*.[ch]pp") if not path.is_relative_to(root / "client/example"))
     rules = subprocess.check_output(["g++", "-M", "-MG", "-nostdinc", "-w", "-I.", "-Iclient/include", "-Icommon/include",
                                      "-xc++", *files], cwd=root, text=True)
     return {file: rest for _, file, *rest in map(str.split, rules.replace("\\\n", "").splitlines())}
@@ -136,9 +138,9 @@ class Layering(unittest.TestCase):
         self.assertGreater(len(includes(REPOSITORY)), 300)
         self.assertEqual(wrong_arrows(REPOSITORY), [])
 
-    def test_the_core_the_ledger_and_the_transport_include_no_feature(self):
+    def test_the_ring_and_its_example_include_no_feature(self):
         reached = {header for file, headers in includes(REPOSITORY).items() for header in headers
-                   if any(is_in(file, f"ring/{folder}") for folder in ("core", "ledger", "transport"))}
+                   if any(is_in(file, f"ring/{folder}") for folder in ("core", "ledger", "transport", "driver", "example"))}
         self.assertIn("ring/core/io.hpp", reached)
         self.assertEqual([header for header in reached if is_in(header, FEATURES)], [])
 

@@ -1,4 +1,4 @@
-#include "ring/node/ledger_calls.hpp"
+#include "ring/driver/ledger_calls.hpp"
 
 #include "common/base/try.hpp"
 #include "common/os/clock.hpp"
@@ -14,47 +14,47 @@ bool ends_epoch(const Error& error) {
 
 }  // namespace
 
-LedgerCalls::Outcome LedgerCalls::perform(LedgerAction action) {
+ActionOutcome LedgerCalls::perform(LedgerAction action) {
     return std::visit(Overloaded{
                           [&](AskGrant& ask) { return grant(ask); },
                           [&](DecideRound& round) { return decide(round); },
-                          [&](CatchUp& catch_up) -> Outcome {
+                          [&](CatchUp& catch_up) -> ActionOutcome {
                               auto history = ANEL_TRY(read(catch_up.applied, catch_up.epoch));
                               return CaughtUp{std::move(history)};
                           },
-                          [&](RotateSegment& rotate) -> Outcome {
+                          [&](RotateSegment& rotate) -> ActionOutcome {
                               const auto rotated = ledger_.rotate(rotate.current, rotate.last, rotate.new_output);
                               if (!rotated) return refuse_round("cannot create a new journal segment", rotated.error());
                               return Rotated{*rotated};
                           },
-                          [&](ReadSegmentState& poll) -> Outcome {
+                          [&](ReadSegmentState& poll) -> ActionOutcome {
                               const auto state = ANEL_TRY(poll.may_be_stale ? ledger_.last_known_state(poll.segment)
                                                                             : ledger_.segment_state(poll.segment));
                               return SegmentStateRead{poll.segment, state};
                           },
-                          [&](CheckFreeSpace& check) -> Outcome {
+                          [&](CheckFreeSpace& check) -> ActionOutcome {
                               return ledger_.has_free_space(check.bytes) ? std::optional<Input>{FreeSpaceFound{}}
                                                                          : std::nullopt;
                           },
-                          [&](SyncRounds& sync) -> Outcome {
+                          [&](SyncRounds& sync) -> ActionOutcome {
                               ledger_.sync(sync.segment, sync.round, sync.is_idle);
                               return std::nullopt;
                           },
-                          [&](CheckContains& check) -> Outcome {
+                          [&](CheckContains& check) -> ActionOutcome {
                               ANEL_TRY(ledger_.check_contains(check.known));
                               if (reported_.round > check.known.round) ANEL_TRY(ledger_.check_contains(reported_));
                               return std::nullopt;
                           },
-                          [&](RefreshLedger&) -> Outcome {
+                          [&](RefreshLedger&) -> ActionOutcome {
                               ANEL_TRY(ledger_.refresh());
                               return std::nullopt;
                           },
-                          [&](FindLastRound& find) -> Outcome {
+                          [&](FindLastRound& find) -> ActionOutcome {
                               const auto state = ANEL_TRY(ledger_.segment_state({}));
                               find.found->set_value(state.decided);
                               return std::nullopt;
                           },
-                          [&](Snapshot& snapshot) -> Outcome {
+                          [&](Snapshot& snapshot) -> ActionOutcome {
                               ledger_.checkpoint(std::move(snapshot));
                               return std::nullopt;
                           },
@@ -62,7 +62,7 @@ LedgerCalls::Outcome LedgerCalls::perform(LedgerAction action) {
                       action);
 }
 
-LedgerCalls::Outcome LedgerCalls::grant(const AskGrant& action) {
+ActionOutcome LedgerCalls::grant(const AskGrant& action) {
     const auto granted = ledger_.grant(action.highest_named);
     if (granted) {
         auto history = ANEL_TRY(read(action.applied, granted->epoch));
@@ -82,7 +82,7 @@ Result<History> LedgerCalls::read(Round applied, Epoch epoch) {
     return history;
 }
 
-LedgerCalls::Outcome LedgerCalls::decide(DecideRound& action) {
+ActionOutcome LedgerCalls::decide(DecideRound& action) {
     const auto done = ledger_.commit(action.segment, std::move(action.record));
     if (done) return RoundWritten{ledger_.committed_hash()};
     // NOLINTNEXTLINE(bugprone-use-after-move): nothing was written, so the record is unchanged
@@ -90,7 +90,7 @@ LedgerCalls::Outcome LedgerCalls::decide(DecideRound& action) {
     return refuse_round("cannot write a round", done.error());
 }
 
-LedgerCalls::Outcome LedgerCalls::refuse_round(std::string_view what, const Error& error) {
+ActionOutcome LedgerCalls::refuse_round(std::string_view what, const Error& error) {
     if (ends_epoch(error)) return RoundRefused{DecideRefusal::epoch_must_end};
     if (error.code != ErrorCode::disk_full) return tl::unexpected{error};
     log_refusal(what, error);

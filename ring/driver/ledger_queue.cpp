@@ -1,4 +1,4 @@
-#include "ring/node/ledger_queue.hpp"
+#include "ring/driver/ledger_queue.hpp"
 
 namespace anel {
 
@@ -10,7 +10,7 @@ LedgerQueue::~LedgerQueue() {
     ledger_.stop();  // interrupts the call in progress
 }
 
-LedgerCalls::Outcome LedgerQueue::call(LedgerAction action) {
+ActionOutcome LedgerQueue::call(LedgerAction action) {
     const bool is_slow = is_slow_call(action) || is_one_of<CheckContains>(action);
     if (!is_slow && is_idle() && !ledger_.may_block()) return calls_.perform(std::move(action));
     if (is_one_of<RefreshLedger>(action) && !is_idle()) return std::nullopt;  // avoid a backlog of refreshes

@@ -6,9 +6,9 @@
 #include <optional>
 #include <variant>
 
+#include "common/os/log_limit.hpp"
 #include "ring/core/io.hpp"
 #include "ring/core/ledger.hpp"
-#include "ring/node/observer.hpp"
 
 namespace anel {
 
@@ -39,16 +39,14 @@ class LedgerCalls {
 public:
     explicit LedgerCalls(Ledger& ledger) : ledger_{ledger} {}
 
-    /// Contains nullopt if the action has no result. An error is fatal to the node.
-    using Outcome = Result<std::optional<Input>>;
-    [[nodiscard]] Outcome perform(LedgerAction action);
+    [[nodiscard]] ActionOutcome perform(LedgerAction action);
 
 private:
-    [[nodiscard]] Outcome grant(const AskGrant& action);
-    [[nodiscard]] Outcome decide(DecideRound& action);
+    [[nodiscard]] ActionOutcome grant(const AskGrant& action);
+    [[nodiscard]] ActionOutcome decide(DecideRound& action);
     [[nodiscard]] Result<History> read(Round applied, Epoch epoch);
     /// Converts a recoverable error into a RoundRefused input for the core. Fatal errors are returned unchanged.
-    [[nodiscard]] Outcome refuse_round(std::string_view what, const Error& error);
+    [[nodiscard]] ActionOutcome refuse_round(std::string_view what, const Error& error);
     void log_refusal(std::string_view what, const Error& error);
 
     Ledger& ledger_;

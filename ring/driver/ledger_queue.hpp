@@ -5,7 +5,7 @@
 #include <functional>
 
 #include "common/os/worker.hpp"
-#include "ring/node/ledger_calls.hpp"
+#include "ring/driver/ledger_calls.hpp"
 
 namespace anel {
 
@@ -19,7 +19,7 @@ public:
     ~LedgerQueue();  ///< stops the ledger and drops the queued calls
 
     /// Returns the result if the call ran immediately, and otherwise delivers it later. Call only from the main loop.
-    [[nodiscard]] LedgerCalls::Outcome call(LedgerAction action);
+    [[nodiscard]] ActionOutcome call(LedgerAction action);
     /// Call this just before passing a delivered result to the core. Until then, new calls are queued so that results
     /// stay in order.
     void taken(const Input& input) { unanswered_ -= is_ledger_answer(input) ? 1 : 0; }
