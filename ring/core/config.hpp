@@ -112,6 +112,7 @@ struct NodeConfig {
     /// After these idle times, an ephemeral and a resumable session have probably been abandoned, and are retired first.
     std::int64_t ephemeral_abandoned_us = session_idle_us / 24;
     std::int64_t resumable_abandoned_us = 14 * session_idle_us;
+    std::size_t idempotency_keys = limits::idempotency_keys_max;  ///< how many are kept; must be equal on all nodes
     std::uint64_t segment_bytes = 64 * 1024 * 1024;     ///< the size at which the journal starts a new segment
     std::uint64_t checkpoint_bytes = 32 * 1024 * 1024;  ///< journal bytes between checkpoints
     std::uint64_t checkpoint_rounds = 10'000;

@@ -26,7 +26,7 @@ struct Context {
 
     Epoch highest{};  ///< the highest epoch that this node has heard of
     SessionTable sessions{};
-    IdempotencyTable keys{};
+    IdempotencyTable keys{config.idempotency_keys};
     std::optional<Instant> early_eviction_at{};  ///< when this node last evicted a session that was used recently
     Tip tip{};                                   ///< the last round that this node has applied
     Round durable{};                             ///< this node knows that every round up to here is durable

@@ -8,6 +8,8 @@ namespace anel {
 
 class SnapshotBuilder {
 public:
+    explicit SnapshotBuilder(std::size_t idempotency_keys = limits::idempotency_keys_max) : keys_{idempotency_keys} {}
+
     void reset(const Snapshot& snapshot) {
         sessions_.reset(snapshot);
         keys_.reset(snapshot);

@@ -32,6 +32,7 @@ anel_test(two_slow_nodes COMMAND simulate --from 2500 --seeds 10 --nodes 2 --fau
 anel_test(slow_disk SANITIZED COMMAND simulate --seeds 10 --nodes 1..5 --faults slow_disk)
 anel_test(more_slow_disks TIER full COMMAND simulate --from 11 --seeds 60 --nodes 1..5 --faults slow_disk)
 anel_test(pauses SANITIZED COMMAND simulate --from 101 --seeds 100 --with disk_hangs --needs paused)
+anel_test(evicted_keys SANITIZED COMMAND simulate --from 101 --seeds 60 --with idempotency_keys --needs "evicted key used again")
 anel_test(same_seed_same_history SANITIZED COMMAND simulate --seeds 15 --twice)
 anel_test(trace_can_be_read_back SANITIZED COMMAND simulate --seed 7 --nodes 3 --calls all)
 anel_test(months_of_one_epoch SANITIZED COMMAND simulate --months 10000)

@@ -100,6 +100,8 @@ enum class Fault : std::size_t {
     client_frame_slow,
     acked_pushed_again,
     session_retired,
+    key_evicted,
+    evicted_key_used_again,
     hello_slept,
     hostile_frame,
     text_given_up,

@@ -284,6 +284,9 @@ Plan plan_of(std::uint64_t seed, const PlanRange& range) {
     if (range.level == FaultLevel::all) draw_cache_losses(plan, random);
     if (range.level == FaultLevel::all && plan.config.remote_ledger && random.chance(0.5))
         plan.disk_hangs_mean = random.between(200ms, 2000ms);
+    // The operator's commands rebuild the table of idempotency keys at its real size.
+    if (plan.restore_mean + plan.migrate_mean == Duration{0} && plan.text_clients > 0 && random.chance(0.5))
+        plan.config.idempotency_keys = random.between(1, 4);
     return plan;
 }
 
@@ -379,6 +382,7 @@ std::string describe(const Plan& plan) {
     if (plan.hostile_client) text += " vandal";
     if (plan.config.remote_ledger) text += " remote_ledger";
     if (plan.config.sessions < 100) text += fmt::format(" sessions<={}", plan.config.sessions);
+    if (plan.config.idempotency_keys < 100) text += fmt::format(" idempotency_keys<={}", plan.config.idempotency_keys);
     return text;
 }
 

@@ -51,9 +51,14 @@ void Judge::acked_as(const std::string& payload, const Ack& ack) const {
 
 void Judge::text_acked(const std::string& payload, Sequence sequence) {
     acked(payload);
-    if (written_.at(payload).sequence == sequence) return;
-    throw Violation{fmt::format("the OK for '{}' reports sequence {}, but the ledger has {}", payload, sequence.value,
-                                written_.at(payload).sequence.value)};
+    Round round;
+    const auto* message = at(sequence, round);
+    if (message == nullptr || message->payload != payload) {
+        throw Violation{fmt::format("the OK for '{}' reports sequence {}, but the ledger has {}", payload,
+                                    sequence.value, written_.at(payload).sequence.value)};
+    }
+    if (round > durable_) throw Violation{fmt::format("S6: this copy of '{}' was acked, but is not durable", payload)};
+    acked_at_[sequence] = payload;
 }
 
 void Judge::text_refused(const std::string& payload, RejectCode code) {
@@ -62,10 +67,11 @@ void Judge::text_refused(const std::string& payload, RejectCode code) {
 }
 
 void Judge::key_conflicted(const std::string& key, const std::string& request) {
-    const auto written = request_of_key_.find(key);
-    if (written == request_of_key_.end() || written->second == request)
+    const auto& written = requests_of_key_[key];
+    const auto other = std::ranges::find_if(written, [&](const std::string& each) { return each != request; });
+    if (other == written.end())
         throw Violation{fmt::format("S6: '{}' was refused, but no other request has used its key", request)};
-    acked(written->second);
+    acked(*other);
     world_.count("key conflicts");
 }
 
@@ -188,13 +194,15 @@ void Judge::snapshot_taken(NodeId node, const Snapshot& snapshot) const {
     if (snapshot.round.value < forgotten_) return;
     auto sessions = forgotten_sessions_;
     auto sequence = forgotten_sequence_;
-    std::vector<StoredKey> keys;  // all simulated keys are in one scope, and none is evicted
+    std::vector<StoredKey> keys;  // all simulated keys are in one scope, so the oldest is evicted first
     for (const auto& round : rounds_) {
         if (round.record.round > snapshot.round) break;
         apply(round.record, sessions);
         std::ranges::copy_if(round.record.keys, std::back_inserter(keys), &KeyDigest::client, &StoredKey::digest);
         sequence.value = round.record.first.value + round.record.count - 1;
     }
+    const auto remembered = std::min(keys.size(), world_.plan.config.idempotency_keys);
+    keys.erase(keys.begin(), keys.end() - static_cast<std::ptrdiff_t>(remembered));
     if (keys != snapshot.keys) {
         throw Violation{fmt::format("node {}'s snapshot of round {} has other keys than the ledger", node.value,
                                     snapshot.round.value)};

@@ -2,6 +2,7 @@
 // and shares no code with the product.
 #pragma once
 
+#include <deque>
 #include <map>
 #include <set>
 #include <string>
@@ -131,6 +132,7 @@ private:
     void check_changes(const DecidedRound& round) const;
     void check_end_of_session(const DecidedRound& round, const std::string& client_id,
                               const SessionEntry& session) const;
+    void check_keys(const DecidedRound& round) const;
     void check_runs(const DecidedRound& round) const;
     void check_runs(NodeId node, const Ack& ack) const;
     void check_file(const DecidedRound& round) const;
@@ -148,9 +150,12 @@ private:
     World& world_;
     std::unordered_map<std::string, PushedMessage> pushed_;
     std::map<std::pair<std::string, Instance>, PushedMessage> pushed_earlier_;  ///< pushes by earlier instances
+    /// The first copy of each message. There can be more only if its idempotency key was evicted.
     std::unordered_map<std::string, WrittenMessage> written_;
-    std::map<std::string, std::string> request_of_key_;  ///< the written request for each idempotency key
+    std::map<std::string, std::vector<std::string>> requests_of_key_;  ///< those that were written, in order
+    std::deque<std::string> remembered_keys_;  ///< the idempotency keys that are not evicted yet, oldest first
     std::set<std::string> acked_;
+    std::map<Sequence, std::string> acked_at_;  ///< the payloads whose ack named a sequence
     std::unordered_map<std::string, RejectCode> refused_;
     std::vector<DecidedRound> rounds_;                            ///< all rounds except the oldest `forgotten_`
     std::unordered_map<std::uint64_t, DecidedRound> all_rounds_;  ///< by hash, including rounds that were rolled back

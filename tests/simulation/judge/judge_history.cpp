@@ -30,11 +30,14 @@ void Judge::add(const DecidedRound& round) {
     }
     apply(record, sessions_);
     for (std::size_t index = 0; index < round.messages.size(); ++index) {
-        written_[round.messages[index].payload] = {record.round, Sequence{record.first.value + index}};
-        check_refusal(round.messages[index].payload);
-        const auto& pushed = known(round.messages[index].payload);
-        if (!pushed.key.empty() && request_of_key_.emplace(pushed.key, pushed.request).first->second != pushed.request)
-            throw Violation{fmt::format("S3: two requests with the key '{}' were written", pushed.key)};
+        const auto& payload = round.messages[index].payload;
+        written_.try_emplace(payload, WrittenMessage{record.round, Sequence{record.first.value + index}});
+        check_refusal(payload);
+        const auto& pushed = known(payload);
+        if (pushed.key.empty() || payload != pushed.request) continue;
+        requests_of_key_[pushed.key].push_back(pushed.request);
+        remembered_keys_.push_back(pushed.key);
+        if (remembered_keys_.size() > world_.plan.config.idempotency_keys) remembered_keys_.pop_front();
     }
     text_.resize(round.offset);
     text_ += record.text;
@@ -65,7 +68,8 @@ void Judge::rebuild_up_to(std::uint64_t hash) {
     }
     rounds_.clear();
     written_.clear();
-    request_of_key_.clear();
+    requests_of_key_.clear();
+    remembered_keys_.clear();
     sessions_.clear();
     retired_.clear();
     text_.clear();
@@ -91,6 +95,7 @@ void Judge::recovered(std::uint64_t base_hash, std::vector<StoredRound> rounds, 
         restored_to_ = newest();
         reported_durable_ = {};
         std::erase_if(acked_, [&](const std::string& payload) { return !written_.contains(payload); });
+        acked_at_.clear();
     }
     durable_ = {};
     became_durable(newest());
@@ -135,6 +140,11 @@ void Judge::check_text(std::uint64_t offset, std::string_view text) const {
 void Judge::check_acked_written() const {
     for (const auto& payload : acked_) {
         if (!written_.contains(payload)) throw Violation{fmt::format("S2: the acked message '{}' was lost", payload)};
+    }
+    for (const auto& [sequence, payload] : acked_at_) {
+        Round round;
+        if (const auto* message = at(sequence, round); message == nullptr || message->payload != payload)
+            throw Violation{fmt::format("S2: the acked copy of '{}' at sequence {} was lost", payload, sequence.value)};
     }
 }
 

@@ -11,6 +11,7 @@ namespace anel::simulation {
 void Judge::check_round(const DecidedRound& round) const {
     check_numbers(round);
     check_messages(round);
+    check_keys(round);
     check_order(round);
     check_runs(round);
     check_file(round);
@@ -97,7 +98,8 @@ void Judge::check_messages(const DecidedRound& round) const {
     std::map<std::string, ClientSequence> last;
     for (const auto& message : round.messages) {
         const auto& pushed = known(message.payload);
-        if (!here.insert(message.payload).second || written_.contains(message.payload)) {
+        // check_keys() judges the repeats of a message that has an idempotency key.
+        if (!here.insert(message.payload).second || (pushed.key.empty() && written_.contains(message.payload))) {
             throw Violation{fmt::format("S3: '{}' was written a second time in round {}", message.payload,
                                         round.record.round.value)};
         }
@@ -114,6 +116,25 @@ void Judge::check_messages(const DecidedRound& round) const {
             throw Violation{fmt::format("S4: '{}' follows client sequence {}", message.payload, before.value)};
         }
         last[pushed.client_id] = pushed.sequence;
+    }
+}
+
+/// Checks that a keyed request is written whole, and only if the ledger does not remember its key.
+void Judge::check_keys(const DecidedRound& round) const {
+    std::set<std::string> taken{remembered_keys_.begin(), remembered_keys_.end()};
+    std::string request;
+    for (const auto& message : round.messages) {
+        const auto& pushed = known(message.payload);
+        if (pushed.key.empty()) continue;
+        if (message.payload != pushed.request) {
+            if (pushed.request == request) continue;
+            throw Violation{fmt::format("S3: '{}' was written without the start of its request", message.payload)};
+        }
+        request = pushed.request;
+        if (!taken.insert(pushed.key).second)
+            throw Violation{fmt::format("S3: '{}' was written, although its key '{}' is taken", request, pushed.key)};
+        if (taken.size() > world_.plan.config.idempotency_keys) world_.strike(Fault::key_evicted);
+        if (requests_of_key_.contains(pushed.key)) world_.strike(Fault::evicted_key_used_again);
     }
 }
 

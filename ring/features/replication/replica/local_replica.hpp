@@ -33,6 +33,7 @@ public:
         std::optional<BootId> boot;   ///< overrides the machine's boot id in tests
         FileSystem* files = nullptr;  ///< as in LedgerOptions
         WarningCallback warn{};
+        std::size_t idempotency_keys = limits::idempotency_keys_max;  ///< as in NodeConfig
     };
     /// Returns the id of the folder's ledger, or nullopt if it has none yet.
     /// Fails with `folder_unusable` if the folder cannot be opened or is marked as moved or unfinished, or like
@@ -84,7 +85,8 @@ private:
     std::optional<RegisterFiles> lock_;  ///< keeps other nodes from writing to this folder
     std::atomic<Round> stored_;
     std::unique_ptr<FileLedger> ledger_;
-    SnapshotBuilder snapshot_;  ///< the sessions and keys as of the last round, used for checkpoints
+    /// The sessions and keys as of the last round, used for checkpoints.
+    SnapshotBuilder snapshot_{options_.idempotency_keys};
     SegmentNumber segment_;
     FileLedger::End end_;
     // The number of bytes written since the last sync, segment rotation and checkpoint, respectively.
