@@ -25,7 +25,7 @@ add_library(ring_replication STATIC)
 target_link_libraries(ring_replication PUBLIC ring_shared nlohmann_json::nlohmann_json
                       PRIVATE PkgConfig::xxhash PkgConfig::zstd)
 
-foreach(folder core ledger transport driver node cli features)
+foreach(folder core ledger transport driver example node cli features)
   add_subdirectory(${folder})
 endforeach()
 

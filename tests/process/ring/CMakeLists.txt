@@ -13,6 +13,7 @@ anel_test(memory)  # a sanitizer has an allocator of its own
 anel_test(page_sizes NEEDS large_pages)  # a sanitizer has an mmap of its own
 anel_test(restart SANITIZED)
 anel_test(round_trip SANITIZED)
+anel_test(small_node SANITIZED NEEDS small_node)
 anel_test(strict_mode SANITIZED)
 anel_test(clocks TIER full PACKAGES libfaketime)  # a sanitizer has to be loaded before libfaketime
 anel_test(disk_errors TIER full SANITIZED)
