@@ -3,7 +3,8 @@
 //     ./dev test process.ring.small_node      # builds this program, and then kills it and freezes it
 //     mkdir data
 //     for port in 5000 5001 5002; do build/release/bin/small_node data $port & done
-//     python3 -c "import zmq; s = zmq.Context().socket(zmq.REQ); s.connect('tcp://127.0.0.1:5001'); s.send(b'hello'); print(s.recv())"
+//     python3 -c "import zmq; client = zmq.Context().socket(zmq.REQ); client.connect('tcp://127.0.0.1:5001')
+//     client.send(b'hello'); print(client.recv())"
 //     cat data/output.txt
 //
 // The node has four parts. The core (Node) is the protocol: it turns an input into a list of actions, and never touches
@@ -30,10 +31,12 @@
 // This node keeps the same safety promises as aneld (docs/DESIGN.md, section 2). It has no settings, metrics or graceful
 // stop. It also ignores client keys, and therefore listens only on the loopback interface. It serves clients that send
 // plain text; one that resumes a session also needs aneld's check of its cursor.
+#include <fmt/format.h>
+
+#include "common/base/exit_status.hpp"
 #include "common/base/random_number.hpp"
 #include "common/base/try.hpp"
 #include "common/os/clock.hpp"
-#include "common/os/log.hpp"
 #include "common/text/lines.hpp"
 #include "ring/driver/driver.hpp"
 #include "ring/ledger/file_ledger.hpp"
@@ -86,6 +89,7 @@ Result<void> run(const std::string& folder, std::uint16_t port) {
     sockets.key = ANEL_TRY(new_key_pair());
     sockets.bind_host = sockets.own_host = "127.0.0.1";
     sockets.client_port = port;
+    // Leave room for the encoding of the largest batch, and of the largest token.
     sockets.client_frame_bytes_max = 2 * config.client_limits.batch_bytes;
     sockets.link_frame_bytes_max = 2 * (config.token_bytes + config.client_limits.batch_bytes);
     zmq::context_t context{socket_threads};
@@ -112,6 +116,8 @@ Result<void> run(const std::string& folder, std::uint16_t port) {
 
 int main(int argc, char** argv) {
     const auto port = argc == 3 ? parse_number<std::uint16_t>(argv[2]) : std::nullopt;
-    if (!port) return report_exit({2, "usage: small_node FOLDER PORT, with a port up to 65535"});
-    return report_exit(exit_status_of(run(argv[1], *port).error()));
+    const auto ran =
+        port ? run(argv[1], *port) : failure(ErrorCode::bad_configuration, "usage: small_node FOLDER PORT");
+    fmt::print(stderr, "{}\n", ran.error().message());
+    return exit_code_of(ran.error().code);
 }
