@@ -42,8 +42,8 @@ NewFile::Options options_for(const std::filesystem::path& path, mode_t mode) {
 
 }  // namespace
 
-Result<void> remove_file(FileSystem& files, int folder, const std::string& name, const std::filesystem::path& where) {
-    if (files.unlink(folder, name.c_str()) == 0 || errno == ENOENT) return {};
+Result<void> remove_file(int folder, const std::string& name, const std::filesystem::path& where) {
+    if (sys::unlink(folder, name.c_str()) == 0 || errno == ENOENT) return {};
     return io_failure("remove " + (where / name).string(), errno);
 }
 
@@ -54,24 +54,24 @@ bool is_hidden_name(std::string_view name) {
     return random.size() == random_digits && random.find_first_not_of("0123456789abcdef") == std::string_view::npos;
 }
 
-void remove_abandoned(FileSystem& files, int folder, std::string_view kind) {
+void remove_abandoned(int folder, std::string_view kind) {
     const auto beginning = hidden_beginning(kind);
     for (const auto& name : list_names(folder, "a folder").value_or(std::vector<std::string>{})) {
         if (name.size() != beginning.size() + random_digits + hidden_ending.size()) continue;
         if (!name.starts_with(beginning) || !is_hidden_name(name)) continue;
-        const Descriptor fd{files.open(folder, name.c_str(), O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC, 0)};
-        if (fd.valid() && lock_new_file(fd.get(), LockKind::shared)) files.unlink(folder, name.c_str());
+        const Descriptor fd{open_at(folder, name.c_str(), O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC, 0)};
+        if (fd.valid() && lock_new_file(fd.get(), LockKind::shared)) sys::unlink(folder, name.c_str());
     }
 }
 
-Result<NewFile> NewFile::create(FileSystem& files, int folder, Options options) {
-    if (options.sweeps) remove_abandoned(files, folder, options.kind);
+Result<NewFile> NewFile::create(int folder, Options options) {
+    if (options.sweeps) remove_abandoned(folder, options.kind);
     for (int attempt = 0; attempt < attempts_max; ++attempt) {
-        NewFile file{files, folder, options};
+        NewFile file{folder, options};
         file.hidden_ =
             fmt::format("{}{:0{}x}{}", hidden_beginning(options.kind), env().random(), random_digits, hidden_ending);
         file.fd_ =
-            Descriptor{files.open(folder, file.hidden_.c_str(), O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, options.mode)};
+            Descriptor{open_at(folder, file.hidden_.c_str(), O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, options.mode)};
         if (!file.fd_.valid()) return creation_failure(folder, options.what, errno);
         // Until the file is locked, another process may delete it as abandoned.
         if (lock_new_file(file.fd(), LockKind::exclusive) && ANEL_TRY(is_named(folder, file.hidden_))) return file;
@@ -79,13 +79,13 @@ Result<NewFile> NewFile::create(FileSystem& files, int folder, Options options) 
     return io_failure("create " + options.what, ENOENT);
 }
 
-Result<NewFile> NewFile::create_like(int original, FileSystem& files, int folder, Options options) {
+Result<NewFile> NewFile::create_like(int original, int folder, Options options) {
     struct stat status{};
     if (::fstat(original, &status) != 0) return io_failure("create " + options.what, errno);
     // Create the file as owner-only. Otherwise, another user could open it before the fchmod() below and keep that
     // access.
     options.mode = S_IRUSR | S_IWUSR;
-    auto file = ANEL_TRY(create(files, folder, options));
+    auto file = ANEL_TRY(create(folder, options));
     constexpr auto same_owner = static_cast<uid_t>(-1);
     const bool has_group =
         ::fchown(file.fd(), status.st_uid, status.st_gid) == 0 || ::fchown(file.fd(), same_owner, status.st_gid) == 0;
@@ -101,7 +101,7 @@ NewFile::~NewFile() {
 
 void NewFile::remove_hidden_name() {
     const int error = errno;
-    if (!hidden_.empty()) files_->unlink(folder_, std::exchange(hidden_, {}).c_str());
+    if (!hidden_.empty()) sys::unlink(folder_, std::exchange(hidden_, {}).c_str());
     errno = error;
 }
 
@@ -111,28 +111,27 @@ Descriptor NewFile::release() {
 }
 
 Result<void> NewFile::append(std::initializer_list<BytesView> pieces) {
-    ANEL_TRY(write_all(*files_, fd(), pieces, bytes_, options_.kind + ".write", options_.what));
+    ANEL_TRY(write_all(fd(), pieces, bytes_, options_.kind + ".write", options_.what));
     for (const auto piece : pieces) bytes_ += piece.size();
     return {};
 }
 
 Result<void> NewFile::sync() {
-    if (files_->fsync(fd()) != 0) return sync_failure(options_.what, errno);
+    if (sys::fsync(fd()) != 0) return sync_failure(options_.what, errno);
     fail_points::pass(options_.kind + ".before_link");
     return {};
 }
 
 Result<void> NewFile::rename_to(const std::string& name) {
-    if (files_->rename(folder_, hidden_.c_str(), name.c_str()) != 0)
-        return io_failure("create " + options_.what, errno);
+    if (sys::rename(folder_, hidden_.c_str(), name.c_str()) != 0) return io_failure("create " + options_.what, errno);
     hidden_.clear();
-    if (forgets_renamed_files(fd()) && files_->fsync(fd()) != 0) return sync_failure(options_.what, errno);
+    if (forgets_renamed_files(fd()) && sys::fsync(fd()) != 0) return sync_failure(options_.what, errno);
     return {};
 }
 
 Result<bool> NewFile::publish(const std::string& name) {
     ANEL_TRY(sync());
-    bool is_ours = files_->link(fd(), folder_, name.c_str()) == 0;
+    bool is_ours = sys::link(fd(), folder_, name.c_str()) == 0;
     if (!is_ours && (errno == EPERM || errno == EOPNOTSUPP || errno == ENOSYS)) {
         // FAT and some network shares do not support hard links. Fall back to checking for the name and then renaming.
         // This is not atomic, but nodes refuse to run on such file systems, so no other process competes for the name.
@@ -142,31 +141,31 @@ Result<bool> NewFile::publish(const std::string& name) {
         return io_failure("create " + name, errno);
     }
     remove_hidden_name();
-    ANEL_TRY(fsync_folder(*files_, folder_, options_.what));
+    ANEL_TRY(fsync_folder(folder_, options_.what));
     return is_ours;
 }
 
 Result<void> NewFile::replace(const std::string& name) {
     ANEL_TRY(sync());
     ANEL_TRY(rename_to(name));
-    return fsync_folder(*files_, folder_, options_.what);
+    return fsync_folder(folder_, options_.what);
 }
 
-Result<bool> create_file(FileSystem& files, int folder, const std::string& name, NewFile::Options options,
+Result<bool> create_file(int folder, const std::string& name, NewFile::Options options,
                          std::initializer_list<BytesView> content) {
-    auto file = ANEL_TRY(NewFile::create(files, folder, std::move(options)));
+    auto file = ANEL_TRY(NewFile::create(folder, std::move(options)));
     ANEL_TRY(file.append(content));
     return file.publish(name);
 }
 
-Result<bool> create_file(FileSystem& files, const std::filesystem::path& path, std::string_view text, mode_t mode) {
-    const auto folder = ANEL_TRY(open_folder_of(files, path));
-    return create_file(files, folder.get(), path.filename().string(), options_for(path, mode), {as_bytes(text)});
+Result<bool> create_file(const std::filesystem::path& path, std::string_view text, mode_t mode) {
+    const auto folder = ANEL_TRY(open_folder_of(path));
+    return create_file(folder.get(), path.filename().string(), options_for(path, mode), {as_bytes(text)});
 }
 
-Result<Descriptor> replace_file(FileSystem& files, const std::filesystem::path& path, std::string_view text) {
-    const auto folder = ANEL_TRY(open_folder_of(files, path));
-    auto file = ANEL_TRY(NewFile::create(files, folder.get(), options_for(path, 0666)));
+Result<Descriptor> replace_file(const std::filesystem::path& path, std::string_view text) {
+    const auto folder = ANEL_TRY(open_folder_of(path));
+    auto file = ANEL_TRY(NewFile::create(folder.get(), options_for(path, 0666)));
     ANEL_TRY(file.append({as_bytes(text)}));
     ANEL_TRY(file.replace(path.filename().string()));
     return file.release();
@@ -185,11 +184,10 @@ Result<void> for_each_chunk(const ReadAt& read, const ByteRange& range,
     return {};
 }
 
-Result<void> copy_bytes(FileSystem& files, const ReadAt& read, std::uint64_t end, BytesView first, int folder,
-                        const std::string& name, mode_t permissions) {
+Result<void> copy_bytes(const ReadAt& read, std::uint64_t end, BytesView first, int folder, const std::string& name,
+                        mode_t permissions) {
     const mode_t mode = permissions | S_IRUSR | S_IWUSR;
-    auto copy =
-        ANEL_TRY(NewFile::create(files, folder, {.kind = "backup", .what = name, .mode = mode, .sweeps = false}));
+    auto copy = ANEL_TRY(NewFile::create(folder, {.kind = "backup", .what = name, .mode = mode, .sweeps = false}));
     ANEL_TRY(for_each_chunk(read, {0, end}, [&](Bytes& chunk, std::uint64_t at) {
         if (at == 0) std::copy_n(first.begin(), std::min(first.size(), chunk.size()), chunk.begin());
         return copy.append({chunk});
@@ -197,14 +195,14 @@ Result<void> copy_bytes(FileSystem& files, const ReadAt& read, std::uint64_t end
     return copy.replace(name);
 }
 
-Result<void> copy_whole(FileSystem& files, int from, int folder, const std::string& name) {
+Result<void> copy_whole(int from, int folder, const std::string& name) {
     const auto status = ANEL_TRY(status_of(from, name));
-    return copy_bytes(files, reader_of(from, name), status.bytes, {}, folder, name, status.permissions);
+    return copy_bytes(reader_of(from, name), status.bytes, {}, folder, name, status.permissions);
 }
 
-Result<Descriptor> open_folder_of(FileSystem& files, const std::filesystem::path& file) {
+Result<Descriptor> open_folder_of(const std::filesystem::path& file) {
     const auto folder = file.has_parent_path() ? file.parent_path() : ".";
-    Descriptor fd{files.open(AT_FDCWD, folder.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC, 0)};
+    Descriptor fd{open_at(AT_FDCWD, folder.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC, 0)};
     if (!fd.valid()) return io_failure("write " + file.string(), errno);
     return fd;
 }
@@ -215,15 +213,14 @@ std::error_code make_durable_folder(const std::filesystem::path& path) {
         std::error_code ignored;
         return std::filesystem::is_directory(path, ignored) ? std::error_code{} : error;
     }
-    FileSystem files;
     const Descriptor parent{open_at(AT_FDCWD, (path / "..").c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC)};
-    if (!parent.valid() || files.fsync(parent.get()) != 0) return {errno, std::generic_category()};
+    if (!parent.valid() || sys::fsync(parent.get()) != 0) return {errno, std::generic_category()};
     return {};
 }
 
-int try_free_space(FileSystem& files, int folder, std::uint64_t bytes) {
-    const auto trial = NewFile::create(files, folder, {.kind = "trial", .what = "a trial file"});
-    return trial && files.reserve(trial->fd(), 0, static_cast<off_t>(bytes)) == 0 ? 0 : errno;
+int try_free_space(int folder, std::uint64_t bytes) {
+    const auto trial = NewFile::create(folder, {.kind = "trial", .what = "a trial file"});
+    return trial && sys::reserve(trial->fd(), 0, static_cast<off_t>(bytes)) == 0 ? 0 : errno;
 }
 
 }  // namespace anel

@@ -29,10 +29,10 @@ public:
         bool sweeps = true;
     };
     /// @param folder  must stay open for the lifetime of this object
-    [[nodiscard]] static Result<NewFile> create(FileSystem& files, int folder, Options options);
+    [[nodiscard]] static Result<NewFile> create(int folder, Options options);
     /// Creates a file with the mode of `original`, and with its owner and group if permitted. If the group cannot be
     /// preserved, the new group gets no more permissions than other users.
-    [[nodiscard]] static Result<NewFile> create_like(int original, FileSystem& files, int folder, Options options);
+    [[nodiscard]] static Result<NewFile> create_like(int original, int folder, Options options);
     NewFile(NewFile&&) = default;
     NewFile& operator=(NewFile&&) = delete;
     ~NewFile();
@@ -50,13 +50,11 @@ public:
     [[nodiscard]] Descriptor release();
 
 private:
-    NewFile(FileSystem& files, int folder, Options options)
-        : files_{&files}, folder_{folder}, options_{std::move(options)} {}
+    NewFile(int folder, Options options) : folder_{folder}, options_{std::move(options)} {}
     [[nodiscard]] Result<void> sync();
     [[nodiscard]] Result<void> rename_to(const std::string& name);
     void remove_hidden_name();
 
-    FileSystem* files_;
     int folder_;
     Options options_;
     std::string hidden_;  ///< the temporary name; empty after the file is renamed or unlinked
@@ -65,14 +63,12 @@ private:
 };
 
 /// Writes and publishes a small file. Returns false if the name already exists.
-[[nodiscard]] Result<bool> create_file(FileSystem& files, int folder, const std::string& name, NewFile::Options options,
+[[nodiscard]] Result<bool> create_file(int folder, const std::string& name, NewFile::Options options,
                                        std::initializer_list<BytesView> content);
 /// An overload that takes a path.
-[[nodiscard]] Result<bool> create_file(FileSystem& files, const std::filesystem::path& path, std::string_view text,
-                                       mode_t mode);
+[[nodiscard]] Result<bool> create_file(const std::filesystem::path& path, std::string_view text, mode_t mode);
 /// Atomically replaces a small file. Returns its descriptor, so that the caller can continue writing.
-[[nodiscard]] Result<Descriptor> replace_file(FileSystem& files, const std::filesystem::path& path,
-                                              std::string_view text);
+[[nodiscard]] Result<Descriptor> replace_file(const std::filesystem::path& path, std::string_view text);
 
 /// Passes a range to `visit` in chunks of up to 1 MiB, each with its offset. Stops early if `read` returns no bytes.
 /// Fails only with the errors of `read` and `visit`.
@@ -81,26 +77,25 @@ private:
 /// Copies up to `end` bytes from `read` to a file in a new folder. The start of the file is replaced with `first`.
 /// Also returns any error of `read`.
 /// @param permissions  the mode of the source file. As with cp, it is applied to the copy subject to the umask
-[[nodiscard]] Result<void> copy_bytes(FileSystem& files, const ReadAt& read, std::uint64_t end, BytesView first,
-                                      int folder, const std::string& name, mode_t permissions);
-[[nodiscard]] Result<void> copy_whole(FileSystem& files, int from, int folder, const std::string& name);
+[[nodiscard]] Result<void> copy_bytes(const ReadAt& read, std::uint64_t end, BytesView first, int folder,
+                                      const std::string& name, mode_t permissions);
+[[nodiscard]] Result<void> copy_whole(int from, int folder, const std::string& name);
 
 /// Deletes a file, unless it is already gone. The folder is not synced.
 /// @param where  the folder's path, for the error message
-[[nodiscard]] Result<void> remove_file(FileSystem& files, int folder, const std::string& name,
-                                       const std::filesystem::path& where = {});
+[[nodiscard]] Result<void> remove_file(int folder, const std::string& name, const std::filesystem::path& where = {});
 
 /// Whether this name matches the pattern of NewFile's hidden names.
 [[nodiscard]] bool is_hidden_name(std::string_view name);
 /// Deletes temporary files of this kind that dead processes left behind. Errors are ignored.
-void remove_abandoned(FileSystem& files, int folder, std::string_view kind);
+void remove_abandoned(int folder, std::string_view kind);
 
 /// Opens the file's parent folder. The file need not exist.
-[[nodiscard]] Result<Descriptor> open_folder_of(FileSystem& files, const std::filesystem::path& file);
+[[nodiscard]] Result<Descriptor> open_folder_of(const std::filesystem::path& file);
 /// Creates a folder durably, unless it already exists. Its parent must exist.
 [[nodiscard]] std::error_code make_durable_folder(const std::filesystem::path& path);
 
 /// Tests whether a new file of this size fits in the folder. Returns 0 or an errno value.
-[[nodiscard]] int try_free_space(FileSystem& files, int folder, std::uint64_t bytes);
+[[nodiscard]] int try_free_space(int folder, std::uint64_t bytes);
 
 }  // namespace anel

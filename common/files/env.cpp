@@ -3,6 +3,7 @@
 #include <fcntl.h>
 #include <unistd.h>
 
+#include <atomic>
 #include <cerrno>
 #include <memory>
 #include <thread>
@@ -13,13 +14,14 @@
 namespace anel {
 namespace {
 
-Env* other_env = nullptr;
+std::atomic<Env*> other_env = nullptr;
 
 }  // namespace
 
 Env& env() {
     static Env& real = *new Env;  // never destroyed, because threads may still run while the program exits
-    return other_env != nullptr ? *other_env : real;
+    Env* const other = other_env.load(std::memory_order_acquire);
+    return other != nullptr ? *other : real;
 }
 void set_env(Env* other) { other_env = other; }
 
@@ -38,8 +40,17 @@ std::optional<std::string> Env::boot() {
     return std::nullopt;
 }
 
+Env::SyncListener& Env::slow_sync_listener() {
+    thread_local SyncListener listener;
+    return listener;
+}
+
 std::function<void()> Env::start(std::function<void()> body) {
-    return [thread = std::make_shared<std::thread>(std::move(body))] { thread->join(); };
+    auto run = [listener = slow_sync_listener(), body = std::move(body)] {
+        const SlowSyncWatch watch{listener};
+        body();
+    };
+    return [thread = std::make_shared<std::thread>(std::move(run))] { thread->join(); };
 }
 
 void Env::lock(std::mutex& mutex) { mutex.lock(); }

@@ -32,7 +32,8 @@ struct FileCall {
         truncate,  ///< truncates to `offset`
         sync,      ///< syncs `bytes` bytes at `offset`, or everything if `bytes` is 0
         sync_all,
-        link,  ///< links `fd` as `name`
+        write_back,  ///< starts writing a range to the disk, without waiting
+        link,        ///< links `fd` as `name`
         unlink,
         rename,  ///< renames `from` to `name`
         lock,
@@ -47,7 +48,7 @@ struct FileCall {
     int folder = -1;  ///< the folder that contains `name` and `from`
     const char* name = "";
     const char* from = "";
-    int flags = 0;  ///< used by `open`
+    int flags = 0;  ///< used by `open`; F_SETLEASE if a `lock` is a lease
     std::int64_t offset = 0;
     std::int64_t bytes = 0;
     std::span<const iovec> pieces{};         ///< used by `write`
@@ -55,10 +56,11 @@ struct FileCall {
     std::span<std::byte> into{};             ///< used by `read_from_disk`
 };
 
-/// The production implementation. The simulator overrides it, and DiskWatch observes its calls.
+/// The production implementation. The simulator and the fault tests override it, and DiskWatch observes its calls.
 class Env {
 public:
     using Time = std::chrono::steady_clock::time_point;
+    using SyncListener = std::function<void(std::chrono::microseconds took)>;
     constexpr Env() = default;
     Env(const Env&) = delete;
     Env& operator=(const Env&) = delete;
@@ -71,6 +73,8 @@ public:
     virtual int status(int fd, const char* name, int flags, unsigned mask, struct statx& into);
     /// Returns the 36-character boot id, or nullopt with errno set.
     [[nodiscard]] virtual std::optional<std::string> boot();
+    /// The calling thread's listener for slow syncs, which may be empty. A thread from start() inherits it.
+    [[nodiscard]] virtual SyncListener& slow_sync_listener();
 
     /// Starts a thread. @return a function that joins it
     [[nodiscard]] virtual std::function<void()> start(std::function<void()> body);
@@ -87,7 +91,7 @@ public:
 
 /// The Env of this process.
 [[nodiscard]] Env& env();
-/// Replaces the Env. Do not call this while a ledger is open. Pass null to restore the default.
+/// Replaces the Env. The new one must outlive every call that a thread makes to it. Pass null to restore the default.
 void set_env(Env* other);
 
 /// Makes one system call through the Env.
@@ -95,6 +99,16 @@ template <class Make>
 auto file_call(const FileCall& what, const Make& make) {
     return static_cast<decltype(make())>(env().call(what, std::cref(make)));  // cref avoids an allocation
 }
+
+/// Reports each sync that takes 100 ms or more, on the thread that made it. This covers the current thread and every
+/// Thread that it starts, but not a std::thread such as retention's, whose large syncs say little about the disk.
+class SlowSyncWatch {
+public:
+    explicit SlowSyncWatch(Env::SyncListener report) { env().slow_sync_listener() = std::move(report); }
+    SlowSyncWatch(const SlowSyncWatch&) = delete;
+    SlowSyncWatch& operator=(const SlowSyncWatch&) = delete;
+    ~SlowSyncWatch() { env().slow_sync_listener() = nullptr; }
+};
 
 // --- equivalents of the standard library types that go through the Env ---------------------------
 

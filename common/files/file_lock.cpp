@@ -45,10 +45,9 @@ std::optional<off_t> find_write_lock(int fd, LockRange range) {
     return request.l_start;
 }
 
-Result<Descriptor> lock_out_other_writers(FileSystem& files, int anel) {
+Result<Descriptor> lock_out_other_writers(int anel) {
     constexpr mode_t closed_to_readers = 0622;
-    Descriptor file{
-        files.open(anel, "lock", O_WRONLY | O_CREAT | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC, closed_to_readers)};
+    Descriptor file{open_at(anel, "lock", O_WRONLY | O_CREAT | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC, closed_to_readers)};
     if (!file.valid()) return creation_failure(anel, ".anel/lock", errno);
     for (;; env().sleep(std::chrono::milliseconds{5})) {
         const auto lock = lock_file(file.get(), LockKind::exclusive);

@@ -43,6 +43,6 @@ void unlock_range(int fd, LockRange range);
 /// write permission.
 /// Fails with `disk_full` or `io_failed`.
 /// @param anel  a descriptor of the `.anel` folder
-[[nodiscard]] Result<Descriptor> lock_out_other_writers(FileSystem& files, int anel);
+[[nodiscard]] Result<Descriptor> lock_out_other_writers(int anel);
 
 }  // namespace anel

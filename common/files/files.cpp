@@ -20,6 +20,7 @@
 #include <filesystem>
 
 #include "common/base/assert.hpp"
+#include "common/base/slow_sync.hpp"
 #include "common/files/bad_blocks.hpp"
 #include "common/files/fail_points.hpp"
 #include "common/files/privilege.hpp"
@@ -36,6 +37,20 @@ void prepare_sync(int fd) {
     if (::fstatfs(fd, &volume) != 0 || static_cast<std::uint32_t>(volume.f_type) != F2FS_SUPER_MAGIC) return;
     // An error may concern any file. The sync that follows reports those that concern this one.
     static_cast<void>(::syncfs(fd));
+}
+
+/// Performs a sync, and reports it to the listener if it was slow.
+int timed_sync(const FileCall& what, const auto& sync) {
+    const auto begun = env().now();
+    const int result = file_call(what, [&] {
+        prepare_sync(what.fd);
+        return sync();
+    });
+    const int error = errno;
+    const auto took = std::chrono::duration_cast<std::chrono::microseconds>(env().now() - begun);
+    if (const auto& listener = env().slow_sync_listener(); listener && took >= slow_sync_threshold) listener(took);
+    errno = error;
+    return result;
 }
 
 }  // namespace
@@ -74,69 +89,61 @@ int open_at(int folder, const char* name, int flags, mode_t mode) {
     }
 }
 
-int FileSystem::open(int folder, const char* name, int flags, mode_t mode) {
-    return open_at(folder, name, flags, mode);
-}
-int FileSystem::make_folder(int folder, const char* name, mode_t mode) {
+namespace sys {
+
+int make_folder(int folder, const char* name, mode_t mode) {
     return file_call({.kind = FileCall::make_folder, .folder = folder, .name = name},
                      [&] { return ::mkdirat(folder, name, mode); });
 }
-ssize_t FileSystem::write(int fd, const iovec* pieces, int count, off_t offset) {
+ssize_t write(int fd, const iovec* pieces, int count, off_t offset) {
     return file_call({.kind = FileCall::write, .fd = fd, .offset = offset, .pieces = {pieces, pieces + count}},
                      [&] { return ::pwritev(fd, pieces, count, offset); });
 }
-int FileSystem::reserve(int fd, off_t offset, off_t bytes) {
+int reserve(int fd, off_t offset, off_t bytes) {
     return file_call({.kind = FileCall::reserve, .fd = fd, .offset = offset, .bytes = bytes},
                      [&] { return ::fallocate(fd, FALLOC_FL_KEEP_SIZE, offset, bytes); });
 }
-int FileSystem::extend(int fd, off_t offset, off_t bytes) {
+int extend(int fd, off_t offset, off_t bytes) {
     return file_call({.kind = FileCall::extend, .fd = fd, .offset = offset, .bytes = bytes},
                      [&] { return ::fallocate(fd, 0, offset, bytes); });
 }
-int FileSystem::fdatasync(int fd) {
-    return file_call({.kind = FileCall::sync, .fd = fd}, [&] {
-        prepare_sync(fd);
-        return ::fdatasync(fd);
-    });
+int fdatasync(int fd) {
+    return timed_sync({.kind = FileCall::sync, .fd = fd}, [&] { return ::fdatasync(fd); });
 }
-int FileSystem::sync_tail(int fd, const MappedTail& tail) {
-    return file_call({.kind = FileCall::sync, .fd = fd, .offset = tail.begin(), .bytes = tail.end() - tail.begin()},
-                     [&] {
-                         prepare_sync(fd);
-                         return ::msync(tail.at_.get(), tail.bytes(), MS_SYNC);
-                     });
+int sync_tail(int fd, const MappedTail& tail) {
+    const off_t bytes = tail.end() - tail.begin();
+    return timed_sync({.kind = FileCall::sync, .fd = fd, .offset = tail.begin(), .bytes = bytes},
+                      [&] { return ::msync(tail.address(), static_cast<std::size_t>(bytes), MS_SYNC); });
 }
-int FileSystem::fsync(int fd) {
-    return file_call({.kind = FileCall::sync, .fd = fd}, [&] {
-        prepare_sync(fd);
-        return ::fsync(fd);
-    });
+int fsync(int fd) {
+    return timed_sync({.kind = FileCall::sync, .fd = fd}, [&] { return ::fsync(fd); });
 }
-void FileSystem::start_write_back(int fd, off_t offset, off_t bytes) {
+void start_write_back(int fd, off_t offset, off_t bytes) {
     // Ignore errors, because the next sync writes these pages anyway.
-    static_cast<void>(::sync_file_range(fd, offset, bytes, SYNC_FILE_RANGE_WRITE));
+    file_call({.kind = FileCall::write_back, .fd = fd, .offset = offset, .bytes = bytes},
+              [&] { return ::sync_file_range(fd, offset, bytes, SYNC_FILE_RANGE_WRITE); });
 }
-int FileSystem::link(int fd, int folder, const char* name) {
+int link(int fd, int folder, const char* name) {
     // Refer to the file by its /proc path, because linkat() with AT_EMPTY_PATH requires extra privileges.
     const auto path = fmt::format("/proc/self/fd/{}", fd);
     return file_call({.kind = FileCall::link, .fd = fd, .folder = folder, .name = name},
                      [&] { return ::linkat(AT_FDCWD, path.c_str(), folder, name, AT_SYMLINK_FOLLOW); });
 }
-int FileSystem::unlink(int folder, const char* name) {
+int unlink(int folder, const char* name) {
     return file_call({.kind = FileCall::unlink, .folder = folder, .name = name},
                      [&] { return ::unlinkat(folder, name, 0); });
 }
-int FileSystem::rename(int folder, const char* from, const char* name) {
+int rename(int folder, const char* from, const char* name) {
     return file_call({.kind = FileCall::rename, .folder = folder, .name = name, .from = from},
                      [&] { return ::renameat(folder, from, folder, name); });
 }
-int FileSystem::truncate(int fd, off_t bytes) {
+int truncate(int fd, off_t bytes) {
     return file_call({.kind = FileCall::truncate, .fd = fd, .offset = bytes}, [&] { return ::ftruncate(fd, bytes); });
 }
-int FileSystem::sync_all(int fd) {
+int sync_all(int fd) {
     return file_call({.kind = FileCall::sync_all, .fd = fd}, [&] { return ::syncfs(fd); });
 }
-bool FileSystem::is_sole_opener(int fd) {
+bool is_sole_opener(int fd) {
     // The kernel grants a write lease only if no one else has the file open. That is all we need to know, so we release
     // the lease immediately. If the file is opened in between, the kernel signals us. We request SIGURG, which is
     // ignored, because the default SIGIO would kill the process.
@@ -145,8 +152,10 @@ bool FileSystem::is_sole_opener(int fd) {
         static_cast<void>(::fcntl(fd, F_SETLEASE, F_UNLCK));
         return 0;
     };
-    return file_call({.kind = FileCall::lock, .fd = fd}, try_lease) == 0;
+    return file_call({.kind = FileCall::lock, .fd = fd, .flags = F_SETLEASE}, try_lease) == 0;
 }
+
+}  // namespace sys
 
 bool no_inodes_left(int fd) {
     struct statvfs system{};
@@ -174,8 +183,8 @@ tl::unexpected<Error> sync_failure(std::string_view what, int error) {
                    fmt::format("cannot sync {} to disk: {}; recent writes may be lost", what, std::strerror(error)));
 }
 
-Result<void> write_all(FileSystem& files, int fd, std::initializer_list<BytesView> pieces, std::uint64_t offset,
-                       std::string_view point, std::string_view what) {
+Result<void> write_all(int fd, std::initializer_list<BytesView> pieces, std::uint64_t offset, std::string_view point,
+                       std::string_view what) {
     std::array<iovec, 4> vectors{};
     ANEL_ASSERT(pieces.size() <= vectors.size());
     std::size_t count = 0;
@@ -197,7 +206,7 @@ Result<void> write_all(FileSystem& files, int fd, std::initializer_list<BytesVie
         const iovec* from = is_short ? &cut : &vectors[first];
         const int number = is_short ? 1 : static_cast<int>(count - first);
         is_short = false;
-        const ssize_t written = files.write(fd, from, number, static_cast<off_t>(offset));
+        const ssize_t written = sys::write(fd, from, number, static_cast<off_t>(offset));
         if (written < 0 && errno == EINTR) continue;
         if (written < 0 && errno == EIO && bad_blocks != nullptr) {
             if (ANEL_TRY(std::exchange(bad_blocks, nullptr)->clear(fd, {offset, offset + left}))) continue;
@@ -281,13 +290,13 @@ Result<bool> is_stored(int fd, BytesView bytes, std::uint64_t offset, std::strin
     return true;
 }
 
-Result<void> ensure_stored(FileSystem& files, int fd, BytesView bytes, std::uint64_t offset, std::string_view what) {
+Result<void> ensure_stored(int fd, BytesView bytes, std::uint64_t offset, std::string_view what) {
     if (ANEL_TRY(is_stored(fd, bytes, offset, what))) return {};
     drop_cache(fd);
-    ANEL_TRY(write_all(files, fd, {bytes}, offset, "cache.dropped", what));
+    ANEL_TRY(write_all(fd, {bytes}, offset, "cache.dropped", what));
     if (ANEL_TRY(is_stored(fd, bytes, offset, what))) return {};
     // The data is still not on disk. Try a sync, because it may return a more specific error.
-    return files.fdatasync(fd) != 0 ? sync_failure(what, errno) : not_stored(what);
+    return sys::fdatasync(fd) != 0 ? sync_failure(what, errno) : not_stored(what);
 }
 
 tl::unexpected<Error> not_stored(std::string_view what) {
@@ -296,12 +305,12 @@ tl::unexpected<Error> not_stored(std::string_view what) {
                    "check the disk and restart; if the error recurs, unmount and remount the volume first");
 }
 
-Result<void> write_durably(FileSystem& files, int fd, BytesView bytes, std::uint64_t offset, std::string_view point,
+Result<void> write_durably(int fd, BytesView bytes, std::uint64_t offset, std::string_view point,
                            std::string_view what) {
     const bool overwrites = offset < ANEL_TRY(status_of(fd, what)).bytes;
-    ANEL_TRY(write_all(files, fd, {bytes}, offset, point, what));
-    if (overwrites) ANEL_TRY(ensure_stored(files, fd, bytes, offset, what));
-    return files.fdatasync(fd) == 0 ? Result<void>{} : sync_failure(what, errno);
+    ANEL_TRY(write_all(fd, {bytes}, offset, point, what));
+    if (overwrites) ANEL_TRY(ensure_stored(fd, bytes, offset, what));
+    return sys::fdatasync(fd) == 0 ? Result<void>{} : sync_failure(what, errno);
 }
 
 Result<BytesView> ReadAhead::get(const ReadAt& read, std::uint64_t offset, std::uint64_t bytes) {
@@ -321,8 +330,8 @@ Result<FileStatus> status_of(int fd, std::string_view what) {
     return io_failure(fmt::format("stat {}", what), errno);
 }
 
-Result<Descriptor> open_existing(FileSystem& files, int folder, const std::string& name, int flags) {
-    const int fd = files.open(folder, name.c_str(), flags | O_CLOEXEC, 0);
+Result<Descriptor> open_existing(int folder, const std::string& name, int flags) {
+    const int fd = open_at(folder, name.c_str(), flags | O_CLOEXEC, 0);
     if (fd >= 0 || errno == ENOENT) return Descriptor{fd};
     const int error = errno;
     // For a permission error, report the full path so that the operator can find the file. The name alone may be just a
@@ -343,10 +352,10 @@ void write_in_place(int fd) {
     }
 }
 
-Result<Descriptor> open_or_make(FileSystem& files, int folder, const std::string& name) {
-    auto fd = open_existing(files, folder, name, O_RDWR);
+Result<Descriptor> open_or_make(int folder, const std::string& name) {
+    auto fd = open_existing(folder, name, O_RDWR);
     if (!fd || fd->valid()) return fd;
-    Descriptor made{files.open(folder, name.c_str(), O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0666)};
+    Descriptor made{open_at(folder, name.c_str(), O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0666)};
     if (!made.valid()) return creation_failure(folder, name, errno);
     write_in_place(made.get());
     return made;
@@ -356,8 +365,8 @@ ReadAt reader_of(int fd, const std::string& name) {
     return [fd, name](std::span<std::byte> into, std::uint64_t at) { return read_at(fd, into, at, name); };
 }
 
-Result<bool> link_file(FileSystem& files, int fd, int folder, const std::string& name) {
-    if (files.link(fd, folder, name.c_str()) == 0) return true;
+Result<bool> link_file(int fd, int folder, const std::string& name) {
+    if (sys::link(fd, folder, name.c_str()) == 0) return true;
     if (errno == EEXIST) return false;
     return io_failure(fmt::format("create {}", name), errno);
 }
@@ -374,10 +383,10 @@ std::optional<FileStatus> status_if_same(int folder, const char* name, std::uint
     return status && status->inode == inode ? status : std::nullopt;
 }
 
-Result<void> fsync_folder(FileSystem& files, int folder, std::string_view what) {
+Result<void> fsync_folder(int folder, std::string_view what) {
     const auto effect = fail_points::pass(fmt::format("sync {}", what));
     errno = effect.error;
-    if (effect.error != 0 || files.fsync(folder) != 0) return sync_failure(what, errno);
+    if (effect.error != 0 || sys::fsync(folder) != 0) return sync_failure(what, errno);
     return {};
 }
 
@@ -409,8 +418,8 @@ Result<std::vector<std::uint64_t>> list_numbers(int folder, std::string_view wha
     return numbers;
 }
 
-Result<void> Reservation::ensure(FileSystem& files, int fd, std::uint64_t from, std::uint64_t end,
-                                 std::string_view point, std::string_view what) {
+Result<void> Reservation::ensure(int fd, std::uint64_t from, std::uint64_t end, std::string_view point,
+                                 std::string_view what) {
     from = std::max(from, end_);
     if (end <= from) return {};  // fallocate() rejects an empty range
     // Preallocate less for small files, because unused space is not released when a file is rotated.
@@ -423,7 +432,7 @@ Result<void> Reservation::ensure(FileSystem& files, int fd, std::uint64_t from, 
             const auto begin = static_cast<off_t>(from);
             const auto bytes = static_cast<off_t>(wanted - from);
             if (effect.error != 0) result = -1;
-            else result = size_ == FileSize::grows ? files.extend(fd, begin, bytes) : files.reserve(fd, begin, bytes);
+            else result = size_ == FileSize::grows ? sys::extend(fd, begin, bytes) : sys::reserve(fd, begin, bytes);
         } while (result != 0 && errno == EINTR);
         if (result == 0) {
             end_ = wanted;

@@ -1,5 +1,4 @@
-// The system calls that the ledger makes, in one small class, and the helpers built on them. All of them pass
-// through the Env (env.hpp).
+// The system calls that the ledger makes, and the helpers built on them. All of them pass through the Env (env.hpp).
 //
 // All functions can fail with `io_failed`. Those that create or write a file can also fail with `disk_full`.
 #pragma once
@@ -44,9 +43,9 @@ public:
     [[nodiscard]] static Result<MappedTail> map(int fd, off_t begin, off_t end, std::string_view what);
     [[nodiscard]] off_t begin() const { return begin_; }
     [[nodiscard]] off_t end() const { return begin_ + static_cast<off_t>(bytes()); }
+    [[nodiscard]] void* address() const { return at_.get(); }
 
 private:
-    friend class FileSystem;
     MappedTail(void* at, off_t begin, std::size_t bytes) : at_{at, Unmap{bytes}}, begin_{begin} {}
     [[nodiscard]] std::size_t bytes() const { return at_.get_deleter().bytes; }
     std::unique_ptr<void, Unmap> at_;
@@ -57,36 +56,31 @@ private:
 /// descriptors. The node must survive that, so the ledger opens every essential file this way.
 [[nodiscard]] int open_at(int folder, const char* name, int flags, mode_t mode = 0);
 
-/// Wraps the system calls that modify or sync the volume. Tests override them to record calls, crash the process, or
-/// inject errors. All errors are reported through errno.
-class FileSystem {
-public:
-    FileSystem() = default;
-    FileSystem(const FileSystem&) = delete;
-    FileSystem& operator=(const FileSystem&) = delete;
-    virtual ~FileSystem() = default;
-    virtual int open(int folder, const char* name, int flags, mode_t mode);
-    virtual int make_folder(int folder, const char* name, mode_t mode);
-    virtual ssize_t write(int fd, const iovec* pieces, int count, off_t offset);
-    virtual int reserve(int fd, off_t offset, off_t bytes);  ///< preallocates space without changing the file size
-    /// Like reserve(), but also grows the file size. It never shrinks the file.
-    virtual int extend(int fd, off_t offset, off_t bytes);
-    virtual int fdatasync(int fd);
-    /// Like fdatasync(), but syncs only this range of the file.
-    virtual int sync_tail(int fd, const MappedTail& tail);
-    virtual int fsync(int fd);
-    /// Starts writeback of these bytes. This does not guarantee durability, and fdatasync() still reports any error.
-    virtual void start_write_back(int fd, off_t offset, off_t bytes);
-    virtual int link(int fd, int folder, const char* name);  ///< creates a hard link to an open file
-    virtual int unlink(int folder, const char* name);
-    virtual int truncate(int fd, off_t bytes);  ///< ftruncate
-    /// Renames a file within one folder, replacing any existing file.
-    virtual int rename(int folder, const char* from, const char* name);
-    virtual int sync_all(int fd);  ///< syncs the entire file system that contains `fd`
-    /// Returns true if `fd` is known to be the only descriptor or mapping of this file in any process. Sets errno to
-    /// EAGAIN if the file is known to be open elsewhere.
-    virtual bool is_sole_opener(int fd);
-};
+/// The system calls that modify or sync the volume. All errors are reported through errno.
+namespace sys {
+
+int make_folder(int folder, const char* name, mode_t mode);
+ssize_t write(int fd, const iovec* pieces, int count, off_t offset);
+int reserve(int fd, off_t offset, off_t bytes);  ///< preallocates space without changing the file size
+/// Like reserve(), but also grows the file size. It never shrinks the file.
+int extend(int fd, off_t offset, off_t bytes);
+int fdatasync(int fd);
+/// Like fdatasync(), but syncs only this range of the file.
+int sync_tail(int fd, const MappedTail& tail);
+int fsync(int fd);
+/// Starts writeback of these bytes. This does not guarantee durability, and fdatasync() still reports any error.
+void start_write_back(int fd, off_t offset, off_t bytes);
+int link(int fd, int folder, const char* name);  ///< creates a hard link to an open file
+int unlink(int folder, const char* name);
+int truncate(int fd, off_t bytes);  ///< ftruncate
+/// Renames a file within one folder, replacing any existing file.
+int rename(int folder, const char* from, const char* name);
+int sync_all(int fd);  ///< syncs the entire file system that contains `fd`
+/// Returns true if `fd` is known to be the only descriptor or mapping of this file in any process. Sets errno to
+/// EAGAIN if the file is known to be open elsewhere.
+bool is_sole_opener(int fd);
+
+}  // namespace sys
 
 /// Whether the file system of `fd` has run out of inodes.
 [[nodiscard]] bool no_inodes_left(int fd);
@@ -99,8 +93,8 @@ public:
 
 /// Writes all pieces at `offset`, continuing after short writes.
 /// @param point  the fail point to trigger before the write
-[[nodiscard]] Result<void> write_all(FileSystem& files, int fd, std::initializer_list<BytesView> pieces,
-                                     std::uint64_t offset, std::string_view point, std::string_view what);
+[[nodiscard]] Result<void> write_all(int fd, std::initializer_list<BytesView> pieces, std::uint64_t offset,
+                                     std::string_view point, std::string_view what);
 
 /// Reads until `into` is full or the file ends; returns the bytes read. A read error is never reported as a short read.
 [[nodiscard]] Result<std::size_t> read_at(int fd, std::span<std::byte> into, std::uint64_t offset,
@@ -125,14 +119,13 @@ void drop_cache(int fd, std::uint64_t from = 0);
 /// have failed (see drop_cache()). If the bytes are not on disk, evicts the file's cached pages and writes the bytes
 /// again. Fails with `sync_failed` if that does not help. The caller must sync afterwards to flush the disk's own
 /// cache.
-[[nodiscard]] Result<void> ensure_stored(FileSystem& files, int fd, BytesView bytes, std::uint64_t offset,
-                                         std::string_view what);
+[[nodiscard]] Result<void> ensure_stored(int fd, BytesView bytes, std::uint64_t offset, std::string_view what);
 /// Builds the `sync_failed` error for data that is missing from the disk despite a successful sync.
 [[nodiscard]] tl::unexpected<Error> not_stored(std::string_view what);
 /// Writes and syncs. If the write overwrites existing data, it is also verified with ensure_stored().
 /// Also fails with `sync_failed`.
-[[nodiscard]] Result<void> write_durably(FileSystem& files, int fd, BytesView bytes, std::uint64_t offset,
-                                         std::string_view point, std::string_view what);
+[[nodiscard]] Result<void> write_durably(int fd, BytesView bytes, std::uint64_t offset, std::string_view point,
+                                         std::string_view what);
 
 /// A function like read_at() that reads either one file or the whole output.
 using ReadAt = std::function<Result<std::size_t>(std::span<std::byte>, std::uint64_t)>;
@@ -168,10 +161,10 @@ struct FileStatus {
 [[nodiscard]] std::optional<FileStatus> status_at(int fd, const char* name);
 
 /// Opens an existing file. Returns an invalid descriptor if the file does not exist.
-[[nodiscard]] Result<Descriptor> open_existing(FileSystem& files, int folder, const std::string& name, int flags);
+[[nodiscard]] Result<Descriptor> open_existing(int folder, const std::string& name, int flags);
 
 /// Opens a file for writing, creating it if necessary. The folder is not synced.
-[[nodiscard]] Result<Descriptor> open_or_make(FileSystem& files, int folder, const std::string& name);
+[[nodiscard]] Result<Descriptor> open_or_make(int folder, const std::string& name);
 
 [[nodiscard]] ReadAt reader_of(int fd, const std::string& name);
 
@@ -180,7 +173,7 @@ struct FileStatus {
 void write_in_place(int fd);
 
 /// Creates a hard link to an open file. Returns false if the name already exists.
-[[nodiscard]] Result<bool> link_file(FileSystem& files, int fd, int folder, const std::string& name);
+[[nodiscard]] Result<bool> link_file(int fd, int folder, const std::string& name);
 
 /// Whether the folder contains an entry with this name.
 [[nodiscard]] Result<bool> is_named(int folder, const std::string& name);
@@ -189,7 +182,7 @@ void write_in_place(int fd);
 [[nodiscard]] std::optional<FileStatus> status_if_same(int folder, const char* name, std::uint64_t inode);
 
 /// Fails only with `sync_failed`.
-[[nodiscard]] Result<void> fsync_folder(FileSystem& files, int folder, std::string_view what);
+[[nodiscard]] Result<void> fsync_folder(int folder, std::string_view what);
 
 [[nodiscard]] Result<std::vector<std::string>> list_names(int folder, std::string_view what);
 /// Lists the numeric file names in a folder in ascending order, and skips all other names.
@@ -206,8 +199,8 @@ public:
     Reservation() = default;
     explicit Reservation(FileSize size) : size_{size} {}
     /// Ensures that bytes up to `end` can be written without ENOSPC. Fails with `disk_full` or `io_failed`.
-    [[nodiscard]] Result<void> ensure(FileSystem& files, int fd, std::uint64_t from, std::uint64_t end,
-                                      std::string_view point, std::string_view what);
+    [[nodiscard]] Result<void> ensure(int fd, std::uint64_t from, std::uint64_t end, std::string_view point,
+                                      std::string_view what);
 
 private:
     FileSize size_ = FileSize::stays;

@@ -186,8 +186,8 @@ Result<Folders> open_folder_to_read(const std::filesystem::path& path) {
     return folders;
 }
 
-Result<Descriptor> make_folder(FileSystem& files, const Folders& folders, int parent, const char* name) {
-    const bool made = files.make_folder(parent, name, 0777) == 0;
+Result<Descriptor> make_folder(const Folders& folders, int parent, const char* name) {
+    const bool made = sys::make_folder(parent, name, 0777) == 0;
     if (!made && errno != EEXIST) {
         const int error = errno;
         auto failed = io_failure(fmt::format("create the folder {}", name), error);
@@ -196,7 +196,7 @@ Result<Descriptor> make_folder(FileSystem& files, const Folders& folders, int pa
         return explain(folders, failed.value(), error);
     }
     // Sync even if another node created the folder, because that node may not have synced it yet.
-    ANEL_TRY(fsync_folder(files, parent, name));
+    ANEL_TRY(fsync_folder(parent, name));
     auto fd = open_folder(parent, name);
     if (fd && !fd->valid()) {
         return modified_externally(fmt::format("the folder {} was removed while it was being opened", name));
@@ -204,10 +204,10 @@ Result<Descriptor> make_folder(FileSystem& files, const Folders& folders, int pa
     return fd;
 }
 
-Result<void> make_inner_folders(FileSystem& files, Folders& folders, const char* name) {
-    folders.anel = ANEL_TRY(make_folder(files, folders, folders.data.get(), name));
-    folders.journal = ANEL_TRY(make_folder(files, folders, folders.anel.get(), "journal"));
-    folders.checkpoint = ANEL_TRY(make_folder(files, folders, folders.anel.get(), "checkpoint"));
+Result<void> make_inner_folders(Folders& folders, const char* name) {
+    folders.anel = ANEL_TRY(make_folder(folders, folders.data.get(), name));
+    folders.journal = ANEL_TRY(make_folder(folders, folders.anel.get(), "journal"));
+    folders.checkpoint = ANEL_TRY(make_folder(folders, folders.anel.get(), "checkpoint"));
     return {};
 }
 
@@ -221,21 +221,21 @@ Result<bool> open_inner_folders(Folders& folders) {
     return true;
 }
 
-Result<void> void_unfinished_ledger(FileSystem& files, const Folders& folders) {
+Result<void> void_unfinished_ledger(const Folders& folders) {
     const auto unfinished = ANEL_TRY(open_folder(folders.data.get(), unfinished_ledger));
     if (!unfinished.valid()) return {};
-    ANEL_TRY(remove_file(files, unfinished.get(), "ledger", unfinished_ledger));
-    return fsync_folder(files, unfinished.get(), unfinished_ledger);
+    ANEL_TRY(remove_file(unfinished.get(), "ledger", unfinished_ledger));
+    return fsync_folder(unfinished.get(), unfinished_ledger);
 }
 
-Result<void> try_file_system(FileSystem& files, const Folders& folders) {
+Result<void> try_file_system(const Folders& folders) {
     const auto lacks = [&](std::string_view what, int error) -> Result<void> {
         if (error == ENOSPC || error == EDQUOT) return {};
         return unusable(fmt::format("the file system of {} cannot {} ({}), which the ledger needs",
                                     folders.path.string(), what, std::strerror(error)),
                         "use a local ext4, xfs, btrfs or f2fs file system (with Docker: a named volume)");
     };
-    auto trial = NewFile::create(files, folders.anel.get(), {.kind = "probe", .what = "a trial file"});
+    auto trial = NewFile::create(folders.anel.get(), {.kind = "probe", .what = "a trial file"});
     if (!trial) {
         if (errno == EACCES || errno == EPERM || errno == EROFS) {
             return explain(folders, {}, errno);
@@ -244,17 +244,17 @@ Result<void> try_file_system(FileSystem& files, const Folders& folders) {
     }
     const int fd = trial->fd();
     const Bytes zeros(MappedPage::bytes);
-    if (files.reserve(fd, 0, static_cast<off_t>(zeros.size())) != 0) {
+    if (sys::reserve(fd, 0, static_cast<off_t>(zeros.size())) != 0) {
         return lacks("reserve space (fallocate with FALLOC_FL_KEEP_SIZE)", errno);
     }
     if (auto written = trial->append({zeros}); !written) {
         return written.error().code == ErrorCode::disk_full ? Result<void>{} : forward_error(written);
     }
-    if (files.fsync(fd) != 0) return lacks("make a file durable (fsync)", errno);
+    if (sys::fsync(fd) != 0) return lacks("make a file durable (fsync)", errno);
     const std::string name = fmt::format("trial-{:016x}", env().random());
-    if (files.link(fd, folders.anel.get(), name.c_str()) != 0) return lacks("create a hard link (linkat)", errno);
-    const Descriptor again{files.open(folders.anel.get(), name.c_str(), O_RDWR | O_CLOEXEC, 0)};
-    files.unlink(folders.anel.get(), name.c_str());
+    if (sys::link(fd, folders.anel.get(), name.c_str()) != 0) return lacks("create a hard link (linkat)", errno);
+    const Descriptor again{open_at(folders.anel.get(), name.c_str(), O_RDWR | O_CLOEXEC, 0)};
+    sys::unlink(folders.anel.get(), name.c_str());
     auto left = MappedPage::map(fd, true, "a trial file");
     auto right = MappedPage::map(again.get(), false, "a trial file");
     if (!left || !right) return lacks("create a shared file mapping (MAP_SHARED)", ENODEV);

@@ -46,7 +46,7 @@ struct Folders {
 /// Opens `.anel` and its subfolders, durably creating any that are missing.
 /// Fails like make_folder().
 /// @param name  the folder to use instead of `.anel`
-[[nodiscard]] Result<void> make_inner_folders(FileSystem& files, Folders& folders, const char* name = ledger_folder);
+[[nodiscard]] Result<void> make_inner_folders(Folders& folders, const char* name = ledger_folder);
 
 /// Opens the data folder for reading only.
 /// Fails with `folder_unusable`.
@@ -55,7 +55,7 @@ struct Folders {
 /// Opens a subfolder, creating it durably if it is missing.
 /// Fails with `disk_full`, `io_failed` or `sync_failed`, with `folder_unusable` if the parent is not writable, or with
 /// `modified_externally` if the new folder is removed right away.
-[[nodiscard]] Result<Descriptor> make_folder(FileSystem& files, const Folders& folders, int parent, const char* name);
+[[nodiscard]] Result<Descriptor> make_folder(const Folders& folders, int parent, const char* name);
 
 /// Opens `.anel` and its existing subfolders. Returns false if `.anel` does not exist.
 /// Fails with `io_failed`.
@@ -64,11 +64,11 @@ struct Folders {
 /// Invalidates the partial ledger left by an interrupted repair, by durably deleting `.anel.new/ledger`. A node calls
 /// this before writing to the old ledger again, so that the partial ledger is never mistaken for the current one.
 /// Fails with `io_failed` or `sync_failed`.
-[[nodiscard]] Result<void> void_unfinished_ledger(FileSystem& files, const Folders& folders);
+[[nodiscard]] Result<void> void_unfinished_ledger(const Folders& folders);
 
 /// Tests the features that the ledger needs: hard links, shared mappings, preallocation and fsync. If the disk is too
 /// full to run the tests, returns success.
 /// Fails with `folder_unusable` if a feature is missing or the folder is not writable, or with `io_failed`.
-[[nodiscard]] Result<void> try_file_system(FileSystem& files, const Folders& folders);
+[[nodiscard]] Result<void> try_file_system(const Folders& folders);
 
 }  // namespace anel

@@ -230,7 +230,7 @@ int open_without_links(int folder, std::string_view name, int flags, mode_t mode
     while (true) {
         const int fd = ::openat(folder, std::string{name}.c_str(), flags | O_NOFOLLOW | O_NONBLOCK, mode);
         if (fd >= 0 || errno != EWOULDBLOCK || (flags & O_NONBLOCK) != 0) return fd;
-        env().sleep(std::chrono::milliseconds{1});  // wait for FileSystem::is_sole_opener() to release its lease
+        env().sleep(std::chrono::milliseconds{1});  // wait for sys::is_sole_opener() to release its lease
     }
 }
 

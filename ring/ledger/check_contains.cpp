@@ -18,8 +18,8 @@ namespace {
 /// Returns true if the index entry for the round matches `known`. Used for rounds that are no longer in the journal.
 /// Also returns true if the index has no usable entry, because damage to old files must not stop a node.
 Result<bool> index_contains(const LedgerView& view, const Tip& known) {
-    const auto manifest = ANEL_TRY(read_manifest(view.files, view.folders.anel.get()));
-    auto index = ANEL_TRY(IndexReader::open(view.files, view.folders, manifest.with_round(known.round)));
+    const auto manifest = ANEL_TRY(read_manifest(view.folders.anel.get()));
+    auto index = ANEL_TRY(IndexReader::open(view.folders, manifest.with_round(known.round)));
     const auto entry = ANEL_TRY(index.first_intact(known.round, known.round));
     return !entry || (entry->last() == known.sequence && entry->wall_us == known.wall_us);
 }
@@ -53,7 +53,7 @@ Result<void> FileLedger::check_contains(const Tip& known) {
     if (ANEL_TRY(contains(known))) return {};
     // Rule out a disk failure first: the round may have been lost before it became durable.
     for (const auto& [number, segment] : segments_) {
-        if (files_.fdatasync(segment->fd()) != 0)
+        if (sys::fdatasync(segment->fd()) != 0)
             return sync_failure(fmt::format(".anel/journal/{}", number.value), errno);
     }
     return was_put_back(fmt::format("round {}, sequence {}", known.round.value, known.sequence.value));

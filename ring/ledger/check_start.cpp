@@ -78,7 +78,7 @@ Result<void> check_not_from_backup(const Folders& folders, const Segment& newest
         hints::salvage(folders.path, "move the original file back if you still have it, even if it is damaged. Then "));
 }
 
-Result<void> check_no_remains(FileSystem& files, const Folders& folders) {
+Result<void> check_no_remains(const Folders& folders) {
     auto replaced = ANEL_TRY(is_named(folders.data.get(), fmt::format("{}/ledger", unfinished_ledger)));
     if (replaced && !folders.anel.valid()) {
         return ledger_damaged(fmt::format("a repair of {} was interrupted", folders.path.string()),
@@ -87,7 +87,7 @@ Result<void> check_no_remains(FileSystem& files, const Folders& folders) {
     for (const auto& [folder, name] : {std::pair{&folders.journal, "journal"}, {&folders.checkpoint, "checkpoint"}}) {
         if (!folder->valid() || ANEL_TRY(list_numbers(folder->get(), name)).empty()) continue;
         // Another node may have created the ledger since we checked.
-        if (!ANEL_TRY(LedgerFile::open(files, folders, true))) {
+        if (!ANEL_TRY(LedgerFile::open(folders, true))) {
             return ledger_damaged(
                 fmt::format("{}/.anel/ledger is missing, but .anel/{} exists", folders.path.string(), name),
                 hint_for(folders, hints::put_back(folders.path)));

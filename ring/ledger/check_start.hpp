@@ -13,7 +13,7 @@ namespace anel {
 
 /// Fails with `ledger_damaged` if a folder without `.anel/ledger` contains other parts of a ledger.
 /// Also fails like LedgerFile::open().
-[[nodiscard]] Result<void> check_no_remains(FileSystem& files, const Folders& folders);
+[[nodiscard]] Result<void> check_no_remains(const Folders& folders);
 
 /// Fails with `ledger_damaged` if the journal or checkpoint folder is missing.
 [[nodiscard]] Result<void> check_inner_folders(Folders& folders);

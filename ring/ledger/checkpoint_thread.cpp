@@ -117,7 +117,7 @@ void CheckpointThread::run() {
         close_rotated();
         // A full disk only delays trimming the journal. The next checkpoint will retry.
         if (!written && written.error().code == ErrorCode::disk_full) {
-            limit_spares(view_.files, view_.folders, 0);
+            limit_spares(view_.folders, 0);
         } else if (!written) {
             sync_.fail(written.error());
         }
@@ -169,23 +169,23 @@ Result<void> CheckpointThread::finish(const Walk& walk, const std::optional<Chec
                               walk.gaps};
 
     output_.evict_old_text(previous ? previous->output_end : 0, at.output_end);
-    ANEL_TRY(walk.index.write(view_.files, view_.folders));
+    ANEL_TRY(walk.index.write(view_.folders));
     // The node that created this segment may have been paused before syncing the folder. The checkpoint depends on the
     // segment, and all older segments are about to be deleted, so make its directory entry durable first.
     if (view_.file.named_segment() < mark.segment) {
-        ANEL_TRY(fsync_folder(view_.files, view_.folders.journal.get(), ".anel/journal"));
+        ANEL_TRY(fsync_folder(view_.folders.journal.get(), ".anel/journal"));
     }
-    ANEL_TRY(LastBlock(view_.files, view_.folders, output_, mark).save());
-    ANEL_TRY(write_checkpoint(view_.files, view_.folders, view_.id(), {.mark = mark, .snapshot = std::move(snapshot)}));
+    ANEL_TRY(LastBlock(view_.folders, output_, mark).save());
+    ANEL_TRY(write_checkpoint(view_.folders, view_.id(), {.mark = mark, .snapshot = std::move(snapshot)}));
 
     ANEL_TRY(check_folder());
-    ANEL_TRY(trim_below(view_.files, view_.folders, mark));
+    ANEL_TRY(trim_below(view_.folders, mark));
     // Another node may have been first to write a checkpoint for this round, and with another end.
     const auto newest = ANEL_TRY(view_.newest_mark());
-    ANEL_TRY(LastBlock(view_.files, view_.folders, output_, newest).trim_older());
+    ANEL_TRY(LastBlock(view_.folders, output_, newest).trim_older());
     // Only rotations leave hidden files, and finding them means listing every rotated file. Do it once per output file.
     const auto& file = walk.segment->header().output;
-    if (file.number != swept_file_) ANEL_TRY(trim_waiting_outputs(view_.files, view_.folders, file));
+    if (file.number != swept_file_) ANEL_TRY(trim_waiting_outputs(view_.folders, file));
     swept_file_ = file.number;
     return {};
 }
@@ -205,7 +205,7 @@ Result<bool> CheckpointThread::is_stored(const Walk& walk) {
 
 Result<void> CheckpointThread::store_text(const Walk& walk, const std::optional<CheckpointMark>& previous) {
     const std::uint64_t from = previous ? previous->output_end : 0;
-    LastBlock block{view_.files, view_.folders, output_, previous};
+    LastBlock block{view_.folders, output_, previous};
     if (ANEL_TRY(is_stored(walk)) && ANEL_TRY(block.is_stored())) return output_.make_durable(from);
     ANEL_TRY(block.drop_output_cache());
     // Rewrite the text up to the last durable round, because the dropped pages may also have held rounds after this
@@ -250,7 +250,7 @@ Result<void> CheckpointThread::check_tail(const Walk& walk, const std::optional<
 
 Result<CheckpointThread::Walk> CheckpointThread::begin_walk(const std::optional<CheckpointMark>& previous) {
     // Do this before the walk rewrites the text after the checkpoint, whose loss tells a failed write from an edit.
-    ANEL_TRY(LastBlock(view_.files, view_.folders, output_, previous).restore_if_lost(view_.file.identity().format));
+    ANEL_TRY(LastBlock(view_.folders, output_, previous).restore_if_lost(view_.file.identity().format));
     Walk walk{.journal = {view_, previous ? previous->segment : SegmentNumber{1}}};
     walk.segment = ANEL_TRY(walk.journal.next());
     const std::uint64_t base = walk.segment->base_round().value;

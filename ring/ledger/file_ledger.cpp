@@ -25,10 +25,9 @@ OutputFill fill_at(const Segment& segment, const Position& position) {
 
 }  // namespace
 
-FileLedger::FileLedger(FileSystem& files, Folders folders, LedgerFile file, OutputWriter output, const BootId& boot,
+FileLedger::FileLedger(Folders folders, LedgerFile file, OutputWriter output, const BootId& boot,
                        const OutputRotation& rotation)
-    : files_{files},
-      folders_{std::move(folders)},
+    : folders_{std::move(folders)},
       file_{std::move(file)},
       output_{std::move(output)},
       boot_{boot},
@@ -67,7 +66,7 @@ Result<bool> FileLedger::ends_with_empty_segment() {
 Result<void> FileLedger::commit(SegmentNumber segment, RoundRecord&& record) {
     const Round round = record.round;
     // write_record() moves from `record` only on success, so retrying is safe.
-    ANEL_TRY(with_space_of_spares(files_, folders_, [&] { return write_record(segment, std::move(record)); }));
+    ANEL_TRY(with_space_of_spares(folders_, [&] { return write_record(segment, std::move(record)); }));
     ANEL_TRY(decide(segment, round));
     ANEL_TRY(write_output(round));
     if (is_replica_) file_.wake_readers();  // the round is already durable in the replicated log
@@ -101,7 +100,7 @@ Result<void> FileLedger::write_record(SegmentNumber number, RoundRecord&& record
         return failure(ErrorCode::output_full,
                        fmt::format("output.txt must be rotated before round {}", record.round.value));
     }
-    if (!record.keys.empty()) ANEL_TRY(file_.allow_keys(files_));
+    if (!record.keys.empty()) ANEL_TRY(file_.allow_keys());
     head_.clear();
     written_.header = encode_record(record, before, head_);
     const RecordHeader tagged = toggle_tag(written_.header, segment.header().life);
@@ -111,14 +110,14 @@ Result<void> FileLedger::write_record(SegmentNumber number, RoundRecord&& record
     written_.decided = false;
     ANEL_ASSERT(written_.header.length <= record_bytes_max);
     const std::uint64_t end = before.file_offset + written_.header.length;
-    ANEL_TRY(reservation_.ensure(files_, segment.fd(), before.file_offset, end, "record.reserve", "the journal"));
+    ANEL_TRY(reservation_.ensure(segment.fd(), before.file_offset, end, "record.reserve", "the journal"));
     ANEL_TRY(output_.reserve(before.output_end, before.output_end + record.text.size()));
     // A completely written record is part of the ledger, and can no longer be rejected or replaced. Every step that can
     // run out of space must therefore come before the write.
     ANEL_TRY(segment.touch_counters());
     static constexpr std::array<std::byte, 8> zeros{};
     const BytesView pad{zeros.data(), padding(written_.header)};
-    auto done = write_all(files_, segment.fd(), {head_, as_bytes(record.text), pad}, before.file_offset, "record.write",
+    auto done = write_all(segment.fd(), {head_, as_bytes(record.text), pad}, before.file_offset, "record.write",
                           "a journal record");
     if (!done && done.error().code == ErrorCode::disk_full && ANEL_TRY(segment.count_records(slots)) > slots) {
         done = {};  // the record is complete anyway, because the remaining bytes already had the right values
@@ -198,8 +197,8 @@ void FileLedger::checkpoint(Snapshot snapshot) {
 
 bool FileLedger::has_free_space(std::size_t bytes) {
     do {
-        if (try_free_space(files_, folders_.journal.get(), bytes) == 0) return true;
-    } while (remove_oldest_spare(files_, folders_));
+        if (try_free_space(folders_.journal.get(), bytes) == 0) return true;
+    } while (remove_oldest_spare(folders_));
     return false;
 }
 

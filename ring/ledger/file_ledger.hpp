@@ -37,7 +37,6 @@ struct LedgerOptions {
     DurableCallback durable;  ///< called on a ledger thread, or from within sync()
     SyncTookCallback sync_took;
     WarningCallback warn;         ///< may be called on any thread
-    FileSystem* files = nullptr;  ///< null selects the real file system
 
     // For tests.
     std::optional<long> file_system;  ///< overrides the type that statfs reports
@@ -54,7 +53,7 @@ public:
     /// `folder_unusable`, `modified_externally` or `ledger_damaged`.
     [[nodiscard]] static Result<std::unique_ptr<FileLedger>> open(const LedgerOptions& options);
     /// Creates a ledger without opening it. The caller must hold the folder lock.
-    [[nodiscard]] static Result<void> make(FileSystem& files, Folders& folders, const LedgerOptions& options);
+    [[nodiscard]] static Result<void> make(Folders& folders, const LedgerOptions& options);
 
     [[nodiscard]] LedgerId id() const override { return file_.identity().id; }
     [[nodiscard]] Result<History> read(Round applied) override;
@@ -125,13 +124,13 @@ private:
         /// The number of records in the previous segment that will be kept no matter which node starts the next epoch.
         std::uint64_t agreed_slots = 0;
     };
-    FileLedger(FileSystem& files, Folders folders, LedgerFile file, OutputWriter output, const BootId& boot,
+    FileLedger(Folders folders, LedgerFile file, OutputWriter output, const BootId& boot,
                const OutputRotation& rotation);
     [[nodiscard]] Result<void> start(const LedgerOptions& options);
 
     /// True until the last step of start(), which creates the checkpoint thread.
     [[nodiscard]] bool is_starting() const { return checkpoints_ == nullptr; }
-    [[nodiscard]] LedgerView view() const { return {files_, folders_, file_, boot_}; }
+    [[nodiscard]] LedgerView view() const { return {folders_, file_, boot_}; }
     [[nodiscard]] Segment* newest() const { return segments_.empty() ? nullptr : segments_.rbegin()->second.get(); }
 
     // newest_segment.cpp
@@ -181,7 +180,6 @@ private:
     /// with `modified_externally` or `epoch_must_end`.
     [[nodiscard]] Result<void> check_names(const Segment& segment, std::uint64_t bytes) const;
 
-    FileSystem& files_;
     Folders folders_;
     LedgerFile file_;
     OutputWriter output_;

@@ -66,7 +66,7 @@ Result<SegmentNumber> FileLedger::rotate(SegmentNumber current, Round last, std:
     auto prepared = ANEL_TRY(prepare_segment());
     if (new_output) {
         ANEL_TRY(view().unless_superseded(*newest(), output_.check_next()));
-        prepared.output = ANEL_TRY(with_space_of_spares(files_, folders_, [&] { return output_.prepare_next(); }));
+        prepared.output = ANEL_TRY(with_space_of_spares(folders_, [&] { return output_.prepare_next(); }));
         prepared.output->begun_us = *new_output;
     }
     ANEL_TRY(sync_->wait_durable(current, last).or_else([&](const Error&) { forget(prepared.output); }));
@@ -86,22 +86,22 @@ Result<SegmentNumber> FileLedger::rotate(SegmentNumber current, Round last, std:
 }
 
 Result<FileLedger::PreparedSegment> FileLedger::prepare_segment() {
-    auto spare = take_spare(files_, folders_);
-    if (!spare) return with_space_of_spares(files_, folders_, [&] { return prepare_new_segment(); });
+    auto spare = take_spare(folders_);
+    if (!spare) return with_space_of_spares(folders_, [&] { return prepare_new_segment(); });
     return PreparedSegment{.file = std::move(*spare), .output = std::nullopt};
 }
 
 Result<FileLedger::PreparedSegment> FileLedger::prepare_new_segment() {
-    auto file = ANEL_TRY(NewFile::create(files_, folders_.journal.get(), {.kind = "segment", .what = "a segment"}));
+    auto file = ANEL_TRY(NewFile::create(folders_.journal.get(), {.kind = "segment", .what = "a segment"}));
     write_in_place(file.fd());
     Reservation reservation;
-    ANEL_TRY(reservation.ensure(files_, file.fd(), 0, Segment::records_begin, "segment.reserve", "a segment"));
+    ANEL_TRY(reservation.ensure(file.fd(), 0, Segment::records_begin, "segment.reserve", "a segment"));
     return PreparedSegment{.file = std::move(file), .output = std::nullopt};
 }
 
 void FileLedger::forget(const std::optional<OutputFile>& output) {
     if (output) {
-        files_.unlink(folders_.data.get(), waiting_name(*output).c_str());  // no other node knows this name
+        sys::unlink(folders_.data.get(), waiting_name(*output).c_str());  // no other node knows this name
     }
 }
 
@@ -118,7 +118,7 @@ Result<SegmentHeader> FileLedger::complete_sealed(PreparedSegment& prepared, Epo
     }
     Segment& last = *newest();
     header.output = last.header().output;
-    auto slots = last.complete(files_);
+    auto slots = last.complete();
     if (!slots && slots.error().code == ErrorCode::sync_failed) sync_->fail(slots.error());
     if (!slots) return forward_error(slots);
     const auto tip = ANEL_TRY(last.position_at(*slots));
@@ -158,8 +158,8 @@ Result<SegmentHeader> FileLedger::complete_sealed(PreparedSegment& prepared, Epo
 Result<void> FileLedger::save_torn_text(const Segment& last, const ByteRange& torn) {
     // If another node has created the next segment since we counted the records, we have read its new text.
     const auto confirm = [&] { return view().check_is_newest(last); };
-    const auto copy = ANEL_TRY(with_space_of_spares(
-        files_, folders_, [&] { return save_discarded_text(files_, folders_, output_, torn, confirm); }));
+    const auto copy =
+        ANEL_TRY(with_space_of_spares(folders_, [&] { return save_discarded_text(folders_, output_, torn, confirm); }));
     if (copy && warn_) {
         warn_(
             fmt::format("recovery is removing {} without a journal record from the end of output.txt; a copy is saved "
@@ -187,16 +187,16 @@ Result<SegmentNumber> FileLedger::link_next(PreparedSegment prepared, SegmentHea
     header.life = spare != nullptr ? env().random() : 0;
     const Bytes pages = Segment::first_pages(header, format());
     // This mirrors NewFile::publish(), but also handles spares and adds a folder sync before the link.
-    ANEL_TRY(write_all(files_, fd, {pages}, 0, "segment.write", "a segment"));
-    if (files_.fsync(fd) != 0) return sync_failure("a segment", errno);
+    ANEL_TRY(write_all(fd, {pages}, 0, "segment.write", "a segment"));
+    if (sys::fsync(fd) != 0) return sync_failure("a segment", errno);
     // The node that created the previous segment may have been paused before syncing the folder. Sync it now, so that a
     // power cut cannot leave the new segment without its predecessor.
-    ANEL_TRY(fsync_folder(files_, folders_.journal.get(), ".anel/journal"));
+    ANEL_TRY(fsync_folder(folders_.journal.get(), ".anel/journal"));
     fail_points::pass("grant.before_link");
     // Do not add the segment if this node is exiting, because that would make another node's attempt to start an epoch
     // fail.
     if (is_stopping_) return epoch_must_end("this node is exiting");
-    const auto linked = link_file(files_, fd, folders_.journal.get(), name);
+    const auto linked = link_file(fd, folders_.journal.get(), name);
     if (!linked && spare != nullptr) {
         // The spare was deleted in the meantime, and a file with no remaining links cannot be linked again.
         checkpoints_->close(std::make_shared<Descriptor>(std::move(spare->fd)));
@@ -207,14 +207,14 @@ Result<SegmentNumber> FileLedger::link_next(PreparedSegment prepared, SegmentHea
     if (!linked) return tl::unexpected{linked.error()};
     if (!*linked) return epoch_must_end("another node created segment {} first", name);
     fail_points::pass("grant.linked");
-    ANEL_TRY(fsync_folder(files_, folders_.journal.get(), ".anel/journal"));
+    ANEL_TRY(fsync_folder(folders_.journal.get(), ".anel/journal"));
     // If this node was paused for a long time, other nodes may already have created and deleted a segment with this
     // number. In that case the new segment is invalid.
     if (ANEL_TRY(view().is_trimmed(number))) {
-        files_.unlink(folders_.journal.get(), name.c_str());
+        sys::unlink(folders_.journal.get(), name.c_str());
         return epoch_must_end("the journal up to segment {} has already been trimmed", name);
     }
-    if (spare != nullptr) remove_spare(files_, folders_, spare->name);
+    if (spare != nullptr) remove_spare(folders_, spare->name);
     file_.raise_named_segment(number);
     if (newest() != nullptr) {
         ANEL_TRY(recovery_.recover_last_text(*newest(), prepared.agreed_slots, header.previous_slots));

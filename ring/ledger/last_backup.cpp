@@ -9,10 +9,9 @@
 
 namespace anel {
 
-Result<void> write_backup_time(FileSystem& files, const Folders& folders, const char* name,
-                               std::chrono::sys_seconds time, const std::optional<IndexEntry>& last) {
-    auto file =
-        ANEL_TRY(NewFile::create(files, folders.anel.get(), {.kind = name, .what = fmt::format(".anel/{}", name)}));
+Result<void> write_backup_time(const Folders& folders, const char* name, std::chrono::sys_seconds time,
+                               const std::optional<IndexEntry>& last) {
+    auto file = ANEL_TRY(NewFile::create(folders.anel.get(), {.kind = name, .what = fmt::format(".anel/{}", name)}));
     ANEL_TRY(file.append({as_bytes(fmt::format("{}\n", time.time_since_epoch().count()))}));
     if (last) {
         ANEL_TRY(
@@ -23,8 +22,8 @@ Result<void> write_backup_time(FileSystem& files, const Folders& folders, const 
     return file.replace(name);
 }
 
-std::optional<IndexEntry> read_backup_end(FileSystem& files, const Folders& folders) {
-    const auto file = open_existing(files, folders.anel.get(), last_backup_file, O_RDONLY | O_NONBLOCK);
+std::optional<IndexEntry> read_backup_end(const Folders& folders) {
+    const auto file = open_existing(folders.anel.get(), last_backup_file, O_RDONLY | O_NONBLOCK);
     if (!file || !file->valid()) return std::nullopt;
     Bytes text(256);
     text.resize(read_at(file->get(), text, 0, last_backup_file).value_or(0));
@@ -36,8 +35,8 @@ std::optional<IndexEntry> read_backup_end(FileSystem& files, const Folders& fold
     return fields && last.crc == crc_of_entry(last) ? std::optional{last} : std::nullopt;
 }
 
-std::optional<std::chrono::sys_seconds> read_backup_time(FileSystem& files, const Folders& folders, const char* name) {
-    const auto file = open_existing(files, folders.anel.get(), name, O_RDONLY | O_NONBLOCK);
+std::optional<std::chrono::sys_seconds> read_backup_time(const Folders& folders, const char* name) {
+    const auto file = open_existing(folders.anel.get(), name, O_RDONLY | O_NONBLOCK);
     if (!file || !file->valid()) return std::nullopt;
     Bytes line(18);  // read at most 18 digits, so that the value fits in an int64
     line.resize(read_at(file->get(), line, 0, name).value_or(0));
@@ -47,9 +46,9 @@ std::optional<std::chrono::sys_seconds> read_backup_time(FileSystem& files, cons
     return std::chrono::sys_seconds{std::chrono::seconds{*seconds}};
 }
 
-std::optional<std::chrono::seconds> age_of_backup(FileSystem& files, const Folders& folders, const char* name,
+std::optional<std::chrono::seconds> age_of_backup(const Folders& folders, const char* name,
                                                   std::chrono::sys_seconds now) {
-    const auto time = read_backup_time(files, folders, name);
+    const auto time = read_backup_time(folders, name);
     return time ? std::optional{std::chrono::abs(now - *time)} : std::nullopt;
 }
 

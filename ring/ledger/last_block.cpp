@@ -18,9 +18,8 @@ constexpr const char* tail_folder = "tail";
 
 }  // namespace
 
-LastBlock::LastBlock(FileSystem& files, const Folders& folders, OutputWriter& output,
-                     const std::optional<CheckpointMark>& mark)
-    : files_{files}, folders_{folders}, output_{output} {
+LastBlock::LastBlock(const Folders& folders, OutputWriter& output, const std::optional<CheckpointMark>& mark)
+    : folders_{folders}, output_{output} {
     if (!mark) return;
     hashed_from_ = begin_ = end_ = mark->output_end;
     if (mark->tail_hash == 0 || end_ == 0) return;  // the checkpoint has synced a file that was already complete
@@ -46,7 +45,7 @@ Result<bool> LastBlock::is_intact(BytesView block) const {
 
 Result<std::optional<Bytes>> LastBlock::load() const {
     const auto name = fmt::format("{}/{}", tail_folder, end_);
-    const auto file = ANEL_TRY(open_existing(files_, folders_.anel.get(), name, O_RDONLY));
+    const auto file = ANEL_TRY(open_existing(folders_.anel.get(), name, O_RDONLY));
     if (!file.valid()) return std::nullopt;
     Bytes block(end_ - begin_);
     block.resize(read_at(file.get(), block, 0, name).value_or(0));
@@ -58,20 +57,20 @@ Result<void> LastBlock::save() {
     if (begin_ == end_ || ANEL_TRY(load())) return {};
     const auto block = ANEL_TRY(read(begin_, end_));
     if (!ANEL_TRY(is_intact(block))) return {};
-    auto folder = ANEL_TRY(open_existing(files_, folders_.anel.get(), tail_folder, O_RDONLY | O_DIRECTORY));
-    if (!folder.valid()) folder = ANEL_TRY(make_folder(files_, folders_, folders_.anel.get(), tail_folder));
-    auto copy = ANEL_TRY(NewFile::create(files_, folder.get(), {.kind = "tail", .what = ".anel/tail"}));
+    auto folder = ANEL_TRY(open_existing(folders_.anel.get(), tail_folder, O_RDONLY | O_DIRECTORY));
+    if (!folder.valid()) folder = ANEL_TRY(make_folder(folders_, folders_.anel.get(), tail_folder));
+    auto copy = ANEL_TRY(NewFile::create(folder.get(), {.kind = "tail", .what = ".anel/tail"}));
     ANEL_TRY(copy.append({block}));
     // The bytes before an offset never change, so whichever node comes last writes the same file.
     return copy.replace(std::to_string(end_));
 }
 
 Result<void> LastBlock::trim_older() {
-    const auto folder = ANEL_TRY(open_existing(files_, folders_.anel.get(), tail_folder, O_RDONLY | O_DIRECTORY));
+    const auto folder = ANEL_TRY(open_existing(folders_.anel.get(), tail_folder, O_RDONLY | O_DIRECTORY));
     if (!folder.valid()) return {};
     const auto ends = ANEL_TRY(list_numbers(folder.get(), ".anel/tail"));
     for (const auto end : ends) {
-        if (end < end_) ANEL_TRY(remove_file(files_, folder.get(), std::to_string(end), ".anel/tail"));
+        if (end < end_) ANEL_TRY(remove_file(folder.get(), std::to_string(end), ".anel/tail"));
     }
     return {};
 }

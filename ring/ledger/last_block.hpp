@@ -16,8 +16,7 @@ namespace anel {
 class LastBlock {
 public:
     /// Without a checkpoint, the block is empty.
-    LastBlock(FileSystem& files, const Folders& folders, OutputWriter& output,
-              const std::optional<CheckpointMark>& mark);
+    LastBlock(const Folders& folders, OutputWriter& output, const std::optional<CheckpointMark>& mark);
 
     /// Returns the output offset at which the block begins.
     [[nodiscard]] std::uint64_t begin() const { return begin_; }
@@ -43,7 +42,6 @@ private:
     /// Returns the saved copy, if it is intact.
     [[nodiscard]] Result<std::optional<Bytes>> load() const;
 
-    FileSystem& files_;
     const Folders& folders_;
     OutputWriter& output_;
     std::uint64_t hashed_from_ = 0;  ///< where the tail hash begins

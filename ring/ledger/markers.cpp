@@ -36,35 +36,34 @@ Result<bool> has_marker(const Folders& folders, Marker marker) {
     return is_named(folder.get(), name_of(marker));
 }
 
-Result<void> put_marker(FileSystem& files, const Folders& folders, Marker marker, std::string_view text) {
+Result<void> put_marker(const Folders& folders, Marker marker, std::string_view text) {
     if (ANEL_TRY(has_marker(folders, marker))) return {};
     const int folder = folder_with(folders, marker).get();
-    ANEL_TRY(
-        create_file(files, folder, name_of(marker), {.kind = "marker", .what = name_of(marker)}, {as_bytes(text)}));
+    ANEL_TRY(create_file(folder, name_of(marker), {.kind = "marker", .what = name_of(marker)}, {as_bytes(text)}));
     return {};
 }
 
-Result<void> remove_marker(FileSystem& files, const Folders& folders, Marker marker) {
+Result<void> remove_marker(const Folders& folders, Marker marker) {
     if (!ANEL_TRY(has_marker(folders, marker))) return {};
     const int folder = folder_with(folders, marker).get();
-    if (files.unlink(folder, name_of(marker)) != 0) {
+    if (sys::unlink(folder, name_of(marker)) != 0) {
         const int error = errno;
         return io_failure(fmt::format("remove the file {} in {}", name_of(marker), folders.path.string()), error);
     }
-    return fsync_folder(files, folder, name_of(marker));
+    return fsync_folder(folder, name_of(marker));
 }
 
-Result<bool> marker_has_text(FileSystem& files, const Folders& folders, Marker marker, std::string_view text) {
+Result<bool> marker_has_text(const Folders& folders, Marker marker, std::string_view text) {
     if (!ANEL_TRY(has_marker(folders, marker))) return false;
-    const auto file = ANEL_TRY(open_existing(files, folder_with(folders, marker).get(), name_of(marker), O_RDONLY));
+    const auto file = ANEL_TRY(open_existing(folder_with(folders, marker).get(), name_of(marker), O_RDONLY));
     Bytes there(text.size() + 1);
     there.resize(ANEL_TRY(read_at(file.get(), there, 0, name_of(marker))));
     return as_text(there) == text;
 }
 
-Result<void> copy_markers(FileSystem& files, const Folders& from, const Folders& to) {
+Result<void> copy_markers(const Folders& from, const Folders& to) {
     for (const auto marker : {Marker::replica, Marker::newcomer, Marker::founder}) {
-        if (ANEL_TRY(has_marker(from, marker))) ANEL_TRY(put_marker(files, to, marker));
+        if (ANEL_TRY(has_marker(from, marker))) ANEL_TRY(put_marker(to, marker));
     }
     return {};
 }

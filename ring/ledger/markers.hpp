@@ -35,14 +35,12 @@ inline constexpr std::string_view unfinished_restore = "restore\n";
 
 [[nodiscard]] Result<bool> has_marker(const Folders& folders, Marker marker);
 /// put_marker() and remove_marker() are durable and idempotent.
-[[nodiscard]] Result<void> put_marker(FileSystem& files, const Folders& folders, Marker marker,
-                                      std::string_view text = {});
-[[nodiscard]] Result<void> remove_marker(FileSystem& files, const Folders& folders, Marker marker);
+[[nodiscard]] Result<void> put_marker(const Folders& folders, Marker marker, std::string_view text = {});
+[[nodiscard]] Result<void> remove_marker(const Folders& folders, Marker marker);
 /// Whether the marker exists and has exactly this text.
-[[nodiscard]] Result<bool> marker_has_text(FileSystem& files, const Folders& folders, Marker marker,
-                                           std::string_view text);
+[[nodiscard]] Result<bool> marker_has_text(const Folders& folders, Marker marker, std::string_view text);
 /// Copies any replication markers (`replica`, `newcomer` and `founder`).
-[[nodiscard]] Result<void> copy_markers(FileSystem& files, const Folders& from, const Folders& to);
+[[nodiscard]] Result<void> copy_markers(const Folders& from, const Folders& to);
 
 /// Whether this folder still follows a replicated log. Running `anel repair --adopt` on such a folder would make its
 /// history diverge from the log.

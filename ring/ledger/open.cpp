@@ -14,8 +14,8 @@ namespace anel {
 namespace {
 
 /// Inspects output.txt before a ledger is created. Unless `adopt` is set, the file must be empty or missing.
-Result<void> inspect_output(FileSystem& files, const Folders& folders, bool adopt, LedgerIdentity& identity) {
-    auto output = ANEL_TRY(OutputReader::open(files, folders));
+Result<void> inspect_output(const Folders& folders, bool adopt, LedgerIdentity& identity) {
+    auto output = ANEL_TRY(OutputReader::open(folders));
     if (!output) return {};
     auto size = ANEL_TRY(output->size());
     if (size == 0) return {};
@@ -32,24 +32,24 @@ Result<void> inspect_output(FileSystem& files, const Folders& folders, bool adop
     return {};
 }
 
-Result<LedgerFile> open_or_make_ledger(FileSystem& files, Folders& folders, const LedgerOptions& options) {
+Result<LedgerFile> open_or_make_ledger(Folders& folders, const LedgerOptions& options) {
     const bool inner = ANEL_TRY(open_inner_folders(folders));
-    auto file = inner ? ANEL_TRY(LedgerFile::open(files, folders, true)) : std::nullopt;
+    auto file = inner ? ANEL_TRY(LedgerFile::open(folders, true)) : std::nullopt;
     if (file) {
-        ANEL_TRY(try_file_system(files, folders));
+        ANEL_TRY(try_file_system(folders));
     } else {
-        ANEL_TRY(FileLedger::make(files, folders, options));
-        file = ANEL_TRY(LedgerFile::open(files, folders, true));
+        ANEL_TRY(FileLedger::make(folders, options));
+        file = ANEL_TRY(LedgerFile::open(folders, true));
     }
     if (!file) return modified_externally(".anel/ledger was removed while it was being opened");
     return std::move(*file);
 }
 
 /// Like check_start(), but first restores the block that a failed write may have destroyed.
-Result<void> restore_and_check(FileSystem& files, const Folders& folders, const LedgerFile& file,
-                               std::optional<CheckpointMark> mark, OutputWriter& output) {
+Result<void> restore_and_check(const Folders& folders, const LedgerFile& file, std::optional<CheckpointMark> mark,
+                               OutputWriter& output) {
     ANEL_TRY(check_files(folders, file, output));
-    LastBlock block{files, folders, output, mark};
+    LastBlock block{folders, output, mark};
     // Do not check the tail twice. Another node that is recovering may drop its page in between.
     if (ANEL_TRY(block.restore_if_lost(file.identity().format))) mark->tail_hash = 0;
     ANEL_TRY(check_start(folders, file, mark, output));
@@ -67,53 +67,51 @@ Error as_of_folder(const Folders& folders, Error error) {
 
 }  // namespace
 
-Result<void> FileLedger::make(FileSystem& files, Folders& folders, const LedgerOptions& options) {
+Result<void> FileLedger::make(Folders& folders, const LedgerOptions& options) {
     LedgerIdentity identity{.id = {}, .format = options.format, .output = {}, .file = {}};
-    ANEL_TRY(check_no_remains(files, folders));
-    auto checked = check_no_rotated_files(folders).and_then(
-        [&] { return inspect_output(files, folders, options.adopt, identity); });
+    ANEL_TRY(check_no_remains(folders));
+    auto checked =
+        check_no_rotated_files(folders).and_then([&] { return inspect_output(folders, options.adopt, identity); });
     if (!checked) {
         // Another node may have created the ledger and written text since we checked.
         auto opened = open_inner_folders(folders);
-        auto file = opened && *opened ? LedgerFile::open(files, folders, true) : std::optional<LedgerFile>{};
+        auto file = opened && *opened ? LedgerFile::open(folders, true) : std::optional<LedgerFile>{};
         return file && *file ? Result<void>{} : checked;
     }
-    ANEL_TRY(make_inner_folders(files, folders));
-    ANEL_TRY(try_file_system(files, folders));
-    ANEL_TRY(OutputWriter::create(files, folders));
-    const auto output = ANEL_TRY(OutputWriter::reopen(files, folders));
+    ANEL_TRY(make_inner_folders(folders));
+    ANEL_TRY(try_file_system(folders));
+    ANEL_TRY(OutputWriter::create(folders));
+    const auto output = ANEL_TRY(OutputWriter::reopen(folders));
     identity.output = output.identity();
     identity.id = options.replica_of ? *options.replica_of : LedgerId{env().random()};
-    ANEL_TRY(seed_settings(files, folders, options.settings));
-    ANEL_TRY(LedgerFile::create(files, folders, identity));
+    ANEL_TRY(seed_settings(folders, options.settings));
+    ANEL_TRY(LedgerFile::create(folders, identity));
     return {};
 }
 
 Result<std::unique_ptr<FileLedger>> FileLedger::open(const LedgerOptions& options) {
-    static FileSystem real;
-    FileSystem& files = options.files != nullptr ? *options.files : real;
     auto folders = ANEL_TRY(open_data_folder(options.folder, options.file_system));
     ANEL_TRY(share_folder_lock(folders.data.get(), folders));
     // Check this first, so that we never create a ledger in a partly restored or migrated folder.
     ANEL_TRY(check_not_closed(folders));
     const auto explained = [&](Error error) { return as_of_folder(folders, std::move(error)); };
-    auto file = ANEL_TRY(open_or_make_ledger(files, folders, options).map_error(explained));
+    auto file = ANEL_TRY(open_or_make_ledger(folders, options).map_error(explained));
     ANEL_TRY(share_folder_lock(file.fd(), folders));
     ANEL_TRY(check_inner_folders(folders));
     if (!options.replica_of) ANEL_TRY(check_is_no_replica(folders));
-    ANEL_TRY(void_unfinished_ledger(files, folders));
+    ANEL_TRY(void_unfinished_ledger(folders));
     // The node that created these directory entries may have died before syncing them.
     for (const int folder : {folders.data.get(), folders.anel.get()}) {
-        ANEL_TRY(fsync_folder(files, folder, "the data folder"));
+        ANEL_TRY(fsync_folder(folder, "the data folder"));
     }
-    const auto mark = ANEL_TRY(newest_mark(files, folders, file.identity().id).map_error(explained));
-    auto output = ANEL_TRY(OutputWriter::open(files, folders).map_error(explained));
+    const auto mark = ANEL_TRY(newest_mark(folders, file.identity().id).map_error(explained));
+    auto output = ANEL_TRY(OutputWriter::open(folders).map_error(explained));
     if (!output) return output_is_missing(folders);
-    ANEL_TRY(restore_and_check(files, folders, file, mark, *output));
+    ANEL_TRY(restore_and_check(folders, file, mark, *output));
     const auto boot = options.boot ? *options.boot : ANEL_TRY(this_boot());
-    const auto rotation = options.replica_of ? OutputRotation{} : ANEL_TRY(read_rotation(files, folders));
+    const auto rotation = options.replica_of ? OutputRotation{} : ANEL_TRY(read_rotation(folders));
     std::unique_ptr<FileLedger> ledger{
-        new FileLedger{files, std::move(folders), std::move(file), std::move(*output), boot, rotation}};
+        new FileLedger{std::move(folders), std::move(file), std::move(*output), boot, rotation}};
     ANEL_TRY(ledger->start(options));
     return ledger;
 }
@@ -122,8 +120,8 @@ Result<void> FileLedger::start(const LedgerOptions& options) {
     is_replica_ = options.replica_of.has_value();
     warn_ = options.warn;
     auto callback = options.durable ? options.durable : [](const tl::expected<Round, Error>&) {};
-    sync_ = std::make_unique<SyncThread>(files_, file_, std::move(callback), options.sync_took);
-    auto own = ANEL_TRY(OutputWriter::reopen(files_, folders_));
+    sync_ = std::make_unique<SyncThread>(file_, std::move(callback), options.sync_took);
+    auto own = ANEL_TRY(OutputWriter::reopen(folders_));
     ANEL_TRY(go_to_newest());
     if (newest() != nullptr) ANEL_TRY(check_not_from_backup(folders_, *newest()));
     if (newest() != nullptr) ANEL_TRY(recovery_.inspect(*newest()));

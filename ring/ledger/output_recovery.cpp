@@ -67,13 +67,13 @@ Result<bool> OutputRecovery::has_all_text(Segment& newest) {
     };
     auto compared = for_each_text(newest.number(), end, compare);
     if (!compared && compared.error().code != ErrorCode::epoch_must_end) return forward_error(compared);
-    const LastBlock block{view_.files, view_.folders, output_, ANEL_TRY(view_.newest_mark())};
+    const LastBlock block{view_.folders, output_, ANEL_TRY(view_.newest_mark())};
     return compared && has_all && output_.is_stored_from(block.begin()).value_or(false);
 }
 
 Result<void> OutputRecovery::rewrite_output(SegmentNumber last, Round end) {
     // Pages that failed to reach the disk must be dropped from the cache, or rewriting them has no effect.
-    LastBlock block{view_.files, view_.folders, output_, ANEL_TRY(view_.newest_mark())};
+    LastBlock block{view_.folders, output_, ANEL_TRY(view_.newest_mark())};
     ANEL_TRY(block.restore_if_lost(view_.file.identity().format));
     if (!ANEL_TRY(output_.is_stored_from(block.begin()))) ANEL_TRY(block.drop_output_cache());
     return for_each_text(last, end, [this](std::string_view text, std::uint64_t offset) {
@@ -105,8 +105,7 @@ Result<void> OutputRecovery::recover_agreed_text(Segment& last, std::uint64_t ag
                 if (is_edited(output_, text, offset)) edited = {std::min(edited.begin, offset), offset + text.size()};
                 return Result<void>{};
             }));
-            if (edited.end != 0)
-                ANEL_TRY(if_unreadable(save_discarded_text(view_.files, view_.folders, output_, edited), {}));
+            if (edited.end != 0) ANEL_TRY(if_unreadable(save_discarded_text(view_.folders, output_, edited), {}));
         }
         return rewrite_output(last.number(), end);
     }

@@ -46,8 +46,8 @@ OutputRotation OutputSettings::rotation_in_force() const {
     return result;
 }
 
-Result<OutputSettings> read_settings(FileSystem& files, const Folders& folders) {
-    const auto fd = ANEL_TRY(open_existing(files, folders.anel.get(), settings_name, O_RDONLY | O_NONBLOCK));
+Result<OutputSettings> read_settings(const Folders& folders) {
+    const auto fd = ANEL_TRY(open_existing(folders.anel.get(), settings_name, O_RDONLY | O_NONBLOCK));
     if (!fd.valid()) return OutputSettings{};
     const auto what = (folders.path / settings_path).string();
     const auto file = ANEL_TRY(read_header<SettingsFile>(fd.get(), 0, what));
@@ -63,32 +63,32 @@ std::string damaged_settings_hint(const Folders& folders) {
                        (folders.path / settings_path).string());
 }
 
-Result<OutputRotation> read_rotation(FileSystem& files, const Folders& folders) {
-    auto settings = read_settings(files, folders);
+Result<OutputRotation> read_rotation(const Folders& folders) {
+    auto settings = read_settings(folders);
     if (!settings && settings.error().code != ErrorCode::ledger_damaged) return forward_error(settings);
     return settings.value_or(OutputSettings{}).rotation_in_force();
 }
 
-Result<void> seed_settings(FileSystem& files, const Folders& folders, const OutputSettings& settings) {
+Result<void> seed_settings(const Folders& folders, const OutputSettings& settings) {
     const auto file = file_with(settings);
-    ANEL_TRY(create_file(files, folders.anel.get(), settings_name, {.kind = settings_name, .what = settings_path},
+    ANEL_TRY(create_file(folders.anel.get(), settings_name, {.kind = settings_name, .what = settings_path},
                          {bytes_of(file)}));
     return {};
 }
 
-Result<void> replace_settings(FileSystem& files, const Folders& folders, const OutputSettings& settings) {
-    const auto ledger = ANEL_TRY(open_existing(files, folders.anel.get(), "ledger", O_RDONLY));
+Result<void> replace_settings(const Folders& folders, const OutputSettings& settings) {
+    const auto ledger = ANEL_TRY(open_existing(folders.anel.get(), "ledger", O_RDONLY));
     auto fresh = ANEL_TRY(
-        NewFile::create_like(ledger.get(), files, folders.anel.get(), {.kind = settings_name, .what = settings_path}));
+        NewFile::create_like(ledger.get(), folders.anel.get(), {.kind = settings_name, .what = settings_path}));
     const auto file = file_with(settings);
     ANEL_TRY(fresh.append({bytes_of(file)}));
     return fresh.replace(settings_name);
 }
 
-Result<void> copy_settings(FileSystem& files, const Folders& from, const Folders& to) {
-    const auto fd = ANEL_TRY(open_existing(files, from.anel.get(), settings_name, O_RDONLY | O_NONBLOCK));
+Result<void> copy_settings(const Folders& from, const Folders& to) {
+    const auto fd = ANEL_TRY(open_existing(from.anel.get(), settings_name, O_RDONLY | O_NONBLOCK));
     const PermissionsFor writing{to.path};
-    return fd.valid() ? copy_whole(files, fd.get(), to.anel.get(), settings_name) : Result<void>{};
+    return fd.valid() ? copy_whole(fd.get(), to.anel.get(), settings_name) : Result<void>{};
 }
 
 }  // namespace anel

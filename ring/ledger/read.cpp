@@ -27,7 +27,7 @@ Result<History> FileLedger::read(Round applied) {
         // A starting node uses the checkpoint even if the journal is complete, because that is faster.
         auto lowest = applied.value == 0 ? std::nullopt : ANEL_TRY(segment_after(applied));
         if (!lowest) {
-            auto checkpoint = ANEL_TRY(newest_checkpoint(files_, folders_, id()));
+            auto checkpoint = ANEL_TRY(newest_checkpoint(folders_, id()));
             if (checkpoint && checkpoint->mark.round > applied) {
                 from = checkpoint->mark.round;
                 lowest = checkpoint->mark.segment;

@@ -60,16 +60,14 @@ Result<Descriptor> lock_entry(Descriptor file, int folder, const std::string& na
     const auto lock = lock_range(file.get(), LockKind::exclusive, whole_file);
     if (lock == Lock::taken && has_name(file.get(), folder, name)) return file;
     if (lock != Lock::busy || is_locked(file.get())) return Descriptor{};
-    FileSystem files;
-    const auto anel = ANEL_TRY(open_existing(files, folder, "..", O_RDONLY | O_DIRECTORY));
-    const auto alone = ANEL_TRY(lock_out_other_writers(files, anel.get()));
+    const auto anel = ANEL_TRY(open_existing(folder, "..", O_RDONLY | O_DIRECTORY));
+    const auto alone = ANEL_TRY(lock_out_other_writers(anel.get()));
     // The other process may release its read lock at any time. Take our own, so that no node can claim the old file
     // while we replace it.
     if (lock_range(file.get(), LockKind::shared, whole_file) != Lock::taken || !has_name(file.get(), folder, name))
         return Descriptor{};
     // Lock the new file before other processes can open it, so that they cannot read-lock it first.
-    auto fresh =
-        ANEL_TRY(NewFile::create(files, folder, {.kind = "node", .what = ".anel/nodes/" + name, .mode = 0600}));
+    auto fresh = ANEL_TRY(NewFile::create(folder, {.kind = "node", .what = ".anel/nodes/" + name, .mode = 0600}));
     if (lock_range(fresh.fd(), LockKind::exclusive, whole_file) != Lock::taken) return Descriptor{};
     ::fchmod(fresh.fd(), ANEL_TRY(status_of(file.get(), name)).permissions);
     ANEL_TRY(fresh.replace(name));

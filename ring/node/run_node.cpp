@@ -7,9 +7,9 @@
 #include "common/base/exit_status.hpp"
 #include "common/base/random_number.hpp"
 #include "common/base/try.hpp"
+#include "common/files/env.hpp"
 #include "common/files/power_cut_risk.hpp"
 #include "common/files/privilege.hpp"
-#include "common/files/timed_files.hpp"
 #include "common/os/clock.hpp"
 #include "common/os/log.hpp"
 #include "common/os/systemd.hpp"
@@ -102,11 +102,9 @@ Result<void> fit_connections(Settings& settings) {
     return {};
 }
 
-LedgerOptions ledger_options_of(const Settings& settings, FileSystem& files, Synchronized<Histogram>& sync_us,
-                                LedgerAnswers& answers) {
+LedgerOptions ledger_options_of(const Settings& settings, Synchronized<Histogram>& sync_us, LedgerAnswers& answers) {
     LedgerOptions options;
     options.folder = settings.data;
-    options.files = &files;
     options.format = settings.format;
     options.settings = settings.output;
     options.sync_took = [&](std::chrono::microseconds took) {
@@ -141,8 +139,7 @@ public:
 
 private:
     Result<void> open_backend() {
-        const auto opened =
-            ANEL_TRY(backend_->open(ledger_options_of(settings_, files_, sync_us_, answers_), signals_));
+        const auto opened = ANEL_TRY(backend_->open(ledger_options_of(settings_, sync_us_, answers_), signals_));
         settings_.node.self = opened.self;
         settings_.node.format = opened.format;
         settings_.node.rotation = opened.rotation;
@@ -268,7 +265,7 @@ private:
     std::jthread exit_on_signal_;
     Synchronized<Histogram> sync_us_;
     LedgerAnswers answers_;
-    TimedFiles files_{[this](Duration took) { answers_.put(Input{SyncEnded{took}}); }};
+    SlowSyncWatch slow_syncs_{[this](Duration took) { answers_.put(Input{SyncEnded{took}}); }};
     std::unique_ptr<Backend> backend_;
     std::string power_cut_risk_;
     FeedMetrics feed_metrics_;
@@ -296,8 +293,7 @@ void wait_for_space(const Settings& settings, const SpaceCheck& space_check) {
     do {
         // Keep trying to delete old files, since the operator may have lowered the retention limit or removed a reader
         // that needed them. Ignore errors, because the next startup reports them.
-        FileSystem files;
-        (void)prune(files, settings.data, {.now_us = moment_now().wall_us});
+        (void)prune(settings.data, {.now_us = moment_now().wall_us});
         std::this_thread::sleep_for(SpaceCheck::poll_interval);
     } while (!space_check.has_space());
 }

@@ -13,9 +13,8 @@ namespace anel {
 
 bool SpaceCheck::has_space() const {
     if (is_free()) return true;
-    FileSystem files;
     auto folders = open_folder_to_read(folder_);
-    if (folders && open_inner_folders(*folders).value_or(false)) limit_spares(files, *folders, 0);
+    if (folders && open_inner_folders(*folders).value_or(false)) limit_spares(*folders, 0);
     return is_free();
 }
 
@@ -24,9 +23,8 @@ bool SpaceCheck::is_free() const {
     // briefly, which could disrupt a NATS server on the same disk.
     struct statvfs mount{};
     if (::statvfs(reachable(folder_).c_str(), &mount) == 0 && mount.f_bavail * mount.f_frsize < bytes_) return false;
-    FileSystem files;
     const auto folders = open_folder_to_read(folder_);
-    const int refusal = folders ? try_free_space(files, folders->data.get(), bytes_) : 0;
+    const int refusal = folders ? try_free_space(folders->data.get(), bytes_) : 0;
     return refusal != ENOSPC && refusal != EDQUOT;
 }
 

@@ -1,5 +1,4 @@
 // Connects a simulated node to its ledger. In aneld, a Backend does this.
-#include "common/files/timed_files.hpp"
 #include "ring/features/replication/log/log_ledger.hpp"
 #include "tests/simulation/host.hpp"
 
@@ -9,11 +8,9 @@ using namespace std::chrono_literals;
 
 struct Host::OpenLedger {
     LedgerAnswers answers;
-    std::optional<TimedFiles> timed_files;
     std::unique_ptr<Ledger> ledger;
     std::function<Result<void>()> check_path;
     std::optional<LedgerQueue> queue;
-    FileSystem files;
 };
 
 Host::Host(Cluster& cluster, Process self, Network& network, ClientNetwork& client_network)
@@ -60,7 +57,7 @@ Result<void> Host::open_folder() {
     LedgerOptions options;
     options.folder = station_->data();
     options.settings = given_settings();
-    options.files = &ledger_->timed_files.emplace([this](Duration took) { take_answer(Input{SyncEnded{took}}); });
+    kernel_.slow_sync_listener() = [this](Duration took) { take_answer(Input{SyncEnded{took}}); };
     options.durable = [this](const Result<Round>& durable) {
         take_answer(durable.map([](Round round) -> Input { return BecameDurable{round}; }));
     };

@@ -298,7 +298,7 @@ Result<ReadLines> LineReader::give(ReadLines lines, std::size_t bytes, std::uint
         // The trailing zeros of a memory-mapped log will be overwritten later, so they do not count as synced.
         synced_ = archive_ ? UINT64_MAX : is_log_ ? text_bytes_ : ANEL_TRY(status_of(file_->get(), name())).bytes;
         // Some read-only file systems do not support syncing.
-        if (FileSystem{}.fdatasync(file_->get()) != 0 && errno != EINVAL && errno != EROFS)
+        if (sys::fdatasync(file_->get()) != 0 && errno != EINVAL && errno != EROFS)
             return io_failure("sync " + name(), errno);
     }
     lines.batch.begin = position_.bytes;

@@ -86,10 +86,9 @@ Result<void> StateFile::save(SendState& state) {
 }
 
 Result<void> StateFile::append(const std::string& line) {
-    FileSystem files;
     const auto what = "the state file " + name();
-    ANEL_TRY(write_all(files, file_.get(), {as_bytes(line)}, bytes_, "send_state.write", what));
-    if (files.fdatasync(file_.get()) != 0) return io_failure("sync " + what, errno);
+    ANEL_TRY(write_all(file_.get(), {as_bytes(line)}, bytes_, "send_state.write", what));
+    if (sys::fdatasync(file_.get()) != 0) return io_failure("sync " + what, errno);
     bytes_ += line.size();
     return {};
 }
@@ -98,8 +97,7 @@ Result<void> StateFile::replace(const SendState& state) {
     std::set<std::uint64_t> keys;
     for (const auto& one : state.files.all()) keys.insert(one.first);
     const auto line = line_of_state(state, keys);
-    FileSystem files;
-    file_ = ANEL_TRY(replace_file(files, path_, line));
+    file_ = ANEL_TRY(replace_file(path_, line));
     bytes_ = line.size();
     // This limits full snapshots to a quarter of the bytes written, however many files the log has.
     bytes_max_ = 4 * bytes_ + 256 * 1024;

@@ -70,8 +70,7 @@ void set_pace(UpOptions& options) {
 }
 
 std::string format_problem(const UpOptions& options) {
-    FileSystem files;
-    const auto ledger = open_to_read(files, options.ring.data);
+    const auto ledger = open_to_read(options.ring.data);
     const auto wanted = options.ring.format.empty() ? variable("ANEL_FORMAT") : options.ring.format;
     if (!ledger || wanted.empty() || wanted == name_of(ledger->file.identity().format)) return {};
     return fmt::format(

@@ -65,13 +65,13 @@ void narrow_permissions(const Folders& original, const Folders& copy) {
     narrow_all(original.data.get(), copy.data.get(), names, usual);
 }
 
-Result<void> fill_empty_folders(FileSystem& files, const Folders& copy) {
+Result<void> fill_empty_folders(const Folders& copy) {
     const auto names = ANEL_TRY(list_names(copy.anel.get(), ledger_folder));
     for (const auto& name : names) {
         if (status_at(copy.anel.get(), name.c_str()).value_or(FileStatus{.is_regular = true}).is_regular) continue;
-        const auto folder = ANEL_TRY(open_existing(files, copy.anel.get(), name, O_RDONLY | O_DIRECTORY));
+        const auto folder = ANEL_TRY(open_existing(copy.anel.get(), name, O_RDONLY | O_DIRECTORY));
         if (!ANEL_TRY(list_names(folder.get(), name)).empty()) continue;
-        ANEL_TRY(create_file(files, folder.get(), ".keep", {.kind = "backup", .what = name}, {}));
+        ANEL_TRY(create_file(folder.get(), ".keep", {.kind = "backup", .what = name}, {}));
     }
     return {};
 }
@@ -79,7 +79,7 @@ Result<void> fill_empty_folders(FileSystem& files, const Folders& copy) {
 Result<BackupReport> report_on(const LedgerSnapshot& snapshot, const LedgerView& from, VerifyReport check) {
     if (check.failure) return tl::unexpected{*check.failure};
     const PermissionsFor reading{from.folders.path};
-    const bool is_of_replica = ANEL_TRY(may_be_of_replica(from.files, from.folders));
+    const bool is_of_replica = ANEL_TRY(may_be_of_replica(from.folders));
     std::optional<IndexEntry> last;
     for (std::size_t at = snapshot.segments.size(); at-- > 0 && !last;) {
         if (snapshot.ends[at].slots == 0) continue;
@@ -94,8 +94,8 @@ Result<BackupReport> report_on(const LedgerSnapshot& snapshot, const LedgerView&
                         .last_entry = last};
 }
 
-Result<OpenedLedger> open_source(FileSystem& files, const std::filesystem::path& folder) {
-    auto source = open_to_read(files, folder);
+Result<OpenedLedger> open_source(const std::filesystem::path& folder) {
+    auto source = open_to_read(folder);
     if (const auto now = ANEL_TRY(open_folder_to_read(folder)); ANEL_TRY(has_marker(now, Marker::unfinished))) {
         return unusable(
             fmt::format("nothing was backed up, because a backup, restore or migration has not finished filling {}",
@@ -121,13 +121,12 @@ Result<void> check_source_contents(const LedgerSnapshot& snapshot, const LedgerV
 
 Result<BackupReport> copy_snapshot(const LedgerSnapshot& snapshot, const LedgerView& from, OutputReader& output,
                                    const std::filesystem::path& target, const Progress& progress) {
-    FileSystem& files = from.files;
     ANEL_TRY(check_source_contents(snapshot, from, output));
     auto to = ANEL_TRY(with_permissions_for(target, [&] { return open_folder_to_read(target); }));
-    ANEL_TRY(with_permissions_for(target, [&] { return make_inner_folders(files, to); }));
-    ANEL_TRY(copy_checkpoint(files, snapshot, to));
+    ANEL_TRY(with_permissions_for(target, [&] { return make_inner_folders(to); }));
+    ANEL_TRY(copy_checkpoint(snapshot, to));
     for (std::size_t at = 0; at < snapshot.segments.size(); ++at) {
-        ANEL_TRY(copy_segment(files, *snapshot.segments[at], snapshot.ends[at], to));
+        ANEL_TRY(copy_segment(*snapshot.segments[at], snapshot.ends[at], to));
     }
     progress("copying", 0, snapshot.end.output_end);
     auto manifest = manifest_of(snapshot, output);
@@ -136,9 +135,9 @@ Result<BackupReport> copy_snapshot(const LedgerSnapshot& snapshot, const LedgerV
     if (waits) manifest.pop_back();
     ANEL_TRY(copy_text_metadata(from, to, manifest, snapshot.index));
     if (const PermissionsFor writing{target}; waits)
-        ANEL_TRY(write_manifest_entry(files, to.anel.get(), snapshot.newest_file()));
+        ANEL_TRY(write_manifest_entry(to.anel.get(), snapshot.newest_file()));
     ANEL_TRY(copy_output(snapshot, from, output, 1, to, progress));
-    ANEL_TRY(complete_output(files, snapshot, to));
+    ANEL_TRY(complete_output(snapshot, to));
     ANEL_TRY(copy_rest(snapshot, from, to));
     const PermissionsFor checking{target};
     return report_on(snapshot, from, ANEL_TRY(verify_ledger(target, VerifyScope::all_of_any_copy, progress)));
@@ -151,9 +150,9 @@ BackupContents contents_for(const BackupReport& report) {
     return contents;
 }
 
-Result<Folders> open_target(FileSystem& files, const Folders& original, const std::filesystem::path& target) {
+Result<Folders> open_target(const Folders& original, const std::filesystem::path& target) {
     const PermissionsFor writing{target};
-    ANEL_TRY(create_target(files, target, permissions_of(original.data.get(), "") | S_IRWXU));
+    ANEL_TRY(create_target(target, permissions_of(original.data.get(), "") | S_IRWXU));
     return open_folder_to_read(target);
 }
 
@@ -164,19 +163,19 @@ void restrict_target(const Folders& original, const Folders& target) {
     if ((permissions_of(target.data.get(), "") & ~allowed) != 0) restrict_umask_to(original.path);
 }
 
-Result<bool> release_if_complete(FileSystem& files, const Folders& target) {
+Result<bool> release_if_complete(const Folders& target) {
     if (!ANEL_TRY(is_committed(target, ledger_folder))) return false;
-    if (ANEL_TRY(marker_has_text(files, target, Marker::unfinished, unfinished_backup)))
-        ANEL_TRY(remove_marker(files, target, Marker::unfinished));
+    if (ANEL_TRY(marker_has_text(target, Marker::unfinished, unfinished_backup)))
+        ANEL_TRY(remove_marker(target, Marker::unfinished));
     return true;
 }
 
-Result<BackupReport> create_backup(FileSystem& files, const Folders& original, const std::filesystem::path& target,
+Result<BackupReport> create_backup(const Folders& original, const std::filesystem::path& target,
                                    const std::function<Result<BackupReport>()>& copy) {
     const PermissionsFor writing{target};
-    const auto claimed = ANEL_TRY(open_target(files, original, target));
-    ANEL_TRY(release_if_complete(files, claimed));
-    auto marker = ANEL_TRY(claim_target(files, claimed, unfinished_backup));
+    const auto claimed = ANEL_TRY(open_target(original, target));
+    ANEL_TRY(release_if_complete(claimed));
+    auto marker = ANEL_TRY(claim_target(claimed, unfinished_backup));
     // A network share cannot delete the marker while it is open, so hold the folder's lock in its place.
     ANEL_TRY(take_exclusive_folder_lock(claimed.data.get(), claimed));
     marker = {};
@@ -184,32 +183,30 @@ Result<BackupReport> create_backup(FileSystem& files, const Folders& original, c
     auto report = copy().and_then([&](BackupReport copied) -> Result<BackupReport> {
         auto folders = ANEL_TRY(open_folder_to_read(target));
         ANEL_TRY(open_inner_folders(folders));
-        ANEL_TRY(fill_empty_folders(files, folders));
-        ANEL_TRY(write_contents(files, folders, folders.data.get(), contents_for(copied)));
+        ANEL_TRY(fill_empty_folders(folders));
+        ANEL_TRY(write_contents(folders, folders.data.get(), contents_for(copied)));
         narrow_permissions(original, folders);
         return copied;
     });
-    if (report) ANEL_TRY(remove_marker(files, claimed, Marker::unfinished));
-    else if (!release_if_complete(files, claimed).value_or(true) && clear_target(files, claimed))
-        static_cast<void>(remove_marker(files, claimed, Marker::unfinished));
+    if (report) ANEL_TRY(remove_marker(claimed, Marker::unfinished));
+    else if (!release_if_complete(claimed).value_or(true) && clear_target(claimed))
+        static_cast<void>(remove_marker(claimed, Marker::unfinished));
     return report;
 }
 
 Result<BackupReport> backup(const std::filesystem::path& folder, const std::filesystem::path& target,
                             const Progress& progress) {
-    FileSystem files;
-    const auto original = ANEL_TRY(open_source(files, folder)).folders;  // check the source before creating the target
+    const auto original = ANEL_TRY(open_source(folder)).folders;  // check the source before creating the target
     ANEL_TRY(add_target_folder(target));
-    return create_backup(files, original, target, [&] { return copy_ledger(folder, target, progress); });
+    return create_backup(original, target, [&] { return copy_ledger(folder, target, progress); });
 }
 
 Result<BackupReport> copy_ledger(const std::filesystem::path& folder, const std::filesystem::path& target,
                                  const Progress& progress) {
     raise_descriptor_limit();  // a snapshot keeps every segment open
-    FileSystem files;
     const PermissionsFor reading{folder};
-    auto from = ANEL_TRY(open_to_read(files, folder));
-    const LedgerView view = from.view(files);
+    auto from = ANEL_TRY(open_to_read(folder));
+    const LedgerView view = from.view();
     return copy_snapshot(ANEL_TRY(take_snapshot(view, from.output)), view, from.output, target, progress);
 }
 

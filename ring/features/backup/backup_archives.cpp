@@ -33,14 +33,14 @@ Result<bool> is_archive_of(int archive, int plain, std::uint64_t number) {
 }
 
 /// Gives the copy its name only after reading it back. Returns false if it does not match the plain file.
-Result<bool> copy_archive(FileSystem& files, int archive, int data, std::uint64_t number) {
+Result<bool> copy_archive(int archive, int data, std::uint64_t number) {
     const auto name = archive_name(number);
-    const auto plain = ANEL_TRY(open_existing(files, data, rotated_name(number), O_RDONLY));
+    const auto plain = ANEL_TRY(open_existing(data, rotated_name(number), O_RDONLY));
     // Check the original first, so that a damaged archive is not copied in vain by every update.
     if (!plain.valid() || !is_archive_of(archive, plain.get(), number).value_or(false)) return false;
     const auto status = ANEL_TRY(status_of(archive, name));
     const mode_t mode = status.permissions | S_IRUSR | S_IWUSR;
-    auto copy = ANEL_TRY(NewFile::create(files, data, {.kind = "backup", .what = name, .mode = mode, .sweeps = false}));
+    auto copy = ANEL_TRY(NewFile::create(data, {.kind = "backup", .what = name, .mode = mode, .sweeps = false}));
     const auto append = [&](BytesView chunk, std::uint64_t) { return copy.append({chunk}); };
     ANEL_TRY(for_each_chunk(reader_of(archive, name), {0, status.bytes}, append));
     if (!ANEL_TRY(is_archive_of(copy.fd(), plain.get(), number))) return false;
@@ -60,13 +60,13 @@ Result<bool> swap_in_archive(const LedgerView& from, const OutputReader& output,
     const auto archive = with_permissions_for(from.folders.path, [&] { return output.archive_of(file); });
     if (!archive) return false;
     const int data = backup.data.get();
-    auto copied = copy_archive(from.files, *archive, data, file.number);
+    auto copied = copy_archive(*archive, data, file.number);
     // The update may still have room for the new messages, which matter more.
     if (!copied && copied.error().code != ErrorCode::disk_full) return forward_error(copied);
     if (!copied.value_or(false)) return false;
     const auto plain = rotated_name(file.number);
-    if (from.files.unlink(data, plain.c_str()) != 0) return io_failure("remove " + plain, errno);
-    ANEL_TRY(fsync_folder(from.files, data, "the backup"));
+    if (sys::unlink(data, plain.c_str()) != 0) return io_failure("remove " + plain, errno);
+    ANEL_TRY(fsync_folder(data, "the backup"));
     return true;
 }
 

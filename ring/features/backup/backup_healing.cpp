@@ -42,22 +42,22 @@ class BackupCheck {
 public:
     BackupCheck(const LedgerView& from, OutputReader& output, DurableRounds& old, std::uint64_t output_end,
                 const Progress& progress)
-        : files_{from.files}, from_{from}, output_{output}, old_{old}, output_end_{output_end}, progress_{progress} {}
+        : from_{from}, output_{output}, old_{old}, output_end_{output_end}, progress_{progress} {}
 
     Result<Healed> run(bool verifies) {
         // If the backup's list of contents is damaged, verify all files. This update will then write a new list.
-        const auto listed = read_contents(files_, folders_);
+        const auto listed = read_contents(folders_);
         if (listed && *listed) contents_ = **listed;
         healed_.series = contents_.series;
         verifies = verifies || !listed || !ANEL_TRY(is_named(folders_.anel.get(), verified_marker));
         const auto faults = verifies ? ANEL_TRY(verify_old_text()) : std::vector<VerifyFinding>{};
         // Force a full check on every update until the faults are fixed.
-        if (!faults.empty()) files_.unlink(folders_.anel.get(), verified_marker);
+        if (!faults.empty()) sys::unlink(folders_.anel.get(), verified_marker);
         for (const auto& fault : faults) suspects_.insert(fault.file);
         for (const auto& gap : mark_.gaps) {
             if (verifies && gap.is_lost != 0) suspects_.insert(manifest_.with_offset(gap.bytes.begin).number);
         }
-        remove_abandoned(files_, folders_.data.get(), "backup");
+        remove_abandoned(folders_.data.get(), "backup");
         const auto oldest = ANEL_TRY(old_.output().oldest()).number;
         for (const auto& file : manifest_) {
             const bool is_expected = contents_.is_listed() ? contents_.has_file(file.number) : file.number >= oldest;
@@ -123,18 +123,18 @@ private:
     /// Returns whether the file and its index are intact afterwards.
     Result<bool> heal_file(const OutputFile& file) {
         old_.close_files();
-        auto backup = ANEL_TRY(open_to_read(files_, folders_.path));
+        auto backup = ANEL_TRY(open_to_read(folders_.path));
         if (!source_) {
-            ANEL_TRY(check_manifest_is_whole(backup.view(files_), backup.output));
-            source_.emplace(ANEL_TRY(HealSource::open(files_, from_.folders.path)));
-            recent_ = ANEL_TRY(recent_parts(backup.view(files_), backup.output));
+            ANEL_TRY(check_manifest_is_whole(backup.view(), backup.output));
+            source_.emplace(ANEL_TRY(HealSource::open(from_.folders.path)));
+            recent_ = ANEL_TRY(recent_parts(backup.view(), backup.output));
         }
         const HealOptions options{.folder = folders_.path, .source = from_.folders.path, .progress = progress_};
         HealReport report;
-        const Healing healing{backup.view(files_), backup.output, mark_, *source_, options, report, true, recent_};
+        const Healing healing{backup.view(), backup.output, mark_, *source_, options, report, true, recent_};
         // A file that is healed only in part has the right size, so only a full check can find it again.
-        files_.unlink(folders_.anel.get(), verified_marker);
-        ANEL_TRY(fsync_folder(files_, folders_.anel.get(), ledger_folder));
+        sys::unlink(folders_.anel.get(), verified_marker);
+        ANEL_TRY(fsync_folder(folders_.anel.get(), ledger_folder));
         ANEL_TRY(IndexHealer{healing}.heal(file));
         ANEL_TRY(file == manifest_.back() ? heal_in_place(healing, file) : heal_rotated(healing, file));
         healed_.replaced.insert(healed_.replaced.end(), report.healed.begin(), report.healed.end());
@@ -142,7 +142,6 @@ private:
         return report.left.empty();
     }
 
-    FileSystem& files_;
     LedgerView from_;
     OutputReader& output_;  ///< the source's output
     DurableRounds& old_;

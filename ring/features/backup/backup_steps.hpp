@@ -12,7 +12,7 @@ namespace anel {
 
 /// Opens the ledger to back up. Fails with `folder_unusable` if a restore or migration is still filling the folder,
 /// because its keys or readers may not have arrived yet.
-[[nodiscard]] Result<OpenedLedger> open_source(FileSystem& files, const std::filesystem::path& folder);
+[[nodiscard]] Result<OpenedLedger> open_source(const std::filesystem::path& folder);
 /// If the source is itself a backup, checks it against its list of contents. The copy gets a new list, which would not
 /// reveal that files were missing or damaged.
 [[nodiscard]] Result<void> check_source_contents(const LedgerSnapshot& snapshot, const LedgerView& from,
@@ -27,16 +27,14 @@ namespace anel {
                                                const Progress& progress);
 
 /// Opens the folder for a copy of `original`, and creates it if necessary.
-[[nodiscard]] Result<Folders> open_target(FileSystem& files, const Folders& original,
-                                          const std::filesystem::path& target);
+[[nodiscard]] Result<Folders> open_target(const Folders& original, const std::filesystem::path& target);
 /// Makes sure that nobody can read the files in a claimed target who cannot read the original's.
 void restrict_target(const Folders& original, const Folders& target);
 
 /// Returns whether the target is a complete backup. If so, removes the claim that an interrupted create_backup() has left.
-[[nodiscard]] Result<bool> release_if_complete(FileSystem& files, const Folders& target);
+[[nodiscard]] Result<bool> release_if_complete(const Folders& target);
 /// Claims the target, lets `copy` fill it, and marks it as a complete backup. After a failure, the target is emptied.
-[[nodiscard]] Result<BackupReport> create_backup(FileSystem& files, const Folders& original,
-                                                 const std::filesystem::path& target,
+[[nodiscard]] Result<BackupReport> create_backup(const Folders& original, const std::filesystem::path& target,
                                                  const std::function<Result<BackupReport>()>& copy);
 
 /// Creates the backup's list of contents from the report, without any file entries yet.
@@ -82,7 +80,7 @@ struct Healed {
 
 /// Adds a placeholder to each empty folder in `.anel`, because S3, git and zip drop empty folders. If an empty
 /// `clients` folder were lost, for example, the restored ring would accept any client.
-[[nodiscard]] Result<void> fill_empty_folders(FileSystem& files, const Folders& copy);
+[[nodiscard]] Result<void> fill_empty_folders(const Folders& copy);
 
 /// Removes any group or other permissions from the copy that the original does not grant.
 void narrow_permissions(const Folders& original, const Folders& copy);

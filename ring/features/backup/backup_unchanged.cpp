@@ -15,18 +15,18 @@
 namespace anel {
 namespace {
 
-Result<bool> has_same_journal(const LedgerSnapshot& snapshot, FileSystem& files, const DurableRounds& old) {
-    const auto untrimmed = ANEL_TRY(find_untrimmed_journal(old.ledger().view(files)));
+Result<bool> has_same_journal(const LedgerSnapshot& snapshot, const DurableRounds& old) {
+    const auto untrimmed = ANEL_TRY(find_untrimmed_journal(old.ledger().view()));
     const auto round_of = [](const UntrimmedJournal& journal) { return journal.mark.value_or(CheckpointMark{}).round; };
     return old.last_round() == snapshot.end.round && round_of(untrimmed) == round_of(snapshot.untrimmed) &&
            untrimmed.newest == snapshot.untrimmed.newest && old.output().newest() == snapshot.newest_file();
 }
 
 Result<bool> has_same_side_files(const LedgerView& from, const Folders& backup, const BackupContents& contents) {
-    if (ANEL_TRY(list_side_files(from.files, backup)) != contents.side_files) return false;
+    if (ANEL_TRY(list_side_files(backup)) != contents.side_files) return false;
     const PermissionsFor reading{from.folders.path};
-    auto wanted = ANEL_TRY(list_side_files(from.files, from.folders));
-    const bool is_of_replica = ANEL_TRY(may_be_of_replica(from.files, from.folders));
+    auto wanted = ANEL_TRY(list_side_files(from.folders));
+    const bool is_of_replica = ANEL_TRY(may_be_of_replica(from.folders));
     // A replica's named readers are not backed up.
     if (ANEL_TRY(is_replica(from.folders)))
         std::erase_if(wanted, [](const auto& file) { return file.first.starts_with(readers_prefix); });
@@ -65,11 +65,11 @@ bool has_all_files(const Folders& source, const OpenedLedger& backup, const Back
 
 /// Records the times from which a restored ring computes the age of its last backup and upload.
 Result<bool> renew_times(const LedgerView& from, const Folders& backup) {
-    const auto uploaded = with_permissions_for(
-        from.folders.path, [&] { return read_backup_time(from.files, from.folders, last_upload_file); });
-    if (uploaded != read_backup_time(from.files, backup, last_upload_file)) {
+    const auto uploaded =
+        with_permissions_for(from.folders.path, [&] { return read_backup_time(from.folders, last_upload_file); });
+    if (uploaded != read_backup_time(backup, last_upload_file)) {
         if (!uploaded) return false;
-        ANEL_TRY(write_backup_time(from.files, backup, last_upload_file, *uploaded));
+        ANEL_TRY(write_backup_time(backup, last_upload_file, *uploaded));
     }
     return ::utimensat(backup.anel.get(), verified_marker, nullptr, AT_SYMLINK_NOFOLLOW) == 0;
 }
@@ -79,8 +79,8 @@ Result<bool> renew_times(const LedgerView& from, const Folders& backup) {
 Result<std::optional<BackupReport>> renew_if_unchanged(const LedgerSnapshot& snapshot, const LedgerView& from,
                                                        const DurableRounds& old) {
     const auto& backup = old.ledger();
-    if (!ANEL_TRY(has_same_journal(snapshot, from.files, old))) return std::nullopt;
-    const auto contents = ANEL_TRY(read_contents(from.files, backup.folders));
+    if (!ANEL_TRY(has_same_journal(snapshot, old))) return std::nullopt;
+    const auto contents = ANEL_TRY(read_contents(backup.folders));
     if (!contents || !contents->is_listed() || contents->end.round != snapshot.end.round) return std::nullopt;
     if (!ANEL_TRY(is_named(backup.folders.anel.get(), verified_marker)) ||
         !ANEL_TRY(has_same_side_files(from, backup.folders, *contents)) ||

@@ -31,17 +31,17 @@ struct Original {
     LedgerSnapshot snapshot;
 };
 
-Result<std::unique_ptr<DurableRounds>> open_rounds(FileSystem& files, const fs::path& folder) {
-    auto rounds = std::make_unique<DurableRounds>(files, ANEL_TRY(open_to_read(files, folder)));
+Result<std::unique_ptr<DurableRounds>> open_rounds(const fs::path& folder) {
+    auto rounds = std::make_unique<DurableRounds>(ANEL_TRY(open_to_read(folder)));
     ANEL_TRY(rounds->refresh());
     return rounds;
 }
 
-Result<Original> hold_original(FileSystem& files, const fs::path& folder) {
+Result<Original> hold_original(const fs::path& folder) {
     const PermissionsFor reading{folder};
-    Original original{.opened = ANEL_TRY(open_source(files, folder)), .rounds = {}, .snapshot = {}};
-    original.rounds = ANEL_TRY(open_rounds(files, folder));
-    original.snapshot = ANEL_TRY(take_snapshot(original.opened.view(files), original.opened.output));
+    Original original{.opened = ANEL_TRY(open_source(folder)), .rounds = {}, .snapshot = {}};
+    original.rounds = ANEL_TRY(open_rounds(folder));
+    original.snapshot = ANEL_TRY(take_snapshot(original.opened.view(), original.opened.output));
     ANEL_TRY(keep_durable_rounds(original.snapshot, original.rounds->last_round()));
     return original;
 }
@@ -58,22 +58,21 @@ Result<void> check_intact(const BackupReport& report, const fs::path& folder, co
                     target.string(), new_target));
 }
 
-Result<void> put_verified_marker(FileSystem& files, int anel) {
-    ANEL_TRY(create_file(files, anel, verified_marker, {.kind = verified_marker, .what = "the backup"}, {}));
+Result<void> put_verified_marker(int anel) {
+    ANEL_TRY(create_file(anel, verified_marker, {.kind = verified_marker, .what = "the backup"}, {}));
     return {};
 }
 
 /// Unlike copy_ledger(), this copies only durable rounds and accepts no damage, so that updates can build on the result.
-Result<BackupReport> copy_first(FileSystem& files, const fs::path& folder, const fs::path& target,
-                                const Progress& progress) {
-    auto original = ANEL_TRY(hold_original(files, folder));
+Result<BackupReport> copy_first(const fs::path& folder, const fs::path& target, const Progress& progress) {
+    auto original = ANEL_TRY(hold_original(folder));
     auto report = ANEL_TRY(with_permissions_for(folder, [&] {
-        return copy_snapshot(original.snapshot, original.opened.view(files), original.opened.output, target, progress);
+        return copy_snapshot(original.snapshot, original.opened.view(), original.opened.output, target, progress);
     }));
     ANEL_TRY(check_intact(report, folder, target));
     auto copy = ANEL_TRY(open_folder_to_read(target));
     ANEL_TRY(open_inner_folders(copy));
-    ANEL_TRY(put_verified_marker(files, copy.anel.get()));
+    ANEL_TRY(put_verified_marker(copy.anel.get()));
     return report;
 }
 
@@ -103,14 +102,14 @@ Result<void> check_no_gap(const Original& original, const DurableRounds& old) {
 
 /// Returns the source's index entry for `round`. When retention deletes a file, it keeps only the entry for the file's
 /// last message. If `round` was the last round of such a file, returns that entry instead.
-Result<std::optional<IndexEntry>> entry_of_original(FileSystem& files, Original& original, Round round) {
+Result<std::optional<IndexEntry>> entry_of_original(Original& original, Round round) {
     const PermissionsFor reading{original.opened.folders.path};
     if (const auto entry = ANEL_TRY(original.rounds->first_intact(round, round))) return entry;
     const auto manifest = manifest_of(original.snapshot, original.opened.output);
     const auto& file = manifest.with_round(round);
     if (file == manifest.back() || manifest.after(file.number).base_round != round.value) return std::nullopt;
     if (!ANEL_TRY(original.opened.output.is_removed(file))) return std::nullopt;
-    auto index = ANEL_TRY(IndexReader::open(files, original.opened.folders, file));
+    auto index = ANEL_TRY(IndexReader::open(original.opened.folders, file));
     return index.first_intact({file.base_round + 1}, round);
 }
 
@@ -128,7 +127,7 @@ Result<bool> is_lagging_replica(const Original& original, DurableRounds& old) {
 
 /// Checks that the backup's rounds are a prefix of the source's. Comparing the hash of the backup's last round is
 /// enough, because it depends on all earlier rounds.
-Result<void> check_same_history(FileSystem& files, Original& original, DurableRounds& old) {
+Result<void> check_same_history(Original& original, DurableRounds& old) {
     const auto& source = original.opened.folders;
     const auto manifest = manifest_of(original.snapshot, original.opened.output);
     const auto& file = old.output().newest();
@@ -145,7 +144,7 @@ Result<void> check_same_history(FileSystem& files, Original& original, DurableRo
     if (!manifest.is_trimmed(file.number) && manifest.file(file.number).base != file.base)
         return other_history(source, old);
     if (last.value == 0) return {};
-    const auto theirs = ANEL_TRY(entry_of_original(files, original, last));
+    const auto theirs = ANEL_TRY(entry_of_original(original, last));
     if (!theirs) {
         return modified_externally(
             fmt::format("{} no longer has a record of round {}, so the history of {} cannot be checked against it",
@@ -156,7 +155,7 @@ Result<void> check_same_history(FileSystem& files, Original& original, DurableRo
     return ours && ours->hash == theirs->hash ? Result<void>{} : other_history(source, old);
 }
 
-Result<void> check_continues(FileSystem& files, Original& original, DurableRounds& old) {
+Result<void> check_continues(Original& original, DurableRounds& old) {
     const auto& source = original.opened;
     const auto& backup = old.ledger();
     const auto where = backup.folders.path.string();
@@ -171,25 +170,25 @@ Result<void> check_continues(FileSystem& files, Original& original, DurableRound
                                                                    : "was reset, or belongs to another ring"),
                        new_target);
     }
-    return check_same_history(files, original, old);
+    return check_same_history(original, old);
 }
 
-Result<std::uint64_t> end_of_last_round(FileSystem& files, const OpenedLedger& backup) {
-    const LedgerView view = backup.view(files);
+Result<std::uint64_t> end_of_last_round(const OpenedLedger& backup) {
+    const LedgerView view = backup.view();
     const auto untrimmed = ANEL_TRY(find_untrimmed_journal(view));
     const auto newest = ANEL_TRY(view.open_segment(untrimmed.newest, Access::read));
     return newest ? ANEL_TRY(newest->tip()).output_end : backup.file.identity().adopted_bytes;
 }
 
-Result<void> commit(FileSystem& files, const fs::path& target, const BackupReport& report, const Healed& healed) {
-    const auto staged = ANEL_TRY(open_staged_ledger(files, target));
-    if (healed.is_verified) ANEL_TRY(put_verified_marker(files, staged.anel.get()));
+Result<void> commit(const fs::path& target, const BackupReport& report, const Healed& healed) {
+    const auto staged = ANEL_TRY(open_staged_ledger(target));
+    if (healed.is_verified) ANEL_TRY(put_verified_marker(staged.anel.get()));
     auto contents = contents_for(report);
     contents.text = healed.text;
     // Keep the series id only if the backup is intact. Off-site snapshots expire within each series, so a new id
     // prevents damaged snapshots from displacing good ones.
     if (healed.damage.empty()) contents.series = healed.series;
-    return write_contents(files, staged, staged.anel.get(), std::move(contents));
+    return write_contents(staged, staged.anel.get(), std::move(contents));
 }
 
 /// Whether the source has healed a round that the backup still records as lost.
@@ -219,18 +218,17 @@ Error as_of_backup(Error error, const fs::path& folder) {
 }
 
 /// Stages an update, and commits it.
-Result<BackupReport> update(FileSystem& files, const fs::path& folder, const Folders& target, const Progress& progress,
-                            bool verifies) {
-    auto original = ANEL_TRY(hold_original(files, folder));
+Result<BackupReport> update(const fs::path& folder, const Folders& target, const Progress& progress, bool verifies) {
+    auto original = ANEL_TRY(hold_original(folder));
     auto& source = original.opened;
-    auto old = ANEL_TRY(open_rounds(files, target.path));
-    ANEL_TRY(check_continues(files, original, *old));
-    ANEL_TRY(check_source_contents(original.snapshot, source.view(files), source.output));
-    const auto end = ANEL_TRY(end_of_last_round(files, old->ledger()));
+    auto old = ANEL_TRY(open_rounds(target.path));
+    ANEL_TRY(check_continues(original, *old));
+    ANEL_TRY(check_source_contents(original.snapshot, source.view(), source.output));
+    const auto end = ANEL_TRY(end_of_last_round(old->ledger()));
     verifies = verifies || ANEL_TRY(has_healed_rounds(original, *old));
     if (!verifies && ANEL_TRY(old->output().size()) == end) {
         // Leave any error to the full update, which either repairs its cause or explains it.
-        auto report = renew_if_unchanged(original.snapshot, source.view(files), *old).value_or(std::nullopt);
+        auto report = renew_if_unchanged(original.snapshot, source.view(), *old).value_or(std::nullopt);
         if (report) return std::move(*report);
     }
     narrow_permissions(source.folders, target);  // must happen before new text is copied
@@ -239,14 +237,14 @@ Result<BackupReport> update(FileSystem& files, const fs::path& folder, const Fol
         fmt::format("{} has extra or missing text after its last round", (target.path / output_name).string()),
         new_target);
     if (ANEL_TRY(old->output().size()) > end) return wrong_end;
-    const auto healed = ANEL_TRY(heal_backup(source.view(files), source.output, *old, end, verifies, progress));
-    if (!healed.replaced.empty()) old = ANEL_TRY(open_rounds(files, target.path));
+    const auto healed = ANEL_TRY(heal_backup(source.view(), source.output, *old, end, verifies, progress));
+    if (!healed.replaced.empty()) old = ANEL_TRY(open_rounds(target.path));
     if (ANEL_TRY(old->output().size()) != end) return wrong_end;
 
-    auto report = stage_update(original.snapshot, source.view(files), source.output, *old, progress);
+    auto report = stage_update(original.snapshot, source.view(), source.output, *old, progress);
     if (!report) return report;
     ANEL_TRY(check_intact(*report, folder, target.path));
-    ANEL_TRY(commit(files, target.path, *report, healed));
+    ANEL_TRY(commit(target.path, *report, healed));
     report->replaced = healed.replaced;
     report->damage = healed.damage;
     report->check.given_up = std::max(report->check.given_up, healed.given_up);
@@ -254,10 +252,10 @@ Result<BackupReport> update(FileSystem& files, const fs::path& folder, const Fol
 }
 
 /// A missing output.txt is created empty, and later repaired like any truncated file.
-Result<void> create_missing_output(FileSystem& files, const fs::path& target) {
+Result<void> create_missing_output(const fs::path& target) {
     auto folders = ANEL_TRY(open_folder_to_read(target));
     ANEL_TRY(open_inner_folders(folders));
-    return ANEL_TRY(is_named(folders.data.get(), output_name)) ? Result<void>{} : OutputWriter::create(files, folders);
+    return ANEL_TRY(is_named(folders.data.get(), output_name)) ? Result<void>{} : OutputWriter::create(folders);
 }
 
 }  // namespace
@@ -265,11 +263,10 @@ Result<void> create_missing_output(FileSystem& files, const fs::path& target) {
 Result<BackupReport> update_backup(const fs::path& folder, const fs::path& target, const Progress& progress,
                                    bool verifies) {
     raise_descriptor_limit();  // a snapshot keeps every segment open
-    FileSystem files;
-    const auto source = ANEL_TRY(open_source(files, folder)).folders;  // check the source before creating the target
+    const auto source = ANEL_TRY(open_source(folder)).folders;  // check the source before creating the target
     ANEL_TRY(add_target_folder(target));
     const PermissionsFor writing{target};
-    auto folders = ANEL_TRY(open_target(files, source, target));
+    auto folders = ANEL_TRY(open_target(source, target));
     ANEL_TRY(check_not_newer(folders));
     const auto lock = lock_file(folders.data.get(), LockKind::exclusive);  // see folder_lock.hpp
     if (lock == Lock::failed) return io_failure("lock " + target.string(), errno);
@@ -277,14 +274,14 @@ Result<BackupReport> update_backup(const fs::path& folder, const fs::path& targe
         return unusable(fmt::format("{} is in use by another backup, a node or a repair", target.string()),
                         "try again when that has finished, or specify another folder");
     }
-    ANEL_TRY(settle_update(files, target));
-    if (!ANEL_TRY(release_if_complete(files, folders))) {
+    ANEL_TRY(settle_update(target));
+    if (!ANEL_TRY(release_if_complete(folders))) {
         folders.data = {};  // the claim takes the lock again
-        return create_backup(files, source, target, [&] { return copy_first(files, folder, target, progress); });
+        return create_backup(source, target, [&] { return copy_first(folder, target, progress); });
     }
-    ANEL_TRY(create_missing_output(files, target));
-    auto report = update(files, folder, folders, progress, verifies);
-    const auto settled = settle_update(files, target);
+    ANEL_TRY(create_missing_output(target));
+    auto report = update(folder, folders, progress, verifies);
+    const auto settled = settle_update(target);
     if (!report) return tl::unexpected{as_of_backup(report.error(), folder)};
     ANEL_TRY(Result<void>{settled});
     if (!report->is_unchanged) narrow_permissions(source, folders);

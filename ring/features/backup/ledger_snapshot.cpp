@@ -21,7 +21,7 @@ Result<bool> hold_newest_file(const LedgerView& view, OutputReader& output, Ledg
     const auto& file = snapshot.segments.back()->header().output;
     ANEL_TRY(output.open_up_to(file));
     const OutputFile held = output.newest();
-    snapshot.index = ANEL_TRY(hold_index(view.files, view.folders, held));
+    snapshot.index = ANEL_TRY(hold_index(view.folders, held));
     ANEL_TRY(output.open_up_to(file));
     return output.newest() == held &&
            ANEL_TRY(find_untrimmed_journal(view)).newest == snapshot.segments.back()->number();
@@ -35,8 +35,8 @@ Result<LedgerSnapshot> take_snapshot(const LedgerView& view, OutputReader& outpu
         LedgerSnapshot snapshot{
             .untrimmed = untrimmed, .checkpoint = {}, .segments = {}, .ends = {}, .index = {}, .end = {}};
         if (untrimmed.mark) {
-            snapshot.checkpoint = ANEL_TRY(open_existing(view.files, view.folders.checkpoint.get(),
-                                                         std::to_string(untrimmed.mark->round.value), O_RDONLY));
+            snapshot.checkpoint = ANEL_TRY(
+                open_existing(view.folders.checkpoint.get(), std::to_string(untrimmed.mark->round.value), O_RDONLY));
             if (!snapshot.checkpoint.valid()) continue;
         }
         snapshot.end.output_end = view.file.identity().adopted_bytes;
@@ -73,17 +73,17 @@ Manifest manifest_of(const LedgerSnapshot& snapshot, const OutputReader& output)
     return manifest;
 }
 
-Result<void> copy_checkpoint(FileSystem& files, const LedgerSnapshot& snapshot, const Folders& to) {
+Result<void> copy_checkpoint(const LedgerSnapshot& snapshot, const Folders& to) {
     if (!snapshot.untrimmed.mark) return {};
     const PermissionsFor writing{to.path};
     const auto name = std::to_string(snapshot.untrimmed.mark->round.value);
-    return copy_whole(files, snapshot.checkpoint.get(), to.checkpoint.get(), name);
+    return copy_whole(snapshot.checkpoint.get(), to.checkpoint.get(), name);
 }
 
-Result<void> copy_segment(FileSystem& files, const Segment& segment, const Position& end, const Folders& to) {
+Result<void> copy_segment(const Segment& segment, const Position& end, const Folders& to) {
     const PermissionsFor writing{to.path};
     const auto name = std::to_string(segment.number().value);
-    return copy_bytes(files, reader_of(segment.fd(), name), end.file_offset, counter_page_for(segment, end.slots),
+    return copy_bytes(reader_of(segment.fd(), name), end.file_offset, counter_page_for(segment, end.slots),
                       to.journal.get(), name, permissions_of(segment.fd(), ""));
 }
 
@@ -107,19 +107,19 @@ Result<void> copy_output(const LedgerSnapshot& snapshot, const LedgerView& from,
         const bool exists = last || (!ANEL_TRY(output.is_removed(one)) && ANEL_TRY(output.size_of(one)));
         if (const auto archive = exists && !last ? output.archive_of(one) : std::nullopt) {
             const PermissionsFor writing{to.path};
-            ANEL_TRY(copy_whole(from.files, *archive, to.data.get(), archive_name(one.number)));
+            ANEL_TRY(copy_whole(*archive, to.data.get(), archive_name(one.number)));
             progress("copying", done += bytes, total);
         } else if (exists) {
             const auto name = last ? output_name : rotated_name(one.number);
             const auto permissions = permissions_of(from.folders.data.get(), last ? output_name : output.name_of(one));
             const PermissionsFor writing{to.path};
-            ANEL_TRY(copy_bytes(from.files, read, bytes, {}, to.data.get(), name, permissions));
+            ANEL_TRY(copy_bytes(read, bytes, {}, to.data.get(), name, permissions));
         }
     }
     return {};
 }
 
-Result<void> complete_output(FileSystem& files, const LedgerSnapshot& snapshot, const Folders& to) {
+Result<void> complete_output(const LedgerSnapshot& snapshot, const Folders& to) {
     const PermissionsFor writing{to.path};
     Bytes buffer;
     Bytes found;
@@ -130,10 +130,10 @@ Result<void> complete_output(FileSystem& files, const LedgerSnapshot& snapshot, 
         const auto& file = header.output;
         const bool is_newest = file.number == snapshot.segments.back()->header().output.number;
         const auto name = is_newest ? output_name : rotated_name(file.number);
-        const auto text = ANEL_TRY(open_existing(files, to.data.get(), name, O_RDWR));
+        const auto text = ANEL_TRY(open_existing(to.data.get(), name, O_RDWR));
         if (!text.valid()) continue;  // the file was deleted or compressed
         const auto put = [&](std::string_view part, std::uint64_t offset) {
-            return write_all(files, text.get(), {as_bytes(part)}, offset - file.base, "backup.write", name);
+            return write_all(text.get(), {as_bytes(part)}, offset - file.base, "backup.write", name);
         };
         ANEL_TRY(for_each_filler(header.gap_begin, header.base_offset, put));
         const Round synced = snapshot.untrimmed.mark.value_or(CheckpointMark{}).round;
@@ -146,7 +146,7 @@ Result<void> complete_output(FileSystem& files, const LedgerSnapshot& snapshot, 
                                          .is_after_reboot = is_after_reboot};
             if (classify_text(found, record.text, pending) == TextState::unwritten) ANEL_TRY(put(record.text, offset));
         }
-        if (files.fdatasync(text.get()) != 0) return sync_failure(name, errno);
+        if (sys::fdatasync(text.get()) != 0) return sync_failure(name, errno);
     }
     return {};
 }
@@ -156,7 +156,7 @@ Result<void> copy_rest(const LedgerSnapshot& snapshot, const LedgerView& from, c
     const Bytes counters = counter_page({{LedgerFile::named_segment_counter, snapshot.untrimmed.newest.value}});
     const auto read = reader_of(from.file.fd(), "ledger");
     const PermissionsFor writing{to.path};
-    return copy_bytes(from.files, read, 2 * MappedPage::bytes, counters, to.anel.get(), "ledger",
+    return copy_bytes(read, 2 * MappedPage::bytes, counters, to.anel.get(), "ledger",
                       permissions_of(from.file.fd(), ""));
 }
 

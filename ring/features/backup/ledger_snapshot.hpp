@@ -33,14 +33,13 @@ struct LedgerSnapshot {
 /// Returns the manifest of `output`, adjusted to end with the snapshot's newest file.
 [[nodiscard]] Manifest manifest_of(const LedgerSnapshot& snapshot, const OutputReader& output);
 
-[[nodiscard]] Result<void> copy_checkpoint(FileSystem& files, const LedgerSnapshot& snapshot, const Folders& to);
-[[nodiscard]] Result<void> copy_segment(FileSystem& files, const Segment& segment, const Position& end,
-                                        const Folders& to);
+[[nodiscard]] Result<void> copy_checkpoint(const LedgerSnapshot& snapshot, const Folders& to);
+[[nodiscard]] Result<void> copy_segment(const Segment& segment, const Position& end, const Folders& to);
 /// Copies the output from file `first` up to the last round, skipping deleted files.
 [[nodiscard]] Result<void> copy_output(const LedgerSnapshot& snapshot, const LedgerView& from, OutputReader& output,
                                        std::uint64_t first, const Folders& to, const Progress& progress);
 /// Copies text from the journal for any rounds that the ring had not fully written to the output (see classify_text).
-[[nodiscard]] Result<void> complete_output(FileSystem& files, const LedgerSnapshot& snapshot, const Folders& to);
+[[nodiscard]] Result<void> complete_output(const LedgerSnapshot& snapshot, const Folders& to);
 /// Copies settings, keys and named readers, and then `.anel/ledger`.
 [[nodiscard]] Result<void> copy_rest(const LedgerSnapshot& snapshot, const LedgerView& from, const Folders& to);
 

@@ -26,11 +26,11 @@ Result<void> adopt_copy(const std::filesystem::path& copy, const Progress& progr
 
 /// Returns the contents of the `moved` marker: the file identity of each target's ledger. The ledger id would be
 /// ambiguous, because copies from an earlier attempt share it.
-Result<std::string> names_of_copies(FileSystem& files, const std::vector<std::filesystem::path>& targets) {
+Result<std::string> names_of_copies(const std::vector<std::filesystem::path>& targets) {
     std::string names;
     for (const auto& target : targets) {
         const PermissionsFor reading{target};
-        const auto copy = ANEL_TRY(open_to_read(files, target));
+        const auto copy = ANEL_TRY(open_to_read(target));
         names += fmt::format("{} {}\n", copy.file.present().inode, copy.file.present().created_ns);
     }
     return names;
@@ -38,15 +38,15 @@ Result<std::string> names_of_copies(FileSystem& files, const std::vector<std::fi
 
 /// Clears the `unfinished` markers of the targets that `source` was moved to. Returns false if `source` was moved
 /// elsewhere, or if no target had the marker.
-Result<bool> open_copies(FileSystem& files, const Folders& source, const std::vector<std::filesystem::path>& targets) {
-    const auto names = names_of_copies(files, targets);
-    if (!names || !ANEL_TRY(marker_has_text(files, source, Marker::moved, *names))) return false;
+Result<bool> open_copies(const Folders& source, const std::vector<std::filesystem::path>& targets) {
+    const auto names = names_of_copies(targets);
+    if (!names || !ANEL_TRY(marker_has_text(source, Marker::moved, *names))) return false;
     bool was_unfinished = false;
     for (const auto& target : targets) {
         const PermissionsFor writing{target};
         const auto copy = ANEL_TRY(open_folder_to_read(target));
         if (ANEL_TRY(has_marker(copy, Marker::unfinished))) was_unfinished = true;
-        ANEL_TRY(remove_marker(files, copy, Marker::unfinished));
+        ANEL_TRY(remove_marker(copy, Marker::unfinished));
     }
     return was_unfinished;
 }
@@ -55,14 +55,13 @@ Result<bool> open_copies(FileSystem& files, const Folders& source, const std::ve
 
 Result<MigrationReport> migrate(const std::filesystem::path& folder, const std::vector<std::filesystem::path>& targets,
                                 const Progress& progress) {
-    FileSystem files;
     const auto locked = ANEL_TRY(open_folder_to_read(folder));
     ANEL_TRY(take_exclusive_folder_lock(locked.data.get(), locked));
     ANEL_TRY(check_not_closed(locked));
-    const auto source = ANEL_TRY(open_to_read(files, folder));
+    const auto source = ANEL_TRY(open_to_read(folder));
     for (const auto& target : targets) ANEL_TRY(add_target_folder(target));
     MigrationReport report;
-    report.was_copied_before = ANEL_TRY(open_copies(files, source.folders, targets));
+    report.was_copied_before = ANEL_TRY(open_copies(source.folders, targets));
     if (report.was_copied_before) return report;
     ANEL_TRY(check_not_closed(source.folders));
     const bool was_replica = ANEL_TRY(has_marker(source.folders, Marker::replica));
@@ -72,10 +71,10 @@ Result<MigrationReport> migrate(const std::filesystem::path& folder, const std::
     std::vector<Descriptor> claims;
     for (const auto& target : targets) {
         const PermissionsFor writing{target};
-        auto copy = open_target(files, source.folders, target);
-        auto claim = copy.and_then([&](const Folders& opened) { return claim_target(files, opened, ""); });
+        auto copy = open_target(source.folders, target);
+        auto claim = copy.and_then([&](const Folders& opened) { return claim_target(opened, ""); });
         if (!claim && claim.error().code == ErrorCode::folder_unusable) {
-            for (const auto& earlier : copies) ANEL_TRY(remove_marker(files, earlier, Marker::unfinished));
+            for (const auto& earlier : copies) ANEL_TRY(remove_marker(earlier, Marker::unfinished));
         }
         claims.push_back(ANEL_TRY(std::move(claim)));
         copies.push_back(std::move(*copy));
@@ -90,17 +89,17 @@ Result<MigrationReport> migrate(const std::filesystem::path& folder, const std::
         ANEL_TRY(open_inner_folders(copy));
         if (is_first && was_replica) {
             const AsOwner reading;
-            ANEL_TRY(copy_readers(files, source.folders, copy, report.copy.last_sequence));
+            ANEL_TRY(copy_readers(source.folders, copy, report.copy.last_sequence));
         }
-        ANEL_TRY(put_marker(files, copy, Marker::replica));
-        ANEL_TRY(put_marker(files, copy, Marker::newcomer));
-        if (is_first) ANEL_TRY(put_marker(files, copy, Marker::founder));
+        ANEL_TRY(put_marker(copy, Marker::replica));
+        ANEL_TRY(put_marker(copy, Marker::newcomer));
+        if (is_first) ANEL_TRY(put_marker(copy, Marker::founder));
     }
     // Mark the source as moved before enabling the targets, so that they are never writable at the same time.
-    const auto names = ANEL_TRY(names_of_copies(files, targets));
-    ANEL_TRY(put_marker(files, source.folders, Marker::moved, names));
+    const auto names = ANEL_TRY(names_of_copies(targets));
+    ANEL_TRY(put_marker(source.folders, Marker::moved, names));
     const AsCaller writing;
-    for (const auto& copy : copies) ANEL_TRY(remove_marker(files, copy, Marker::unfinished));
+    for (const auto& copy : copies) ANEL_TRY(remove_marker(copy, Marker::unfinished));
     return report;
 }
 

@@ -41,13 +41,13 @@ public:
         ANEL_TRY(claim_folder());
         auto report = copy().and_then([&] { return check_and_adopt(); });
         if (!report) {
-            static_cast<void>(clear_target(files_, folder_));
+            static_cast<void>(clear_target(folder_));
             if (report.error().code != ErrorCode::disk_full) return report;
             return tl::unexpected{as_caller([&] { return does_not_fit(backup_, sizes_, folder_, report.error()); })};
         }
         if (report->old_ledger)
             ANEL_TRY(remove_tree(options_.folder, *std::exchange(report->old_ledger, std::nullopt)));
-        ANEL_TRY(remove_marker(files_, folder_, Marker::unfinished));
+        ANEL_TRY(remove_marker(folder_, Marker::unfinished));
         return report;
     }
 
@@ -73,7 +73,7 @@ private:
         sizes_ = ANEL_TRY(measure_text(backup_));
         if (options_.retention_bytes != 0) left_out_ = sizes_.last_left_out(options_.retention_bytes);
         if (left_out_ == 0 || options_.accept_loss || !has_ledger) return {};
-        return check_all_read(files_, backup_, sizes_, left_out_).map_error([&](Error error) {
+        return check_all_read(backup_, sizes_, left_out_).map_error([&](Error error) {
             return explained(std::move(error));
         });
     }
@@ -81,9 +81,9 @@ private:
     Result<void> claim_folder() {
         const auto& path = options_.folder;
         const mode_t of_backup = (permissions_of(backup_.data.get(), "") & ~mode_t{S_IWOTH}) | S_IRWXU;
-        ANEL_TRY(create_target(files_, path, options_.mode.value_or(of_backup)));
+        ANEL_TRY(create_target(path, options_.mode.value_or(of_backup)));
         folder_ = ANEL_TRY(open_data_folder(path, std::nullopt));
-        marker_ = ANEL_TRY(claim_target(files_, folder_, unfinished_restore));
+        marker_ = ANEL_TRY(claim_target(folder_, unfinished_restore));
         return {};
     }
 
@@ -98,12 +98,12 @@ private:
         for (const AsCaller reading; const auto& name : names)
             total_bytes_ += status_at(from, name.c_str()).value_or(FileStatus{}).bytes;
         for (const auto& name : names) ANEL_TRY(copy_entry(from, folder_.data.get(), name));
-        return fsync_folder(files_, folder_.data.get(), "the data folder");
+        return fsync_folder(folder_.data.get(), "the data folder");
     }
 
     Result<void> copy_entry(int from, int to, const std::string& name) {
         const auto source =
-            ANEL_TRY(as_caller([&] { return open_existing(files_, from, name, O_RDONLY | O_NONBLOCK | O_NOFOLLOW); }));
+            ANEL_TRY(as_caller([&] { return open_existing(from, name, O_RDONLY | O_NONBLOCK | O_NOFOLLOW); }));
         struct stat parent{};
         struct stat status{};
         if (::fstat(from, &parent) != 0 || ::fstat(source.get(), &status) != 0)
@@ -122,7 +122,7 @@ private:
             options_.progress("copying", copied_bytes_ += into.size(), total_bytes_);
             return as_caller([&] { return read_at(source.get(), into, at, name); });
         };
-        ANEL_TRY(copy_bytes(files_, read, static_cast<std::uint64_t>(status.st_size), {}, to, name, permissions));
+        ANEL_TRY(copy_bytes(read, static_cast<std::uint64_t>(status.st_size), {}, to, name, permissions));
         const std::array times{status.st_atim, status.st_mtim};
         static_cast<void>(
             // Preserve the timestamps, because they are used to determine the backup's age.
@@ -131,37 +131,37 @@ private:
     }
 
     Result<void> copy_folder(int source, int to, const std::string& name, mode_t permissions) {
-        if (files_.make_folder(to, name.c_str(), permissions | S_IRWXU) != 0) return creation_failure(to, name, errno);
-        const auto folder = ANEL_TRY(open_existing(files_, to, name, O_RDONLY | O_DIRECTORY));
+        if (sys::make_folder(to, name.c_str(), permissions | S_IRWXU) != 0) return creation_failure(to, name, errno);
+        const auto folder = ANEL_TRY(open_existing(to, name, O_RDONLY | O_DIRECTORY));
         const auto names = ANEL_TRY(as_caller([&] { return list_names(source, name); }));
         for (const auto& inner : names) {
             if (is_hidden_name(inner) || (name == index_folder && is_left_out(parse_number(inner)))) continue;
             ANEL_TRY(copy_entry(source, folder.get(), inner));
         }
-        return fsync_folder(files_, folder.get(), name);
+        return fsync_folder(folder.get(), name);
     }
 
     /// Records that the files were left out on purpose, as retention does when it deletes them.
     Result<void> mark_left_out() {
         if (left_out_ == 0) return {};
-        const auto manifest = ANEL_TRY(read_manifest(files_, folder_.anel.get()));
+        const auto manifest = ANEL_TRY(read_manifest(folder_.anel.get()));
         if (left_out_ >= manifest.back().number) return manifest_is_cut(options_.backup);
         if (manifest.is_trimmed(left_out_)) return {};
-        ANEL_TRY(make_folder(files_, folder_, folder_.anel.get(), index_folder));
-        ANEL_TRY(drop_index(files_, folder_, manifest.file(left_out_), manifest.after(left_out_)));
-        return trim_last_entries(files_, folder_);
+        ANEL_TRY(make_folder(folder_, folder_.anel.get(), index_folder));
+        ANEL_TRY(drop_index(folder_, manifest.file(left_out_), manifest.after(left_out_)));
+        return trim_last_entries(folder_);
     }
 
     /// A replica's node adopts the folder later. Until then, the list of contents would only keep the operator from
     /// changing the settings.
     Result<void> clear_contents() {
-        auto empty = ANEL_TRY(NewFile::create(files_, folder_.anel.get(), {.kind = "marker", .what = ".anel/backup"}));
+        auto empty = ANEL_TRY(NewFile::create(folder_.anel.get(), {.kind = "marker", .what = ".anel/backup"}));
         return empty.replace(name_of(Marker::backup));
     }
 
     Result<RestoreReport> report_of(RepairReport adoption) {
         RestoreReport report{std::move(adoption)};
-        const auto restored = ANEL_TRY(open_to_read(files_, options_.folder));
+        const auto restored = ANEL_TRY(open_to_read(options_.folder));
         report.first_sequence = ANEL_TRY(restored.output.oldest()).base_sequence.next();
         report.files_left_out = sizes_.count_up_to(left_out_);
         return report;
@@ -169,7 +169,7 @@ private:
 
     Result<RestoreReport> check_and_adopt() {
         const auto explain = [&](Error error) { return explained(std::move(error)); };
-        ANEL_TRY(settle_restored_backup(files_, options_.folder).map_error(explain));
+        ANEL_TRY(settle_restored_backup(options_.folder).map_error(explain));
         ANEL_TRY(open_inner_folders(folder_));
         ANEL_TRY(mark_left_out().map_error(explain));
         leave_data_folder();
@@ -195,8 +195,7 @@ private:
         const bool is_damage = error.code == ErrorCode::ledger_damaged || error.code == ErrorCode::modified_externally;
         if (!is_damage || error.hint.text == accept_loss_hint) return error;
         const AsCaller reading;
-        const auto contents =
-            open_inner_folders(backup_).and_then([&](bool) { return read_contents(files_, backup_); });
+        const auto contents = open_inner_folders(backup_).and_then([&](bool) { return read_contents(backup_); });
         const auto listed = contents.value_or(std::nullopt).value_or(BackupContents{});
         return {error.code,
                 fmt::format("{} cannot be restored: {}",
@@ -208,7 +207,6 @@ private:
     }
 
     const RestoreOptions& options_;
-    FileSystem files_;
     Folders backup_;
     Folders folder_;
     Descriptor marker_;  ///< locked while this restore runs

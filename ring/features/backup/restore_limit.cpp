@@ -65,11 +65,11 @@ Result<TextSizes> measure_text(const Folders& backup) {
     return sizes;
 }
 
-Result<void> check_all_read(FileSystem& files, const Folders& backup, const TextSizes& sizes, std::uint64_t left_out) {
-    const auto readers = ANEL_TRY(list_readers(files, backup));
+Result<void> check_all_read(const Folders& backup, const TextSizes& sizes, std::uint64_t left_out) {
+    const auto readers = ANEL_TRY(list_readers(backup));
     const auto slowest = std::ranges::min_element(readers, {}, &ReaderName::committed_to);
     if (slowest == readers.end()) return {};
-    const auto manifest = ANEL_TRY(read_manifest(files, backup.anel.get()));
+    const auto manifest = ANEL_TRY(read_manifest(backup.anel.get()));
     const auto needed = manifest.with_sequence(slowest->committed_to.next()).number;
     if (needed > left_out) return {};
     return failure(ErrorCode::bad_configuration,

@@ -28,12 +28,12 @@ Result<KeyPair> matching_pair(const Certificate& stored, const std::filesystem::
 }
 
 /// The key pair that identifies all nodes to clients with keys. The first process that needs it creates it.
-Result<KeyPair> own_pair(FileSystem& files, const Folders& folders) {
-    return matching_pair(ANEL_TRY(server_certificate(files, folders)), server_secret_path(folders));
+Result<KeyPair> own_pair(const Folders& folders) {
+    return matching_pair(ANEL_TRY(server_certificate(folders)), server_secret_path(folders));
 }
 
-Result<std::string> status_key(FileSystem& files, const Folders& folders) {
-    const auto stored = ANEL_TRY(status_certificate(files, folders));
+Result<std::string> status_key(const Folders& folders) {
+    const auto stored = ANEL_TRY(status_certificate(folders));
     return ANEL_TRY(matching_pair(stored, folders.path / ledger_folder / status_key_file)).public_key;
 }
 
@@ -82,7 +82,6 @@ ClientKeys ClientFolder::scan(std::vector<std::string>& problems) {
     std::filesystem::directory_iterator secret{secret_clients_folder, problem};
     for (; secret != std::filesystem::directory_iterator{}; secret.increment(problem))
         watch(*secret, IN_CLOSE_WRITE | IN_ATTRIB);
-    FileSystem files;
     const auto folders = open_key_folders(data_);
     const auto key_files = folders ? client_files(*folders) : tl::unexpected{folders.error()};
     keys.needed = !key_files || !key_files->empty() || keys_are_needed(*folders).value_or(true);
@@ -102,7 +101,7 @@ ClientKeys ClientFolder::scan(std::vector<std::string>& problems) {
         problems.push_back(fmt::format("{}: {}", what, error.message()));
     };
     const bool is_mounted = server_secret_path(*folders) == secret_ring_key;
-    if (auto own = own_pair(files, *folders)) {
+    if (auto own = own_pair(*folders)) {
         const auto is_published = is_mounted ? Result<void>{} : check_public_key(*folders, *own);
         if (!is_published)
             missed("anel status will need a client key for this node", is_published.error(), server_public);
@@ -110,12 +109,12 @@ ClientKeys ClientFolder::scan(std::vector<std::string>& problems) {
     } else {
         missed("this node cannot serve clients with keys", own.error(), is_mounted ? "" : server_secret);
     }
-    if (auto key = status_key(files, *folders)) keys.status_keys = {*key};
+    if (auto key = status_key(*folders)) keys.status_keys = {*key};
     else missed("anel status will need a client key for this node", key.error(), status_key_file);
     // Create the clients folder, so that nodes without the mounted secrets also require keys.
     const bool has_secrets = std::ranges::any_of(*key_files, &ClientFile::is_secret);
     if (has_secrets && !is_named(folders->anel.get(), clients_folder).value_or(true)) {
-        const auto made = make_folder(files, *folders, folders->anel.get(), clients_folder);
+        const auto made = make_folder(*folders, folders->anel.get(), clients_folder);
         if (!made) missed("other nodes may serve clients without a key", made.error());
     }
     for (const auto& file : *key_files) {

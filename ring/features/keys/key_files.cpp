@@ -20,20 +20,20 @@ constexpr std::string_view ending = ".key";
 constexpr std::size_t token_letters = 32;
 
 /// Creates the key file unless it exists. If another process creates the file first, that file is kept.
-Result<void> write_missing_key(FileSystem& files, int folder, const std::string& name, std::string_view text) {
-    if (!ANEL_TRY(is_named(folder, name))) ANEL_TRY(write_key_file(files, folder, name, text));
+Result<void> write_missing_key(int folder, const std::string& name, std::string_view text) {
+    if (!ANEL_TRY(is_named(folder, name))) ANEL_TRY(write_key_file(folder, name, text));
     return {};
 }
 
-Result<void> write_missing_pair(FileSystem& files, int folder, const std::string& name) {
+Result<void> write_missing_pair(int folder, const std::string& name) {
     const auto fresh = ANEL_TRY(new_key_pair());
-    return write_missing_key(files, folder, name, text_of(Certificate{fresh.public_key, fresh.secret, {}}));
+    return write_missing_key(folder, name, text_of(Certificate{fresh.public_key, fresh.secret, {}}));
 }
 
-Result<void> copy_key(FileSystem& files, int from, const Folders& to, int folder, const std::string& name) {
-    const auto text = ANEL_TRY(read_key_file(files, from, name));
+Result<void> copy_key(int from, const Folders& to, int folder, const std::string& name) {
+    const auto text = ANEL_TRY(read_key_file(from, name));
     const PermissionsFor writing{to.path};
-    if (!text.empty()) ANEL_TRY(write_missing_key(files, folder, name, text));
+    if (!text.empty()) ANEL_TRY(write_missing_key(folder, name, text));
     return {};
 }
 
@@ -101,19 +101,19 @@ Result<std::vector<ClientFile>> with_secret_clients(const std::filesystem::path&
 
 }  // namespace
 
-Result<NewFile> new_key_file(FileSystem& files, int folder, const std::string& name, std::string_view text) {
+Result<NewFile> new_key_file(int folder, const std::string& name, std::string_view text) {
     const mode_t mode = name.ends_with(ending) ? 0666 : 0600;
-    auto file = ANEL_TRY(NewFile::create(files, folder, {.kind = "key", .what = name, .mode = mode}));
+    auto file = ANEL_TRY(NewFile::create(folder, {.kind = "key", .what = name, .mode = mode}));
     ANEL_TRY(file.append({as_bytes(text)}));
     return file;
 }
 
-Result<bool> write_key_file(FileSystem& files, int folder, const std::string& name, std::string_view text) {
-    return ANEL_TRY(new_key_file(files, folder, name, text)).publish(name);
+Result<bool> write_key_file(int folder, const std::string& name, std::string_view text) {
+    return ANEL_TRY(new_key_file(folder, name, text)).publish(name);
 }
 
-Result<std::string> read_key_file(FileSystem& files, int folder, const std::string& name) {
-    const auto fd = ANEL_TRY(open_existing(files, folder, name, O_RDONLY));
+Result<std::string> read_key_file(int folder, const std::string& name) {
+    const auto fd = ANEL_TRY(open_existing(folder, name, O_RDONLY));
     if (!fd.valid()) return "";
     std::string text(ANEL_TRY(status_of(fd.get(), name)).bytes, '\0');
     ANEL_TRY(read_at(fd.get(), std::as_writable_bytes(std::span{text}), 0, name));
@@ -171,22 +171,22 @@ std::filesystem::path server_secret_path(const Folders& folders) {
                                                              : folders.path / ledger_folder / server_secret;
 }
 
-Result<Certificate> server_certificate(FileSystem& files, const Folders& folders) {
+Result<Certificate> server_certificate(const Folders& folders) {
     const auto path = server_secret_path(folders);
     // Generate a key pair only if there is no public key yet. Clients rely on the existing public key, so replacing it
     // would lock them all out.
     if (path != secret_ring_key && !ANEL_TRY(is_named(folders.anel.get(), server_public)))
-        ANEL_TRY(write_missing_pair(files, folders.anel.get(), server_secret));
+        ANEL_TRY(write_missing_pair(folders.anel.get(), server_secret));
     auto pair = ANEL_TRY(read_stored_certificate(path));
     if (pair.secret_key.empty()) {
         return failure(ErrorCode::malformed, fmt::format("{} has no secret-key", path.string()));
     }
-    ANEL_TRY(write_missing_key(files, folders.anel.get(), server_public, text_of({.public_key = pair.public_key})));
+    ANEL_TRY(write_missing_key(folders.anel.get(), server_public, text_of({.public_key = pair.public_key})));
     return pair;
 }
 
-Result<Certificate> status_certificate(FileSystem& files, const Folders& folders) {
-    ANEL_TRY(write_missing_pair(files, folders.anel.get(), status_key_file));
+Result<Certificate> status_certificate(const Folders& folders) {
+    ANEL_TRY(write_missing_pair(folders.anel.get(), status_key_file));
     return read_client(folders.path / ledger_folder / status_key_file, false);
 }
 
@@ -200,9 +200,9 @@ std::optional<Certificate> read_status_certificate(const std::filesystem::path& 
     return std::move(*own);
 }
 
-Result<std::string> http_token(FileSystem& files, const std::filesystem::path& data, const HttpTokenFile& file) {
+Result<std::string> http_token(const std::filesystem::path& data, const HttpTokenFile& file) {
     if (std::error_code ignored; std::filesystem::exists(file.secret, ignored)) {
-        const auto text = ANEL_TRY(read_key_file(files, AT_FDCWD, file.secret));
+        const auto text = ANEL_TRY(read_key_file(AT_FDCWD, file.secret));
         const auto token = text.substr(0, text.find_first_of("\r\n"));
         // The token must be valid in both a URL and a cookie.
         const auto fits = [](char letter) {
@@ -215,8 +215,8 @@ Result<std::string> http_token(FileSystem& files, const std::filesystem::path& d
             "openssl rand -hex 16 generates a suitable token");
     }
     const auto folders = ANEL_TRY(open_key_folders(data));
-    ANEL_TRY(write_missing_key(files, folders.anel.get(), file.name, new_token() + "\n"));
-    auto text = ANEL_TRY(read_key_file(files, folders.anel.get(), file.name));
+    ANEL_TRY(write_missing_key(folders.anel.get(), file.name, new_token() + "\n"));
+    auto text = ANEL_TRY(read_key_file(folders.anel.get(), file.name));
     text.resize(std::min(text.find('\n'), text.size()));
     if (text.size() >= token_letters) return text;
     return failure(ErrorCode::malformed,
@@ -231,11 +231,11 @@ Result<bool> keys_are_needed(const Folders& folders) {
            ANEL_TRY(is_named(folders.anel.get(), server_public));
 }
 
-Result<void> disable_auth(FileSystem& files, const Folders& folders) {
-    remove_abandoned(files, ANEL_TRY(open_clients(folders)).get(), "key");
+Result<void> disable_auth(const Folders& folders) {
+    remove_abandoned(ANEL_TRY(open_clients(folders)).get(), "key");
     if (::unlinkat(folders.anel.get(), clients_folder, AT_REMOVEDIR) != 0)
         return io_failure("remove .anel/clients to open the ring to everybody", errno);
-    return fsync_folder(files, folders.anel.get(), ".anel");
+    return fsync_folder(folders.anel.get(), ".anel");
 }
 
 Result<std::vector<std::string>> clients_with_keys(const Folders& folders) {
@@ -248,20 +248,19 @@ Result<std::vector<ClientFile>> client_files(const Folders& folders) {
 
 Result<std::vector<ClientFile>> secret_client_files() { return with_secret_clients({}, {}); }
 
-Result<bool> add_key(FileSystem& files, const Folders& folders, const std::string& name,
-                     const Certificate& certificate) {
+Result<bool> add_key(const Folders& folders, const std::string& name, const Certificate& certificate) {
     const int anel = folders.anel.get();
     const auto write_into = [&](const std::string& folder_name) -> Result<bool> {
-        const auto folder = ANEL_TRY(make_folder(files, folders, anel, folder_name.c_str()));
-        return write_key_file(files, folder.get(), file_of(name), text_of(certificate));
+        const auto folder = ANEL_TRY(make_folder(folders, anel, folder_name.c_str()));
+        return write_key_file(folder.get(), file_of(name), text_of(certificate));
     };
     if (ANEL_TRY(is_named(anel, clients_folder))) return write_into(clients_folder);
     // Authentication is enabled as soon as the clients folder exists. Write the first key into a temporary folder and
     // rename that folder, so that a crash cannot leave an empty folder that locks out all clients.
     const auto hidden = fmt::format(".{}.{:016x}", clients_folder, env().random());
     const auto written = write_into(hidden);
-    if (written && files.rename(anel, hidden.c_str(), clients_folder) == 0) {
-        ANEL_TRY(fsync_folder(files, anel, ".anel"));
+    if (written && sys::rename(anel, hidden.c_str(), clients_folder) == 0) {
+        ANEL_TRY(fsync_folder(anel, ".anel"));
         return true;
     }
     std::error_code ignored;
@@ -269,27 +268,27 @@ Result<bool> add_key(FileSystem& files, const Folders& folders, const std::strin
     return written ? write_into(clients_folder) : written;  // another process may have created the folder
 }
 
-Result<bool> revoke_key(FileSystem& files, const Folders& folders, const std::string& name) {
+Result<bool> revoke_key(const Folders& folders, const std::string& name) {
     const auto folder = ANEL_TRY(open_clients(folders));
     if (!folder.valid()) return false;
-    if (files.unlink(folder.get(), file_of(name).c_str()) != 0) {
+    if (sys::unlink(folder.get(), file_of(name).c_str()) != 0) {
         if (errno == ENOENT) return false;
         return io_failure(fmt::format("remove .anel/clients/{}", file_of(name)), errno);
     }
-    ANEL_TRY(fsync_folder(files, folder.get(), ".anel/clients"));
+    ANEL_TRY(fsync_folder(folder.get(), ".anel/clients"));
     return true;
 }
 
-Result<void> copy_keys(FileSystem& files, const Folders& from, const Folders& to) {
+Result<void> copy_keys(const Folders& from, const Folders& to) {
     for (const auto* name : {server_secret, server_public, page_token_file.name}) {
-        ANEL_TRY(copy_key(files, from.anel.get(), to, to.anel.get(), name));
+        ANEL_TRY(copy_key(from.anel.get(), to, to.anel.get(), name));
     }
     const auto names = ANEL_TRY(clients_with_keys(from));
     const auto old = ANEL_TRY(open_clients(from));
     if (!old.valid()) return {};
     const auto fresh =
-        ANEL_TRY(with_permissions_for(to.path, [&] { return make_folder(files, to, to.anel.get(), clients_folder); }));
-    for (const auto& name : names) ANEL_TRY(copy_key(files, old.get(), to, fresh.get(), file_of(name)));
+        ANEL_TRY(with_permissions_for(to.path, [&] { return make_folder(to, to.anel.get(), clients_folder); }));
+    for (const auto& name : names) ANEL_TRY(copy_key(old.get(), to, fresh.get(), file_of(name)));
     return {};
 }
 

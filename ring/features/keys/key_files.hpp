@@ -47,13 +47,11 @@ inline constexpr const char* no_client_keys_warning =
 [[nodiscard]] Result<Certificate> read_stored_certificate(const std::filesystem::path& file);
 
 /// Creates a file durably. Other users can read it only if its name ends in ".key". Returns false if it already exists.
-[[nodiscard]] Result<bool> write_key_file(FileSystem& files, int folder, const std::string& name,
-                                          std::string_view text);
+[[nodiscard]] Result<bool> write_key_file(int folder, const std::string& name, std::string_view text);
 /// Like write_key_file(), but leaves it to the caller to give the file its final name.
-[[nodiscard]] Result<NewFile> new_key_file(FileSystem& files, int folder, const std::string& name,
-                                           std::string_view text);
+[[nodiscard]] Result<NewFile> new_key_file(int folder, const std::string& name, std::string_view text);
 /// Returns an empty string if the file does not exist.
-[[nodiscard]] Result<std::string> read_key_file(FileSystem& files, int folder, const std::string& name);
+[[nodiscard]] Result<std::string> read_key_file(int folder, const std::string& name);
 /// Returns an invalid descriptor if the folder does not exist.
 /// @param what  describes the folder in error messages
 [[nodiscard]] Result<Descriptor> open_if_exists(int parent, const char* folder, const std::string& what);
@@ -70,11 +68,11 @@ inline constexpr const char* no_client_keys_warning =
 /// Returns the key pair that all nodes of a ring present to clients. If there is none yet, it is created. If
 /// several processes create one concurrently, all get the same pair.
 /// Also fails with `malformed` if the file is invalid or has no secret key, or like new_key_pair().
-[[nodiscard]] Result<Certificate> server_certificate(FileSystem& files, const Folders& folders);
+[[nodiscard]] Result<Certificate> server_certificate(const Folders& folders);
 
 /// Returns the status key pair, and creates it on first use.
 /// Also fails with `malformed` if the file is invalid, or like new_key_pair().
-[[nodiscard]] Result<Certificate> status_certificate(FileSystem& files, const Folders& folders);
+[[nodiscard]] Result<Certificate> status_certificate(const Folders& folders);
 /// Reads the status key for use by a client, with the ring's public key as `server`. Returns nullopt if there is no
 /// ledger, the ring has no keys, or no node has run since the first key was created.
 [[nodiscard]] std::optional<Certificate> read_status_certificate(const std::filesystem::path& data);
@@ -82,14 +80,13 @@ inline constexpr const char* no_client_keys_warning =
 /// Reads a token, and creates it on first use.
 /// Also fails like open_key_folders(). If the token is unusable, it fails with `bad_configuration` for a mounted
 /// secret, and with `malformed` for a file in the data folder.
-[[nodiscard]] Result<std::string> http_token(FileSystem& files, const std::filesystem::path& data,
-                                             const HttpTokenFile& file);
+[[nodiscard]] Result<std::string> http_token(const std::filesystem::path& data, const HttpTokenFile& file);
 
 /// Whether clients need a key. This is true as long as `.anel/clients` exists, even if it is empty, because deleting
 /// the last key file must not open the ring to everyone.
 [[nodiscard]] Result<bool> keys_are_needed(const Folders& folders);
 /// Disables authentication by removing `.anel/clients`, which must be empty.
-[[nodiscard]] Result<void> disable_auth(FileSystem& files, const Folders& folders);
+[[nodiscard]] Result<void> disable_auth(const Folders& folders);
 /// Returns the sorted names of the clients in `.anel/clients`.
 [[nodiscard]] Result<std::vector<std::string>> clients_with_keys(const Folders& folders);
 struct ClientFile {
@@ -106,13 +103,12 @@ struct ClientFile {
 [[nodiscard]] Result<std::vector<ClientFile>> secret_client_files();
 /// Returns false if a client with this name already exists.
 /// Also fails like make_folder().
-[[nodiscard]] Result<bool> add_key(FileSystem& files, const Folders& folders, const std::string& name,
-                                   const Certificate& certificate);
+[[nodiscard]] Result<bool> add_key(const Folders& folders, const std::string& name, const Certificate& certificate);
 /// Returns false if there is no client with this name.
-[[nodiscard]] Result<bool> revoke_key(FileSystem& files, const Folders& folders, const std::string& name);
+[[nodiscard]] Result<bool> revoke_key(const Folders& folders, const std::string& name);
 
 /// Copies all keys into another `.anel` that has no keys yet.
 /// Also fails like make_folder().
-[[nodiscard]] Result<void> copy_keys(FileSystem& files, const Folders& from, const Folders& to);
+[[nodiscard]] Result<void> copy_keys(const Folders& from, const Folders& to);
 
 }  // namespace anel

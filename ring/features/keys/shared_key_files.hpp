@@ -25,20 +25,20 @@ inline constexpr const char* key_changes_folder = "key_changes";
 /// Also fails with `folder_unusable` if the file is damaged or was written by a later release.
 [[nodiscard]] Result<std::optional<SharedKeys>> read_shared_keys(const Folders& folders);
 /// Stores the keys durably if they have changed. Only the folder's node may call this.
-[[nodiscard]] Result<void> write_shared_keys(FileSystem& files, const Folders& folders, const SharedKeys& keys);
+[[nodiscard]] Result<void> write_shared_keys(const Folders& folders, const SharedKeys& keys);
 /// Makes `.anel/clients` and `.anel/server.key` match the set, for programs that read the folder.
 /// Also fails like make_folder().
 /// @return the names of the clients whose files were written or removed
-[[nodiscard]] Result<std::vector<std::string>> show_keys(FileSystem& files, const Folders& folders, const KeySet& set);
+[[nodiscard]] Result<std::vector<std::string>> show_keys(const Folders& folders, const KeySet& set);
 /// Copies the shared keys file, if it exists, to another `.anel` of the same ledger.
-[[nodiscard]] Result<void> copy_shared_keys(FileSystem& files, const Folders& from, const Folders& to);
+[[nodiscard]] Result<void> copy_shared_keys(const Folders& from, const Folders& to);
 
 /// Also fails like make_folder().
 /// @return the name of the change
-[[nodiscard]] Result<std::string> add_key_change(FileSystem& files, const Folders& folders, const KeySet& change);
+[[nodiscard]] Result<std::string> add_key_change(const Folders& folders, const KeySet& change);
 /// Returns the queued changes by name, oldest first. Invalid files are skipped.
 [[nodiscard]] Result<std::map<std::string, KeySet>> key_changes(const Folders& folders);
-[[nodiscard]] Result<void> remove_key_change(FileSystem& files, const Folders& folders, const std::string& name);
+[[nodiscard]] Result<void> remove_key_change(const Folders& folders, const std::string& name);
 
 /// Reads the local key pair whose public key is `server`. Fails with `bad_configuration` if this machine has a
 /// different pair, or with `io_failed` or `malformed` if no pair can be read.

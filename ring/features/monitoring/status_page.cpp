@@ -46,10 +46,9 @@ StatusPage::StatusPage(const ProcessInfo& process, Mailbox<ReportRequest>& reque
 
 Result<void> StatusPage::start(RefusalLog& refusals, SearchViewOptions search, std::function<bool()> needs_token) {
     const auto& settings = process_.settings;
-    FileSystem files;
-    const auto token = ANEL_TRY(http_token(files, settings.data, page_token_file));
+    const auto token = ANEL_TRY(http_token(settings.data, page_token_file));
     const auto local = settings.read_access == ReadAccess::open ? LocalAccess::all : LocalAccess::metrics;
-    const auto search_token = ANEL_TRY(http_token(files, settings.data, search_token_file));
+    const auto search_token = ANEL_TRY(http_token(settings.data, search_token_file));
     SearchAccess access{search_token, settings.http_search, std::move(needs_token)};
     auto view = settings.http_search ? std::make_unique<SearchView>(std::move(search)) : nullptr;
     http_ = ANEL_TRY(PageServer::start(

@@ -71,7 +71,7 @@ Result<void> DurableRounds::make_durable_here(Sequence last) {
 }
 
 Result<void> DurableRounds::sync(const Segment& segment) {
-    if (view_.files.fdatasync(segment.fd()) == 0 || errno == EINVAL || errno == EROFS) return {};
+    if (sys::fdatasync(segment.fd()) == 0 || errno == EINVAL || errno == EROFS) return {};
     return io_failure("sync the journal", errno);
 }
 
@@ -177,7 +177,7 @@ Result<std::optional<IndexEntry>> DurableRounds::first_intact(Round from, Round 
         if (!index_ || from.value <= index_file_.base_round || from > last_round_of(index_file_)) {
             index_.reset();
             index_file_ = file_of(from);
-            index_ = ANEL_TRY(IndexReader::open(view_.files, view_.folders, index_file_));
+            index_ = ANEL_TRY(IndexReader::open(view_.folders, index_file_));
         }
         const Round last = std::min({to, last_indexed(), last_round_of(index_file_)});
         if (const auto entry = ANEL_TRY(index_->first_intact(from, last))) return entry;

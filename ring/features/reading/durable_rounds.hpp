@@ -31,9 +31,8 @@ enum class Evidence { counters, records };
 /// LedgerView::open_segment(), Segment::read() or OutputReader::read().
 class DurableRounds {
 public:
-    /// @param files  must outlive this object
-    DurableRounds(FileSystem& files, OpenedLedger opened, ReadLevel read_level = ReadLevel::durable)
-        : opened_{std::move(opened)}, view_{opened_.view(files)}, read_level_{read_level} {}
+    DurableRounds(OpenedLedger opened, ReadLevel read_level = ReadLevel::durable)
+        : opened_{std::move(opened)}, view_{opened_.view()}, read_level_{read_level} {}
     DurableRounds(const DurableRounds&) = delete;
     DurableRounds& operator=(const DurableRounds&) = delete;
     ~DurableRounds() = default;

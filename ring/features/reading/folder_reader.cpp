@@ -30,10 +30,10 @@ ReadResult<void> FolderReader::refresh(Sequence needed) {
         rounds_.reset();
         loaded_.clear();
         latest_.reset();
-        auto opened = ANEL_TRY(open_to_read(files_, folder_));
+        auto opened = ANEL_TRY(open_to_read(folder_));
         opened.boot = remote_boot_.value_or(opened.boot);
         opened.is_remote = is_remote();
-        rounds_.emplace(files_, std::move(opened), read_level_);
+        rounds_.emplace(std::move(opened), read_level_);
         check_records_at_ = {};
     }
     const Round known_durable = known_durable_ != nullptr ? known_durable_->load() : unknown_round;

@@ -106,7 +106,6 @@ private:
     std::filesystem::path folder_;
     ReadLevel read_level_;
     const std::atomic<Round>* known_durable_ = nullptr;
-    FileSystem files_;
     std::optional<DurableRounds> rounds_;  ///< unset while the folder is closed
     std::optional<BootId> remote_boot_;    ///< set once another host or VM is seen writing to the folder
     Env::Time check_records_at_;

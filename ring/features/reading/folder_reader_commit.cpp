@@ -67,7 +67,7 @@ ReadResult<CommittedCursor> FolderReader::commit_cursor(const CommitCursor& requ
     if (const auto good = check_reader_name(name); !good)
         return read_failure(ReadFault::malformed, good.error().message());
     ANEL_TRY(refresh());
-    auto found = ANEL_TRY(find_reader(files_, rounds_->ledger().folders, name));
+    auto found = ANEL_TRY(find_reader(rounds_->ledger().folders, name));
     if (found && found->committed_to > end())
         ANEL_TRY(refresh(found->committed_to));  // another process may have just advanced the cursor
     // Reject a cursor that is past the end. Otherwise the reader would silently skip new messages until the ledger
@@ -89,25 +89,24 @@ ReadResult<CommittedCursor> FolderReader::commit_cursor(const CommitCursor& requ
     }
     const auto& folders = rounds_->ledger().folders;
     if (!found && request.done && request.may_make) {
-        const auto all = ANEL_TRY(list_readers(files_, folders));
+        const auto all = ANEL_TRY(list_readers(folders));
         ANEL_TRY(check_name_limit(name, all, user));
         // Start no earlier than the oldest remaining file. A cursor in a deleted file could never advance, and would
         // block retention forever.
         const Sequence first = std::max(done, std::min(ANEL_TRY(rounds_->output().oldest()).base_sequence, end()));
-        const auto made = make_reader(files_, folders, {name, first, user.key});
+        const auto made = make_reader(folders, {name, first, user.key});
         if (!made) return cannot_commit(name, made.error(), user);
-        found = ANEL_TRY(find_reader(files_, folders, name));  // another process may have created it first
+        found = ANEL_TRY(find_reader(folders, name));  // another process may have created it first
     }
     if (found && !user.may_use_readers_of(found->key)) return refuse_other_key(*found);
     // Make the reader's file durable before reading starts, because the process that created it may have died before
     // syncing the folder.
     if (found && (!request.done || request.may_make)) {
-        if (const auto synced = sync_reader_names(files_, folders); !synced)
-            return cannot_commit(name, synced.error(), user);
+        if (const auto synced = sync_reader_names(folders); !synced) return cannot_commit(name, synced.error(), user);
     }
     auto committed_to = found ? std::optional{found->committed_to} : std::nullopt;
     if (request.done) {
-        const auto raised = found ? raise_reader(files_, folders, name, done) : std::optional<Sequence>{};
+        const auto raised = found ? raise_reader(folders, name, done) : std::optional<Sequence>{};
         if (!raised) return cannot_commit(name, raised.error(), user);
         if (!*raised)
             return refuse_name(name,

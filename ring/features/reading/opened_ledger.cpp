@@ -6,10 +6,10 @@
 
 namespace anel {
 
-Result<OpenedLedger> open_to_read(FileSystem& files, const std::filesystem::path& folder) {
+Result<OpenedLedger> open_to_read(const std::filesystem::path& folder) {
     auto folders = ANEL_TRY(open_folder_to_read(folder));
     const bool inner = ANEL_TRY(open_inner_folders(folders));
-    auto file = inner ? ANEL_TRY(LedgerFile::open(files, folders, false)) : std::nullopt;
+    auto file = inner ? ANEL_TRY(LedgerFile::open(folders, false)) : std::nullopt;
     if (!file) {
         // Detect a container that mounts output.txt alone. That works for `tail`, but we also need `.anel`.
         if (is_mount(folders.data.get(), output_name)) {
@@ -17,7 +17,7 @@ Result<OpenedLedger> open_to_read(FileSystem& files, const std::filesystem::path
                                         (folder / output_name).string()),
                             fmt::format("mount the whole folder {} instead", folder.string()));
         }
-        ANEL_TRY(check_no_remains(files, folders));
+        ANEL_TRY(check_no_remains(folders));
         if (ANEL_TRY(is_named(folders.data.get(), mirror_state_name))) {
             return unusable(
                 fmt::format("there is no ledger in {}, only the text that anel mirror has copied", folder.string()),
@@ -29,8 +29,8 @@ Result<OpenedLedger> open_to_read(FileSystem& files, const std::filesystem::path
     }
     ANEL_TRY(check_inner_folders(folders));
     const auto boot = ANEL_TRY(this_boot());
-    auto mark = ANEL_TRY(newest_mark(files, folders, file->identity().id));
-    auto output = ANEL_TRY(OutputReader::open(files, folders));
+    auto mark = ANEL_TRY(newest_mark(folders, file->identity().id));
+    auto output = ANEL_TRY(OutputReader::open(folders));
     if (!output) return output_is_missing(folders);
     return OpenedLedger{std::move(folders), std::move(*file), std::move(mark), std::move(*output), boot};
 }

@@ -13,12 +13,12 @@ struct OpenedLedger {
     OutputReader output;
     BootId boot;             ///< the boot id of the kernel that the ring is assumed to run on
     bool is_remote = false;  ///< the ring may run on another host or VM, so reopen files to see changes
-    [[nodiscard]] LedgerView view(FileSystem& files) const { return {files, folders, file, boot}; }
+    [[nodiscard]] LedgerView view() const { return {folders, file, boot}; }
 };
 
 /// Fails with `folder_unusable` if there is no ledger, and with `ledger_damaged` or `modified_externally` if it is
 /// incomplete.
 /// Also fails with `io_failed`, or with `unsupported` for another format version.
-[[nodiscard]] Result<OpenedLedger> open_to_read(FileSystem& files, const std::filesystem::path& folder);
+[[nodiscard]] Result<OpenedLedger> open_to_read(const std::filesystem::path& folder);
 
 }  // namespace anel

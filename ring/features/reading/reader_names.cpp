@@ -28,13 +28,13 @@ std::string reader_file(const std::string& name) { return fmt::format("{}/{}", r
 std::string reader_path(const std::string& name) { return fmt::format("{}/{}", readers_path, name); }
 
 /// Returns an invalid descriptor if no reader has ever been created.
-Result<Descriptor> open_readers(FileSystem& files, const Folders& folders) {
-    return open_existing(files, folders.anel.get(), readers_folder, O_RDONLY | O_DIRECTORY);
+Result<Descriptor> open_readers(const Folders& folders) {
+    return open_existing(folders.anel.get(), readers_folder, O_RDONLY | O_DIRECTORY);
 }
 
 /// Returns an invalid descriptor if the reader does not exist. O_NONBLOCK prevents a FIFO from blocking the caller.
-Result<Descriptor> open_reader(FileSystem& files, const Folders& folders, const std::string& name, int access) {
-    return open_existing(files, folders.anel.get(), reader_file(name), access | O_NOFOLLOW | O_NONBLOCK);
+Result<Descriptor> open_reader(const Folders& folders, const std::string& name, int access) {
+    return open_existing(folders.anel.get(), reader_file(name), access | O_NOFOLLOW | O_NONBLOCK);
 }
 
 /// Returns nullopt if the file is truncated, because accessing its mapping would crash the process.
@@ -54,9 +54,9 @@ Result<ReaderName> read_reader(int fd, const std::string& name) {
 
 /// After a failed sync, Linux marks the page as clean and the next sync skips it. To dirty the page again, this first
 /// rewrites a zero byte near the cursor.
-Result<void> sync_cursor(FileSystem& files, int fd, const std::string& name) {
-    ANEL_TRY(write_all(files, fd, {Bytes(1)}, key_offset + key_bytes, "reader.write", reader_path(name)));
-    if (files.fdatasync(fd) != 0) return io_failure(fmt::format("sync {}", reader_path(name)), errno);
+Result<void> sync_cursor(int fd, const std::string& name) {
+    ANEL_TRY(write_all(fd, {Bytes(1)}, key_offset + key_bytes, "reader.write", reader_path(name)));
+    if (sys::fdatasync(fd) != 0) return io_failure(fmt::format("sync {}", reader_path(name)), errno);
     return {};
 }
 
@@ -72,44 +72,44 @@ void share_with_writers(int fd, int folder) {
 
 enum class Cursors { unsynced, durable };
 
-Result<std::vector<ReaderName>> read_readers(FileSystem& files, const Folders& folders, Cursors cursors) {
+Result<std::vector<ReaderName>> read_readers(const Folders& folders, Cursors cursors) {
     std::vector<ReaderName> readers;
-    const auto folder = ANEL_TRY(open_readers(files, folders));
+    const auto folder = ANEL_TRY(open_readers(folders));
     if (!folder.valid()) return readers;
     auto names = ANEL_TRY(list_names(folder.get(), readers_path));
     std::ranges::sort(names);
     const int access = cursors == Cursors::durable ? O_RDWR : O_RDONLY;
     for (const auto& name : names) {
-        const auto fd = is_client_name(name) ? ANEL_TRY(open_reader(files, folders, name, access)) : Descriptor{};
+        const auto fd = is_client_name(name) ? ANEL_TRY(open_reader(folders, name, access)) : Descriptor{};
         if (!fd.valid()) continue;
         // Read before syncing, so that the cursor on disk is at least as new as the one we return.
         readers.push_back(ANEL_TRY(read_reader(fd.get(), name)));
-        if (cursors == Cursors::durable) ANEL_TRY(sync_cursor(files, fd.get(), name));
+        if (cursors == Cursors::durable) ANEL_TRY(sync_cursor(fd.get(), name));
     }
-    if (cursors == Cursors::durable) ANEL_TRY(fsync_folder(files, folder.get(), readers_path));
+    if (cursors == Cursors::durable) ANEL_TRY(fsync_folder(folder.get(), readers_path));
     return readers;
 }
 
 }  // namespace
 
-Result<std::vector<ReaderName>> list_readers(FileSystem& files, const Folders& folders) {
-    return read_readers(files, folders, Cursors::unsynced);
+Result<std::vector<ReaderName>> list_readers(const Folders& folders) {
+    return read_readers(folders, Cursors::unsynced);
 }
 
-Result<std::vector<ReaderName>> list_durable_readers(FileSystem& files, const Folders& folders) {
-    return read_readers(files, folders, Cursors::durable);
+Result<std::vector<ReaderName>> list_durable_readers(const Folders& folders) {
+    return read_readers(folders, Cursors::durable);
 }
 
-Result<std::optional<ReaderName>> find_reader(FileSystem& files, const Folders& folders, const std::string& name) {
-    const auto fd = ANEL_TRY(open_reader(files, folders, name, O_RDONLY));
+Result<std::optional<ReaderName>> find_reader(const Folders& folders, const std::string& name) {
+    const auto fd = ANEL_TRY(open_reader(folders, name, O_RDONLY));
     if (!fd.valid()) return std::nullopt;
     return ANEL_TRY(read_reader(fd.get(), name));
 }
 
-Result<void> make_reader(FileSystem& files, const Folders& folders, const ReaderName& reader) {
-    const auto folder = ANEL_TRY(make_folder(files, folders, folders.anel.get(), readers_folder));
+Result<void> make_reader(const Folders& folders, const ReaderName& reader) {
+    const auto folder = ANEL_TRY(make_folder(folders, folders.anel.get(), readers_folder));
     share_with_writers(folder.get(), folders.anel.get());
-    auto file = ANEL_TRY(NewFile::create(files, folder.get(), {.kind = "reader", .what = reader_path(reader.name)}));
+    auto file = ANEL_TRY(NewFile::create(folder.get(), {.kind = "reader", .what = reader_path(reader.name)}));
     write_in_place(file.fd());
     share_with_writers(file.fd(), folder.get());
     Bytes page(MappedPage::bytes);
@@ -120,14 +120,13 @@ Result<void> make_reader(FileSystem& files, const Folders& folders, const Reader
     return {};
 }
 
-Result<void> sync_reader_names(FileSystem& files, const Folders& folders) {
-    const auto folder = ANEL_TRY(open_readers(files, folders));
-    return folder.valid() ? fsync_folder(files, folder.get(), readers_path) : Result<void>{};
+Result<void> sync_reader_names(const Folders& folders) {
+    const auto folder = ANEL_TRY(open_readers(folders));
+    return folder.valid() ? fsync_folder(folder.get(), readers_path) : Result<void>{};
 }
 
-Result<std::optional<Sequence>> raise_reader(FileSystem& files, const Folders& folders, const std::string& name,
-                                             Sequence committed_to) {
-    const auto fd = ANEL_TRY(open_reader(files, folders, name, O_RDWR));
+Result<std::optional<Sequence>> raise_reader(const Folders& folders, const std::string& name, Sequence committed_to) {
+    const auto fd = ANEL_TRY(open_reader(folders, name, O_RDWR));
     if (!fd.valid()) return std::nullopt;
     auto page = ANEL_TRY(map_reader(fd.get(), name, true));
     if (!page) {
@@ -138,23 +137,23 @@ Result<std::optional<Sequence>> raise_reader(FileSystem& files, const Folders& f
     return Sequence{page->load(sequence_counter)};
 }
 
-Result<bool> remove_reader(FileSystem& files, const Folders& folders, const std::string& name) {
-    const auto folder = ANEL_TRY(open_readers(files, folders));
+Result<bool> remove_reader(const Folders& folders, const std::string& name) {
+    const auto folder = ANEL_TRY(open_readers(folders));
     if (!folder.valid()) return false;
-    if (files.unlink(folder.get(), name.c_str()) != 0) {
+    if (sys::unlink(folder.get(), name.c_str()) != 0) {
         if (errno == ENOENT) return false;
         return io_failure("remove " + reader_path(name), errno);
     }
-    ANEL_TRY(fsync_folder(files, folder.get(), readers_path));
+    ANEL_TRY(fsync_folder(folder.get(), readers_path));
     return true;
 }
 
-Result<void> copy_readers(FileSystem& files, const Folders& from, const Folders& to, Sequence end) {
-    auto readers = ANEL_TRY(list_readers(files, from));
+Result<void> copy_readers(const Folders& from, const Folders& to, Sequence end) {
+    auto readers = ANEL_TRY(list_readers(from));
     const PermissionsFor writing{to.path};
     for (auto& reader : readers) {
         reader.committed_to = std::min(reader.committed_to, end);
-        ANEL_TRY(make_reader(files, to, reader));
+        ANEL_TRY(make_reader(to, reader));
     }
     return {};
 }

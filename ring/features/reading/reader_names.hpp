@@ -44,26 +44,25 @@ struct ReaderName {
 // All these functions can fail with `io_failed`. Those that write can also fail with `disk_full` or `sync_failed`.
 
 /// Returns all readers, sorted by name.
-[[nodiscard]] Result<std::vector<ReaderName>> list_readers(FileSystem& files, const Folders& folders);
+[[nodiscard]] Result<std::vector<ReaderName>> list_readers(const Folders& folders);
 /// Like list_readers(), but also makes the returned names and cursors durable.
-[[nodiscard]] Result<std::vector<ReaderName>> list_durable_readers(FileSystem& files, const Folders& folders);
+[[nodiscard]] Result<std::vector<ReaderName>> list_durable_readers(const Folders& folders);
 /// Returns nullopt if the reader does not exist. Here and below, `name` must have passed check_reader_name().
-[[nodiscard]] Result<std::optional<ReaderName>> find_reader(FileSystem& files, const Folders& folders,
-                                                            const std::string& name);
+[[nodiscard]] Result<std::optional<ReaderName>> find_reader(const Folders& folders, const std::string& name);
 /// Durably creates a reader. Does nothing if it already exists.
 /// Also fails like make_folder().
-[[nodiscard]] Result<void> make_reader(FileSystem& files, const Folders& folders, const ReaderName& reader);
+[[nodiscard]] Result<void> make_reader(const Folders& folders, const ReaderName& reader);
 /// Syncs the `readers` folder, so that newly created readers survive a power cut. Does not sync their cursors.
-[[nodiscard]] Result<void> sync_reader_names(FileSystem& files, const Folders& folders);
+[[nodiscard]] Result<void> sync_reader_names(const Folders& folders);
 /// Advances a committed cursor. Returns its new value, or nullopt if the reader does not exist.
 /// Also fails with `modified_externally` if the reader's file is damaged.
-[[nodiscard]] Result<std::optional<Sequence>> raise_reader(FileSystem& files, const Folders& folders,
-                                                           const std::string& name, Sequence committed_to);
+[[nodiscard]] Result<std::optional<Sequence>> raise_reader(const Folders& folders, const std::string& name,
+                                                           Sequence committed_to);
 /// Durably deletes a reader. Returns false if it did not exist.
-[[nodiscard]] Result<bool> remove_reader(FileSystem& files, const Folders& folders, const std::string& name);
+[[nodiscard]] Result<bool> remove_reader(const Folders& folders, const std::string& name);
 /// Copies all named readers to another ledger and syncs them. `end` is that ledger's last message, and any cursor
 /// beyond it is moved back to `end`.
 /// Also fails like make_folder().
-[[nodiscard]] Result<void> copy_readers(FileSystem& files, const Folders& from, const Folders& to, Sequence end);
+[[nodiscard]] Result<void> copy_readers(const Folders& from, const Folders& to, Sequence end);
 
 }  // namespace anel

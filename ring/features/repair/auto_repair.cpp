@@ -50,7 +50,7 @@ Result<const char*> manual_repair_reason(const LedgerView& view, const RepairRep
     if (report.has(lost, changed, unchecked, index_lost, incomplete, sessions, file_missing, file_extra))
         return "messages would be lost";
     if (ANEL_TRY(keys_are_needed(folders))) return "it has keys";
-    if (!ANEL_TRY(list_readers(view.files, folders)).empty()) return "it has named readers";
+    if (!ANEL_TRY(list_readers(folders)).empty()) return "it has named readers";
     for (const auto* name : {last_backup_file, last_upload_file}) {
         if (ANEL_TRY(is_named(folders.anel.get(), name))) return "it has a recorded backup";
     }
@@ -66,8 +66,8 @@ Hint manual_repair(const RepairReport& report, const std::filesystem::path& fold
 /// Decides what to do, without changing anything.
 /// @param otherwise  the objection to raise if there is no other, or null
 Result<std::optional<Plan>> plan_repair(const LedgerView& view, const char* otherwise) {
-    auto output = ANEL_TRY(OutputReader::open(view.files, view.folders));
-    auto nothing = ANEL_TRY(OutputReader::open_without_newest(view.files, view.folders));
+    auto output = ANEL_TRY(OutputReader::open(view.folders));
+    auto nothing = ANEL_TRY(OutputReader::open_without_newest(view.folders));
     const RepairReport found{ANEL_TRY(verify_ledger(view, output ? *output : nothing, VerifyScope::checksums))};
     const auto* accident = accident_of(found);
     if (accident == nullptr && !found.failure) return std::nullopt;
@@ -102,17 +102,17 @@ Result<std::optional<Plan>> plan_repair(const LedgerView& view, const char* othe
 
 /// Leaves an output.txt that only lacks text. Returns the path of the copy of what was cut off, if there is one.
 Result<std::optional<std::filesystem::path>> cut_output(const LedgerView& view, const Plan& plan) {
-    ANEL_TRY(OutputWriter::create(view.files, view.folders));
-    auto output = ANEL_TRY(OutputWriter::reopen(view.files, view.folders));
+    ANEL_TRY(OutputWriter::create(view.folders));
+    auto output = ANEL_TRY(OutputWriter::reopen(view.folders));
     const auto size = ANEL_TRY(output.size());
-    auto copy = ANEL_TRY(save_discarded_text(view.files, view.folders, output, {std::min(plan.save_from, size), size}));
+    auto copy = ANEL_TRY(save_discarded_text(view.folders, output, {std::min(plan.save_from, size), size}));
     ANEL_TRY(output.cut_off(plan.cut_at));
     ANEL_TRY(output.make_durable(output.newest().base));
     // Make a new file the ledger's own. An adoption would do that too, but drop the journal that the next accident needs.
     auto identity = view.file.identity();
     if (!plan.adopts && output.newest().number == 1 && !same_file(output.identity(), identity.output)) {
         identity.output = output.identity();
-        ANEL_TRY(LedgerFile::replace(view.files, view.folders, identity, view.file.allows_keys()));
+        ANEL_TRY(LedgerFile::replace(view.folders, identity, view.file.allows_keys()));
     }
     return copy;
 }
@@ -120,14 +120,13 @@ Result<std::optional<std::filesystem::path>> cut_output(const LedgerView& view, 
 }  // namespace
 
 Result<bool> needs_auto_repair(const std::filesystem::path& folder) {
-    FileSystem files;
     auto folders = ANEL_TRY(open_folder_to_read(folder));
     if (!ANEL_TRY(open_inner_folders(folders))) return false;
-    const auto file = ANEL_TRY(LedgerFile::open(files, folders, false));
+    const auto file = ANEL_TRY(LedgerFile::open(folders, false));
     if (!file) return false;
     ANEL_TRY(check_inner_folders(folders));
     const auto boot = ANEL_TRY(this_boot());
-    return ANEL_TRY(plan_repair({files, folders, *file, boot}, nullptr)).has_value();
+    return ANEL_TRY(plan_repair({folders, *file, boot}, nullptr)).has_value();
 }
 
 Result<std::string> auto_repair(const std::filesystem::path& folder) {
@@ -136,15 +135,14 @@ Result<std::string> auto_repair(const std::filesystem::path& folder) {
     std::optional<Plan> plan;
     std::optional<std::filesystem::path> copy;
     {
-        FileSystem files;
         auto folders = ANEL_TRY(open_data_folder(folder, std::nullopt));
         ANEL_TRY(check_inner_folders(folders));
-        const auto file = ANEL_TRY(LedgerFile::open(files, folders, true));
+        const auto file = ANEL_TRY(LedgerFile::open(folders, true));
         if (!file) return "";
         const bool has_exclusive_locks =
             take_exclusive_folder_lock(folders.data.get(), folders) && take_exclusive_folder_lock(file->fd(), folders);
         const auto boot = ANEL_TRY(this_boot());
-        const LedgerView view{files, folders, *file, boot};
+        const LedgerView view{folders, *file, boot};
         plan = ANEL_TRY(plan_repair(view, has_exclusive_locks ? nullptr : "other nodes are using it"));
         if (!plan) return "";
         copy = ANEL_TRY(cut_output(view, *plan));

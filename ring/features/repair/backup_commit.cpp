@@ -21,18 +21,18 @@ enum class CutText { dropped, kept };
 
 /// Renames a file and syncs both the file and its folder. On FAT, syncing the folder alone does not persist the file's
 /// location and size.
-Result<void> rename_durably(FileSystem& files, const Folders& folders, const std::string& from, const std::string& to) {
-    if (files.rename(folders.data.get(), from.c_str(), to.c_str()) != 0) {
+Result<void> rename_durably(const Folders& folders, const std::string& from, const std::string& to) {
+    if (sys::rename(folders.data.get(), from.c_str(), to.c_str()) != 0) {
         return io_failure(fmt::format("rename {} to {}", from, to), errno);
     }
-    const auto file = ANEL_TRY(open_existing(files, folders.data.get(), to, O_RDONLY));
-    if (files.fsync(file.get()) != 0) return sync_failure(to, errno);
-    return fsync_folder(files, folders.data.get(), "the backup");
+    const auto file = ANEL_TRY(open_existing(folders.data.get(), to, O_RDONLY));
+    if (sys::fsync(file.get()) != 0) return sync_failure(to, errno);
+    return fsync_folder(folders.data.get(), "the backup");
 }
 
 /// Deletes a ledger folder and syncs the deletion. Without the sync, a power cut on FAT could leave a directory entry
 /// that points to another file's blocks.
-Result<void> remove_ledger(FileSystem& files, const Folders& folders, const char* name) {
+Result<void> remove_ledger(const Folders& folders, const char* name) {
     if (!ANEL_TRY(is_named(folders.data.get(), name))) return {};
     // Retry, because FUSE processes close() asynchronously. Until it finishes, a deleted file remains under a hidden
     // name.
@@ -42,7 +42,7 @@ Result<void> remove_ledger(FileSystem& files, const Folders& folders, const char
         removed = remove_tree(folders.path, name);
     }
     ANEL_TRY(std::move(removed));
-    return fsync_folder(files, folders.data.get(), "the backup");
+    return fsync_folder(folders.data.get(), "the backup");
 }
 
 /// The end of the old backup, according to its durable counter. Any later records were appended by the update.
@@ -64,28 +64,28 @@ Result<OldEnd> old_end(const LedgerView& view) {
 
 // --- before the commit ---------------------------------------------------------------------------
 
-Result<void> cut_off(FileSystem& files, int folder, const std::string& name, std::uint64_t bytes) {
-    const auto file = ANEL_TRY(open_existing(files, folder, name, O_RDWR));
+Result<void> cut_off(int folder, const std::string& name, std::uint64_t bytes) {
+    const auto file = ANEL_TRY(open_existing(folder, name, O_RDWR));
     if (!file.valid()) return {};
     if (ANEL_TRY(status_of(file.get(), name)).bytes > bytes &&
-        files.truncate(file.get(), static_cast<off_t>(bytes)) != 0)
+        sys::truncate(file.get(), static_cast<off_t>(bytes)) != 0)
         return io_failure("truncate " + name, errno);
-    return files.fsync(file.get()) == 0 ? Result<void>{} : sync_failure(name, errno);
+    return sys::fsync(file.get()) == 0 ? Result<void>{} : sync_failure(name, errno);
 }
 
 /// Truncates everything that the update appended. The journal is truncated first, so that an interruption cannot leave
 /// records whose text is missing.
-Result<void> roll_back(FileSystem& files, const std::filesystem::path& backup, CutText text) {
-    const auto old = ANEL_TRY(open_to_read(files, backup));
-    const auto end = ANEL_TRY(old_end(old.view(files)));
-    ANEL_TRY(cut_off(files, old.folders.journal.get(), std::to_string(end.segment.value), end.at.file_offset));
+Result<void> roll_back(const std::filesystem::path& backup, CutText text) {
+    const auto old = ANEL_TRY(open_to_read(backup));
+    const auto end = ANEL_TRY(old_end(old.view()));
+    ANEL_TRY(cut_off(old.folders.journal.get(), std::to_string(end.segment.value), end.at.file_offset));
     const std::uint64_t indexed = std::max(old.mark.value_or(CheckpointMark{}).round.value, end.file.base_round);
-    ANEL_TRY(cut_off(files, old.folders.data.get(), index_name(end.file.number),
+    ANEL_TRY(cut_off(old.folders.data.get(), index_name(end.file.number),
                      (indexed - end.file.base_round) * offsetof(IndexEntry, round)));
     if (old.output.newest().number == end.file.number) {
         if (text == CutText::kept)
-            ANEL_TRY(save_discarded_text(files, old.folders, old.output, {end.at.output_end, UINT64_MAX}));
-        ANEL_TRY(cut_off(files, old.folders.data.get(), output_name, end.at.output_end - end.file.base));
+            ANEL_TRY(save_discarded_text(old.folders, old.output, {end.at.output_end, UINT64_MAX}));
+        ANEL_TRY(cut_off(old.folders.data.get(), output_name, end.at.output_end - end.file.base));
     }
     return {};
 }
@@ -94,103 +94,102 @@ Result<void> roll_back(FileSystem& files, const std::filesystem::path& backup, C
 
 /// Moves a file from staging into the backup folder, unless it has already been moved. The file exists in at least one
 /// of the two places at all times.
-Result<void> move_in(FileSystem& files, const Folders& staged, const std::string& name) {
-    auto file = ANEL_TRY(open_existing(files, staged.anel.get(), name, O_RDONLY));
+Result<void> move_in(const Folders& staged, const std::string& name) {
+    auto file = ANEL_TRY(open_existing(staged.anel.get(), name, O_RDONLY));
     if (!file.valid()) return {};
     // link() cannot overwrite a file, so link to a temporary name and then rename it. If an interrupted run already put
     // the file in place, rename() does nothing, so we must delete the temporary name ourselves.
     const int data = staged.data.get();
     const auto* hidden = moving_output;
-    files.unlink(data, hidden);
-    const int error = files.link(file.get(), data, hidden) == 0 ? 0 : errno;
+    sys::unlink(data, hidden);
+    const int error = sys::link(file.get(), data, hidden) == 0 ? 0 : errno;
     file = {};
     if (error == 0) {
-        ANEL_TRY(fsync_folder(files, data, "the backup"));
-        ANEL_TRY(rename_durably(files, staged, hidden, name));
-        files.unlink(data, hidden);
-        if (files.unlink(staged.anel.get(), name.c_str()) != 0) return io_failure("remove the staged " + name, errno);
+        ANEL_TRY(fsync_folder(data, "the backup"));
+        ANEL_TRY(rename_durably(staged, hidden, name));
+        sys::unlink(data, hidden);
+        if (sys::unlink(staged.anel.get(), name.c_str()) != 0) return io_failure("remove the staged " + name, errno);
     } else if (has_no_links(error)) {
-        ANEL_TRY(rename_durably(files, staged, fmt::format("{}/{}", staging_folder, name), name));
+        ANEL_TRY(rename_durably(staged, fmt::format("{}/{}", staging_folder, name), name));
     } else {
         return io_failure("create " + name, error);
     }
-    return fsync_folder(files, staged.anel.get(), staging_folder);
+    return fsync_folder(staged.anel.get(), staging_folder);
 }
 
 /// Moves the new output files into the backup, one rotation at a time. Each file is added to the old manifest without
 /// any rounds. If we are interrupted, the old ledger is still valid and treats the new files as trailing text.
-Result<void> rotate_old_backup(FileSystem& files, const std::filesystem::path& backup, const Folders& staged) {
-    std::optional old = ANEL_TRY(open_to_read(files, backup));
-    const auto end = ANEL_TRY(old_end(old->view(files)));
+Result<void> rotate_old_backup(const std::filesystem::path& backup, const Folders& staged) {
+    std::optional old = ANEL_TRY(open_to_read(backup));
+    const auto end = ANEL_TRY(old_end(old->view()));
     const auto newest = old->output.newest().number;
     const auto old_ledger = std::move(old->folders.anel);
     old.reset();
-    const auto manifest = ANEL_TRY(read_manifest(files, staged.anel.get()));
+    const auto manifest = ANEL_TRY(read_manifest(staged.anel.get()));
     for (auto next : manifest) {
         if (next.number <= newest) continue;
-        ANEL_TRY(move_in(files, staged, rotated_name(next.number - 1)));
-        ANEL_TRY(move_in(files, staged, archive_name(next.number - 1)));
-        ANEL_TRY(
-            create_file(files, staged.data.get(), waiting_name(next), {.kind = "backup", .what = output_name}, {}));
+        ANEL_TRY(move_in(staged, rotated_name(next.number - 1)));
+        ANEL_TRY(move_in(staged, archive_name(next.number - 1)));
+        ANEL_TRY(create_file(staged.data.get(), waiting_name(next), {.kind = "backup", .what = output_name}, {}));
         next.segment = end.segment.next().value;
         next.base_round = end.at.round.value;
         next.base_sequence = end.at.sequence;
-        ANEL_TRY(write_manifest_entry(files, old_ledger.get(), next));
-        ANEL_TRY(rename_durably(files, staged, waiting_name(next), output_name));
+        ANEL_TRY(write_manifest_entry(old_ledger.get(), next));
+        ANEL_TRY(rename_durably(staged, waiting_name(next), output_name));
     }
-    return move_in(files, staged, output_name);
+    return move_in(staged, output_name);
 }
 
 /// Updates the segment counters to include the appended records, because the next update rolls back to these counters.
-Result<void> count_appended_records(FileSystem& files, const Folders& staged) {
-    const auto ledger = ANEL_TRY(LedgerFile::open(files, staged, false));
+Result<void> count_appended_records(const Folders& staged) {
+    const auto ledger = ANEL_TRY(LedgerFile::open(staged, false));
     if (!ledger) return failure(ErrorCode::ledger_damaged, fmt::format("{}/ledger is missing", staging_folder));
-    const LedgerView view{files, staged, *ledger, ANEL_TRY(this_boot())};
+    const LedgerView view{staged, *ledger, ANEL_TRY(this_boot())};
     const auto untrimmed = ANEL_TRY(find_untrimmed_journal(view));
     for (JournalWalk walk{view, untrimmed.lowest}; untrimmed.newest.value != 0 && !walk.at_newest();) {
         Segment& segment = *ANEL_TRY(walk.next());
         const auto name = std::to_string(segment.number().value);
-        const auto file = ANEL_TRY(open_existing(files, staged.journal.get(), name, O_RDWR));
+        const auto file = ANEL_TRY(open_existing(staged.journal.get(), name, O_RDWR));
         const auto slots = ANEL_TRY(segment.slots());
         const bool is_final = segment.final_slots().has_value();
         if (slots != segment.durable() || segment.sealed() != is_final || segment.is_partial_copy() == is_final)
-            ANEL_TRY(write_all(files, file.get(), {counter_page_for(segment, slots)}, 0, "backup.write", name));
-        if (files.fdatasync(file.get()) != 0) return sync_failure(name, errno);
+            ANEL_TRY(write_all(file.get(), {counter_page_for(segment, slots)}, 0, "backup.write", name));
+        if (sys::fdatasync(file.get()) != 0) return sync_failure(name, errno);
     }
     return {};
 }
 
-Result<void> roll_forward(FileSystem& files, const std::filesystem::path& backup) {
+Result<void> roll_forward(const std::filesystem::path& backup) {
     // This syncs the folders, so that the work of an interrupted run is durable before we build on it.
-    const auto staged = ANEL_TRY(open_staged_ledger(files, backup));
-    ANEL_TRY(remove_ledger(files, staged, unfinished_ledger));  // left by an abandoned adoption
-    ANEL_TRY(count_appended_records(files, staged));
-    return rotate_old_backup(files, backup, staged);
+    const auto staged = ANEL_TRY(open_staged_ledger(backup));
+    ANEL_TRY(remove_ledger(staged, unfinished_ledger));  // left by an abandoned adoption
+    ANEL_TRY(count_appended_records(staged));
+    return rotate_old_backup(backup, staged);
 }
 
-Result<void> settle(FileSystem& files, const std::filesystem::path& backup, CutText text) {
+Result<void> settle(const std::filesystem::path& backup, CutText text) {
     const auto folders = ANEL_TRY(open_folder_to_read(backup));
     const int data = folders.data.get();
     // Proceed only if the folder is still marked as a backup. Otherwise, it has become a live data folder, and leftover
     // staging files must not be applied to it.
     if (ANEL_TRY(is_committed(folders, ledger_folder)) && ANEL_TRY(is_named(data, staging_folder))) {
         const bool is_staged = ANEL_TRY(is_committed(folders, staging_folder));
-        ANEL_TRY(is_staged ? roll_forward(files, backup) : roll_back(files, backup, text));
-        ANEL_TRY(is_staged ? rename_durably(files, folders, staging_folder, unfinished_ledger)
-                           : remove_ledger(files, folders, staging_folder));
+        ANEL_TRY(is_staged ? roll_forward(backup) : roll_back(backup, text));
+        ANEL_TRY(is_staged ? rename_durably(folders, staging_folder, unfinished_ledger)
+                           : remove_ledger(folders, staging_folder));
     }
     // `.anel` does not exist between the two renames below. `anel repair --adopt` swaps ledgers in the same way.
     if (ANEL_TRY(is_committed(folders, unfinished_ledger))) {
-        ANEL_TRY(fsync_folder(files, data, "the backup"));
+        ANEL_TRY(fsync_folder(data, "the backup"));
         if (ANEL_TRY(is_committed(folders, ledger_folder))) {
-            ANEL_TRY(remove_ledger(files, folders, replaced_ledger));
-            ANEL_TRY(rename_durably(files, folders, ledger_folder, replaced_ledger));
+            ANEL_TRY(remove_ledger(folders, replaced_ledger));
+            ANEL_TRY(rename_durably(folders, ledger_folder, replaced_ledger));
         }
         if (!ANEL_TRY(is_named(data, ledger_folder)))
-            ANEL_TRY(rename_durably(files, folders, unfinished_ledger, ledger_folder));
+            ANEL_TRY(rename_durably(folders, unfinished_ledger, ledger_folder));
     }
     if (!ANEL_TRY(is_committed(folders, ledger_folder))) return {};
-    return remove_ledger(files, folders, replaced_ledger);
+    return remove_ledger(folders, replaced_ledger);
 }
 
 }  // namespace
@@ -201,24 +200,22 @@ Result<bool> is_committed(const Folders& folders, const char* ledger) {
 
 bool has_no_links(int error) { return error == EPERM || error == EOPNOTSUPP || error == ENOSYS || error == EXDEV; }
 
-Result<Folders> open_staged_ledger(FileSystem& files, const std::filesystem::path& backup) {
+Result<Folders> open_staged_ledger(const std::filesystem::path& backup) {
     auto staged = ANEL_TRY(open_folder_to_read(backup));
-    ANEL_TRY(make_inner_folders(files, staged, staging_folder));
+    ANEL_TRY(make_inner_folders(staged, staging_folder));
     return staged;
 }
 
-Result<void> settle_update(FileSystem& files, const std::filesystem::path& backup) {
-    return settle(files, backup, CutText::dropped);
-}
+Result<void> settle_update(const std::filesystem::path& backup) { return settle(backup, CutText::dropped); }
 
-Result<void> settle_restored_backup(FileSystem& files, const std::filesystem::path& backup) {
+Result<void> settle_restored_backup(const std::filesystem::path& backup) {
     auto folders = ANEL_TRY(open_folder_to_read(backup));
     const bool has_ledger = ANEL_TRY(is_committed(folders, ledger_folder));
     if (!has_ledger && !ANEL_TRY(is_committed(folders, unfinished_ledger))) return {};
     ANEL_TRY(check_not_newer(folders));
     ANEL_TRY(take_exclusive_folder_lock(folders.data.get(), folders));
-    if (has_ledger) ANEL_TRY(make_inner_folders(files, folders));
-    return settle(files, backup, CutText::kept);
+    if (has_ledger) ANEL_TRY(make_inner_folders(folders));
+    return settle(backup, CutText::kept);
 }
 
 }  // namespace anel

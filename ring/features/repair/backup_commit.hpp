@@ -25,17 +25,17 @@ inline constexpr const char* moving_output = ".output.update";
 [[nodiscard]] Result<bool> is_committed(const Folders& folders, const char* ledger);
 /// Opens the backup so that Folders::anel refers to the staging folder. Creates any missing folders.
 /// Fails like open_folder_to_read() or make_folder().
-[[nodiscard]] Result<Folders> open_staged_ledger(FileSystem& files, const std::filesystem::path& backup);
+[[nodiscard]] Result<Folders> open_staged_ledger(const std::filesystem::path& backup);
 
 /// Completes a committed update, or rolls back an uncommitted one. Safe to interrupt. Does nothing if the folder is not
 /// a backup or has no pending update. The caller must hold the folder lock.
 /// Fails with `disk_full`, `io_failed` or `sync_failed`, or like open_to_read() if a ledger is unusable.
-[[nodiscard]] Result<void> settle_update(FileSystem& files, const std::filesystem::path& backup);
+[[nodiscard]] Result<void> settle_update(const std::filesystem::path& backup);
 
 /// Like settle_update(), for a backup that is about to become a data folder. This variant takes the lock itself and
 /// saves any truncated text (discarded_text.hpp). It also recreates any folders that the backup has lost.
 /// Fails like settle_update(), or with `folder_unusable` if the backup is in use.
-[[nodiscard]] Result<void> settle_restored_backup(FileSystem& files, const std::filesystem::path& backup);
+[[nodiscard]] Result<void> settle_restored_backup(const std::filesystem::path& backup);
 
 /// Whether this link() error means that hard links are unsupported, as on FAT and some network shares.
 [[nodiscard]] bool has_no_links(int error);

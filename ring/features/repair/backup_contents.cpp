@@ -26,9 +26,9 @@ constexpr std::string_view non_replica_line = "one folder\n";
 std::string path_of(const ReaderName& reader) { return fmt::format("{}{}", readers_prefix, reader.name); }
 
 /// Returns nullopt if the file does not exist.
-Result<std::optional<std::string>> text_of_file(FileSystem& files, int folder, const std::string& name) {
+Result<std::optional<std::string>> text_of_file(int folder, const std::string& name) {
     constexpr std::uint64_t bytes_max = 256 * 1024 * 1024;
-    const auto file = ANEL_TRY(open_existing(files, folder, name, O_RDONLY | O_NONBLOCK));
+    const auto file = ANEL_TRY(open_existing(folder, name, O_RDONLY | O_NONBLOCK));
     if (!file.valid()) return std::nullopt;
     Bytes bytes(std::min(ANEL_TRY(status_of(file.get(), name)).bytes, bytes_max));
     bytes.resize(ANEL_TRY(read_at(file.get(), bytes, 0, name)));
@@ -72,63 +72,63 @@ std::set<std::string> mismatches(const BackupContents& contents, const BackupCon
     return names;
 }
 
-Result<void> leave_out_keys_and_settings(FileSystem& files, const BackupContents& contents, std::set<std::string> names,
+Result<void> leave_out_keys_and_settings(const BackupContents& contents, std::set<std::string> names,
                                          const Folders& copy) {
     const int anel = copy.anel.get();
-    if (names.erase(clients_folder) > 0) ANEL_TRY(make_folder(files, copy, anel, clients_folder));
+    if (names.erase(clients_folder) > 0) ANEL_TRY(make_folder(copy, anel, clients_folder));
     // Keep a key pair that is merely unlisted. It lets no client in, and the ring may be open without it.
     for (const auto* name : {server_secret, server_public}) {
         if (!contents.side_files.contains(name)) names.erase(name);
     }
     for (const auto& name : names) {
         if (name.starts_with(readers_prefix)) continue;
-        ANEL_TRY(remove_file(files, anel, name, ledger_folder));
+        ANEL_TRY(remove_file(anel, name, ledger_folder));
     }
     // Either half of the ring's key pair keeps the ring closed. If the secret half is missing, nodes ask for a copy.
     if (names.contains(server_secret) && !ANEL_TRY(is_named(anel, server_public))) {
         const auto fresh = ANEL_TRY(new_key_pair());
-        ANEL_TRY(write_key_file(files, anel, server_secret, text_of(Certificate{fresh.public_key, fresh.secret, {}})));
+        ANEL_TRY(write_key_file(anel, server_secret, text_of(Certificate{fresh.public_key, fresh.secret, {}})));
     }
     return {};
 }
 
 /// Moves each reader back to the given cursor, unless it is already before it. Creates the readers that are missing.
-Result<void> rewind_readers(FileSystem& files, const Folders& copy, std::vector<ReaderName> readers) {
+Result<void> rewind_readers(const Folders& copy, std::vector<ReaderName> readers) {
     for (auto& reader : readers) {
-        if (const auto found = ANEL_TRY(find_reader(files, copy, reader.name)); found && found->committed_to.value > 0)
+        if (const auto found = ANEL_TRY(find_reader(copy, reader.name)); found && found->committed_to.value > 0)
             reader.committed_to = std::min(reader.committed_to, found->committed_to);
-        ANEL_TRY(remove_reader(files, copy, reader.name));
-        ANEL_TRY(make_reader(files, copy, reader));
+        ANEL_TRY(remove_reader(copy, reader.name));
+        ANEL_TRY(make_reader(copy, reader));
     }
     return {};
 }
 
 /// Returns the position before the oldest message, or 0 if that is unknown.
-Sequence start_of(FileSystem& files, const Folders& backup) {
-    const auto output = OutputReader::open(files, backup);
+Sequence start_of(const Folders& backup) {
+    const auto output = OutputReader::open(backup);
     return output && *output ? (*output)->oldest().value_or(OutputFile{}).base_sequence : Sequence{};
 }
 
 }  // namespace
 
-Result<BackupContents::Files> list_side_files(FileSystem& files, const Folders& backup) {
+Result<BackupContents::Files> list_side_files(const Folders& backup) {
     std::vector<std::string> names{"settings", "page.token", server_secret, server_public, shared_keys_file};
     const auto clients = ANEL_TRY(clients_with_keys(backup));
     for (const auto& client : clients) names.push_back(fmt::format("{}/{}.key", clients_folder, client));
-    const auto readers = ANEL_TRY(list_readers(files, backup));
+    const auto readers = ANEL_TRY(list_readers(backup));
     for (const auto& reader : readers) names.push_back(path_of(reader));
     BackupContents::Files listed;
     if (ANEL_TRY(is_named(backup.anel.get(), clients_folder)))
         listed[clients_folder] = {};  // even an empty clients folder makes the ring require keys
     for (const auto& name : names) {
-        if (const auto text = ANEL_TRY(text_of_file(files, backup.anel.get(), name)))
+        if (const auto text = ANEL_TRY(text_of_file(backup.anel.get(), name)))
             listed[name] = {text->size(), crc32c(as_bytes(*text))};
     }
     return listed;
 }
 
-Result<std::optional<BackupContents>> read_contents(FileSystem& files, const Folders& backup) {
-    const auto text = ANEL_TRY(text_of_file(files, backup.anel.get(), name_of(Marker::backup)));
+Result<std::optional<BackupContents>> read_contents(const Folders& backup) {
+    const auto text = ANEL_TRY(text_of_file(backup.anel.get(), name_of(Marker::backup)));
     if (!text) return std::nullopt;
     BackupContents contents;
     contents.is_of_replica = !text->starts_with(non_replica_line);
@@ -139,7 +139,7 @@ Result<std::optional<BackupContents>> read_contents(FileSystem& files, const Fol
     return contents;
 }
 
-Result<void> write_contents(FileSystem& files, const Folders& backup, int text, BackupContents contents) {
+Result<void> write_contents(const Folders& backup, int text, BackupContents contents) {
     const auto names = ANEL_TRY(list_names(text, "the backup"));
     for (const auto& name : names) {
         if (!rotated_number(name)) continue;
@@ -147,8 +147,8 @@ Result<void> write_contents(FileSystem& files, const Folders& backup, int text, 
         if (!status) return io_failure("stat " + name, errno);
         contents.text[name] = {status->bytes};
     }
-    contents.side_files = ANEL_TRY(list_side_files(files, backup));
-    const auto manifest = ANEL_TRY(read_manifest(files, backup.anel.get()));
+    contents.side_files = ANEL_TRY(list_side_files(backup));
+    const auto manifest = ANEL_TRY(read_manifest(backup.anel.get()));
     const auto oldest = std::find_if(manifest.begin(), manifest.end() - 1,
                                      [&](const OutputFile& file) { return contents.has_file(file.number); });
     auto list = fmt::format("{}sequences {} {}\nend {} {}\n", contents.is_of_replica ? "replica\n" : non_replica_line,
@@ -156,7 +156,7 @@ Result<void> write_contents(FileSystem& files, const Folders& backup, int text, 
                             contents.end.offset);
     list += fmt::format("series {:016x}\n", contents.series != 0 ? contents.series : env().random());
     for (const auto& [name, file] : contents.text) list += fmt::format("text {} {} {}\n", file.bytes, file.crc, name);
-    const auto readers = ANEL_TRY(list_readers(files, backup));
+    const auto readers = ANEL_TRY(list_readers(backup));
     for (const auto& reader : readers) {
         const auto file = contents.side_files[path_of(reader)];
         contents.side_files.erase(path_of(reader));
@@ -165,27 +165,27 @@ Result<void> write_contents(FileSystem& files, const Folders& backup, int text, 
     }
     for (const auto& [name, file] : contents.side_files)
         list += fmt::format("side {} {} {}\n", file.bytes, file.crc, name);
-    return put_marker(files, backup, Marker::backup, with_checksum(list));
+    return put_marker(backup, Marker::backup, with_checksum(list));
 }
 
-Result<void> distrust_unverified(FileSystem& files, const Folders& backup, const Folders& copy, Sequence end) {
-    const auto read = read_contents(files, backup);
+Result<void> distrust_unverified(const Folders& backup, const Folders& copy, Sequence end) {
+    const auto read = read_contents(backup);
     if (!read && read.error().code != ErrorCode::ledger_damaged) return tl::unexpected{read.error()};
     if (read && (!*read || !(*read)->is_listed())) return {};
     const auto contents = read ? **read : BackupContents{};
-    const auto names = mismatches(contents, ANEL_TRY(list_side_files(files, backup)));
+    const auto names = mismatches(contents, ANEL_TRY(list_side_files(backup)));
     // A list that ends before the journal is itself the stale file, and cannot speak against newer keys.
-    if (read && contents.end.sequence >= end) ANEL_TRY(leave_out_keys_and_settings(files, contents, names, copy));
+    if (read && contents.end.sequence >= end) ANEL_TRY(leave_out_keys_and_settings(contents, names, copy));
 
     auto readers = contents.readers;
-    const auto copied = ANEL_TRY(list_readers(files, copy));
+    const auto copied = ANEL_TRY(list_readers(copy));
     for (const auto& reader : copied) {
         if (!contents.side_files.contains(path_of(reader)))
-            readers.push_back({reader.name, start_of(files, backup), reader.key});
+            readers.push_back({reader.name, start_of(backup), reader.key});
     }
     std::erase_if(readers, [&](const ReaderName& reader) { return read && !names.contains(path_of(reader)); });
     for (auto& reader : readers) reader.committed_to = std::min(reader.committed_to, end);
-    return rewind_readers(files, copy, std::move(readers));
+    return rewind_readers(copy, std::move(readers));
 }
 
 std::string describe_rotated(const Manifest& manifest, std::uint64_t number) {
@@ -197,7 +197,7 @@ std::string describe_rotated(const Manifest& manifest, std::uint64_t number) {
 
 Result<void> verify_contents(const LedgerView& view, const OutputReader& output, VerifyReport& report) {
     const auto add = [&](std::string text) { report.add({.kind = FindingKind::incomplete, .text = std::move(text)}); };
-    const auto read = read_contents(view.files, view.folders);
+    const auto read = read_contents(view.folders);
     if (!read && read.error().code != ErrorCode::ledger_damaged) return tl::unexpected{read.error()};
     if (!read) add(read.error().cause);
     if (!read || !*read || !(*read)->is_listed()) return {};
@@ -217,7 +217,7 @@ Result<void> verify_contents(const LedgerView& view, const OutputReader& output,
     } else if (ANEL_TRY(output.size()) < end.offset) {
         add(fmt::format("output.txt is short or stale: the backup should reach sequence {}", end.sequence.value));
     }
-    const auto present = ANEL_TRY(list_side_files(view.files, view.folders));
+    const auto present = ANEL_TRY(list_side_files(view.folders));
     for (const auto& name : mismatches(contents, present)) {
         if (!present.contains(name)) add(fmt::format(".anel/{} is missing from the backup", name));
         else if (!contents.side_files.contains(name)) add(fmt::format(".anel/{} is not part of this backup", name));

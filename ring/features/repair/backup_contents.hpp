@@ -46,15 +46,15 @@ inline constexpr const char* verified_marker = "verified";
 inline constexpr std::string_view readers_prefix = "readers/";
 /// Reads the keys, settings and named readers of a backup or data folder.
 /// Also fails like list_readers().
-[[nodiscard]] Result<BackupContents::Files> list_side_files(FileSystem& files, const Folders& backup);
+[[nodiscard]] Result<BackupContents::Files> list_side_files(const Folders& backup);
 
 /// Returns nullopt if the folder is not a backup. Fails with `ledger_damaged` if the list is corrupt.
-[[nodiscard]] Result<std::optional<BackupContents>> read_contents(FileSystem& files, const Folders& backup);
+[[nodiscard]] Result<std::optional<BackupContents>> read_contents(const Folders& backup);
 
 /// Durably marks a ledger as a complete backup. The marker stores `contents`, plus entries for the side files in
 /// `backup` and for the rotated files in the directory `text`.
 /// Also fails with `disk_full` or `sync_failed`, or with `ledger_damaged` if the manifest is damaged.
-[[nodiscard]] Result<void> write_contents(FileSystem& files, const Folders& backup, int text, BackupContents contents);
+[[nodiscard]] Result<void> write_contents(const Folders& backup, int text, BackupContents contents);
 
 /// Adds an `incomplete` finding for each listed item that is missing, except files deleted by `anel prune`.
 /// Also fails like list_readers().
@@ -66,8 +66,7 @@ inline constexpr std::string_view readers_prefix = "readers/";
 /// it keeps the keys and settings, and rewinds every cursor. Does nothing if `backup` is not a backup.
 /// Also fails like make_reader() or new_key_pair().
 /// @param end  the last message in the copy
-[[nodiscard]] Result<void> distrust_unverified(FileSystem& files, const Folders& backup, const Folders& copy,
-                                               Sequence end);
+[[nodiscard]] Result<void> distrust_unverified(const Folders& backup, const Folders& copy, Sequence end);
 
 /// Describes a rotated file for error messages, for example "output.000002.txt (sequences 51 to 100)".
 [[nodiscard]] std::string describe_rotated(const Manifest& manifest, std::uint64_t number);

@@ -21,7 +21,7 @@ namespace anel {
 
 /// Whether this is a replica, or a backup that may have come from one.
 /// Fails like read_contents().
-[[nodiscard]] Result<bool> may_be_of_replica(FileSystem& files, const Folders& folders);
+[[nodiscard]] Result<bool> may_be_of_replica(const Folders& folders);
 
 /// Whether `name` is output.txt, a rotated file or an archive.
 [[nodiscard]] inline bool is_text_name(const std::string& name) { return name == output_name || rotated_number(name); }

@@ -16,9 +16,8 @@ namespace {
 
 /// Flags exactly those rounds of one file whose text does not match its checksum. Readers then see a gap in the sequences
 /// and report an error, so a sequence number always refers to the bytes that were acked.
-Result<void> flag_lost_rounds(FileSystem& files, const Folders& fresh, const ReadAt& read, const OutputFile& file,
-                              const TextEnd& end) {
-    auto index = ANEL_TRY(IndexReader::open(files, fresh, file));
+Result<void> flag_lost_rounds(const Folders& fresh, const ReadAt& read, const OutputFile& file, const TextEnd& end) {
+    auto index = ANEL_TRY(IndexReader::open(fresh, file));
     ReadAhead ahead;
     IndexWriter changed;
     IndexEntry before = entry_before(file);
@@ -36,7 +35,7 @@ Result<void> flag_lost_rounds(FileSystem& files, const Folders& fresh, const Rea
         return {};
     };
     ANEL_TRY(walk_index(index, file, end, {}, {check, replace_entry}));
-    return changed.write(files, fresh);
+    return changed.write(fresh);
 }
 
 struct Accepted {
@@ -45,11 +44,11 @@ struct Accepted {
 };
 
 /// Accepts one file as it is.
-Result<void> accept_text(FileSystem& files, const Folders& fresh, const OutputReader& output, const OutputFile& file,
-                         const TextEnd& end, std::span<const TextSum> old_gaps, Accepted& accepted) {
+Result<void> accept_text(const Folders& fresh, const OutputReader& output, const OutputFile& file, const TextEnd& end,
+                         std::span<const TextSum> old_gaps, Accepted& accepted) {
     const ReadAt read = output.text();
-    ANEL_TRY(flag_lost_rounds(files, fresh, read, file, end));
-    auto index = ANEL_TRY(IndexReader::open(files, fresh, file));
+    ANEL_TRY(flag_lost_rounds(fresh, read, file, end));
+    auto index = ANEL_TRY(IndexReader::open(fresh, file));
     ReadAhead ahead;
     bool is_lost = false;  // whether a lost round has followed the last round with text
     const auto changed = [&](Round) -> Result<void> {
@@ -78,15 +77,15 @@ Result<Accepted> accept_output(const LedgerView& old, const Folders& fresh, cons
     newest.identity = output.identity();
     manifest.pop_back();
     manifest.push_back(newest);
-    const auto index = ANEL_TRY(hold_index(old.files, old.folders, output.newest()));
+    const auto index = ANEL_TRY(hold_index(old.folders, output.newest()));
     ANEL_TRY(copy_text_metadata(old, fresh, manifest, index));
-    ANEL_TRY(end.index.write(old.files, fresh));
+    ANEL_TRY(end.index.write(fresh));
     Accepted accepted;
     for (const auto& file : manifest) {
         const auto file_end = file.number < manifest.back().number ? end_before(manifest.after(file.number))
                                                                    : TextEnd{end.at.round, end.at.sequence, output_end};
         if (!ANEL_TRY(output.is_removed(file))) {
-            ANEL_TRY(accept_text(old.files, fresh, output, file, file_end, end.gaps, accepted));
+            ANEL_TRY(accept_text(fresh, output, file, file_end, end.gaps, accepted));
             continue;
         }
         // This file was deleted but may be restored later, so keep the existing checksums for its gaps (see
@@ -129,11 +128,11 @@ Result<void> make_journal(const LedgerView& old, const Folders& fresh, LedgerId 
                                .tail_hash = tail,
                                .rising_from = end.entry.rising_from},
                               std::move(accepted.gaps)};
-    auto segment = ANEL_TRY(NewFile::create(old.files, fresh.journal.get(), {.kind = "repair", .what = "a segment"}));
+    auto segment = ANEL_TRY(NewFile::create(fresh.journal.get(), {.kind = "repair", .what = "a segment"}));
     write_in_place(segment.fd());
     ANEL_TRY(segment.append({Segment::first_pages(header, old.file.identity().format)}));
     ANEL_TRY(segment.publish(std::to_string(header.number)));
-    return write_checkpoint(old.files, fresh, id, {.mark = mark, .snapshot = std::move(snapshot)});
+    return write_checkpoint(fresh, id, {.mark = mark, .snapshot = std::move(snapshot)});
 }
 
 Result<std::string> free_name(const Folders& folders) {
@@ -143,11 +142,11 @@ Result<std::string> free_name(const Folders& folders) {
     }
 }
 
-Result<void> rename_folder(FileSystem& files, const Folders& folders, const std::string& from, const std::string& to) {
-    if (files.rename(folders.data.get(), from.c_str(), to.c_str()) != 0) {
+Result<void> rename_folder(const Folders& folders, const std::string& from, const std::string& to) {
+    if (sys::rename(folders.data.get(), from.c_str(), to.c_str()) != 0) {
         return io_failure(fmt::format("rename {} to {}", from, to), errno);
     }
-    return fsync_folder(files, folders.data.get(), "the data folder");
+    return fsync_folder(folders.data.get(), "the data folder");
 }
 
 }  // namespace
@@ -156,13 +155,13 @@ Result<std::string> replace_ledger(const LedgerView& old, const OutputReader& ou
                                    LedgerId id) {
     const auto size = ANEL_TRY(output.size());
     auto fresh = ANEL_TRY(open_folder_to_read(old.folders.path));
-    ANEL_TRY(void_unfinished_ledger(old.files, old.folders));
+    ANEL_TRY(void_unfinished_ledger(old.folders));
     if (!remove_tree(old.folders.path, unfinished_ledger)) {  // left by an interrupted repair
         const auto kept = ANEL_TRY(free_name(old.folders));
-        ANEL_TRY(rename_folder(old.files, old.folders, unfinished_ledger, kept));
+        ANEL_TRY(rename_folder(old.folders, unfinished_ledger, kept));
     }
     auto aside = ANEL_TRY(free_name(old.folders));
-    ANEL_TRY(make_inner_folders(old.files, fresh, unfinished_ledger));
+    ANEL_TRY(make_inner_folders(fresh, unfinished_ledger));
     LedgerIdentity identity = old.file.identity();
     const auto purpose = id == identity.id ? CopyPurpose::take_over : CopyPurpose::adoption;
     ANEL_TRY(copy_side_files(old, fresh, purpose, end.at.sequence));
@@ -175,22 +174,21 @@ Result<std::string> replace_ledger(const LedgerView& old, const OutputReader& ou
     identity.adopted_bytes = identity.base_offset = size;
     identity.unnumbered_bytes += end.unnumbered_bytes;
     if (end.at.round.value > 0) ANEL_TRY(make_journal(old, fresh, identity.id, output, end, size));
-    ANEL_TRY(LedgerFile::create(old.files, fresh, identity, !end.sessions.keys.empty()));
+    ANEL_TRY(LedgerFile::create(fresh, identity, !end.sessions.keys.empty()));
     // The program that copied the folder may not have synced it, but the new ledger assumes that everything is durable.
-    if (old.files.sync_all(old.folders.data.get()) != 0) return sync_failure("the data folder", errno);
-    ANEL_TRY(rename_folder(old.files, old.folders, ledger_folder, aside));
-    ANEL_TRY(rename_folder(old.files, old.folders, unfinished_ledger, ledger_folder));
+    if (sys::sync_all(old.folders.data.get()) != 0) return sync_failure("the data folder", errno);
+    ANEL_TRY(rename_folder(old.folders, ledger_folder, aside));
+    ANEL_TRY(rename_folder(old.folders, unfinished_ledger, ledger_folder));
     // Without this file, retention merely keeps the old journal.
     static_cast<void>(
-        open_or_make(old.files, old.folders.anel.get(), fmt::format("{}{}", last_file_prefix, output.newest().number)));
+        open_or_make(old.folders.anel.get(), fmt::format("{}{}", last_file_prefix, output.newest().number)));
     return aside;
 }
 
-Result<void> finish_replacement(FileSystem& files, const Folders& folders) {
+Result<void> finish_replacement(const Folders& folders) {
     const bool has_ledger_folder = ANEL_TRY(is_named(folders.data.get(), ledger_folder));
     const bool complete = ANEL_TRY(is_named(folders.data.get(), fmt::format("{}/ledger", unfinished_ledger)));
-    return has_ledger_folder || !complete ? Result<void>{}
-                                          : rename_folder(files, folders, unfinished_ledger, ledger_folder);
+    return has_ledger_folder || !complete ? Result<void>{} : rename_folder(folders, unfinished_ledger, ledger_folder);
 }
 
 }  // namespace anel

@@ -36,6 +36,6 @@ struct LedgerEnd {
 
 /// Completes a replacement that was interrupted between moving the old ledger aside and renaming the new one.
 /// Fails with `disk_full`, `io_failed` or `sync_failed`.
-[[nodiscard]] Result<void> finish_replacement(FileSystem& files, const Folders& folders);
+[[nodiscard]] Result<void> finish_replacement(const Folders& folders);
 
 }  // namespace anel

@@ -35,8 +35,8 @@ Result<bool> replace_record(const LedgerView& view, const Segment& segment, cons
 
     const auto tagged = toggle_tag(header, segment.header().life);
     std::memcpy(bytes.data(), &tagged, sizeof tagged);
-    const auto file = ANEL_TRY(open_existing(view.files, view.folders.journal.get(), name, O_RDWR));
-    ANEL_TRY(write_durably(view.files, file.get(), bytes, before.file_offset, "repair.write", what));
+    const auto file = ANEL_TRY(open_existing(view.folders.journal.get(), name, O_RDWR));
+    ANEL_TRY(write_durably(file.get(), bytes, before.file_offset, "repair.write", what));
     return true;
 }
 

@@ -37,8 +37,7 @@ public:
 
     Result<void> rewrite() {
         for (const auto& finding : report_.findings) {
-            if (finding.kind == FindingKind::word_index)
-                ANEL_TRY(remove_word_index(view_.files, view_.folders, finding.file));
+            if (finding.kind == FindingKind::word_index) ANEL_TRY(remove_word_index(view_.folders, finding.file));
         }
         ANEL_TRY(save_foreign_text());
         for (const auto& bytes : report_.ranges(FindingKind::appended)) {
@@ -49,9 +48,9 @@ public:
                                "stop it, and try again");
             ANEL_TRY(output_.cut_off(bytes.begin));
         }
-        ANEL_TRY(unpack_archives(view_.files, view_.folders, output_, report_));
+        ANEL_TRY(unpack_archives(view_.folders, output_, report_));
         const auto end = ANEL_TRY(write_journal());
-        return report_.has(FindingKind::index_differs) ? end.index.write(view_.files, view_.folders) : Result<void>{};
+        return report_.has(FindingKind::index_differs) ? end.index.write(view_.folders) : Result<void>{};
     }
 
     /// @param id  the id of the new ledger
@@ -59,7 +58,7 @@ public:
     Result<void> adopt(LedgerId id, const Salvage* salvage = nullptr) {
         using enum FindingKind;
         ANEL_TRY(save_foreign_text());
-        ANEL_TRY(unpack_archives(view_.files, view_.folders, output_, report_));
+        ANEL_TRY(unpack_archives(view_.folders, output_, report_));
         ANEL_TRY(clear_bad_blocks());
         // Replace lost text with spaces, and sync them before writing anything further on. Otherwise, a power cut could
         // leave a range of zeros that a later repair would accept as text.
@@ -68,7 +67,7 @@ public:
         auto end = ANEL_TRY(salvage != nullptr ? write_salvaged(*salvage) : write_journal());
         end.unnumbered_bytes = ANEL_TRY(end_output());
         report_.old_ledger = ANEL_TRY(replace_ledger(view_, output_, end, id));
-        report_discarded_text(view_.files, view_.folders, report_);
+        report_discarded_text(view_.folders, report_);
         return {};
     }
 
@@ -85,7 +84,7 @@ private:
     }
 
     Result<void> save(const ByteRange& bytes) {
-        if (const auto copy = ANEL_TRY(save_discarded_text(view_.files, view_.folders, output_, bytes)))
+        if (const auto copy = ANEL_TRY(save_discarded_text(view_.folders, output_, bytes)))
             report_.saved_text.push_back(copy->string());
         return {};
     }
@@ -99,7 +98,7 @@ private:
                 return finding.kind == FindingKind::unreadable && finding.path.filename() == name;
             };
             if (std::ranges::none_of(report_.findings, is_about_file)) continue;
-            const auto fd = ANEL_TRY(open_existing(view_.files, view_.folders.data.get(), name, O_RDWR));
+            const auto fd = ANEL_TRY(open_existing(view_.folders.data.get(), name, O_RDWR));
             const ByteRange whole{0, ANEL_TRY(status_of(fd.get(), name)).bytes};
             ANEL_TRY(BadBlocks::current()->clear(fd.get(), whole));
         }
@@ -109,7 +108,7 @@ private:
     /// Writes the journal's text to the output and syncs it. Returns the state needed to start a new ledger.
     Result<LedgerEnd> write_journal() {
         const auto untrimmed = ANEL_TRY(find_untrimmed_journal(view_));
-        const auto checkpoint = ANEL_TRY(newest_checkpoint(view_.files, view_.folders, view_.id()));
+        const auto checkpoint = ANEL_TRY(newest_checkpoint(view_.folders, view_.id()));
         SnapshotBuilder snapshot;
         if (checkpoint) snapshot.reset(checkpoint->snapshot);
         // When adopting, rewrite the text even if it looks correct. After a failed write-back, it may exist only in the
@@ -117,7 +116,7 @@ private:
         const auto put = [this](std::string_view text, std::uint64_t offset) {
             return report_.adopted ? output_.write(text, offset) : output_.write_if_missing(text, offset);
         };
-        LastBlock block{view_.files, view_.folders, output_, untrimmed.mark};
+        LastBlock block{view_.folders, output_, untrimmed.mark};
         const auto synced = block.begin();
         if (!ANEL_TRY(output_.is_stored_from(synced))) ANEL_TRY(block.drop_output_cache());
         LedgerEnd end;
@@ -164,7 +163,7 @@ private:
     Result<std::uint64_t> end_output() {
         const auto size = ANEL_TRY(output_.size());
         if (report_.has(FindingKind::trailing) && !report_.is_restored()) {
-            ANEL_TRY(save_discarded_text(view_.files, view_.folders, output_, {report_.output_bytes, size}));
+            ANEL_TRY(save_discarded_text(view_.folders, output_, {report_.output_bytes, size}));
             ANEL_TRY(output_.write_filler(report_.output_bytes, size));
             return 0;
         }
@@ -187,18 +186,17 @@ Result<void> finish_rotation(const LedgerView& view, RepairMode mode) {
     // After a reboot, the previous output file may be incomplete. Leave it to the ring to repair that file and finish
     // the rotation.
     if (newest->from_earlier_boot() && mode != RepairMode::adopt) return {};
-    auto output = ANEL_TRY(OutputWriter::reopen(view.files, view.folders));
+    auto output = ANEL_TRY(OutputWriter::reopen(view.folders));
     return output.rename_next(newest->header().output);
 }
 
 /// Creates each file that is missing between two others as an empty one, so that its text counts as lost.
-Result<void> create_missing_files(FileSystem& files, const Folders& folders, const OutputReader& output) {
-    const auto model = ANEL_TRY(open_existing(files, folders.data.get(), output_name, O_RDONLY));
+Result<void> create_missing_files(const Folders& folders, const OutputReader& output) {
+    const auto model = ANEL_TRY(open_existing(folders.data.get(), output_name, O_RDONLY));
     for (auto number = ANEL_TRY(output.oldest()).number; number < output.newest().number; ++number) {
         if (!ANEL_TRY(output.is_removed(output.manifest().file(number)))) continue;
         const auto name = rotated_name(number);
-        auto empty =
-            ANEL_TRY(NewFile::create_like(model.get(), files, folders.data.get(), {.kind = "repair", .what = name}));
+        auto empty = ANEL_TRY(NewFile::create_like(model.get(), folders.data.get(), {.kind = "repair", .what = name}));
         ANEL_TRY(empty.publish(name));
     }
     return {};
@@ -219,18 +217,18 @@ Result<RepairReport> find_faults(const LedgerView& view, OutputReader& output, c
 }
 
 Result<RepairReport> repair_ledger(const LedgerView& view, const RepairOptions& options) {
-    auto reader = ANEL_TRY(OutputReader::open(view.files, view.folders));
+    auto reader = ANEL_TRY(OutputReader::open(view.folders));
     if (options.dry_run || (!reader && options.mode != RepairMode::adopt)) {
-        if (!reader) reader = ANEL_TRY(OutputReader::open_without_newest(view.files, view.folders));
+        if (!reader) reader = ANEL_TRY(OutputReader::open_without_newest(view.folders));
         return find_faults(view, *reader, options);
     }
-    if (!reader) ANEL_TRY(OutputWriter::create(view.files, view.folders));
+    if (!reader) ANEL_TRY(OutputWriter::create(view.folders));
     ANEL_TRY(finish_rotation(view, options.mode));
-    auto output = ANEL_TRY(OutputWriter::reopen(view.files, view.folders));
-    LastBlock block{view.files, view.folders, output, ANEL_TRY(view.newest_mark())};
+    auto output = ANEL_TRY(OutputWriter::reopen(view.folders));
+    LastBlock block{view.folders, output, ANEL_TRY(view.newest_mark())};
     ANEL_TRY(block.restore_if_lost(view.file.identity().format));
     auto repaired_records = ANEL_TRY(repair_records(view, output, text_from(output)));
-    if (options.accept_loss) ANEL_TRY(create_missing_files(view.files, view.folders, output));
+    if (options.accept_loss) ANEL_TRY(create_missing_files(view.folders, output));
     auto report = ANEL_TRY(find_faults(view, output, options));
     report.repaired_records = std::move(repaired_records);
     if (!reader) report.findings.insert(report.findings.begin(), {.kind = FindingKind::output_missing});
@@ -244,27 +242,27 @@ Result<RepairReport> repair_ledger(const LedgerView& view, const RepairOptions& 
 }
 
 /// Starts a new ledger from the intact parts of a damaged one.
-Result<RepairReport> salvage_ledger(FileSystem& files, const Folders& folders, const BootId& boot, const Error& damage,
+Result<RepairReport> salvage_ledger(const Folders& folders, const BootId& boot, const Error& damage,
                                     const RepairOptions& options) {
-    auto salvage = ANEL_TRY(plan_salvage(files, folders, damage, options.progress));
+    auto salvage = ANEL_TRY(plan_salvage(folders, damage, options.progress));
     if (salvage.report.has(FindingKind::file_missing) && !options.dry_run) {
-        const auto output = ANEL_TRY(OutputWriter::open_as(salvage.manifest, files, folders));
-        ANEL_TRY(create_missing_files(files, folders, output));
-        salvage = ANEL_TRY(plan_salvage(files, folders, damage, options.progress));
+        const auto output = ANEL_TRY(OutputWriter::open_as(salvage.manifest, folders));
+        ANEL_TRY(create_missing_files(folders, output));
+        salvage = ANEL_TRY(plan_salvage(folders, damage, options.progress));
     }
     RepairReport report{salvage.report};
     report.adopted = true;
     if (options.dry_run) return report;
     const auto file = LedgerFile::in_memory(salvage.journal.identity);
-    const LedgerView view{files, folders, file, boot};
-    auto output = ANEL_TRY(OutputWriter::open_as(salvage.manifest, files, folders));
+    const LedgerView view{folders, file, boot};
+    auto output = ANEL_TRY(OutputWriter::open_as(salvage.manifest, folders));
     ANEL_TRY(Repairer{view, output, report}.adopt(descendant_of(view.id(), env().random()), &salvage));
     return report;
 }
 
 /// Creates the first ledger in a folder whose output.txt already contains text.
-Result<RepairReport> adopt_without_ledger(FileSystem& files, Folders& folders, const RepairOptions& options) {
-    const auto output = ANEL_TRY(OutputReader::open(files, folders));
+Result<RepairReport> adopt_without_ledger(Folders& folders, const RepairOptions& options) {
+    const auto output = ANEL_TRY(OutputReader::open(folders));
     const auto size = output ? ANEL_TRY(output->size()) : 0;
     if (size == 0 || options.mode != RepairMode::adopt) {
         return unusable(
@@ -278,7 +276,7 @@ Result<RepairReport> adopt_without_ledger(FileSystem& files, Folders& folders, c
     ledger.format = options.format.value_or(as_text(first) == "{" ? OutputFormat::jsonl : OutputFormat::classic);
     ledger.settings = options.settings;
     ledger.adopt = true;
-    if (!options.dry_run) ANEL_TRY(FileLedger::make(files, folders, ledger));
+    if (!options.dry_run) ANEL_TRY(FileLedger::make(folders, ledger));
     RepairReport report{VerifyReport{}};
     report.add({.kind = FindingKind::unchecked, .bytes = {0, size}});
     report.exact_from = report.output_bytes = size;
@@ -290,20 +288,18 @@ Result<RepairReport> adopt_without_ledger(FileSystem& files, Folders& folders, c
 }  // namespace
 
 Result<RepairReport> repair(const RepairOptions& options) {
-    static FileSystem real;
-    FileSystem& files = options.files != nullptr ? *options.files : real;
     auto folders = ANEL_TRY(options.dry_run ? open_folder_to_read(options.folder)
                                             : open_data_folder(options.folder, std::nullopt));
     if (!options.dry_run) {
-        ANEL_TRY(settle_restored_backup(files, options.folder));
+        ANEL_TRY(settle_restored_backup(options.folder));
         ANEL_TRY(take_exclusive_folder_lock(folders.data.get(), folders));
-        ANEL_TRY(finish_replacement(files, folders));
+        ANEL_TRY(finish_replacement(folders));
     }
     const bool inner = ANEL_TRY(open_inner_folders(folders));
     // An interrupted backup may be the last copy. Once the operator adopts it, no later backup may clear it.
     if (inner && options.mode == RepairMode::adopt && !options.dry_run &&
-        ANEL_TRY(marker_has_text(files, folders, Marker::unfinished, unfinished_backup)))
-        ANEL_TRY(remove_marker(files, folders, Marker::unfinished));
+        ANEL_TRY(marker_has_text(folders, Marker::unfinished, unfinished_backup)))
+        ANEL_TRY(remove_marker(folders, Marker::unfinished));
     const bool is_bound = ANEL_TRY(is_bound_to_log(folders));
     if (is_bound && options.mode == RepairMode::adopt && !options.keep_id) {
         return unusable(fmt::format(
@@ -317,15 +313,15 @@ Result<RepairReport> repair(const RepairOptions& options) {
             "if .anel was moved, move it back; otherwise see \"Begin a new ledger\" in reference/restoring.md");
     }
     const auto boot = options.boot ? *options.boot : ANEL_TRY(this_boot());
-    auto file = inner ? LedgerFile::open(files, folders, !options.dry_run) : std::nullopt;
+    auto file = inner ? LedgerFile::open(folders, !options.dry_run) : std::nullopt;
     auto report = file.and_then([&](const std::optional<LedgerFile>& ledger) -> Result<RepairReport> {
         if (!ledger) {
-            ANEL_TRY(check_no_remains(files, folders));
-            return adopt_without_ledger(files, folders, options);
+            ANEL_TRY(check_no_remains(folders));
+            return adopt_without_ledger(folders, options);
         }
         if (!options.dry_run) ANEL_TRY(take_exclusive_folder_lock(ledger->fd(), folders));
         ANEL_TRY(check_inner_folders(folders));
-        return repair_ledger({files, folders, *ledger, boot}, options);
+        return repair_ledger({folders, *ledger, boot}, options);
     });
     if (report) {
         report->is_bound_to_log = is_bound;
@@ -336,7 +332,7 @@ Result<RepairReport> repair(const RepairOptions& options) {
     const bool is_damage = code == ErrorCode::ledger_damaged || code == ErrorCode::modified_externally ||
                            (code == ErrorCode::unsupported && file);
     if (inner && is_damage && options.accept_loss && !options.keep_id)
-        return salvage_ledger(files, folders, boot, report.error(), options);
+        return salvage_ledger(folders, boot, report.error(), options);
     if (code == ErrorCode::ledger_damaged && report.error().hint.text.empty())
         report.error().hint = hints::salvage(options.folder);
     return tl::unexpected{with_hint_for(options.folder, report.error())};

@@ -32,7 +32,6 @@ struct RepairOptions {
     Progress progress = no_progress;
 
     // For tests.
-    FileSystem* files = nullptr;  ///< null selects the real file system
     std::optional<BootId> boot;   ///< overrides the machine's boot id
 };
 

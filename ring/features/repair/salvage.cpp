@@ -63,7 +63,7 @@ private:
         if (!records_.empty()) end.round = std::max(end.round, records_.rbegin()->first);
         if (backed_up_) end.round = std::max(end.round, backed_up_->round);
         if (!is_newest) end = end_before(output_.manifest().after(file.number));
-        auto index = ANEL_TRY(IndexReader::open(view_.files, view_.folders, file));
+        auto index = ANEL_TRY(IndexReader::open(view_.folders, file));
         for (Round round = at_.round.next(); round <= end.round; round = round.next()) {
             const auto entry = ANEL_TRY(entry_of(round, index));
             if (!entry || entry->output_offset < at_.output_end || entry->output_end() > end.offset ||
@@ -161,7 +161,7 @@ private:
             known.back().hash = mark->hash;
             known.back().wall_us = mark->wall_us;
         }
-        if (const auto contents = read_contents(view_.files, view_.folders).value_or(std::nullopt))
+        if (const auto contents = read_contents(view_.folders).value_or(std::nullopt))
             known.push_back(position_of(contents->end));
         return *std::ranges::max_element(known, {},
                                          [](const auto& one) { return std::pair{one.round, one.output_end}; });
@@ -222,7 +222,7 @@ private:
     VerifyReport& report_ = salvage_.report;
     LedgerEnd& end_ = salvage_.end;
     std::map<Round, SurvivingRecord>& records_ = salvage_.journal.records;
-    std::optional<IndexEntry> backed_up_ = read_backup_end(view_.files, view_.folders);
+    std::optional<IndexEntry> backed_up_ = read_backup_end(view_.folders);
     std::uint64_t total_bytes_ = 0;
     bool has_json_member_ = false;
     OutputFile file_;             ///< the file that is being checked
@@ -234,17 +234,17 @@ private:
 
 }  // namespace
 
-Result<Salvage> plan_salvage(FileSystem& files, const Folders& folders, const Error& damage, const Progress& progress) {
+Result<Salvage> plan_salvage(const Folders& folders, const Error& damage, const Progress& progress) {
     Salvage salvage;
-    auto& journal = salvage.journal = ANEL_TRY(read_surviving_journal(files, folders));
-    salvage.manifest = ANEL_TRY(reconstruct_manifest(files, folders, journal));
+    auto& journal = salvage.journal = ANEL_TRY(read_surviving_journal(folders));
+    salvage.manifest = ANEL_TRY(reconstruct_manifest(folders, journal));
     salvage.report.add({.kind = FindingKind::damaged, .text = damage.cause});
     salvage.end.segment = journal.newest;
     salvage.end.gaps = journal.mark.value_or(CheckpointMark{}).gaps;
     if (!journal.headers.empty()) salvage.end.epoch = {journal.headers.back().epoch};
-    const auto output = ANEL_TRY(OutputReader::open_as(salvage.manifest, files, folders));
+    const auto output = ANEL_TRY(OutputReader::open_as(salvage.manifest, folders));
     const auto file = LedgerFile::in_memory(journal.identity);
-    ANEL_TRY(Salvager{{files, folders, file, {}}, output, salvage, progress}.run());
+    ANEL_TRY(Salvager{{folders, file, {}}, output, salvage, progress}.run());
     return salvage;
 }
 

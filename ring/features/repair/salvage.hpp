@@ -22,7 +22,6 @@ struct Salvage {
 
 /// Changes nothing. Fails with `io_failed`, or like OutputReader::read() or list_readers().
 /// @param damage  why the ledger cannot be used
-[[nodiscard]] Result<Salvage> plan_salvage(FileSystem& files, const Folders& folders, const Error& damage,
-                                           const Progress& progress);
+[[nodiscard]] Result<Salvage> plan_salvage(const Folders& folders, const Error& damage, const Progress& progress);
 
 }  // namespace anel

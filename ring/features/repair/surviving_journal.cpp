@@ -22,13 +22,13 @@ Result<std::optional<File>> if_intact(Result<std::optional<File>> file) {
     return std::nullopt;
 }
 
-Result<std::vector<SegmentFile>> read_segments(FileSystem& files, const Folders& folders, SurvivingJournal& journal) {
+Result<std::vector<SegmentFile>> read_segments(const Folders& folders, SurvivingJournal& journal) {
     std::vector<SegmentFile> segments;
     if (!folders.journal.valid()) return segments;
     const auto numbers = ANEL_TRY(list_numbers(folders.journal.get(), ".anel/journal"));
     for (const auto number : numbers) {
         const auto what = fmt::format(".anel/journal/{}", number);
-        const auto file = ANEL_TRY(open_existing(files, folders.journal.get(), std::to_string(number), O_RDONLY));
+        const auto file = ANEL_TRY(open_existing(folders.journal.get(), std::to_string(number), O_RDONLY));
         if (!file.valid()) continue;  // a running ring has trimmed it
         auto& bytes = journal.segments.emplace_back(ANEL_TRY(status_of(file.get(), what)).bytes);
         ANEL_TRY(read_at(file.get(), bytes, 0, what));
@@ -42,13 +42,12 @@ Result<std::vector<SegmentFile>> read_segments(FileSystem& files, const Folders&
 }
 
 /// Uses `.anel/ledger` unless it is damaged, or is a copy from before an adoption. The segments have the id too.
-Result<void> identify(FileSystem& files, const Folders& folders, const std::vector<SegmentFile>& segments,
-                      SurvivingJournal& journal) {
+Result<void> identify(const Folders& folders, const std::vector<SegmentFile>& segments, SurvivingJournal& journal) {
     std::vector<LedgerId> ids;
     for (const auto& segment : segments) {
         if (segment.header) ids.push_back({segment.header->ledger});
     }
-    const auto file = ANEL_TRY(if_intact(LedgerFile::open(files, folders, false)));
+    const auto file = ANEL_TRY(if_intact(LedgerFile::open(folders, false)));
     if (file) {
         const auto id = file->identity().id;
         journal.has_identity = ids.empty() || std::ranges::count(ids, id) > 0 || !are_related(id, ids.back());
@@ -98,14 +97,14 @@ void find_records(const SegmentFile& segment, std::map<Round, SurvivingRecord>& 
 
 }  // namespace
 
-Result<SurvivingJournal> read_surviving_journal(FileSystem& files, const Folders& folders) {
+Result<SurvivingJournal> read_surviving_journal(const Folders& folders) {
     SurvivingJournal journal;
-    const auto segments = ANEL_TRY(read_segments(files, folders, journal));
-    ANEL_TRY(identify(files, folders, segments, journal));
+    const auto segments = ANEL_TRY(read_segments(folders, journal));
+    ANEL_TRY(identify(folders, segments, journal));
     const auto id = journal.identity.id;
     if (folders.checkpoint.valid()) {
-        journal.mark = ANEL_TRY(if_intact(newest_mark(files, folders, id)));
-        journal.checkpoint = ANEL_TRY(if_intact(newest_checkpoint(files, folders, id)));
+        journal.mark = ANEL_TRY(if_intact(newest_mark(folders, id)));
+        journal.checkpoint = ANEL_TRY(if_intact(newest_checkpoint(folders, id)));
     }
     if (journal.mark) journal.newest = std::max(journal.newest, journal.mark->segment);
     for (const auto& segment : segments) {

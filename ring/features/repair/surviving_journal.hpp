@@ -31,6 +31,6 @@ struct SurvivingJournal {
 };
 
 /// Changes nothing. Fails only with `io_failed`.
-[[nodiscard]] Result<SurvivingJournal> read_surviving_journal(FileSystem& files, const Folders& folders);
+[[nodiscard]] Result<SurvivingJournal> read_surviving_journal(const Folders& folders);
 
 }  // namespace anel

@@ -13,8 +13,7 @@ namespace anel {
 
 /// Changes nothing. The last entry of the result describes output.txt.
 /// Fails with `io_failed`.
-[[nodiscard]] Result<Manifest> reconstruct_manifest(FileSystem& files, const Folders& folders,
-                                                    const SurvivingJournal& journal);
+[[nodiscard]] Result<Manifest> reconstruct_manifest(const Folders& folders, const SurvivingJournal& journal);
 
 /// Checks that the manifest's last entry describes output.txt. If it has lost entries, it describes an older file, and
 /// healing would overwrite output.txt with that file's text, and give that file the index entries of later rounds.

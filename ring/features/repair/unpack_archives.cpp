@@ -27,7 +27,7 @@ Result<bool> for_each_frame(const OutputReader& output, const ByteRange& text, c
 
 }  // namespace
 
-Result<void> unpack_archives(FileSystem& files, const Folders& folders, OutputReader& output, RepairReport& report) {
+Result<void> unpack_archives(const Folders& folders, OutputReader& output, RepairReport& report) {
     using enum FindingKind;
     const int data = folders.data.get();
     for (const auto& file : output.manifest()) {
@@ -44,19 +44,19 @@ Result<void> unpack_archives(FileSystem& files, const Folders& folders, OutputRe
 
         const auto name = rotated_name(file.number);
         const auto old_name = output.name_of(file);
-        const auto old = ANEL_TRY(open_existing(files, data, old_name, O_RDONLY));
-        auto plain = ANEL_TRY(NewFile::create_like(old.get(), files, data, {.kind = "repair", .what = name}));
+        const auto old = ANEL_TRY(open_existing(data, old_name, O_RDONLY));
+        auto plain = ANEL_TRY(NewFile::create_like(old.get(), data, {.kind = "repair", .what = name}));
         const auto write_part = [&](BytesView part, std::uint64_t at) {
-            return write_all(files, plain.fd(), {part}, at, "repair.write", name);
+            return write_all(plain.fd(), {part}, at, "repair.write", name);
         };
         ANEL_TRY(for_each_frame(output, text, write_part));
-        report.archives_put_aside.push_back(ANEL_TRY(set_aside(files, folders, old_name)));
+        report.archives_put_aside.push_back(ANEL_TRY(set_aside(folders, old_name)));
         // Overwriting is safe. If a complete plain file existed, we would not be reading the archive.
         ANEL_TRY(plain.replace(name));
-        if (old_name != name && files.unlink(data, old_name.c_str()) != 0)
+        if (old_name != name && sys::unlink(data, old_name.c_str()) != 0)
             return io_failure("remove " + old_name, errno);
-        ANEL_TRY(remove_word_index(files, folders, file.number));
-        ANEL_TRY(fsync_folder(files, data, "the data folder"));
+        ANEL_TRY(remove_word_index(folders, file.number));
+        ANEL_TRY(fsync_folder(data, "the data folder"));
         output.forget_rotated();
     }
     return {};

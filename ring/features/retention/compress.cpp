@@ -32,12 +32,12 @@ constexpr std::chrono::seconds backoff_min{2};
 /// One attempt to compress one file. Its steps fail with `cancelled` if the work is no longer needed.
 class Compression {
 public:
-    Compression(FileSystem& files, const OpenedLedger& ledger, std::uint64_t number,
-                const std::function<bool()>& should_continue)
-        : files_{files},
-          folders_{ledger.folders},
+    Compression(const OpenedLedger& ledger, std::uint64_t number, const std::function<bool()>& should_continue,
+                RemovedFiles* removed)
+        : folders_{ledger.folders},
           data_{ledger.folders.data.get()},
           should_continue_{should_continue},
+          removed_{removed},
           file_{ledger.output.manifest().file(number)},
           end_{end_before(ledger.output.manifest().after(number))},
           gaps_{ledger.mark->gaps},
@@ -49,8 +49,8 @@ public:
     Result<void> run(bool& waits_for_others) {
         ANEL_TRY(take_plain());
         ANEL_TRY(check_other_archive());
-        archive_.emplace(ANEL_TRY(NewFile::create_like(plain_.get(), files_, data_,
-                                                       {.kind = "archive", .what = archive_name_, .sweeps = false})));
+        archive_.emplace(ANEL_TRY(
+            NewFile::create_like(plain_.get(), data_, {.kind = "archive", .what = archive_name_, .sweeps = false})));
         ANEL_TRY(write_archive());
         ANEL_TRY(check_text());
         ANEL_TRY(name_archive());
@@ -63,8 +63,8 @@ private:
         const auto status = status_at(data_, plain_name_.c_str());
         if (!status || !status->is_regular) return cancelled("the file was removed");
         // Freeing the file gradually requires write access. Fall back to read-only for another user's file.
-        auto found = open_existing(files_, data_, plain_name_, O_RDWR | O_NOFOLLOW);
-        if (!found) found = open_existing(files_, data_, plain_name_, O_RDONLY | O_NOFOLLOW);
+        auto found = open_existing(data_, plain_name_, O_RDWR | O_NOFOLLOW);
+        if (!found) found = open_existing(data_, plain_name_, O_RDONLY | O_NOFOLLOW);
         plain_ = ANEL_TRY(std::move(found));
         const int fd = plain_.get();
         if (!plain_.valid()) return cancelled("the file was removed");
@@ -79,7 +79,7 @@ private:
 
     /// An archive may already exist after a crash, or if someone is running `zstd` or `unzstd`.
     Result<void> check_other_archive() {
-        const auto other = ANEL_TRY(open_existing(files_, data_, archive_name_, O_RDONLY | O_NONBLOCK));
+        const auto other = ANEL_TRY(open_existing(data_, archive_name_, O_RDONLY | O_NONBLOCK));
         if (!other.valid()) return {};
         // If the plain file is newer than the archive, someone has extracted it. Keep the plain file, because `unzstd
         // --rm` may be about to delete the archive.
@@ -133,8 +133,8 @@ private:
         written_ += bytes.size();
         // Write back incrementally, because one large final sync would stall the journal's syncs.
         if (written_ - written_back_ >= OutputWriter::write_back_bytes) {
-            files_.start_write_back(archive_->fd(), static_cast<off_t>(written_back_),
-                                    static_cast<off_t>(written_ - written_back_));
+            sys::start_write_back(archive_->fd(), static_cast<off_t>(written_back_),
+                                  static_cast<off_t>(written_ - written_back_));
             written_back_ = written_;
         }
         return {};
@@ -142,7 +142,7 @@ private:
 
     /// Decompresses the archive and verifies it against the ledger's checksums.
     Result<void> check_text() {
-        auto index = ANEL_TRY(IndexReader::open(files_, folders_, file_));
+        auto index = ANEL_TRY(IndexReader::open(folders_, file_));
         auto reader = ANEL_TRY(ArchiveReader::open(archive_->fd(), archive_name_, bytes_));
         const ReadAt read = [&](std::span<std::byte> into, std::uint64_t at) -> Result<std::size_t> {
             ANEL_TRY(check_wanted());
@@ -166,32 +166,34 @@ private:
     /// archive, so the rename fails.
     Result<void> name_archive() {
         const auto hidden = temporary_archive_name(file_.number);
-        files_.unlink(data_, hidden.c_str());  // may be left over from a crash
+        sys::unlink(data_, hidden.c_str());  // may be left over from a crash
         if (!ANEL_TRY(archive_->publish(hidden))) return cancelled("another process is compressing the file");
         // Check for another archive again, because compression takes a while.
         auto named = check_other_archive().and_then([this] { return check_named(plain_.get(), plain_name_); });
         fail_points::pass("archive.before_rename");
-        if (named && files_.rename(data_, hidden.c_str(), archive_name_.c_str()) != 0) {
+        if (named && sys::rename(data_, hidden.c_str(), archive_name_.c_str()) != 0) {
             named = errno == ENOENT ? cancelled("the file was removed") : io_failure("create " + archive_name_, errno);
         }
-        if (!named) files_.unlink(data_, hidden.c_str());
+        if (!named) sys::unlink(data_, hidden.c_str());
         return named;
     }
 
     Result<void> remove_plain(bool& waits_for_others) {
         fail_points::pass("archive.named");
-        ANEL_TRY(fsync_folder(files_, data_, "the data folder"));
+        ANEL_TRY(fsync_folder(data_, "the data folder"));
         // While both files existed, someone may have deleted the archive, or replaced both with a new plain file.
         ANEL_TRY(check_named(archive_->fd(), archive_name_));
         ANEL_TRY(check_named(plain_.get(), plain_name_));
-        ANEL_TRY(remove_file(files_, data_, plain_name_));
-        ANEL_TRY(fsync_folder(files_, data_, "the data folder"));
+        if (unlink_tracked(removed_, data_, plain_name_) != 0 && errno != ENOENT) {
+            return io_failure("remove " + plain_name_, errno);
+        }
+        ANEL_TRY(fsync_folder(data_, "the data folder"));
         if (bytes_ <= free_step_bytes) return {};
         const auto pause = [this] {
             env().sleep(std::chrono::milliseconds{10});
             return should_continue_();
         };
-        free_in_steps(files_, std::move(plain_), pause, waits_for_others);
+        free_in_steps(std::move(plain_), pause, waits_for_others);
         return {};
     }
 
@@ -212,10 +214,10 @@ private:
         return modified_externally(fmt::format("{}; run anel verify {} for details", how, folders_.path.string()));
     }
 
-    FileSystem& files_;
     const Folders& folders_;
     int data_;
     const std::function<bool()>& should_continue_;
+    RemovedFiles* removed_;
     OutputFile file_;
     TextEnd end_;
     const std::vector<TextSum>& gaps_;
@@ -230,9 +232,9 @@ private:
 
 /// Returns the numbers of the uncompressed rotated files, newest first. Also deletes abandoned archives, and temporary
 /// archives whose source file no longer exists, so that a frozen node cannot resurrect a file that was deleted with `rm`.
-Result<std::set<std::uint64_t, std::greater<>>> list_plain_files(FileSystem& files, int data) {
+Result<std::set<std::uint64_t, std::greater<>>> list_plain_files(int data) {
     const auto names = ANEL_TRY(list_names(data, "the data folder"));
-    if (std::ranges::any_of(names, is_hidden_name)) remove_abandoned(files, data, "archive");
+    if (std::ranges::any_of(names, is_hidden_name)) remove_abandoned(data, "archive");
     std::set<std::uint64_t, std::greater<>> plain;
     for (const auto& name : names) {
         const auto number = rotated_number(name);
@@ -241,7 +243,7 @@ Result<std::set<std::uint64_t, std::greater<>>> list_plain_files(FileSystem& fil
     for (const auto& name : names) {
         const auto hidden = waiting_file(name);
         if (hidden && name == temporary_archive_name(hidden->number) && !plain.contains(hidden->number)) {
-            files.unlink(data, name.c_str());
+            sys::unlink(data, name.c_str());
         }
     }
     return plain;
@@ -249,14 +251,14 @@ Result<std::set<std::uint64_t, std::greater<>>> list_plain_files(FileSystem& fil
 
 }  // namespace
 
-Result<CompressReport> compress_rotated(FileSystem& files, const std::filesystem::path& folder, Backoff& backoff,
-                                        const std::function<bool()>& should_continue) {
+Result<CompressReport> compress_rotated(const std::filesystem::path& folder, Backoff& backoff,
+                                        const std::function<bool()>& should_continue, RemovedFiles* removed) {
     const auto folders = ANEL_TRY(open_folder_to_read(folder));
-    const auto plain = ANEL_TRY(list_plain_files(files, folders.data.get()));
+    const auto plain = ANEL_TRY(list_plain_files(folders.data.get()));
     std::erase_if(backoff, [&](const auto& one) { return !plain.contains(one.first) || one.second <= env().now(); });
     CompressReport report;
     if (plain.size() == backoff.size()) return report;
-    const auto ledger = ANEL_TRY(open_to_read(files, folder));
+    const auto ledger = ANEL_TRY(open_to_read(folder));
     const auto& manifest = ledger.output.manifest();
     bool waits_for_others = true;
     for (const auto number : plain) {
@@ -264,7 +266,7 @@ Result<CompressReport> compress_rotated(FileSystem& files, const std::filesystem
                             ledger.mark && ledger.mark->segment.value >= manifest.after(number).segment;
         if (!is_due || backoff.contains(number) || !should_continue()) continue;
         const auto begun = env().now();
-        const auto done = Compression{files, ledger, number, should_continue}.run(waits_for_others);
+        const auto done = Compression{ledger, number, should_continue, removed}.run(waits_for_others);
         if (done) report.archived.push_back(number);
         if (done || done.error().code == ErrorCode::cancelled) continue;
         // Ignore the error if the file was deleted while we were compressing it.

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "common/files/files.hpp"
+#include "ring/features/retention/removed_files.hpp"
 
 namespace anel {
 
@@ -24,8 +25,9 @@ struct CompressReport {
 /// Fails like open_to_read(). An error in a single file is recorded in the report instead.
 /// @param backoff  the retry times of files that have failed. Pass the same map to every call.
 /// @param should_continue  called every few milliseconds; return false to cancel and leave the file unchanged
+/// @param removed  if set, tracks the plain files that are deleted
 [[nodiscard]] Result<CompressReport> compress_rotated(
-    FileSystem& files, const std::filesystem::path& folder, Backoff& backoff,
-    const std::function<bool()>& should_continue = [] { return true; });
+    const std::filesystem::path& folder, Backoff& backoff,
+    const std::function<bool()>& should_continue = [] { return true; }, RemovedFiles* removed = nullptr);
 
 }  // namespace anel

@@ -18,10 +18,10 @@ inline constexpr std::uint64_t free_step_bytes = 4 << 20;
 /// @param waits  whether to wait for other processes. It is set to false after a timeout, so that the caller does not
 ///     wait again for each remaining file.
 /// @return false if `pause` returned false
-inline bool free_in_steps(FileSystem& files, Descriptor file, const std::function<bool()>& pause, bool& waits) {
+inline bool free_in_steps(Descriptor file, const std::function<bool()>& pause, bool& waits) {
     constexpr int sole_opener_retries_max = 120;
     if (!file.valid()) return true;
-    for (int pauses = 0; !files.is_sole_opener(file.get()); ++pauses) {
+    for (int pauses = 0; !sys::is_sole_opener(file.get()); ++pauses) {
         if (pauses == sole_opener_retries_max) waits = false;
         if (errno != EAGAIN || !waits) return true;
         if (!pause()) return false;
@@ -29,7 +29,7 @@ inline bool free_in_steps(FileSystem& files, Descriptor file, const std::functio
     const auto status = status_at(file.get(), "");
     for (auto bytes = status && status->link_count == 0 ? status->bytes : 0; bytes > free_step_bytes;) {
         bytes -= free_step_bytes;
-        if (files.truncate(file.get(), static_cast<off_t>(bytes)) != 0) break;
+        if (sys::truncate(file.get(), static_cast<off_t>(bytes)) != 0) break;
         if (!pause()) return false;
     }
     return true;

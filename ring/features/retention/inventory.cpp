@@ -7,8 +7,8 @@
 
 namespace anel {
 
-Result<void> Inventory::update(FileSystem& files, const Folders& folders) {
-    range_ = ANEL_TRY(read_manifest_range(files, folders.anel.get()));
+Result<void> Inventory::update(const Folders& folders) {
+    range_ = ANEL_TRY(read_manifest_range(folders.anel.get()));
     // Go from newest to oldest, so that an index is measured after we have seen whether a newer one exists.
     const std::uint64_t lowest = std::clamp(growing_, range_.first, std::max(range_.first, range_.newest));
     for (auto number = range_.newest; number >= lowest; --number) {

@@ -31,7 +31,7 @@ using FileNumbers = std::set<std::uint64_t, std::greater<>>;
 class Inventory {
 public:
     /// Examines the files at both ends. The first call examines all files. Fails like read_manifest_range().
-    [[nodiscard]] Result<void> update(FileSystem& files, const Folders& folders);
+    [[nodiscard]] Result<void> update(const Folders& folders);
     /// Examines one file again.
     void examine(const Folders& folders, std::uint64_t number);
     /// Examines the next `count` files, from newest to oldest and then starting over. Returns their numbers.

@@ -30,9 +30,8 @@ std::string permission_text(std::uint64_t file, std::uint64_t limit) { return fm
 
 class Pruner {
 public:
-    Pruner(FileSystem& files, const OpenedLedger& ledger, const OutputSettings& stored, const PruneOptions& options)
-        : files_{files},
-          folders_{ledger.folders},
+    Pruner(const OpenedLedger& ledger, const OutputSettings& stored, const PruneOptions& options)
+        : folders_{ledger.folders},
           output_{ledger.output},
           manifest_{ledger.output.manifest()},
           unnumbered_bytes_{ledger.file.identity().unnumbered_bytes},
@@ -46,7 +45,7 @@ public:
     Result<PruneReport> run() {
         using Obstacle = PruneReport::Obstacle;
         const auto rotated = ANEL_TRY(measure());
-        const auto readers = is_backup_ ? std::vector<ReaderName>{} : ANEL_TRY(list_readers(files_, folders_));
+        const auto readers = is_backup_ ? std::vector<ReaderName>{} : ANEL_TRY(list_readers(folders_));
         for (const auto& [number, file] : rotated) {
             const auto& next = manifest_.after(number);
             const bool is_checkpointed = checkpoint_.value > next.base_round;
@@ -56,9 +55,9 @@ public:
             if (is_ready && !is_protected && !options_.dry_run && !is_backup_) {
                 // Sync the readers' cursors and check them again. A reader may have just been created. Also, a power
                 // loss could undo an unsynced cursor update, and the reader would then need this file again.
-                report_.slowest = slowest_before(ANEL_TRY(list_durable_readers(files_, folders_)), next.base_sequence);
+                report_.slowest = slowest_before(ANEL_TRY(list_durable_readers(folders_)), next.base_sequence);
                 // Removing many files takes a while, and the operator may raise a limit meanwhile.
-                must_stop_ = must_stop_ || ANEL_TRY(read_settings(files_, folders_)) != stored_;
+                must_stop_ = must_stop_ || ANEL_TRY(read_settings(folders_)) != stored_;
             }
             if (!is_ready || is_protected || report_.slowest || must_stop_) {
                 report_.oldest = number;
@@ -130,9 +129,9 @@ private:
         const bool is_within_rotation_size = next.base - begin.base <= stored_.rotation_in_force().bytes;
         if (is_within_rotation_size && !ANEL_TRY(has_marker(folders_, Marker::replica))) return false;
         // Rounds are never split, so a file with a single round can exceed any rotation size.
-        const auto last = ANEL_TRY(last_with_messages(files_, folders_, begin, next));
+        const auto last = ANEL_TRY(last_with_messages(folders_, begin, next));
         if (last && last->output_offset == begin.base) return false;
-        return !ANEL_TRY(marker_has_text(files_, folders_, Marker::may_remove, permission_text(number, limits_.bytes)));
+        return !ANEL_TRY(marker_has_text(folders_, Marker::may_remove, permission_text(number, limits_.bytes)));
     }
     void count_as_removed(const Rotated& file) {
         report_.retained_bytes -= file.bytes;
@@ -163,7 +162,7 @@ private:
     /// Sets `retained_bytes` and `compressible_`, and returns the files by number.
     Result<std::map<std::uint64_t, Rotated>> measure() {
         const std::uint64_t newest = manifest_.back().number;
-        auto numbers = ANEL_TRY(list_indexed(files_, folders_));
+        auto numbers = ANEL_TRY(list_indexed(folders_));
         const auto names = ANEL_TRY(list_names(folders_.data.get(), "the data folder"));
         for (const auto& name : names) numbers.push_back(rotated_number(name).value_or(0));
         std::ranges::sort(numbers);
@@ -190,24 +189,24 @@ private:
     /// they never see an output file without its index. Returns false if the output file was already deleted.
     Result<bool> remove(std::uint64_t number) {
         const int data = folders_.data.get();
-        ANEL_TRY(remove_discarded_text(files_, folders_, number));
+        ANEL_TRY(remove_discarded_text(folders_, number));
         std::vector<Descriptor> removed;
         // The order matters. Deleting the archive last ensures that a concurrent compression cannot recreate it by
         // renaming the temporary archive.
         for (const auto& name : {rotated_name(number), temporary_archive_name(number), archive_name(number)}) {
             auto file = open_to_free(name);
-            if (files_.unlink(data, name.c_str()) == 0) removed.push_back(std::move(file));
+            if (unlink_tracked(options_.removed, data, name) == 0) removed.push_back(std::move(file));
             else if (errno != ENOENT) return io_failure("remove " + name, errno);
         }
-        if (files_.fsync(data) != 0) return io_failure("sync the data folder", errno);
+        if (sys::fsync(data) != 0) return io_failure("sync the data folder", errno);
         for (auto& file : removed) free_gradually(std::move(file));
-        ANEL_TRY(remove_word_index(files_, folders_, number));
+        ANEL_TRY(remove_word_index(folders_, number));
         auto index = open_to_free(index_name(number));
         // A delayed checkpoint may have recreated this index after the file's entry in the manifest was trimmed.
         const auto gone = manifest_.is_trimmed(number) ? OutputFile{.number = number} : manifest_.file(number);
-        auto dropped = drop_index(files_, folders_, gone, manifest_.after(number));
+        auto dropped = drop_index(folders_, gone, manifest_.after(number));
         if (dropped) free_gradually(std::move(index));
-        if (dropped) dropped = trim_manifest(files_, folders_.anel.get(), number);
+        if (dropped) dropped = trim_manifest(folders_.anel.get(), number);
         // Ignore a full disk. Deleting the next file may free enough space, and the next call retries this step.
         if (!dropped && dropped.error().code != ErrorCode::disk_full) return forward_error(dropped);
         return !removed.empty();
@@ -217,15 +216,14 @@ private:
     /// unlink should free it all at once.
     Descriptor open_to_free(const std::string& name) {
         if (!options_.pause || bytes_of_file(name).value_or(0) <= free_step_bytes) return {};
-        auto fd = open_existing(files_, folders_.data.get(), name, O_RDWR | O_NOFOLLOW);
+        auto fd = open_existing(folders_.data.get(), name, O_RDWR | O_NOFOLLOW);
         return fd ? std::move(*fd) : Descriptor{};
     }
 
     void free_gradually(Descriptor file) {
-        must_stop_ = must_stop_ || !free_in_steps(files_, std::move(file), options_.pause, waits_for_others_);
+        must_stop_ = must_stop_ || !free_in_steps(std::move(file), options_.pause, waits_for_others_);
     }
 
-    FileSystem& files_;
     const Folders& folders_;
     /// Backups have no active readers or compression, so pruning must not wait for either.
     bool is_backup_ = has_marker(folders_, Marker::backup).value_or(false);
@@ -276,29 +274,28 @@ std::string PruneReport::oversized_text(std::uint64_t limit) const {
         rotated_name(oldest), limit);
 }
 
-Result<void> allow_removal(FileSystem& files, const Folders& folders, std::uint64_t file, std::uint64_t limit) {
-    ANEL_TRY(remove_marker(files, folders, Marker::may_remove));
-    return put_marker(files, folders, Marker::may_remove, permission_text(file, limit));
+Result<void> allow_removal(const Folders& folders, std::uint64_t file, std::uint64_t limit) {
+    ANEL_TRY(remove_marker(folders, Marker::may_remove));
+    return put_marker(folders, Marker::may_remove, permission_text(file, limit));
 }
 
-Result<PruneReport> prune(FileSystem& files, const std::filesystem::path& folder, const PruneOptions& options) {
-    const auto ledger = ANEL_TRY(open_to_read(files, folder));
-    auto report = Pruner{files, ledger, ANEL_TRY(read_settings(files, ledger.folders)), options}.run();
+Result<PruneReport> prune(const std::filesystem::path& folder, const PruneOptions& options) {
+    const auto ledger = ANEL_TRY(open_to_read(folder));
+    auto report = Pruner{ledger, ANEL_TRY(read_settings(ledger.folders)), options}.run();
     if (!report || options.dry_run) return report;
-    auto trimmed = trim_last_entries(files, ledger.folders);
+    auto trimmed = trim_last_entries(ledger.folders);
     if (!trimmed && trimmed.error().code != ErrorCode::disk_full) return forward_error(trimmed);
     if (!report->removed.empty() && ledger.file.identity().adopted_bytes > 0)
-        ANEL_TRY(clear_old_ledgers(files, ledger.folders, report->removed.back().number));
+        ANEL_TRY(clear_old_ledgers(ledger.folders, report->removed.back().number));
     return report;
 }
 
-Result<DueText> count_due(FileSystem& files, const std::filesystem::path& folder, RetentionLimits limits,
-                          WallTime now_us) {
-    const auto ledger = ANEL_TRY(open_to_read(files, folder));
+Result<DueText> count_due(const std::filesystem::path& folder, RetentionLimits limits, WallTime now_us) {
+    const auto ledger = ANEL_TRY(open_to_read(folder));
     FolderReader reader{folder};
     if (const auto read = reader.refresh(); !read) return failure(ErrorCode::io_failed, read.error().text);
     const PruneOptions options{.limits = limits, .now_us = now_us};
-    return Pruner{files, ledger, {}, options}.count_due(reader.end(), reader.last_round());
+    return Pruner{ledger, {}, options}.count_due(reader.end(), reader.last_round());
 }
 
 }  // namespace anel

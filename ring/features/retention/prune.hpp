@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "ring/features/reading/reader_names.hpp"
+#include "ring/features/retention/removed_files.hpp"
 #include "ring/ledger/output/manifest_file.hpp"
 #include "ring/ledger/output_settings.hpp"
 
@@ -28,6 +29,7 @@ struct PruneOptions {
     /// file is freed at once and pruning stops.
     std::function<bool()> pause{};
     std::set<std::uint64_t> not_compressible{};  ///< files that are not expected to be compressed
+    RemovedFiles* removed = nullptr;             ///< if set, tracks the deleted files
 };
 
 struct PrunedFile {
@@ -73,8 +75,7 @@ struct PruneReport {
 /// written. To override this rule, call allow_removal() or pass explicit limits in `options`.
 ///
 /// Returns any error from open_to_read() or read_settings(). Can also fail with `io_failed` or `sync_failed`.
-[[nodiscard]] Result<PruneReport> prune(FileSystem& files, const std::filesystem::path& folder,
-                                        const PruneOptions& options);
+[[nodiscard]] Result<PruneReport> prune(const std::filesystem::path& folder, const PruneOptions& options);
 
 struct DueText {
     std::uint64_t messages = 0;
@@ -85,15 +86,13 @@ struct DueText {
 
 /// Computes what these limits would delete if output.txt were rotated now, ignoring readers and compression. Fails like
 /// prune().
-[[nodiscard]] Result<DueText> count_due(FileSystem& files, const std::filesystem::path& folder, RetentionLimits limits,
-                                        WallTime now_us);
+[[nodiscard]] Result<DueText> count_due(const std::filesystem::path& folder, RetentionLimits limits, WallTime now_us);
 
 /// Durably records that prune() may delete `file` to enforce `limit`, even if the file is oversized. Call this only for
 /// the newest file to be deleted. Older files need no permission, because the files after them already exceed the
 /// limit. The caller must hold lock_out_other_writers().
 /// Fails with `disk_full`, `io_failed` or `sync_failed`.
-[[nodiscard]] Result<void> allow_removal(FileSystem& files, const Folders& folders, std::uint64_t file,
-                                         std::uint64_t limit);
+[[nodiscard]] Result<void> allow_removal(const Folders& folders, std::uint64_t file, std::uint64_t limit);
 
 /// Returns the number of files that were rotated at least `days` days ago. A node's clock may be wrong by years, so we
 /// cannot simply subtract timestamps. Instead, we step forward from the time when the file was rotated to the current

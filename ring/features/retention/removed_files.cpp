@@ -17,7 +17,7 @@ int RemovedFiles::unlink(int folder, const char* name) {
         watch = ::inotify_add_watch(watch_->descriptor(), fmt::format("/proc/self/fd/{}/{}", folder, name).c_str(),
                                     IN_DELETE_SELF | IN_DONT_FOLLOW);
     }
-    const int result = FileSystem::unlink(folder, name);
+    const int result = sys::unlink(folder, name);
     if (result == 0 && watch >= 0) held_[watch] = {status->bytes, env().now()};
     return result;
 }

@@ -10,10 +10,11 @@
 
 namespace anel {
 
-/// A FileSystem that keeps track of the rotated files it deletes.
-class RemovedFiles final : public FileSystem {
+/// Deletes rotated files, and keeps track of them until their space is freed.
+class RemovedFiles {
 public:
-    int unlink(int folder, const char* name) override;
+    /// Like sys::unlink().
+    int unlink(int folder, const char* name);
     /// Returns the total size of the files that were deleted before this time but are still open in some process.
     [[nodiscard]] std::uint64_t bytes_held(Env::Time removed_before);
 
@@ -25,5 +26,10 @@ private:
     std::optional<FileWatch> watch_;  ///< created lazily, because inotify instances are limited per user
     std::map<int, Removed> held_;     ///< keyed by watch descriptor
 };
+
+/// Like sys::unlink(), but lets `removed` track the file, unless it is null.
+inline int unlink_tracked(RemovedFiles* removed, int folder, const std::string& name) {
+    return removed != nullptr ? removed->unlink(folder, name.c_str()) : sys::unlink(folder, name.c_str());
+}
 
 }  // namespace anel

@@ -97,12 +97,12 @@ Result<void> RetentionThread::inspect(ScanResult& result) {
     result.disk = disk_space_at(folders.data.get());
     if (!ANEL_TRY(open_inner_folders(folders))) return {};
     const auto wall_time = std::chrono::floor<std::chrono::seconds>(std::chrono::system_clock::now());
-    result.backup_age = age_of_backup(files_, folders, last_backup_file, wall_time);
-    result.upload_age = age_of_backup(files_, folders, last_upload_file, wall_time);
+    result.backup_age = age_of_backup(folders, last_backup_file, wall_time);
+    result.upload_age = age_of_backup(folders, last_upload_file, wall_time);
     times_ = times_of(folders);
     settings_ = {};
-    settings_ = result.settings = ANEL_TRY(read_settings(files_, folders));
-    result.readers = ANEL_TRY(list_readers(files_, folders));
+    settings_ = result.settings = ANEL_TRY(read_settings(folders));
+    result.readers = ANEL_TRY(list_readers(folders));
     if (Clock::now() >= check_at_) {
         checks_.run(result.readers, {damaged_.exchange(0)});
         check_at_ = Clock::now() + check_every;
@@ -126,7 +126,7 @@ Result<void> RetentionThread::inspect(ScanResult& result) {
     if (!not_compressed_.empty()) result.warnings.push_back(not_compressed_.begin()->second);
     // It is normal for a reader to keep one deleted file open, and a file is about one eighth of the size limit. Warn
     // only if much more space than that is in use.
-    const auto held = files_.bytes_held(Clock::now() - closed_within);
+    const auto held = removed_.bytes_held(Clock::now() - closed_within);
     if (settings_.retention.bytes != 0 && held > settings_.retention.bytes / 2) {
         result.warnings.push_back(
             fmt::format("a program is holding deleted files of {} open, and they use more than half of the retention "
@@ -146,7 +146,7 @@ Result<void> RetentionThread::update_inventory() {
     auto folders = ANEL_TRY(open_folder_to_read(folder_));
     if (!ANEL_TRY(open_inner_folders(folders))) return {};
     if (inventory_gate_.opens(times_, Clock::now())) {
-        if (auto updated = inventory_.update(files_, folders); !updated) {
+        if (auto updated = inventory_.update(folders); !updated) {
             inventory_gate_.reopen();
             return updated;
         }
@@ -171,14 +171,15 @@ Result<PruneReport> RetentionThread::scan(ScanResult& result, const std::stop_to
     PruneOptions options{.now_us = now.count(), .needs_total = is_near_limit(block_bytes), .pause = [&] {
                              return sleep_unless_stopped(10ms, stop);
                          }};
+    options.removed = &removed_;
     for (const auto& [file, why] : not_compressed_) options.not_compressible.insert(file);
     const bool needs_manifest = settings_.retention.days != 0 || !result.readers.empty();
     if (needs_manifest && manifest_.back().number != inventory_.range().newest) {
-        manifest_ = ANEL_TRY(open_to_read(files_, folder_)).output.manifest();
+        manifest_ = ANEL_TRY(open_to_read(folder_)).output.manifest();
         old_files_ = {};
     }
     if (prune_gate_.opens(prune_inputs(result, options), Clock::now())) {
-        pruned_ = ANEL_TRY(prune(files_, folder_, options));
+        pruned_ = ANEL_TRY(prune(folder_, options));
         for (const auto& file : pruned_.removed) {
             log_info("retention has removed {}, up to sequence {}", rotated_name(file.number), file.last.value);
         }
@@ -249,10 +250,11 @@ void RetentionThread::make_archives(const std::stop_token& stop) {
     if (settings_.compress == Compress::off || Clock::now() < compress_at_) return;
     compress_at_ = Clock::now() + wakeup_interval_max / 2;
     if (inventory_.plain().empty()) return compress_error_.clear();
-    const auto report = compress_rotated(files_, folder_, backoff_, [&] {
+    const auto should_continue = [&] {
         scan_if_due(stop);
         return !stop.stop_requested() && settings_.compress != Compress::off;
-    });
+    };
+    const auto report = compress_rotated(folder_, backoff_, should_continue, &removed_);
     examine(FileNumbers{inventory_.plain()});  // pass a copy, because this changes the set
     compress_error_ = report ? "" : "cannot compress files: " + report.error().message();
     if (!report) return;

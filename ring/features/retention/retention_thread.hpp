@@ -111,8 +111,8 @@ private:
     Clock::time_point index_at_{};
     std::map<std::uint64_t, std::string> not_compressed_;  ///< compression errors by file number
     std::string compress_error_;                           ///< set if the last compression run failed entirely
-    RemovedFiles files_;
-    WordIndexer indexer_{files_, folder_};
+    RemovedFiles removed_;
+    WordIndexer indexer_{folder_};
     FolderTimes times_;  ///< updated by inspect()
     Inventory inventory_;
     ChangeGate<FolderTimes> inventory_gate_;

@@ -34,10 +34,10 @@ FileNumbers WordIndexer::run(std::uint64_t first, const std::function<bool()>& s
 
 Result<void> WordIndexer::sweep(const Folders& folders, std::uint64_t first) {
     done_.erase(done_.begin(), done_.lower_bound(first));
-    const auto words = ANEL_TRY(open_existing(files_, folders.anel.get(), words_folder, O_RDONLY | O_DIRECTORY));
-    if (words.valid()) remove_abandoned(files_, words.get(), "words");
-    for (const auto file : ANEL_TRY(list_word_indexes(files_, folders))) {
-        if (file < first) ANEL_TRY(remove_word_index(files_, folders, file));
+    const auto words = ANEL_TRY(open_existing(folders.anel.get(), words_folder, O_RDONLY | O_DIRECTORY));
+    if (words.valid()) remove_abandoned(words.get(), "words");
+    for (const auto file : ANEL_TRY(list_word_indexes(folders))) {
+        if (file < first) ANEL_TRY(remove_word_index(folders, file));
     }
     return {};
 }
@@ -48,8 +48,7 @@ bool WordIndexer::check(FolderReader& reader, const Folders& folders, std::uint6
         return false;
     const auto status_of_name = [&](const std::string& name) { return status_at(folders.data.get(), name.c_str()); };
     if (!status_of_name(archive_name(file))) {
-        const auto removed =
-            status_of_name(word_index_name(file)) ? remove_word_index(files_, folders, file) : Result<void>{};
+        const auto removed = status_of_name(word_index_name(file)) ? remove_word_index(folders, file) : Result<void>{};
         if (removed) failed_.erase(file);
         else back_off(file, removed.error().message());
         return removed.has_value();
@@ -89,12 +88,11 @@ ReadResult<bool> WordIndexer::index_one(FolderReader& reader, std::uint64_t file
     }
     if (read_word_index(reader, file)) return true;  // the previous lock holder just created the index
 
-    const auto archive =
-        ANEL_TRY(open_existing(files_, folders().data.get(), archive_name(file), O_RDONLY | O_NONBLOCK));
+    const auto archive = ANEL_TRY(open_existing(folders().data.get(), archive_name(file), O_RDONLY | O_NONBLOCK));
     if (!archive.valid()) return false;
-    const auto words = ANEL_TRY(make_folder(files_, folders(), folders().anel.get(), words_folder));
+    const auto words = ANEL_TRY(make_folder(folders(), folders().anel.get(), words_folder));
     // An index reveals which words the archive contains, so it gets the archive's permissions.
-    auto made = ANEL_TRY(NewFile::create_like(archive.get(), files_, words.get(),
+    auto made = ANEL_TRY(NewFile::create_like(archive.get(), words.get(),
                                               {.kind = "words", .what = word_index_name(file), .sweeps = false}));
     const auto append = [&](BytesView part) -> ReadResult<void> {
         const auto disk = disk_space_at(words.get());
@@ -104,7 +102,7 @@ ReadResult<bool> WordIndexer::index_one(FolderReader& reader, std::uint64_t file
         return {};
     };
     const auto crc = ANEL_TRY(make_word_index(reader, file, should_continue, append));
-    ANEL_TRY(write_all(files_, made.fd(), {bytes_of(crc)}, 0, "words.write", word_index_name(file)));
+    ANEL_TRY(write_all(made.fd(), {bytes_of(crc)}, 0, "words.write", word_index_name(file)));
     ANEL_TRY(made.replace(std::to_string(file)));
     return true;
 }

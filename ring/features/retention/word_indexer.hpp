@@ -15,8 +15,7 @@ namespace anel {
 
 class WordIndexer {
 public:
-    /// @param files  must outlive this object
-    WordIndexer(FileSystem& files, std::filesystem::path folder) : files_{files}, folder_{std::move(folder)} {}
+    WordIndexer(std::filesystem::path folder) : folder_{std::move(folder)} {}
 
     /// Schedules a check of these files' word indexes.
     void add(FileNumbers files) { due_.merge(files); }
@@ -44,7 +43,6 @@ private:
                                              const std::function<bool()>& should_continue);
     void back_off(std::uint64_t file, const std::string& why);
 
-    FileSystem& files_;
     std::filesystem::path folder_;
     FileNumbers due_;
     Env::Time sweep_at_{};

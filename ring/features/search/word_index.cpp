@@ -179,8 +179,8 @@ std::optional<StoredIndex> open_word_index(const FolderReader& reader, std::uint
 }
 
 /// Returns an invalid descriptor if the folder does not exist yet.
-Result<Descriptor> open_words_folder(FileSystem& files, const Folders& folders) {
-    return open_existing(files, folders.anel.get(), words_folder, O_RDONLY | O_DIRECTORY);
+Result<Descriptor> open_words_folder(const Folders& folders) {
+    return open_existing(folders.anel.get(), words_folder, O_RDONLY | O_DIRECTORY);
 }
 
 }  // namespace
@@ -294,14 +294,14 @@ bool has_wrong_word_index(FolderReader& reader, std::uint64_t file) {
     return differs || at != stored->bytes || crc != stored->header.crc;
 }
 
-Result<std::vector<std::uint64_t>> list_word_indexes(FileSystem& files, const Folders& folders) {
-    const auto folder = ANEL_TRY(open_words_folder(files, folders));
+Result<std::vector<std::uint64_t>> list_word_indexes(const Folders& folders) {
+    const auto folder = ANEL_TRY(open_words_folder(folders));
     return folder.valid() ? list_numbers(folder.get(), ".anel/words2") : std::vector<std::uint64_t>{};
 }
 
-Result<void> remove_word_index(FileSystem& files, const Folders& folders, std::uint64_t file) {
-    const auto folder = ANEL_TRY(open_words_folder(files, folders));
-    if (folder.valid() && files.unlink(folder.get(), std::to_string(file).c_str()) != 0 && errno != ENOENT)
+Result<void> remove_word_index(const Folders& folders, std::uint64_t file) {
+    const auto folder = ANEL_TRY(open_words_folder(folders));
+    if (folder.valid() && sys::unlink(folder.get(), std::to_string(file).c_str()) != 0 && errno != ENOENT)
         return io_failure("remove " + word_index_name(file), errno);
     return {};
 }

@@ -62,8 +62,8 @@ using TakeIndexPart = std::function<ReadResult<void>(BytesView)>;
 [[nodiscard]] bool has_wrong_word_index(FolderReader& reader, std::uint64_t file);
 
 /// Returns the numbers of the files that have a word index. May fail with `io_failed`.
-[[nodiscard]] Result<std::vector<std::uint64_t>> list_word_indexes(FileSystem& files, const Folders& folders);
+[[nodiscard]] Result<std::vector<std::uint64_t>> list_word_indexes(const Folders& folders);
 /// Deletes a file's word index, if any, without syncing. May fail with `io_failed`.
-[[nodiscard]] Result<void> remove_word_index(FileSystem& files, const Folders& folders, std::uint64_t file);
+[[nodiscard]] Result<void> remove_word_index(const Folders& folders, std::uint64_t file);
 
 }  // namespace anel

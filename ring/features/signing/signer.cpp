@@ -60,7 +60,7 @@ Result<SignerState> parse_state(std::string_view text, const PublicKey& key) {
 
 }  // namespace
 
-Result<Signer> Signer::open(FileSystem& files, const std::filesystem::path& folder, SigningKey key) {
+Result<Signer> Signer::open(const std::filesystem::path& folder, SigningKey key) {
     Descriptor locked{open_at(AT_FDCWD, folder.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC)};
     if (!locked.valid() || ::faccessat(locked.get(), ".", W_OK, AT_EACCESS) != 0) {
         return refuse_heads(folder, std::strerror(errno));
@@ -68,7 +68,7 @@ Result<Signer> Signer::open(FileSystem& files, const std::filesystem::path& fold
     if (const auto lock = lock_file(locked.get(), LockKind::exclusive); lock != Lock::taken) {
         return refuse_heads(folder, lock == Lock::busy ? "another anel sign is using it" : std::strerror(errno));
     }
-    Signer signer{files, folder, std::move(locked), std::move(key)};
+    Signer signer{folder, std::move(locked), std::move(key)};
     ANEL_TRY(signer.load());
     return signer;
 }
@@ -102,8 +102,8 @@ Result<void> Signer::load() {
     }
     if (!newest_) return {};
     // The previous signer may have exited before syncing its state or publishing the head.
-    if (files_->fsync(locked_.get()) != 0) return io_failure("sync " + folder_.string(), errno);
-    ANEL_TRY(replace_file(*files_, folder_ / newest_head_name, newest_->note));
+    if (sys::fsync(locked_.get()) != 0) return io_failure("sync " + folder_.string(), errno);
+    ANEL_TRY(replace_file(folder_ / newest_head_name, newest_->note));
     return {};
 }
 
@@ -141,8 +141,8 @@ Result<void> Signer::sign() {
     if (state_.cursor.sequence == signed_cursor_.sequence) return {};
     const AsCaller caller;
     auto head = sign_head(state_.origin, state_.tree, key_);
-    ANEL_TRY(replace_file(*files_, folder_ / signer_state_name, state_text(state_, head)));
-    ANEL_TRY(replace_file(*files_, folder_ / newest_head_name, head.note));
+    ANEL_TRY(replace_file(folder_ / signer_state_name, state_text(state_, head)));
+    ANEL_TRY(replace_file(folder_ / newest_head_name, head.note));
     signed_cursor_ = state_.cursor;
     newest_ = std::move(head);
     return {};
@@ -154,11 +154,11 @@ Result<void> Signer::end_range() {
     const AsCaller caller;
     ANEL_TRY(sign());
     const auto month = utc_text(state_.wall_us).substr(0, std::strlen("2026-12"));
-    const bool exists = files_->make_folder(locked_.get(), month.c_str(), 0777) == 0 || errno == EEXIST;
-    if (!exists || files_->fsync(locked_.get()) != 0) return io_failure("create " + (folder_ / month).string(), errno);
+    const bool exists = sys::make_folder(locked_.get(), month.c_str(), 0777) == 0 || errno == EEXIST;
+    if (!exists || sys::fsync(locked_.get()) != 0) return io_failure("create " + (folder_ / month).string(), errno);
     auto path = folder_ / month / fmt::format("{:020}", newest_->last().value);
-    ANEL_TRY(replace_file(*files_, path.replace_extension(frontier_extension), hash_lines(state_.tree.frontier())));
-    ANEL_TRY(replace_file(*files_, path.replace_extension(head_extension), newest_->note));
+    ANEL_TRY(replace_file(path.replace_extension(frontier_extension), hash_lines(state_.tree.frontier())));
+    ANEL_TRY(replace_file(path.replace_extension(head_extension), newest_->note));
     state_.range_bytes = 0;
     return {};
 }

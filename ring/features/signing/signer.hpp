@@ -37,8 +37,7 @@ public:
     /// signer is using the folder, the heads were signed with another key, or the state is missing or older than a
     /// head.
     /// Also fails like sign().
-    /// @param files  must outlive this object
-    [[nodiscard]] static Result<Signer> open(FileSystem& files, const std::filesystem::path& folder, SigningKey key);
+    [[nodiscard]] static Result<Signer> open(const std::filesystem::path& folder, SigningKey key);
 
     /// Whether the tree has no messages yet. Call begin() if and only if this is true.
     [[nodiscard]] bool is_empty() const { return state_.tree.size() == 0; }
@@ -60,12 +59,11 @@ public:
     [[nodiscard]] const std::optional<Head>& newest() const { return newest_; }
 
 private:
-    Signer(FileSystem& files, std::filesystem::path folder, Descriptor locked, SigningKey key)
-        : files_{&files}, folder_{std::move(folder)}, locked_{std::move(locked)}, key_{std::move(key)} {}
+    Signer(std::filesystem::path folder, Descriptor locked, SigningKey key)
+        : folder_{std::move(folder)}, locked_{std::move(locked)}, key_{std::move(key)} {}
     [[nodiscard]] Result<void> load();
     [[nodiscard]] Result<void> end_range();
 
-    FileSystem* files_;
     std::filesystem::path folder_;
     Descriptor locked_;
     SigningKey key_;

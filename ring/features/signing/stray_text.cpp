@@ -15,10 +15,9 @@ namespace {
 /// Whether the file `name` contains exactly the text that Anel's readers return for `file`.
 Result<bool> has_text_of(int data, const std::string& name, const OutputReader& output, const OutputFile& file) {
     constexpr std::uint64_t read_chunk_bytes = 1024 * 1024;
-    FileSystem files;
     const auto status = status_at(data, name.c_str());
     if (!status || !status->is_regular) return false;
-    const auto fd = ANEL_TRY(open_existing(files, data, name, O_RDONLY));
+    const auto fd = ANEL_TRY(open_existing(data, name, O_RDONLY));
     if (!fd.valid()) return false;
     const std::uint64_t output_end = ANEL_TRY(output.size());
     const std::uint64_t bytes = std::min(output.end_of(file.number), output_end) - file.base;

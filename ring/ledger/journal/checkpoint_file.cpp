@@ -53,10 +53,9 @@ std::optional<Snapshot> decode_body(const CheckpointHeader& header, BytesView bo
 enum class Want { mark, sessions };
 
 /// Returns nullopt if the file is invalid or has just been deleted.
-Result<std::optional<Checkpoint>> read_one(FileSystem& files, const Folders& folders, LedgerId ledger,
-                                           std::uint64_t round, Want want) {
+Result<std::optional<Checkpoint>> read_one(const Folders& folders, LedgerId ledger, std::uint64_t round, Want want) {
     const std::string what = fmt::format(".anel/checkpoint/{}", round);
-    auto fd = ANEL_TRY(open_existing(files, folders.checkpoint.get(), std::to_string(round), O_RDONLY));
+    auto fd = ANEL_TRY(open_existing(folders.checkpoint.get(), std::to_string(round), O_RDONLY));
     if (!fd.valid()) return std::nullopt;
     const auto header = ANEL_TRY(read_header<CheckpointHeader>(fd.get(), 0, what));
     if (header.magic == checkpoint_magic) ANEL_TRY(check_version(header.version, oldest_folder_version, what));
@@ -82,13 +81,13 @@ Result<std::optional<Checkpoint>> read_one(FileSystem& files, const Folders& fol
     return Checkpoint{.mark = mark, .snapshot = std::move(*snapshot)};
 }
 
-Result<std::optional<Checkpoint>> newest(FileSystem& files, const Folders& folders, LedgerId ledger, Want want) {
+Result<std::optional<Checkpoint>> newest(const Folders& folders, LedgerId ledger, Want want) {
     // A checkpoint is deleted only after a newer one exists, so list the folder again if one disappears.
     for (int attempt = 0; attempt < attempts_max; ++attempt) {
         auto rounds = ANEL_TRY(list_numbers(folders.checkpoint.get(), ".anel/checkpoint"));
         std::optional<Checkpoint> found;
         for (auto round = rounds.rbegin(); round != rounds.rend() && !found; ++round) {
-            found = ANEL_TRY(read_one(files, folders, ledger, *round, want));
+            found = ANEL_TRY(read_one(folders, ledger, *round, want));
         }
         // A checkpoint may have been created during the listing. Two identical listings prove that none was missed.
         auto again = ANEL_TRY(list_numbers(folders.checkpoint.get(), ".anel/checkpoint"));
@@ -99,8 +98,7 @@ Result<std::optional<Checkpoint>> newest(FileSystem& files, const Folders& folde
 
 }  // namespace
 
-Result<void> write_checkpoint(FileSystem& files, const Folders& folders, LedgerId ledger,
-                              const Checkpoint& checkpoint) {
+Result<void> write_checkpoint(const Folders& folders, LedgerId ledger, const Checkpoint& checkpoint) {
     const auto& mark = checkpoint.mark;
     Bytes body;
     body.reserve(checkpoint.snapshot.sessions.size() * 64);
@@ -120,17 +118,17 @@ Result<void> write_checkpoint(FileSystem& files, const Folders& folders, LedgerI
     header.gaps_crc = crc32c(gaps);
     header.gaps = mark.gaps.size();
     header.crc = crc_of_header(header);
-    ANEL_TRY(create_file(files, folders.checkpoint.get(), std::to_string(mark.round.value),
+    ANEL_TRY(create_file(folders.checkpoint.get(), std::to_string(mark.round.value),
                          {.kind = "checkpoint", .what = "a checkpoint"}, {bytes_of(header), gaps, body, keys}));
     return {};
 }
 
-Result<std::optional<Checkpoint>> newest_checkpoint(FileSystem& files, const Folders& folders, LedgerId ledger) {
-    return newest(files, folders, ledger, Want::sessions);
+Result<std::optional<Checkpoint>> newest_checkpoint(const Folders& folders, LedgerId ledger) {
+    return newest(folders, ledger, Want::sessions);
 }
 
-Result<std::optional<CheckpointMark>> newest_mark(FileSystem& files, const Folders& folders, LedgerId ledger) {
-    auto read = ANEL_TRY(newest(files, folders, ledger, Want::mark));
+Result<std::optional<CheckpointMark>> newest_mark(const Folders& folders, LedgerId ledger) {
+    auto read = ANEL_TRY(newest(folders, ledger, Want::mark));
     if (!read) return std::optional<CheckpointMark>{};
     return std::optional{read->mark};
 }
@@ -140,21 +138,21 @@ tl::unexpected<Error> checkpoint_is_damaged(const Folders& folders) {
                           hints::salvage(folders.path));
 }
 
-Result<void> trim_below(FileSystem& files, const Folders& folders, const CheckpointMark& mark) {
+Result<void> trim_below(const Folders& folders, const CheckpointMark& mark) {
     const auto remove = [&](int folder, std::uint64_t limit, const char* what) -> Result<void> {
         auto numbers = ANEL_TRY(list_numbers(folder, what));
         for (const auto number : numbers) {
             if (number >= limit) continue;
-            if (folder == folders.journal.get()) keep_as_spare(files, folders, {number});
+            if (folder == folders.journal.get()) keep_as_spare(folders, {number});
             fail_points::pass("trim.unlink");
-            ANEL_TRY(remove_file(files, folder, std::to_string(number), what));
+            ANEL_TRY(remove_file(folder, std::to_string(number), what));
         }
         return {};
     };
     ANEL_TRY(remove(folders.checkpoint.get(), mark.round.value, ".anel/checkpoint"));
     ANEL_TRY(remove(folders.journal.get(), mark.segment.value, ".anel/journal"));
-    remove_aged_spares(files, folders, mark.round);
-    limit_spares(files, folders, spares_max);
+    remove_aged_spares(folders, mark.round);
+    limit_spares(folders, spares_max);
     return {};
 }
 

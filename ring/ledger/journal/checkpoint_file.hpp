@@ -34,17 +34,14 @@ struct Checkpoint {
 
 /// Writes and syncs a checkpoint. Also succeeds if another node has already written one for the same round.
 /// Fails with `disk_full`, `io_failed` or `sync_failed`.
-[[nodiscard]] Result<void> write_checkpoint(FileSystem& files, const Folders& folders, LedgerId ledger,
-                                            const Checkpoint& checkpoint);
+[[nodiscard]] Result<void> write_checkpoint(const Folders& folders, LedgerId ledger, const Checkpoint& checkpoint);
 
 /// Returns the newest valid checkpoint, if any.
 /// Fails with `io_failed`, or with `unsupported` for another format version. A damaged checkpoint is skipped.
-[[nodiscard]] Result<std::optional<Checkpoint>> newest_checkpoint(FileSystem& files, const Folders& folders,
-                                                                  LedgerId ledger);
+[[nodiscard]] Result<std::optional<Checkpoint>> newest_checkpoint(const Folders& folders, LedgerId ledger);
 /// Like newest_checkpoint(), but does not read the sessions.
 /// Fails like newest_checkpoint().
-[[nodiscard]] Result<std::optional<CheckpointMark>> newest_mark(FileSystem& files, const Folders& folders,
-                                                                LedgerId ledger);
+[[nodiscard]] Result<std::optional<CheckpointMark>> newest_mark(const Folders& folders, LedgerId ledger);
 
 /// Returns the error to report when the newest checkpoint has a valid header but unreadable sessions.
 [[nodiscard]] tl::unexpected<Error> checkpoint_is_damaged(const Folders& folders);
@@ -52,6 +49,6 @@ struct Checkpoint {
 /// Deletes the checkpoints before `mark`, and moves obsolete segments to the spare folder for reuse. No sync is needed:
 /// if a segment reappears after a power cut, the checkpoint shows that it is obsolete.
 /// Fails with `io_failed`.
-[[nodiscard]] Result<void> trim_below(FileSystem& files, const Folders& folders, const CheckpointMark& mark);
+[[nodiscard]] Result<void> trim_below(const Folders& folders, const CheckpointMark& mark);
 
 }  // namespace anel

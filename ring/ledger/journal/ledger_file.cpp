@@ -22,12 +22,11 @@ struct LedgerHeader {
     LedgerIdentity identity;
 };
 
-Result<NewFile> new_ledger_file(FileSystem& files, const Folders& folders, const LedgerIdentity& identity,
-                                bool with_keys) {
+Result<NewFile> new_ledger_file(const Folders& folders, const LedgerIdentity& identity, bool with_keys) {
     LedgerHeader header;
     header.version = with_keys ? folder_version : folder_version_of(identity.format);
     header.identity = identity;
-    auto file = ANEL_TRY(NewFile::create(files, folders.anel.get(), {.kind = "ledger", .what = ".anel/ledger"}));
+    auto file = ANEL_TRY(NewFile::create(folders.anel.get(), {.kind = "ledger", .what = ".anel/ledger"}));
     write_in_place(file.fd());
     header.identity.file = ANEL_TRY(identity_of(file.fd(), ".anel/ledger"));
     header.crc = crc_of_header(header);
@@ -39,8 +38,8 @@ Result<NewFile> new_ledger_file(FileSystem& files, const Folders& folders, const
 
 }  // namespace
 
-Result<std::optional<LedgerFile>> LedgerFile::open(FileSystem& files, const Folders& folders, bool writable) {
-    auto fd = ANEL_TRY(open_existing(files, folders.anel.get(), "ledger", writable ? O_RDWR : O_RDONLY));
+Result<std::optional<LedgerFile>> LedgerFile::open(const Folders& folders, bool writable) {
+    auto fd = ANEL_TRY(open_existing(folders.anel.get(), "ledger", writable ? O_RDWR : O_RDONLY));
     if (!fd.valid()) return std::optional<LedgerFile>{};
     const std::string what = (folders.path / ".anel/ledger").string();
     const auto header = ANEL_TRY(read_header<LedgerHeader>(fd.get(), MappedPage::bytes, what));
@@ -61,23 +60,21 @@ Result<std::optional<LedgerFile>> LedgerFile::open(FileSystem& files, const Fold
     return std::optional{std::move(file)};
 }
 
-Result<bool> LedgerFile::create(FileSystem& files, const Folders& folders, const LedgerIdentity& identity,
-                                bool with_keys) {
-    return ANEL_TRY(new_ledger_file(files, folders, identity, with_keys)).publish("ledger");
+Result<bool> LedgerFile::create(const Folders& folders, const LedgerIdentity& identity, bool with_keys) {
+    return ANEL_TRY(new_ledger_file(folders, identity, with_keys)).publish("ledger");
 }
 
-Result<void> LedgerFile::replace(FileSystem& files, const Folders& folders, const LedgerIdentity& identity,
-                                 bool with_keys) {
-    return ANEL_TRY(new_ledger_file(files, folders, identity, with_keys)).replace("ledger");
+Result<void> LedgerFile::replace(const Folders& folders, const LedgerIdentity& identity, bool with_keys) {
+    return ANEL_TRY(new_ledger_file(folders, identity, with_keys)).replace("ledger");
 }
 
 /// Only one byte changes, and the checksum does not cover it, so neither a reader nor a power cut can find it torn.
-Result<void> LedgerFile::allow_keys(FileSystem& files) {
+Result<void> LedgerFile::allow_keys() {
     // Finding version 9 is not enough, because the node that wrote it may have died before its sync.
     if (!is_v8(identity_.format) || has_raised_version_) return {};
     const std::uint64_t offset = MappedPage::bytes + offsetof(LedgerHeader, version);
-    ANEL_TRY(write_all(files, fd(), {bytes_of(folder_version)}, offset, "ledger.version", ".anel/ledger"));
-    if (files.fdatasync(fd()) != 0) return sync_failure(".anel/ledger", errno);
+    ANEL_TRY(write_all(fd(), {bytes_of(folder_version)}, offset, "ledger.version", ".anel/ledger"));
+    if (sys::fdatasync(fd()) != 0) return sync_failure(".anel/ledger", errno);
     allows_keys_ = has_raised_version_ = true;
     return {};
 }

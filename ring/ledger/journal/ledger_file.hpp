@@ -45,18 +45,16 @@ public:
     /// Returns nullopt if the file does not exist. Fails with `ledger_damaged`, or `unsupported` for an unknown
     /// version.
     /// Also fails with `io_failed`.
-    [[nodiscard]] static Result<std::optional<LedgerFile>> open(FileSystem& files, const Folders& folders,
-                                                                bool writable);
+    [[nodiscard]] static Result<std::optional<LedgerFile>> open(const Folders& folders, bool writable);
 
     /// Creates and syncs the file. Returns false if another node created it first.
     /// Fails with `disk_full`, `io_failed` or `sync_failed`.
     /// @param with_keys  the ledger already has idempotency keys; see allow_keys()
-    [[nodiscard]] static Result<bool> create(FileSystem& files, const Folders& folders, const LedgerIdentity& identity,
+    [[nodiscard]] static Result<bool> create(const Folders& folders, const LedgerIdentity& identity,
                                              bool with_keys = false);
     /// Like create(), but replaces the existing file. No node may be running.
     /// Fails like create().
-    [[nodiscard]] static Result<void> replace(FileSystem& files, const Folders& folders, const LedgerIdentity& identity,
-                                              bool with_keys);
+    [[nodiscard]] static Result<void> replace(const Folders& folders, const LedgerIdentity& identity, bool with_keys);
 
     /// Stands in for a damaged file. Only identity() may be called on the result.
     [[nodiscard]] static LedgerFile in_memory(const LedgerIdentity& identity) {
@@ -75,7 +73,7 @@ public:
     /// Durably raises the file's version from 8 to 9, before the ledger gets its first idempotency key. Programs that
     /// read only version 8 would take that record for a damaged or torn one. The ledger's lines do not change.
     /// Fails like create().
-    [[nodiscard]] Result<void> allow_keys(FileSystem& files);
+    [[nodiscard]] Result<void> allow_keys();
     [[nodiscard]] bool allows_keys() const { return allows_keys_; }
 
     /// Returns the highest segment number known to have been added to the journal. If the journal ends before that

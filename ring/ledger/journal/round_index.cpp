@@ -19,14 +19,13 @@ constexpr const char* last_kind = "index.last";
 
 std::string last_name(std::uint64_t file) { return fmt::format("{}{}", file, last_ending); }
 
-Result<Descriptor> open_index(FileSystem& files, const Folders& folders, const std::string& name,
-                              int flags = O_RDONLY) {
-    return open_existing(files, folders.anel.get(), fmt::format("{}/{}", index_folder, name), flags);
+Result<Descriptor> open_index(const Folders& folders, const std::string& name, int flags = O_RDONLY) {
+    return open_existing(folders.anel.get(), fmt::format("{}/{}", index_folder, name), flags);
 }
 
 /// Returns an invalid descriptor if the folder does not exist yet.
-Result<Descriptor> open_index_folder(FileSystem& files, const Folders& folders) {
-    return open_existing(files, folders.anel.get(), index_folder, O_RDONLY | O_DIRECTORY);
+Result<Descriptor> open_index_folder(const Folders& folders) {
+    return open_existing(folders.anel.get(), index_folder, O_RDONLY | O_DIRECTORY);
 }
 
 }  // namespace
@@ -94,30 +93,30 @@ void IndexWriter::add(const OutputFile& file, const IndexEntry& entry) {
     runs_.back().bytes.insert(runs_.back().bytes.end(), bytes.begin(), bytes.end());
 }
 
-Result<void> IndexWriter::write(FileSystem& files, const Folders& folders) const {
+Result<void> IndexWriter::write(const Folders& folders) const {
     for (const auto& run : runs_) {
         const auto name = index_name(run.file);
-        auto fd = ANEL_TRY(open_index(files, folders, std::to_string(run.file), O_RDWR));
+        auto fd = ANEL_TRY(open_index(folders, std::to_string(run.file), O_RDWR));
         // The directory entry must be durable before the first write. If the file is empty, its creator may have died
         // before syncing the folder.
         if (!fd.valid() || ANEL_TRY(status_of(fd.get(), name)).bytes == 0) {
-            const auto folder = ANEL_TRY(make_folder(files, folders, folders.anel.get(), index_folder));
-            fd = ANEL_TRY(open_or_make(files, folder.get(), std::to_string(run.file)));
-            ANEL_TRY(fsync_folder(files, folder.get(), ".anel/index"));
+            const auto folder = ANEL_TRY(make_folder(folders, folders.anel.get(), index_folder));
+            fd = ANEL_TRY(open_or_make(folder.get(), std::to_string(run.file)));
+            ANEL_TRY(fsync_folder(folder.get(), ".anel/index"));
         }
         if (!fd.valid()) continue;  // retention deleted the file while this node was paused
-        ANEL_TRY(write_durably(files, fd.get(), run.bytes, run.offset, "index.write", name));
+        ANEL_TRY(write_durably(fd.get(), run.bytes, run.offset, "index.write", name));
     }
     return {};
 }
 
-Result<IndexReader> IndexReader::open(FileSystem& files, const Folders& folders, const OutputFile& file) {
+Result<IndexReader> IndexReader::open(const Folders& folders, const OutputFile& file) {
     IndexReader reader;
-    reader.fd_ = ANEL_TRY(open_index(files, folders, std::to_string(file.number)));
+    reader.fd_ = ANEL_TRY(open_index(folders, std::to_string(file.number)));
     reader.file_ = file.number;
     reader.base_round_ = file.base_round;
     if (reader.fd_.valid()) return reader;
-    reader.fd_ = ANEL_TRY(open_index(files, folders, last_name(file.number)));
+    reader.fd_ = ANEL_TRY(open_index(folders, last_name(file.number)));
     if (!reader.fd_.valid()) return reader;
     // A `.last` file stores the round number after its only entry. The entry's checksum covers it.
     Round round;
@@ -148,15 +147,15 @@ Result<std::optional<IndexEntry>> IndexReader::stored(Round from, Round to) {
     return std::nullopt;
 }
 
-Result<std::vector<std::uint64_t>> list_indexed(FileSystem& files, const Folders& folders) {
-    const auto folder = ANEL_TRY(open_index_folder(files, folders));
+Result<std::vector<std::uint64_t>> list_indexed(const Folders& folders) {
+    const auto folder = ANEL_TRY(open_index_folder(folders));
     return folder.valid() ? list_numbers(folder.get(), ".anel/index") : std::vector<std::uint64_t>{};
 }
 
-Result<std::optional<IndexEntry>> last_with_messages(FileSystem& files, const Folders& folders, const OutputFile& file,
+Result<std::optional<IndexEntry>> last_with_messages(const Folders& folders, const OutputFile& file,
                                                      const OutputFile& next) {
     if (file.base_sequence == next.base_sequence) return std::nullopt;
-    auto index = ANEL_TRY(IndexReader::open(files, folders, file));
+    auto index = ANEL_TRY(IndexReader::open(folders, file));
     for (Round round{next.base_round}; round.value > file.base_round; --round.value) {
         const auto entry = ANEL_TRY(index.first_intact(round, round));
         if (!entry || entry->count > 0) return entry;
@@ -164,22 +163,22 @@ Result<std::optional<IndexEntry>> last_with_messages(FileSystem& files, const Fo
     return std::nullopt;
 }
 
-Result<void> drop_index(FileSystem& files, const Folders& folders, const OutputFile& file, const OutputFile& next) {
-    const auto folder = ANEL_TRY(open_index_folder(files, folders));
+Result<void> drop_index(const Folders& folders, const OutputFile& file, const OutputFile& next) {
+    const auto folder = ANEL_TRY(open_index_folder(folders));
     if (!folder.valid()) return {};
-    const auto last = ANEL_TRY(last_with_messages(files, folders, file, next));
-    ANEL_TRY(create_file(files, folder.get(), last_name(file.number),
+    const auto last = ANEL_TRY(last_with_messages(folders, file, next));
+    ANEL_TRY(create_file(folder.get(), last_name(file.number),
                          {.kind = last_kind, .what = ".anel/index", .sweeps = false},
                          {last ? bytes_of(*last) : BytesView{}}));
-    ANEL_TRY(remove_file(files, folder.get(), std::to_string(file.number), ".anel/index"));
-    return fsync_folder(files, folder.get(), ".anel/index");
+    ANEL_TRY(remove_file(folder.get(), std::to_string(file.number), ".anel/index"));
+    return fsync_folder(folder.get(), ".anel/index");
 }
 
-Result<void> trim_last_entries(FileSystem& files, const Folders& folders) {
-    const auto folder = ANEL_TRY(open_index_folder(files, folders));
+Result<void> trim_last_entries(const Folders& folders) {
+    const auto folder = ANEL_TRY(open_index_folder(folders));
     if (!folder.valid()) return {};
     const auto names = ANEL_TRY(list_names(folder.get(), ".anel/index"));
-    if (std::ranges::any_of(names, is_hidden_name)) remove_abandoned(files, folder.get(), last_kind);
+    if (std::ranges::any_of(names, is_hidden_name)) remove_abandoned(folder.get(), last_kind);
     std::vector<std::uint64_t> superseded;
     std::uint64_t newest = 0;  // the highest number whose `.last` file is not empty
     for (const auto& name : names) {
@@ -192,24 +191,23 @@ Result<void> trim_last_entries(FileSystem& files, const Folders& folders) {
     std::erase_if(superseded, [&](std::uint64_t number) { return number >= newest; });
     if (superseded.empty()) return {};
     // Another process may have created the newest file without syncing the folder yet.
-    ANEL_TRY(fsync_folder(files, folder.get(), ".anel/index"));
-    for (const auto number : superseded) ANEL_TRY(remove_file(files, folder.get(), last_name(number), ".anel/index"));
-    return fsync_folder(files, folder.get(), ".anel/index");
+    ANEL_TRY(fsync_folder(folder.get(), ".anel/index"));
+    for (const auto number : superseded) ANEL_TRY(remove_file(folder.get(), last_name(number), ".anel/index"));
+    return fsync_folder(folder.get(), ".anel/index");
 }
 
-Result<Descriptor> hold_index(FileSystem& files, const Folders& folders, const OutputFile& file) {
-    return open_index(files, folders, std::to_string(file.number));
+Result<Descriptor> hold_index(const Folders& folders, const OutputFile& file) {
+    return open_index(folders, std::to_string(file.number));
 }
 
-Result<void> copy_index(FileSystem& files, const Folders& from, const Folders& to, const Manifest& manifest,
-                        const Descriptor& newest) {
+Result<void> copy_index(const Folders& from, const Folders& to, const Manifest& manifest, const Descriptor& newest) {
     const PermissionsFor writing{to.path};
-    const auto folder = ANEL_TRY(make_folder(files, to, to.anel.get(), index_folder));
-    if (newest.valid()) ANEL_TRY(copy_whole(files, newest.get(), folder.get(), std::to_string(manifest.back().number)));
+    const auto folder = ANEL_TRY(make_folder(to, to.anel.get(), index_folder));
+    if (newest.valid()) ANEL_TRY(copy_whole(newest.get(), folder.get(), std::to_string(manifest.back().number)));
     for (const auto& file : std::span{manifest.begin(), manifest.end() - 1}) {
         for (const auto& name : {std::to_string(file.number), last_name(file.number)}) {
-            const auto fd = ANEL_TRY(with_permissions_for(from.path, [&] { return open_index(files, from, name); }));
-            if (fd.valid()) ANEL_TRY(copy_whole(files, fd.get(), folder.get(), name));
+            const auto fd = ANEL_TRY(with_permissions_for(from.path, [&] { return open_index(from, name); }));
+            if (fd.valid()) ANEL_TRY(copy_whole(fd.get(), folder.get(), name));
         }
     }
     return {};

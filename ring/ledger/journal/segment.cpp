@@ -62,12 +62,12 @@ Bytes Segment::first_pages(SegmentHeader header, OutputFormat format) {
     return pages;
 }
 
-Result<std::unique_ptr<Segment>> Segment::open(FileSystem& files, const Folders& folders, SegmentNumber number,
-                                               LedgerId ledger, const BootId& boot, Access access) {
+Result<std::unique_ptr<Segment>> Segment::open(const Folders& folders, SegmentNumber number, LedgerId ledger,
+                                               const BootId& boot, Access access) {
     const bool write = access == Access::write;
     const std::string name = std::to_string(number.value);
     const std::string what = fmt::format(".anel/journal/{}", name);
-    auto fd = ANEL_TRY(open_existing(files, folders.journal.get(), name, write ? O_RDWR : O_RDONLY));
+    auto fd = ANEL_TRY(open_existing(folders.journal.get(), name, write ? O_RDWR : O_RDONLY));
     if (!fd.valid()) return nullptr;
     std::unique_ptr<Segment> segment{new Segment};
     segment->inode_ = ANEL_TRY(status_of(fd.get(), what)).inode;
@@ -120,7 +120,7 @@ Result<void> Segment::seal() {
     return {};
 }
 
-Result<std::uint64_t> Segment::complete(FileSystem& files) {
+Result<std::uint64_t> Segment::complete() {
     const auto name = fmt::format(".anel/journal/{}", header_.number);
     // Dirty the counter page, so that the sync below fails if the page is lost from now on. The seal may already have
     // been lost, so check it afterwards.
@@ -144,14 +144,14 @@ Result<std::uint64_t> Segment::complete(FileSystem& files) {
         slots = ANEL_TRY(count_records());
     }
     const std::uint64_t synced = durable();
-    const auto records = ANEL_TRY(write_again(files, synced + 1, slots));
+    const auto records = ANEL_TRY(write_again(synced + 1, slots));
     // ensure_stored() may drop cached pages before rewriting them, and it is safe to crash in between. Only unacked
     // records would be lost, which could also happen if the kernel evicted the pages.
     const auto end = ANEL_TRY(position_at(slots)).file_offset;
-    ANEL_TRY(ensure_stored(files, fd(), records, end - records.size(), name));
+    ANEL_TRY(ensure_stored(fd(), records, end - records.size(), name));
     const auto effect = fail_points::pass(synced < slots ? "segment.sync" : "seal.sync");
     errno = effect.error;
-    if (effect.error != 0 || files.fdatasync(fd()) != 0) return sync_failure(name, errno);
+    if (effect.error != 0 || sys::fdatasync(fd()) != 0) return sync_failure(name, errno);
     // Ignore errors, because this counter is only an optimization.
     static_cast<void>(counters_.raise(stored_bytes_counter, end));
     return slots;
@@ -163,7 +163,7 @@ bool Segment::pin(std::uint64_t slot) {
 
 void Segment::unpin() { unlock_range(fd(), all_slots); }
 
-Result<Bytes> Segment::write_again(FileSystem& files, std::uint64_t first, std::uint64_t last) {
+Result<Bytes> Segment::write_again(std::uint64_t first, std::uint64_t last) {
     Bytes records;
     Bytes buffer;
     for (std::uint64_t slot = first; slot <= last; ++slot) {
@@ -171,7 +171,7 @@ Result<Bytes> Segment::write_again(FileSystem& files, std::uint64_t first, std::
         records.insert(records.end(), buffer.begin(), buffer.end());
     }
     if (records.empty()) return records;
-    ANEL_TRY(write_all(files, fd(), {records}, starts_[first - 1], "segment.write_again", "a journal record"));
+    ANEL_TRY(write_all(fd(), {records}, starts_[first - 1], "segment.write_again", "a journal record"));
     return records;
 }
 

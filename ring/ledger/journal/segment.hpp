@@ -70,9 +70,8 @@ public:
 
     /// Returns null if the file does not exist. Fails with `ledger_damaged` for a bad header, or `unsupported` for an
     /// unknown version. Prefer LedgerView::open_segment(), which also detects trimmed segments.
-    [[nodiscard]] static Result<std::unique_ptr<Segment>> open(FileSystem& files, const Folders& folders,
-                                                               SegmentNumber number, LedgerId ledger,
-                                                               const BootId& boot, Access access);
+    [[nodiscard]] static Result<std::unique_ptr<Segment>> open(const Folders& folders, SegmentNumber number,
+                                                               LedgerId ledger, const BootId& boot, Access access);
     /// The first two pages of a new segment.
     [[nodiscard]] static Bytes first_pages(SegmentHeader header, OutputFormat format);
     /// The position before the first record of a segment with this header.
@@ -115,7 +114,7 @@ public:
     /// epoch may get different counts, but every count includes all acked rounds. The node that creates the next
     /// segment stores its count there, which makes it final. Fails with `sync_failed`, `ledger_damaged` or `disk_full`,
     /// or with `epoch_must_end` if a pinned record was lost.
-    [[nodiscard]] Result<std::uint64_t> complete(FileSystem& files);
+    [[nodiscard]] Result<std::uint64_t> complete();
     void raise_durable(std::uint64_t slots);
 
     /// Signals to any node starting a new epoch that it must keep this slot's record, because this process may still
@@ -125,7 +124,7 @@ public:
     void unpin();
     /// Rewrites the records in these slots, so that the next sync covers them. See sync_thread.hpp.
     /// @return the rewritten bytes, which start at position_at(first - 1)
-    [[nodiscard]] Result<Bytes> write_again(FileSystem& files, std::uint64_t first, std::uint64_t last);
+    [[nodiscard]] Result<Bytes> write_again(std::uint64_t first, std::uint64_t last);
 
     /// Sets the final count of decided slots, which is in the header of the next segment.
     void set_final_slots(std::uint64_t slots) { final_slots_ = slots; }

@@ -18,8 +18,8 @@ namespace {
 
 constexpr const char* spare_folder = "spare";
 
-Descriptor open_spare_folder(FileSystem& files, const Folders& folders) {
-    return Descriptor{files.open(folders.anel.get(), spare_folder, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC, 0)};
+Descriptor open_spare_folder(const Folders& folders) {
+    return Descriptor{open_at(folders.anel.get(), spare_folder, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC, 0)};
 }
 
 /// Lists the spares, oldest first.
@@ -28,10 +28,10 @@ std::vector<std::uint64_t> spares_in(const Descriptor& folder) {
     return list_numbers(folder.get(), ".anel/spare").value_or(std::vector<std::uint64_t>{});
 }
 
-/// FileSystem::is_sole_opener() briefly takes a lease on the file. If a node is paused while holding that lease,
+/// sys::is_sole_opener() briefly takes a lease on the file. If a node is paused while holding that lease,
 /// opening the file without O_NONBLOCK would block for 45 seconds.
-Descriptor open_without_waiting(FileSystem& files, int folder, const std::string& name) {
-    return Descriptor{files.open(folder, name.c_str(), O_RDWR | O_NONBLOCK | O_NOFOLLOW | O_CLOEXEC, 0)};
+Descriptor open_without_waiting(int folder, const std::string& name) {
+    return Descriptor{open_at(folder, name.c_str(), O_RDWR | O_NONBLOCK | O_NOFOLLOW | O_CLOEXEC, 0)};
 }
 
 /// Returns true if `name` is the file's only link, so the file is not also a segment or part of a hard-linked backup.
@@ -70,25 +70,25 @@ std::optional<std::int64_t> creation_time_of(int folder, std::uint64_t number) {
 
 }  // namespace
 
-void keep_as_spare(FileSystem& files, const Folders& folders, SegmentNumber trimmed) {
-    auto folder = open_spare_folder(files, folders);
+void keep_as_spare(const Folders& folders, SegmentNumber trimmed) {
+    auto folder = open_spare_folder(folders);
     if (!folder.valid()) {
-        files.make_folder(folders.anel.get(), spare_folder, 0777);
-        folder = open_spare_folder(files, folders);
+        sys::make_folder(folders.anel.get(), spare_folder, 0777);
+        folder = open_spare_folder(folders);
     }
     const auto name = std::to_string(trimmed.value);
-    const auto fd = open_without_waiting(files, folders.journal.get(), name);
-    if (folder.valid() && fd.valid()) files.link(fd.get(), folder.get(), name.c_str());
+    const auto fd = open_without_waiting(folders.journal.get(), name);
+    if (folder.valid() && fd.valid()) sys::link(fd.get(), folder.get(), name.c_str());
 }
 
-std::optional<Spare> take_spare(FileSystem& files, const Folders& folders) {
-    const auto folder = open_spare_folder(files, folders);
+std::optional<Spare> take_spare(const Folders& folders) {
+    const auto folder = open_spare_folder(folders);
     const auto numbers = spares_in(folder);
     for (auto number = numbers.rbegin(); number != numbers.rend(); ++number) {
         const auto name = std::to_string(*number);
-        auto fd = open_without_waiting(files, folder.get(), name);
+        auto fd = open_without_waiting(folder.get(), name);
         if (!fd.valid() || !has_only_this_name(fd.get(), folder.get(), name)) continue;
-        if (!files.is_sole_opener(fd.get())) continue;
+        if (!sys::is_sole_opener(fd.get())) continue;
         // No other node can take the spare while we have it open. However, a node may have reused it earlier and exited
         // before removing it from the spare folder.
         if (!is_still_segment(fd.get(), *number)) continue;
@@ -99,30 +99,30 @@ std::optional<Spare> take_spare(FileSystem& files, const Folders& folders) {
     return std::nullopt;
 }
 
-bool remove_spare(FileSystem& files, const Folders& folders, SegmentNumber name) {
-    const auto folder = open_spare_folder(files, folders);
-    return folder.valid() && (files.unlink(folder.get(), std::to_string(name.value).c_str()) == 0 || errno == ENOENT);
+bool remove_spare(const Folders& folders, SegmentNumber name) {
+    const auto folder = open_spare_folder(folders);
+    return folder.valid() && (sys::unlink(folder.get(), std::to_string(name.value).c_str()) == 0 || errno == ENOENT);
 }
 
-bool remove_oldest_spare(FileSystem& files, const Folders& folders, std::size_t keep) {
-    const auto numbers = spares_in(open_spare_folder(files, folders));
+bool remove_oldest_spare(const Folders& folders, std::size_t keep) {
+    const auto numbers = spares_in(open_spare_folder(folders));
     for (std::size_t at = 0; at + keep < numbers.size(); ++at) {
-        if (remove_spare(files, folders, {numbers[at]})) return true;
+        if (remove_spare(folders, {numbers[at]})) return true;
     }
     return false;
 }
 
-void limit_spares(FileSystem& files, const Folders& folders, std::size_t keep) {
-    while (remove_oldest_spare(files, folders, keep)) {
+void limit_spares(const Folders& folders, std::size_t keep) {
+    while (remove_oldest_spare(folders, keep)) {
     }
 }
 
-void remove_aged_spares(FileSystem& files, const Folders& folders, Round checkpoint) {
+void remove_aged_spares(const Folders& folders, Round checkpoint) {
     const auto now = creation_time_of(folders.checkpoint.get(), checkpoint.value);
-    const auto folder = open_spare_folder(files, folders);
+    const auto folder = open_spare_folder(folders);
     for (const auto number : spares_in(folder)) {
         const auto created = creation_time_of(folder.get(), number);
-        if (now && created && std::abs(*now - *created) > spare_age_max.count()) remove_spare(files, folders, {number});
+        if (now && created && std::abs(*now - *created) > spare_age_max.count()) remove_spare(folders, {number});
     }
 }
 

@@ -28,33 +28,32 @@ struct Spare {
 };
 
 /// Hard-links a segment into the spare folder. Call this only after a durable checkpoint covers the segment.
-void keep_as_spare(FileSystem& files, const Folders& folders, SegmentNumber trimmed);
+void keep_as_spare(const Folders& folders, SegmentNumber trimmed);
 
 /// Claims the newest spare that has no other hard links and that no other process has opened or mapped. It stays in the
 /// spare folder until remove_spare() is called. Never blocks.
-[[nodiscard]] std::optional<Spare> take_spare(FileSystem& files, const Folders& folders);
+[[nodiscard]] std::optional<Spare> take_spare(const Folders& folders);
 
 /// Unlinks a spare. Returns true on success, or if it was already gone.
-bool remove_spare(FileSystem& files, const Folders& folders, SegmentNumber name);
+bool remove_spare(const Folders& folders, SegmentNumber name);
 
 /// Deletes the oldest spare if there are more than `keep`, which can take 100 ms. Returns whether one was deleted.
-bool remove_oldest_spare(FileSystem& files, const Folders& folders, std::size_t keep = 0);
+bool remove_oldest_spare(const Folders& folders, std::size_t keep = 0);
 
 /// Calls `attempt` and returns its result. On `disk_full`, deletes the oldest spare and retries until no spares remain.
 template <typename Attempt>
-[[nodiscard]] auto with_space_of_spares(FileSystem& files, const Folders& folders, Attempt attempt) {
+[[nodiscard]] auto with_space_of_spares(const Folders& folders, Attempt attempt) {
     while (true) {
         auto result = attempt();
-        if (result || result.error().code != ErrorCode::disk_full || !remove_oldest_spare(files, folders))
-            return result;
+        if (result || result.error().code != ErrorCode::disk_full || !remove_oldest_spare(folders)) return result;
     }
 }
 
 /// Deletes all but the newest `keep` spares.
-void limit_spares(FileSystem& files, const Folders& folders, std::size_t keep);
+void limit_spares(const Folders& folders, std::size_t keep);
 
 /// Deletes spares that are older than spare_age_max.
 /// @param checkpoint  a newly written checkpoint, whose creation time serves as the current time
-void remove_aged_spares(FileSystem& files, const Folders& folders, Round checkpoint);
+void remove_aged_spares(const Folders& folders, Round checkpoint);
 
 }  // namespace anel

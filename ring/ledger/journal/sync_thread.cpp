@@ -22,10 +22,8 @@ constexpr std::chrono::minutes stall_counts_for{10};
 
 }  // namespace
 
-SyncThread::SyncThread(FileSystem& files, const LedgerFile& ledger, DurableCallback callback, SyncTookCallback took)
-    : files_{files}, ledger_{ledger}, callback_{std::move(callback)}, took_{std::move(took)}, thread_{[this] {
-          run();
-      }} {}
+SyncThread::SyncThread(const LedgerFile& ledger, DurableCallback callback, SyncTookCallback took)
+    : ledger_{ledger}, callback_{std::move(callback)}, took_{std::move(took)}, thread_{[this] { run(); }} {}
 
 SyncThread::~SyncThread() {
     {
@@ -162,7 +160,7 @@ Result<Round> SyncThread::sync(Watched& watched, Round decided) {
     }
     const auto older = std::min(slots, watched.slots_to_write_again);
     if (durable < older) {
-        ANEL_TRY(segment.write_again(files_, durable + 1, older));
+        ANEL_TRY(segment.write_again(durable + 1, older));
         // If the segment is now sealed, do not report the rewritten records as durable. The node that sealed it may
         // have counted the records while one was missing from the page cache, and would then discard that round. A
         // candidate that seals it after this check will see every record.
@@ -179,7 +177,7 @@ Result<Round> SyncThread::sync(Watched& watched, Round decided) {
     const auto begun = env().now();
     const auto effect = fail_points::pass("segment.sync");
     errno = effect.error;
-    if (effect.error != 0 || files_.sync_tail(segment.fd(), *watched.records) != 0) {
+    if (effect.error != 0 || sys::sync_tail(segment.fd(), *watched.records) != 0) {
         return sync_failure(name, errno);
     }
     // Sync before checking for missing rounds. If a disk failure lost them, the sync reports it, and we do not wrongly

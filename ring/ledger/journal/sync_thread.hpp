@@ -31,7 +31,7 @@ using SyncTookCallback = std::function<void(std::chrono::microseconds)>;
 
 class SyncThread {
 public:
-    SyncThread(FileSystem& files, const LedgerFile& ledger, DurableCallback callback, SyncTookCallback took);
+    SyncThread(const LedgerFile& ledger, DurableCallback callback, SyncTookCallback took);
     SyncThread(const SyncThread&) = delete;
     SyncThread& operator=(const SyncThread&) = delete;
     ~SyncThread();  ///< waits for the current sync and drops pending requests
@@ -86,7 +86,6 @@ private:
     /// @param decided  a round that this node knows was decided
     [[nodiscard]] Result<Round> sync(Watched& watched, Round decided);
 
-    FileSystem& files_;
     const LedgerFile& ledger_;
     DurableCallback callback_;
     SyncTookCallback took_;

@@ -7,9 +7,7 @@
 
 namespace anel {
 
-Result<std::optional<CheckpointMark>> LedgerView::newest_mark() const {
-    return anel::newest_mark(files, folders, id());
-}
+Result<std::optional<CheckpointMark>> LedgerView::newest_mark() const { return anel::newest_mark(folders, id()); }
 
 Result<bool> LedgerView::is_trimmed(SegmentNumber number) const {
     const auto mark = ANEL_TRY(newest_mark());
@@ -17,7 +15,7 @@ Result<bool> LedgerView::is_trimmed(SegmentNumber number) const {
 }
 
 Result<std::unique_ptr<Segment>> LedgerView::open_segment(SegmentNumber number, Access access) const {
-    auto segment = Segment::open(files, folders, number, id(), boot, access);
+    auto segment = Segment::open(folders, number, id(), boot, access);
     if (segment && !*segment) return nullptr;
     // The files of trimmed segments get reused, so open the file first and then check whether it was trimmed. If not,
     // we have the right file, and holding it open prevents reuse. If so, ignore any error from opening it, since it may

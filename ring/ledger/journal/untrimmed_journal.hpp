@@ -11,7 +11,6 @@ namespace anel {
 
 /// Everything needed to read a ledger.
 struct LedgerView {
-    FileSystem& files;
     const Folders& folders;
     const LedgerFile& file;
     BootId boot;

@@ -12,8 +12,8 @@ namespace anel {
 namespace {
 
 /// Returns an invalid descriptor if no text has ever been discarded.
-Result<Descriptor> open_discarded(FileSystem& files, const Folders& folders) {
-    return open_existing(files, folders.data.get(), discarded_folder, O_RDONLY | O_DIRECTORY);
+Result<Descriptor> open_discarded(const Folders& folders) {
+    return open_existing(folders.data.get(), discarded_folder, O_RDONLY | O_DIRECTORY);
 }
 
 /// Returns the number of the output file that a copy was taken from, or nullopt if this is not the name of a copy.
@@ -23,14 +23,14 @@ std::optional<std::uint64_t> source_of_copy(std::string_view name) {
 
 }  // namespace
 
-Result<std::optional<std::filesystem::path>> save_discarded_text(FileSystem& files, const Folders& folders,
-                                                                 const OutputReader& output, const ByteRange& range,
+Result<std::optional<std::filesystem::path>> save_discarded_text(const Folders& folders, const OutputReader& output,
+                                                                 const ByteRange& range,
                                                                  const std::function<Result<void>()>& confirm) {
     if (ANEL_TRY(output.is_blank(range))) return std::nullopt;
-    const auto folder = ANEL_TRY(make_folder(files, folders, folders.data.get(), discarded_folder));
-    const auto original = ANEL_TRY(open_existing(files, folders.data.get(), output_name, O_RDONLY));
-    auto copy = ANEL_TRY(NewFile::create_like(original.get(), files, folder.get(),
-                                              {.kind = "discarded", .what = "a copy of discarded text"}));
+    const auto folder = ANEL_TRY(make_folder(folders, folders.data.get(), discarded_folder));
+    const auto original = ANEL_TRY(open_existing(folders.data.get(), output_name, O_RDONLY));
+    auto copy = ANEL_TRY(
+        NewFile::create_like(original.get(), folder.get(), {.kind = "discarded", .what = "a copy of discarded text"}));
     std::uint32_t crc = 0;
     ANEL_TRY(for_each_chunk(output.text(), range, [&](BytesView chunk, std::uint64_t) {
         crc = crc32c(chunk, crc);
@@ -43,20 +43,19 @@ Result<std::optional<std::filesystem::path>> save_discarded_text(FileSystem& fil
     return folders.path / discarded_folder / name;
 }
 
-Result<std::string> set_aside(FileSystem& files, const Folders& folders, const std::string& name) {
-    const auto folder = ANEL_TRY(make_folder(files, folders, folders.data.get(), discarded_folder));
-    const auto file = ANEL_TRY(open_existing(files, folders.data.get(), name, O_RDONLY));
+Result<std::string> set_aside(const Folders& folders, const std::string& name) {
+    const auto folder = ANEL_TRY(make_folder(folders, folders.data.get(), discarded_folder));
+    const auto file = ANEL_TRY(open_existing(folders.data.get(), name, O_RDONLY));
     const auto copy = fmt::format("{:06d}-{:08x}{}", rotated_number(name).value_or(0), env().random() >> 32U,
                                   name.substr(name.find(".txt")));
-    ANEL_TRY(files.link(file.get(), folder.get(), copy.c_str()) == 0
-                 ? fsync_folder(files, folder.get(), discarded_folder)
-                 : copy_whole(files, file.get(), folder.get(), copy));
+    ANEL_TRY(sys::link(file.get(), folder.get(), copy.c_str()) == 0 ? fsync_folder(folder.get(), discarded_folder)
+                                                                    : copy_whole(file.get(), folder.get(), copy));
     return fmt::format("{}/{}", discarded_folder, copy);
 }
 
-Result<void> clear_old_ledgers(FileSystem& files, const Folders& folders, std::uint64_t number) {
+Result<void> clear_old_ledgers(const Folders& folders, std::uint64_t number) {
     const auto open_folder = [&](int parent, const std::string& name) {
-        return Descriptor{files.open(parent, name.c_str(), O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC, 0)};
+        return Descriptor{open_at(parent, name.c_str(), O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC, 0)};
     };
     const auto is_due = [&](std::string_view name) {
         return name.starts_with(last_file_prefix) &&
@@ -70,27 +69,27 @@ Result<void> clear_old_ledgers(FileSystem& files, const Folders& folders, std::u
             const auto folder = open_folder(old.get(), part);
             const auto names = folder.valid() ? ANEL_TRY(list_names(folder.get(), ledger)) : std::vector<std::string>{};
             for (const auto& name : names) {
-                ANEL_TRY(remove_file(files, folder.get(), name, fmt::format("{}/{}", ledger, part)));
+                ANEL_TRY(remove_file(folder.get(), name, fmt::format("{}/{}", ledger, part)));
             }
         }
     }
     return {};
 }
 
-Result<std::vector<std::string>> list_discarded_text(FileSystem& files, const Folders& folders) {
-    const auto folder = ANEL_TRY(open_discarded(files, folders));
+Result<std::vector<std::string>> list_discarded_text(const Folders& folders) {
+    const auto folder = ANEL_TRY(open_discarded(folders));
     auto names = folder.valid() ? ANEL_TRY(list_names(folder.get(), discarded_folder)) : std::vector<std::string>{};
     std::erase_if(names, [](const std::string& name) { return !source_of_copy(name); });
     return names;
 }
 
-Result<void> remove_discarded_text(FileSystem& files, const Folders& folders, std::uint64_t number) {
-    auto names = ANEL_TRY(list_discarded_text(files, folders));
+Result<void> remove_discarded_text(const Folders& folders, std::uint64_t number) {
+    auto names = ANEL_TRY(list_discarded_text(folders));
     std::erase_if(names, [&](const std::string& name) { return source_of_copy(name) > number; });
     if (names.empty()) return {};
-    const auto folder = ANEL_TRY(open_discarded(files, folders));
-    for (const auto& name : names) ANEL_TRY(remove_file(files, folder.get(), name, discarded_folder));
-    return fsync_folder(files, folder.get(), discarded_folder);
+    const auto folder = ANEL_TRY(open_discarded(folders));
+    for (const auto& name : names) ANEL_TRY(remove_file(folder.get(), name, discarded_folder));
+    return fsync_folder(folder.get(), discarded_folder);
 }
 
 }  // namespace anel

@@ -64,8 +64,8 @@ Result<Chunks> list_chunks(int anel) {
 }
 
 /// Returns the intact entries of a chunk, or nullopt if it is missing.
-Result<std::optional<std::vector<OutputFile>>> read_manifest_chunk(FileSystem& files, int anel, std::uint64_t chunk) {
-    const auto fd = ANEL_TRY(open_existing(files, anel, chunk_name(chunk), O_RDONLY));
+Result<std::optional<std::vector<OutputFile>>> read_manifest_chunk(int anel, std::uint64_t chunk) {
+    const auto fd = ANEL_TRY(open_existing(anel, chunk_name(chunk), O_RDONLY));
     if (!fd.valid()) return std::nullopt;
     Bytes bytes(chunk_entries * entry_bytes);
     const auto got = ANEL_TRY(read_at(fd.get(), bytes, 0, ".anel/manifest"));
@@ -79,7 +79,7 @@ Result<std::optional<std::vector<OutputFile>>> read_manifest_chunk(FileSystem& f
     return intact;
 }
 
-Result<Manifest> read_chunks(FileSystem& files, int anel, const Chunks& chunks) {
+Result<Manifest> read_chunks(int anel, const Chunks& chunks) {
     Manifest manifest;
     std::uint64_t next = chunks.first;
     const auto damaged = [&] {
@@ -87,7 +87,7 @@ Result<Manifest> read_chunks(FileSystem& files, int anel, const Chunks& chunks) 
             fmt::format(".anel/{} is damaged or missing (entry {})", chunk_name(chunk_of(next)), next));
     };
     for (auto chunk = chunks.first; chunk <= chunks.last; chunk += chunk_entries) {
-        const auto entries = ANEL_TRY(read_manifest_chunk(files, anel, chunk));
+        const auto entries = ANEL_TRY(read_manifest_chunk(anel, chunk));
         if (!entries || next != chunk) return damaged();
         // An invalid last entry is ignored, because a power cut may have left it half-written, and nothing depends on
         // it yet. A bad entry followed by a good one indicates corruption.
@@ -104,42 +104,42 @@ Result<Manifest> read_chunks(FileSystem& files, int anel, const Chunks& chunks) 
 }
 
 /// Writes consecutive entries within one chunk.
-Result<void> put_entries(FileSystem& files, int anel, std::span<const OutputFile> entries) {
+Result<void> put_entries(int anel, std::span<const OutputFile> entries) {
     Bytes bytes((entries.size() - 1) * entry_bytes + sizeof(Entry));
     for (std::size_t at = 0; const auto& file : entries) {
         std::ranges::copy(bytes_of(entry_of(file)), bytes.data() + at++ * entry_bytes);
     }
     const auto first = entries.front().number;
-    const auto fd = ANEL_TRY(open_or_make(files, anel, chunk_name(chunk_of(first))));
+    const auto fd = ANEL_TRY(open_or_make(anel, chunk_name(chunk_of(first))));
     const auto offset = (first - chunk_of(first)) * entry_bytes;
-    ANEL_TRY(write_durably(files, fd.get(), bytes, offset, "manifest.write", ".anel/manifest"));
-    return fsync_folder(files, anel, ".anel");
+    ANEL_TRY(write_durably(fd.get(), bytes, offset, "manifest.write", ".anel/manifest"));
+    return fsync_folder(anel, ".anel");
 }
 
-Result<void> put_marker(FileSystem& files, int anel, std::uint64_t chunk) {
-    const auto fd = ANEL_TRY(open_or_make(files, anel, marker_name(chunk)));
-    if (files.fsync(fd.get()) != 0) return sync_failure(".anel/manifest", errno);
-    return fsync_folder(files, anel, ".anel");
+Result<void> put_marker(int anel, std::uint64_t chunk) {
+    const auto fd = ANEL_TRY(open_or_make(anel, marker_name(chunk)));
+    if (sys::fsync(fd.get()) != 0) return sync_failure(".anel/manifest", errno);
+    return fsync_folder(anel, ".anel");
 }
 
 }  // namespace
 
-Result<Manifest> read_manifest(FileSystem& files, int anel) {
+Result<Manifest> read_manifest(int anel) {
     if (anel < 0) return Manifest{};
     auto chunks = ANEL_TRY(list_chunks(anel));
     for (int attempt = 0; attempt < attempts_max; ++attempt) {
-        auto manifest = read_chunks(files, anel, chunks);
+        auto manifest = read_chunks(anel, chunks);
         // Retry if the chunks changed. Retention may have deleted one, and a paused node may have partly recreated it.
         if (const auto before = std::exchange(chunks, ANEL_TRY(list_chunks(anel))); before == chunks) return manifest;
     }
     return failure(ErrorCode::io_failed, ".anel/manifest changes faster than it can be read");
 }
 
-Result<ManifestRange> read_manifest_range(FileSystem& files, int anel) {
+Result<ManifestRange> read_manifest_range(int anel) {
     auto chunks = anel < 0 ? Chunks{} : ANEL_TRY(list_chunks(anel));
     if (chunks.last == 0) return ManifestRange{};
     for (int attempt = 0; attempt < attempts_max; ++attempt) {
-        const auto entries = ANEL_TRY(read_manifest_chunk(files, anel, chunks.last));
+        const auto entries = ANEL_TRY(read_manifest_chunk(anel, chunks.last));
         if (const auto before = std::exchange(chunks, ANEL_TRY(list_chunks(anel))); before != chunks) continue;
         return ManifestRange{.first = chunks.first > first_chunk ? chunks.first : 1,
                              .newest = entries && !entries->empty() ? entries->back().number : chunks.last - 1};
@@ -147,11 +147,11 @@ Result<ManifestRange> read_manifest_range(FileSystem& files, int anel) {
     return failure(ErrorCode::io_failed, ".anel/manifest changes faster than it can be read");
 }
 
-Result<std::vector<OutputFile>> intact_manifest_entries(FileSystem& files, int anel) {
+Result<std::vector<OutputFile>> intact_manifest_entries(int anel) {
     std::vector<OutputFile> intact;
     const auto chunks = ANEL_TRY(list_chunks(anel));
     for (auto chunk = chunks.first; chunk <= chunks.last; chunk += chunk_entries) {
-        if (const auto entries = ANEL_TRY(read_manifest_chunk(files, anel, chunk)))
+        if (const auto entries = ANEL_TRY(read_manifest_chunk(anel, chunk)))
             intact.insert(intact.end(), entries->begin(), entries->end());
     }
     return intact;
@@ -164,27 +164,25 @@ tl::unexpected<Error> manifest_is_cut(const std::filesystem::path& folder) {
                           hints::salvage(folder));
 }
 
-Result<void> write_manifest_entry(FileSystem& files, int anel, const OutputFile& file) {
-    return put_entries(files, anel, {&file, 1});
-}
+Result<void> write_manifest_entry(int anel, const OutputFile& file) { return put_entries(anel, {&file, 1}); }
 
-Result<void> write_manifest(FileSystem& files, int anel, const Manifest& manifest) {
+Result<void> write_manifest(int anel, const Manifest& manifest) {
     for (std::span<const OutputFile> left{manifest.begin() + 1, manifest.end()}; !left.empty();) {
         const auto count = std::min<std::size_t>(left.size(), chunk_entries);
-        ANEL_TRY(put_entries(files, anel, left.first(count)));
+        ANEL_TRY(put_entries(anel, left.first(count)));
         left = left.subspan(count);
     }
-    return manifest.is_trimmed(1) ? put_marker(files, anel, manifest.first_entry()) : Result<void>{};
+    return manifest.is_trimmed(1) ? put_marker(anel, manifest.first_entry()) : Result<void>{};
 }
 
-Result<void> trim_manifest(FileSystem& files, int anel, std::uint64_t removed) {
+Result<void> trim_manifest(int anel, std::uint64_t removed) {
     const auto first = chunk_of(std::max(removed, first_chunk));
     auto names = ANEL_TRY(list_names(anel, ".anel"));
     std::erase_if(names, [&](const std::string& name) { return chunk_in(name).value_or(first) >= first; });
     if (names.empty()) return {};
-    ANEL_TRY(put_marker(files, anel, first));
+    ANEL_TRY(put_marker(anel, first));
     for (const auto& name : names) {
-        ANEL_TRY(remove_file(files, anel, name, ledger_folder));
+        ANEL_TRY(remove_file(anel, name, ledger_folder));
     }
     return {};
 }

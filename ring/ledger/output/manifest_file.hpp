@@ -60,7 +60,7 @@ private:
 };
 
 /// Fails with `ledger_damaged` if a damaged or missing entry is followed by valid ones.
-[[nodiscard]] Result<Manifest> read_manifest(FileSystem& files, int anel);
+[[nodiscard]] Result<Manifest> read_manifest(int anel);
 
 /// The numbers of the output files that a manifest describes.
 struct ManifestRange {
@@ -68,10 +68,10 @@ struct ManifestRange {
     std::uint64_t newest = 1;
 };
 /// Reads only the last chunk, so unlike read_manifest(), it does not detect damage to earlier ones.
-[[nodiscard]] Result<ManifestRange> read_manifest_range(FileSystem& files, int anel);
+[[nodiscard]] Result<ManifestRange> read_manifest_range(int anel);
 
 /// Returns the entries that are intact in a damaged manifest.
-[[nodiscard]] Result<std::vector<OutputFile>> intact_manifest_entries(FileSystem& files, int anel);
+[[nodiscard]] Result<std::vector<OutputFile>> intact_manifest_entries(int anel);
 /// Returns the number of the first entry that a manifest needs if all files before `oldest` have been deleted.
 [[nodiscard]] std::uint64_t first_manifest_entry(std::uint64_t oldest);
 
@@ -79,14 +79,14 @@ struct ManifestRange {
 [[nodiscard]] tl::unexpected<Error> manifest_is_cut(const std::filesystem::path& folder);
 
 /// Writes and syncs a file's entry. All nodes derive it from the same segment header, so they write identical bytes.
-[[nodiscard]] Result<void> write_manifest_entry(FileSystem& files, int anel, const OutputFile& file);
+[[nodiscard]] Result<void> write_manifest_entry(int anel, const OutputFile& file);
 
 /// Writes and syncs the whole manifest for a new ledger.
-[[nodiscard]] Result<void> write_manifest(FileSystem& files, int anel, const Manifest& manifest);
+[[nodiscard]] Result<void> write_manifest(int anel, const Manifest& manifest);
 
 /// Deletes all chunks that precede the one containing file `removed`. If the disk is full, fails with `disk_full` and
 /// deletes nothing.
 /// @param removed  a file that retention has durably deleted, along with all earlier files
-[[nodiscard]] Result<void> trim_manifest(FileSystem& files, int anel, std::uint64_t removed);
+[[nodiscard]] Result<void> trim_manifest(int anel, std::uint64_t removed);
 
 }  // namespace anel

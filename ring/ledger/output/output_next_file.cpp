@@ -41,17 +41,17 @@ Result<OutputFile> OutputWriter::prepare_next() const {
     OutputFile next;
     next.number = newest().number + 1;
     next.tag = env().random();
-    const auto fd = ANEL_TRY(open_or_make(*files_, data_, waiting_name(next)));
+    const auto fd = ANEL_TRY(open_or_make(data_, waiting_name(next)));
     next.identity = ANEL_TRY(identity_of(fd.get(), "a new output.txt"));
-    if (files_->fsync(fd.get()) != 0) return sync_failure("a new output.txt", errno);
-    ANEL_TRY(fsync_folder(*files_, data_, "the data folder"));
+    if (sys::fsync(fd.get()) != 0) return sync_failure("a new output.txt", errno);
+    ANEL_TRY(fsync_folder(data_, "the data folder"));
     fail_points::pass("output.prepared");
     return next;
 }
 
 Result<void> OutputWriter::name_rotated(const OutputFile& next) {
     const int fd = open_.rbegin()->second.fd.get();
-    auto linked = check_next().and_then([&] { return link_file(*files_, fd, data_, rotated_name(newest().number)); });
+    auto linked = check_next().and_then([&] { return link_file(fd, data_, rotated_name(newest().number)); });
     if (!linked) {
         // If this node was paused, another node may have finished the rotation, and the old file may be gone.
         return ANEL_TRY(waits(next)) ? forward_error(linked) : Result<void>{};
@@ -59,23 +59,23 @@ Result<void> OutputWriter::name_rotated(const OutputFile& next) {
     auto bytes = size();
     if (*linked && bytes && *bytes == next.base) {
         // Truncating the file to its current size frees the space that was reserved for more text.
-        files_->truncate(fd, static_cast<off_t>(next.base - newest().base));
+        sys::truncate(fd, static_cast<off_t>(next.base - newest().base));
     }
-    return fsync_folder(*files_, data_, "the data folder");
+    return fsync_folder(data_, "the data folder");
 }
 
 Result<void> OutputWriter::rename_next(const OutputFile& next) {
     if (next.number <= newest().number) return {};
     // Make the segment durable before the rename, so that a power cut cannot leave an output.txt that no segment refers
     // to.
-    ANEL_TRY(fsync_folder(*files_, journal_, ".anel/journal"));
+    ANEL_TRY(fsync_folder(journal_, ".anel/journal"));
     // Update the manifest before the rename, so that any node that opens output.txt can identify the file.
-    ANEL_TRY(write_manifest_entry(*files_, anel_, next));
+    ANEL_TRY(write_manifest_entry(anel_, next));
     ANEL_TRY(open_up_to(next));
     if (newest().number + 1 == next.number) {
         ANEL_TRY(name_rotated(next));
         fail_points::pass("output.before_rename");
-        if (files_->rename(data_, waiting_name(next).c_str(), output_name) != 0 && errno != ENOENT) {
+        if (sys::rename(data_, waiting_name(next).c_str(), output_name) != 0 && errno != ENOENT) {
             return io_failure("rename a new file to output.txt", errno);
         }
         fail_points::pass("output.renamed");
@@ -84,7 +84,7 @@ Result<void> OutputWriter::rename_next(const OutputFile& next) {
     // programs that tail the output time to open the new file while it is still empty.
     ANEL_TRY(open_up_to(next));
     static_cast<void>(show_move());  // on failure, the next write retries and reports the error
-    ANEL_TRY(fsync_folder(*files_, data_, "the data folder"));
+    ANEL_TRY(fsync_folder(data_, "the data folder"));
     if (newest().number < next.number) {
         return modified_externally("the new output.txt was removed before it could be renamed", hints::adopt(path_));
     }
@@ -107,12 +107,12 @@ Result<void> OutputWriter::show_move() {
         const auto second = hidden();
         // Ignore ENOENT and EPERM. ENOENT means that the file was just deleted, which notifies watchers anyway. EPERM
         // means that another user restored the file, so no program has been tailing it.
-        if ((files_->link(rotated.get(), data_, first.c_str()) != 0 ||
-             files_->rename(data_, first.c_str(), second.c_str()) != 0) &&
+        if ((sys::link(rotated.get(), data_, first.c_str()) != 0 ||
+             sys::rename(data_, first.c_str(), second.c_str()) != 0) &&
             errno != ENOENT && errno != EPERM) {
             return io_failure("move a rotated output file", errno);
         }
-        files_->unlink(data_, second.c_str());
+        sys::unlink(data_, second.c_str());
     }
     shown_ = newest().number;
     return {};
@@ -135,14 +135,14 @@ std::optional<OutputFile> waiting_file(const std::string& name) {
     return name == waiting_name(file) ? std::optional{file} : std::nullopt;
 }
 
-Result<void> trim_waiting_outputs(FileSystem& files, const Folders& folders, const OutputFile& file) {
+Result<void> trim_waiting_outputs(const Folders& folders, const OutputFile& file) {
     auto names = ANEL_TRY(list_names(folders.data.get(), "the data folder"));
     std::erase_if(names, [](const std::string& name) { return !name.starts_with('.'); });
-    if (std::ranges::any_of(names, is_hidden_name)) remove_abandoned(files, folders.data.get(), "archive");
+    if (std::ranges::any_of(names, is_hidden_name)) remove_abandoned(folders.data.get(), "archive");
     for (const auto& one : names) {
         const auto hidden = waiting_file(one);
         if (hidden && hidden->number <= file.number && one != waiting_name(file)) {
-            files.unlink(folders.data.get(), one.c_str());
+            sys::unlink(folders.data.get(), one.c_str());
         }
     }
     return {};

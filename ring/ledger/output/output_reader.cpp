@@ -12,11 +12,11 @@
 
 namespace anel {
 
-OutputReader::OutputReader(FileSystem& files, const Folders& folders, bool writable)
-    : files_{&files}, data_{folders.data.get()}, anel_{folders.anel.get()}, path_{folders.path}, writable_{writable} {}
+OutputReader::OutputReader(const Folders& folders, bool writable)
+    : data_{folders.data.get()}, anel_{folders.anel.get()}, path_{folders.path}, writable_{writable} {}
 
-Result<std::optional<OutputReader>> OutputReader::open(FileSystem& files, const Folders& folders) {
-    OutputReader output{files, folders, false};
+Result<std::optional<OutputReader>> OutputReader::open(const Folders& folders) {
+    OutputReader output{folders, false};
     if (!ANEL_TRY(output.open_newest())) return std::nullopt;
     return output;
 }
@@ -124,11 +124,11 @@ void OutputReader::set_manifest(Manifest manifest) {
 }
 
 Result<Descriptor> OutputReader::open_output() const {
-    return open_existing(*files_, data_, output_name, writable_ ? O_RDWR : O_RDONLY);
+    return open_existing(data_, output_name, writable_ ? O_RDWR : O_RDONLY);
 }
 
 Result<Manifest> OutputReader::stored_manifest() const {
-    auto manifest = read_manifest(*files_, anel_);
+    auto manifest = read_manifest(anel_);
     if (!manifest && manifest.error().code == ErrorCode::ledger_damaged) manifest.error().hint = hints::salvage(path_);
     return manifest;
 }
@@ -145,7 +145,7 @@ Result<bool> OutputReader::open_newest() {
         }
         // A rotation updates the manifest before it replaces output.txt. Check that neither step happened while we were
         // opening the file, so that we know which manifest entry describes it.
-        const auto newest_now = ANEL_TRY(read_manifest_range(*files_, anel_)).newest;
+        const auto newest_now = ANEL_TRY(read_manifest_range(anel_)).newest;
         const bool waiting_now = ANEL_TRY(waits(manifest.back()));
         if (waiting != waiting_now || manifest.back().number != newest_now) continue;
         if (waiting) manifest.pop_back();  // the last entry's file has not become output.txt yet
@@ -159,8 +159,8 @@ Result<bool> OutputReader::open_newest() {
     return failure(ErrorCode::io_failed, "output files are being rotated faster than they can be opened");
 }
 
-Result<OutputReader> OutputReader::open_without_newest(FileSystem& files, const Folders& folders) {
-    OutputReader output{files, folders, false};
+Result<OutputReader> OutputReader::open_without_newest(const Folders& folders) {
+    OutputReader output{folders, false};
     output.manifest_ = ANEL_TRY(output.stored_manifest());
     output.open_.try_emplace(output.newest().number, OpenFile{});
     return output;
@@ -174,8 +174,8 @@ Result<void> OutputReader::open_newest_as(Manifest manifest) {
     return {};
 }
 
-Result<OutputReader> OutputReader::open_as(Manifest manifest, FileSystem& files, const Folders& folders) {
-    OutputReader output{files, folders, false};
+Result<OutputReader> OutputReader::open_as(Manifest manifest, const Folders& folders) {
+    OutputReader output{folders, false};
     ANEL_TRY(output.open_newest_as(std::move(manifest)));
     return output;
 }

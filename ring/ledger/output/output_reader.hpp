@@ -28,12 +28,12 @@ public:
     /// Returns nullopt if output.txt is missing.
     /// Fails with `ledger_damaged` if the manifest is damaged, or with `folder_unusable` if output.txt is not a regular
     /// file.
-    [[nodiscard]] static Result<std::optional<OutputReader>> open(FileSystem& files, const Folders& folders);
+    [[nodiscard]] static Result<std::optional<OutputReader>> open(const Folders& folders);
     /// Use this instead of open() when output.txt is missing. The missing file is treated as empty.
     /// Fails with `ledger_damaged` if the manifest is damaged.
-    [[nodiscard]] static Result<OutputReader> open_without_newest(FileSystem& files, const Folders& folders);
+    [[nodiscard]] static Result<OutputReader> open_without_newest(const Folders& folders);
     /// Uses `manifest` instead of the stored one, which is damaged. A missing output.txt is treated as empty.
-    [[nodiscard]] static Result<OutputReader> open_as(Manifest manifest, FileSystem& files, const Folders& folders);
+    [[nodiscard]] static Result<OutputReader> open_as(Manifest manifest, const Folders& folders);
 
     [[nodiscard]] bool has_newest() const { return open_.rbegin()->second.fd.valid(); }
     /// Returns the file identity of output.txt.
@@ -112,7 +112,7 @@ protected:
         bool vouches = false;
         std::optional<WhichArchive> archive{};  ///< unset for an uncompressed file
     };
-    OutputReader(FileSystem& files, const Folders& folders, bool writable);
+    OutputReader(const Folders& folders, bool writable);
     /// Reads the manifest and opens the current output.txt. Returns false if it is missing.
     [[nodiscard]] Result<bool> open_newest();
     /// Opens output.txt as the last file of `manifest`.
@@ -124,7 +124,6 @@ protected:
     [[nodiscard]] Result<OpenFile*> opened(std::uint64_t number) const;
     [[nodiscard]] Result<bool> waits(const OutputFile& file) const;
 
-    FileSystem* files_;
     int data_;  ///< `data_` and `anel_` are directory descriptors that this class does not own
     int anel_;
     std::filesystem::path path_;  ///< the data folder, for error messages

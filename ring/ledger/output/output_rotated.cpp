@@ -18,11 +18,11 @@ Result<Descriptor> OutputReader::open_rotated(const std::string& file, int acces
     const bool is_special = !status_at(data_, file.c_str()).value_or(FileStatus{.is_regular = true}).is_regular;
     if (!writable_)
         return is_special ? modified_externally(fmt::format("{} is not a regular file", file), "move it away")
-                          : open_existing(*files_, data_, file, O_RDONLY);
+                          : open_existing(data_, file, O_RDONLY);
     // A restored file may belong to another user. An unreadable file must not stop a node, so treat it as deleted.
     if (is_special || (::faccessat(data_, file.c_str(), R_OK, AT_EACCESS) != 0 && errno == EACCES)) return Descriptor{};
-    auto found = open_existing(*files_, data_, file, access);
-    return found ? std::move(found) : open_existing(*files_, data_, file, O_RDONLY);
+    auto found = open_existing(data_, file, access);
+    return found ? std::move(found) : open_existing(data_, file, O_RDONLY);
 }
 
 Result<OutputReader::OpenFile> OutputReader::open_text(std::uint64_t number) const {
@@ -95,7 +95,7 @@ Result<bool> OutputReader::is_expired(std::uint64_t file) const {
     // The index is missing either because retention deleted it or because no checkpoint has created it yet. Retention
     // deletes files in order and leaves a `<number>.last` marker, so look for a marker with this number or a higher
     // one.
-    const auto folder = ANEL_TRY(open_existing(*files_, anel_, index_folder, O_RDONLY | O_DIRECTORY));
+    const auto folder = ANEL_TRY(open_existing(anel_, index_folder, O_RDONLY | O_DIRECTORY));
     if (!folder.valid()) return false;
     const auto names = ANEL_TRY(list_names(folder.get(), ".anel/index"));
     return std::ranges::any_of(names, [&](std::string_view name) {

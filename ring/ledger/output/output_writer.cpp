@@ -13,29 +13,29 @@
 
 namespace anel {
 
-Result<std::optional<OutputWriter>> OutputWriter::open(FileSystem& files, const Folders& folders) {
-    OutputWriter output{files, folders};
+Result<std::optional<OutputWriter>> OutputWriter::open(const Folders& folders) {
+    OutputWriter output{folders};
     if (!ANEL_TRY(output.open_newest())) return std::nullopt;
     return output;
 }
 
-Result<OutputWriter> OutputWriter::reopen(FileSystem& files, const Folders& folders) {
-    auto output = ANEL_TRY(open(files, folders));
+Result<OutputWriter> OutputWriter::reopen(const Folders& folders) {
+    auto output = ANEL_TRY(open(folders));
     if (!output) return modified_externally("output.txt was removed while the ring was running");
     return std::move(*output);
 }
 
-Result<OutputWriter> OutputWriter::open_as(Manifest manifest, FileSystem& files, const Folders& folders) {
-    ANEL_TRY(create(files, folders));
-    OutputWriter output{files, folders};
+Result<OutputWriter> OutputWriter::open_as(Manifest manifest, const Folders& folders) {
+    ANEL_TRY(create(folders));
+    OutputWriter output{folders};
     ANEL_TRY(output.open_newest_as(std::move(manifest)));
     return output;
 }
 
-Result<void> OutputWriter::create(FileSystem& files, const Folders& folders) {
-    const auto fd = ANEL_TRY(open_or_make(files, folders.data.get(), output_name));
-    if (files.fsync(fd.get()) != 0) return sync_failure(output_name, errno);
-    return fsync_folder(files, folders.data.get(), "the data folder");
+Result<void> OutputWriter::create(const Folders& folders) {
+    const auto fd = ANEL_TRY(open_or_make(folders.data.get(), output_name));
+    if (sys::fsync(fd.get()) != 0) return sync_failure(output_name, errno);
+    return fsync_folder(folders.data.get(), "the data folder");
 }
 
 Result<OutputWriter::OpenFile*> OutputWriter::opened_to_write(std::uint64_t number) const {
@@ -49,8 +49,7 @@ Result<void> OutputWriter::reserve(std::uint64_t from, std::uint64_t end) {
     const auto& one = manifest_.with_offset(from);
     auto* file = ANEL_TRY(opened(one.number));
     if (file == nullptr || file->archive) return {};
-    return file->reservation.ensure(*files_, file->fd.get(), from - one.base, end - one.base, "output.reserve",
-                                    output_name);
+    return file->reservation.ensure(file->fd.get(), from - one.base, end - one.base, "output.reserve", output_name);
 }
 
 Result<void> OutputWriter::write(std::string_view text, std::uint64_t offset) {
@@ -65,13 +64,13 @@ Result<void> OutputWriter::write(std::string_view text, std::uint64_t offset) {
     // In tests, split the write in two so that a failure can be injected halfway through.
     const std::size_t cut = fail_points::hook != nullptr ? bytes.size() / 2 : 0;
     if (cut > 0) {
-        ANEL_TRY(write_all(*files_, fd, {bytes.first(cut)}, at, "output.first_half", output_name));
+        ANEL_TRY(write_all(fd, {bytes.first(cut)}, at, "output.first_half", output_name));
     }
-    ANEL_TRY(write_all(*files_, fd, {bytes.subspan(cut)}, at + cut, "output.middle", output_name));
+    ANEL_TRY(write_all(fd, {bytes.subspan(cut)}, at + cut, "output.middle", output_name));
     const auto block_of = [](std::uint64_t byte) { return byte / write_back_bytes * write_back_bytes; };
     const auto begin = block_of(at);
     if (const auto end = block_of(at + bytes.size()); begin < end) {
-        files_->start_write_back(fd, static_cast<off_t>(begin), static_cast<off_t>(end - begin));
+        sys::start_write_back(fd, static_cast<off_t>(begin), static_cast<off_t>(end - begin));
     }
     return {};
 }
@@ -105,8 +104,7 @@ Result<void> OutputWriter::write_filler(std::uint64_t begin, std::uint64_t end) 
             const auto& one = manifest_.with_offset(offset);
             const auto here = part.substr(0, std::min<std::uint64_t>(part.size(), end_of(one.number) - offset));
             if (const auto* file = ANEL_TRY(opened_to_write(one.number))) {
-                ANEL_TRY(write_all(*files_, file->fd.get(), {as_bytes(here)}, offset - one.base, "output.filler",
-                                   output_name));
+                ANEL_TRY(write_all(file->fd.get(), {as_bytes(here)}, offset - one.base, "output.filler", output_name));
             }
             part.remove_prefix(here.size());
             offset += here.size();
@@ -118,7 +116,7 @@ Result<void> OutputWriter::write_filler(std::uint64_t begin, std::uint64_t end) 
 Result<void> OutputWriter::cut_off(std::uint64_t end) {
     if (ANEL_TRY(size()) <= end) return {};
     const auto left = static_cast<off_t>(end - std::min(end, newest().base));
-    if (files_->truncate(open_.rbegin()->second.fd.get(), left) != 0) return io_failure("truncate output.txt", errno);
+    if (sys::truncate(open_.rbegin()->second.fd.get(), left) != 0) return io_failure("truncate output.txt", errno);
     return {};
 }
 
@@ -127,7 +125,7 @@ Result<void> OutputWriter::make_durable(std::uint64_t from) {
     if (effect.error != 0) return sync_failure(output_name, effect.error);
     for (auto number = manifest_.with_offset(from).number;; number = manifest_.after(number).number) {
         auto found = ANEL_TRY(opened(number));
-        if (found != nullptr && files_->fdatasync(found->fd.get()) != 0) return sync_failure(output_name, errno);
+        if (found != nullptr && sys::fdatasync(found->fd.get()) != 0) return sync_failure(output_name, errno);
         if (number == newest().number) return {};
     }
 }

@@ -21,13 +21,13 @@ public:
 
     /// Returns nullopt if output.txt is missing.
     /// Also fails like OutputReader::open().
-    [[nodiscard]] static Result<std::optional<OutputWriter>> open(FileSystem& files, const Folders& folders);
+    [[nodiscard]] static Result<std::optional<OutputWriter>> open(const Folders& folders);
     /// Like open(), but fails with `modified_externally` if output.txt is missing.
-    [[nodiscard]] static Result<OutputWriter> reopen(FileSystem& files, const Folders& folders);
+    [[nodiscard]] static Result<OutputWriter> reopen(const Folders& folders);
     /// Uses `manifest` instead of the stored one, which is damaged. Creates output.txt if it is missing.
-    [[nodiscard]] static Result<OutputWriter> open_as(Manifest manifest, FileSystem& files, const Folders& folders);
+    [[nodiscard]] static Result<OutputWriter> open_as(Manifest manifest, const Folders& folders);
     /// Creates and syncs an empty output.txt if none exists.
-    [[nodiscard]] static Result<void> create(FileSystem& files, const Folders& folders);
+    [[nodiscard]] static Result<void> create(const Folders& folders);
 
     /// Reserves space, so that a full disk is detected before a round is decided. Fails with `disk_full` or
     /// `io_failed`.
@@ -91,8 +91,7 @@ public:
     [[nodiscard]] Result<void> show_move();
 
 private:
-    OutputWriter(FileSystem& files, const Folders& folders)
-        : OutputReader{files, folders, true}, journal_{folders.journal.get()} {}
+    OutputWriter(const Folders& folders) : OutputReader{folders, true}, journal_{folders.journal.get()} {}
     /// Like opened(), but keeps the file open so that write errors are reported. Returns null for an archive.
     [[nodiscard]] Result<OpenFile*> opened_to_write(std::uint64_t number) const;
     /// Returns the file containing `offset`, or null if it was deleted or compressed.

@@ -25,10 +25,8 @@ public:
 
     Result<void> check_path() override { return ledger_->check_path(); }
     OutputRotation reload_rotation() override {
-        FileSystem files;
         // Ignore unreadable settings here, because the retention thread reports them.
-        if (const auto stored = read_settings(files, ledger_->folders()))
-            ledger_->set_rotation(stored->rotation_in_force());
+        if (const auto stored = read_settings(ledger_->folders())) ledger_->set_rotation(stored->rotation_in_force());
         return ledger_->rotation();
     }
 

@@ -45,14 +45,12 @@ void Operator::remove_oldest_file() {
     });
 }
 
-void Operator::run_retention(const std::string& name,
-                             const std::function<Result<void>(FileSystem&, const std::string&)>& work) {
+void Operator::run_retention(const std::string& name, const std::function<Result<void>(const std::string&)>& work) {
     auto& station = cluster_.any_station();
     // Also after a power cut, before any grant.
     if (station.is_closed || !station.folder->is_in_use()) return;
     const auto keep = [this, name, work, &station] {
-        FileSystem files;
-        const auto done = work(files, station.data());
+        const auto done = work(station.data());
         kernel_.check_alive();
         if (done || kernel_.self().met_error || kernel_.self().met_full_disk) return;
         throw Violation{fmt::format("S6: {} fails without a cause: {}", name, done.error().message())};
@@ -62,17 +60,17 @@ void Operator::run_retention(const std::string& name,
 
 void Operator::prune() {
     if (world_.plan.has_named_reader && !cluster_.reader_has_name) return;
-    run_retention("prune", [this](FileSystem& files, const std::string& folder) {
+    run_retention("prune", [this](const std::string& folder) {
         const bool is_of_node_0 = world_.any_node().value == 0;
         const PruneOptions options{.now_us = world_.true_wall_us() + (is_of_node_0 ? world_.plan.wrong_clock_us : 0)};
-        return anel::prune(files, folder, options).map([](const PruneReport&) {});
+        return anel::prune(folder, options).map([](const PruneReport&) {});
     });
 }
 
 void Operator::compress() {
-    run_retention("compress", [this](FileSystem& files, const std::string& folder) -> Result<void> {
+    run_retention("compress", [this](const std::string& folder) -> Result<void> {
         Backoff backoff;
-        const auto report = ANEL_TRY(compress_rotated(files, folder, backoff));
+        const auto report = ANEL_TRY(compress_rotated(folder, backoff));
         if (!report.archived.empty()) world_.strike(Fault::archived);
         if (!report.failed.empty()) return tl::unexpected{report.failed.begin()->second};
         return {};

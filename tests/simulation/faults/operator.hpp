@@ -36,8 +36,7 @@ private:
     /// Runs a command beside the nodes, if their folder is in order. It may be killed.
     void run_tool(const std::string& name, const std::function<void(Station&)>& command,
                   const std::function<void(Station&)>& afterwards = {});
-    void run_retention(const std::string& name,
-                       const std::function<Result<void>(FileSystem&, const std::string&)>& work);
+    void run_retention(const std::string& name, const std::function<Result<void>(const std::string&)>& work);
     /// Runs a command again and again until it was not killed.
     void run_offline(const std::string& name, Station& station, const std::function<void()>& command,
                      const std::function<void()>& afterwards);

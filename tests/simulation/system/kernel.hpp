@@ -65,6 +65,7 @@ struct Program {
     bool met_full_disk = false;
     bool knows_lost_rounds = false;  ///< the log was put back while it ran
     std::uint64_t freezes = 0;
+    Env::SyncListener slow_sync_listener{};  ///< shared by all its threads
 };
 
 class Kernel final : public Env {
@@ -106,6 +107,7 @@ public:
     std::int64_t call(const FileCall& what, const std::function<std::int64_t()>& make) override;
     int status(int fd, const char* name, int flags, unsigned mask, struct statx& into) override;
     [[nodiscard]] std::optional<std::string> boot() override { return program_->machine.boot(); }
+    [[nodiscard]] SyncListener& slow_sync_listener() override { return program_->slow_sync_listener; }
     [[nodiscard]] std::function<void()> start(std::function<void()> body) override;
     void lock(std::mutex& mutex) override;
     void wait(std::condition_variable& condition, std::mutex& mutex, std::optional<Time> until) override;

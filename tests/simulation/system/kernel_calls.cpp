@@ -37,6 +37,7 @@ std::string describe_call(const FileCall& call, const std::string& file) {
         case FileCall::truncate: return fmt::format("truncate {} to {}", file, call.offset);
         case FileCall::sync: return "sync " + file;
         case FileCall::sync_all: return "sync everything";
+        case FileCall::write_back: return fmt::format("write back {}, {} bytes at {}", file, call.bytes, call.offset);
         case FileCall::link: return "link " + path;
         case FileCall::unlink: return "unlink " + path;
         case FileCall::rename: return fmt::format("rename {} to {}", call.from, path);
@@ -115,7 +116,8 @@ int Kernel::error_for(const FileCall& what) {
         for (auto* program : programs_on(machine)) program->outlived_failed_write = true;
         return EIO;
     }
-    const bool may_fail = what.counter == nullptr && what.kind != FileCall::lock && what.kind != FileCall::drop_cache;
+    const bool may_fail = what.counter == nullptr && what.kind != FileCall::lock && what.kind != FileCall::drop_cache &&
+                          what.kind != FileCall::write_back;
     return may_fail && world_.fault(world_.plan.call_failure, Fault::call_failed) ? EIO : 0;
 }
 

@@ -11,7 +11,7 @@
 #include "ring/features/retention/prune.hpp"
 #include "tests/unit/common/seed.hpp"
 #include "tests/unit/error_text.hpp"
-#include "tests/unit/ledger/fixtures/quick_disk.hpp"
+#include "tests/unit/intercept.hpp"
 #include "tests/unit/ledger/fixtures/read_messages.hpp"
 #include "tests/unit/ledger/fixtures/recording_disk.hpp"
 
@@ -28,9 +28,8 @@ struct Original {
     /// Each letter is a step: `a` adds a round, `s` begins a segment, `r` rotates, `c` makes a checkpoint, `z`
     /// compresses, and `p` removes all rotated files.
     void play(std::string_view steps) {
-        auto options = options_for(folder);
-        options.files = &disk;
-        if (!node) node = must_open(options);
+        const Intercept quick{quick_disk};
+        if (!node) node = must_open(options_for(folder));
         for (const char step : steps) {
             if (step == 's' || segment.value == 0) {
                 segment = must_grant(*node, node->read({0}).value().tip.epoch.value).segment;
@@ -38,8 +37,8 @@ struct Original {
             if (step == 'a') add();
             if (step == 'r') segment = node->rotate(segment, {rounds}, 1).value();
             if (step == 'c') must_checkpoint(*node, rounds);
-            if (Backoff backoff; step == 'z') BOOST_REQUIRE(compress_rotated(disk, path(), backoff));
-            if (step == 'p') BOOST_REQUIRE(!prune(disk, path(), {.limits = {.bytes = 1}}).value().removed.empty());
+            if (Backoff backoff; step == 'z') BOOST_REQUIRE(compress_rotated(path(), backoff));
+            if (step == 'p') BOOST_REQUIRE(!prune(path(), {.limits = {.bytes = 1}}).value().removed.empty());
         }
     }
     void add() {
@@ -50,7 +49,6 @@ struct Original {
     [[nodiscard]] fs::path path() const { return folder.path(); }
 
     Folder folder;
-    QuickDisk disk;
     std::unique_ptr<FileLedger> node;
     SegmentNumber segment;
     std::uint64_t rounds = 0;
@@ -102,7 +100,7 @@ struct Case {
 
     /// @return the messages
     std::string restore(const fs::path& folder) const {
-        const auto report = repair({.folder = folder, .mode = RepairMode::adopt, .files = nullptr, .boot = {}});
+        const auto report = repair({.folder = folder, .mode = RepairMode::adopt, .boot = {}});
         BOOST_REQUIRE_MESSAGE(report.has_value(), error_text(report));
         check_clean(folder);
         auto text = must_read(folder);
@@ -250,7 +248,7 @@ BOOST_AUTO_TEST_CASE(a_backup_keeps_old_files_that_retention_has_removed_from_th
     original.play("a");
     original.node.reset();
     overwrite(original.path() / output_name, original.text.size(), "{a gap}\n");
-    BOOST_REQUIRE(repair({.folder = original.path(), .mode = RepairMode::adopt, .files = nullptr, .boot = {}}));
+    BOOST_REQUIRE(repair({.folder = original.path(), .mode = RepairMode::adopt, .boot = {}}));
     original.play("sarac");
     for (int file = 0; file < 36; ++file) {
         must_update(original.path(), target.path());

@@ -1,5 +1,6 @@
 // Intercepts fsync and fdatasync for the client tests.
 #include "tests/unit/client/sync_hooks.hpp"
+#include "tests/unit/intercept.hpp"
 
 #include <sys/syscall.h>
 #include <unistd.h>

@@ -22,10 +22,9 @@ namespace {
 Certificate pair_of(char letter) { return {std::string(40, letter), std::string(40, letter), {}}; }
 
 Folders open(const Folder& folder) {
-    FileSystem files;
     auto folders = open_data_folder(folder.path(), std::nullopt);
     BOOST_REQUIRE_MESSAGE(folders, error_text(folders));
-    const auto made = make_inner_folders(files, *folders);
+    const auto made = make_inner_folders(*folders);
     BOOST_REQUIRE_MESSAGE(made, error_text(made));
     return std::move(*folders);
 }
@@ -40,11 +39,10 @@ struct stat status_of(const std::filesystem::path& path) {
 
 BOOST_AUTO_TEST_CASE(a_power_cut_never_leaves_a_ring_that_requires_keys_but_has_none) {
     RecordingDisk disk;
-    FileSystem files;
     auto folders = open_data_folder(disk.folder(), std::nullopt).value();
-    BOOST_REQUIRE(make_inner_folders(files, folders));
+    BOOST_REQUIRE(make_inner_folders(folders));
     disk.record();
-    BOOST_REQUIRE(add_key(files, folders, "alice", pair_of('a')).value());
+    BOOST_REQUIRE(add_key(folders, "alice", pair_of('a')).value());
     testing::Dice dice{1};
     for (const auto& [cut, last_durable] : disk.take_moments()) {
         for (const auto& outcome : cut.telling_outcomes([&](std::size_t limit) { return dice.roll(limit); }, 20)) {
@@ -63,8 +61,7 @@ BOOST_AUTO_TEST_CASE(nodes_that_create_the_key_pair_concurrently_end_up_sharing_
     std::vector<std::thread> makers;
     for (std::size_t maker = 0; maker < keys.size(); ++maker) {
         makers.emplace_back([&, maker] {
-            FileSystem files;
-            const auto pair = server_certificate(files, folders);
+            const auto pair = server_certificate(folders);
             if (pair) keys.at(maker) = pair->public_key + pair->secret_key;
         });
     }
@@ -79,9 +76,8 @@ BOOST_AUTO_TEST_CASE(nodes_that_create_the_key_pair_concurrently_end_up_sharing_
 BOOST_AUTO_TEST_CASE(only_the_owner_of_the_folder_can_read_the_secret_key) {
     const Folder folder;
     const Folders folders = open(folder);
-    FileSystem files;
-    BOOST_REQUIRE(server_certificate(files, folders).has_value());
-    BOOST_REQUIRE(add_key(files, folders, "alice", {pair_of('b').public_key}).value());
+    BOOST_REQUIRE(server_certificate(folders).has_value());
+    BOOST_REQUIRE(add_key(folders, "alice", {pair_of('b').public_key}).value());
     const auto secret = status_of(folder.path() / ".anel/server.key_secret");
     BOOST_TEST((secret.st_mode & 0777U) == 0600U);
 }
@@ -89,15 +85,14 @@ BOOST_AUTO_TEST_CASE(only_the_owner_of_the_folder_can_read_the_secret_key) {
 BOOST_AUTO_TEST_CASE(a_client_key_cannot_be_added_or_removed_twice) {
     const Folder folder;
     const Folders folders = open(folder);
-    FileSystem files;
     BOOST_TEST(clients_with_keys(folders).value().empty());
-    BOOST_TEST(!revoke_key(files, folders, "alice").value());
-    BOOST_TEST(add_key(files, folders, "bob", {pair_of('b').public_key}).value());
-    BOOST_TEST(add_key(files, folders, "alice", {pair_of('a').public_key}).value());
-    BOOST_TEST(!add_key(files, folders, "alice", {pair_of('c').public_key}).value());
+    BOOST_TEST(!revoke_key(folders, "alice").value());
+    BOOST_TEST(add_key(folders, "bob", {pair_of('b').public_key}).value());
+    BOOST_TEST(add_key(folders, "alice", {pair_of('a').public_key}).value());
+    BOOST_TEST(!add_key(folders, "alice", {pair_of('c').public_key}).value());
     BOOST_TEST(read_certificate(folder.path() / ".anel/clients/alice.key")->public_key == pair_of('a').public_key);
     BOOST_TEST((clients_with_keys(folders).value() == std::vector<std::string>{"alice", "bob"}));
-    BOOST_TEST(revoke_key(files, folders, "alice").value());
+    BOOST_TEST(revoke_key(folders, "alice").value());
     BOOST_TEST((clients_with_keys(folders).value() == std::vector<std::string>{"bob"}));
 }
 
@@ -107,19 +102,17 @@ BOOST_AUTO_TEST_CASE(keys_survive_a_backup_and_the_creation_of_a_new_ledger) {
     const Folder copy;
     const auto ledger = must_open(options_for(folder));
     const Folders folders = open(folder);
-    FileSystem files;
-    const auto pair = server_certificate(files, folders);
-    BOOST_REQUIRE(add_key(files, folders, "alice", {pair_of('a').public_key}).value());
+    const auto pair = server_certificate(folders);
+    BOOST_REQUIRE(add_key(folders, "alice", {pair_of('a').public_key}).value());
 
     const auto copied = backup(folder.path(), copy.path());
     BOOST_REQUIRE_MESSAGE(copied, error_text(copied));
-    const auto adopted =
-        repair({.folder = copy.path(), .mode = RepairMode::adopt, .dry_run = false, .files = nullptr, .boot = {}});
+    const auto adopted = repair({.folder = copy.path(), .mode = RepairMode::adopt, .dry_run = false, .boot = {}});
     BOOST_REQUIRE_MESSAGE(adopted, error_text(adopted));
     BOOST_TEST(adopted->adopted);
     const Folders restored = open(copy);
     BOOST_TEST((clients_with_keys(restored).value() == std::vector<std::string>{"alice"}));
-    BOOST_TEST((server_certificate(files, restored).value() == *pair));
+    BOOST_TEST((server_certificate(restored).value() == *pair));
     BOOST_TEST((status_of(copy.path() / ".anel/server.key_secret").st_mode & 0777U) == 0600U);
 }
 

@@ -6,6 +6,7 @@
 
 #include "ring/features/repair/verify/verify.hpp"
 #include "tests/unit/error_text.hpp"
+#include "tests/unit/intercept.hpp"
 #include "tests/unit/ledger/fixtures/ledger_helpers.hpp"
 
 using namespace anel;
@@ -190,24 +191,18 @@ BOOST_AUTO_TEST_CASE(no_checkpoint_is_published_after_a_failed_sync_of_the_outpu
 }
 
 BOOST_AUTO_TEST_CASE(a_node_survives_a_full_disk_during_its_first_checkpoint) {
-    struct FullDisk : FileSystem {
-        int make_folder(int parent, const char* name, mode_t mode) override {
-            if (!is_full) return FileSystem::make_folder(parent, name, mode);
-            errno = ENOSPC;
-            return -1;
-        }
-        std::atomic<bool> is_full = false;
-    } disk;
+    std::atomic<bool> is_full = false;
+    const Intercept disk{[&](const FileCall& call, const SystemCall& make) {
+        return is_full && call.kind == FileCall::make_folder ? fail_with(ENOSPC) : make();
+    }};
     const Folder folder;
-    auto options = options_for(folder);
-    options.files = &disk;
-    auto ledger = must_open(options);
+    auto ledger = must_open(options_for(folder));
     const auto segment = must_grant(*ledger, 0).segment;
     must_append(*ledger, segment, make_round(1));
-    disk.is_full = true;
+    is_full = true;
     must_checkpoint(*ledger, 1);
     BOOST_TEST(folder.numbers("checkpoint").empty());
-    disk.is_full = false;
+    is_full = false;
     must_append(*ledger, segment, make_round(2));
     must_checkpoint(*ledger, 2);
     BOOST_TEST(folder.numbers("checkpoint") == std::vector<std::uint64_t>{2});

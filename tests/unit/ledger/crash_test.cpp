@@ -9,7 +9,7 @@
 #include "ring/features/repair/verify/verify.hpp"
 #include "tests/unit/common/seed.hpp"
 #include "tests/unit/error_text.hpp"
-#include "tests/unit/ledger/fixtures/crashing_files.hpp"
+#include "tests/unit/intercept.hpp"
 #include "tests/unit/ledger/fixtures/ledger_helpers.hpp"
 
 using namespace anel;
@@ -127,10 +127,8 @@ BOOST_AUTO_TEST_CASE(a_crash_at_any_system_call_loses_no_durable_round) {
                 const Folder folder;
                 const DurableReports reports;
                 code = run_in_child([&] {
-                    CrashingFiles files{calls, cut};
-                    auto options = options_for(folder);
-                    options.files = &files;
-                    return live(options, reports);
+                    const Intercept crashing{crash_after(calls, cut)};
+                    return live(options_for(folder), reports);
                 });
                 BOOST_REQUIRE((code == 0 || code == crash_status));
                 BOOST_REQUIRE(calls < 1000);
@@ -157,10 +155,8 @@ BOOST_AUTO_TEST_CASE(the_next_node_completes_a_recovery_that_crashed_at_any_poin
                 }
                 options.boot = boot(other_boot);
                 code = run_in_child([&] {
-                    CrashingFiles files{calls, CrashPoint::within_write};
-                    auto mortal = options;
-                    mortal.files = &files;
-                    auto ledger = FileLedger::open(mortal);
+                    const Intercept crashing{crash_after(calls, CrashPoint::within_write)};
+                    auto ledger = FileLedger::open(options);
                     return ledger && (*ledger)->grant({1}) ? 0 : 1;
                 });
                 BOOST_REQUIRE((code == 0 || code == crash_status));

@@ -4,6 +4,7 @@
 #include <boost/test/unit_test.hpp>
 
 #include "ring/features/backup/backup.hpp"
+#include "tests/unit/intercept.hpp"
 #include "tests/unit/ledger/fixtures/ledger_helpers.hpp"
 
 using namespace anel;
@@ -66,18 +67,11 @@ BOOST_FIXTURE_TEST_CASE(recovery_does_not_save_text_that_never_reached_the_disk,
 }
 
 BOOST_FIXTURE_TEST_CASE(a_losing_candidate_saves_no_copy_of_the_winners_text, WithTornText) {
-    struct Overtaken : FileSystem {
-        int make_folder(int parent, const char* name, mode_t mode) override {
-            if (std::string_view{name} == discarded_folder) overtake();
-            return FileSystem::make_folder(parent, name, mode);
-        }
-        std::function<void()> overtake;
-    } files;
-    files.overtake = [&] {
+    const Intercept overtaken{before_each([&](const FileCall& call) {
+        if (call.kind != FileCall::make_folder || std::string_view{call.name} != discarded_folder) return;
         const auto winner = must_open(options_for(folder));
         must_append(*winner, must_grant(*winner, 1).segment, make_round(2));
-    };
-    options.files = &files;
+    })};
     BOOST_TEST((must_open(options)->grant({1}).error().code == ErrorCode::epoch_must_end));
     BOOST_TEST(copies() == std::vector{torn});
     BOOST_TEST(warnings.empty());

@@ -8,6 +8,7 @@
 #include <set>
 
 #include "tests/unit/common/seed.hpp"
+#include "tests/unit/intercept.hpp"
 #include "tests/unit/ledger/fixtures/recording_disk.hpp"
 
 using namespace anel;
@@ -36,7 +37,6 @@ std::set<std::string> texts_after(const PowerCut& cut, const std::string& name) 
 
 BOOST_AUTO_TEST_CASE(a_power_cut_leaves_either_the_old_or_the_new_file_contents) {
     RecordingDisk disk;
-    FileSystem files;
     const auto path = disk.folder() / "state";
     const auto check = [&](const std::string& before, const std::string& after) {
         std::set<std::string> seen;
@@ -47,22 +47,20 @@ BOOST_AUTO_TEST_CASE(a_power_cut_leaves_either_the_old_or_the_new_file_contents)
     const std::string first(2000, 'a');
     const std::string second(3000, 'b');
     disk.record();
-    BOOST_REQUIRE(create_file(files, path, first, 0600).value());
+    BOOST_REQUIRE(create_file(path, first, 0600).value());
     check("no file", first);
     disk.record();
-    BOOST_REQUIRE(replace_file(files, path, second));
+    BOOST_REQUIRE(replace_file(path, second));
     check(first, second);
 }
 
 BOOST_AUTO_TEST_CASE(an_existing_name_is_not_replaced_even_without_hard_links) {
-    struct WithoutLinks : FileSystem {
-        int link(int, int, const char*) override { return errno = EPERM, -1; }
-    } without_links;
-    FileSystem with_links;
-    for (FileSystem* files : {&with_links, static_cast<FileSystem*>(&without_links)}) {
+    for (const bool has_links : {true, false}) {
+        std::optional<Intercept> without_links;
+        if (!has_links) without_links.emplace(failing(FileCall::link, EPERM));
         const Folder folder;
-        BOOST_TEST(create_file(*files, folder.path() / "key", "first", 0600).value());
-        BOOST_TEST(!create_file(*files, folder.path() / "key", "second", 0600).value());
+        BOOST_TEST(create_file(folder.path() / "key", "first", 0600).value());
+        BOOST_TEST(!create_file(folder.path() / "key", "second", 0600).value());
         BOOST_TEST(content_of(folder.path() / "key") == "first");
         BOOST_TEST(files_in(folder.path()) == 1U);
     }
@@ -70,9 +68,8 @@ BOOST_AUTO_TEST_CASE(an_existing_name_is_not_replaced_even_without_hard_links) {
 
 BOOST_AUTO_TEST_CASE(temporary_files_are_deleted_only_after_their_process_has_died) {
     const Folder folder;
-    FileSystem files;
-    const auto fd = open_folder_of(files, folder.path() / "file").value();
-    const auto begin = [&] { return NewFile::create(files, fd.get(), {.kind = "test", .what = "a file"}).value(); };
+    const auto fd = open_folder_of(folder.path() / "file").value();
+    const auto begin = [&] { return NewFile::create(fd.get(), {.kind = "test", .what = "a file"}).value(); };
     BOOST_TEST(run_in_child([&] {
                    const auto left = begin();
                    return ::raise(SIGKILL);

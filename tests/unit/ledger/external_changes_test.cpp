@@ -183,7 +183,6 @@ BOOST_AUTO_TEST_CASE(externally_appended_text_stops_the_ring_until_it_is_removed
             const RepairOptions refresh{.folder = folder.path(),
                                         .mode = RepairMode::rewrite,
                                         .dry_run = !reboot,
-                                        .files = nullptr,
                                         .boot = options.boot};
             BOOST_TEST(repair(refresh)->has(FindingKind::appended) == !reboot);
             auto ledger = must_open(options);
@@ -237,7 +236,7 @@ BOOST_AUTO_TEST_CASE(an_edit_of_the_output_is_detected_at_the_next_checkpoint) {
             BOOST_TEST(why.find("anel repair /") != std::string::npos, why);
             BOOST_TEST(folder.numbers("checkpoint").empty());
             const RepairOptions mend{
-                .folder = folder.path(), .mode = RepairMode::rewrite, .dry_run = false, .files = nullptr, .boot = {}};
+                .folder = folder.path(), .mode = RepairMode::rewrite, .dry_run = false, .boot = {}};
             BOOST_TEST(repair(mend)->ranges(FindingKind::differs).size() == 1U);
             BOOST_TEST(folder.output() == whole + text_of(5));
             must_checkpoint(*must_open(options_for(folder)), 5);

@@ -15,6 +15,7 @@
 #include <thread>
 
 #include "ring/features/backup/backup.hpp"
+#include "tests/unit/intercept.hpp"
 #include "tests/unit/ledger/fixtures/ledger_helpers.hpp"
 
 using namespace anel;
@@ -163,20 +164,10 @@ BOOST_AUTO_TEST_CASE(a_permission_error_shows_the_hosts_user_ids_in_a_remapped_c
 }
 
 BOOST_AUTO_TEST_CASE(the_error_mentions_selinux_if_owner_and_mode_would_allow_writing) {
-    struct DeniedBySelinux : FileSystem {
-        int open(int folder, const char* name, int flags, mode_t mode) override {
-            if ((flags & O_CREAT) == 0) {
-                return FileSystem::open(folder, name, flags, mode);
-            }
-            errno = EACCES;
-            return -1;
-        }
-    };
     const Folder folder;
-    DeniedBySelinux files;
-    auto options = options_for(folder);
-    options.files = &files;
-    has(refusal(options, ErrorCode::folder_unusable), "with SELinux, give the volume the suffix :z");
+    const Intercept selinux{
+        [](const FileCall& call, const SystemCall& make) { return creates_file(call) ? fail_with(EACCES) : make(); }};
+    has(refusal(options_for(folder), ErrorCode::folder_unusable), "with SELinux, give the volume the suffix :z");
 }
 
 BOOST_AUTO_TEST_CASE(the_error_for_ledger_files_that_belong_to_another_user_names_both_users) {
@@ -271,17 +262,9 @@ BOOST_AUTO_TEST_CASE(exhausted_inodes_and_quotas_are_not_reported_as_a_full_disk
         }
         has(refusal(options_for(folder), ErrorCode::folder_unusable), "is on a disk without free inodes");
     }
-    struct AtQuota : FileSystem {
-        int reserve(int, off_t, off_t) override {
-            errno = EDQUOT;
-            return -1;
-        }
-    };
     const Folder other;
-    AtQuota files;
-    auto options = options_for(other);
-    options.files = &files;
-    auto ledger = must_open(options);
+    const Intercept at_quota{failing(FileCall::reserve, EDQUOT)};
+    auto ledger = must_open(options_for(other));
     has(ledger->grant({0}).error().message(), std::strerror(EDQUOT));
 }
 
@@ -364,17 +347,9 @@ BOOST_AUTO_TEST_CASE(a_data_folder_on_a_network_file_system_is_refused) {
 }
 
 BOOST_AUTO_TEST_CASE(a_missing_file_system_feature_is_reported) {
-    struct WithoutFallocate : FileSystem {
-        int reserve(int, off_t, off_t) override {
-            errno = EOPNOTSUPP;
-            return -1;
-        }
-    };
     const Folder folder;
-    WithoutFallocate files;
-    auto options = options_for(folder);
-    options.files = &files;
-    has(refusal(options, ErrorCode::folder_unusable), "FALLOC_FL_KEEP_SIZE");
+    const Intercept without_fallocate{failing(FileCall::reserve, EOPNOTSUPP)};
+    has(refusal(options_for(folder), ErrorCode::folder_unusable), "FALLOC_FL_KEEP_SIZE");
 }
 
 // Regression: nodes write different formats to the same ledger.

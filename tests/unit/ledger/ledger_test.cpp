@@ -8,6 +8,7 @@
 #include <thread>
 
 #include "common/files/env.hpp"
+#include "tests/unit/intercept.hpp"
 #include "tests/unit/ledger/fixtures/ledger_helpers.hpp"
 #include "tests/unit/wait_until.hpp"
 
@@ -200,39 +201,36 @@ BOOST_AUTO_TEST_CASE(a_sync_reports_that_rounds_are_durable) {
 }
 
 BOOST_AUTO_TEST_CASE(a_sync_covers_every_record_however_much_the_segment_has_grown) {
-    struct Disk : FileSystem {
-        std::atomic<int> right{0};
-        int sync_tail(int fd, const MappedTail& tail) override {
-            const auto size = static_cast<off_t>(status_of(fd, "the segment")->bytes);
-            // Address space may be limited, so the map is not much larger than the file.
-            const bool covers = tail.begin() == Segment::records_begin && tail.end() >= size && tail.end() <= 2 * size;
-            if (covers) ++right;
-            return 0;
-        }
-    };
+    std::atomic<int> right{0};
+    const Intercept disk{[&](const FileCall& call, const SystemCall& make) -> std::int64_t {
+        if (!syncs_records(call)) return make();
+        const auto size = static_cast<off_t>(status_of(call.fd, "the segment")->bytes);
+        const auto end = call.offset + call.bytes;
+        // Address space may be limited, so the map is not much larger than the file.
+        if (call.offset == Segment::records_begin && end >= size && end <= 2 * size) ++right;
+        return 0;
+    }};
     const Folder folder;
-    Disk disk;
-    auto options = options_for(folder);
-    options.files = &disk;
-    auto ledger = must_open(options);
+    auto ledger = must_open(options_for(folder));
     const auto segment = must_grant(*ledger, 0).segment;
     for (std::uint64_t round = 1; round <= 5; ++round) {
         must_append(*ledger, segment, make_round(round, "a", round * 50'000));
         must_sync(*ledger, segment, round);
     }
-    BOOST_TEST(disk.right == 5);
+    BOOST_TEST(right == 5);
 }
 
 BOOST_AUTO_TEST_CASE(a_small_round_is_synced_on_the_calling_thread_if_the_disk_is_fast) {
     /// Time passes only in its syncs, so a busy machine cannot make one look slow.
-    struct Disk : FileSystem, Env {
+    struct Disk : Env {
         std::chrono::milliseconds takes{0};
         std::atomic<Time> time{};
         std::atomic<std::thread::id> asked_by;
         Disk() { set_env(this); }
         ~Disk() override { set_env(nullptr); }
         Time now() override { return time; }
-        int sync_tail(int, const MappedTail&) override {
+        std::int64_t call(const FileCall& what, const SystemCall& make) override {
+            if (!syncs_records(what)) return make();
             time = now() + takes;
             asked_by = std::this_thread::get_id();
             return 0;
@@ -242,7 +240,6 @@ BOOST_AUTO_TEST_CASE(a_small_round_is_synced_on_the_calling_thread_if_the_disk_i
     Disk disk;
     std::atomic<std::uint64_t> heard{0};
     auto options = options_for(folder);
-    options.files = &disk;
     options.durable = [&](const tl::expected<Round, Error>& round) { heard = round->value; };
     auto ledger = must_open(options);
     const auto segment = must_grant(*ledger, 0).segment;

@@ -165,7 +165,7 @@ BOOST_FIXTURE_TEST_CASE(a_node_copies_the_last_output_block_at_startup_if_no_cop
 BOOST_FIXTURE_TEST_CASE(a_repair_restores_a_lost_output_block, SharedBlock) {
     holder.reset();
     lose_block('?');
-    BOOST_TEST(!repair({.folder = folder.path(), .files = nullptr, .boot = {}}).value().needs_adoption());
+    BOOST_TEST(!repair({.folder = folder.path(), .boot = {}}).value().needs_adoption());
     BOOST_TEST(folder.output() == all);
 }
 

@@ -158,9 +158,8 @@ BOOST_AUTO_TEST_CASE(every_slot_of_a_shared_segment_is_decided_once) {
     std::vector<int> deciders;
     for (int number = 0; number < 3; ++number) {
         deciders.push_back(start_process([&] {
-            FileSystem files;
             const auto ledger = must_open(options_for(folder));
-            auto segment = Segment::open(files, ledger->folders(), {1}, ledger->id(), *this_boot(), Access::write);
+            auto segment = Segment::open(ledger->folders(), {1}, ledger->id(), *this_boot(), Access::write);
             meet(shared[0], 3);
             for (std::uint64_t slot = 0; slot < slots; ++slot) {
                 if ((*segment)->try_decide(slot).value()) {

@@ -4,6 +4,7 @@
 
 #include "ring/features/repair/verify/verify.hpp"
 #include "ring/ledger/journal/segment.hpp"
+#include "tests/unit/intercept.hpp"
 #include "tests/unit/ledger/fixtures/ledger_helpers.hpp"
 
 using namespace anel;
@@ -212,17 +213,6 @@ BOOST_AUTO_TEST_CASE(recovery_ignores_a_record_that_a_fenced_holder_wrote_too_la
 
 // Regression: one descriptor consumes a sync error, and another one then reports the data as durable.
 BOOST_AUTO_TEST_CASE(a_node_rewrites_inherited_records_before_it_syncs_them) {
-    struct Recorder : FileSystem {
-        std::vector<std::string> calls;
-        ssize_t write(int fd, const iovec* pieces, int count, off_t offset) override {
-            calls.push_back("write " + std::to_string(offset));
-            return FileSystem::write(fd, pieces, count, offset);
-        }
-        int sync_tail(int fd, const MappedTail& tail) override {
-            calls.emplace_back("sync");
-            return FileSystem::sync_tail(fd, tail);
-        }
-    };
     const Folder folder;
     std::uint64_t segment = 0;
     {
@@ -234,16 +224,18 @@ BOOST_AUTO_TEST_CASE(a_node_rewrites_inherited_records_before_it_syncs_them) {
         must_append(*ledger, grant.segment, make_round(3));
         segment = grant.segment.value;
     }
-    Recorder files;
-    auto options = on(folder, 'A');
-    options.files = &files;
-    auto ledger = must_open(options);
-    files.calls.clear();
+    std::vector<std::string> calls;
+    const Intercept recorder{before_each([&](const FileCall& call) {
+        if (call.kind == FileCall::write) calls.push_back("write " + std::to_string(call.offset));
+        if (syncs_records(call)) calls.emplace_back("sync");
+    })};
+    auto ledger = must_open(on(folder, 'A'));
+    calls.clear();
     must_sync(*ledger, {segment}, 3);
     ledger.reset();
-    BOOST_REQUIRE(files.calls.size() == 2U);
-    BOOST_TEST(files.calls[0].starts_with("write"));  // both records at once
-    BOOST_TEST(files.calls[1] == "sync");
+    BOOST_REQUIRE(calls.size() == 2U);
+    BOOST_TEST(calls[0].starts_with("write"));  // both records at once
+    BOOST_TEST(calls[1] == "sync");
 }
 
 BOOST_AUTO_TEST_SUITE_END()

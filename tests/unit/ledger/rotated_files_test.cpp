@@ -8,6 +8,7 @@
 #include "ring/features/repair/verify/verify.hpp"
 #include "ring/features/retention/free_in_steps.hpp"
 #include "tests/unit/error_text.hpp"
+#include "tests/unit/intercept.hpp"
 #include "tests/unit/ledger/fixtures/ledger_helpers.hpp"
 #include "tests/unit/wait_until.hpp"
 
@@ -28,34 +29,33 @@ std::vector<fs::path> rotated_in(const Folder& folder) {
 }
 
 /// Counts the writes to files that have a number and are not output.txt any more.
-class Guard : public FileSystem {
+class Guard {
 public:
     explicit Guard(const Folder& folder) : folder_{folder} {}
-    ssize_t write(int fd, const iovec* pieces, int count, off_t offset) override {
-        const fs::path written{"/proc/self/fd/" + std::to_string(fd)};
-        if (!same(written, folder_.path() / "output.txt")) {
-            for (const auto& file : rotated_in(folder_)) writes += same(written, file) ? 1 : 0;
-        }
-        return FileSystem::write(fd, pieces, count, offset);
-    }
     std::atomic<int> writes{0};
 
 private:
+    void count(int fd) {
+        const fs::path written{"/proc/self/fd/" + std::to_string(fd)};
+        if (same(written, folder_.path() / "output.txt")) return;
+        for (const auto& file : rotated_in(folder_)) writes += same(written, file) ? 1 : 0;
+    }
     static bool same(const fs::path& left, const fs::path& right) {
         std::error_code ignored;
         return fs::equivalent(left, right, ignored);
     }
     const Folder& folder_;
+    Intercept intercept_{before_each([this](const FileCall& call) {
+        if (call.kind == FileCall::write) count(call.fd);
+    })};
 };
 
 /// A ring whose nodes write in turn, each in two files, with a checkpoint where the second one begins.
 class Ring {
 public:
-    Ring(const Folder& folder, FileSystem* files) {
+    explicit Ring(const Folder& folder) {
         for (std::uint64_t node = 0; node < 3; ++node) {
-            auto options = options_for(folder);
-            options.files = files;
-            nodes_.push_back(must_open(options));
+            nodes_.push_back(must_open(options_for(folder)));
         }
     }
     void turn(bool checkpoint) {
@@ -96,24 +96,24 @@ std::size_t open_files(const Folder& folder) {
 
 BOOST_AUTO_TEST_CASE(rotated_files_are_not_written_again_by_checkpoints_and_new_epochs) {
     const Folder folder;
-    Guard files{folder};
-    Ring ring{folder, &files};
+    Guard guard{folder};
+    Ring ring{folder};
     for (int turn = 0; turn < 7; ++turn) ring.turn(true);
-    BOOST_TEST(files.writes == 0);
+    BOOST_TEST(guard.writes == 0);
     BOOST_TEST(rotated_in(folder).size() == 7U);
     BOOST_TEST(!verify_ledger(folder.path())->difference);
 }
 
 BOOST_AUTO_TEST_CASE(nodes_close_a_rotated_file_once_a_checkpoint_covers_it) {
     const Folder folder;
-    Ring ring{folder, nullptr};
+    Ring ring{folder};
     for (int turn = 0; turn < 4; ++turn) ring.turn(true);
     testing::wait_until([&] { return open_files(folder) == 0; });
 }
 
 BOOST_AUTO_TEST_CASE(deleting_a_rotated_file_frees_its_space_even_if_checkpoints_fail) {
     const Folder folder;
-    Ring ring{folder, nullptr};
+    Ring ring{folder};
     for (int turn = 0; turn < 4; ++turn) ring.turn(false);
     BOOST_TEST(open_files(folder) > 0U);
     for (const auto& file : rotated_in(folder)) fs::remove(file);
@@ -123,19 +123,14 @@ BOOST_AUTO_TEST_CASE(deleting_a_rotated_file_frees_its_space_even_if_checkpoints
 }
 
 BOOST_AUTO_TEST_CASE(an_idle_node_closes_a_deleted_file_without_rewriting_any_text) {
-    struct Counter : FileSystem {
-        ssize_t write(int fd, const iovec* pieces, int count, off_t offset) override {
-            writes += fs::read_symlink("/proc/self/fd/" + std::to_string(fd)).filename() == "output.txt" ? 1 : 0;
-            return FileSystem::write(fd, pieces, count, offset);
-        }
-        std::atomic<int> writes{0};  ///< to output.txt
-    } files;
     const Folder folder;
     const auto busy = must_open(options_for(folder));
     auto segment = must_grant(*busy, 0).segment;
-    auto options = options_for(folder);
-    options.files = &files;
-    const auto idle = must_open(options);
+    std::atomic<int> writes{0};  // to output.txt
+    const Intercept counter{before_each([&](const FileCall& call) {
+        if (call.kind == FileCall::write && path_of(call.fd).filename() == "output.txt") ++writes;
+    })};
+    const auto idle = must_open(options_for(folder));
     must_append(*busy, segment, make_round(1));
     segment = busy->rotate(segment, {1}, 1).value();
     must_append(*busy, segment, make_round(2));
@@ -144,14 +139,14 @@ BOOST_AUTO_TEST_CASE(an_idle_node_closes_a_deleted_file_without_rewriting_any_te
     must_append(*busy, segment, make_round(3));
     BOOST_REQUIRE(fs::remove(folder.path() / "output.000001.txt"));
 
-    files.writes = 0;
+    writes = 0;
     BOOST_REQUIRE(idle->refresh());
     idle->wait_for_checkpoint();
     testing::wait_until([&] { return open_files(folder) == 0; });
-    BOOST_TEST(files.writes == 0);
+    BOOST_TEST(writes == 0);
     BOOST_REQUIRE(idle->read({2}).has_value());
     idle->wait_for_checkpoint();
-    BOOST_TEST(files.writes == 1);  // round 3, which no checkpoint covers
+    BOOST_TEST(writes == 1);  // round 3, which no checkpoint covers
 }
 
 BOOST_AUTO_TEST_CASE(a_deleted_file_is_freed_gradually_once_no_process_has_it_open) {
@@ -162,7 +157,6 @@ BOOST_AUTO_TEST_CASE(a_deleted_file_is_freed_gradually_once_no_process_has_it_op
         std::optional<Descriptor> other{::open(path.c_str(), O_RDONLY)};
         fs::resize_file(path, 3 * free_step_bytes);
         fs::remove(path);
-        FileSystem files;
         int pauses = 0;
         std::vector<std::uint64_t> steps_left;
         const int fd = own.get();
@@ -172,7 +166,7 @@ BOOST_AUTO_TEST_CASE(a_deleted_file_is_freed_gradually_once_no_process_has_it_op
             return true;
         };
         bool waits = true;
-        BOOST_TEST(free_in_steps(files, std::move(own), pause, waits));
+        BOOST_TEST(free_in_steps(std::move(own), pause, waits));
         BOOST_TEST(waits == (closed_after == 3), "after a wait in vain, the next file is not waited for");
         if (closed_after == 3) {
             BOOST_TEST(steps_left == (std::vector<std::uint64_t>{2, 1}));
@@ -183,17 +177,16 @@ BOOST_AUTO_TEST_CASE(a_deleted_file_is_freed_gradually_once_no_process_has_it_op
 }
 
 BOOST_AUTO_TEST_CASE(deletion_does_not_wait_if_the_kernel_cannot_tell_whether_a_file_is_open) {
-    FileSystem files;
     int pauses = 0;
     bool waits = true;
     const auto pause = [&] { return ++pauses > 0; };
-    BOOST_TEST(free_in_steps(files, Descriptor{::open("/dev/null", O_RDWR)}, pause, waits));
+    BOOST_TEST(free_in_steps(Descriptor{::open("/dev/null", O_RDWR)}, pause, waits));
     BOOST_TEST(pauses == 0);
 }
 
 BOOST_AUTO_TEST_CASE(rotated_files_waste_no_disk_space_and_keep_the_journal_small) {
     const Folder folder;
-    Ring ring{folder, nullptr};
+    Ring ring{folder};
     ring.turn(false);
     const auto space_of = [&](const char* name) {
         struct stat status{};

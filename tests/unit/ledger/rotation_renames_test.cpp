@@ -17,7 +17,7 @@
 #include "ring/features/repair/verify/verify.hpp"
 #include "ring/ledger/output/output_reader.hpp"
 #include "tests/unit/error_text.hpp"
-#include "tests/unit/ledger/fixtures/crashing_files.hpp"
+#include "tests/unit/intercept.hpp"
 #include "tests/unit/ledger/fixtures/ledger_helpers.hpp"
 
 using namespace anel;
@@ -29,7 +29,7 @@ BOOST_AUTO_TEST_SUITE(rotation_renames)
 namespace {
 
 /// Once it is told to: in front of the n-th call that changes the volume, something else happens.
-class PausingFiles : public HookedFiles {
+class PausingFiles {
 public:
     void sleep_before(int calls, std::function<void()> meanwhile) {
         const std::lock_guard lock{mutex_};
@@ -40,37 +40,14 @@ public:
     void stay_awake() { sleep_before(0, {}); }
 
 private:
-    void before_change() override {
+    void before_change() {
         const std::lock_guard lock{mutex_};
         if (meanwhile_ && left_-- == 0) meanwhile_();
     }
     std::mutex mutex_;
     int left_ = 0;
     std::function<void()> meanwhile_;
-};
-
-/// Runs a check before each rename to output.txt.
-class AtRename : public FileSystem {
-public:
-    explicit AtRename(std::function<void()> refresh) : poll_{std::move(refresh)} {}
-    int rename(int folder, const char* from, const char* name) override {
-        if (std::string_view{name} == output_name) poll_();
-        return FileSystem::rename(folder, from, name);
-    }
-
-private:
-    std::function<void()> poll_;
-};
-
-/// Lets one call to open() fail, as if the process had run out of descriptors for a moment.
-class FailingOpen : public FileSystem {
-public:
-    std::atomic<int> successes_left = -1;
-    int open(int folder, const char* name, int flags, mode_t mode) override {
-        if (successes_left-- != 0) return FileSystem::open(folder, name, flags, mode);
-        errno = EMFILE;
-        return -1;
-    }
+    Intercept intercept_{before_each_change([this] { before_change(); })};
 };
 
 /// Tails a name as `tail -F` does, and is quick: it sees every file that ever has it.
@@ -125,7 +102,7 @@ void begin_in(const Folder& folder) {
 
 /// Watches a file, whatever it is named, as many tailers do; and checks it before the first write to output.txt. The
 /// ledger's checkpoint thread writes, too.
-class Watcher : public FileSystem {
+class Watcher {
 public:
     explicit Watcher(const Folder& folder) : newest_{folder.path() / "output.txt"} { watch(); }
     void watch() {
@@ -133,7 +110,7 @@ public:
         events_ = Descriptor{::inotify_init1(IN_NONBLOCK | IN_CLOEXEC)};
         BOOST_REQUIRE(::inotify_add_watch(events_.get(), newest_.c_str(), IN_MOVE_SELF) > 0);
     }
-    ssize_t write(int fd, const iovec* pieces, int count, off_t offset) override {
+    void before_write(int fd) {
         struct stat written{};
         struct stat named{};
         const std::lock_guard lock{mutex_};
@@ -142,9 +119,8 @@ public:
         } else if (written.st_ino == named.st_ino && named.st_size == 0) {
             ++(heard() ? moves_before_first_byte_ : bytes_before_the_move_);
         }
-        return FileSystem::write(fd, pieces, count, offset);
     }
-    /// Only the test's own thread may call Boost.Test, so write() counts and this judges.
+    /// Only the test's own thread may call Boost.Test, so before_write() counts and this judges.
     void check(int new_files) const {
         BOOST_TEST(moves_before_first_byte_ == new_files);
         BOOST_TEST(bytes_before_the_move_ == 0);
@@ -162,6 +138,9 @@ private:
     std::atomic<int> moves_before_first_byte_ = 0;
     std::atomic<int> bytes_before_the_move_ = 0;
     std::atomic<int> failed_polls_ = 0;
+    Intercept intercept_{before_each([this](const FileCall& call) {
+        if (call.kind == FileCall::write) before_write(call.fd);
+    })};
 };
 
 /// Prepares a process for `work`. A process with threads cannot fork safely, so this comes before a ledger is opened.
@@ -197,9 +176,7 @@ bool sleeps(int calls, const std::function<Result<void>(FileLedger&, SegmentNumb
     RivalNode meanwhile{folder, name};
     bool asleep = false;
     PausingFiles files;
-    auto options = options_for(folder);
-    options.files = &files;
-    auto slow = must_open(options);
+    auto slow = must_open(options_for(folder));
     const auto segment = must_grant(*slow, slow->read({0})->tip.epoch.value).segment;
     files.sleep_before(calls, [&] {
         asleep = true;
@@ -251,19 +228,18 @@ void power_goes_at(const std::string& point, bool repaired) {
         const auto report = repair({.folder = folder.path(),
                                     .mode = RepairMode::rewrite,
                                     .dry_run = false,
-                                    .files = nullptr,
                                     .boot = boot('B')});
         BOOST_REQUIRE_MESSAGE(report.has_value(), error_text(report));
         BOOST_TEST(content_of(named) == whole);
     }
     int renames = 0;
-    AtRename files{[&] {
+    const Intercept at_rename{before_each([&](const FileCall& call) {
+        if (call.kind != FileCall::rename || std::string_view{call.name} != output_name) return;
         BOOST_TEST(content_of(named) == whole);
         ++renames;
-    }};
+    })};
     auto options = options_for(folder);
     options.boot = boot('B');
-    options.files = &files;
     auto ledger = must_open(options);
     const auto tip = ledger->read({0})->tip;
     BOOST_TEST(tip.round.value == 2U);
@@ -309,9 +285,7 @@ BOOST_AUTO_TEST_CASE(a_holder_that_pauses_during_a_rotation_never_deletes_the_ne
                 return 0;
             });
             PausingFiles files;
-            auto options = options_for(folder);
-            options.files = &files;
-            auto slow = must_open(options);
+            auto slow = must_open(options_for(folder));
             const auto segment = must_grant(*slow, 1).segment;
             std::optional<int> code;
             files.sleep_before(calls, [&] { code = next_holder(); });
@@ -339,16 +313,18 @@ BOOST_AUTO_TEST_CASE(a_member_that_fails_to_open_the_new_file_never_writes_to_th
             auto holder = must_open(options_for(folder));
             const auto first = must_grant(*holder, 0).segment;
             must_append(*holder, first, make_round(1));
-            FailingOpen files;
-            auto options = options_for(folder);
-            options.files = &files;
-            auto member = must_open(options);
+            // One open fails. The error is not EMFILE, because open_at() would simply retry that.
+            std::atomic<int> successes_left = -1;
+            const Intercept failing_open{[&](const FileCall& call, const SystemCall& make) {
+                return call.kind == FileCall::open && successes_left-- == 0 ? fail_with(ENOMEM) : make();
+            }};
+            auto member = must_open(options_for(folder));
             BOOST_REQUIRE(holder->rotate(first, {1}, 1).has_value());
             holder.reset();
 
-            files.successes_left = calls;
+            successes_left = calls;
             BOOST_REQUIRE(member->refresh().has_value());
-            has_failed = files.successes_left.exchange(-1) < 0;
+            has_failed = successes_left.exchange(-1) < 0;
             const auto segment = must_grant(*member, 1).segment;
             must_append(*member, segment, make_round(2));
             must_sync(*member, segment, 2);
@@ -376,10 +352,8 @@ BOOST_AUTO_TEST_CASE(the_next_node_completes_a_rotation_that_crashed_at_any_poin
             }
             name.refresh();
             code = run_in_child([&] {
-                CrashingFiles files{calls, CrashPoint::within_write};
-                auto options = options_for(folder);
-                options.files = &files;
-                auto ledger = FileLedger::open(options);
+                const Intercept crashing{crash_after(calls, CrashPoint::within_write)};
+                auto ledger = FileLedger::open(options_for(folder));
                 if (!ledger) return 1;
                 auto next = (*ledger)->rotate(segment, {1}, 1);
                 return next && append(**ledger, *next, make_round(2)) ? 0 : 2;
@@ -415,9 +389,7 @@ BOOST_AUTO_TEST_CASE(a_file_watcher_sees_the_rename_before_any_write_to_the_new_
     const Folder folder;
     begin_in(folder);
     Watcher files{folder};
-    auto options = options_for(folder);
-    options.files = &files;
-    auto ledger = must_open(options);
+    auto ledger = must_open(options_for(folder));
     auto segment = must_grant(*ledger, 1).segment;
     for (std::uint64_t round = 2; round < 5; ++round) {
         segment = ledger->rotate(segment, {round - 1}, 1).value();
@@ -431,15 +403,14 @@ BOOST_AUTO_TEST_CASE(a_file_watcher_sees_the_rename_even_if_the_rotating_node_di
     for (const bool starts_later : {false, true}) {
         const Folder folder;
         begin_in(folder);
-        Watcher files{folder};
         auto options = options_for(folder);
-        options.files = &files;
         const auto holder = prepare_process([&] {
             static_cast<void>(fail_points::arm("output.renamed=exit"));
             auto ledger = must_open(options_for(folder));
             static_cast<void>(ledger->rotate(must_grant(*ledger, 1).segment, {1}, 1));
             return 0;
         });
+        Watcher files{folder};
         auto member = starts_later ? nullptr : must_open(options);
         BOOST_TEST(holder() == crash_status);
         member = starts_later ? must_open(options) : std::move(member);
@@ -489,8 +460,7 @@ BOOST_AUTO_TEST_CASE(a_missing_manifest_is_reported_as_an_error) {
     BOOST_REQUIRE(!opened);
     BOOST_TEST(opened.error().message().find(".anel/manifest.* was removed or shortened") != std::string::npos,
                opened.error().message());
-    const auto repaired =
-        repair({.folder = folder.path(), .mode = RepairMode::adopt, .dry_run = false, .files = nullptr, .boot = {}});
+    const auto repaired = repair({.folder = folder.path(), .mode = RepairMode::adopt, .dry_run = false, .boot = {}});
     BOOST_REQUIRE(!repaired);
     BOOST_TEST((repaired.error().code == ErrorCode::ledger_damaged), repaired.error().message());
     fs::rename(folder.path() / "kept", folder.path() / ".anel/manifest.2");

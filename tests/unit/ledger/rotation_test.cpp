@@ -7,6 +7,7 @@
 #include "ring/features/repair/verify/verify.hpp"
 #include "ring/ledger/output/output_reader.hpp"
 #include "tests/unit/error_text.hpp"
+#include "tests/unit/intercept.hpp"
 #include "tests/unit/ledger/fixtures/ledger_helpers.hpp"
 
 using namespace anel;
@@ -53,7 +54,7 @@ private:
 };
 
 /// In front of the n-th time from now that a file of this name is opened, something else happens.
-class OpenHook : public FileSystem {
+class OpenHook {
 public:
     void before_open(std::string name, int times, std::function<void()> act) {
         name_ = std::move(name);
@@ -61,15 +62,14 @@ public:
         act_ = std::move(act);
     }
     [[nodiscard]] bool done() const { return left_ == 0; }
-    int open(int folder, const char* name, int flags, mode_t mode) override {
-        if (left_ > 0 && name_ == name && --left_ == 0) act_();
-        return FileSystem::open(folder, name, flags, mode);
-    }
 
 private:
     std::string name_;
     int left_ = 0;
     std::function<void()> act_;
+    Intercept intercept_{before_each([this](const FileCall& call) {
+        if (call.kind == FileCall::open && left_ > 0 && name_ == call.name && --left_ == 0) act_();
+    })};
 };
 
 LedgerOptions rotating(const Folder& folder, const OutputRotation& rotation) {
@@ -90,7 +90,7 @@ std::string rounds_of(std::uint64_t first, std::uint64_t last, std::size_t fille
 OutputRotation two_rounds() { return {.bytes = rounds_of(1, 2).size()}; }
 
 Result<RepairReport> repair_of(const Folder& folder, RepairMode mode) {
-    return repair({.folder = folder.path(), .mode = mode, .dry_run = false, .files = nullptr, .boot = {}});
+    return repair({.folder = folder.path(), .mode = mode, .dry_run = false, .boot = {}});
 }
 
 VerifyReport verify_clean(const Folder& folder) {
@@ -279,14 +279,13 @@ BOOST_AUTO_TEST_CASE(verify_sees_files_that_were_created_after_it_opened_the_out
     const Folder folder;
     Holder holder{rotating(folder, {.bytes = 900'000})};
     holder.add(700'000);
-    FileSystem files;
-    auto opened = open_to_read(files, folder.path());
+    auto opened = open_to_read(folder.path());
     BOOST_REQUIRE(opened.has_value());
     for (int count = 0; count < 4; ++count) {
         holder.add(700'000);
     }
     holder.checkpoint();
-    const auto report = verify_ledger(opened->view(files), opened->output);
+    const auto report = verify_ledger(opened->view(), opened->output);
     BOOST_REQUIRE_MESSAGE(report.has_value(), error_text(report));
     BOOST_TEST(!report->difference, report->difference.value_or(""));
     BOOST_TEST(report->files == 5U);
@@ -302,9 +301,7 @@ BOOST_AUTO_TEST_CASE(a_node_starts_normally_if_the_output_rotates_during_its_sta
         for (int round = 0; round < 4; ++round) holder.add(1000);
         holder.checkpoint();
     });
-    auto options = options_for(folder);
-    options.files = &files;
-    const auto opened = FileLedger::open(options);
+    const auto opened = FileLedger::open(options_for(folder));
     BOOST_TEST(files.done());
     BOOST_TEST(opened.has_value(), error_text(opened));
 }
@@ -317,9 +314,7 @@ BOOST_AUTO_TEST_CASE(a_node_tolerates_its_segment_being_trimmed_while_it_reads) 
     must_checkpoint(*ledger, 1);
     must_append(*ledger, segment, make_round(2));
     OpenHook files;
-    auto options = options_for(folder);
-    options.files = &files;
-    auto reader = must_open(options);
+    auto reader = must_open(options_for(folder));
     BOOST_REQUIRE(reader->read({0}).has_value());
     // It knows the newest segment and is about to read the checkpoint. A new one is made, of the round that it has.
     files.before_open("1", 1, [&] {
@@ -344,7 +339,7 @@ BOOST_AUTO_TEST_CASE(verify_reports_no_error_for_a_file_that_is_renamed_while_it
     });
     BOOST_TEST(code == 77);
     OpenHook files;
-    auto opened = open_to_read(files, folder.path());
+    auto opened = open_to_read(folder.path());
     BOOST_REQUIRE_MESSAGE(opened.has_value(), error_text(opened));
     files.before_open("2", 2, [&] {
         auto other = must_open(options_for(folder));
@@ -353,7 +348,7 @@ BOOST_AUTO_TEST_CASE(verify_reports_no_error_for_a_file_that_is_renamed_while_it
             must_append(*other, {2}, make_round(round));
         }
     });
-    const auto report = verify_ledger(opened->view(files), opened->output);
+    const auto report = verify_ledger(opened->view(), opened->output);
     BOOST_TEST(files.done());
     BOOST_REQUIRE_MESSAGE(report.has_value(), error_text(report));
     BOOST_TEST(!report->difference, report->difference.value_or(""));

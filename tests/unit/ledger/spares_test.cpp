@@ -17,9 +17,8 @@
 #include "ring/features/reading/opened_ledger.hpp"
 #include "ring/features/repair/verify/verify.hpp"
 #include "tests/unit/error_text.hpp"
-#include "tests/unit/ledger/fixtures/hooked_files.hpp"
+#include "tests/unit/intercept.hpp"
 #include "tests/unit/ledger/fixtures/ledger_helpers.hpp"
-#include "tests/unit/ledger/fixtures/quick_disk.hpp"
 #include "tests/unit/ledger/fixtures/read_messages.hpp"
 
 using namespace anel;
@@ -42,22 +41,21 @@ std::size_t descriptors_of(int fd) {
 /// A folder whose nodes take turns, and what they have written.
 struct SparesFixture {
     Folder folder;
-    QuickDisk quick;
+    Intercept quick{quick_disk};
     char boot_name = 'A';
     std::uint64_t round = 0;
     std::string text;
     SegmentNumber segment;
 
-    std::unique_ptr<FileLedger> open(FileSystem* files = nullptr) {
+    std::unique_ptr<FileLedger> open() {
         auto options = options_for(folder);
-        options.files = files != nullptr ? files : &quick;
         options.boot = boot(boot_name);
         return must_open(options);
     }
     void grant(FileLedger& node) { segment = must_grant(node, node.read({0}).value().tip.epoch.value).segment; }
     /// A new node that has a new epoch.
-    std::unique_ptr<FileLedger> granted(FileSystem* files = nullptr) {
-        auto node = open(files);
+    std::unique_ptr<FileLedger> granted() {
+        auto node = open();
         grant(*node);
         return node;
     }
@@ -85,8 +83,8 @@ struct SparesFixture {
     }
     /// Of the newest segment; 0: its file is new.
     std::uint64_t life() {
-        const auto opened = open_to_read(quick, folder.path()).value();
-        return opened.view(quick).open_segment(segment, Access::read).value()->header().life;
+        const auto opened = open_to_read(folder.path()).value();
+        return opened.view().open_segment(segment, Access::read).value()->header().life;
     }
     void check() {
         granted().reset();  // makes all rounds durable
@@ -119,26 +117,25 @@ struct SparesFixture {
     }
 };
 
-struct FillingDisk : QuickDisk {
+struct FillingDisk {
     std::function<bool()> is_full = [] { return false; };
-    int reserve(int, off_t, off_t) override { return is_full() ? (errno = ENOSPC, -1) : 0; }
-    int extend(int fd, off_t offset, off_t bytes) override { return reserve(fd, offset, bytes); }
+    Intercept intercept{[this](const FileCall& call, const SystemCall& make) {
+        return reserves_space(call) && is_full() ? fail_with(ENOSPC) : make();
+    }};
 };
 
 /// Is paused once, in front of one of the calls that this thread makes to change the volume.
-struct Paused : HookedFiles {
+struct Paused {
     std::function<void()> meanwhile;
     int calls_before = 0;
     std::thread::id thread = std::this_thread::get_id();
-    int fsync(int) override {
-        before_change();
-        return 0;
-    }
-    void before_change() override {
+    Intercept intercept{before_each_change([this] {
         if (std::this_thread::get_id() != thread || !meanwhile || calls_before-- > 0) return;
         std::exchange(meanwhile, nullptr)();
-    }
+    })};
 };
+
+bool takes_lease(const FileCall& call) { return call.kind == FileCall::lock && call.flags == F_SETLEASE; }
 
 }  // namespace
 
@@ -169,20 +166,15 @@ BOOST_FIXTURE_TEST_CASE(only_the_newest_spares_are_kept, SparesFixture) {
 
 // Regression: the page in which the old records ended stayed cached, although its write-back may have failed.
 BOOST_FIXTURE_TEST_CASE(reusing_a_spare_drops_the_whole_page_in_which_its_records_end, SparesFixture) {
-    struct Drops : Env {
-        std::atomic<std::int64_t> last_offset{-1};
-        Drops() { set_env(this); }
-        ~Drops() override { set_env(nullptr); }
-        std::int64_t call(const FileCall& what, const std::function<std::int64_t()>& make) override {
-            if (what.kind == FileCall::drop_cache) last_offset = what.offset;
-            return Env::call(what, make);
-        }
-    } drops;
+    std::atomic<std::int64_t> last_offset{-1};
+    const Intercept drops{before_each([&](const FileCall& call) {
+        if (call.kind == FileCall::drop_cache) last_offset = call.offset;
+    })};
     leave_a_spare();
     granted().reset();
     BOOST_REQUIRE(life() != 0U);
-    BOOST_REQUIRE(drops.last_offset >= 0);
-    BOOST_TEST(drops.last_offset % 4096 == 0);
+    BOOST_REQUIRE(last_offset >= 0);
+    BOOST_TEST(last_offset % 4096 == 0);
 }
 
 // Regression: old text stays forever at the end of a file that is reused only for shorter segments.
@@ -273,17 +265,16 @@ BOOST_FIXTURE_TEST_CASE(a_file_is_not_reused_while_it_is_open_mapped_or_linked_e
 }
 
 BOOST_FIXTURE_TEST_CASE(a_spare_is_not_reused_if_a_backup_has_a_hard_link_to_it, SparesFixture) {
-    struct Removing : QuickDisk {
-        int open(int in, const char* name, int flags, mode_t mode) override {
-            const int fd = QuickDisk::open(in, name, flags, mode);
-            if ((flags & O_NONBLOCK) != 0) QuickDisk::unlink(in, name);
-            return fd;
-        }
-    } files;
     leave_a_spare();
     std::filesystem::create_hard_link(file("spare", 1), folder.path() / "backup");
     const auto bytes = content_of(folder.path() / "backup");
-    granted(&files).reset();
+    const Intercept removing{[](const FileCall& call, const SystemCall& make) {
+        const auto result = make();
+        const bool opens_spare = call.kind == FileCall::open && path_of(call.folder).filename() == "spare";
+        if (opens_spare && (call.flags & O_NONBLOCK) != 0) ::unlinkat(call.folder, call.name, 0);
+        return result;
+    }};
+    granted().reset();
     BOOST_TEST(folder.numbers("spare").empty());
     BOOST_TEST((content_of(folder.path() / "backup") == bytes));
 }
@@ -294,8 +285,8 @@ BOOST_FIXTURE_TEST_CASE(a_segment_whose_file_was_reused_counts_as_trimmed_rather
     say(*granted());
     BOOST_REQUIRE(life() != 0U);
     std::filesystem::create_hard_link(file("journal", segment.value), file("journal", 1));
-    const auto opened = open_to_read(quick, folder.path()).value();
-    const auto old = opened.view(quick).open_segment({1}, Access::read);
+    const auto opened = open_to_read(folder.path()).value();
+    const auto old = opened.view().open_segment({1}, Access::read);
     BOOST_REQUIRE_MESSAGE(old.has_value(), error_text(old));
     BOOST_TEST((*old == nullptr));
     work(*granted(), 4);
@@ -308,7 +299,7 @@ BOOST_AUTO_TEST_CASE(a_paused_node_never_corrupts_a_segment_that_reuses_its_file
         SparesFixture yard;
         yard.work(*yard.granted(), 3);
         Paused files;
-        const auto sleeper = yard.granted(&files);
+        const auto sleeper = yard.granted();
         const auto segment = yard.segment;
         const auto round = yard.round + 1;
         std::unique_ptr<FileLedger> other;
@@ -341,30 +332,22 @@ BOOST_AUTO_TEST_CASE(a_paused_node_never_corrupts_a_segment_that_reuses_its_file
 // --- two nodes want one spare --------------------------------------------------------------------
 
 BOOST_FIXTURE_TEST_CASE(a_spare_is_not_reused_if_another_node_has_just_taken_it, SparesFixture) {
-    struct LeaseHook : QuickDisk {
-        std::function<void()> before;
-        bool is_sole_opener(int fd) override {
-            std::exchange(before, [] {})();
-            return QuickDisk::is_sole_opener(fd);
-        }
-    } late_files;
     leave_a_spare();
-    const auto late = open(&late_files);
+    const auto late = open();
     // The first node has taken the spare, and waits until the late one has opened it, too.
-    Paused first_files;
-    auto first = open(&first_files);
+    auto first = open();
     std::promise<void> is_taken;
     std::promise<void> is_opened;
-    first_files.meanwhile = [&] {
-        is_taken.set_value();
-        is_opened.get_future().wait();
-    };
     auto granting = std::async(std::launch::async, [&] {
-        first_files.thread = std::this_thread::get_id();
+        Paused paused;
+        paused.meanwhile = [&] {
+            is_taken.set_value();
+            is_opened.get_future().wait();
+        };
         return first->grant({1});
     });
     is_taken.get_future().wait();
-    late_files.before = [&] {
+    std::function<void()> before_lease = [&] {
         is_opened.set_value();
         segment = granting.get().value().segment;
         // The first node exits before it writes the round's text. The late node would notice that text, and give up
@@ -374,9 +357,12 @@ BOOST_FIXTURE_TEST_CASE(a_spare_is_not_reused_if_another_node_has_just_taken_it,
         text += text_of(round);
         first.reset();
     };
+    const Intercept lease_hook{before_each([&](const FileCall& call) {
+        if (takes_lease(call)) std::exchange(before_lease, [] {})();
+    })};
     BOOST_TEST(!late->grant({1}).has_value());
     // If the grant skipped is_sole_opener(), release the first node, so that the test fails instead of hanging.
-    late_files.before();
+    before_lease();
     BOOST_TEST(life() != 0U);
     check();
 }
@@ -391,7 +377,7 @@ BOOST_FIXTURE_TEST_CASE(a_paused_node_with_a_file_lease_on_a_spare_blocks_nobody
 
 BOOST_FIXTURE_TEST_CASE(a_rotation_creates_a_new_file_if_its_spare_is_deleted_concurrently, SparesFixture) {
     Paused files;
-    const auto node = granted(&files);
+    const auto node = granted();
     work(*node, 2);
     files.meanwhile = [&] { std::filesystem::remove_all(folder.path() / ".anel/spare"); };
     BOOST_REQUIRE(folder.numbers("spare").size() == 2U);
@@ -406,7 +392,7 @@ BOOST_FIXTURE_TEST_CASE(a_rotation_creates_a_new_file_if_its_spare_is_deleted_co
 
 BOOST_FIXTURE_TEST_CASE(on_a_full_disk_spares_are_deleted_until_there_is_space, SparesFixture) {
     FillingDisk files;
-    const auto node = granted(&files);
+    const auto node = granted();
     for (int time = 0; time < 4; ++time) rotate(*node);
     work(*node, 1);
     files.is_full = [&] { return folder.numbers("spare").size() > 2; };
@@ -419,14 +405,15 @@ BOOST_FIXTURE_TEST_CASE(on_a_full_disk_spares_are_deleted_until_there_is_space, 
     files.is_full = [] { return true; };
     BOOST_TEST((node->commit(segment, make_round(round + 1, "a", 100'000)).error().code == ErrorCode::disk_full));
     BOOST_TEST(folder.numbers("spare").empty());
+    files.is_full = [] { return false; };
     check();
 }
 
 BOOST_FIXTURE_TEST_CASE(spares_that_cannot_be_reused_are_deleted_to_make_space_for_a_new_segment, SparesFixture) {
-    struct WithoutLeases : FillingDisk {
-        bool is_sole_opener(int) override { return false; }
-    } files;
-    const auto node = granted(&files);
+    FillingDisk files;
+    const Intercept without_leases{
+        [](const FileCall& call, const SystemCall& make) { return takes_lease(call) ? fail_with(EINVAL) : make(); }};
+    const auto node = granted();
     work(*node, 4);
     const auto has_space_with = [&](std::size_t spares) {
         files.is_full = [this, spares] { return folder.numbers("spare").size() > spares; };
@@ -441,28 +428,27 @@ BOOST_FIXTURE_TEST_CASE(spares_that_cannot_be_reused_are_deleted_to_make_space_f
 }
 
 BOOST_FIXTURE_TEST_CASE(a_node_closes_old_segments_outside_its_main_loop, SparesFixture) {
-    struct Held : QuickDisk {
-        std::promise<void> has_begun;
-        std::promise<void> may_end;
-        bool is_first = true;
-        int fdatasync(int) override {
-            if (std::exchange(is_first, false)) {
-                has_begun.set_value();
-                may_end.get_future().wait();
-            }
-            return 0;
-        }
-    } files;
-    const auto idle = granted(&files);
+    std::promise<void> has_begun;
+    std::promise<void> may_end;
+    std::atomic<bool> must_hold = false;
+    // Hold the idle node's checkpoint thread in its sync of the output.
+    const Intercept held{before_each([&](const FileCall& call) {
+        if (call.kind != FileCall::sync || path_of(call.fd).filename() != "output.txt") return;
+        if (!must_hold.exchange(false)) return;
+        has_begun.set_value();
+        may_end.get_future().wait();
+    })};
+    const auto idle = granted();
     say(*idle);
     const auto old = descriptor("journal", 1);
+    must_hold = true;
     idle->checkpoint(make_snapshot(1));
-    files.has_begun.get_future().wait();
+    has_begun.get_future().wait();
     work(*granted(), 2);
     const auto before = descriptors_of(old.get());
     BOOST_TEST(idle->segment_state(segment).has_value());
     BOOST_TEST(descriptors_of(old.get()) == before);
-    files.may_end.set_value();
+    may_end.set_value();
     idle->wait_for_checkpoint();
     BOOST_TEST(descriptors_of(old.get()) == 1U);
 }

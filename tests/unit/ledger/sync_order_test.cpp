@@ -7,6 +7,7 @@
 #include <fstream>
 #include <mutex>
 
+#include "tests/unit/intercept.hpp"
 #include "tests/unit/ledger/fixtures/ledger_helpers.hpp"
 #include "tests/unit/wait_until.hpp"
 
@@ -20,46 +21,29 @@ namespace {
 using Calls = std::vector<std::string>;
 
 /// Writes down each call that makes something durable, gives or takes a name, or writes to output.txt.
-class Recorder : public FileSystem {
+class Recorder {
 public:
-    ssize_t write(int fd, const iovec* pieces, int count, off_t offset) override {
-        if (name_of(fd) == "output.txt") note("write output.txt");
-        return FileSystem::write(fd, pieces, count, offset);
-    }
-    int fdatasync(int fd) override {
-        note("sync " + name_of(fd));
-        return FileSystem::fdatasync(fd);
-    }
-    int sync_tail(int fd, const MappedTail& tail) override {
-        note("sync " + name_of(fd));
-        return FileSystem::sync_tail(fd, tail);
-    }
-    int fsync(int fd) override {
-        note("sync " + name_of(fd));
-        return FileSystem::fsync(fd);
-    }
-    int link(int fd, int folder, const char* name) override {
-        note("link " + name_of(folder) + "/" + name);
-        return FileSystem::link(fd, folder, name);
-    }
-    int unlink(int folder, const char* name) override {
-        note(std::string_view{name}.ends_with(".new") ? "unlink hidden" : "unlink " + name_of(folder) + "/" + name);
-        return FileSystem::unlink(folder, name);
-    }
     [[nodiscard]] Calls take() {
         const std::scoped_lock guard{mutex_};
         return std::exchange(calls_, {});
     }
 
 private:
+    void record(const FileCall& call) {
+        if (call.kind == FileCall::write && name_of(call.fd) == "output.txt") note("write output.txt");
+        if (call.kind == FileCall::sync) note("sync " + name_of(call.fd));
+        if (call.kind == FileCall::link) note("link " + name_of(call.folder) + "/" + call.name);
+        if (call.kind != FileCall::unlink) return;
+        const bool is_hidden = std::string_view{call.name}.ends_with(".new");
+        note(is_hidden ? "unlink hidden" : "unlink " + name_of(call.folder) + "/" + call.name);
+    }
     void note(std::string call) {
         const std::scoped_lock guard{mutex_};
         calls_.push_back(std::move(call));
     }
     /// The last part of the path; a file that does not have its real name yet is `hidden`, a segment is told from a checkpoint.
     static std::string name_of(int fd) {
-        std::error_code ignored;
-        const auto path = std::filesystem::read_symlink("/proc/self/fd/" + std::to_string(fd), ignored);
+        const auto path = path_of(fd);
         const std::string name = path.filename().string();
         if (name.ends_with(".new")) return "hidden";
         const std::string folder = path.parent_path().filename().string();
@@ -67,22 +51,8 @@ private:
     }
     std::mutex mutex_;
     Calls calls_;
+    Intercept intercept_{before_each([this](const FileCall& call) { record(call); })};
 };
-
-/// Does something at the first sync of a segment, in front of it.
-struct Interrupted : FileSystem {
-    std::function<void()> in_front;
-    int sync_tail(int fd, const MappedTail& tail) override {
-        if (auto act = std::exchange(in_front, nullptr)) act();
-        return FileSystem::sync_tail(fd, tail);
-    }
-};
-
-LedgerOptions with(const Folder& folder, FileSystem& files) {
-    auto options = options_for(folder);
-    options.files = &files;
-    return options;
-}
 
 /// Two nodes share segment 1, and round 1 is decided. `slow` syncs it, and while it does, `meanwhile` is done with the
 /// other's ledger. @return what is durable then.
@@ -92,9 +62,11 @@ std::uint64_t durable_after(const std::function<void(FileLedger&, SegmentNumber)
     const auto segment = must_grant(*other, 0).segment;
     must_append(*other, segment, make_round(1));
     std::atomic<bool> told{false};
-    Interrupted files;
-    files.in_front = [&] { meanwhile(*other, segment); };
-    auto options = with(folder, files);
+    std::atomic<bool> is_first{true};
+    const Intercept interrupted{before_each([&](const FileCall& call) {
+        if (syncs_records(call) && is_first.exchange(false)) meanwhile(*other, segment);
+    })};
+    auto options = options_for(folder);
     options.durable = [&](const tl::expected<Round, Error>&) { told = true; };
     auto slow = must_open(options);
     slow->sync(segment, {1}, false);
@@ -110,7 +82,7 @@ BOOST_AUTO_TEST_CASE(a_grant_syncs_its_prerequisites_before_it_publishes_its_seg
     auto holder = must_open(options_for(folder));
     must_append(*holder, must_grant(*holder, 0).segment, make_round(1));
     Recorder files;
-    auto candidate = must_open(with(folder, files));
+    auto candidate = must_open(options_for(folder));
     static_cast<void>(files.take());
     static_cast<void>(must_grant(*candidate, 1));
     const Calls expected{"sync journal/1", "sync hidden",  "sync journal",
@@ -129,7 +101,7 @@ BOOST_AUTO_TEST_CASE(a_checkpoint_is_durable_before_the_files_that_it_replaces_a
     must_append(*writer, segment, make_round(3));
     // Another node, whose descriptor of output.txt is younger than all that: it writes those rounds again.
     Recorder files;
-    auto other = must_open(with(folder, files));
+    auto other = must_open(options_for(folder));
     static_cast<void>(files.take());
     must_checkpoint(*other, 3);
     const Calls expected{"sync journal/2",  "write output.txt", "write output.txt",
@@ -143,7 +115,7 @@ BOOST_AUTO_TEST_CASE(a_checkpoint_is_durable_before_the_files_that_it_replaces_a
 BOOST_AUTO_TEST_CASE(a_checkpoint_syncs_a_folder_only_if_it_may_have_an_unsynced_entry) {
     const Folder folder;
     Recorder files;
-    auto ledger = must_open(with(folder, files));
+    auto ledger = must_open(options_for(folder));
     const auto segment = must_grant(*ledger, 0).segment;
     const auto folders_synced_for = [&](std::uint64_t round) {
         must_append(*ledger, segment, make_round(round));
@@ -168,27 +140,23 @@ BOOST_AUTO_TEST_CASE(a_checkpoint_syncs_a_folder_only_if_it_may_have_an_unsynced
 }
 
 BOOST_AUTO_TEST_CASE(the_output_is_written_back_block_by_block_before_a_checkpoint_syncs_it) {
-    struct WriteBackRecorder : FileSystem {
-        std::vector<std::pair<off_t, off_t>> blocks;
-        void start_write_back(int fd, off_t offset, off_t bytes) override {
-            FileSystem::start_write_back(fd, offset, bytes);
-            blocks.emplace_back(offset, bytes);
-        }
-    };
     constexpr off_t block = OutputWriter::write_back_bytes;
     const Folder folder;
-    WriteBackRecorder files;
-    auto writer = must_open(with(folder, files));
+    std::vector<std::pair<off_t, off_t>> blocks;
+    const Intercept recorder{before_each([&](const FileCall& call) {
+        if (call.kind == FileCall::write_back) blocks.emplace_back(call.offset, call.bytes);
+    })};
+    auto writer = must_open(options_for(folder));
     const auto segment = must_grant(*writer, 0).segment;
     const auto quarter = OutputWriter::write_back_bytes / 4;
     std::uint64_t round = 0;
     while (folder.output().size() < OutputWriter::write_back_bytes) {
-        BOOST_TEST(files.blocks.empty());
+        BOOST_TEST(blocks.empty());
         must_append(*writer, segment, make_round(++round, "a", quarter));
     }
     must_append(*writer, segment, make_round(++round, "a", 9 * quarter));
     const std::vector<std::pair<off_t, off_t>> expected{{0, block}, {block, 2 * block}};
-    BOOST_TEST((files.blocks == expected));
+    BOOST_TEST((blocks == expected));
 }
 
 BOOST_AUTO_TEST_CASE(a_sync_reports_only_rounds_that_were_decided_before_it_started) {

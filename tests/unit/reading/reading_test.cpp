@@ -13,6 +13,7 @@
 #include "ring/features/repair/verify/verify.hpp"
 #include "tests/unit/common/seed.hpp"
 #include "tests/unit/error_text.hpp"
+#include "tests/unit/intercept.hpp"
 #include "tests/unit/ledger/fixtures/ledger_helpers.hpp"
 #include "tests/unit/ledger/fixtures/read_messages.hpp"
 
@@ -112,10 +113,13 @@ void check_error(const ReadOutcome& given, ReadFault fault, std::string_view beg
     BOOST_TEST(given.error->resume.value == resume);
 }
 
-struct SyncCounter : FileSystem {
-    int fdatasync(int fd) override { return ++syncs, FileSystem::fdatasync(fd); }
+/// Returns the number of syncs that `action` makes.
+int syncs_of(const std::function<void()>& action) {
     int syncs = 0;
-};
+    const Intercept counter{before_each([&](const FileCall& call) { syncs += call.kind == FileCall::sync ? 1 : 0; })};
+    action();
+    return syncs;
+}
 
 }  // namespace
 
@@ -143,8 +147,7 @@ BOOST_AUTO_TEST_CASE(in_a_replica_a_message_is_readable_once_it_is_decided) {
     const Folder folder;
     Writer writer{folder.path()};
     writer.add(2);
-    FileSystem files;
-    DurableRounds rounds{files, open_to_read(files, folder.path()).value()};
+    DurableRounds rounds{open_to_read(folder.path()).value()};
     BOOST_TEST((rounds.refresh(Evidence::counters) && rounds.last_sequence().value == 0U));
     std::ofstream{folder.path() / ".anel/replica"}.close();
     BOOST_TEST((rounds.refresh(Evidence::counters) && rounds.last_sequence().value == 2U));
@@ -174,12 +177,11 @@ BOOST_AUTO_TEST_CASE(in_a_replica_several_cursor_commits_share_one_sync) {
     const Folder folder;
     Writer writer{folder.path()};
     std::ofstream{folder.path() / ".anel/replica"}.close();
-    SyncCounter files;
-    DurableRounds rounds{files, open_to_read(files, folder.path()).value()};
+    int syncs = 0;
+    DurableRounds rounds{open_to_read(folder.path()).value()};
     const auto syncs_after_commit = [&](std::uint64_t done) {
         writer.add(2);
-        BOOST_REQUIRE(rounds.refresh() && rounds.make_durable_here({done}));
-        return files.syncs;
+        return syncs += syncs_of([&] { BOOST_REQUIRE(rounds.refresh() && rounds.make_durable_here({done})); });
     };
     BOOST_TEST(syncs_after_commit(1) == 1);
     BOOST_TEST(syncs_after_commit(2) == 1);
@@ -190,9 +192,12 @@ BOOST_AUTO_TEST_CASE(in_a_replica_several_cursor_commits_share_one_sync) {
 BOOST_AUTO_TEST_CASE(a_message_is_readable_once_it_is_durable) {
     const Folder folder;
     auto ledger = must_open(options_for(folder));
-    SyncCounter files;
-    DurableRounds rounds{files, open_to_read(files, folder.path()).value()};
-    const auto last_by = [&](Evidence evidence) { return rounds.refresh(evidence) ? rounds.last_round().value : 99; };
+    int syncs = 0;
+    DurableRounds rounds{open_to_read(folder.path()).value()};
+    const auto last_by = [&](Evidence evidence) {
+        syncs += syncs_of([&] { BOOST_REQUIRE(rounds.refresh(evidence)); });
+        return rounds.last_round().value;
+    };
     const auto grant = must_grant(*ledger, 0);
     must_append(*ledger, grant.segment, make_round(1));
     must_append(*ledger, grant.segment, make_round(2));
@@ -200,9 +205,9 @@ BOOST_AUTO_TEST_CASE(a_message_is_readable_once_it_is_durable) {
     must_sync(*ledger, grant.segment, 2);
     must_append(*ledger, grant.segment, make_round(3));
     BOOST_TEST(last_by(Evidence::counters) == 2U);
-    BOOST_TEST(files.syncs == 0);
+    BOOST_TEST(syncs == 0);
     BOOST_TEST(last_by(Evidence::records) == 3U);
-    BOOST_TEST(files.syncs == 1);
+    BOOST_TEST(syncs == 1);
 }
 
 BOOST_AUTO_TEST_CASE(a_reader_gets_text_from_the_journal_if_the_output_lacks_it) {

@@ -12,7 +12,7 @@
 #include "ring/features/repair/repair.hpp"
 #include "ring/features/repair/verify/verify.hpp"
 #include "tests/unit/error_text.hpp"
-#include "tests/unit/ledger/fixtures/crashing_files.hpp"
+#include "tests/unit/intercept.hpp"
 #include "tests/unit/ledger/fixtures/ledger_helpers.hpp"
 
 using namespace anel;
@@ -499,10 +499,8 @@ BOOST_AUTO_TEST_CASE(a_crashed_repair_is_finished_by_the_next_repair) {
                 put(folder, 10, "edited");
                 fs::resize_file(folder.path() / "output.txt", 1'000'000);
                 code = run_in_child([&] {
-                    CrashingFiles files{calls, cut};
-                    auto options = options_of(folder, RepairMode::adopt);
-                    options.files = &files;
-                    return repair(options) ? 0 : 1;
+                    const Intercept crashing{crash_after(calls, cut)};
+                    return repair(options_of(folder, RepairMode::adopt)) ? 0 : 1;
                 });
                 BOOST_REQUIRE((code == 0 || code == crash_status));
                 BOOST_REQUIRE(calls < 200);

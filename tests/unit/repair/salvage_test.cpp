@@ -7,7 +7,7 @@
 #include "ring/features/repair/repair.hpp"
 #include "ring/features/retention/prune.hpp"
 #include "tests/unit/error_text.hpp"
-#include "tests/unit/ledger/fixtures/crashing_files.hpp"
+#include "tests/unit/intercept.hpp"
 #include "tests/unit/ledger/fixtures/ledger_helpers.hpp"
 
 using namespace anel;
@@ -106,13 +106,12 @@ BOOST_AUTO_TEST_CASE(a_salvage_uses_the_index_in_place_of_a_damaged_record) {
 
 BOOST_AUTO_TEST_CASE(a_salvage_does_not_reuse_the_sequences_of_lost_records) {
     const Damaged ledger;
-    FileSystem files;
-    const auto old = open_to_read(files, ledger.folder.path())->file.identity().id;
+    const auto old = open_to_read(ledger.folder.path())->file.identity().id;
     fs::resize_file(ledger.segment, ledger.record_at(4));
     ledger.salvage();
     BOOST_TEST((ledger.readable() == from_to(1, 3)));
     BOOST_TEST(ledger.history().tip.sequence.value == 5U);
-    BOOST_TEST(open_to_read(files, ledger.folder.path())->file.identity().left(old).value().value == 3U);
+    BOOST_TEST(open_to_read(ledger.folder.path())->file.identity().left(old).value().value == 3U);
 }
 
 BOOST_AUTO_TEST_CASE(a_salvage_never_overwrites_text_with_a_record_outside_the_hash_chain) {
@@ -142,8 +141,7 @@ BOOST_AUTO_TEST_CASE(a_salvage_rebuilds_a_manifest_that_retention_has_trimmed) {
     for (const char* lost : {"manifest.34", "manifest.66", "journal"}) {
         BOOST_TEST_INFO_SCOPE(lost);
         const Damaged ledger{70};
-        FileSystem files;
-        const auto pruned = prune(files, ledger.folder.path(), {.limits = {.bytes = 32 * 8192}});
+        const auto pruned = prune(ledger.folder.path(), {.limits = {.bytes = 32 * 8192}});
         const auto oldest = pruned.value().removed.back().last.next().value;
         BOOST_REQUIRE(fs::exists(ledger.folder.path() / ".anel/manifest.34.first"));
         fs::remove_all(ledger.folder.path() / ".anel" / lost);
@@ -164,10 +162,8 @@ BOOST_AUTO_TEST_CASE(a_crashed_salvage_is_finished_by_the_next_salvage) {
         overwrite(ledger.segment, ledger.record_at(4) + 20, "!");
         fs::resize_file(ledger.folder.path() / "output.txt", 2 * text_of(1).size() + 20);
         code = run_in_child([&] {
-            CrashingFiles files{calls, CrashPoint::within_write};
-            auto options = ledger.options();
-            options.files = &files;
-            return repair(options) ? 0 : 1;
+            const Intercept crashing{crash_after(calls, CrashPoint::within_write)};
+            return repair(ledger.options()) ? 0 : 1;
         });
         BOOST_REQUIRE((code == 0 || code == crash_status));
         ledger.salvage();

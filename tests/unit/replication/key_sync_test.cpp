@@ -37,7 +37,7 @@ class KeyMachine final : public SharedValue {
 public:
     KeyMachine(KeyServers& servers, std::uint64_t id) : servers_{servers}, id_{id} {
         folders = open_data_folder(folder_.path(), std::nullopt).value();
-        BOOST_REQUIRE(make_inner_folders(files, folders));
+        BOOST_REQUIRE(make_inner_folders(folders));
     }
     ~KeyMachine() override { stop(); }
 
@@ -66,7 +66,7 @@ public:
         std::ofstream{folder_.path() / ledger_folder / server_secret}
             << anel::text_of({pair.public_key, pair.secret, {}});
     }
-    void ask_for(const KeySet& change) { BOOST_REQUIRE(add_key_change(files, folders, change)); }
+    void ask_for(const KeySet& change) { BOOST_REQUIRE(add_key_change(folders, change)); }
     [[nodiscard]] bool has_passed_on() {
         static_cast<void>(serves_by());
         return key_changes(folders).value().empty();
@@ -76,7 +76,6 @@ public:
         wait_until([&] { return has_passed_on(); });
     }
 
-    FileSystem files;
     Folders folders;
     std::chrono::milliseconds lease{300};
     std::shared_ptr<Warnings> warnings = std::make_shared<Warnings>();
@@ -221,8 +220,8 @@ BOOST_AUTO_TEST_CASE(a_machine_serves_no_clients_until_it_has_the_rings_secret_k
 }
 
 BOOST_AUTO_TEST_CASE(only_a_ring_that_has_never_had_keys_imports_them_from_a_folder) {
-    BOOST_REQUIRE(add_key(zero.files, zero.folders, "alice", {alice}));
-    BOOST_REQUIRE(add_key(one.files, one.folders, "bob", {bob}));
+    BOOST_REQUIRE(add_key(zero.folders, "alice", {alice}));
+    BOOST_REQUIRE(add_key(one.folders, "bob", {bob}));
     zero.start();
     one.start();
     BOOST_TEST((one.lets_in(alice) && !one.lets_in(bob)));

@@ -15,9 +15,8 @@
 #include "ring/features/search/word_index.hpp"
 #include "tests/unit/common/seed.hpp"
 #include "tests/unit/error_text.hpp"
-#include "tests/unit/ledger/fixtures/crashing_files.hpp"
+#include "tests/unit/intercept.hpp"
 #include "tests/unit/ledger/fixtures/ledger_helpers.hpp"
-#include "tests/unit/ledger/fixtures/quick_disk.hpp"
 #include "tests/unit/ledger/fixtures/read_messages.hpp"
 #include "tests/unit/ledger/fixtures/recording_disk.hpp"
 
@@ -36,9 +35,8 @@ constexpr std::size_t large = 200'000;  ///< then a file has three frames
 /// A ledger whose rotated files have three rounds each, of one message. One more round is in output.txt.
 struct Ledger {
     explicit Ledger(std::uint64_t finished, std::size_t filler = 100, std::string_view sender = "a") : who{sender} {
-        auto options = options_for(folder);
-        options.files = &disk;
-        node = must_open(options);
+        const Intercept quick{quick_disk};
+        node = must_open(options_for(folder));
         segment = must_grant(*node, 0).segment;
         add(filler);
         for (std::uint64_t file = 0; file < finished; ++file) rotate_file(filler);
@@ -58,13 +56,12 @@ struct Ledger {
     [[nodiscard]] fs::path plain(std::uint64_t file) const { return folder.path() / rotated_name(file); }
     [[nodiscard]] fs::path archive(std::uint64_t file) const { return folder.path() / archive_name(file); }
 
-    CompressReport compress(FileSystem& files) const {
+    CompressReport compress() {
         Backoff backoff;
-        const auto report = compress_rotated(files, folder.path(), backoff);
+        const auto report = compress_rotated(folder.path(), backoff);
         BOOST_REQUIRE_MESSAGE(report.has_value(), error_text(report));
         return *report;
     }
-    CompressReport compress() { return compress(disk); }
     /// All names in the folder but those of ledgers and of output.txt.
     [[nodiscard]] Names names() const {
         Names found;
@@ -81,7 +78,6 @@ struct Ledger {
     }
 
     Folder folder;
-    QuickDisk disk;
     std::unique_ptr<FileLedger> node;
     SegmentNumber segment;
     std::uint64_t rounds = 0;
@@ -90,17 +86,18 @@ struct Ledger {
 };
 
 /// Freezes before one call that changes the folder. Something else happens meanwhile.
-class Frozen : public HookedFiles {
+class Frozen {
 public:
     Frozen(int calls, std::function<void()> meanwhile) : left_{calls}, meanwhile_{std::move(meanwhile)} {}
-    [[nodiscard]] bool has_frozen() const { return left_ < 0; }
+    /// Ends the freezing, and returns whether it happened.
+    [[nodiscard]] bool finish() { return std::exchange(left_, -1) < 0; }
 
 private:
-    void before_change() override {
-        if (left_-- == 0) meanwhile_();
-    }
     int left_;
     std::function<void()> meanwhile_;
+    Intercept intercept_{before_each_change([this] {
+        if (left_-- == 0) meanwhile_();
+    })};
 };
 
 /// Compresses one file again and again, each time frozen at a later call.
@@ -109,8 +106,8 @@ void at_each_step(const std::function<void(Ledger&)>& meanwhile, const std::func
         BOOST_TEST_INFO_SCOPE("frozen at call " << calls);
         Ledger ledger{1};
         Frozen files{calls, [&] { meanwhile(ledger); }};
-        BOOST_TEST(ledger.compress(files).failed.empty());
-        if (!files.has_frozen()) {
+        BOOST_TEST(ledger.compress().failed.empty());
+        if (!files.finish()) {
             BOOST_TEST(calls > 8);
             return;
         }
@@ -126,7 +123,7 @@ void flip(const fs::path& file, std::uintmax_t at) {
 }
 
 RepairReport must_adopt(const fs::path& folder) {
-    const auto report = repair({.folder = folder, .mode = RepairMode::adopt, .files = nullptr, .boot = {}});
+    const auto report = repair({.folder = folder, .mode = RepairMode::adopt, .boot = {}});
     BOOST_REQUIRE_MESSAGE(report.has_value(), error_text(report));
     return *report;
 }
@@ -138,8 +135,7 @@ BOOST_AUTO_TEST_CASE(any_range_of_an_archive_can_be_read_with_or_without_its_see
     BOOST_TEST(ledger.compress().archived == (Numbers{2, 1}));
     BOOST_TEST(ledger.names() == (Names{archive_name(1), archive_name(2)}));
     fs::resize_file(ledger.archive(2), fs::file_size(ledger.archive(2)) - 8 - 3 * 8 - 9);
-    FileSystem files;
-    const auto opened = open_to_read(files, ledger.folder.path()).value();
+    const auto opened = open_to_read(ledger.folder.path()).value();
     const std::size_t second = opened.output.manifest().file(2).base;
     for (const std::size_t at : {second + 500'000, archive_frame_bytes, second + 1, std::size_t{0}, second - 1,
                                  archive_frame_bytes - 1, ledger.text.size() - 250'000}) {
@@ -198,8 +194,8 @@ BOOST_AUTO_TEST_CASE(a_crash_at_any_step_of_compression_loses_nothing) {
         Ledger ledger{1};
         ledger.node.reset();
         code = run_in_child([&] {
-            CrashingFiles files{calls, CrashPoint::within_write};
-            return ledger.compress(files).archived == Numbers{1} ? 0 : 1;
+            const Intercept crashing{crash_after(calls, CrashPoint::within_write)};
+            return ledger.compress().archived == Numbers{1} ? 0 : 1;
         });
         BOOST_TEST((code == crash_status || (code == 0 && calls > 8)));
         ledger.check_whole();
@@ -216,9 +212,8 @@ BOOST_AUTO_TEST_CASE(a_power_cut_during_compression_leaves_one_complete_copy_of_
     RecordingDisk disk;
     disk.put(ledger.folder.path());
     disk.record();
-    FileSystem files;
     Backoff backoff;
-    BOOST_REQUIRE(compress_rotated(files, disk.folder(), backoff).value().archived == Numbers{1});
+    BOOST_REQUIRE(compress_rotated(disk.folder(), backoff).value().archived == Numbers{1});
     const auto packed = content_of(disk.folder() / archive_name(1));
     testing::Dice dice{1};
     for (const auto& [cut, last_durable] : disk.take_moments()) {
@@ -250,7 +245,7 @@ BOOST_AUTO_TEST_CASE(a_node_that_freezes_during_compression_blocks_no_other_proc
 
 BOOST_AUTO_TEST_CASE(compression_does_not_recreate_a_file_that_retention_has_removed) {
     const auto meanwhile = [](Ledger& ledger) {
-        BOOST_TEST(prune(ledger.disk, ledger.folder.path(), {.limits = {.bytes = 1}}).value().removed.size() == 1U);
+        BOOST_TEST(prune(ledger.folder.path(), {.limits = {.bytes = 1}}).value().removed.size() == 1U);
     };
     at_each_step(meanwhile, [](Ledger& ledger) { BOOST_TEST(ledger.names().empty()); });
 }
@@ -265,11 +260,9 @@ BOOST_AUTO_TEST_CASE(repairing_an_archive_does_not_recreate_a_file_that_retentio
             ledger.compress();
             flip(ledger.archive(2), 20);
             if (is_missing) fs::remove(ledger.archive(2));
-            Frozen files{calls, [&] {
-                             BOOST_TEST(prune(ledger.disk, ledger.folder.path(), {.limits = {.bytes = 1}}).has_value());
-                         }};
-            BOOST_TEST(heal(files, {.folder = ledger.folder.path(), .source = copy.path()}).value().left.empty());
-            if (!files.has_frozen()) {
+            Frozen files{calls, [&] { BOOST_TEST(prune(ledger.folder.path(), {.limits = {.bytes = 1}}).has_value()); }};
+            BOOST_TEST(heal({.folder = ledger.folder.path(), .source = copy.path()}).value().left.empty());
+            if (!files.finish()) {
                 BOOST_TEST(calls > 4);
                 ledger.check_whole();
                 break;
@@ -306,7 +299,7 @@ BOOST_AUTO_TEST_CASE(an_edited_or_truncated_file_is_not_compressed) {
     flip(ledger.plain(2), 30);
     fs::resize_file(ledger.plain(4), 30);
     Backoff backoff;
-    const auto report = compress_rotated(ledger.disk, ledger.folder.path(), backoff).value();
+    const auto report = compress_rotated(ledger.folder.path(), backoff).value();
     BOOST_TEST(report.archived == Numbers{3});
     BOOST_TEST(report.failed.size() == 3U);
     BOOST_TEST(
@@ -315,7 +308,7 @@ BOOST_AUTO_TEST_CASE(an_edited_or_truncated_file_is_not_compressed) {
     backoff.at(1) = backoff.at(4) = Env::Time::max();
     backoff.at(2) = {};
     flip(ledger.plain(2), 30);
-    const auto again = compress_rotated(ledger.disk, ledger.folder.path(), backoff).value();
+    const auto again = compress_rotated(ledger.folder.path(), backoff).value();
     BOOST_TEST(again.archived == Numbers{2});
     BOOST_TEST(again.failed.empty());
 }
@@ -328,7 +321,7 @@ BOOST_AUTO_TEST_CASE(an_interrupted_compression_leaves_the_uncompressed_file_unc
     }
     Backoff backoff;
     int calls = 0;
-    BOOST_TEST(compress_rotated(ledger.disk, ledger.folder.path(), backoff, [&] { return ++calls < 3; }).has_value());
+    BOOST_TEST(compress_rotated(ledger.folder.path(), backoff, [&] { return ++calls < 3; }).has_value());
     BOOST_TEST(ledger.names() == Names{rotated_name(1)});
     ledger.check_whole();
 }
@@ -398,7 +391,7 @@ BOOST_AUTO_TEST_CASE(recovery_never_writes_journal_text_into_an_archive) {
     ledger.check_whole();
 
     flip(ledger.archive(1), 20);
-    const auto report = repair({.folder = ledger.folder.path(), .files = nullptr, .boot = boot('B')});
+    const auto report = repair({.folder = ledger.folder.path(), .boot = boot('B')});
     BOOST_REQUIRE_MESSAGE(report.has_value(), error_text(report));
     BOOST_TEST(ledger.names() == (Names{rotated_name(1), ".anel.discarded"}));
     ledger.check_whole();

@@ -14,7 +14,7 @@
 #include "ring/features/retention/prune.hpp"
 #include "tests/unit/common/seed.hpp"
 #include "tests/unit/error_text.hpp"
-#include "tests/unit/ledger/fixtures/hooked_files.hpp"
+#include "tests/unit/intercept.hpp"
 #include "tests/unit/ledger/fixtures/ledger_helpers.hpp"
 #include "tests/unit/ledger/fixtures/read_messages.hpp"
 #include "tests/unit/ledger/fixtures/recording_disk.hpp"
@@ -43,7 +43,7 @@ struct RetentionFixture {
         if (with_checkpoint) must_checkpoint(*ledger, last);
     }
     PruneReport pruned(const PruneOptions& options = {nearly_nothing}) {
-        auto report = prune(files, folder.path(), options);
+        auto report = prune(folder.path(), options);
         BOOST_REQUIRE_MESSAGE(report, error_text(report));
         return *report;
     }
@@ -54,7 +54,7 @@ struct RetentionFixture {
         }
         return there;
     }
-    [[nodiscard]] Numbers indexed() { return list_indexed(files, ledger->folders()).value(); }
+    [[nodiscard]] Numbers indexed() { return list_indexed(ledger->folders()).value(); }
     [[nodiscard]] ReadResult<CommittedCursor> commit_cursor(const std::string& name, std::uint64_t done,
                                                             const NameUser& user = {}) const {
         return FolderReader{folder.path()}.commit_cursor({name, Cursor{.sequence = {done}}, true}, user);
@@ -67,37 +67,26 @@ struct RetentionFixture {
         BOOST_TEST(!report.difference, report.difference.value_or(""));
     }
 
-    FileSystem files;
     Folder folder;
     std::unique_ptr<FileLedger> ledger = must_open(options_for(folder));
     SegmentNumber segment = must_grant(*ledger, 0).segment;
     std::uint64_t rounds = 0;
 };
 
-/// Does something before its n-th change.
-class Interrupted : public HookedFiles {
-public:
-    Interrupted(int change, std::function<void()> action) : left_{change}, action_{std::move(action)} {}
-    [[nodiscard]] bool was_reached() const { return left_ <= 0; }
-
-private:
-    void before_change() override {
-        if (--left_ == 0) action_();
-    }
-    int left_;
-    std::function<void()> action_;
-};
+/// Runs `action` before the n-th change, counted from 1.
+Hook before_change(int change, std::function<void()> action) {
+    return before_each_change([left = change, action = std::move(action)]() mutable {
+        if (--left == 0) action();
+    });
+}
 
 /// Calls `action` whenever this thread is about to open a file.
-struct BeforeOpen : Env {
-    BeforeOpen() { set_env(this); }
-    ~BeforeOpen() override { set_env(nullptr); }
-    std::int64_t call(const FileCall& what, const std::function<std::int64_t()>& make) override {
-        if (what.kind == FileCall::open && std::this_thread::get_id() == thread && action) action();
-        return make();
-    }
+struct BeforeOpen {
     std::thread::id thread = std::this_thread::get_id();
     std::function<void()> action;
+    Intercept intercept{before_each([this](const FileCall& call) {
+        if (call.kind == FileCall::open && std::this_thread::get_id() == thread && action) action();
+    })};
 };
 
 /// Makes a backup again and again, and demands that it is sound. The ring goes on during each: before its first open,
@@ -204,18 +193,18 @@ BOOST_AUTO_TEST_CASE(retention_by_age_stays_accurate_when_two_clocks_disagree) {
 
 BOOST_FIXTURE_TEST_CASE(retention_defaults_to_the_limits_that_are_stored_in_the_ledger, RetentionFixture) {
     BOOST_TEST(pruned({}).removed.empty());
-    BOOST_TEST(count_due(files, folder.path(), {.bytes = 5 * 8192}, 0)->messages == 0U);
-    BOOST_TEST(count_due(files, folder.path(), {.bytes = 3 * 8192}, 0)->messages == 4U);
-    BOOST_TEST(count_due(files, folder.path(), nearly_nothing, 0)->messages == 10U);
-    BOOST_REQUIRE(replace_settings(files, ledger->folders(), {.retention = {.bytes = 3 * 8192}}));
+    BOOST_TEST(count_due(folder.path(), {.bytes = 5 * 8192}, 0)->messages == 0U);
+    BOOST_TEST(count_due(folder.path(), {.bytes = 3 * 8192}, 0)->messages == 4U);
+    BOOST_TEST(count_due(folder.path(), nearly_nothing, 0)->messages == 10U);
+    BOOST_REQUIRE(replace_settings(ledger->folders(), {.retention = {.bytes = 3 * 8192}}));
     pruned({});
     BOOST_TEST(finished() == (Numbers{3, 4}));
 }
 
 BOOST_FIXTURE_TEST_CASE(raising_the_retention_limit_stops_a_deletion_pass_in_progress, RetentionFixture) {
-    BOOST_REQUIRE(replace_settings(files, ledger->folders(), {.retention = nearly_nothing}));
-    Interrupted raising{1, [&] { BOOST_REQUIRE(replace_settings(files, ledger->folders(), {})); }};
-    BOOST_REQUIRE(prune(raising, folder.path(), {}));
+    BOOST_REQUIRE(replace_settings(ledger->folders(), {.retention = nearly_nothing}));
+    const Intercept raising{before_change(1, [&] { BOOST_REQUIRE(replace_settings(ledger->folders(), {})); })};
+    BOOST_REQUIRE(prune(folder.path(), {}));
     BOOST_TEST(finished().size() >= 3U);
 }
 
@@ -225,7 +214,7 @@ struct OversizedFolder : RetentionFixture {
     OversizedFolder() {
         for (int round = 0; round < 4; ++round) add_round(limit);
         rotate_and_add(100);
-        BOOST_REQUIRE(replace_settings(files, ledger->folders(), {.retention = {.bytes = limit}}));
+        BOOST_REQUIRE(replace_settings(ledger->folders(), {.retention = {.bytes = limit}}));
     }
     void add_round(std::size_t bytes) {
         auto record = make_round(++rounds);
@@ -252,18 +241,18 @@ BOOST_FIXTURE_TEST_CASE(a_file_larger_than_the_retention_limit_stays_until_newer
 
 BOOST_FIXTURE_TEST_CASE(a_file_larger_than_the_retention_limit_is_deleted_with_the_operators_consent, OversizedFolder) {
     BOOST_TEST(pruned({.limits = {limit}, .dry_run = true}).removed.size() == 5U);
-    BOOST_TEST(count_due(files, folder.path(), {limit}, 0)->last_file == 5U);
+    BOOST_TEST(count_due(folder.path(), {limit}, 0)->last_file == 5U);
     for (const auto& [file, bytes] : {std::pair{4U, limit}, {5U, 2 * limit}}) {
-        BOOST_REQUIRE(allow_removal(files, ledger->folders(), file, bytes));
+        BOOST_REQUIRE(allow_removal(ledger->folders(), file, bytes));
         BOOST_TEST((pruned({}).obstacle == Obstacle::oversized));
     }
-    BOOST_REQUIRE(allow_removal(files, ledger->folders(), 5, limit));
+    BOOST_REQUIRE(allow_removal(ledger->folders(), 5, limit));
     pruned({});
     BOOST_TEST(finished().empty());
 }
 
 BOOST_FIXTURE_TEST_CASE(a_file_larger_than_the_retention_limit_still_expires_by_age, OversizedFolder) {
-    BOOST_REQUIRE(replace_settings(files, ledger->folders(), {.retention = {.bytes = limit, .days = 1}}));
+    BOOST_REQUIRE(replace_settings(ledger->folders(), {.retention = {.bytes = limit, .days = 1}}));
     pruned({.now_us = 2 * one_day});
     BOOST_TEST(finished().empty());
 }
@@ -276,9 +265,9 @@ BOOST_FIXTURE_TEST_CASE(a_large_file_is_deleted_normally_if_rotation_could_not_h
 }
 
 BOOST_FIXTURE_TEST_CASE(nothing_is_deleted_if_the_settings_are_damaged, RetentionFixture) {
-    BOOST_REQUIRE(replace_settings(files, ledger->folders(), {.retention = {.bytes = 1 << 24}}));
+    BOOST_REQUIRE(replace_settings(ledger->folders(), {.retention = {.bytes = 1 << 24}}));
     std::fstream{folder.path() / ".anel/settings"}.seekp(40).write("\1\0\0\0", 4);
-    const auto report = prune(files, folder.path(), {});
+    const auto report = prune(folder.path(), {});
     BOOST_REQUIRE(!report);
     BOOST_TEST((report.error().code == ErrorCode::ledger_damaged));
     BOOST_TEST(finished() == (Numbers{1, 2, 3, 4}));
@@ -296,8 +285,7 @@ BOOST_FIXTURE_TEST_CASE(no_node_starts_while_the_settings_cannot_be_read, Retent
 }
 
 BOOST_FIXTURE_TEST_CASE(the_size_limit_does_not_delete_files_that_await_compression, RetentionFixture) {
-    BOOST_REQUIRE(
-        replace_settings(files, ledger->folders(), {.retention = {.bytes = 7 * 4096}, .compress = Compress::zstd}));
+    BOOST_REQUIRE(replace_settings(ledger->folders(), {.retention = {.bytes = 7 * 4096}, .compress = Compress::zstd}));
     if (!disk_space_at(ledger->folders().data.get()).has_headroom()) return;  // process.retention has a disk of its own
     BOOST_TEST((pruned({}).obstacle == Obstacle::compression));
     BOOST_TEST(finished() == (Numbers{1, 2, 3, 4}));
@@ -308,7 +296,7 @@ BOOST_FIXTURE_TEST_CASE(the_size_limit_does_not_delete_files_that_await_compress
 BOOST_FIXTURE_TEST_CASE(an_overdue_rotation_does_not_make_retention_delete_more_files, RetentionFixture) {
     std::filesystem::resize_file(folder.path() / output_name, 100 * 4096);
     BOOST_REQUIRE(
-        replace_settings(files, ledger->folders(),
+        replace_settings(ledger->folders(),
                          {.rotation = {.bytes = 4096}, .retention = {.bytes = 7 * 4096}, .compress = Compress::zstd}));
     if (!disk_space_at(ledger->folders().data.get()).has_headroom()) return;
     BOOST_TEST(pruned({}).removed.empty());
@@ -331,7 +319,6 @@ BOOST_FIXTURE_TEST_CASE(retention_reports_an_expired_file_that_reappears_but_doe
 }
 
 BOOST_AUTO_TEST_CASE(retention_does_not_delete_a_file_of_adopted_text_that_reappears) {
-    FileSystem files;
     const Folder folder;
     std::ofstream{folder.path() / output_name} << "adopted\n";
     BOOST_REQUIRE(repair({.folder = folder.path(), .mode = RepairMode::adopt, .boot = {}}));
@@ -340,9 +327,9 @@ BOOST_AUTO_TEST_CASE(retention_does_not_delete_a_file_of_adopted_text_that_reapp
     must_append(*ledger, segment, make_round(1));
     must_sync(*ledger, segment, 1);
     must_checkpoint(*ledger, 1);
-    BOOST_TEST(prune(files, folder.path(), {nearly_nothing})->removed.size() == 1U);
+    BOOST_TEST(prune(folder.path(), {nearly_nothing})->removed.size() == 1U);
     std::ofstream{folder.path() / rotated_name(1)} << "adopted\n";
-    BOOST_TEST(prune(files, folder.path(), {nearly_nothing})->removed.empty());
+    BOOST_TEST(prune(folder.path(), {nearly_nothing})->removed.empty());
     BOOST_TEST(verify_ledger(folder.path())->has(FindingKind::file_expired));
     BOOST_TEST(read_from(folder.path()).sequences == Numbers{1});
 }
@@ -359,7 +346,7 @@ BOOST_FIXTURE_TEST_CASE(a_file_is_kept_until_every_named_reader_has_read_it, Ret
     std::filesystem::resize_file(folder.path() / ".anel/readers/slow", 0);
     BOOST_TEST((pruned().obstacle == Obstacle::reader));
     BOOST_TEST(fault_of(commit_cursor("slow", 10)) == "name_refused");
-    BOOST_TEST(remove_reader(files, ledger->folders(), "slow").value());
+    BOOST_TEST(remove_reader(ledger->folders(), "slow").value());
     BOOST_TEST(fault_of(FolderReader{folder.path()}.commit_cursor({"slow", Cursor{}, false})) == "name_refused");
     pruned();
     BOOST_TEST(finished().empty());
@@ -367,50 +354,40 @@ BOOST_FIXTURE_TEST_CASE(a_file_is_kept_until_every_named_reader_has_read_it, Ret
 
 // Regression: a power cut rewinds a committed cursor into a file that has been deleted.
 BOOST_FIXTURE_TEST_CASE(retention_syncs_a_readers_cursor_before_it_deletes_a_file, RetentionFixture) {
-    struct Watching : FileSystem {
-        int fdatasync(int fd) override {
-            synced.push_back(status_at(fd, "")->inode);
-            return FileSystem::fdatasync(fd);
-        }
-        int unlink(int in, const char* name) override {
-            if (!before_unlink) before_unlink = synced;
-            return FileSystem::unlink(in, name);
-        }
-        Numbers synced;
-        std::optional<Numbers> before_unlink;
-    } watching;
     BOOST_REQUIRE(commit_cursor("billing", 0) && commit_cursor("billing", 2));
-    BOOST_REQUIRE(prune(watching, folder.path(), {nearly_nothing}));
+    Numbers synced;
+    std::optional<Numbers> before_unlink;
+    const Intercept watching{before_each([&](const FileCall& call) {
+        const auto file = call.kind == FileCall::sync ? status_at(call.fd, "") : std::nullopt;
+        if (file && file->is_regular) synced.push_back(file->inode);
+        if (call.kind == FileCall::unlink && !before_unlink) before_unlink = synced;
+    })};
+    BOOST_REQUIRE(prune(folder.path(), {nearly_nothing}));
     const auto place = status_at(ledger->folders().anel.get(), "readers/billing")->inode;
-    BOOST_TEST(watching.before_unlink.value() == Numbers{place});
+    BOOST_TEST(before_unlink.value() == Numbers{place});
 }
 
 // Regression: after a failed sync, the kernel marks the page as clean, and the next sync succeeds without writing it.
 BOOST_FIXTURE_TEST_CASE(a_cursor_whose_sync_failed_is_rewritten_before_a_file_is_deleted, RetentionFixture) {
-    struct FailingOnce : FileSystem {
-        ssize_t write(int fd, const iovec* pieces, int count, off_t offset) override {
-            is_dirty = is_dirty || (status_at(fd, "")->inode == place && offset < 512);
-            return FileSystem::write(fd, pieces, count, offset);
-        }
-        int fdatasync(int) override {
-            is_stored = std::exchange(is_dirty, false) && has_failed;
-            errno = EIO;
-            return std::exchange(has_failed, true) ? 0 : -1;
-        }
-        std::uint64_t place = 0;
-        bool is_dirty = true;
-        bool is_stored = false;
-        bool has_failed = false;
-    } disk;
     const NameUser user{true, std::string(40, 'k')};
     BOOST_REQUIRE(commit_cursor("billing", 0, user) && commit_cursor("billing", 2, user));
     const auto before = content_of(folder.path() / ".anel/readers/billing");
-    disk.place = status_at(ledger->folders().anel.get(), "readers/billing")->inode;
-    BOOST_TEST(!prune(disk, folder.path(), {nearly_nothing}));
+    const auto place = status_at(ledger->folders().anel.get(), "readers/billing")->inode;
+    bool is_dirty = true;
+    bool is_stored = false;
+    bool has_failed = false;
+    const Intercept failing_once{[&](const FileCall& call, const SystemCall& make) -> std::int64_t {
+        const auto is_on_cursor = [&] { return status_at(call.fd, "")->inode == place; };
+        if (call.kind == FileCall::write && is_on_cursor() && call.offset < 512) is_dirty = true;
+        if (call.kind != FileCall::sync || !is_on_cursor()) return make();
+        is_stored = std::exchange(is_dirty, false) && has_failed;
+        return std::exchange(has_failed, true) ? 0 : fail_with(EIO);
+    }};
+    BOOST_TEST(!prune(folder.path(), {nearly_nothing}));
     BOOST_TEST(finished() == (Numbers{1, 2, 3, 4}));
-    BOOST_REQUIRE(prune(disk, folder.path(), {nearly_nothing}));
+    BOOST_REQUIRE(prune(folder.path(), {nearly_nothing}));
     BOOST_TEST(finished() == (Numbers{2, 3, 4}));
-    BOOST_TEST(disk.is_stored);
+    BOOST_TEST(is_stored);
     BOOST_TEST((content_of(folder.path() / ".anel/readers/billing") == before));
 }
 
@@ -429,15 +406,6 @@ BOOST_FIXTURE_TEST_CASE(a_new_named_reader_is_stored_durably_before_it_gets_a_cu
 // Regression: a replica serves a round before it is on the local disk, and a power cut leaves the cursor ahead of the
 // folder.
 BOOST_FIXTURE_TEST_CASE(a_replica_commits_a_cursor_only_after_it_has_stored_that_round, RetentionFixture) {
-    struct FailingSyncs : Env {
-        FailingSyncs() { set_env(this); }
-        ~FailingSyncs() override { set_env(nullptr); }
-        std::int64_t call(const FileCall& what, const std::function<std::int64_t()>& make) override {
-            if (what.kind != FileCall::sync) return make();
-            errno = EIO;
-            return -1;
-        }
-    };
     BOOST_REQUIRE(commit_cursor("billing", 9));
     must_append(*ledger, segment, make_round(11));
     ledger.reset();
@@ -446,7 +414,7 @@ BOOST_FIXTURE_TEST_CASE(a_replica_commits_a_cursor_only_after_it_has_stored_that
         return FolderReader{folder.path()}.commit_cursor({"billing", Cursor{.sequence = {done}}});
     };
     {
-        const FailingSyncs disk;
+        const Intercept disk{failing(FileCall::sync, EIO)};
         BOOST_TEST(!commit(11));
         BOOST_TEST(commit(9).value().cursor.value().sequence.value == 9U);
     }
@@ -494,16 +462,18 @@ BOOST_AUTO_TEST_CASE(the_next_retention_pass_finishes_the_work_of_a_crashed_one)
         RetentionFixture committed;
         BOOST_REQUIRE(committed.commit_cursor("billing", 4));
         const auto border = committed.cursor_after(4);
-        Interrupted dying{change, [] { throw Died{}; }};
+        bool has_died = false;
         try {
-            BOOST_REQUIRE(prune(dying, committed.folder.path(), {nearly_nothing}));
+            const Intercept dying{before_change(change, [] { throw Died{}; })};
+            BOOST_REQUIRE(prune(committed.folder.path(), {nearly_nothing}));
         } catch (const Died&) {
+            has_died = true;
             committed.check_clean();
         }
         committed.pruned();
         BOOST_TEST(committed.indexed() == (Numbers{3, 4, 5}));
         BOOST_TEST(read_from(committed.folder.path(), {.start = border}).sequences.size() == 6U);
-        if (!dying.was_reached()) break;
+        if (!has_died) break;
     }
 }
 
@@ -515,14 +485,14 @@ BOOST_FIXTURE_TEST_CASE(retention_trims_the_manifest_along_with_the_deleted_file
     };
     const auto sleeper = must_open(options_for(folder));
     const auto early = cursor_after(3);
-    const auto fifth = read_manifest(files, ledger->folders().anel.get())->back();
+    const auto fifth = read_manifest(ledger->folders().anel.get())->back();
     add_up_to(140);
     const auto border = cursor_after(138);
     pruned();
     const std::set<std::string> left{"manifest.66", "manifest.66.first"};
     BOOST_TEST(manifest_files(folder) == left);
 
-    BOOST_REQUIRE(write_manifest_entry(files, ledger->folders().anel.get(), fifth));
+    BOOST_REQUIRE(write_manifest_entry(ledger->folders().anel.get(), fifth));
     std::ofstream{folder.path() / index_name(5)} << "late";
     BOOST_TEST(sleeper->read({10})->tip.round.value == 140U);
     BOOST_TEST(verify_ledger(folder.path())->removed_files == 69U);
@@ -553,7 +523,7 @@ BOOST_FIXTURE_TEST_CASE(a_trimmed_manifest_stays_valid_after_a_power_cut, Retent
     RecordingDisk disk;
     disk.put(folder.path());
     disk.record();
-    BOOST_REQUIRE(prune(files, disk.folder(), {nearly_nothing}));
+    BOOST_REQUIRE(prune(disk.folder(), {nearly_nothing}));
     BOOST_REQUIRE(!std::filesystem::exists(disk.folder() / ".anel/manifest.2"));
     testing::Dice dice{1};
     for (const auto& [cut, last_durable] : disk.take_moments()) {
@@ -594,7 +564,7 @@ BOOST_AUTO_TEST_CASE(a_backup_stays_valid_if_a_rotation_completes_and_retention_
     check_backups([](RetentionFixture& committed) {
         // The folder as it is just before the new file gets its name.
         committed.segment = committed.ledger->rotate(committed.segment, {committed.rounds}, one_day).value();
-        const auto manifest = read_manifest(committed.files, committed.ledger->folders().anel.get()).value();
+        const auto manifest = read_manifest(committed.ledger->folders().anel.get()).value();
         const auto newest = committed.folder.path() / output_name;
         const auto waiting = committed.folder.path() / waiting_name(manifest.back());
         std::filesystem::rename(newest, waiting);

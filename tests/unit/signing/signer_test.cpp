@@ -8,6 +8,7 @@
 #include <cerrno>
 #include <set>
 
+#include "tests/unit/intercept.hpp"
 #include "tests/unit/temporary_folder.hpp"
 
 BOOST_AUTO_TEST_SUITE(signer)
@@ -20,31 +21,16 @@ namespace {
 constexpr WallTime minute_us = 60'000'000;
 
 /// Real files, of a process that is dead after so many calls. It leaves syncs out, and only records them.
-struct CrashingFiles : FileSystem {
+struct CrashingFiles {
     int calls_left = 1'000'000;
     std::string calls;
-
-    bool lives() {
-        errno = EIO;
-        return calls_left-- > 0;
-    }
-    int open(int folder, const char* name, int flags, mode_t mode) override {
-        return lives() ? FileSystem::open(folder, name, flags, mode) : -1;
-    }
-    int make_folder(int folder, const char* name, mode_t mode) override {
-        return lives() ? FileSystem::make_folder(folder, name, mode) : -1;
-    }
-    ssize_t write(int fd, const iovec* pieces, int count, off_t offset) override {
-        return lives() ? FileSystem::write(fd, pieces, count, offset) : -1;
-    }
-    int fsync(int fd) override {
-        calls += status_at(fd, "").value().is_regular ? "sync, " : "sync folder, ";
-        return lives() ? 0 : -1;
-    }
-    int rename(int folder, const char* from, const char* name) override {
-        calls += fmt::format("{}, ", name);
-        return lives() ? FileSystem::rename(folder, from, name) : -1;
-    }
+    test::Intercept intercept{[this](const FileCall& call, const test::SystemCall& make) -> std::int64_t {
+        const bool is_sync = call.kind == FileCall::sync;
+        if (is_sync) calls += status_at(call.fd, "").value().is_regular ? "sync, " : "sync folder, ";
+        if (call.kind == FileCall::rename) calls += fmt::format("{}, ", call.name);
+        if (calls_left-- <= 0) return test::fail_with(EIO);
+        return is_sync ? 0 : make();
+    }};
 };
 
 struct SignerFixture {
@@ -53,12 +39,12 @@ struct SignerFixture {
     CrashingFiles files;
 
     Signer open() {
-        auto signer = Signer::open(files, folder.path(), key).value();
+        auto signer = Signer::open(folder.path(), key).value();
         if (signer.is_empty()) signer.begin({1}, {1});
         return signer;
     }
     std::string refusal() {
-        return Signer::open(files, folder.path(), key).map([](auto&&) {}).error().message();
+        return Signer::open(folder.path(), key).map([](auto&&) {}).error().message();
     }
     [[nodiscard]] std::vector<Head> heads() const {
         std::vector<Head> all;
@@ -103,14 +89,13 @@ BOOST_AUTO_TEST_CASE(a_killed_signer_never_signs_two_conflicting_trees) {
         BOOST_TEST_INFO_SCOPE("killed after " << calls << " calls");
         SignerFixture fixture;
         std::vector<std::string> leaves;
-        std::vector<Head> shown;
         {
             auto signer = fixture.open();
             fixture.files.calls_left = calls;
             survived = sign_five(signer, "first", leaves);
-            shown = fixture.heads();
         }
         fixture.files.calls_left = 1'000'000;
+        auto shown = fixture.heads();
         auto signer = fixture.open();
         BOOST_REQUIRE(sign_five(signer, "restored", leaves));
         for (const auto& head : fixture.heads()) shown.push_back(head);
@@ -190,7 +175,7 @@ BOOST_FIXTURE_TEST_CASE(the_signer_refuses_an_unusable_state_file, SignerFixture
     }
     const auto good = read_whole(path).value();
     const auto is_refused = [&](const std::string& text, std::string_view why) {
-        return replace_file(files, path, text) && refusal().find(why) != std::string::npos;
+        return replace_file(path, text) && refusal().find(why) != std::string::npos;
     };
     BOOST_TEST(is_refused(old, "signer.state is older than"));
     BOOST_TEST(is_refused(old.substr(0, old.find("\n\n")) + good.substr(good.find("\n\n")), "damaged"));

@@ -2,6 +2,7 @@
 #include <dlfcn.h>
 #include <zmq.h>
 
+#include "tests/unit/intercept.hpp"
 #include "tests/unit/transport/no_handshake_limit.hpp"
 
 /// It stands in front of libzmq's own.

@@ -33,7 +33,7 @@ class DataFolder {
 public:
     DataFolder() {
         auto opened = open_folder_to_read(path_);
-        require(opened && make_inner_folders(files, *opened).has_value(), "a folder for the files can be made");
+        require(opened && make_inner_folders(*opened).has_value(), "a folder for the files can be made");
         folders = std::move(*opened);
     }
     ~DataFolder() { std::filesystem::remove_all(path_); }
@@ -51,7 +51,6 @@ public:
     }
     [[nodiscard]] const std::filesystem::path& path() const { return path_; }
 
-    FileSystem files;
     Folders folders;
 
 private:
@@ -100,7 +99,7 @@ void read_segment(BytesView input) {
         Segment::first_pages({.ledger = ledger.value, .number = 1, .boot = {'a'}, .output = {}}, OutputFormat::classic);
     bytes.insert(bytes.end(), input.begin(), input.end());
     data().write(".anel/journal/1", bytes);
-    auto segment = Segment::open(data().files, data().folders, {1}, ledger, {'b'}, Access::read);
+    auto segment = Segment::open(data().folders, {1}, ledger, {'b'}, Access::read);
     require(segment && *segment, "a segment with a right header can be opened");
     const auto slots = (*segment)->slots().value_or(0);
     ReadAhead ahead;
@@ -136,15 +135,14 @@ std::vector<Bytes> segments() {
 
 void read_checkpoint(BytesView input) {
     data().write(".anel/checkpoint/7", input);
-    static_cast<void>(newest_checkpoint(data().files, data().folders, ledger));
+    static_cast<void>(newest_checkpoint(data().folders, ledger));
 }
 std::vector<Bytes> checkpoints() {
     Checkpoint checkpoint{
         {}, {.round = {7}, .sequence = {}, .sessions = {{"alice", SessionEntry{}}, {"bob", SessionEntry{}}}}};
     checkpoint.mark.round = {7};
     checkpoint.mark.gaps = {{{10, 20}}};
-    require(write_checkpoint(data().files, data().folders, ledger, checkpoint).has_value(),
-            "a checkpoint can be written");
+    require(write_checkpoint(data().folders, ledger, checkpoint).has_value(), "a checkpoint can be written");
     return {data().read(".anel/checkpoint/7")};
 }
 
@@ -153,11 +151,11 @@ void read_ledger_file(BytesView input) {
     Bytes bytes(MappedPage::bytes);
     bytes.insert(bytes.end(), input.begin(), input.end());
     data().write(".anel/ledger", bytes);
-    const auto file = LedgerFile::open(data().files, data().folders, false);
+    const auto file = LedgerFile::open(data().folders, false);
     if (file) require(file->value().identity().format <= OutputFormat::jsonl, "a ledger has a known format");
 }
 std::vector<Bytes> ledger_files() {
-    require(LedgerFile::create(data().files, data().folders, {}).has_value(), "a ledger can be made");
+    require(LedgerFile::create(data().folders, {}).has_value(), "a ledger can be made");
     const auto bytes = data().read(".anel/ledger");
     const auto header = bytes.begin() + MappedPage::bytes;
     return {Bytes{header, header + 128}};
@@ -191,11 +189,11 @@ std::vector<Bytes> outputs() {
 
 void read_list_of_files(BytesView input) {
     data().write(".anel/manifest.2", input);
-    static_cast<void>(read_manifest(data().files, data().folders.anel.get()));
+    static_cast<void>(read_manifest(data().folders.anel.get()));
 }
 std::vector<Bytes> lists_of_files() {
     for (std::uint64_t number = 2; number < 5; ++number) {
-        require(write_manifest_entry(data().files, data().folders.anel.get(), {.number = number}).has_value(),
+        require(write_manifest_entry(data().folders.anel.get(), {.number = number}).has_value(),
                 "an entry can be written");
     }
     return {data().read(".anel/manifest.2")};

@@ -89,12 +89,11 @@ void print_report(BackupReport report, const BackupFlags& flags, bool is_current
 /// Records the time of the backup in the data folder, so that the nodes can report its age. The file is written as the
 /// folder's owner. Does nothing if the source is itself a backup.
 Result<void> record_backup(const std::string& folder, std::chrono::sys_seconds begun, const BackupReport& report) {
-    FileSystem files;
     auto folders = ANEL_TRY(open_folder_to_read(folder));
     ANEL_TRY(open_inner_folders(folders));
     return ANEL_TRY(has_marker(folders, Marker::backup))
                ? Result<void>{}
-               : write_backup_time(files, folders, last_backup_file, begun, report.last_entry);
+               : write_backup_time(folders, last_backup_file, begun, report.last_entry);
 }
 
 }  // namespace

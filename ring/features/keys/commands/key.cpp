@@ -67,10 +67,10 @@ Result<Certificate> make_certificate(const KeyOptions& options) {
 }
 
 /// Writes the client's key file durably. Once authentication is enabled, the client cannot connect without it.
-Result<void> write_for_client(FileSystem& files, const std::string& path, const Certificate& certificate) {
+Result<void> write_for_client(const std::string& path, const Certificate& certificate) {
     const AsCaller caller;
     if (const std::filesystem::path file{path}; file.has_parent_path()) ANEL_TRY(add_target_folder(file.parent_path()));
-    const auto made = create_file(files, path, text_of(certificate), 0600);
+    const auto made = create_file(path, text_of(certificate), 0600);
     if (made.value_or(false)) return {};
     const auto why = made ? io_failure("create " + path, EEXIST).value().message() : made.error().message();
     return refusal(why + "; specify another file with --out, or print the key with --out -");
@@ -104,15 +104,15 @@ auto name_is_taken(const std::string& name) {
 }
 
 /// Adds a key to the current set `ring`, and returns the updated keys.
-Result<SharedKeys> add_key_to_ring(FileSystem& files, const Folders& folders, const KeySet& ring,
-                                   const std::string& name, const Certificate& certificate) {
+Result<SharedKeys> add_key_to_ring(const Folders& folders, const KeySet& ring, const std::string& name,
+                                   const Certificate& certificate) {
     if (!ring.key_of(name).empty()) return name_is_taken(name);
     const auto& server = certificate.metadata.at("server");
     KeySet change;
     change.entries[certificate.public_key] = entry_of(name, server, ANEL_TRY(rights_of(certificate, name)));
     const auto closing = ANEL_TRY(new_key_pair());
     change.entries[closing.public_key] = {std::string{closing_entry}, server};
-    auto keys = ANEL_TRY(change_ring_keys(files, folders, change));
+    auto keys = ANEL_TRY(change_ring_keys(folders, change));
     if (keys.set.entries.contains(certificate.public_key)) return keys;
     if (!keys.set.key_of(name).empty()) return name_is_taken(name);
     return refusal(keys.set.is_closed() && keys.set.server() != server
@@ -120,34 +120,34 @@ Result<SharedKeys> add_key_to_ring(FileSystem& files, const Folders& folders, co
                        : "the ring did not accept the key; see the local node's log for details");
 }
 
-Result<std::string> server_key_of(FileSystem& files, const Folders& folders, const std::optional<KeySet>& ring) {
+Result<std::string> server_key_of(const Folders& folders, const std::optional<KeySet>& ring) {
     if (ring && ring->is_closed()) return ring->server();
-    auto server = server_certificate(files, folders);
+    auto server = server_certificate(folders);
     if (server) return server->public_key;
     if (ring) server.error().hint = "run the command on a machine that has the ring's secret key";
     return forward_error(server);
 }
 
-Result<int> make_key(FileSystem& files, const KeyOptions& options) {
+Result<int> make_key(const KeyOptions& options) {
     auto certificate = ANEL_TRY(make_certificate(options));
     const Certificate public_part{certificate.public_key, {}, certificate.metadata};
     auto folders = ANEL_TRY(open_data_folder(options.data, std::nullopt));
-    folders.anel = ANEL_TRY(make_folder(files, folders, folders.data.get(), ledger_folder));
+    folders.anel = ANEL_TRY(make_folder(folders, folders.data.get(), ledger_folder));
     ANEL_TRY(check_not_backup(folders));
     auto ring = ANEL_TRY(ring_keys_of(folders));
     if (ring) ring = ANEL_TRY(with_waiting_changes(folders, *ring));
-    certificate.metadata["server"] = ANEL_TRY(server_key_of(files, folders, ring));
+    certificate.metadata["server"] = ANEL_TRY(server_key_of(folders, ring));
     const bool is_first = ring ? !ring->is_closed() : ANEL_TRY(client_files(folders)).empty();
 
     const auto path = options.out.empty() ? options.name + ".key_secret" : options.out;
     const bool prints = path == "-";
-    if (!prints) ANEL_TRY(write_for_client(files, path, certificate));
+    if (!prints) ANEL_TRY(write_for_client(path, certificate));
     const auto into_folder = [&](bool is_new) -> Result<SharedKeys> {
         if (!is_new) return name_is_taken(options.name);
         return SharedKeys{};
     };
-    const auto added = ring ? add_key_to_ring(files, folders, *ring, options.name, certificate)
-                            : add_key(files, folders, options.name, public_part).and_then(into_folder);
+    const auto added = ring ? add_key_to_ring(folders, *ring, options.name, certificate)
+                            : add_key(folders, options.name, public_part).and_then(into_folder);
     if (!added && added.error().code != ErrorCode::unreachable) {
         const AsCaller caller;
         if (!prints) ::unlink(reachable(path).c_str());
@@ -213,7 +213,7 @@ auto last_key_error(const std::string& name) {
 auto has_no_key(const std::string& name) { return refusal(fmt::format("{} has no key; see anel key list", name)); }
 
 /// @param ring  the keys without pending changes, so that the user can retry a removal that is still queued
-Result<int> remove_from_ring(FileSystem& files, const Folders& folders, const KeySet& ring, const KeyOptions& options) {
+Result<int> remove_from_ring(const Folders& folders, const KeySet& ring, const KeyOptions& options) {
     auto left = ANEL_TRY(with_waiting_changes(folders, ring));
     KeySet change{.removed = {ring.key_of(options.name), left.key_of(options.name)}};
     change.removed.erase("");
@@ -224,16 +224,16 @@ Result<int> remove_from_ring(FileSystem& files, const Folders& folders, const Ke
         if (!options.open) return last_key_error(options.name);
         if (!closing.empty()) change.removed.insert(closing);
     }
-    const auto keys = ANEL_TRY(change_ring_keys(files, folders, change));
+    const auto keys = ANEL_TRY(change_ring_keys(folders, change));
     print_holders(stdout, keys);
     return exit_success;
 }
 
 /// Warns about the named readers that only the removed key could use. `before` still includes that key.
-void warn_of_orphaned_readers(FileSystem& files, const Folders& folders, const std::vector<ClientFile>& before,
+void warn_of_orphaned_readers(const Folders& folders, const std::vector<ClientFile>& before,
                               const std::string& removed) {
     if (!keys_are_needed(folders).value_or(true)) return;  // in an open ring, anyone can use any reader
-    const auto readers = list_readers(files, folders);
+    const auto readers = list_readers(folders);
     if (!readers) return fmt::print(stderr, "warning: cannot check the named readers: {}\n", readers.error().message());
     for (const auto& reader : *readers) {
         std::set<std::string> users;
@@ -251,7 +251,7 @@ void warn_of_orphaned_readers(FileSystem& files, const Folders& folders, const s
     }
 }
 
-Result<int> remove_key(FileSystem& files, const Folders& folders, const KeyOptions& options) {
+Result<int> remove_key(const Folders& folders, const KeyOptions& options) {
     ANEL_TRY(check_not_backup(folders));
     const auto all = ANEL_TRY(client_files(folders));
     // Skip name validation for an existing key, so that a manually added file with an invalid name can still be
@@ -263,16 +263,16 @@ Result<int> remove_key(FileSystem& files, const Folders& folders, const KeyOptio
                                    file.path.string()));
     }
     if (const auto ring = ANEL_TRY(ring_keys_of(folders))) {
-        const int exit_code = ANEL_TRY(remove_from_ring(files, folders, *ring, options));
-        warn_of_orphaned_readers(files, folders, all, options.name);
+        const int exit_code = ANEL_TRY(remove_from_ring(folders, *ring, options));
+        warn_of_orphaned_readers(folders, all, options.name);
         return exit_code;
     }
     const bool is_last = all.size() == 1 && all.front().name == options.name && !all.front().is_secret;
     if (is_last && !options.open) return last_key_error(options.name);
-    const bool removed = ANEL_TRY(revoke_key(files, folders, options.name));
+    const bool removed = ANEL_TRY(revoke_key(folders, options.name));
     if (!removed) return has_no_key(options.name);
-    if (is_last) ANEL_TRY(disable_auth(files, folders));
-    warn_of_orphaned_readers(files, folders, all, options.name);
+    if (is_last) ANEL_TRY(disable_auth(folders));
+    warn_of_orphaned_readers(folders, all, options.name);
     const auto gone = std::ranges::find(all, options.name, &ClientFile::name);
     const auto left = ANEL_TRY(client_files(folders));
     for (const auto& file : left) {
@@ -287,7 +287,6 @@ Result<int> remove_key(FileSystem& files, const Folders& folders, const KeyOptio
 
 /// @return the exit code
 Result<int> do_action(KeyOptions options) {
-    FileSystem files;
     // `list` has no NAME argument, so its first argument is the data folder.
     if (options.action == "list" && options.data.empty()) std::swap(options.name, options.data);
     if (options.data.empty()) {
@@ -301,9 +300,9 @@ Result<int> do_action(KeyOptions options) {
         return refusal("new and remove require a client NAME; list does not accept one");
     }
     if (options.json && options.action != "list") return refusal("--json applies only to anel key list");
-    if (options.action == "new") return make_key(files, options);
+    if (options.action == "new") return make_key(options);
     const auto folders = ANEL_TRY(open_key_folders(options.data));
-    return options.action == "list" ? list_keys(folders, options) : remove_key(files, folders, options);
+    return options.action == "list" ? list_keys(folders, options) : remove_key(folders, options);
 }
 
 int run(const KeyOptions& options) {

@@ -16,7 +16,7 @@ namespace anel::command {
 /// Queues a key change for the local node to publish, waits until no node uses the old keys, and returns the new keys.
 /// If this fails with `unreachable`, the change remains queued. Any other error means that nothing was changed.
 /// Apart from `unreachable`, it fails like add_key_change().
-[[nodiscard]] Result<SharedKeys> change_ring_keys(FileSystem& files, const Folders& folders, const KeySet& change);
+[[nodiscard]] Result<SharedKeys> change_ring_keys(const Folders& folders, const KeySet& change);
 
 /// Lists the clients authorized in this data folder, for commands that restore or adopt a backup.
 [[nodiscard]] std::vector<std::string> clients_in(const std::filesystem::path& data);

@@ -85,8 +85,8 @@ Result<KeySet> with_waiting_changes(const Folders& folders, KeySet set) {
     return set;
 }
 
-Result<SharedKeys> change_ring_keys(FileSystem& files, const Folders& folders, const KeySet& change) {
-    const auto name = add_key_change(files, folders, change);
+Result<SharedKeys> change_ring_keys(const Folders& folders, const KeySet& change) {
+    const auto name = add_key_change(folders, change);
     if (!name) {
         return failure(name.error().code,
                        fmt::format("{} cannot store the change ({})", folders.path.string(), name.error().message()),

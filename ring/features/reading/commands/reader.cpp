@@ -23,9 +23,9 @@ struct ReaderFlags {
     bool json = false;
 };
 
-Result<void> print_readers(FileSystem& files, OpenedLedger opened, const ReaderFlags& flags) {
-    const auto readers = ANEL_TRY(list_readers(files, opened.folders));
-    DurableRounds rounds{files, std::move(opened)};
+Result<void> print_readers(OpenedLedger opened, const ReaderFlags& flags) {
+    const auto readers = ANEL_TRY(list_readers(opened.folders));
+    DurableRounds rounds{std::move(opened)};
     ANEL_TRY(rounds.refresh());
     auto list = nlohmann::json::array();
     std::size_t width = 6;
@@ -52,11 +52,10 @@ Result<void> do_reader_action(ReaderFlags flags) {
     }
     if (flags.json && flags.action != "list")
         return failure(ErrorCode::bad_configuration, "--json applies only to anel reader list");
-    FileSystem files;
-    auto opened = ANEL_TRY(open_to_read(files, flags.data));
-    if (flags.action == "list") return print_readers(files, std::move(opened), flags);
+    auto opened = ANEL_TRY(open_to_read(flags.data));
+    if (flags.action == "list") return print_readers(std::move(opened), flags);
     ANEL_TRY(check_not_backup(opened.folders));
-    if (check_reader_name(flags.name) && ANEL_TRY(remove_reader(files, opened.folders, flags.name))) return {};
+    if (check_reader_name(flags.name) && ANEL_TRY(remove_reader(opened.folders, flags.name))) return {};
     return failure(
         ErrorCode::bad_configuration,
         fmt::format("{} has no reader '{}'; anel reader list shows the existing readers", flags.data, flags.name));

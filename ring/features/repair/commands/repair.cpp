@@ -55,12 +55,11 @@ void print_healed(const HealReport& report, const RepairFlags& flags) {
 }
 
 Result<HealReport> heal_and_print(const RepairFlags& flags, const RepairOptions& options, ProgressLine& progress) {
-    FileSystem files;
-    auto healed = heal(files, {.folder = options.folder,
-                               .source = flags.from,
-                               .dry_run = flags.dry_run,
-                               .creates_output = flags.adopt,
-                               .progress = options.progress});
+    auto healed = heal({.folder = options.folder,
+                        .source = flags.from,
+                        .dry_run = flags.dry_run,
+                        .creates_output = flags.adopt,
+                        .progress = options.progress});
     progress.clear();
     if (healed && !flags.json) print_healed(*healed, flags);
     if (healed && healed->lacks_space) return failure(ErrorCode::disk_full, "the disk is too full to heal every file");
@@ -110,11 +109,10 @@ int run(const RepairFlags& flags) {
     if (environment.contains("format")) options.format = settings->format;
     options.settings = settings->output;
     BadBlocks bad_blocks;
-    FileSystem files;
     if (!flags.dry_run) {
         // An interrupted `anel backup --update` leaves hard-linked files, which chown_root_files() would skip, so
         // finish or roll back that update first. Errors are ignored here because repair() reports them.
-        static_cast<void>(settle_restored_backup(files, options.folder));
+        static_cast<void>(settle_restored_backup(options.folder));
         leave_data_folder();
     }
     if (const auto given = flags.dry_run ? 0 : chown_root_files(options.folder); given > 0)

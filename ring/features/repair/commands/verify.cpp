@@ -75,11 +75,9 @@ Result<VerifyReport> verify_with_settings(const std::string& folder, VerifyScope
     auto report = ANEL_TRY(verify_ledger(folder, scope, ProgressLine{"verify"}.callback()));
     report.is_backup = report.is_backup || has_backup_marker(folder);
     if (report.difference) return report;
-    FileSystem files;
     auto folders = ANEL_TRY(open_folder_to_read(folder));
     ANEL_TRY(open_inner_folders(folders));
-    if (const auto settings = read_settings(files, folders);
-        !settings && settings.error().code == ErrorCode::ledger_damaged) {
+    if (const auto settings = read_settings(folders); !settings && settings.error().code == ErrorCode::ledger_damaged) {
         report.add({.text = settings.error().cause, .hint = settings.error().hint.text});
         report.difference = report.findings.back().line();
     }

@@ -29,8 +29,7 @@ Result<void> delete_wrong_word_indexes(const Healing& healing) {
     VerifyReport found;
     verify_word_indexes(healing.view, VerifyScope::checksums, healing.options.progress, found);
     for (const auto& finding : found.findings) {
-        if (!healing.options.dry_run)
-            ANEL_TRY(remove_word_index(healing.view.files, healing.view.folders, finding.file));
+        if (!healing.options.dry_run) ANEL_TRY(remove_word_index(healing.view.folders, finding.file));
         healing.report.deleted.push_back(word_index_name(finding.file));
     }
     return {};
@@ -56,28 +55,28 @@ Result<void> heal_files(const Healing& healing) {
 
 }  // namespace
 
-Result<HealReport> heal(FileSystem& files, const HealOptions& options) {
+Result<HealReport> heal(const HealOptions& options) {
     auto folders = ANEL_TRY(options.dry_run ? open_folder_to_read(options.folder)
                                             : open_data_folder(options.folder, std::nullopt));
     // Lock the folder like a node, so that no adoption changes the checksums meanwhile.
     ANEL_TRY(share_folder_lock(folders.data.get(), folders));
     ANEL_TRY(add_target_folder(options.source));
-    auto source = ANEL_TRY(HealSource::open(files, options.source).map_error([](Error error) {
+    auto source = ANEL_TRY(HealSource::open(options.source).map_error([](Error error) {
         error.cause = "--from: " + error.cause;
         if (error.code != ErrorCode::folder_unusable) error.hint = "use another backup or replica";
         return error;
     }));
     const bool has_inner = ANEL_TRY(open_inner_folders(folders));
-    const auto file = has_inner ? ANEL_TRY(LedgerFile::open(files, folders, false)) : std::nullopt;
+    const auto file = has_inner ? ANEL_TRY(LedgerFile::open(folders, false)) : std::nullopt;
     if (file && !are_related(file->identity().id, source.id())) {
         return unusable(fmt::format("--from: {} belongs to another ring", options.source.string()),
                         fmt::format("specify a backup or another replica of {}", options.folder.string()));
     }
-    if (file && options.creates_output && !options.dry_run) ANEL_TRY(OutputWriter::create(files, folders));
-    auto ledger = ANEL_TRY(open_to_read(files, options.folder));
-    ANEL_TRY(check_manifest_is_whole(ledger.view(files), ledger.output));
+    if (file && options.creates_output && !options.dry_run) ANEL_TRY(OutputWriter::create(folders));
+    auto ledger = ANEL_TRY(open_to_read(options.folder));
+    ANEL_TRY(check_manifest_is_whole(ledger.view(), ledger.output));
     HealReport report;
-    if (ledger.mark) ANEL_TRY(heal_files({ledger.view(files), ledger.output, *ledger.mark, source, options, report}));
+    if (ledger.mark) ANEL_TRY(heal_files({ledger.view(), ledger.output, *ledger.mark, source, options, report}));
     return report;
 }
 

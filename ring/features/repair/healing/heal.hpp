@@ -38,6 +38,6 @@ struct HealReport {
 /// Fails with `folder_unusable` if a folder has no ledger, the two belong to different rings, or a repair is running.
 /// Also fails like open_to_read(), OutputWriter::create() or check_manifest_is_whole(). An error in a single file is
 /// recorded in the report.
-[[nodiscard]] Result<HealReport> heal(FileSystem& files, const HealOptions& options);
+[[nodiscard]] Result<HealReport> heal(const HealOptions& options);
 
 }  // namespace anel

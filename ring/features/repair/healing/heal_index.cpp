@@ -28,13 +28,13 @@ Result<void> IndexHealer::heal(const OutputFile& file) {
     const auto& view = healing_.view;
     const auto name = index_name(file.number);
     const auto end = healing_.end_of(file);
-    auto index = ANEL_TRY(IndexReader::open(view.files, view.folders, file));
+    auto index = ANEL_TRY(IndexReader::open(view.folders, file));
     IndexWriter entries;
     std::uint64_t found = 0;
     std::optional<Round> first_missing;
     const auto write = [&] {
         const auto batch = std::exchange(entries, {});
-        return healing_.options.dry_run ? Result<void>{} : batch.write(view.files, view.folders);
+        return healing_.options.dry_run ? Result<void>{} : batch.write(view.folders);
     };
     IndexEntry before = entry_before(file);
     TextEnd limit;
@@ -92,8 +92,7 @@ Result<Round> IndexHealer::find_common_round() {
         if (journal_.contains(round)) return journal_[round].hash;
         if (round == healing_.mark.round && healing_.mark.hash == expected) return expected;
         if (round == journal_begin_.round && journal_begin_.hash == expected) return expected;
-        auto index =
-            ANEL_TRY(IndexReader::open(view.files, view.folders, healing_.output.manifest().with_round(round)));
+        auto index = ANEL_TRY(IndexReader::open(view.folders, healing_.output.manifest().with_round(round)));
         return index.first_intact(round, round).value_or(std::nullopt).value_or(IndexEntry{}).hash;
     };
     const Round newest = std::max(healing_.mark.round, journal_.empty() ? Round{} : journal_.rbegin()->first);

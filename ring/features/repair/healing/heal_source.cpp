@@ -8,19 +8,18 @@
 
 namespace anel {
 
-Result<HealSource> HealSource::open(FileSystem& files, const std::filesystem::path& path) {
+Result<HealSource> HealSource::open(const std::filesystem::path& path) {
     const PermissionsFor reading{path};
-    if (auto ledger = open_to_read(files, path); !ledger) {
+    if (auto ledger = open_to_read(path); !ledger) {
         const auto code = ledger.error().code;
         if (code != ErrorCode::ledger_damaged && code != ErrorCode::modified_externally) return forward_error(ledger);
     }
     HealSource source;
-    source.files_ = &files;
     auto& folders = source.folders_ = ANEL_TRY(open_folder_to_read(path));
     ANEL_TRY(open_inner_folders(folders));
-    source.journal_ = ANEL_TRY(read_surviving_journal(files, folders));
-    const auto manifest = ANEL_TRY(reconstruct_manifest(files, folders, source.journal_));
-    source.output_.emplace(ANEL_TRY(OutputReader::open_as(manifest, files, folders)));
+    source.journal_ = ANEL_TRY(read_surviving_journal(folders));
+    const auto manifest = ANEL_TRY(reconstruct_manifest(folders, source.journal_));
+    source.output_.emplace(ANEL_TRY(OutputReader::open_as(manifest, folders)));
     source.last_round_ = {manifest.back().base_round + count_index_entries(folders, manifest.back().number)};
     for (const auto& [round, record] : source.journal_.records) {
         source.last_round_ = std::max(source.last_round_, round);
@@ -34,7 +33,7 @@ std::optional<IndexEntry> HealSource::entry(Round round, const IndexEntry& befor
     const auto& file = output_->manifest().with_round(round);
     if (std::exchange(index_file_, file.number) != file.number) {
         const PermissionsFor reading{path()};
-        auto index = IndexReader::open(*files_, folders_, file);
+        auto index = IndexReader::open(folders_, file);
         index_ = index ? std::move(*index) : IndexReader{};
     }
     if (const auto indexed = index_.stored(round, round).value_or(std::nullopt)) return indexed;

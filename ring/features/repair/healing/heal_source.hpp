@@ -14,7 +14,7 @@ class HealSource {
 public:
     /// Reads the folder as a salvage does, so it needs no intact manifest, checkpoint or journal. Fails with
     /// `folder_unusable` if it has no ledger, and with `unsupported` or `io_failed`.
-    [[nodiscard]] static Result<HealSource> open(FileSystem& files, const std::filesystem::path& path);
+    [[nodiscard]] static Result<HealSource> open(const std::filesystem::path& path);
 
     [[nodiscard]] const std::filesystem::path& path() const { return folders_.path; }
     [[nodiscard]] LedgerId id() const { return journal_.identity.id; }
@@ -26,7 +26,6 @@ public:
     [[nodiscard]] ReadAt text() const;
 
 private:
-    FileSystem* files_ = nullptr;
     Folders folders_;
     SurvivingJournal journal_;
     std::map<std::uint64_t, std::string_view> journal_text_;  ///< keyed by the offset at which the text ends

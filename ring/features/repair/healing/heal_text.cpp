@@ -22,7 +22,7 @@ namespace {
 
 Result<void> for_each_part(const Healing& healing, const OutputFile& file,
                            const std::function<Result<void>(const TextPart&)>& visit) {
-    auto index = ANEL_TRY(IndexReader::open(healing.view.files, healing.view.folders, file));
+    auto index = ANEL_TRY(IndexReader::open(healing.view.folders, file));
     const auto ignore = [](Round) { return Result<void>{}; };  // such a round's text is visited without a checksum
     ANEL_TRY(walk_index(index, file, healing.end_of(file), healing.mark.gaps, {visit, ignore}));
     for (const auto& part : healing.recent) {
@@ -90,7 +90,7 @@ public:
 
     Result<void> run() {
         if (is_missing_) {
-            const auto settings = read_settings(files_, healing_.view.folders).value_or(OutputSettings{});
+            const auto settings = read_settings(healing_.view.folders).value_or(OutputSettings{});
             if (settings.compress != Compress::off) name_ = archive_name(file_.number);
         }
         damage_ = ANEL_TRY(find_damage(healing_, file_));
@@ -116,17 +116,16 @@ private:
     }
 
     Result<bool> replace() {
-        auto model = open_existing(files_, data_, name_, O_RDONLY | O_NONBLOCK);
-        if (!model || !model->valid()) model = open_existing(files_, data_, output_name, O_RDONLY);
+        auto model = open_existing(data_, name_, O_RDONLY | O_NONBLOCK);
+        if (!model || !model->valid()) model = open_existing(data_, output_name, O_RDONLY);
         auto permissions = ANEL_TRY(std::move(model));
-        auto copy =
-            ANEL_TRY(NewFile::create_like(permissions.get(), files_, data_, {.kind = "archive", .what = name_}));
+        auto copy = ANEL_TRY(NewFile::create_like(permissions.get(), data_, {.kind = "archive", .what = name_}));
         ANEL_TRY(write_text(copy));
         ANEL_TRY(check_copy(copy.fd()));
         // Keep the original unless checksums prove that the copy has everything of value. A gap's checksum does not,
         // because it may describe an accepted loss. A round that the copy lacks may have moved within the original.
         if (!is_missing_ && (has_extra() || damage_.replaces_gap || damage_.unhealable))
-            ANEL_TRY(set_aside(files_, healing_.view.folders, name_));
+            ANEL_TRY(set_aside(healing_.view.folders, name_));
         if (!healing_.is_backup) return is_missing_ ? fill_gap(copy) : exchange(copy);
         // A network share can neither exchange two files nor replace one that is open.
         permissions = {};
@@ -163,7 +162,7 @@ private:
             if (!healing_.is_backup && written + 2 * stored.size() > disk_space_at(data_).available)
                 return failure(ErrorCode::disk_full, "a copy of it would take more than half of the free space");
             ANEL_TRY(copy.append({stored}));
-            files_.start_write_back(copy.fd(), static_cast<off_t>(written), static_cast<off_t>(stored.size()));
+            sys::start_write_back(copy.fd(), static_cast<off_t>(written), static_cast<off_t>(stored.size()));
             written += stored.size();
         }
         return is_archive() ? copy.append({encoder.table()}) : Result<void>{};
@@ -190,9 +189,9 @@ private:
         const auto hidden = fmt::format(".archive.{:016x}.new", env().random());
         ANEL_TRY(copy.publish(hidden));
         const int error = ::renameat2(data_, hidden.c_str(), data_, name_.c_str(), RENAME_EXCHANGE) == 0 ? 0 : errno;
-        files_.unlink(data_, hidden.c_str());
+        sys::unlink(data_, hidden.c_str());
         if (error != 0 && error != ENOENT) return io_failure("replace " + name_, error);
-        ANEL_TRY(fsync_folder(files_, data_, "the data folder"));
+        ANEL_TRY(fsync_folder(data_, "the data folder"));
         return error == 0;
     }
 
@@ -203,14 +202,13 @@ private:
         if (ANEL_TRY(output_.oldest()).number < file_.number) return true;
         for (const auto& name :
              {rotated_name(file_.number), temporary_archive_name(file_.number), archive_name(file_.number)})
-            files_.unlink(data_, name.c_str());
-        ANEL_TRY(fsync_folder(files_, data_, "the data folder"));
+            sys::unlink(data_, name.c_str());
+        ANEL_TRY(fsync_folder(data_, "the data folder"));
         return false;
     }
 
     const Healing& healing_;
     const OutputFile& file_;
-    FileSystem& files_ = healing_.view.files;
     const OutputReader& output_ = healing_.output;
     int data_ = healing_.view.folders.data.get();
     std::uint64_t bytes_ = output_.end_of(file_.number) - file_.base;
@@ -231,10 +229,10 @@ Result<void> heal_in_place(const Healing& healing, const OutputFile& file) {
     const auto damage = ANEL_TRY(find_damage(healing, file, file.base + size));
     if (!damage.ranges.empty() && !healing.options.dry_run) {
         const auto& view = healing.view;
-        auto writer = ANEL_TRY(OutputWriter::reopen(view.files, view.folders));
+        auto writer = ANEL_TRY(OutputWriter::reopen(view.folders));
         const auto write = [&](BytesView chunk, std::uint64_t at) { return writer.write(as_text(chunk), at); };
         for (const auto& bytes : damage.ranges) {
-            const auto copy = ANEL_TRY(if_unreadable(save_discarded_text(view.files, view.folders, writer, bytes), {}));
+            const auto copy = ANEL_TRY(if_unreadable(save_discarded_text(view.folders, writer, bytes), {}));
             if (copy) healing.report.saved_text.push_back(copy->string());
             ANEL_TRY(for_each_chunk(healing.source.text(), bytes, write));
         }

@@ -39,7 +39,7 @@ public:
         if (report_.is_backup) ANEL_TRY(verify_contents(view_, output_, report_));
         ANEL_TRY(verify_older_text(view_, output_, untrimmed_.mark, from_, journal_begin_, progress, report_));
         verify_word_indexes(view_, scope_, progress, report_);
-        report_discarded_text(view_.files, view_.folders, report_);
+        report_discarded_text(view_.folders, report_);
         return {};
     }
 
@@ -55,7 +55,7 @@ private:
     void check_identities() {
         const auto& identity = view_.file.identity();
         report_.is_backup = has_marker(view_.folders, Marker::backup).value_or(false);
-        report_.is_of_replica = report_.is_backup && may_be_of_replica(view_.files, view_.folders).value_or(true);
+        report_.is_of_replica = report_.is_backup && may_be_of_replica(view_.folders).value_or(true);
         const bool is_fault = scope_ != VerifyScope::all_of_any_copy && !report_.is_backup;
         if (!same_file(view_.file.present(), identity.file)) {
             report_.add({.kind = FindingKind::ledger_copied, .is_fault = is_fault, .text = ".anel is a copy"});
@@ -73,7 +73,7 @@ private:
     }
 
     Result<void> read_checkpoint() {
-        checkpoint_ = ANEL_TRY(newest_checkpoint(view_.files, view_.folders, view_.id()));
+        checkpoint_ = ANEL_TRY(newest_checkpoint(view_.folders, view_.id()));
         if (checkpoint_) report_.checkpoint = checkpoint_->mark.round;
         if (checkpoint_ ? checkpoint_->mark == untrimmed_.mark : !untrimmed_.mark) return {};
         if (ANEL_TRY(view_.newest_mark()) != untrimmed_.mark)
@@ -194,8 +194,7 @@ private:
         records_.forget();
         ANEL_TRY(compare_checkpoint(sessions));
         const Round indexed = untrimmed_.mark && scope_ != VerifyScope::journal ? untrimmed_.mark->round : Round{};
-        auto index = at_.round < indexed ? ANEL_TRY(IndexReader::open(view_.files, view_.folders, header.output))
-                                         : IndexReader{};
+        auto index = at_.round < indexed ? ANEL_TRY(IndexReader::open(view_.folders, header.output)) : IndexReader{};
         const std::uint64_t first_pending = newest ? slots : ANEL_TRY(written_slots(segment, slots)) + 1;
         for (std::uint64_t slot = 1; slot <= slots; ++slot) {
             const auto record = ANEL_TRY(segment.read_after(at_, records_));
@@ -386,9 +385,8 @@ Result<VerifyReport> verify_ledger(const LedgerView& view, OutputReader& output,
 }
 
 Result<VerifyReport> verify_ledger(const std::filesystem::path& folder, VerifyScope scope, const Progress& progress) {
-    FileSystem files;
-    auto opened = open_to_read(files, folder);
-    if (opened) return verify_ledger(opened->view(files), opened->output, scope, progress);
+    auto opened = open_to_read(folder);
+    if (opened) return verify_ledger(opened->view(), opened->output, scope, progress);
     const auto code = opened.error().code;
     if (code == ErrorCode::folder_unusable || code == ErrorCode::unsupported) return forward_error(opened);
     return concluded({}, forward_error(opened), folder);

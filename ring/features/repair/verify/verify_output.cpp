@@ -165,7 +165,7 @@ Result<void> verify_older_text(const LedgerView& view, const OutputReader& outpu
         const auto end = is_older ? end_before(output.manifest().after(file.number)) : journal_begin;
         // Open the index first. Retention deletes it after the output file, so if the file still exists below,
         // retention cannot have deleted the index before we opened it.
-        auto index = ANEL_TRY(IndexReader::open(view.files, view.folders, file));
+        auto index = ANEL_TRY(IndexReader::open(view.folders, file));
         const auto size =
             is_newest ? std::optional{ANEL_TRY(output.size()) - file.base} : ANEL_TRY(output.size_of(file));
         if (!size) continue;
@@ -198,8 +198,8 @@ Result<void> verify_older_text(const LedgerView& view, const OutputReader& outpu
     return {};
 }
 
-void report_discarded_text(FileSystem& files, const Folders& folders, VerifyReport& report) {
-    const auto copies = list_discarded_text(files, folders).value_or(std::vector<std::string>{});
+void report_discarded_text(const Folders& folders, VerifyReport& report) {
+    const auto copies = list_discarded_text(folders).value_or(std::vector<std::string>{});
     if (copies.empty() || report.has(FindingKind::discarded)) return;
     report.add({.kind = FindingKind::discarded,
                 .is_fault = false,
@@ -217,7 +217,7 @@ void report_bad_blocks(const std::filesystem::path& folder, VerifyReport& report
 
 void verify_word_indexes(const LedgerView& view, VerifyScope scope, const Progress& progress, VerifyReport& report) {
     // Ignore indexes that this user cannot list or read, because the user's searches ignore them too.
-    const auto files = list_word_indexes(view.files, view.folders).value_or(std::vector<std::uint64_t>{});
+    const auto files = list_word_indexes(view.folders).value_or(std::vector<std::uint64_t>{});
     FolderReader reader{view.folders.path};
     for (std::size_t done = 0; const auto file : files) {
         progress("checking word indexes", done++, files.size());
@@ -236,7 +236,7 @@ Result<void> explain_findings(const LedgerView& view, const OutputReader& output
     if (!report.has(index_differs, index_lost)) return {};
     // Reopen the output, because the file that we opened as output.txt may since have been rotated and deleted along
     // with its index.
-    const auto now = ANEL_TRY(OutputReader::open(view.files, view.folders));
+    const auto now = ANEL_TRY(OutputReader::open(view.folders));
     std::erase_if(report.findings, [&](const VerifyFinding& finding) {
         const bool needs_index =
             finding.kind == index_differs || finding.kind == index_lost || finding.kind == unchecked;

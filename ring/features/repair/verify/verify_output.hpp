@@ -23,7 +23,7 @@ namespace anel {
                                              VerifyReport& report);
 
 /// Mentions any text that recovery has removed from the output, unless the report already does.
-void report_discarded_text(FileSystem& files, const Folders& folders, VerifyReport& report);
+void report_discarded_text(const Folders& folders, VerifyReport& report);
 
 /// Reports the files in which verification has found a bad block. That is a fault even if the block held only zeros,
 /// because nodes do not read around it.

@@ -11,10 +11,9 @@ namespace {
 /// folder is unreadable, which check_volume() reports.
 std::optional<Mismatch> mismatch_in(const std::string& data, const std::string& name,
                                     std::optional<LedgerId> on_servers) {
-    FileSystem files;
     auto folders = open_folder_to_read(data);
     if (!folders || !open_inner_folders(*folders).value_or(false)) return std::nullopt;
-    const auto file = LedgerFile::open(files, *folders, false);
+    const auto file = LedgerFile::open(*folders, false);
     if (!file || !*file) return std::nullopt;
     return mismatch_of(*folders, (*file)->identity().id, name, on_servers).value_or(std::nullopt);
 }

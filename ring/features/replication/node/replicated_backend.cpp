@@ -31,8 +31,7 @@ Result<OutputRotation> rotation_of_ring(SharedValue& value, const Folders& folde
     auto shared = share_rotation(value, folders);
     for (int attempt = 1; !shared && attempt < attempts; ++attempt) shared = share_rotation(value, folders);
     if (!shared) log_warning("using this folder's own rotation settings: {}", shared.error().message());
-    FileSystem files;
-    return read_rotation(files, folders);
+    return read_rotation(folders);
 }
 
 class ReplicatedBackend final : public Backend {
@@ -148,7 +147,6 @@ private:
                                               .checkpoint_rounds = settings_.node.checkpoint_rounds,
                                               .sync_took = options.sync_took,
                                               .boot = {},
-                                              .files = options.files,
                                               .warn = options.warn};
         if (own) ANEL_TRY(refetch_damaged(options, *own));
         std::unique_ptr<LocalReplica> replica;

@@ -14,10 +14,9 @@ constexpr std::chrono::milliseconds query_retry_delay{20};
 /// Returns the last sequence up to which the log is known to match the replica.
 Result<Sequence> last_shared(LogSearch& search, ReplicatedLog::Range range, const LogStart& start,
                              const ReplicaEnd& replica) {
-    FileSystem files;
-    auto opened = open_to_read(files, replica.folder);
+    auto opened = open_to_read(replica.folder);
     if (!opened) return Sequence{};
-    DurableRounds rounds{files, std::move(*opened)};
+    DurableRounds rounds{std::move(*opened)};
     if (!rounds.refresh()) return Sequence{};
     // Returns the last sequence of this round, if the replica is known to contain the round with this hash.
     const auto end_of = [&](Round round, std::uint64_t hash) -> std::optional<Sequence> {

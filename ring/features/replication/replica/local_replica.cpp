@@ -20,15 +20,14 @@ tl::unexpected<Error> round_was_lost(Round round) {
 }
 
 Result<std::optional<LedgerId>> LocalReplica::id_of(const std::filesystem::path& folder) {
-    FileSystem files;
     auto folders = ANEL_TRY(open_folder_to_read(folder));
     ANEL_TRY(check_not_closed(folders));
     const bool inner = ANEL_TRY(open_inner_folders(folders));
-    const auto file = inner ? ANEL_TRY(LedgerFile::open(files, folders, false)) : std::nullopt;
+    const auto file = inner ? ANEL_TRY(LedgerFile::open(folders, false)) : std::nullopt;
     if (file) return file->identity().id;
     // Check for an interrupted adoption. Such a folder must not be treated as empty, because a node with an empty
     // folder may create a new log.
-    ANEL_TRY(check_no_remains(files, folders));
+    ANEL_TRY(check_no_remains(folders));
     return std::nullopt;
 }
 
@@ -41,12 +40,11 @@ Result<std::unique_ptr<LocalReplica>> LocalReplica::open(Options options) {
 /// On a single machine, a copied folder is rejected, because the original and the copy would assign the same sequence
 /// numbers to different messages. Replicas are safe to copy, because they all get their rounds from the same log.
 Result<bool> LocalReplica::take_over() const {
-    FileSystem files;
-    ANEL_TRY(settle_restored_backup(files, options_.folder));
+    ANEL_TRY(settle_restored_backup(options_.folder));
     if (!ANEL_TRY(is_whole_copy(options_.folder, options_.boot))) return false;
     // Mark the folder as a replica first, so that it cannot be started as a standalone ledger if we crash.
-    const auto opened = ANEL_TRY(open_to_read(files, options_.folder));
-    ANEL_TRY(put_marker(files, opened.folders, Marker::replica));
+    const auto opened = ANEL_TRY(open_to_read(options_.folder));
+    ANEL_TRY(put_marker(opened.folders, Marker::replica));
     const auto taken = ANEL_TRY(repair(adoption_options(options_.folder, options_.boot)));
     if (!taken.old_ledger) return false;
     (void)remove_tree(options_.folder, *taken.old_ledger);  // the new ledger has the same contents
@@ -59,7 +57,6 @@ Result<void> LocalReplica::start() {
     options.format = options_.format;
     options.settings = options_.settings;
     options.replica_of = options_.id;
-    options.files = options_.files;
     options.sync_took = options_.sync_took;
     options.warn = options_.warn;
     options.durable = [this](const Result<Round>& durable) { stored_ = std::max(stored(), durable.value_or(Round{})); };
@@ -82,8 +79,7 @@ Result<void> LocalReplica::start() {
     auto history = ANEL_TRY(ledger_->read(Round{}));
     segment_ = history.tip.segment;
     if (ANEL_TRY(ledger_->ends_with_empty_segment())) {
-        FileSystem files;  // the segment's creator may have exited before syncing the folder
-        ANEL_TRY(fsync_folder(files, folders().journal.get(), ".anel/journal"));
+        ANEL_TRY(fsync_folder(folders().journal.get(), ".anel/journal"));
     } else {
         segment_ = ANEL_TRY(ledger_->grant(history.tip.epoch)).segment;
     }
@@ -103,10 +99,9 @@ Result<std::optional<LogStart>> LocalReplica::start_of_new_log() const {
 }
 
 Result<void> LocalReplica::bind_to_log() const {
-    FileSystem files;
-    ANEL_TRY(put_marker(files, ledger_->folders(), Marker::replica));
-    ANEL_TRY(remove_marker(files, ledger_->folders(), Marker::founder));
-    return remove_marker(files, ledger_->folders(), Marker::newcomer);
+    ANEL_TRY(put_marker(ledger_->folders(), Marker::replica));
+    ANEL_TRY(remove_marker(ledger_->folders(), Marker::founder));
+    return remove_marker(ledger_->folders(), Marker::newcomer);
 }
 
 Result<void> LocalReplica::write(LoggedRound next) {

@@ -31,7 +31,6 @@ public:
         std::uint64_t checkpoint_rounds = 10'000;
         SyncTookCallback sync_took;
         std::optional<BootId> boot;   ///< overrides the machine's boot id in tests
-        FileSystem* files = nullptr;  ///< as in LedgerOptions
         WarningCallback warn{};
         std::size_t idempotency_keys = limits::idempotency_keys_max;  ///< as in NodeConfig
     };

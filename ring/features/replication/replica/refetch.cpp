@@ -27,15 +27,14 @@ Result<Bytes> fetch_record(ReplicatedLog& log, const Position& before) {
 
 Result<std::vector<Round>> refetch_damaged_rounds(const std::filesystem::path& folder,
                                                   const std::function<Result<ReplicatedLog*>()>& connect) {
-    FileSystem files;
-    const auto replica = open_to_read(files, folder);
+    const auto replica = open_to_read(folder);
     if (!replica) return std::vector<Round>{};
     ReplicatedLog* log = nullptr;
     const auto from_log = [&](const Position& before, BytesView) -> Result<Bytes> {
         if (log == nullptr) log = ANEL_TRY(connect());
         return log != nullptr ? fetch_record(*log, before) : Bytes{};
     };
-    return repair_records(replica->view(files), replica->output, from_log);
+    return repair_records(replica->view(), replica->output, from_log);
 }
 
 }  // namespace anel

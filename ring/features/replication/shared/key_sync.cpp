@@ -90,7 +90,7 @@ Result<void> KeySync::read_folder() {
     }
     if (!ANEL_TRY(keys_are_needed(folders_))) return {};
     const auto published = read_certificate(folders_.path / ledger_folder / server_public);
-    const auto server = published ? published->public_key : ANEL_TRY(server_certificate(files_, folders_)).public_key;
+    const auto server = published ? published->public_key : ANEL_TRY(server_certificate(folders_)).public_key;
     initial_keys_.entries[server] = {std::string{closing_entry}, server};
     const auto clients = ANEL_TRY(client_files(folders_));
     for (const auto& file : clients) {
@@ -171,7 +171,7 @@ void KeySync::add_changes(SharedKeys& keys, const std::map<std::string, KeySet>&
     }
     if (secrets.empty() || keys.set.is_closed()) return;
     // Keys from mounted secrets are not shared, but they enable authentication for the whole ring.
-    const auto server = server_certificate(files_, folders_);
+    const auto server = server_certificate(folders_);
     if (const auto fresh = new_key_pair(); fresh && server)
         keys.set.entries[fresh->public_key] = {std::string{closing_entry}, server->public_key};
 }
@@ -198,7 +198,7 @@ KeyHolder KeySync::own_line(const SharedKeys& keys) {
     KeyHolder own{options_.self.value, keys.version};
     if (pair_ && pair_->public_key != keys.set.server()) pair_.reset();
     if (keys.set.is_closed()) {
-        own.status_key = status_certificate(files_, folders_).value_or(Certificate{}).public_key;
+        own.status_key = status_certificate(folders_).value_or(Certificate{}).public_key;
         auto pair = read_ring_pair(folders_, keys.set.server());
         // As on a single machine, keep using the loaded pair if its file becomes unreadable.
         if (pair) pair_ = std::move(*pair);
@@ -253,8 +253,8 @@ void KeySync::store(const SharedKeys& keys, const std::map<std::string, KeySet>&
     const auto stored = [&]() -> Result<void> {
         // Write `.anel/keys` before the client key files. If we crashed with only the client files written, the next
         // startup would assume that those keys had been created locally.
-        ANEL_TRY(write_shared_keys(files_, folders_, keys));
-        const auto changed = ANEL_TRY(show_keys(files_, folders_, keys.set));
+        ANEL_TRY(write_shared_keys(folders_, keys));
+        const auto changed = ANEL_TRY(show_keys(folders_, keys.set));
         if (!changed.empty() && keys.set == stored_.set) {
             log_warning(
                 "manual changes to the key files of {} in .anel/clients were reverted: use anel key to manage keys on "
@@ -264,7 +264,7 @@ void KeySync::store(const SharedKeys& keys, const std::map<std::string, KeySet>&
             log_info("the keys of {} were updated from the ring", fmt::join(changed, ", "));
         }
         stored_ = keys;
-        for (const auto& [name, change] : changes) ANEL_TRY(remove_key_change(files_, folders_, name));
+        for (const auto& [name, change] : changes) ANEL_TRY(remove_key_change(folders_, name));
         return {};
     }();
     std::optional<Error> warning;

@@ -78,7 +78,6 @@ private:
 
     SharedValue& value_;
     Options options_;
-    FileSystem files_;
     Folders folders_;
     std::uint64_t index_ = 0;  ///< the key of this node's entry in SharedKeys::nodes
     KeySet initial_keys_;      ///< the keys that the folder had before it joined a replicated ring

@@ -55,8 +55,7 @@ void ReaderHomes::run(const std::stop_token& stop) {
 ReadResult<std::unique_lock<std::mutex>> ReaderHomes::admit(const CommitCursor& request) {
     const auto& name = request.name;
     if (!check_reader_name(name)) return {};  // invalid names are rejected later, when the cursor is stored
-    FileSystem files;
-    if (ANEL_TRY(find_reader(files, folders_, name))) return {};
+    if (ANEL_TRY(find_reader(folders_, name))) return {};
     std::unique_lock lock{mutex_};
     const auto other = ANEL_TRY(update(name, request.done && request.may_make));
     if (!other) return lock;
@@ -69,8 +68,7 @@ ReadResult<std::unique_lock<std::mutex>> ReaderHomes::admit(const CommitCursor& 
 }
 
 Result<std::optional<NodeId>> ReaderHomes::update(const std::string& name, bool claims_name) {
-    FileSystem files;
-    const auto readers = ANEL_TRY(list_readers(files, folders_));
+    const auto readers = ANEL_TRY(list_readers(folders_));
     const auto identity = ANEL_TRY(identity_of(folders_.anel.get(), ledger_folder));
     // The inode number alone is not unique, because `.anel` gets the same number on every new volume. Combine it with
     // the creation time, or with the node id if the file system does not record creation times.

@@ -24,9 +24,8 @@ std::optional<OutputRotation> parse_rotation(std::string_view text) {
 }  // namespace
 
 Result<void> share_rotation(SharedValue& value, const Folders& folders) {
-    FileSystem files;
-    const auto lock = ANEL_TRY(lock_out_other_writers(files, folders.anel.get()));
-    const auto own = ANEL_TRY(read_settings(files, folders));
+    const auto lock = ANEL_TRY(lock_out_other_writers(folders.anel.get()));
+    const auto own = ANEL_TRY(read_settings(folders));
     const bool is_new = ANEL_TRY(has_marker(folders, Marker::new_rotation));
     for (int attempt = 0; attempt < attempts_max; ++attempt) {
         const auto seen = ANEL_TRY(value.read());
@@ -36,8 +35,8 @@ Result<void> share_rotation(SharedValue& value, const Folders& folders) {
         // This folder's retention limits may require a different rotation size or interval from the ring's.
         const auto wanted = agreed.rotation_in_force();
         if (wanted != of_ring && !ANEL_TRY(value.replace(seen.position, rotation_text(wanted)))) continue;
-        if (agreed != own) ANEL_TRY(replace_settings(files, folders, agreed));
-        return remove_marker(files, folders, Marker::new_rotation);
+        if (agreed != own) ANEL_TRY(replace_settings(folders, agreed));
+        return remove_marker(folders, Marker::new_rotation);
     }
     return failure(ErrorCode::unreachable, "the ring's rotation settings change faster than they can be read");
 }

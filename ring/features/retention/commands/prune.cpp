@@ -40,13 +40,12 @@ Result<RetentionLimits> retention_limits_of(const PruneFlags& flags) {
     if (!flags.days.empty()) given["retention_days"] = flags.days;
     auto settings = ANEL_TRY(with_values({}, {"flag", given}));
     if (given.empty()) {
-        FileSystem files;
-        const auto ledger = ANEL_TRY(open_to_read(files, flags.folder));
+        const auto ledger = ANEL_TRY(open_to_read(flags.folder));
         if (ANEL_TRY(has_marker(ledger.folders, Marker::backup))) {
             return failure(ErrorCode::bad_configuration, flags.folder + " is a backup, which has no limits of its own",
                            "specify --retention-bytes or --retention-days");
         }
-        settings = ANEL_TRY(read_settings(files, ledger.folders));
+        settings = ANEL_TRY(read_settings(ledger.folders));
     }
     if (settings.retention.any()) return settings.retention;
     return failure(ErrorCode::bad_configuration, "no limit is set", "specify --retention-bytes or --retention-days");
@@ -66,14 +65,13 @@ Result<PruneReport> prune_manually(const PruneFlags& flags, RetentionLimits limi
     } else if (lock_file(locked.data.get(), LockKind::exclusive) == Lock::busy) {
         return unusable(flags.folder + " is being updated, restored or uploaded", "try again when that has finished");
     }
-    FileSystem files;
     // A rotated file cannot be deleted until a checkpoint covers it. Wait briefly for that checkpoint, in case the user
     // has just run `anel rotate`.
     const PruneOptions trial{.limits = options.limits, .now_us = options.now_us, .dry_run = true};
     for (const auto until = steady_now() + 2s; steady_now() < until; sleep_for(20ms)) {
-        if (ANEL_TRY(prune(files, flags.folder, trial)).obstacle != PruneReport::Obstacle::checkpoint) break;
+        if (ANEL_TRY(prune(flags.folder, trial)).obstacle != PruneReport::Obstacle::checkpoint) break;
     }
-    return prune(files, flags.folder, options);
+    return prune(flags.folder, options);
 }
 
 /// Explains why the folder still exceeds its limits. Returns an empty string if it does not.
@@ -110,8 +108,7 @@ std::uint64_t oldest_age_days(const std::string& folder, const PruneReport& repo
 }
 
 bool is_live_replica(const std::string& folder) {
-    FileSystem files;
-    const auto ledger = open_to_read(files, folder);
+    const auto ledger = open_to_read(folder);
     return ledger && is_bound_to_log(ledger->folders).value_or(false);
 }
 

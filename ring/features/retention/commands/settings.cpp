@@ -57,29 +57,28 @@ std::string text_of(const DueText& due) {
 }
 
 Result<SettingsChange> change_settings(const SettingsFlags& flags) {
-    FileSystem files;
-    const auto ledger = ANEL_TRY(open_to_read(files, flags.folder));
+    const auto ledger = ANEL_TRY(open_to_read(flags.folder));
     const auto& folders = ledger.folders;
     Descriptor lock;
     if (!flags.values.empty()) {
         ANEL_TRY(check_not_backup(folders));
         ANEL_TRY(share_folder_lock(folders.data.get(), folders));
-        lock = ANEL_TRY(lock_out_other_writers(files, folders.anel.get()));
+        lock = ANEL_TRY(lock_out_other_writers(folders.anel.get()));
     }
     SettingsChange change{.format = ledger.file.identity().format, .is_replica = ANEL_TRY(is_replica(folders))};
-    change.after = change.before = ANEL_TRY(read_settings(files, folders));
+    change.after = change.before = ANEL_TRY(read_settings(folders));
     const auto wanted = ANEL_TRY(with_values(change.before, {"flag", flags.values}));
     if (retains_less(wanted, change.before)) {
-        change.due = ANEL_TRY(count_due(files, flags.folder, wanted.retention, moment_now().wall_us));
+        change.due = ANEL_TRY(count_due(flags.folder, wanted.retention, moment_now().wall_us));
     }
     change.needs_yes = change.due.any() && !flags.yes;
     if (wanted == change.before || change.needs_yes) return change;
     change.after = wanted;
     if (change.due.any() && wanted.retention.bytes != 0) {
-        ANEL_TRY(allow_removal(files, folders, change.due.last_file, wanted.retention.bytes));
+        ANEL_TRY(allow_removal(folders, change.due.last_file, wanted.retention.bytes));
     }
-    if (change.needs_restart()) ANEL_TRY(put_marker(files, folders, Marker::new_rotation));
-    ANEL_TRY(replace_settings(files, folders, wanted));
+    if (change.needs_restart()) ANEL_TRY(put_marker(folders, Marker::new_rotation));
+    ANEL_TRY(replace_settings(folders, wanted));
     return change;
 }
 

@@ -110,8 +110,7 @@ Result<Folders> make_excerpt_folder(const std::filesystem::path& target) {
                    fmt::format("{} is not empty; specify a new or empty folder", target.string()));
 }
 
-Result<void> copy_output_file(FileSystem& files, const OutputReader& output, const OutputFile& file,
-                              const Folders& to) {
+Result<void> copy_output_file(const OutputReader& output, const OutputFile& file, const Folders& to) {
     constexpr mode_t permissions = 0666;  // the umask is restricted to the output's permissions
     const auto name = rotated_name(file.number);
     if (!ANEL_TRY(output.size_of(file))) return failure(ErrorCode::io_failed, name + " is missing");
@@ -120,23 +119,23 @@ Result<void> copy_output_file(FileSystem& files, const OutputReader& output, con
         return as_owner([&] { return output.read(into, file.base + at); });
     };
     const PermissionsFor writing{to.path};
-    if (archive) return copy_whole(files, *archive, to.data.get(), archive_name(file.number));
-    return copy_bytes(files, read, output.end_of(file.number) - file.base, {}, to.data.get(), name, permissions);
+    if (archive) return copy_whole(*archive, to.data.get(), archive_name(file.number));
+    return copy_bytes(read, output.end_of(file.number) - file.base, {}, to.data.get(), name, permissions);
 }
 
-Result<void> copy_heads(FileSystem& files, const std::vector<signing::HeadFile>& heads, const Folders& to) {
+Result<void> copy_heads(const std::vector<signing::HeadFile>& heads, const Folders& to) {
     const AsCaller caller;
-    const auto top = ANEL_TRY(make_folder(files, to, to.data.get(), excerpt_heads_folder));
+    const auto top = ANEL_TRY(make_folder(to, to.data.get(), excerpt_heads_folder));
     const auto write = [&](int folder, const std::filesystem::path& path, const std::string& text) {
         const auto name = path.filename().string();
-        return create_file(files, folder, name, {.kind = "head", .what = name, .sweeps = false}, {as_bytes(text)});
+        return create_file(folder, name, {.kind = "head", .what = name, .sweeps = false}, {as_bytes(text)});
     };
     for (const auto& [path, head] : heads) {
         if (!signing::is_signers_own(path)) {
             ANEL_TRY(write(top.get(), path, head.note));
             continue;
         }
-        const auto month = ANEL_TRY(make_folder(files, to, top.get(), path.parent_path().filename().c_str()));
+        const auto month = ANEL_TRY(make_folder(to, top.get(), path.parent_path().filename().c_str()));
         ANEL_TRY(write(month.get(), path, head.note));
         if (const auto tree = signing::read_tree(path, head)) {
             ANEL_TRY(write(month.get(), std::filesystem::path{path}.replace_extension(signing::frontier_extension),
@@ -149,15 +148,14 @@ Result<void> copy_heads(FileSystem& files, const std::vector<signing::HeadFile>&
 /// Copies the heads last, so that an interrupted copy cannot pass an audit.
 Result<signing::ExcerptReport> make_excerpt(const ExcerptRequest& request, const OutputReader& output,
                                             const CoveringFiles& covering) {
-    FileSystem files;
     ProgressLine progress{"export"};
     const auto heads = ANEL_TRY(choose_heads(request.heads, covering));
     const auto target = ANEL_TRY(make_excerpt_folder(request.target));
     for (std::uint64_t done = 0; const auto& file : covering.files) {
         progress.show("copying", done++, covering.files.size());
-        ANEL_TRY(copy_output_file(files, output, file, target));
+        ANEL_TRY(copy_output_file(output, file, target));
     }
-    ANEL_TRY(copy_heads(files, heads, target));
+    ANEL_TRY(copy_heads(heads, target));
     const PermissionsFor checking{request.target};
     const auto excerpt = ANEL_TRY(open_excerpt(request.target));
     if (!excerpt) return failure(ErrorCode::io_failed, request.target.string() + " was changed during the export");

@@ -29,16 +29,14 @@ Result<void> make_signing_key(const SignFlags& flags) {
     };
     if (ANEL_TRY(is_named(AT_FDCWD, public_file))) return already_exists(public_file);
     const auto public_text = key.public_key().text();
-    FileSystem files;
-    if (!ANEL_TRY(create_file(files, secret_file, key.secret_text() + "\n", 0600)))
-        return already_exists(flags.signing_key);
-    if (!ANEL_TRY(create_file(files, public_file, public_text + "\n", 0644))) return already_exists(public_file);
+    if (!ANEL_TRY(create_file(secret_file, key.secret_text() + "\n", 0600))) return already_exists(flags.signing_key);
+    if (!ANEL_TRY(create_file(public_file, public_text + "\n", 0644))) return already_exists(public_file);
     if (flags.json) print_json_line({{"public_key", public_text}});
     else fmt::print("{}\n", public_text);
     return {};
 }
 
-Result<signing::Signer> open_signer(FileSystem& files, const SignFlags& flags) {
+Result<signing::Signer> open_signer(const SignFlags& flags) {
     const auto refuse = [](std::string why) { return failure(ErrorCode::bad_configuration, std::move(why)); };
     constexpr std::uint64_t interval_ms_max = 24 * 3'600'000;
     if (flags.heads.empty()) return refuse("--heads is required; see anel sign --help");
@@ -58,7 +56,7 @@ Result<signing::Signer> open_signer(FileSystem& files, const SignFlags& flags) {
     if (const auto error = make_durable_folder(flags.heads)) {
         return refuse(fmt::format("--heads {}: {}", flags.heads, error.message()));
     }
-    auto signer = ANEL_TRY(signing::Signer::open(files, flags.heads, *key));
+    auto signer = ANEL_TRY(signing::Signer::open(flags.heads, *key));
     const auto& newest = signer.newest();
     if (newest && flags.first && static_cast<std::uint64_t>(*flags.first) != newest->origin.first.value) {
         return refuse(fmt::format(
@@ -238,8 +236,7 @@ int run_sign(const SignFlags& flags) {
     }
     auto chosen = open_source(flags.where, flags.key_file);
     if (!chosen) return fail("sign", chosen.error());
-    FileSystem files;
-    auto signer = open_signer(files, flags);
+    auto signer = open_signer(flags);
     if (!signer) return fail("sign", signer.error());
     notify_ready();
     return Signing{flags, *chosen, *signer}.run();

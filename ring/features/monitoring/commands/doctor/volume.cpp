@@ -54,13 +54,13 @@ Finding kind_of(const std::string& folder, const Folders& folders) {
     return {Level::ok, "volume", folder, owner};
 }
 
-Finding free_space_of(const std::string& folder, FileSystem& files, const Folders& folders, const Settings& settings) {
+Finding free_space_of(const std::string& folder, const Folders& folders, const Settings& settings) {
     struct statvfs mount{};
     if (::fstatvfs(folders.data.get(), &mount) != 0) {
         return {Level::fail, "space", folder, fmt::format("cannot be examined: {}", std::strerror(errno))};
     }
     // Try an actual allocation, because the user's disk quota may be exhausted even if the disk has free space.
-    if (try_free_space(files, folders.data.get(), free_bytes_min) == EDQUOT) {
+    if (try_free_space(folders.data.get(), free_bytes_min) == EDQUOT) {
         return {Level::fail, "space", folder, explain(folders, {}, EDQUOT).value().message()};
     }
     const std::uint64_t bytes = mount.f_bavail * mount.f_frsize;
@@ -82,17 +82,17 @@ Finding free_space_of(const std::string& folder, FileSystem& files, const Folder
 }
 
 /// Tests the features of the file system that a ledger needs.
-Finding probe_file_system(const std::string& folder, FileSystem& files, const Folders& folders) {
+Finding probe_file_system(const std::string& folder, const Folders& folders) {
     Folders beside{.path = folders.path, .data = {}, .anel = {}, .journal = {}, .checkpoint = {}};
     beside.anel = Descriptor{::openat(folders.data.get(), ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC)};
-    if (const auto fit = try_file_system(files, beside); !fit) {
+    if (const auto fit = try_file_system(beside); !fit) {
         return {Level::fail, "file system", folder, fit.error().message()};
     }
     return {Level::ok, "file system", folder, "supports links, preallocation, shared memory mappings and fsync"};
 }
 
-Finding without_ledger(const std::string& folder, FileSystem& files, const Folders& folders) {
-    const auto output = OutputReader::open(files, folders);
+Finding without_ledger(const std::string& folder, const Folders& folders) {
+    const auto output = OutputReader::open(folders);
     const auto size = output && *output ? (*output)->size() : Result<std::uint64_t>{0};
     if (!output || !size) return {Level::fail, "ledger", folder, (output ? size.error() : output.error()).message()};
     if (*size > 0) {
@@ -104,12 +104,12 @@ Finding without_ledger(const std::string& folder, FileSystem& files, const Folde
     return {Level::ok, "ledger", folder, "none yet; the first node creates it"};
 }
 
-Finding ledger_in(const std::string& folder, FileSystem& files, const Settings& settings) {
+Finding ledger_in(const std::string& folder, const Settings& settings) {
     const auto failed = [&](const Error& error) -> Finding {
         return {Level::fail, "ledger", folder,
                 (settings.ledger.empty() ? error : with_hint_for_replica(error)).message()};
     };
-    auto opened = open_to_read(files, folder);
+    auto opened = open_to_read(folder);
     if (!opened) return failed(opened.error());
     // A replica requires ANEL_LEDGER. If a node is already running on the folder, it must have that setting, so do not
     // report an error just because our own environment lacks it.
@@ -123,7 +123,7 @@ Finding ledger_in(const std::string& folder, FileSystem& files, const Settings& 
         }
         return failed(checked.error());
     }
-    const auto report = verify_ledger(opened->view(files), opened->output, VerifyScope::journal);
+    const auto report = verify_ledger(opened->view(), opened->output, VerifyScope::journal);
     if (!report) return failed(report.error());
     for (const auto& finding : report->findings) {
         // Writes lost from the page cache are recovered automatically when the next epoch starts.
@@ -136,25 +136,23 @@ Finding ledger_in(const std::string& folder, FileSystem& files, const Settings& 
 }  // namespace
 
 Finding check_file_system(const std::string& folder) {
-    FileSystem files;
     const auto folders = open_data_folder(folder, std::nullopt);
-    return folders ? probe_file_system(folder, files, *folders)
+    return folders ? probe_file_system(folder, *folders)
                    : Finding{Level::fail, "volume", folder, folders.error().message()};
 }
 
 Findings check_volume(const Settings& settings) {
-    FileSystem files;
     const auto& folder = settings.data;
     auto folders = open_data_folder(folder, std::nullopt);
     if (!folders) return {{Level::fail, "volume", folder, folders.error().message()}};
-    Findings findings{kind_of(folder, *folders), free_space_of(folder, files, *folders, settings),
-                      probe_file_system(folder, files, *folders)};
+    Findings findings{kind_of(folder, *folders), free_space_of(folder, *folders, settings),
+                      probe_file_system(folder, *folders)};
     if (const auto risk = power_cut_risk(folder); !risk.empty())
         findings.push_back({Level::warn, "power cut", folder, risk});
     const auto inner = open_inner_folders(*folders);
     if (!inner) findings.push_back({Level::fail, "ledger", folder, inner.error().message()});
-    else if (!*inner) findings.push_back(without_ledger(folder, files, *folders));
-    else findings.push_back(ledger_in(folder, files, settings));
+    else if (!*inner) findings.push_back(without_ledger(folder, *folders));
+    else findings.push_back(ledger_in(folder, settings));
     return findings;
 }
 

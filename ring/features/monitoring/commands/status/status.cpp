@@ -198,9 +198,8 @@ bool has_other_token(const NodeAnswer& node, const std::string& data, const Http
 
 /// Prints the URL of each node's status page or its search view, including the token for remote access.
 int print_pages(const StatusOptions& options, const std::vector<NodeAnswer>& answers) {
-    FileSystem files;
     const auto& file = options.search ? search_token_file : page_token_file;
-    const auto token = http_token(files, options.data, file);
+    const auto token = http_token(options.data, file);
     if (!token) return fail("status", token.error().message(), exit_usage);
     auto links = nlohmann::json::array();
     for (const auto& answer : answers) {

@@ -73,9 +73,8 @@ Result<bool> ExportFolder::has_line(std::uint64_t file, std::string_view begin) 
 
 ReadResult<void> ExportFolder::add(std::uint64_t file, const RowMaker& rows) const {
     const AsCaller caller;
-    FileSystem files;
     auto made = ANEL_TRY(
-        NewFile::create(files, descriptor_.get(),
+        NewFile::create(descriptor_.get(),
                         {.kind = "export", .what = path_of(file).string(), .sweeps = !std::exchange(is_swept_, true)}));
     const auto append = [&](std::string_view text) { return as_caller([&] { return made.append({as_bytes(text)}); }); };
     ANEL_TRY(as_owner([&] { return rows(append); }));

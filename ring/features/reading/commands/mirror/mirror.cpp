@@ -82,7 +82,7 @@ Result<void> Mirror::save() {
     const AsCaller caller;
     if (state_ && state_->bytes > 0) ANEL_TRY(sync(output_name));
     const auto text = state_ ? fmt::format("{} {} {}\n", to_text(state_->cursor), state_->file, state_->bytes) : "";
-    ANEL_TRY(replace_file(files_, path_ / mirror_state_name, state_format.first_line() + text));
+    ANEL_TRY(replace_file(path_ / mirror_state_name, state_format.first_line() + text));
     saved_bytes_ = state_ ? state_->bytes : 0;
     return {};
 }
@@ -90,7 +90,7 @@ Result<void> Mirror::save() {
 Result<void> Mirror::sync(const std::string& name) {
     const AsCaller caller;
     const Descriptor file{open_at(target_.get(), name.c_str(), O_RDONLY | O_CLOEXEC)};
-    if (file.valid() && files_.fsync(file.get()) == 0) return {};
+    if (file.valid() && sys::fsync(file.get()) == 0) return {};
     return io_failure("sync " + (path_ / name).string(), errno);
 }
 
@@ -211,7 +211,7 @@ Result<Mirror::Copied> Mirror::copy_file(std::uint64_t number, const std::string
         if (text.empty()) break;
         budget_ -= text.size();
         if (right >= size) {
-            ANEL_TRY(write_all(files_, copy.get(), {text}, right, "mirror.write", path));
+            ANEL_TRY(write_all(copy.get(), {text}, right, "mirror.write", path));
             continue;
         }
         there.resize(text.size());
@@ -231,12 +231,12 @@ Result<void> Mirror::rotate() {
     const bool is_removed = ANEL_TRY(reader_.output().is_removed(reader_.manifest().file(state_->file)));
     const AsCaller caller;
     if (is_removed) {
-        ANEL_TRY(remove_file(files_, target_.get(), output_name, path_));
+        ANEL_TRY(remove_file(target_.get(), output_name, path_));
         return sync(".");
     }
     ANEL_TRY(sync(output_name));
     const auto name = rotated_name(state_->file);
-    if (files_.rename(target_.get(), output_name, name.c_str()) != 0) {
+    if (sys::rename(target_.get(), output_name, name.c_str()) != 0) {
         return io_failure("create " + (path_ / name).string(), errno);
     }
     return sync(".");
@@ -248,7 +248,7 @@ Result<void> Mirror::remove_before(std::uint64_t oldest) {
     for (const auto& name : ANEL_TRY(list_names(target_.get(), path_.native()))) {
         const auto number = rotated_number(name);
         if (!number || *number >= oldest || name != rotated_name(*number)) continue;
-        ANEL_TRY(remove_file(files_, target_.get(), name, path_));
+        ANEL_TRY(remove_file(target_.get(), name, path_));
     }
     oldest_ = oldest;
     return {};

@@ -65,7 +65,6 @@ private:
     std::filesystem::path path_;
     Descriptor target_;
     Warn warn_;
-    FileSystem files_;
     std::optional<State> state_;  ///< unset if the target has no valid state file for this ledger
     std::uint64_t saved_bytes_ = 0;
     std::uint64_t oldest_ = 0;    ///< the mirror contains no files before this one

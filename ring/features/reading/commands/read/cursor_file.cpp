@@ -29,8 +29,7 @@ Result<CursorFile> CursorFile::open(std::filesystem::path path) {
     CursorFile file;
     file.path_ = ANEL_TRY(add_target_file(path));
     const AsCaller caller;
-    FileSystem files;
-    auto fd = open_existing(files, AT_FDCWD, file.path_, O_RDONLY | O_NONBLOCK | O_NOFOLLOW);
+    auto fd = open_existing(AT_FDCWD, file.path_, O_RDONLY | O_NONBLOCK | O_NOFOLLOW);
     if (!fd) return refuse(fd.error().message());
     if (!fd->valid()) return file;
     file.locked_ = std::move(*fd);
@@ -51,10 +50,9 @@ Result<CursorFile> CursorFile::open(std::filesystem::path path) {
 
 Result<void> CursorFile::save(const Cursor& cursor) {
     const AsCaller caller;
-    FileSystem files;
-    const auto folder = ANEL_TRY(open_folder_of(files, path_));
+    const auto folder = ANEL_TRY(open_folder_of(path_));
     const auto own_name = path_.filename().string();
-    auto file = ANEL_TRY(NewFile::create(files, folder.get(), {.kind = own_name, .what = name()}));
+    auto file = ANEL_TRY(NewFile::create(folder.get(), {.kind = own_name, .what = name()}));
     ANEL_TRY(file.append({as_bytes(to_text(cursor) + "\n")}));
     // Lock the new file before it becomes visible under its final name. If two processes both try to create the file,
     // publish() succeeds for only one of them.

@@ -28,8 +28,7 @@ namespace {
 Result<Descriptor> input_with(std::string_view rows) {
     Descriptor input{::memfd_create("anel-batch", MFD_CLOEXEC)};
     if (!input.valid()) return io_failure("store the batch", errno);
-    FileSystem files;
-    ANEL_TRY(write_all(files, input.get(), {as_bytes(rows)}, 0, "batch.write", "the batch"));
+    ANEL_TRY(write_all(input.get(), {as_bytes(rows)}, 0, "batch.write", "the batch"));
     return input;
 }
 

@@ -36,8 +36,6 @@ namespace anel::command {
 }
 
 /// Syncs standard output if it is a file. Returns false on failure.
-[[nodiscard]] inline bool sync_out() {
-    return FileSystem{}.fdatasync(STDOUT_FILENO) == 0 || errno == EINVAL || errno == EROFS;
-}
+[[nodiscard]] inline bool sync_out() { return sys::fdatasync(STDOUT_FILENO) == 0 || errno == EINVAL || errno == EROFS; }
 
 }  // namespace anel::command
