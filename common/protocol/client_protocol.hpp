@@ -139,7 +139,7 @@ struct BadRequest {
 /// Whether a frame is handled, and answered, as text. That is every frame except one that starts like a request: with a
 /// msgpack array, a version and a kind. Valid UTF-8 never does.
 [[nodiscard]] bool is_plain_text(BytesView frame);
-/// This client id prefix is reserved for the internal client that each node uses to push plain text messages.
+/// This client id prefix is reserved: each node stores plain text under an id that begins with it.
 inline constexpr std::string_view anonymous_prefix = "anon:";
 /// Starting a session whose client id has this prefix rotates the output file. This is how `anel rotate` works.
 inline constexpr std::string_view rotate_prefix = "rotate/";

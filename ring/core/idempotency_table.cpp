@@ -24,7 +24,7 @@ const StoredKey* IdempotencyTable::find(const KeyDigest& digest) const {
 }
 
 const StoredKey* IdempotencyTable::next_to_evict() const {
-    if (size() < capacity_) return nullptr;
+    if (!is_full()) return nullptr;
     const auto& client = clients_.at(ranking_.rbegin()->second);
     return &client.scopes.at(client.ranking.rbegin()->second).oldest->key;
 }

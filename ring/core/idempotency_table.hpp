@@ -26,6 +26,8 @@ public:
     /// Returns the key with this id, whatever its body was, or null.
     [[nodiscard]] const StoredKey* find(const KeyDigest& digest) const;
     [[nodiscard]] std::size_t size() const { return entries_.size(); }
+    /// Returns true if new keys evict old ones. Until then, the table has every key that was ever added.
+    [[nodiscard]] bool is_full() const { return size() >= capacity_; }
     /// Returns the key that the next new key will evict, or null if the table is not full.
     [[nodiscard]] const StoredKey* next_to_evict() const;
     /// Returns all keys. Those of each scope are listed oldest first, so that reset() rebuilds the same table.

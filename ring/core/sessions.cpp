@@ -1,7 +1,5 @@
 #include "ring/core/sessions.hpp"
 
-#include "common/protocol/client_protocol.hpp"
-
 namespace anel {
 namespace {
 
@@ -26,7 +24,6 @@ void SessionTable::change(const SessionChange& change) {
         if (!change.session) return;
         entries_.emplace_back(change.client_id, *change.session);
         track(by_id_[entries_.back().first] = {std::prev(entries_.end())});
-        if (change.client_id.starts_with(anonymous_prefix)) anonymous_.insert(change.client_id);
         if (!family.empty()) ++families_[std::string{family}];
         return;
     }
@@ -34,7 +31,6 @@ void SessionTable::change(const SessionChange& change) {
     untrack(found->second);
     if (!change.session || change.session->session_epoch != entry->second.session_epoch) end(*entry, change.session);
     if (!change.session) {
-        anonymous_.erase(change.client_id);
         if (const auto counted = families_.find(family); counted != families_.end() && --counted->second == 0) {
             families_.erase(counted);
         }
@@ -83,7 +79,6 @@ void SessionTable::end(Entry entry, const std::optional<SessionEntry>& heir) {
 }
 
 void SessionTable::reset(const Snapshot& snapshot) {
-    anonymous_.clear();
     families_.clear();
     by_id_.clear();
     ephemeral_.clear();

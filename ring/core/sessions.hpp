@@ -3,7 +3,6 @@
 
 #include <list>
 #include <map>
-#include <set>
 #include <string>
 #include <string_view>
 #include <unordered_map>
@@ -45,8 +44,6 @@ public:
     [[nodiscard]] const std::list<const Entry*>& ephemeral() const { return ephemeral_; }
     /// Returns how many sessions are not ephemeral, and were last used in the minute of `time` or later.
     [[nodiscard]] std::size_t resumable_since(WallTime time) const;
-    /// Returns the client ids of the sessions that nodes use for plain text messages (own_client.hpp).
-    [[nodiscard]] const std::set<std::string>& anonymous() const { return anonymous_; }
 
     void change(const SessionChange& change);
     void reset(const Snapshot& snapshot);
@@ -68,7 +65,6 @@ private:
     std::list<Entry> entries_;
     std::list<const Entry*> ephemeral_;
     std::map<std::int64_t, std::size_t> resumable_;  ///< counts the other sessions by the minute of their last use
-    std::set<std::string> anonymous_;
     std::map<std::string, std::size_t, std::less<>> families_;
     std::vector<Entry> ended_;
     std::unordered_map<std::string_view, Position> by_id_;  ///< keys point into entries_

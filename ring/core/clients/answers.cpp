@@ -3,7 +3,6 @@
 #include <fmt/format.h>
 
 #include "common/base/assert.hpp"
-#include "ring/core/clients/own_client.hpp"
 
 namespace anel {
 
@@ -30,8 +29,7 @@ Ack ack_of(const std::string& client_id, const SessionEntry& session, SequenceRu
 }
 
 void Answers::reply(const Connection& connection, ClientReply answer) {
-    if (connection == own_connection()) own_replies_.push_back(std::move(answer));
-    else context_.act(ReplyClient{connection, std::move(answer)});
+    context_.act(ReplyClient{connection, std::move(answer)});
 }
 
 void Answers::reply_to_hello(const NodeClient& client, ClientReply answer) {
@@ -43,10 +41,8 @@ void Answers::reply_to_hello(const NodeClient& client, ClientReply answer) {
 /// session may no longer be valid, the client must send a new hello first.
 void Answers::reject(NodeClient& client, ClientSequence sequence, RejectCode code, std::string text) {
     client.dropping = true;
-    if (code == RejectCode::conflict || code == RejectCode::session_retired || code == RejectCode::hello_first ||
-        code == RejectCode::unknown) {
+    if (code == RejectCode::conflict || code == RejectCode::session_retired || code == RejectCode::hello_first)
         client.greeting = NodeClient::Greeting::none;
-    }
     reply_to_hello(client, Reject{client.client_id, sequence, code, std::move(text)});
 }
 
@@ -84,13 +80,6 @@ void Answers::durable_raised() {
     }
     stalled_since_.reset();
     if (!owed_.empty()) await_durable();
-}
-
-std::optional<ClientReply> Answers::take_own() {
-    if (own_replies_.empty()) return std::nullopt;
-    auto answer = std::move(own_replies_.front());
-    own_replies_.pop_front();
-    return answer;
 }
 
 void Answers::check_invariants() const {

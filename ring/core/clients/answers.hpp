@@ -1,7 +1,6 @@
 // Sends replies to clients, either immediately or once a round is durable.
 #pragma once
 
-#include <deque>
 #include <map>
 #include <optional>
 #include <string>
@@ -47,9 +46,6 @@ public:
     void durable_raised();
     [[nodiscard]] bool owes_any() const { return !owed_.empty(); }
 
-    /// Pops the next reply for the node's internal client, which has no socket.
-    [[nodiscard]] std::optional<ClientReply> take_own();
-
     /// Records that a reply is waiting for a round to become durable.
     void await_durable() {
         if (!stalled_since_) stalled_since_ = context_.now.steady;
@@ -75,7 +71,6 @@ private:
 
     Context& context_;
     std::map<Round, std::vector<Owed>> owed_;  ///< deferred replies, keyed by the round that they are waiting for
-    std::deque<ClientReply> own_replies_;
     std::optional<Instant> stalled_since_;
     std::optional<Instant> recheck_at_;
 };

@@ -28,7 +28,6 @@ const char* why_not_text(BytesView frame) {
 void Clients::arrived(const ClientArrived& arrived) {
     if (is_plain_text(arrived.frame.bytes())) handle_text(arrived);
     else handle_request(arrived);
-    serve_own_client();
 }
 
 void Clients::handle_text(const ClientArrived& arrived) {
@@ -45,8 +44,7 @@ void Clients::handle_text(const ClientArrived& arrived) {
         return refuse(RejectCode::too_large,
                       fmt::format("the message has {} bytes; the limit is {}", text.size(), limit));
     if (!is_utf8(text)) return refuse(RejectCode::malformed, why_not_text(arrived.frame.bytes()));
-    if (!arrived.options.empty()) return keyed_.text_arrived(arrived, *options);
-    for (const auto& own : own_client_.text_arrived(arrived)) handle_request({own_connection(), own});
+    keyed_.text_arrived(arrived, *options);
 }
 
 void Clients::handle_request(const ClientArrived& arrived) {
@@ -115,7 +113,6 @@ void Clients::bid_round_closed(bool disk_full) {
             pushes_.refuse_untaken(pending, disk_full);
     }
     closed_bid_.clear();
-    serve_own_client();
 }
 
 void Clients::bid_again() {
@@ -124,7 +121,6 @@ void Clients::bid_again() {
     polls_.request();
     // Check the ledger immediately, because we may never get a DurableNotice for the previous epoch's rounds.
     answers_.recheck_after({});
-    serve_own_client();
 }
 
 /// Schedules the reply if the request has been committed. Otherwise, returns false, and the caller must either resubmit
@@ -137,7 +133,6 @@ bool Clients::answer_if_decided(const Pending& pending) {
 
 void Clients::apply_round(RoundResult& result) {
     context_.advance(result);
-    own_client_.record_sequences(result);
     pushes_.round_applied(result);
     hellos_.round_applied(result);
     keyed_.round_applied(result);
@@ -147,7 +142,6 @@ void Clients::apply_round(RoundResult& result) {
     queue_.drop_front_while([this](const Pending& pending) {
         return pending.kind == Pending::Kind::push && pushes_.answer_if_decided(pending);
     });
-    serve_own_client();
 }
 
 void Clients::apply_snapshot(const Snapshot& snapshot) {
@@ -155,7 +149,6 @@ void Clients::apply_snapshot(const Snapshot& snapshot) {
     pushes_.snapshot_applied();
     hellos_.snapshot_applied();
     keyed_.snapshot_applied();
-    serve_own_client();
 }
 
 void Clients::durable_raised() {
@@ -163,7 +156,6 @@ void Clients::durable_raised() {
     keyed_.durable_raised();
     if (any_awaits_poll()) polls_.request();
     if (!any_client_waits()) answers_.cancel_recheck();
-    serve_own_client();
 }
 
 bool Clients::wants_segment_state() const {
@@ -187,7 +179,6 @@ void Clients::segment_state_read(std::optional<Round> decided) {
     }
     if (any_client_waits()) answers_.recheck_after(context_.config.timing.durable_recheck);
     else answers_.await_nothing();
-    serve_own_client();
 }
 
 void Clients::judge_if_caught_up() {
@@ -201,11 +192,6 @@ void Clients::refuse_all(RejectCode code, std::string why) {
     std::vector<Pending> waiting;
     queue_.take_all(waiting);
     std::erase_if(waiting, [](const Pending& pending) { return pending.keyed != nullptr; });
-    const auto unbid = std::ranges::find_if(waiting, [](const Pending& pending) {
-        return pending.client->connection == own_connection() && pending.kind == Pending::Kind::push &&
-               !pending.was_bid;
-    });
-    own_client_.give_up(unbid == waiting.end() ? std::nullopt : std::optional{unbid->first}, code, why);
     std::set<const NodeClient*> notified;
     for (const auto& pending : waiting) {
         auto& client = *pending.client;
@@ -214,20 +200,6 @@ void Clients::refuse_all(RejectCode code, std::string why) {
         pushes_.start_over(client);
         answers_.reject(client, pending.first, code, why);
     }
-    serve_own_client();
-}
-
-/// Delivers replies to the node's internal client, and handles any requests that it sends in response.
-void Clients::serve_own_client() {
-    while (const auto answer = answers_.take_own()) {
-        for (const auto& frame : own_client_.replied(*answer)) handle_request({own_connection(), frame});
-    }
-}
-
-std::vector<Connection> Clients::unanswered_texts() const {
-    auto senders = own_client_.unanswered();
-    keyed_.list_unanswered_texts(senders);
-    return senders;
 }
 
 void Clients::check_invariants() const {

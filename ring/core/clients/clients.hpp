@@ -7,7 +7,6 @@
 
 #include "ring/core/clients/hellos.hpp"
 #include "ring/core/clients/keyed_requests.hpp"
-#include "ring/core/clients/own_client.hpp"
 #include "ring/core/clients/pushes.hpp"
 #include "ring/core/context.hpp"
 #include "ring/core/messages.hpp"
@@ -41,8 +40,7 @@ namespace anel {
 ///     Polls          confirms that the node's tables are up to date
 ///     Hellos         accepts or rejects hellos
 ///     Pushes         accepts, acks or rejects pushes and byes
-///     KeyedRequests  does the same for requests that have an idempotency key instead of a session
-///     OwnClient      is the internal client that pushes plain text messages
+///     KeyedRequests  does the same for requests without a session: plain text, and pushes with an idempotency key
 class Clients {
 public:
     explicit Clients(Context& context) : context_{context} {}
@@ -138,7 +136,7 @@ public:
     }
 
     void check_invariants() const;
-    [[nodiscard]] std::vector<Connection> unanswered_texts() const;
+    [[nodiscard]] std::vector<Connection> unanswered_texts() const { return keyed_.unanswered_texts(); }
 
 private:
     /// How this node will confirm that its tables are up to date with a remote ledger. Only one check runs at a time.
@@ -157,7 +155,6 @@ private:
     [[nodiscard]] bool any_client_waits() const {
         return any_awaits_poll() || answers_.owes_any() || keyed_.owes_any();
     }
-    void serve_own_client();
 
     Context& context_;
     Rates rates_;
@@ -168,7 +165,6 @@ private:
     Hellos hellos_{context_, known_, queue_, answers_, polls_};
     Pushes pushes_{context_, known_, queue_, answers_, rates_};
     KeyedRequests keyed_{context_, known_, queue_, answers_, polls_, rates_};
-    OwnClient own_client_{context_, rates_};
     Proof proof_ = Proof::none;
     std::optional<NodeRefusal> refusal_;  ///< set while this node rejects all new requests
     std::vector<Pending> closed_bid_;     ///< scratch space for bid_round_closed(), reused to avoid allocations

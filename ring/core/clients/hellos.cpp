@@ -5,8 +5,6 @@
 #include <algorithm>
 #include <set>
 
-#include "ring/core/clients/own_client.hpp"
-
 namespace anel {
 namespace {
 
@@ -18,8 +16,7 @@ constexpr auto said_elsewhere = "this client has also sent hello on another conn
 void Hellos::arrived(const ClientArrived& arrived, const HelloRequest& hello,
                      const std::optional<NodeRefusal>& refusal) {
     const auto& connection = arrived.connection;
-    const bool own = connection == own_connection();
-    if (!own && hello.client_id.starts_with(anonymous_prefix)) {
+    if (hello.client_id.starts_with(anonymous_prefix)) {
         answers_.reply(connection, Reject{hello.client_id, {}, RejectCode::malformed, refusal_text::reserved_id()});
         return;
     }
@@ -34,8 +31,8 @@ void Hellos::arrived(const ClientArrived& arrived, const HelloRequest& hello,
     }
     // If the client repeats its hello on an established connection, resume the same session even if the hello has no
     // session epoch. The client may already have received the first welcome and started pushing.
-    const bool said_again = !own && (client->connection.same_socket(connection) ||
-                                     (client->rival && client->rival->same_socket(connection)));
+    const bool said_again =
+        client->connection.same_socket(connection) || (client->rival && client->rival->same_socket(connection));
     const auto continues = hello.session_epoch.value == 0 && said_again ? client->session_epoch : hello.session_epoch;
     displace_connections(*client, connection, continues == client->continues && hello.sent == client->sent);
     client->continues = continues;
@@ -226,9 +223,6 @@ void Hellos::drop_hellos(const std::function<bool(const std::string&)>& changed)
 
 /// Rejects a hello whose session changed while it was waiting. Returns false if the hello can safely keep waiting.
 bool Hellos::refuse_overtaken(NodeClient& client) {
-    // The internal client's hello cannot be stale, because that client only uses this node, and always waits for the
-    // welcome before it pushes.
-    if (client.connection == own_connection()) return false;
     const auto* session = context_.sessions.find(client.client_id);
     if (session && session->instance == client.instance) return false;
     client.greeting = NodeClient::Greeting::none;

@@ -1,4 +1,4 @@
-// The state of one request that has an idempotency key instead of a session.
+// The state of one request that has a key instead of a session.
 #pragma once
 
 #include "ring/core/clients/known_clients.hpp"
@@ -23,7 +23,8 @@ public:
     std::uint64_t number = 0;  ///< KeyedPush::request, or 0 for plain text
     KeyDigest digest;
     std::size_t messages = 0;
-    bool is_settled = false;  ///< its reply has been sent, or is waiting for a poll or a sync
+    std::uint64_t clock_steps = 0;  ///< how often this node's clock had stepped back when the request arrived
+    bool is_settled = false;        ///< its reply has been sent, or is waiting for a poll or a sync
 
 private:
     KnownClients& known_;

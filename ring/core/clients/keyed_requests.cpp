@@ -3,7 +3,6 @@
 #include <fmt/format.h>
 
 #include "common/hash/sha256.hpp"
-#include "ring/core/clients/own_client.hpp"
 
 namespace anel {
 namespace {
@@ -27,6 +26,11 @@ KeyDigest digest_of(const Sender& sender, const IdempotencyKey& key) {
 
 bool is_unsettled(const Pending& pending) { return pending.keyed && !pending.keyed->is_settled; }
 
+/// Returns true if an unsettled request may be in a round: we have bid it, or its client may have sent it to another node.
+bool may_be_stored(const Pending& pending) {
+    return is_unsettled(pending) && (pending.was_bid || pending.keyed->digest.is_repeatable());
+}
+
 }  // namespace
 
 KeyedRequests::KeyedRequests(Context& context, KnownClients& known, RequestQueue& queue, Answers& answers, Polls& polls,
@@ -37,7 +41,7 @@ KeyedRequests::KeyedRequests(Context& context, KnownClients& known, RequestQueue
       answers_{answers},
       polls_{polls},
       rates_{rates},
-      own_id_{anonymous_client_id(context.config.self, context.incarnation)} {}
+      own_id_{fmt::format("{}{}:{:016x}", anonymous_prefix, context.config.self.value, context.incarnation.value)} {}
 
 void KeyedRequests::text_arrived(const ClientArrived& arrived, const TextOptions& options) {
     const Message message{options.time.value_or(context_.now.wall_us), arrived.frame.text()};
@@ -71,6 +75,8 @@ void KeyedRequests::accept(const ClientArrived& arrived, const Request& request,
     const auto wait = rates_.take(arrived.sender, arrived.rate, arrived.frame.size(), context_.now.steady);
     if (wait.count() > 0) return refuse(*request, RejectCode::busy, refusal_text::over_rate(arrived, wait));
     if (stored) return settle_after_poll(request, *stored);
+    if (context_.now.wall_us < std::exchange(clock_us_, context_.now.wall_us)) ++clock_steps_;
+    request->clock_steps = clock_steps_;
     Pending pending{nullptr, Pending::Kind::keyed, {}, {}, {}, std::move(frame), timestamp};
     pending.keyed = request;
     queue_.add(std::move(pending));
@@ -81,20 +87,23 @@ void KeyedRequests::round_applied(const RoundResult& result) {
     std::map<KeyDigest::Id, const StoredKey*> stored;
     for (const auto& key : result.keys) stored.emplace(key.digest.id(), &key);
     for (const auto& pending : queue_.all()) {
-        const auto key = is_unsettled(pending) ? stored.find(pending.keyed->digest.id()) : stored.end();
+        const auto key = may_be_stored(pending) ? stored.find(pending.keyed->digest.id()) : stored.end();
         if (key != stored.end()) found(pending, *key->second);
     }
     drop_settled();
 }
 
-/// A request may be in a round that we skipped, although the table does not have its key, or no longer has it.
+/// The table does not tell us about every request in the rounds that we skipped. It lacks the keys that we made up, and
+/// once it is full, it may have evicted others.
 void KeyedRequests::snapshot_applied() {
     for (const auto& pending : queue_.all()) {
-        if (!is_unsettled(pending)) continue;
-        if (const auto* stored = context_.keys.find(pending.keyed->digest)) found(pending, *stored);
-        else
+        if (!may_be_stored(pending)) continue;
+        if (const auto* stored = context_.keys.find(pending.keyed->digest)) {
+            found(pending, *stored);
+        } else if (!pending.keyed->digest.is_repeatable() || context_.keys.is_full()) {
             refuse(*pending.keyed, RejectCode::unknown,
                    "this node fell behind, so it cannot tell whether the message was written");
+        }
     }
     drop_settled();
 }
@@ -169,7 +178,8 @@ void KeyedRequests::refuse_all(const NodeRefusal& refusal) {
     }
 }
 
-void KeyedRequests::list_unanswered_texts(std::vector<Connection>& senders) const {
+std::vector<Connection> KeyedRequests::unanswered_texts() const {
+    std::vector<Connection> senders;
     const auto add = [&](const KeyedRequest& request) {
         if (request.is_plain_text()) senders.push_back(request.connection);
     };
@@ -178,6 +188,7 @@ void KeyedRequests::list_unanswered_texts(std::vector<Connection>& senders) cons
     for (const auto& pending : queue_.all()) {
         if (is_unsettled(pending)) add(*pending.keyed);
     }
+    return senders;
 }
 
 }  // namespace anel

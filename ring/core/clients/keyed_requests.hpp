@@ -1,4 +1,4 @@
-// Handles the requests that need no session: keyed pushes, and plain text with options.
+// Handles the requests that need no session: plain text and keyed pushes.
 #pragma once
 
 #include <deque>
@@ -20,8 +20,9 @@ namespace anel {
 /// For example, a client sends "key=order-17" to node 1, times out, and repeats it at node 2. Both nodes bid it. Round 9
 /// takes node 1's copy as message 36, and stores the key. Each node finds the key in the result, and replies `OK 36`.
 ///
-/// Text with only a `time` gets a key that the node makes up, which the table does not keep. It cannot go through
-/// OwnClient, because the messages of one session are never reordered.
+/// Text without `key=` gets a key that the node makes up. It serves only to find the text in a round's result, so the
+/// table does not keep it, and the writer cannot recognize a repeat. The node therefore bids such a text again only after
+/// it has seen every round that could contain the first bid.
 class KeyedRequests {
 public:
     KeyedRequests(Context& context, KnownClients& known, RequestQueue& queue, Answers& answers, Polls& polls,
@@ -45,7 +46,8 @@ public:
     void refuse_untaken(const Pending& pending, bool disk_full);
     /// Rejects all unanswered requests. The caller then empties the queue.
     void refuse_all(const NodeRefusal& refusal);
-    void list_unanswered_texts(std::vector<Connection>& senders) const;
+    /// Returns the sender of each plain text that has not been answered.
+    [[nodiscard]] std::vector<Connection> unanswered_texts() const;
 
 private:
     using Request = std::shared_ptr<KeyedRequest>;
@@ -75,9 +77,11 @@ private:
     Answers& answers_;
     Polls& polls_;
     Rates& rates_;
-    std::string own_id_;           ///< the client id of plain text
-    std::uint64_t made_keys_ = 0;  ///< numbers the keys that this node has made up
-    std::deque<Repeat> repeats_;   ///< in the order of their polls
+    std::string own_id_;             ///< the client id of plain text
+    std::uint64_t made_keys_ = 0;    ///< numbers the keys that this node has made up
+    WallTime clock_us_ = 0;          ///< this node's time when the last request arrived
+    std::uint64_t clock_steps_ = 0;  ///< see KeyedRequest::clock_steps
+    std::deque<Repeat> repeats_;     ///< in the order of their polls
     std::multimap<Round, Owed> owed_;
 };
 

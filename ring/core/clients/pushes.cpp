@@ -5,8 +5,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "ring/core/clients/own_client.hpp"
-
 namespace anel {
 namespace {
 
@@ -83,11 +81,9 @@ bool Pushes::refuse_by_session(NodeClient& client, ClientSequence first) {
     const auto* session = client.session(context_.sessions);
     if (!session) {
         // This node caught up from a checkpoint that no longer contains the session, so we do not know which of its
-        // messages were written. A regular client can find out what was written by sending a new hello. A plain text
-        // sender cannot, so we must tell it that the outcome is unknown.
-        const bool own = client.connection == own_connection();
+        // messages were written. The client can find out by sending a new hello.
         answers_.reject(
-            client, first, own ? RejectCode::unknown : RejectCode::hello_first,
+            client, first, RejectCode::hello_first,
             "the session of this client id has ended, so this node cannot tell which of its messages were written");
         return true;
     }

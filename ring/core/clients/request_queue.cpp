@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "common/base/assert.hpp"
-#include "ring/core/clients/own_client.hpp"
 
 namespace anel {
 namespace {
@@ -97,6 +96,7 @@ std::optional<Bid> RequestQueue::make_bid(std::size_t capacity, bool token_is_em
     std::size_t bytes = 0;
     std::size_t messages = 0;
     std::size_t keys = 0;
+    std::optional<std::uint64_t> clock_steps;
     while (has_work()) {
         auto& pending = queue_[in_bid_];
         // Advance the fair queuing clock even if this request does not fit. Otherwise, newer small requests could keep
@@ -107,6 +107,10 @@ std::optional<Bid> RequestQueue::make_bid(std::size_t capacity, bool token_is_em
         messages += pending.messages();
         if (in_bid_ > 0 && messages > limits::bid_messages_max) break;
         if (pending.keyed && ++keys > limits::bid_keys_max) break;
+        // The writer sorts by timestamp, so a text that we stamped after our clock stepped back would overtake the
+        // earlier ones in its round.
+        if (pending.keyed && !clock_steps) clock_steps = pending.keyed->clock_steps;
+        if (pending.keyed && pending.keyed->clock_steps != clock_steps) break;
         if (after > capacity && !(token_is_empty && in_bid_ == 0)) break;
         const bool is_clients_first = pending.keyed || pending.client->last_bid != bids_;
         if (pending.client && pending.kind != Pending::Kind::bye) pending.client->last_bid = bids_;
@@ -145,14 +149,13 @@ void RequestQueue::order_by_turns() {
 /// messages are already written, or if its session has ended or been taken over. A delayed hello, however, could revive
 /// a session that its client has ended.
 ///
-/// Plain text messages are not attached either. If one is rejected because the disk is full, its sequence number is
-/// reused, so a delayed duplicate could be written in place of the next message. Nor are keyed requests, whose
-/// duplicates are only recognized for as long as the ledger remembers the key.
+/// Keyed requests are not attached either. Their duplicates are only recognized for as long as the ledger remembers the
+/// key, and it never remembers the key of a plain text.
 void RequestQueue::add_copies(Wake& wake) const {
     if (in_bid_ > 0) return;
     Bytes frames;
     for (const auto& pending : queue_) {
-        if (pending.keyed || pending.client->connection == own_connection()) continue;
+        if (pending.keyed) continue;
         if (pending.kind != Pending::Kind::push || frames.size() + pending.frame.size() > limits::wake_bid_bytes_max)
             break;
         wake.entries.push_back({pending.session_epoch, static_cast<std::uint32_t>(pending.frame.size())});

@@ -1,7 +1,5 @@
 #include "ring/core/token/round_builder.hpp"
 
-#include <fmt/format.h>
-
 #include <map>
 #include <queue>
 #include <set>
@@ -9,7 +7,6 @@
 #include <tuple>
 
 #include "common/text/utc_time.hpp"
-#include "ring/core/clients/own_client.hpp"
 #include "ring/core/output_format.hpp"
 
 namespace anel {
@@ -62,7 +59,7 @@ struct Run {
 
 class Builder {
 public:
-    Builder(Context& context, const View& view) : context_{context}, view_{view} {
+    explicit Builder(Context& context) : context_{context} {
         record_.round = context.tip.round.next();
         record_.first = context.tip.sequence.next();
         record_.wall_us = time_of_round(context.now.wall_us, context.tip.wall_us);
@@ -83,7 +80,6 @@ public:
                                std::ranges::any_of(bids, [](const Bid& bid) { return bid.entries.empty(); });
         if (record_.count == 0 && record_.changes.empty() && !is_wanted && !context_.round_is_due())
             return std::nullopt;
-        retire_replaced_nodes();
         return std::move(record_);
     }
 
@@ -383,24 +379,7 @@ private:
         return families_.try_emplace(family, context_.sessions.size_of(family)).first->second;
     }
 
-    /// Each node process has its own session for plain text messages. If a member has restarted, this deletes the
-    /// session of its old process.
-    void retire_replaced_nodes() {
-        for (const auto& client_id : context_.sessions.anonymous()) {
-            const auto retired_already = [&](const SessionChange& change) { return change.client_id == client_id; };
-            if (std::any_of(record_.changes.begin(), record_.changes.end(), retired_already)) continue;
-            for (const auto& member : view_.members) {
-                const bool of_this_node =
-                    client_id.starts_with(fmt::format("{}{}:", anonymous_prefix, member.id.value));
-                if (of_this_node && client_id != anonymous_client_id(member.id, member.incarnation)) {
-                    record_.changes.push_back({client_id, std::nullopt, {}});
-                }
-            }
-        }
-    }
-
     Context& context_;
-    const View& view_;
     RoundRecord record_;
     std::string time_;  ///< the round's formatted time
     std::map<std::string, ClientShare, std::less<>> shares_;
@@ -416,8 +395,8 @@ private:
 
 }  // namespace
 
-std::optional<RoundRecord> build_round(Context& context, const View& view, std::vector<Bid> bids) {
-    return Builder{context, view}.build(std::move(bids));
+std::optional<RoundRecord> build_round(Context& context, std::vector<Bid> bids) {
+    return Builder{context}.build(std::move(bids));
 }
 
 }  // namespace anel

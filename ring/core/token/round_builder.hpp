@@ -20,12 +20,12 @@ namespace anel {
 /// For example, node 0 submits messages 4 (time 100) and 5 (time 90) from client A, and message 1 (time 95) from client
 /// B. Message 5 must follow message 4, so it sorts as time 100. The order is: B1, A4, A5.
 ///
-/// A keyed push needs no session. It is included unless the ledger or this round already has its idempotency key.
+/// A keyed push needs no session. It is included unless the ledger or this round already has its idempotency key. Nodes
+/// submit plain text in this form too. Keyed pushes with equal timestamps keep their order in the bid.
 ///
 /// The record does not list the requests that were left out. The node that submitted them detects this from the session
 /// table, and notifies the client.
-/// @param view  used to detect restarted members, whose old plain text sessions are then deleted (own_client.hpp)
 /// @return nullopt if the bids contain nothing new and the ring does not need an empty round (Context::round_is_due)
-[[nodiscard]] std::optional<RoundRecord> build_round(Context& context, const View& view, std::vector<Bid> bids);
+[[nodiscard]] std::optional<RoundRecord> build_round(Context& context, std::vector<Bid> bids);
 
 }  // namespace anel

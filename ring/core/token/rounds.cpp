@@ -55,7 +55,7 @@ std::optional<FinishedRound> Rounds::close() {
     for (const auto& bid : token_->open->bids) bidders |= bit_of(bid.node);
     closing_.was_shared = token_->open->is_shared();
     closing_.was_large = token_.is_large(*token_.held());
-    auto record = build_round(context_, view_, std::exchange(token_->open->bids, {}));
+    auto record = build_round(context_, std::exchange(token_->open->bids, {}));
     if (!record) return finish(closed_round());
     writer_.write(std::move(*record), bidders);
     return std::nullopt;

@@ -55,6 +55,15 @@ class Node(WithRing):
                     self.assertRegex(peer.recv_string(), "^ERR malformed .*" + ("send it as one" if frames[1:] else hint))
         self.assertEqual(self.stored(), [])
 
+    def test_pipelined_texts_are_stored_and_acked_in_order_and_take_no_idempotency_keys(self):
+        peer, texts = self.connect(zmq.DEALER, self.ring.address(0)), [f"text {number}" for number in range(3000)]
+        for start in range(0, len(texts), 500):  # a DEALER's queue holds 1,000 replies
+            for text in texts[start:start + 500]:
+                peer.send_string(text)
+            self.assertEqual([peer.recv_string() for _ in range(500)], [f"OK {start + one}" for one in range(1, 501)])
+        self.assertEqual(self.stored(), texts)
+        self.assertEqual([self.ring.status(0)[table] for table in ("sessions", "idempotency_keys")], [0, 0])
+
     def test_text_in_latin_1_gets_advice_about_its_encoding(self):
         peer = self.connect(zmq.REQ, self.ring.address(0))
         for number, text in enumerate(["café", "é", "Über 5 °C", "¡Hola!"], 1):

@@ -1,8 +1,9 @@
-// The simplest possible client: it sends plain text, one message at a time, without a session.
+// The simplest possible client: it sends plain text without a session, usually one message at a time.
 #pragma once
 
 #include <fmt/format.h>
 
+#include <deque>
 #include <memory>
 #include <optional>
 #include <string>
@@ -23,25 +24,25 @@ public:
         tick();
     }
     void begin_anew() {
-        payload_.clear();
+        replies_due_ = 0;
         line_.reset();
     }
     void hurry() { left_ += 1; }
-    [[nodiscard]] bool done() const { return left_ == 0 && payload_.empty(); }
+    [[nodiscard]] bool done() const { return left_ == 0 && replies_due_ == 0; }
     [[nodiscard]] std::string describe() const {
-        return fmt::format("text client {} at node {}: {} left, waits for '{}'", id_, node_.value, left_, payload_);
+        return fmt::format("text client {} at node {}: {} left, waits for {} replies", id_, node_.value, left_,
+                           replies_due_);
     }
 
 private:
     void tick() {
         using namespace std::chrono_literals;
         // Whether a message came through is unknown after a timeout; a resend is a new message.
-        if (!payload_.empty() && world_.now() >= timeout_until_) {
+        if (replies_due_ > 0 && world_.now() >= timeout_until_) {
             world_.strike(Fault::text_given_up);
-            payload_.clear();
-            line_.reset();
+            begin_anew();
         }
-        if (payload_.empty() && left_ > 0) say();
+        if (replies_due_ == 0 && left_ > 0) say();
         if (done() && !world_.faults) return;
         world_.events.after(world_.random.between(5ms, 100ms), [this] { tick(); });
     }
@@ -54,38 +55,46 @@ private:
             *line = client_network_.open(node_, [this, line](const ClientReply& reply) { heard(*line, reply); });
             line_ = *line;
         }
-        payload_ = fmt::format("{}/{}{}", id_, ++made_, world_.random.chance(0.2) ? "\n\\\u00e9" : "");
-        judge_.pushed(payload_, {}, node_);
-        client_network_.send(*line_, Blob::copy(payload_), Blob::copy(made_ % 3 == 0 ? "time=500" : ""));
+        replies_due_ = world_.random.chance(0.3) ? 1 + world_.random.below(std::min<std::uint64_t>(left_, 4)) : 1;
+        is_pipelined_ = replies_due_ > 1;
+        last_ok_ = {};
+        sent_.clear();
+        while (sent_.size() < replies_due_) {
+            sent_.push_back(fmt::format("{}/{}{}", id_, ++made_, world_.random.chance(0.2) ? "\n\\\u00e9" : ""));
+            judge_.pushed(sent_.back(), {}, node_);
+            const bool has_time = !is_pipelined_ && made_ % 3 == 0;
+            client_network_.send(*line_, Blob::copy(sent_.back()), Blob::copy(has_time ? "time=500" : ""));
+        }
         timeout_until_ = world_.now() + world_.random.between(500ms, 2000ms);
     }
 
     void heard(LineNumber line, const ClientReply& reply) {
-        if (line != line_ || payload_.empty()) return;
-        if (const auto* ok = std::get_if<TextOk>(&reply)) {
-            judge_.text_acked(payload_, ok->sequence);
-            --left_;
-        } else if (const auto* error = std::get_if<TextError>(&reply)) {
-            check_refusal(*error);
-            world_.count("text refused");
-        } else {
-            throw Violation{"plain text was answered in msgpack"};
-        }
-        payload_.clear();
+        if (line != line_ || replies_due_ == 0) return;
+        if (const auto* ok = std::get_if<TextOk>(&reply)) check_ok(ok->sequence);
+        else if (const auto* error = std::get_if<TextError>(&reply)) check_refusal(*error);
+        else throw Violation{"plain text was answered in msgpack"};
+        if (--replies_due_ > 0) return;
         // After the faults it keeps a node that acks: another one may be the one that the log never answers.
         const bool keeps_node = !world_.faults && std::holds_alternative<TextOk>(reply);
         if (!keeps_node && world_.random.chance(0.3)) line_.reset();
     }
 
-    /// A good text is refused for good where the node's own session ends: where there are few, or when a second process
-    /// of its id is admitted. And a node that found the text written, but in a snapshot, says so.
+    /// The OKs of pipelined texts keep their order, but skip the texts that are refused.
+    void check_ok(Sequence sequence) {
+        while (sent_.size() > 1 && !judge_.is_written_at(sent_.front(), sequence)) sent_.pop_front();
+        if (sent_.empty() || sequence <= std::exchange(last_ok_, sequence))
+            throw Violation{fmt::format("S4: the texts of {} were stored or acked out of order", id_)};
+        judge_.text_acked(sent_.front(), sequence);
+        sent_.pop_front();
+        if (is_pipelined_) world_.count("pipelined text acks");
+        --left_;
+    }
+
     void check_refusal(const TextError& error) const {
-        if (error.text.starts_with("written")) judge_.acked(payload_);
-        if (error.code != RejectCode::unknown) judge_.text_refused(payload_, error.code);
-        if (!is_final(error.code)) return;
-        const bool may_end = world_.plan.config.sessions < 100 || world_.plan.second_process_mean.count() > 0;
-        const bool ended = error.code == RejectCode::session_retired || error.code == RejectCode::conflict;
-        if (!ended || !may_end) throw Violation{"plain text was refused: " + error.text};
+        if (is_final(error.code)) throw Violation{"plain text was refused: " + error.text};
+        // A refusal does not say which of several texts it is for.
+        if (!is_pipelined_ && error.code != RejectCode::unknown) judge_.text_refused(sent_.front(), error.code);
+        world_.count("text refused");
     }
 
     World& world_;
@@ -94,7 +103,10 @@ private:
     std::string id_;
     std::uint64_t left_ = 0;
     std::uint64_t made_ = 0;
-    std::string payload_;  ///< the one not yet answered
+    std::deque<std::string> sent_;  ///< the texts that may still get an OK
+    std::uint64_t replies_due_ = 0;
+    bool is_pipelined_ = false;
+    Sequence last_ok_;
     std::optional<LineNumber> line_;
     NodeId node_;
     SimTime timeout_until_{0};

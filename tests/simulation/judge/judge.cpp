@@ -61,6 +61,11 @@ void Judge::text_acked(const std::string& payload, Sequence sequence) {
     acked_at_[sequence] = payload;
 }
 
+bool Judge::is_written_at(const std::string& payload, Sequence sequence) const {
+    const auto at = written_.find(payload);
+    return at != written_.end() && at->second.sequence == sequence;
+}
+
 void Judge::text_refused(const std::string& payload, RejectCode code) {
     refused_.emplace(payload, code);
     check_refusal(payload);

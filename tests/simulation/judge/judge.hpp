@@ -39,6 +39,7 @@ public:
     void acked(const std::string& payload);
     void acked_as(const std::string& payload, const Ack& ack) const;
     void text_acked(const std::string& payload, Sequence sequence);
+    [[nodiscard]] bool is_written_at(const std::string& payload, Sequence sequence) const;
     /// A plain text message was rejected, so it must never appear in the ledger.
     void text_refused(const std::string& payload, RejectCode code);
     /// A request was refused because of its key, so another request with that key must be durable.

@@ -163,7 +163,7 @@ void Judge::check_order(const DecidedRound& round) const {
 /// A session may end without a `bye` only if the session table is full and the session has been idle long enough.
 void Judge::check_end_of_session(const DecidedRound& round, const std::string& client_id,
                                  const SessionEntry& session) const {
-    if (client_id.starts_with(anonymous_prefix) || leaving_.contains({client_id, session.instance})) return;
+    if (leaving_.contains({client_id, session.instance})) return;
     const auto& config = world_.plan.config;
     world_.strike(Fault::session_retired);
     std::size_t with_new = sessions_.size();
@@ -180,12 +180,10 @@ void Judge::check_runs(const DecidedRound& round) const {
     const auto& record = round.record;
     std::set<std::uint64_t> covered;
     for (const auto& change : record.changes) {
-        // The judge does not know which node's built-in client pushed a plain text message.
-        const auto client_id = change.client_id.starts_with(anonymous_prefix) ? "" : change.client_id;
         for (const auto& run : change.runs) {
             for (auto sequence = run.first.value; sequence < run.first.value + run.count; ++sequence) {
                 const auto index = sequence - record.first.value;
-                if (index < record.count && known(round.messages[index].payload).client_id == client_id &&
+                if (index < record.count && known(round.messages[index].payload).client_id == change.client_id &&
                     covered.insert(sequence).second) {
                     continue;
                 }
@@ -235,7 +233,7 @@ void Judge::check_changes(const DecidedRound& round) const {
         if (!change.session) continue;
         const auto& now = *change.session;
         if (now.round != record.round) fail(id, "it refers to a different round");
-        if (now.instance.value == 0 && !id.starts_with(anonymous_prefix)) fail(id, "it has no instance");
+        if (now.instance.value == 0) fail(id, "it has no instance");
         const bool is_new_instance = !existed || before->second.instance != now.instance;
         if (is_new_instance && now.session_epoch != record.round)
             fail(id, "it is new, but its session epoch is not this round");
@@ -247,7 +245,6 @@ void Judge::check_changes(const DecidedRound& round) const {
             now.inherited != before->second.inherited) {
             fail(id, "its inherited client sequence changed");
         }
-        if (id.starts_with(anonymous_prefix)) continue;
         const auto wrote = last.find(id);
         if (wrote != last.end()) {
             if (now.last != wrote->second.first || now.sequence != wrote->second.second) {

@@ -100,7 +100,7 @@ BOOST_FIXTURE_TEST_CASE(the_writer_drops_a_repeat_that_another_node_did_not_reco
     stale.ask("key=k", "one");
     ask("key=k", "one");
     run();
-    BOOST_TEST(!build_round(context, view, {stale.bid()}));
+    BOOST_TEST(!build_round(context, {stale.bid()}));
 }
 
 BOOST_FIXTURE_TEST_CASE(each_time_takes_part_in_the_vote_and_the_sorting_and_uses_no_key, KeyedFixture) {
@@ -153,13 +153,24 @@ BOOST_FIXTURE_TEST_CASE(a_node_that_skips_rounds_does_not_bid_a_request_again, K
     ask("time=2", "timed");
     KeyedFixture writer;
     writer.decide({bid()});
-    ask("key=evicted", "stored through another node");
+    ask("key=new", "never bid, and no key has been evicted yet");
+    ask("time=3", "never bid");
     clients.epoch_left();
     clients.apply_snapshot({{1}, {2}, 0, {}, writer.context.keys.all()});
     clients.bid_again();
     run();
-    BOOST_TEST(answers() == "ERR unknown;ERR unknown;OK 1;");
-    BOOST_TEST(context.tip.sequence.value == 2U);
+    BOOST_TEST(answers() == "ERR unknown;OK 1;OK 4;OK 3;");
+    BOOST_TEST(context.tip.sequence.value == 4U);
+}
+
+BOOST_FIXTURE_TEST_CASE(a_node_that_skips_rounds_does_not_bid_a_key_that_may_have_been_evicted, KeyedFixture) {
+    context.keys = IdempotencyTable{1};
+    ask("key=evicted", "stored through another node");
+    ask("", "never bid");
+    clients.apply_snapshot({{2}, {2}, 0, {}, {numbered_key(2)}});
+    clients.bid_again();
+    run();
+    BOOST_TEST(answers() == "ERR unknown;OK 3;");
 }
 
 BOOST_FIXTURE_TEST_CASE(a_flood_of_keys_does_not_delay_other_senders, KeyedFixture) {

@@ -1,7 +1,10 @@
 // Tests clients that send plain text instead of msgpack. An OK reply must guarantee durability, just as an ack does.
+#include <fmt/format.h>
+
 #include <array>
 #include <boost/test/data/test_case.hpp>
 
+#include "tests/unit/common/seed.hpp"
 #include "tests/unit/core/fixtures/clients_fixture.hpp"
 
 using namespace anel;
@@ -42,11 +45,6 @@ BOOST_AUTO_TEST_CASE(a_message_is_confirmed_with_its_sequence_once_it_is_durable
     ClientsFixture fixture;
     send_request(fixture, "a", "one");
     send_request(fixture, "b", "two");
-    fixture.answer_segment_polls();
-    fixture.round();  // the hello
-    fixture.make_durable();
-    fixture.answer_segment_polls();
-    BOOST_TEST(fixture.has_no_replies());
     fixture.round();
     BOOST_TEST(fixture.has_no_replies());
     fixture.make_durable();
@@ -55,14 +53,49 @@ BOOST_AUTO_TEST_CASE(a_message_is_confirmed_with_its_sequence_once_it_is_durable
     BOOST_TEST((replies[0] == ReplyClient{ClientsFixture::connection_of("a"), TextOk{{1}}}));
     BOOST_TEST((replies[1] == ReplyClient{ClientsFixture::connection_of("b"), TextOk{{2}}}));
     BOOST_TEST(fixture.output.find("Mensagem: one\n") < fixture.output.find("Mensagem: two\n"));
-    BOOST_TEST(fixture.context.sessions.find(anonymous_client_id({0}, {0xabcd})) != nullptr);
+    BOOST_TEST(fixture.context.sessions.size() == 0U);
+    BOOST_TEST(fixture.context.keys.size() == 0U);
+}
+
+BOOST_AUTO_TEST_CASE(pipelined_texts_keep_their_order_across_epochs_and_when_the_clock_steps_back) {
+    ANEL_LOG_SEED();
+    Dice dice{seed()};
+    auto config = three_node_config();
+    config.bid_bytes = 2000;  // so that the senders take turns
+    ClientsFixture fixture{config};
+    std::map<std::string, std::vector<std::string>> sent;
+    for (int number = 0; number < 3000; ++number) {
+        const std::string sender = dice.once_in(5) ? "light" : "heavy";
+        send_request(fixture, sender, sent[sender].emplace_back(fmt::format("{} {}", sender, number)));
+        fixture.context.now.wall_us += dice.once_in(60) ? -3'600'000'000 : static_cast<WallTime>(dice.roll(3));
+        if (dice.once_in(40)) fixture.round();
+        if (dice.once_in(90)) fixture.make_durable();
+        if (dice.once_in(70)) {
+            const auto bid = fixture.clients.make_bid(1'000'000, true);
+            fixture.clients.epoch_left();
+            if (bid && dice.once_in(2)) fixture.decide({*bid});  // this node learns of it from the ledger
+            fixture.clients.bid_again();
+        }
+    }
+    while (!fixture.clients.idle()) fixture.run();
+
+    std::vector<std::string> stored;
+    for (std::string_view rest = fixture.output; !rest.empty();) {
+        if (auto line = take_until('\n', rest); take_until(' ', line) == "Mensagem:") stored.emplace_back(line);
+    }
+    BOOST_TEST(stored.size() == 3000U);
+    std::map<std::string, std::vector<std::string>> acked;
+    std::map<std::string, Sequence> last;
+    for (const auto& [connection, reply] : fixture.take_replies()) {
+        const auto sequence = std::get<TextOk>(reply).sequence;
+        BOOST_REQUIRE(std::exchange(last[connection.routing_id], sequence) < sequence);
+        acked[connection.routing_id].push_back(stored.at(sequence.value - 1));
+    }
+    BOOST_TEST((acked == sent));
 }
 
 BOOST_AUTO_TEST_CASE(sequences_are_correct_when_other_messages_are_interleaved) {
     ClientsFixture fixture;
-    send_request(fixture, "warm", "warm");
-    fixture.run();
-    static_cast<void>(fixture.take_replies());
     fixture.open_session("c", "id", 7);
     send_request(fixture, "a", "a");
     const auto early = Blob::of(encode_push("id", {7}, {1}, {{1, "first"}}));
@@ -103,9 +136,6 @@ BOOST_AUTO_TEST_CASE(a_busy_node_still_replies_correctly_to_messages_that_it_has
             auto config = three_node_config();
             config.pending_bytes = 2000;
             ClientsFixture fixture{config};
-            send_request(fixture, "warm", "warm");
-            fixture.run();
-            static_cast<void>(fixture.take_replies());
             std::vector<ReplyClient> replies;
             std::size_t said = 0;
             const auto say_next = [&] {
@@ -134,9 +164,6 @@ BOOST_AUTO_TEST_CASE(a_busy_node_still_replies_correctly_to_messages_that_it_has
 
 BOOST_DATA_TEST_CASE(a_new_message_never_gets_the_reply_meant_for_an_earlier_one, data::make(refusals_of_all), code) {
     ClientsFixture fixture;
-    send_request(fixture, "warm", "warm");
-    fixture.run();
-    static_cast<void>(fixture.take_replies());
     send_request(fixture, "old", "old");
     auto bid = fixture.clients.make_bid(1'000'000, true);
     BOOST_REQUIRE(bid);
@@ -158,9 +185,6 @@ BOOST_DATA_TEST_CASE(a_message_that_may_have_been_written_is_reported_as_unknown
                                            RejectCode::ledger_away}),
                      code) {
     ClientsFixture fixture;
-    send_request(fixture, "warm", "warm");
-    fixture.run();
-    static_cast<void>(fixture.take_replies());
     send_request(fixture, "decided", "decided");
     fixture.round();  // but not durable
     send_request(fixture, "bid", "bid");
@@ -179,102 +203,23 @@ BOOST_DATA_TEST_CASE(a_message_that_may_have_been_written_is_reported_as_unknown
     fixture.view_change();
     fixture.run();
     BOOST_TEST(fixture.has_no_replies());
-    BOOST_TEST(count(fixture.output, "Mensagem: ") == 2U);
+    BOOST_TEST(count(fixture.output, "Mensagem: ") == 1U);
 }
 
-BOOST_AUTO_TEST_CASE(a_message_is_not_rejected_if_a_checkpoint_hides_its_outcome) {
-    const auto own = anonymous_client_id({0}, {0xabcd});
-    for (const bool session_is_left : {true, false}) {
-        ClientsFixture fixture;
-        send_request(fixture, "warm", "warm");
-        fixture.run();
-        static_cast<void>(fixture.take_replies());
-        send_request(fixture, "a", "a");
-        send_request(fixture, "b", "b");
-        BOOST_REQUIRE(fixture.clients.make_bid(1'000'000, true));
-        auto session = *fixture.context.sessions.find(own);
-        session.last = {3};
-        session.sequence = {3};
-        session.round = {3};
-        Snapshot snapshot{{3}, {3}, 0, {}};
-        if (session_is_left) snapshot.sessions.push_back({own, session});
-        fixture.clients.epoch_left();
-        fixture.clients.apply_snapshot(snapshot);
-        fixture.clients.bid_again();
-        fixture.run();
-        const auto errors = fixture.take_replies_of<TextError>();
-        BOOST_TEST(errors.size() == (session_is_left ? 1U : 2U));  // the session has the sequence of "b"
-        for (const auto& error : errors) BOOST_TEST((error.code == RejectCode::unknown));
-        send_request(fixture, "c", "c");
-        fixture.run();
-        BOOST_TEST(fixture.take_replies_of<TextOk>().size() == 1U);
-    }
-}
-
-BOOST_DATA_TEST_CASE(the_first_message_after_a_rejoin_does_not_crash_the_node, data::make(refusals_of_all), code) {
+BOOST_AUTO_TEST_CASE(after_a_checkpoint_only_the_texts_that_were_bid_are_reported_as_unknown) {
     ClientsFixture fixture;
-    send_request(fixture, "warm", "warm");
-    fixture.run();
-    static_cast<void>(fixture.take_replies());
-    send_request(fixture, "old", "old");
-    auto bid = fixture.clients.make_bid(1'000'000, true);
-    BOOST_REQUIRE(bid);
-    fixture.clients.refuse_all(code, "no epoch");
-    static_cast<void>(fixture.take_replies());
-    fixture.clients.accept_all();
-    fixture.decide({*bid});
-    fixture.view_change();
-    fixture.run();
-    send_request(fixture, "new", "new");
-    fixture.run();
-    const auto replies = fixture.take_replies();
-    check_oks(replies, fixture.output);
-    BOOST_TEST(count(fixture.output, "Mensagem: new\n") == 1U);
-}
-
-BOOST_AUTO_TEST_CASE(a_node_survives_loading_a_checkpoint_that_covers_its_pending_message) {
-    ClientsFixture fixture;
-    send_request(fixture, "a", "a");
-    fixture.run();
-    static_cast<void>(fixture.take_replies());
-    send_request(fixture, "b", "b");
+    send_request(fixture, "bid", "bid");
     BOOST_REQUIRE(fixture.clients.make_bid(1'000'000, true));
-    // This node slept; the round was decided, and the journal trimmed: it learns of it by a snapshot alone.
-    auto session = *fixture.context.sessions.find(anonymous_client_id({0}, {0xabcd}));
-    session.last = {2};
-    session.sequence = {2};
-    session.round = {3};
+    send_request(fixture, "queued", "queued");
+    // This node slept while the journal was trimmed, so it cannot find out whether its bid was decided.
     fixture.clients.epoch_left();
-    fixture.clients.apply_snapshot({{3}, {2}, 0, {{anonymous_client_id({0}, {0xabcd}), session}}});
+    fixture.clients.apply_snapshot({{3}, {3}, 0, {}});
     fixture.clients.bid_again();
-    fixture.make_durable();
-    fixture.answer_segment_polls();
-    BOOST_TEST(fixture.take_replies().size() == 1U);  // an OK or an error, but an answer
-}
-
-BOOST_AUTO_TEST_CASE(the_node_accepts_plain_text_again_after_its_own_session_is_evicted) {
-    ClientsFixture fixture;
-    for (const auto* text : {"a", "b", "c"}) {
-        send_request(fixture, text, text);
-        fixture.run();
-    }
-    BOOST_TEST(fixture.take_replies_of<TextOk>().size() == 3U);
-    // More than sessions_max, and a day without a text.
-    fixture.apply({{1},
-                   fixture.context.tip.round.next(),
-                   fixture.context.tip.sequence.next(),
-                   0,
-                   0,
-                   0,
-                   {{anonymous_client_id({0}, {0xabcd}), std::nullopt, {}}}});
-    fixture.make_durable();
-    std::size_t oks = 0;
-    for (int attempt = 0; attempt < 4; ++attempt) {
-        send_request(fixture, "d", "d" + std::to_string(attempt));
-        fixture.run();
-        oks += fixture.take_replies_of<TextOk>().size();
-    }
-    BOOST_TEST(oks >= 1U);
+    BOOST_TEST((fixture.only_reply<TextError>().code == RejectCode::unknown));
+    fixture.run();
+    BOOST_TEST(fixture.only_reply<TextOk>().sequence.value == 4U);
+    BOOST_TEST(count(fixture.output, "Mensagem: ") == 1U);
+    BOOST_TEST(count(fixture.output, "Mensagem: queued\n") == 1U);
 }
 
 BOOST_AUTO_TEST_CASE(many_messages_of_various_sizes_each_get_one_reply) {

@@ -117,6 +117,8 @@ BOOST_AUTO_TEST_CASE(a_node_that_cannot_join_the_ring_rejects_its_clients_prompt
 BOOST_FIXTURE_TEST_CASE(a_fully_disconnected_node_rejects_its_clients_promptly, RemoteRing) {
     ring.unanswered.insert({2});
     ring.isolated = {{2}};
+    ring.send_request(2, "appended", Blob::copy("hi"));  // node 2 holds the token
+    ring.run(std::chrono::milliseconds{10});
     ring.send_request(2, "text", Blob::copy("hi"));
     ring.run(std::chrono::seconds{3});
     // The heartbeats have found that out.
@@ -124,6 +126,7 @@ BOOST_FIXTURE_TEST_CASE(a_fully_disconnected_node_rejects_its_clients_promptly, 
         if (peer.first == NodeId{2}) ring.disconnect(link);
     }
     ring.run(ring.hosts[{2}].config.timing.no_ring_after);
+    BOOST_TEST((ring.replies_at<TextError>(2, "appended").at(0).code == RejectCode::unknown));
     BOOST_TEST((ring.replies_at<TextError>(2, "text").at(0).code == RejectCode::ledger_away));
 }
 

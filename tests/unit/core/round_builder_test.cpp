@@ -1,7 +1,6 @@
 // Tests how the bids of an elected round become a journal record (docs/DESIGN.md, section 4).
 #include <map>
 
-#include "ring/core/clients/own_client.hpp"
 #include "tests/unit/common/seed.hpp"
 #include "tests/unit/core/fixtures/clients_fixture.hpp"
 
@@ -33,7 +32,7 @@ struct Builder : ClientsFixture {
     void has(const std::string& client_id, const SessionEntry& session) {
         context.sessions.change({client_id, session, {}});
     }
-    std::optional<RoundRecord> build(std::vector<Bid> bids) { return build_round(context, view, std::move(bids)); }
+    std::optional<RoundRecord> build(std::vector<Bid> bids) { return build_round(context, std::move(bids)); }
     std::string text(std::vector<Bid> bids) {
         const auto record = build(std::move(bids));
         return record ? record->text : "nothing";
@@ -399,26 +398,6 @@ BOOST_AUTO_TEST_CASE(round_timestamps_go_backwards_only_if_a_clock_was_minutes_a
     BOOST_TEST(world.build({bid_of(0, {{0, hello("new", 7)}})})->wall_us == now + clock_wrong_from_us);
     world.context.tip.wall_us = now + clock_wrong_from_us + 1;
     BOOST_TEST(world.build({bid_of(0, {{0, hello("new", 7)}})})->wall_us == now);
-}
-
-BOOST_AUTO_TEST_CASE(a_nodes_plain_text_session_ends_when_that_node_restarts) {
-    Builder world;
-    const auto mine = anonymous_client_id({1}, {0xb});
-    const auto replaced = anonymous_client_id({1}, {0xbbb});
-    const auto absent = anonymous_client_id({10}, {0xb});
-    world.has("a", session_of(1, 1, 0));
-    world.has(mine, session_of(0xb, 2, 3));
-    world.has(replaced, session_of(0xbbb, 1, 3));
-    world.has(absent, session_of(0xb, 1, 3));
-    const auto record = world.build({bid_of(1, {{2, push_at(mine, 0xb, 4, {{1, "x"}, {9, "y"}})}}),
-                                     bid_of(0, {{1, push_at("a", 1, 1, {{5, "a"}})}})});
-    BOOST_REQUIRE(record);
-    BOOST_TEST(record->text == lines({{1, "x"}, {0, "a"}, {1, "y"}}));
-    BOOST_TEST((change_of(*record, mine)->runs == SequenceRuns{{{101}, 1}, {{103}, 1}}));
-    BOOST_REQUIRE(change_of(*record, replaced));
-    BOOST_TEST(!change_of(*record, replaced)->session.has_value());
-    BOOST_TEST(!change_of(*record, absent));  // who is not in the view may come back with its bids
-    BOOST_TEST(!world.build({}).has_value());
 }
 
 BOOST_AUTO_TEST_CASE(the_order_of_bids_on_the_token_does_not_matter) {

@@ -69,25 +69,12 @@ BOOST_AUTO_TEST_CASE(deleting_a_session_twice_is_harmless) {
     BOOST_TEST(table.by_idleness().empty());
 }
 
-BOOST_AUTO_TEST_CASE(the_table_lists_the_sessions_that_nodes_use_for_plain_text) {
-    SessionTable table;
-    table.change({"anon:1:2", at_round(1), {}});
-    table.change({"anonymous", at_round(2), {}});
-    BOOST_TEST(table.anonymous().size() == 1U);
-    table.change({"anon:1:2", at_round(3), {}});
-    BOOST_TEST(table.anonymous().size() == 1U);
-    table.change({"anon:1:2", std::nullopt, {}});
-    BOOST_TEST(table.anonymous().empty());
-}
-
 BOOST_AUTO_TEST_CASE(a_reset_replaces_the_table_with_the_snapshot) {
     SessionTable table;
     table.change({"old", at_round(1), {}});
-    table.change({"anon:1:2", at_round(1), {}});
-    table.reset({{9}, {9}, 0, {{"x", at_round(2)}, {"anon:0:1", at_round(3)}, {"y", at_round(4)}}});
+    table.reset({{9}, {9}, 0, {{"x", at_round(2)}, {"z", at_round(3)}, {"y", at_round(4)}}});
     BOOST_TEST(!table.find("old"));
-    BOOST_TEST(order(table) == (std::vector<std::string>{"x", "anon:0:1", "y"}), boost::test_tools::per_element());
-    BOOST_TEST(table.anonymous() == std::set<std::string>{"anon:0:1"}, boost::test_tools::per_element());
+    BOOST_TEST(order(table) == (std::vector<std::string>{"x", "z", "y"}), boost::test_tools::per_element());
 }
 
 BOOST_AUTO_TEST_CASE(the_table_matches_a_naive_list_under_random_changes) {
@@ -96,7 +83,7 @@ BOOST_AUTO_TEST_CASE(the_table_matches_a_naive_list_under_random_changes) {
     SessionTable table;
     std::vector<std::pair<std::string, SessionEntry>> plain;
     for (std::uint64_t round = 1; round <= 5000; ++round) {
-        const auto name = (dice.once_in(4) ? "anon:" : "c") + std::to_string(dice.roll(30));
+        const auto name = (dice.once_in(4) ? "family/" : "c") + std::to_string(dice.roll(30));
         std::erase_if(plain, [&](const auto& entry) { return entry.first == name; });
         if (dice.once_in(3)) {
             table.change({name, std::nullopt, {}});

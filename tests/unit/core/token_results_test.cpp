@@ -113,9 +113,9 @@ BOOST_AUTO_TEST_CASE(a_member_removes_only_its_clients_sequence_ranges_from_the_
     TokenFixture fixture;
     fixture.open_session("d", "gone", 7);
     fixture.queue_batch();
-    const auto record = build_round(fixture.context, fixture.view,
-                                    {bid_of(2, {{fixture.session_epoch("gone"), push("gone", 7, 1, {"y"})}}),
-                                     bid_of(1, {{fixture.session_epoch("id"), push("id", 7, 1, {"x"})}})});
+    const auto record =
+        build_round(fixture.context, {bid_of(2, {{fixture.session_epoch("gone"), push("gone", 7, 1, {"y"})}}),
+                                      bid_of(1, {{fixture.session_epoch("id"), push("id", 7, 1, {"x"})}})});
     auto token = fixture.opened_by_other(5);
     token.closed.push_back({{2}, {0}, {1}, false, RoundResult{{1}, record->round, {1}, 2, 0, 0, record->changes}});
     fixture.receive_token(token);

@@ -107,7 +107,7 @@ private:
     }
 
     void decide(const Bid& bid) {
-        const auto record = build_round(context_, {}, {bid});
+        const auto record = build_round(context_, {bid});
         if (!record) return;
         RoundResult result{{1}, record->round, record->first, record->count, record->wall_us, 0, record->changes};
         result.keys = record->keys;
