@@ -9,6 +9,7 @@
 #include "common/base/blob.hpp"
 #include "common/base/instant.hpp"
 #include "common/protocol/client_protocol.hpp"
+#include "ring/core/clients/refusal.hpp"
 #include "ring/core/clients/sender.hpp"
 #include "ring/core/messages.hpp"
 
@@ -156,9 +157,10 @@ struct SendLink {
     LinkId link;
     LinkMessage message;
 };
+using Reply = std::variant<Welcome, Ack, KeyedAck, TextOk, ByeReply, Refusal, StatusReply, NodesReply>;
 struct ReplyClient {
     Connection connection;
-    ClientReply reply;
+    Reply reply;
     friend bool operator==(const ReplyClient&, const ReplyClient&) = default;
 };
 /// Reads the node register. Outcome: LivingNodes.

@@ -40,10 +40,10 @@ void AckTimer::replied(const ReplyClient& reply, Instant now, Histogram& latenci
                    [&](const KeyedAck& ack) { end(hash_of(reply.connection.routing_id), ack.request, now, latencies); },
                    // The client resends the push after these replies, and the retry is timed separately.
                    [&](const Welcome& welcome) { forget(hash_of(welcome.client_id)); },
-                   [&](const Busy& busy) { forget(hash_of(busy.client_id)); },
-                   [&](const Reject& reject) { forget(hash_of(reject.client_id)); },
-                   [&](const TextError&) { forget(hash_of(reply.connection.routing_id)); },
-                   [&](const KeyedReject&) { forget(hash_of(reply.connection.routing_id)); },
+                   [&](const Refusal& refusal) {
+                       const bool has_session = refusal.request.kind == RequestId::Kind::session;
+                       forget(hash_of(has_session ? refusal.request.client_id : reply.connection.routing_id));
+                   },
                    [](const ByeReply&) {},
                    [](const NodesReply&) {},
                    [](const StatusReply&) {},

@@ -12,7 +12,7 @@ namespace anel {
 namespace {
 
 constexpr std::size_t shown_hellos_max = 4096;
-constexpr std::uint64_t show_again_after_ms = 100;
+constexpr std::chrono::milliseconds retry_after{100};
 /// How long to wait for the replica to catch up with a client's cursor. After that, the client is told to try another
 /// node, since its cursor may still be valid.
 constexpr std::chrono::seconds catch_up_timeout{1};
@@ -27,32 +27,35 @@ bool refresh_until(FolderReader& reader, const auto& condition, std::chrono::ste
     return false;
 }
 
-Reject unchecked(const HelloRequest& hello, const ReadError& error) {
-    return {hello.client_id, {}, RejectCode::no_ring, "this node cannot read its folder: " + error.text};
+Refusal refuse(const HelloRequest& hello, RejectCode code, std::string text) {
+    return {code, std::move(text), RequestId::session(hello.client_id)};
+}
+
+Refusal unchecked(const HelloRequest& hello, const ReadError& error) {
+    return refuse(hello, RejectCode::no_ring, "this node cannot read its folder: " + error.text);
 }
 
 /// Returns nullopt if the ledger contains the hello's cursor.
 /// @param reader  must contain every round that was decided before the hello arrived
-std::optional<Reject> refusal_of_cursor(const HelloRequest& hello, FolderReader& reader) {
+std::optional<Refusal> refusal_of_cursor(const HelloRequest& hello, FolderReader& reader) {
     const auto& cursor = hello.cursor;
     // Only a restore or a repair creates a related ledger with a different id. If our ledger has no ancestors, the
     // client's ledger must have been derived from it, so this node's folder is out of date.
     if (const auto& own = reader.identity(); cursor.ledger != own.id && own.ancestors.front().id == LedgerId{}) {
-        return Reject{
-            hello.client_id,
-            {},
-            RejectCode::other_ledger,
+        return refuse(
+            hello, RejectCode::other_ledger,
             fmt::format("this node still uses the data folder from before a restore: it has ledger {:016x}, but the "
                         "client has {:016x}",
-                        own.id.value, cursor.ledger.value)};
+                        own.id.value, cursor.ledger.value));
     }
     // Reject a cursor that is past the point where `anel repair --adopt` replaced the client's ledger. Messages before
     // that point may be lost too, if a snapshot was restored before the repair.
     if (const auto left = reader.identity().left(cursor.ledger); left && *left < cursor.sequence) {
-        return Reject{hello.client_id, ClientSequence{left->value + 1}, RejectCode::other_history,
-                      fmt::format("anel repair --adopt started a new ledger after sequence {}, so messages acked to "
-                                  "this client ({}) are no longer in the ledger, and more may be lost",
-                                  left->value, sequences_text(left->next(), cursor.sequence))};
+        return Refusal{RejectCode::other_history,
+                       fmt::format("anel repair --adopt started a new ledger after sequence {}, so messages acked to "
+                                   "this client ({}) are no longer in the ledger, and more may be lost",
+                                   left->value, sequences_text(left->next(), cursor.sequence)),
+                       RequestId::session(hello.client_id, ClientSequence{left->value + 1})};
     }
     if (cursor.sequence <= reader.end()) {
         // Compare only the sequence and hash. Ignore the ledger id, because `anel repair --adopt` changes the id but
@@ -74,7 +77,7 @@ std::optional<Reject> refusal_of_cursor(const HelloRequest& hello, FolderReader&
                                 "the message that was acked to this client with sequence {} is no longer in "
                                 "the ledger, and earlier ones may be gone too",
                                 cursor.sequence.value);
-    return Reject{hello.client_id, {}, RejectCode::other_history, "a backup or a snapshot was restored: " + gone};
+    return refuse(hello, RejectCode::other_history, "a backup or a snapshot was restored: " + gone);
 }
 
 }  // namespace
@@ -88,15 +91,16 @@ bool CursorChecks::takes(const ClientArrived& arrived) {
     if (!are_related(hello->cursor.ledger, ledger_)) {
         auto text = fmt::format("this node belongs to another ring: it has ledger {:016x}, but the client has {:016x}",
                                 ledger_.value, hello->cursor.ledger.value);
-        verdicts_.put(
-            ReplyClient{arrived.connection, Reject{hello->client_id, {}, RejectCode::other_ledger, std::move(text)}});
+        verdicts_.put(ReplyClient{arrived.connection, refuse(*hello, RejectCode::other_ledger, std::move(text))});
         return true;
     }
     if (hello->cursor.sequence == Sequence{}) return false;
     const std::lock_guard lock{mutex_};
     if (waiting_.empty()) worker_.submit([this] { judge_waiting(); });
     if (waiting_.size() < shown_hellos_max) waiting_.push_back({arrived, std::move(*hello)});
-    else verdicts_.put(ReplyClient{arrived.connection, Busy{hello->client_id, {}, show_again_after_ms}});
+    else
+        verdicts_.put(ReplyClient{arrived.connection,
+                                  Refusal{RejectCode::busy, "", RequestId::session(hello->client_id), retry_after}});
     return true;
 }
 
@@ -117,18 +121,16 @@ void CursorChecks::judge(FolderReader& reader, std::vector<Shown> hellos) {
         remote_ != nullptr && !refresh_until(reader, has_all, std::chrono::steady_clock::now() + catch_up_timeout / 2);
     const bool is_behind = remote_ != nullptr && !(may_be_behind && catch_up(reader));
     for (auto& one : hellos) {
-        std::optional<Reject> refusal;
+        std::optional<Refusal> refusal;
         if (const auto refreshed = reader.refresh(one.hello.cursor.sequence); !refreshed) {
             refusal = unchecked(one.hello, refreshed.error());
         } else if (reader.identity().id != ledger_) {
             // The data folder has been replaced by one with a different ledger. This node will exit at its next folder
             // check.
-            refusal = Reject{one.hello.client_id, {}, RejectCode::no_ring, "this node's data folder was replaced"};
+            refusal = refuse(one.hello, RejectCode::no_ring, "this node's data folder was replaced");
         } else if (is_behind && is_beyond(one)) {
-            refusal = Reject{one.hello.client_id,
-                             {},
-                             RejectCode::ledger_away,
-                             "this node cannot currently determine where the ledger ends; try another one"};
+            refusal = refuse(one.hello, RejectCode::ledger_away,
+                             "this node cannot currently determine where the ledger ends; try another one");
         } else {
             refusal = refusal_of_cursor(one.hello, reader);
         }

@@ -58,8 +58,9 @@ ExitStatus Daemon::run() {
     }
     // A REQ socket would wait forever. Clients with a session fail over by themselves.
     const auto unanswered = node_.unanswered_texts();
-    const TextError stopped{RejectCode::unknown,
-                            "the node has stopped, and its log says why; the message may or may not have been written"};
+    const Refusal stopped{RejectCode::unknown,
+                          "the node has stopped, and its log says why; the message may or may not have been written",
+                          RequestId::plain_text()};
     for (const auto& sender : unanswered) parts_.transport.perform(ReplyClient{sender, stopped});
     // Refresh the list of live nodes, so that we do not wait to deliver messages to nodes that have exited.
     if (exit_->exit_code == 0) network_.read_register();
@@ -175,13 +176,8 @@ void Daemon::complete(ReplyClient& action) const {
         const auto& living = nodes_.known();
         if (const auto found = living.find(*holder); found != living.end()) ack->holder = found->second.clients;
     }
-    const auto explain = [this](auto* refusal) {
-        if (refusal != nullptr && refusal->code == RejectCode::disk_full)
-            refusal->text = with_slow_reader(refusal->text);
-    };
-    explain(std::get_if<Reject>(&action.reply));
-    explain(std::get_if<KeyedReject>(&action.reply));
-    explain(std::get_if<TextError>(&action.reply));
+    auto* refusal = std::get_if<Refusal>(&action.reply);
+    if (refusal != nullptr && refusal->code == RejectCode::disk_full) refusal->text = with_slow_reader(refusal->text);
 }
 
 std::string Daemon::with_slow_reader(std::string text) const {
@@ -349,20 +345,8 @@ void Daemon::refuse_while_paused(const ClientArrived& arrived) {
     const auto code = pause_->is_full ? RejectCode::disk_full : RejectCode::no_ring;
     const auto text = pause_->is_full ? with_slow_reader("the disk of this machine is full; try another node")
                                       : "the disk of this machine has hung; try another node";
-    const auto refuse = [&](std::string_view client_id, ClientSequence first) {
-        parts_.transport.perform(ReplyClient{arrived.connection, Reject{std::string{client_id}, first, code, text}});
-    };
-    if (is_plain_text(arrived.frame.bytes())) {
-        parts_.transport.perform(ReplyClient{arrived.connection, TextError{code, text}});
-    } else if (const auto request = decode_request(arrived.frame.bytes(), settings_.node.client_limits)) {
-        std::visit(Overloaded{[&](const PushRequest& push) { refuse(push.client_id, push.first); },
-                              [&](const KeyedPush& push) { refuse(push.client_id, {}); },
-                              [&](const HelloRequest& hello) { refuse(hello.client_id, {}); },
-                              [&](const ByeRequest& bye) { refuse(bye.client_id, {}); }, [](const auto&) {}},
-                   *request);
-    } else {
-        refuse(request.error().client_id, request.error().sequence);
-    }
+    parts_.transport.perform(
+        ReplyClient{arrived.connection, Refusal{code, text, RequestId::of_frame(arrived.frame.bytes())}});
 }
 
 }  // namespace anel

@@ -231,17 +231,9 @@ void Observer::observe(const Action& action, Moment now) {
                    },
                    [&](const ReplyClient& reply) {
                        ack_timer_.replied(reply, now.steady, histograms_.ack_us);
-                       if (is_one_of<Ack, KeyedAck>(reply.reply)) ++counters_.acks;
-                       if (const auto* reject = std::get_if<Reject>(&reply.reply)) {
-                           ++counters_.rejects;
-                           client_refused(reject->code, reject->text, now.steady);
-                       }
-                       if (const auto* error = std::get_if<TextError>(&reply.reply)) {
-                           client_refused(error->code, error->text, now.steady);
-                       }
-                       if (std::holds_alternative<Busy>(reply.reply)) ++counters_.busys;
-                       if (const auto* keyed = std::get_if<KeyedReject>(&reply.reply))
-                           ++(keyed->code == RejectCode::busy ? counters_.busys : counters_.rejects);
+                       if (is_one_of<Ack, KeyedAck, TextOk>(reply.reply)) ++counters_.acks;
+                       if (const auto* refusal = std::get_if<Refusal>(&reply.reply))
+                           client_refused(*refusal, now.steady);
                    },
                    [&](const RotateSegment&) { write_begins({}); },
                    [&](const DecideRound& decide) {
@@ -254,13 +246,15 @@ void Observer::observe(const Action& action, Moment now) {
                action);
 }
 
-/// Logs malformed and oversized requests. This helps developers whose client does not display the rejection.
-void Observer::client_refused(RejectCode code, const std::string& text, Instant now) {
+/// Counts a refusal, and logs malformed and oversized requests. This helps developers whose client does not display the rejection.
+void Observer::client_refused(const Refusal& refusal, Instant now) {
+    const auto code = refusal.code;
+    ++(code == RejectCode::busy ? counters_.busys : counters_.rejects);
     if (code != RejectCode::malformed && code != RejectCode::too_large) return;
     ++counters_.unusable;
     if (const auto others = refused_log_.may_log(now)) {
-        log_warning("a client's request was refused, {}: {}; {} since this was last logged", name_of(code), text,
-                    plural(*others, "other"));
+        log_warning("a client's request was refused, {}: {}; {} since this was last logged", name_of(code),
+                    refusal.text, plural(*others, "other"));
     }
 }
 

@@ -119,7 +119,7 @@ private:
     void write_begins(Round round);
     void token_came(const Token& token, Instant now);
     void token_goes(const Token& token, Instant now);
-    void client_refused(RejectCode code, const std::string& text, Instant now);
+    void client_refused(const Refusal& refusal, Instant now);
 
     /// The round that is currently being committed.
     struct Deciding {

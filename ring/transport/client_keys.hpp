@@ -9,7 +9,7 @@
 #include <string>
 
 #include "common/protocol/certificate.hpp"
-#include "common/protocol/client_protocol.hpp"
+#include "ring/core/clients/refusal.hpp"
 #include "ring/transport/key_pair.hpp"
 
 namespace anel {
@@ -40,10 +40,10 @@ struct ClientKeys {
 };
 
 /// Returns a rejection if the key does not permit this request.
-[[nodiscard]] std::optional<ClientReply> refusal_of_name(const KnownClient& client, BytesView request);
+[[nodiscard]] std::optional<Refusal> refusal_of_name(const KnownClient& client, BytesView request);
 
 inline constexpr const char* keys_are_stale = "this node cannot fetch or store the current client keys";
 /// Returns the rejection to send while the keys are stale. Status requests are still allowed.
-[[nodiscard]] std::optional<ClientReply> refusal_while_stale(BytesView request);
+[[nodiscard]] std::optional<Refusal> refusal_while_stale(BytesView request);
 
 }  // namespace anel

@@ -1,5 +1,7 @@
 #include "ring/transport/client_port.hpp"
 
+#include "ring/transport/wire_form.hpp"
+
 namespace anel {
 
 bool ClientPort::admits(const Message& message) {
@@ -28,11 +30,11 @@ std::optional<ClientArrived> ClientPort::next() {
     return std::nullopt;
 }
 
-bool ClientPort::reply(const Connection& to, const ClientReply& reply) {
-    const bool sent = send(to, Blob::of(encode(reply)));
+bool ClientPort::reply(const Connection& to, const Reply& reply) {
+    const auto form = wire_form(reply);
+    const bool sent = send(to, Blob::of(encode(form)));
     if (!sent) ++counters_.dropped;
-    if (!sent && (std::holds_alternative<TextOk>(reply) || std::holds_alternative<TextError>(reply)))
-        ++counters_.dropped_text;
+    if (!sent && is_one_of<TextOk, TextError>(form)) ++counters_.dropped_text;
     return sent;
 }
 

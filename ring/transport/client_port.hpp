@@ -16,7 +16,7 @@ public:
     /// Returns the next authorized request, or nullopt if there are no more in this cycle.
     [[nodiscard]] std::optional<ClientArrived> next();
     /// Returns false if the client has disconnected or is not reading.
-    bool reply(const Connection& to, const ClientReply& reply);
+    bool reply(const Connection& to, const Reply& reply);
 
 private:
     /// Returns whether the request may be passed to the core, and rejects it otherwise.

@@ -1,6 +1,7 @@
 // Performs the actions that a simulated node's core returns.
 #include <fmt/format.h>
 
+#include "ring/transport/wire_form.hpp"
 #include "tests/simulation/host.hpp"
 #include "tests/traces/print.hpp"
 
@@ -30,8 +31,9 @@ ActionOutcome Host::perform(Action& action) {
                    [&](CloseLink& close) { network_.close(self_, close.link); },
                    [&](SendLink& send) { perform_link(send); },
                    [&](ReplyClient& reply) {
-                       if (is_judged()) judge_.replied(node_id_, reply.reply);
-                       client_network_.reply(reply.connection, reply.reply);
+                       const auto form = wire_form(reply.reply);
+                       if (is_judged()) judge_.replied(node_id_, form);
+                       client_network_.reply(reply.connection, form);
                    },
                    [&](ReadRegister&) { outcome = living_nodes(); },
                    [&](SendHeartbeat&) { ++cluster_.beats; },

@@ -1,6 +1,7 @@
 // Prints inputs and actions in the trace language.
 #include "tests/traces/print.hpp"
 
+#include "ring/transport/wire_form.hpp"
 #include "tests/traces/terms.hpp"
 
 namespace anel::traces {
@@ -74,7 +75,7 @@ Term term_of(const Action& action) {
                 return term;
             },
             [](const ReplyClient& reply) {
-                return Term{"reply"}("to", term_of(reply.connection))("reply", term_of(reply.reply));
+                return Term{"reply"}("to", term_of(reply.connection))("reply", term_of(wire_form(reply.reply)));
             },
             [](const ReadRegister&) { return Term{"read_register"}; },
             [](const SendHeartbeat&) { return Term{"beat"}; },

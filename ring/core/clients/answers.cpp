@@ -28,11 +28,11 @@ Ack ack_of(const std::string& client_id, const SessionEntry& session, SequenceRu
     return {client_id, session.last, session.sequence, session.round, std::move(runs), session.hash};
 }
 
-void Answers::reply(const Connection& connection, ClientReply answer) {
+void Answers::reply(const Connection& connection, Reply answer) {
     context_.act(ReplyClient{connection, std::move(answer)});
 }
 
-void Answers::reply_to_hello(const NodeClient& client, ClientReply answer) {
+void Answers::reply_to_hello(const NodeClient& client, Reply answer) {
     if (client.rival) reply(*client.rival, answer);
     reply(client.connection, std::move(answer));
 }
@@ -43,11 +43,11 @@ void Answers::reject(NodeClient& client, ClientSequence sequence, RejectCode cod
     client.dropping = true;
     if (code == RejectCode::conflict || code == RejectCode::session_retired || code == RejectCode::hello_first)
         client.greeting = NodeClient::Greeting::none;
-    reply_to_hello(client, Reject{client.client_id, sequence, code, std::move(text)});
+    reply_to_hello(client, Refusal{code, std::move(text), RequestId::session(client.client_id, sequence)});
 }
 
 /// Sends the answer when `round` is durable, or at once if it already is.
-void Answers::owe(NodeClient& client, Round round, ClientReply answer) {
+void Answers::owe(NodeClient& client, Round round, Reply answer) {
     if (round <= context_.durable) {
         reply(client.connection, answer);
         return;

@@ -11,12 +11,6 @@
 
 namespace anel {
 
-/// A reason for rejecting requests from all of this node's clients.
-struct NodeRefusal {
-    RejectCode code;
-    std::string why;
-};
-
 /// Rejection messages shared by several kinds of request.
 namespace refusal_text {
 constexpr auto no_session = "the ledger has no session for this client id anymore";
@@ -36,11 +30,11 @@ class Answers {
 public:
     explicit Answers(Context& context) : context_{context} {}
 
-    void reply(const Connection& connection, ClientReply answer);
+    void reply(const Connection& connection, Reply answer);
     /// Replies on each connection that may be waiting for the answer to a hello.
-    void reply_to_hello(const NodeClient& client, ClientReply answer);
+    void reply_to_hello(const NodeClient& client, Reply answer);
     void reject(NodeClient& client, ClientSequence sequence, RejectCode code, std::string text);
-    void owe(NodeClient& client, Round round, ClientReply answer);
+    void owe(NodeClient& client, Round round, Reply answer);
     void owe_ack(NodeClient& client, const SessionEntry& session, SequenceRuns runs = {});
     /// Sends the replies that are now due. Call this after `context.durable` advances.
     void durable_raised();
@@ -66,7 +60,7 @@ public:
 private:
     struct Owed {
         NodeClient* client = nullptr;
-        ClientReply reply;
+        Reply reply;
     };
 
     Context& context_;

@@ -32,11 +32,11 @@ void Clients::arrived(const ClientArrived& arrived) {
 
 void Clients::handle_text(const ClientArrived& arrived) {
     const auto refuse = [&](RejectCode code, std::string why) {
-        context_.act(ReplyClient{arrived.connection, TextError{code, std::move(why)}});
+        context_.act(ReplyClient{arrived.connection, Refusal{code, std::move(why), RequestId::plain_text()}});
     };
     const auto options = arrived.options.empty() ? TextOptions{} : parse_text_options(arrived.options.text());
     if (!options) return refuse(RejectCode::malformed, options.error().cause);
-    if (refusal_) return refuse(refusal_->code, refusal_->why);
+    if (refusal_) return refuse(refusal_->code, refusal_->text);
     const auto text = arrived.frame.text();
     if (text.empty())
         return refuse(RejectCode::malformed, "an empty message is not allowed; send at least one byte of UTF-8 text");
@@ -55,7 +55,7 @@ void Clients::handle_request(const ClientArrived& arrived) {
         const auto code = bad.code == ErrorCode::too_large ? RejectCode::too_large : RejectCode::malformed;
         auto* client = known_.find(bad.client_id, bad.instance);
         if (client && client->connection.same_socket(connection)) client->dropping = true;
-        answers_.reply(connection, Reject{bad.client_id, bad.sequence, code, bad.text});
+        answers_.reply(connection, Refusal{code, bad.text, RequestId::session(bad.client_id, bad.sequence)});
         return;
     }
     std::visit(Overloaded{

@@ -119,7 +119,7 @@ public:
     /// down.
     void refuse_all(RejectCode code, std::string why);
     /// Rejects new requests, but keeps those already queued.
-    void refuse_new(RejectCode code, std::string why) { refusal_ = NodeRefusal{code, std::move(why)}; }
+    void refuse_new(RejectCode code, std::string why) { refusal_ = Refusal{code, std::move(why)}; }
     void accept_all() { refusal_.reset(); }
     [[nodiscard]] bool refusing() const { return refusal_.has_value(); }
     [[nodiscard]] std::optional<RejectCode> refusing_with() const {
@@ -166,8 +166,8 @@ private:
     Pushes pushes_{context_, known_, queue_, answers_, rates_};
     KeyedRequests keyed_{context_, known_, queue_, answers_, polls_, rates_};
     Proof proof_ = Proof::none;
-    std::optional<NodeRefusal> refusal_;  ///< set while this node rejects all new requests
-    std::vector<Pending> closed_bid_;     ///< scratch space for bid_round_closed(), reused to avoid allocations
+    std::optional<Refusal> refusal_;   ///< set while this node rejects all new requests
+    std::vector<Pending> closed_bid_;  ///< scratch space for bid_round_closed(), reused to avoid allocations
 };
 
 }  // namespace anel

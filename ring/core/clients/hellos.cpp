@@ -13,22 +13,16 @@ constexpr auto said_elsewhere = "this client has also sent hello on another conn
 
 }  // namespace
 
-void Hellos::arrived(const ClientArrived& arrived, const HelloRequest& hello,
-                     const std::optional<NodeRefusal>& refusal) {
+void Hellos::arrived(const ClientArrived& arrived, const HelloRequest& hello, const std::optional<Refusal>& refusal) {
     const auto& connection = arrived.connection;
-    if (hello.client_id.starts_with(anonymous_prefix)) {
-        answers_.reply(connection, Reject{hello.client_id, {}, RejectCode::malformed, refusal_text::reserved_id()});
-        return;
-    }
-    if (refusal) {
-        answers_.reply(connection, Reject{hello.client_id, {}, refusal->code, refusal->why});
-        return;
-    }
+    const auto request = RequestId::session(hello.client_id);
+    if (hello.client_id.starts_with(anonymous_prefix))
+        return answers_.reply(connection, Refusal{RejectCode::malformed, refusal_text::reserved_id(), request});
+    if (refusal) return answers_.reply(connection, refusal->of(request));
     auto* client = known_.find_or_make(hello);
-    if (!client) {
-        answers_.reply(connection, Busy{hello.client_id, {}, 1000});
-        return;
-    }
+    if (!client)
+        return answers_.reply(connection,
+                              Refusal{RejectCode::busy, refusal_text::busy, request, std::chrono::seconds{1}});
     // If the client repeats its hello on an established connection, resume the same session even if the hello has no
     // session epoch. The client may already have received the first welcome and started pushing.
     const bool said_again =
@@ -62,7 +56,9 @@ void Hellos::displace_connections(NodeClient& client, const Connection& by, bool
     for (const auto& displaced : {rival, std::optional{client.connection}}) {
         if (!displaced || displaced->same_socket(by)) continue;
         if (may_share && !client.rival) client.rival = displaced;
-        else answers_.reply(*displaced, Reject{client.client_id, {}, RejectCode::hello_first, said_elsewhere});
+        else
+            answers_.reply(*displaced,
+                           Refusal{RejectCode::hello_first, said_elsewhere, RequestId::session(client.client_id)});
     }
 }
 
@@ -230,11 +226,11 @@ bool Hellos::refuse_overtaken(NodeClient& client) {
     return true;
 }
 
-void Hellos::refuse_all(const NodeRefusal& refusal) {
+void Hellos::refuse_all(const Refusal& refusal) {
     for (auto* client : std::exchange(to_judge_, {})) {
         --client->references;
         client->greeting = NodeClient::Greeting::none;
-        answers_.reply_to_hello(*client, Reject{client->client_id, {}, refusal.code, refusal.why});
+        answers_.reply_to_hello(*client, refusal.of(RequestId::session(client->client_id)));
     }
 }
 

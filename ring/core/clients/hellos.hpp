@@ -25,7 +25,7 @@ public:
     Hellos(Context& context, KnownClients& known, RequestQueue& queue, Answers& answers, Polls& polls)
         : context_{context}, known_{known}, queue_{queue}, answers_{answers}, polls_{polls} {}
 
-    void arrived(const ClientArrived& arrived, const HelloRequest& hello, const std::optional<NodeRefusal>& refusal);
+    void arrived(const ClientArrived& arrived, const HelloRequest& hello, const std::optional<Refusal>& refusal);
 
     /// Returns true if any hello is waiting to be evaluated.
     [[nodiscard]] bool any_waits() const { return !to_judge_.empty(); }
@@ -40,7 +40,7 @@ public:
     void round_applied(const RoundResult& result);
     void snapshot_applied();
     /// Rejects all hellos that are waiting to be evaluated.
-    void refuse_all(const NodeRefusal& refusal);
+    void refuse_all(const Refusal& refusal);
 
 private:
     void displace_connections(NodeClient& client, const Connection& by, bool is_same_hello);

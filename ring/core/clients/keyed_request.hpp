@@ -9,18 +9,20 @@ namespace anel {
 /// KeyedRequests holds it until its round is durable; either can come first.
 class KeyedRequest {
 public:
-    KeyedRequest(KnownClients& known, const ClientArrived& arrived)
-        : share{known.add_keyed_request(arrived.sender)}, connection{arrived.connection}, known_{known} {}
+    KeyedRequest(KnownClients& known, const ClientArrived& arrived, RequestId request_id)
+        : share{known.add_keyed_request(arrived.sender)},
+          connection{arrived.connection},
+          id{std::move(request_id)},
+          known_{known} {}
     KeyedRequest(const KeyedRequest&) = delete;
     KeyedRequest& operator=(const KeyedRequest&) = delete;
     ~KeyedRequest() { known_.remove_keyed_request(share); }
 
-    [[nodiscard]] bool is_plain_text() const { return number == 0; }
+    [[nodiscard]] bool is_plain_text() const { return id.kind == RequestId::Kind::plain_text; }
 
     SenderShare& share;
     Connection connection;
-    std::string client_id;
-    std::uint64_t number = 0;  ///< KeyedPush::request, or 0 for plain text
+    RequestId id;
     KeyDigest digest;
     std::size_t messages = 0;
     std::uint64_t clock_steps = 0;  ///< how often this node's clock had stepped back when the request arrived

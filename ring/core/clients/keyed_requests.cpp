@@ -45,7 +45,7 @@ KeyedRequests::KeyedRequests(Context& context, KnownClients& known, RequestQueue
 
 void KeyedRequests::text_arrived(const ClientArrived& arrived, const TextOptions& options) {
     const Message message{options.time.value_or(context_.now.wall_us), arrived.frame.text()};
-    const auto request = std::make_shared<KeyedRequest>(known_, arrived);
+    const auto request = std::make_shared<KeyedRequest>(known_, arrived, RequestId::plain_text());
     request->messages = 1;
     if (options.key.empty()) request->digest = {.id_high = context_.incarnation.value, .id_low = ++made_keys_};
     else request->digest = digest_of(arrived.sender, {"", options.key, 0, hash_bytes(sha256({message.payload}))});
@@ -54,13 +54,11 @@ void KeyedRequests::text_arrived(const ClientArrived& arrived, const TextOptions
 }
 
 void KeyedRequests::push_arrived(const ClientArrived& arrived, const KeyedPush& push,
-                                 const std::optional<NodeRefusal>& refusal) {
-    const auto request = std::make_shared<KeyedRequest>(known_, arrived);
-    request->client_id = push.client_id;
-    request->number = push.request;
+                                 const std::optional<Refusal>& refusal) {
+    const auto request = std::make_shared<KeyedRequest>(known_, arrived, RequestId::keyed_push(push));
     if (push.client_id.starts_with(anonymous_prefix))
         return refuse(*request, RejectCode::malformed, refusal_text::reserved_id());
-    if (refusal) return refuse(*request, refusal->code, refusal->why);
+    if (refusal) return refuse(*request, refusal->code, refusal->text);
     request->digest = digest_of(arrived.sender, push.key);
     request->messages = push.count;
     accept(arrived, request, arrived.frame, MessageReader{push}.next().timestamp);
@@ -151,15 +149,14 @@ void KeyedRequests::reply(KeyedRequest& request, const StoredKey& stored) {
     } else if (request.is_plain_text()) {
         answers_.reply(request.connection, TextOk{stored.first});
     } else {
-        answers_.reply(request.connection, KeyedAck{request.client_id, request.number, stored.first, stored.count,
+        answers_.reply(request.connection, KeyedAck{request.id.client_id, request.id.number, stored.first, stored.count,
                                                     stored.round, stored.hash});
     }
 }
 
 void KeyedRequests::refuse(KeyedRequest& request, RejectCode code, std::string why) {
     request.is_settled = true;
-    if (request.is_plain_text()) answers_.reply(request.connection, TextError{code, std::move(why)});
-    else answers_.reply(request.connection, KeyedReject{request.client_id, request.number, code, std::move(why)});
+    answers_.reply(request.connection, Refusal{code, std::move(why), request.id});
 }
 
 void KeyedRequests::refuse_untaken(const Pending& pending, bool disk_full) {
@@ -167,14 +164,14 @@ void KeyedRequests::refuse_untaken(const Pending& pending, bool disk_full) {
     else refuse(*pending.keyed, RejectCode::unknown, "the round's writer left the message out; try another node");
 }
 
-void KeyedRequests::refuse_all(const NodeRefusal& refusal) {
-    const auto unknown = refusal_text::maybe_written(refusal.code, refusal.why);
+void KeyedRequests::refuse_all(const Refusal& refusal) {
+    const auto unknown = refusal_text::maybe_written(refusal.code, refusal.text);
     for (const auto& [round, owed] : std::exchange(owed_, {})) refuse(*owed.request, RejectCode::unknown, unknown);
     for (const auto& [poll, owed] : std::exchange(repeats_, {})) refuse(*owed.request, RejectCode::unknown, unknown);
     for (const auto& pending : queue_.all()) {
         if (!is_unsettled(pending)) continue;
         if (pending.was_bid) refuse(*pending.keyed, RejectCode::unknown, unknown);
-        else refuse(*pending.keyed, refusal.code, refusal.why);
+        else refuse(*pending.keyed, refusal.code, refusal.text);
     }
 }
 

@@ -30,7 +30,7 @@ public:
 
     /// @param arrived  a valid plain text message
     void text_arrived(const ClientArrived& arrived, const TextOptions& options);
-    void push_arrived(const ClientArrived& arrived, const KeyedPush& push, const std::optional<NodeRefusal>& refusal);
+    void push_arrived(const ClientArrived& arrived, const KeyedPush& push, const std::optional<Refusal>& refusal);
 
     /// Settles the queued requests whose keys have been stored.
     void round_applied(const RoundResult& result);
@@ -45,7 +45,7 @@ public:
     /// Rejects a request that was in a bid, but was left out of the round.
     void refuse_untaken(const Pending& pending, bool disk_full);
     /// Rejects all unanswered requests. The caller then empties the queue.
-    void refuse_all(const NodeRefusal& refusal);
+    void refuse_all(const Refusal& refusal);
     /// Returns the sender of each plain text that has not been answered.
     [[nodiscard]] std::vector<Connection> unanswered_texts() const;
 

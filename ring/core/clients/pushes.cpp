@@ -19,7 +19,7 @@ SequenceRuns runs_of(const std::string& client_id, const RoundResult& result) {
 
 }  // namespace
 
-void Pushes::arrived(const ClientArrived& arrived, const PushRequest& push, const std::optional<NodeRefusal>& refusal) {
+void Pushes::arrived(const ClientArrived& arrived, const PushRequest& push, const std::optional<Refusal>& refusal) {
     auto* client = find_welcomed(arrived.connection, push.client_id, push.instance, push.first);
     if (!client) return;
     known_.heard(*client);
@@ -44,7 +44,7 @@ void Pushes::arrived(const ClientArrived& arrived, const PushRequest& push, cons
     if (push.first > client->accepted.next()) {
         return answers_.reject(*client, push.first, RejectCode::gap, expected_text(client->accepted.next()));
     }
-    if (refusal) return answers_.reject(*client, push.first, refusal->code, refusal->why);
+    if (refusal) return answers_.reject(*client, push.first, refusal->code, refusal->text);
     if (refuse_as_busy(*client, push, arrived)) return;
     client->dropping = false;
     client->accepted = push.last();
@@ -64,8 +64,9 @@ NodeClient* Pushes::find_welcomed(const Connection& connection, std::string_view
     const bool is_welcomed = client && client->greeting == NodeClient::Greeting::welcomed;
     if (is_welcomed && client->rival && client->rival->same_socket(connection)) client->connection = connection;
     if (!is_welcomed || !client->connection.same_socket(connection)) {
-        answers_.reply(connection, Reject{std::string{client_id}, first, RejectCode::hello_first,
-                                          "send hello on this connection, and wait for the welcome before pushing"});
+        answers_.reply(connection, Refusal{RejectCode::hello_first,
+                                           "send hello on this connection, and wait for the welcome before pushing",
+                                           RequestId::session(client_id, first)});
         return nullptr;
     }
     client->rival.reset();
@@ -113,10 +114,10 @@ void Pushes::refuse_after_end(NodeClient& client, const SessionEntry& ended) {
     if (ended.last > ended.inherited) {  // resend the ack, which may have gone to an older connection
         answers_.owe(client, context_.tip.round, ack_of(client.client_id, ended));
     }
-    answers_.owe(
-        client, context_.tip.round,
-        Reject{client.client_id, ended.last.next(), session ? RejectCode::conflict : RejectCode::session_retired,
-               session ? refusal_text::another_instance(*session) : refusal_text::no_session});
+    answers_.owe(client, context_.tip.round,
+                 Refusal{session ? RejectCode::conflict : RejectCode::session_retired,
+                         session ? refusal_text::another_instance(*session) : refusal_text::no_session,
+                         RequestId::session(client.client_id, ended.last.next())});
 }
 
 /// Replies `busy` and returns true if the client's window is full, the queue is full, or the sender is over its rate
@@ -130,7 +131,8 @@ bool Pushes::refuse_as_busy(NodeClient& client, const PushRequest& push, const C
                                    : std::chrono::milliseconds{window_full ? 5 : 50};
     if (wait.count() == 0) return false;
     client.dropping = true;
-    answers_.reply(client.connection, Busy{client.client_id, push.first, static_cast<std::uint64_t>(wait.count())});
+    answers_.reply(client.connection, Refusal{RejectCode::busy, refusal_text::busy,
+                                              RequestId::session(client.client_id, push.first), wait});
     return true;
 }
 

@@ -17,7 +17,7 @@ public:
     Pushes(Context& context, KnownClients& known, RequestQueue& queue, Answers& answers, Rates& rates)
         : context_{context}, known_{known}, queue_{queue}, answers_{answers}, rates_{rates} {}
 
-    void arrived(const ClientArrived& arrived, const PushRequest& push, const std::optional<NodeRefusal>& refusal);
+    void arrived(const ClientArrived& arrived, const PushRequest& push, const std::optional<Refusal>& refusal);
     void arrived(const Connection& connection, const ByeRequest& bye);
 
     /// Schedules acks after a round or a checkpoint has changed the session table.

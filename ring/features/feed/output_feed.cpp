@@ -328,7 +328,7 @@ private:
         return 0;
     }
 
-    void refuse(const std::vector<Refusal>& refusals) {
+    void refuse(const std::vector<RefusedReader>& refusals) {
         options_.metrics.refused += refusals.size();
         for (const auto& [to, why] : refusals) send(to, encode(FeedAnswer{why}));
     }

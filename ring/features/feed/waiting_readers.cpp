@@ -13,10 +13,10 @@ Cursor WaitingReaders::Waiting::cursor() const {
     return {};
 }
 
-std::optional<Refusal> WaitingReaders::add_request(const Connection& from, const Sender& sender, BytesView frame,
-                                                   Instant now, Round known) {
+std::optional<RefusedReader> WaitingReaders::add_request(const Connection& from, const Sender& sender, BytesView frame,
+                                                         Instant now, Round known) {
     auto request = decode_feed_request(frame);
-    if (!request) return Refusal{from, {ReadFault::malformed, request.error().message()}};
+    if (!request) return RefusedReader{from, {ReadFault::malformed, request.error().message()}};
     if (auto* read = std::get_if<FeedRead>(&*request)) read->bytes = std::min(read->bytes, size_for(from, now));
     std::erase_if(waiting_, [&](const Waiting& one) { return one.from == from; });
     waiting_.push_back({from, sender, *request, now + feed_heartbeat, known});
@@ -26,10 +26,11 @@ std::optional<Refusal> WaitingReaders::add_request(const Connection& from, const
     for (const auto& one : waiting_) most = std::max(most, ++counts[one.sender]);
     const auto newest =
         std::find_if(waiting_.rbegin(), waiting_.rend(), [&](auto& one) { return counts[one.sender] == most; });
-    Refusal refusal{std::move(newest->from),
-                    {ReadFault::too_many_readers,
-                     fmt::format("{} readers are already waiting here, which is the maximum: read from another node",
-                                 readers_max_)}};
+    RefusedReader refusal{
+        std::move(newest->from),
+        {ReadFault::too_many_readers,
+         fmt::format("{} readers are already waiting here, which is the maximum: read from another node",
+                     readers_max_)}};
     waiting_.erase(std::next(newest).base());
     return refusal;
 }
@@ -52,9 +53,9 @@ bool WaitingReaders::is_folder_behind(Instant now) const {
     return std::ranges::any_of(waiting_, [&](const Waiting& one) { return is_folder_behind(one, now); });
 }
 
-std::vector<Refusal> WaitingReaders::serve_due(Sequence end, std::uint64_t capacity, BytesOf in_flight, Instant now,
-                                               const Serve& serve) {
-    std::vector<Refusal> refused;
+std::vector<RefusedReader> WaitingReaders::serve_due(Sequence end, std::uint64_t capacity, BytesOf in_flight,
+                                                     Instant now, const Serve& serve) {
+    std::vector<RefusedReader> refused;
     lacks_capacity_ = false;
     std::erase_if(served_, [&](const auto& last) { return now > last.second.at + growth_window; });
     // Large responses may use only the first eighth of the budget, so stalled readers cannot tie up much more with them.
@@ -134,8 +135,8 @@ std::optional<WaitingReaders::Waiting> WaitingReaders::take_newest_equal(const W
     return taken;
 }
 
-std::vector<Refusal> WaitingReaders::refuse_all(const ReadError& why) {
-    std::vector<Refusal> refused;
+std::vector<RefusedReader> WaitingReaders::refuse_all(const ReadError& why) {
+    std::vector<RefusedReader> refused;
     for (auto& one : std::exchange(waiting_, {})) refused.push_back({std::move(one.from), why});
     return refused;
 }

@@ -21,7 +21,7 @@
 
 namespace anel {
 
-struct Refusal {
+struct RefusedReader {
     Connection to;
     ReadError why;
 };
@@ -52,8 +52,8 @@ public:
     /// Queues a reader's request.
     /// @param known  see Waiting. A search waits until the folder has this round, or until its deadline.
     /// @return the refusal to send, if this reader was rejected or another reader was evicted to make room
-    [[nodiscard]] std::optional<Refusal> add_request(const Connection& from, const Sender& sender, BytesView frame,
-                                                     Instant now, Round known = {});
+    [[nodiscard]] std::optional<RefusedReader> add_request(const Connection& from, const Sender& sender,
+                                                           BytesView frame, Instant now, Round known = {});
 
     void folder_ends_with(Round last) { folder_round_ = last; }
     /// Whether this reader is due to be told where the log ends, but the folder lacks rounds from before its request.
@@ -68,8 +68,8 @@ public:
     /// @param capacity  how many bytes may be sent now
     /// @param in_flight  the size of the earlier responses that are still buffered for each group of readers
     /// @return the readers that timed out waiting for capacity
-    [[nodiscard]] std::vector<Refusal> serve_due(Sequence end, std::uint64_t capacity, BytesOf in_flight, Instant now,
-                                                 const Serve& serve);
+    [[nodiscard]] std::vector<RefusedReader> serve_due(Sequence end, std::uint64_t capacity, BytesOf in_flight,
+                                                       Instant now, const Serve& serve);
     [[nodiscard]] std::optional<Waiting> oldest_commit() const;
     /// Removes and returns the readers with the same sender and request as `served`, on any connection.
     [[nodiscard]] std::vector<Waiting> take_equal(const Waiting& served);
@@ -79,7 +79,7 @@ public:
     /// connection that the reader has given up.
     [[nodiscard]] std::optional<Waiting> take_newest_equal(const Waiting& served);
     /// Rejects all waiting readers with this error.
-    [[nodiscard]] std::vector<Refusal> refuse_all(const ReadError& why);
+    [[nodiscard]] std::vector<RefusedReader> refuse_all(const ReadError& why);
 
     [[nodiscard]] std::size_t waiting() const { return waiting_.size(); }
     /// Whether the last serve_due() ran out of capacity before serving all readers that have messages available.

@@ -175,10 +175,10 @@ void put_ring_counters(Families& out, const RingCounters& ring) {
     out.counter("grants_refused_total", "Failed attempts by this node to start a new epoch.", ring.grants_refused);
     out.counter("checkpoints_total", "Checkpoints started by this node.", ring.checkpoints);
     out.counter("client_frames_total", "Frames received from clients.", ring.client_frames);
-    out.counter("acks_total", "Acks sent to clients, excluding plain text clients.", ring.acks);
-    out.counter("rejects_total", "Reject responses sent to clients, excluding plain text clients.", ring.rejects);
+    out.counter("acks_total", "Acks sent to clients, including OK for plain text.", ring.acks);
+    out.counter("rejects_total", "Requests refused for any reason but overload, including plain text.", ring.rejects);
     out.counter("client_unusable_total", "Client requests that were malformed or too large.", ring.unusable);
-    out.counter("busys_total", "Busy responses sent to clients, excluding plain text clients.", ring.busys);
+    out.counter("busys_total", "Requests refused as busy, including plain text.", ring.busys);
 }
 
 void put_transport_counters(Families& out, const TransportCounters& counters) {

@@ -24,7 +24,7 @@ GUIDE = (REPOSITORY / "docs/guides/CLIENTS.md").read_text(encoding="utf-8")
 
 class WithRing(unittest.TestCase):
     def start(self, nodes=1):
-        self.ring = self.enterContext(Ring(BINARIES, nodes=nodes, feeds=True))
+        self.ring = self.enterContext(Ring(BINARIES, nodes=nodes, feeds=True, http=True))
         self.ring.wait_healthy()
 
     def connect(self, kind, address):
@@ -63,6 +63,14 @@ class Node(WithRing):
             self.assertEqual([peer.recv_string() for _ in range(500)], [f"OK {start + one}" for one in range(1, 501)])
         self.assertEqual(self.stored(), texts)
         self.assertEqual([self.ring.status(0)[table] for table in ("sessions", "idempotency_keys")], [0, 0])
+
+    def test_the_metrics_count_the_answers_to_plain_text(self):
+        peer = self.connect(zmq.REQ, self.ring.address(0))
+        for text, answer in ("one", "OK 1"), ("", "ERR malformed"), ("two", "OK 2"):
+            peer.send_string(text)
+            self.assertIn(answer, peer.recv_string())
+        metrics = self.ring.metrics()
+        self.assertEqual([metrics[f"anel_{name}_total"] for name in ("acks", "rejects", "busys")], [2, 1, 0])
 
     def test_text_in_latin_1_gets_advice_about_its_encoding(self):
         peer = self.connect(zmq.REQ, self.ring.address(0))

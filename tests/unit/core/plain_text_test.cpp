@@ -30,7 +30,7 @@ void send_request(ClientsFixture& fixture, const std::string& from, const std::s
 }
 
 /// Whoever was told OK finds the text in the output, once.
-void check_oks(const std::vector<ReplyClient>& replies, const std::string& output) {
+void check_oks(const std::vector<Received>& replies, const std::string& output) {
     std::size_t lost = 0;
     for (const auto& reply : replies) {
         if (!std::holds_alternative<TextOk>(reply.reply)) continue;
@@ -50,8 +50,8 @@ BOOST_AUTO_TEST_CASE(a_message_is_confirmed_with_its_sequence_once_it_is_durable
     fixture.make_durable();
     const auto replies = fixture.take_replies();
     BOOST_REQUIRE_EQUAL(replies.size(), 2U);
-    BOOST_TEST((replies[0] == ReplyClient{ClientsFixture::connection_of("a"), TextOk{{1}}}));
-    BOOST_TEST((replies[1] == ReplyClient{ClientsFixture::connection_of("b"), TextOk{{2}}}));
+    BOOST_TEST((replies[0] == Received{ClientsFixture::connection_of("a"), TextOk{{1}}}));
+    BOOST_TEST((replies[1] == Received{ClientsFixture::connection_of("b"), TextOk{{2}}}));
     BOOST_TEST(fixture.output.find("Mensagem: one\n") < fixture.output.find("Mensagem: two\n"));
     BOOST_TEST(fixture.context.sessions.size() == 0U);
     BOOST_TEST(fixture.context.keys.size() == 0U);
@@ -136,7 +136,7 @@ BOOST_AUTO_TEST_CASE(a_busy_node_still_replies_correctly_to_messages_that_it_has
             auto config = three_node_config();
             config.pending_bytes = 2000;
             ClientsFixture fixture{config};
-            std::vector<ReplyClient> replies;
+            std::vector<Received> replies;
             std::size_t said = 0;
             const auto say_next = [&] {
                 const auto name = "t" + std::to_string(said++);

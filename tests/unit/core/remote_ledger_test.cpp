@@ -90,7 +90,7 @@ BOOST_FIXTURE_TEST_CASE(clients_get_an_error_while_the_ledger_is_unreachable, Lo
     }
     BOOST_TEST((node.status().readiness == Readiness::no_ledger));
     const auto refused = say_hello();
-    BOOST_TEST((std::get<Reject>(std::get<ReplyClient>(refused.front()).reply).code == RejectCode::ledger_away));
+    BOOST_TEST((std::get<Refusal>(std::get<ReplyClient>(refused.front()).reply).code == RejectCode::ledger_away));
     // It is back. The hello is taken, and judged by a round.
     grant();
     BOOST_TEST(say_hello().empty());

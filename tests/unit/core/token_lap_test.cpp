@@ -126,7 +126,7 @@ BOOST_AUTO_TEST_CASE(a_holder_reports_a_full_disk_to_all_members_and_forwards_th
     BOOST_REQUIRE_EQUAL(fixture.sent_tokens().size(), 1U);
     BOOST_TEST(fixture.sent_tokens()[0].closed.back().disk_full);
     BOOST_REQUIRE_EQUAL(fixture.actions_of<ReplyClient>().size(), 1U);
-    BOOST_TEST((std::get<Reject>(fixture.actions_of<ReplyClient>()[0].reply).code == RejectCode::disk_full));
+    BOOST_TEST((std::get<Refusal>(fixture.actions_of<ReplyClient>()[0].reply).code == RejectCode::disk_full));
 }
 
 BOOST_AUTO_TEST_CASE(a_round_without_every_vote_is_not_elected) {

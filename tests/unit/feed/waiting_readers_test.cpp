@@ -15,7 +15,7 @@ namespace {
 constexpr auto plenty = limits::feed_bytes_in_flight_max;
 
 /// Answers are told as text: "a:100 " is at most 100 bytes for reader a, and "b:removed " a refusal of b.
-std::string told(const Refusal& refusal) {
+std::string told(const RefusedReader& refusal) {
     return fmt::format("{}:{} ", refusal.to.routing_id, name_of(refusal.why.fault));
 }
 

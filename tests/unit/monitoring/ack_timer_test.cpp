@@ -18,7 +18,7 @@ struct AckTimerFixture {
         timer.arrived({{"c", {}}, Blob::of(encode_push(client, Instance{1}, ClientSequence{first}, messages))}, at(us),
                       batches);
     }
-    void reply(ClientReply reply, std::int64_t us, const std::string& connection = "c") {
+    void reply(Reply reply, std::int64_t us, const std::string& connection = "c") {
         timer.replied({{connection, {}}, std::move(reply)}, at(us), latencies);
     }
     void ack(const std::string& client, std::uint64_t last, std::int64_t us) {
@@ -53,7 +53,7 @@ BOOST_AUTO_TEST_CASE(only_one_push_per_client_is_timed_at_once) {
 
 BOOST_AUTO_TEST_CASE(the_timer_restarts_when_a_client_is_rejected_or_starts_over) {
     push("a", 1, 1, 1000);
-    reply(Busy{"a", ClientSequence{1}, 5}, 1100);
+    reply(Refusal{RejectCode::busy, "", RequestId::session("a", {1})}, 1100);
     push("a", 1, 1, 5000);
     ack("a", 1, 5200);
     BOOST_TEST(latencies.sum() == 200U);

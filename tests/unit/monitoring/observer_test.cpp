@@ -43,19 +43,23 @@ BOOST_AUTO_TEST_CASE(a_repeated_log_line_is_suppressed_for_a_few_seconds) {
     BOOST_TEST((limit.may_log(start + 60s) == 1U));
 }
 
-BOOST_AUTO_TEST_CASE(only_permanently_invalid_requests_are_counted_as_unusable) {
+BOOST_AUTO_TEST_CASE(every_kind_of_request_is_counted_and_only_invalid_ones_as_unusable) {
     Observer observer{NodeId{0}};
-    const auto answer = [&](ClientReply reply) {
+    const auto answer = [&](Reply reply) {
         observer.observe(Action{ReplyClient{{"c", {}}, std::move(reply)}}, Moment{Instant{1000s}, 0});
     };
-    answer(Reject{"id", {1}, RejectCode::too_large, "a message of 9 bytes, 5 are allowed"});
-    answer(Reject{"id", {1}, RejectCode::malformed, "the request is a map"});
-    answer(TextError{RejectCode::malformed, "plain text must be UTF-8"});
-    answer(Reject{"id", {1}, RejectCode::gap, "expected client sequence 1"});
-    answer(TextError{RejectCode::busy, "try again in a moment"});
+    answer(Refusal{RejectCode::too_large, "a message of 9 bytes, 5 are allowed", RequestId::session("id", {1})});
+    answer(Refusal{RejectCode::malformed, "the request is a map", RequestId::session("id", {1})});
+    answer(Refusal{RejectCode::malformed, "plain text must be UTF-8", RequestId::plain_text()});
+    answer(Refusal{RejectCode::gap, "expected client sequence 1", RequestId::session("id", {1})});
+    answer(Refusal{RejectCode::busy, "try again in a moment", RequestId::plain_text()});
+    answer(Refusal{RejectCode::conflict, "another body", {RequestId::Kind::keyed_push, "id", 1}});
+    answer(TextOk{{1}});
     answer(ByeReply{"id"});
     BOOST_TEST(observer.counters().unusable == 3U);
-    BOOST_TEST(observer.counters().rejects == 3U);
+    BOOST_TEST(observer.counters().rejects == 5U);
+    BOOST_TEST(observer.counters().busys == 1U);
+    BOOST_TEST(observer.counters().acks == 1U);
 }
 
 BOOST_AUTO_TEST_CASE(the_reason_for_the_end_of_each_epoch_is_logged_once) {

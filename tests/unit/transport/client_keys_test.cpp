@@ -2,6 +2,7 @@
 #include <boost/test/unit_test.hpp>
 
 #include "ring/transport/client_keys.hpp"
+#include "ring/transport/wire_form.hpp"
 
 using namespace anel;
 
@@ -13,11 +14,7 @@ const KnownClient alice{"alice", {.ids = {"alice", "alice/*"}}};
 const Bytes text{std::byte{'h'}, std::byte{'i'}};
 
 Bytes push_of(std::string_view client_id) { return encode_push(client_id, Instance{7}, ClientSequence{3}, {{1, "x"}}); }
-Reject reject_of(const std::optional<ClientReply>& reply) {
-    BOOST_REQUIRE(reply.has_value());
-    BOOST_REQUIRE(std::holds_alternative<Reject>(*reply));
-    return std::get<Reject>(*reply);
-}
+Reject reject_of(const std::optional<Refusal>& refusal) { return std::get<Reject>(wire_form(refusal.value())); }
 
 }  // namespace
 
@@ -33,7 +30,7 @@ BOOST_AUTO_TEST_CASE(the_status_key_cannot_push_read_or_list_the_other_nodes) {
                                 Bytes{std::byte{0x92}, std::byte{1}, std::byte{0xa0}}}) {
         BOOST_TEST((reject_of(refusal_of_name(*asker, request)).code == RejectCode::wrong_name));
     }
-    BOOST_TEST(std::holds_alternative<TextError>(refusal_of_name(*asker, text).value()));
+    BOOST_TEST(std::holds_alternative<TextError>(wire_form(refusal_of_name(*asker, text).value())));
 }
 
 BOOST_AUTO_TEST_CASE(a_key_is_limited_to_its_own_client_ids_in_every_kind_of_request) {
