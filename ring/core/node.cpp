@@ -3,6 +3,7 @@
 #include "common/base/assert.hpp"
 #include "ring/core/clients/clients.hpp"
 #include "ring/core/context.hpp"
+#include "ring/core/ledger_outage.hpp"
 #include "ring/core/membership/membership.hpp"
 #include "ring/core/token/token_handler.hpp"
 
@@ -31,7 +32,8 @@ std::string_view name_of(Phase phase) {
 }
 
 /// Wires the core together. Membership manages epochs, TokenHandler moves the token, and Clients supplies bids and
-/// sends replies.
+/// sends replies. Each step passes its input to one of them in handle(), and then starts whatever has become due in
+/// finish_step().
 class Node::Body {
 public:
     Body(NodeConfig config, Incarnation incarnation, const History& loaded, std::mt19937_64 random, Moment now)
@@ -56,11 +58,7 @@ public:
         }
         work_waits_ = false;
         context_.ledger_wait.answered(input, context_.now.steady);
-        if (is_ledger_answer(input)) away_since_.reset();
-        if (clients_.refusing_with() == RejectCode::ledger_away) {
-            excused_until_ = context_.now.steady + context_.ledger_wait.scaled(context_.config.timing.no_ring_after);
-            if (!ledger_is_away()) clients_.accept_all();
-        }
+        outage_.input_arrived(input);
         std::visit([&](const auto& kind) { handle(kind); }, input);
         // With a remote ledger, decided rounds are already durable, so there is no need to wait for a DurableNotice.
         if (context_.config.remote_ledger) {
@@ -94,10 +92,8 @@ public:
             sooner(soonest, membership_.no_ring_at());
         }
         sooner(soonest, leave_until_);
-        const bool may_refuse = !leave_until_ && clients_.refusing_with() != RejectCode::ledger_away;
-        if (may_refuse) sooner(soonest, context_.ledger_is_away_at());
-        if (reported_away_until_ > context_.now.steady) sooner(soonest, reported_away_until_);
-        if (ledger_is_lost_at() > context_.now.steady) sooner(soonest, ledger_is_lost_at());
+        if (!leave_until_) sooner(soonest, outage_.begins_at());
+        sooner(soonest, outage_.next_wakeup());
         if (work_waits_) sooner(soonest, context_.now.steady);
         return soonest;
     }
@@ -168,14 +164,14 @@ private:
         if (leave_until_) return Readiness::leaving;
         if (operational() ? context_.check_free_space_at.has_value() : membership_.disk_full())
             return Readiness::no_space;
-        if (clients_.refusing_with() == RejectCode::ledger_away) {
-            const bool may_be_slow = has_joined_ && ledger_is_lost_at() > context_.now.steady;
-            return may_be_slow ? Readiness::slow_ledger : Readiness::no_ledger;
-        }
+        if (outage_.refuses_clients())
+            return has_joined_ && outage_.may_be_slow() ? Readiness::slow_ledger : Readiness::no_ledger;
         if (!has_joined_) return Readiness::no_ring;
         if (clients_.refusing()) return Readiness::slow_ledger;
         return clients_.without_sync() || context_.ledger_hangs() ? Readiness::no_sync : Readiness::ready;
     }
+
+    // --- timers, and messages from nodes and clients -------------------------------------------------
 
     void handle(const Ticked&) {
         membership_.ticked();
@@ -206,12 +202,12 @@ private:
                 [&](const WakeAck& ack) {
                     if (!operational() || ack.epoch != membership_.view()->epoch) return;
                     if (!token_handler_.wake_acked(ack)) return;
-                    if (ack.ledger_away) reported_away_until_ = context_.after(&Timing::token_timeout);
+                    if (ack.ledger_away) outage_.reported();
                     membership_.answer_callers();
                 },
                 [&](const Waiting& waiting) {
                     if (membership_.waiting_arrived(arrived.from, arrived.incarnation, waiting) && waiting.ledger_away)
-                        reported_away_until_ = context_.after(&Timing::token_timeout);
+                        outage_.reported();
                 },
                 // Accept this notice only from members, since they are known to share our ledger. Dropping a notice is
                 // harmless, because we request missing results again and eventually check the journal ourselves.
@@ -240,8 +236,8 @@ private:
                    arrived.message);
     }
     /// Handles an incoming token. Duplicates and tokens from another epoch or link are dropped, so resending is
-    /// harmless. We send an ack only for a duplicate or a large token, or if we keep the token. Otherwise, the token soon returns to the
-    /// sender, which proves that it was delivered.
+    /// harmless. We send an ack only for a duplicate or a large token, or if we keep the token. Otherwise, the token
+    /// soon returns to the sender, which proves that it was delivered.
     void handle_token(LinkId link, const Token& token) {
         if (!membership_.is_inbound(link) || !membership_.may_take_token()) return;
         if (token.epoch != membership_.view()->epoch) return;
@@ -270,6 +266,9 @@ private:
         if (!leave_until_) clients_.refuse_new(RejectCode::shutting_down, leaving_text);
         leave_until_ = std::min(leave_until_.value_or(deadline), deadline);
     }
+
+    // --- answers from the ledger and the register ----------------------------------------------------
+
     void handle(const BecameDurable& durable) {
         raise_durable(durable.round);
         token_handler_.became_durable(durable.round);
@@ -338,8 +337,7 @@ private:
     void raise_durable(Round round) {
         if (round <= context_.durable) return;
         context_.durable = round;
-        reported_away_until_ = {};
-        away_since_.reset();
+        outage_.round_became_durable();
         clients_.durable_raised();
     }
 
@@ -358,7 +356,8 @@ private:
         context_.tip.epoch = std::max(context_.tip.epoch, history.tip.epoch);
     }
 
-    /// Runs after every input to perform any work that has become due.
+    // --- work that becomes due after any input -------------------------------------------------------
+
     void finish_step() {
         if (!awaits_outcome()) clients_.judge_if_caught_up();
         if (operational()) {
@@ -393,35 +392,25 @@ private:
         context_.act(CheckFreeSpace{2 * context_.config.client_limits.batch_bytes});
     }
 
-    [[nodiscard]] bool ledger_is_away() const {
-        return context_.ledger_is_away() || context_.now.steady < reported_away_until_;
-    }
-
-    /// Returns when the remote ledger stops counting as merely slow, if clients are being told to wait for it.
-    [[nodiscard]] std::optional<Instant> ledger_is_lost_at() const {
-        if (clients_.refusing_with() != RejectCode::ledger_away) return std::nullopt;
-        return away_since_.value_or(context_.now.steady) +
-               context_.ledger_wait.scaled(context_.config.timing.ledger_timeout);
-    }
-
     void serve_or_refuse() {
         if (leave_until_) return;
         const bool was_outside =
             std::exchange(is_outside_, !operational() && context_.now.steady >= membership_.no_ring_at());
-        const bool is_excused = ledger_is_away() || context_.now.steady < excused_until_;
-        has_joined_ = operational() || (has_joined_ && (!is_outside_ || is_excused));
-        if (ledger_is_away() && !away_since_) away_since_ = context_.now.steady;
-        if (!is_outside_ && !ledger_is_away()) return clients_.accept_all();
-        const auto code = ledger_is_away()          ? RejectCode::ledger_away
-                          : membership_.disk_full() ? RejectCode::disk_full
-                                                    : RejectCode::no_ring;
-        if (clients_.refusing_with() == code && is_outside_ == was_outside) return;
-        const auto* why = code == RejectCode::ledger_away ? ledger_away_text
-                          : code == RejectCode::disk_full ? no_space_text
-                                                          : no_ring_text;
+        has_joined_ = operational() || (has_joined_ && (!is_outside_ || outage_.excuses_view_change()));
+        outage_.input_handled();
+        const auto refusal = reason_to_refuse();
+        if (!refusal) return clients_.accept_all();
+        if (clients_.refusing_with() == refusal->code && is_outside_ == was_outside) return;
         // While we are in a ring, keep accepted requests queued until the ledger recovers.
-        if (is_outside_) clients_.refuse_all(code, why);
-        else clients_.refuse_new(code, why);
+        if (is_outside_) clients_.refuse_all(refusal->code, refusal->text);
+        else clients_.refuse_new(refusal->code, refusal->text);
+    }
+
+    [[nodiscard]] std::optional<Refusal> reason_to_refuse() const {
+        if (outage_.is_ongoing()) return Refusal{RejectCode::ledger_away, ledger_away_text};
+        if (!is_outside_) return std::nullopt;
+        if (membership_.disk_full()) return Refusal{RejectCode::disk_full, no_space_text};
+        return Refusal{RejectCode::no_ring, no_ring_text};
     }
 
     void leave_if_done() {
@@ -440,6 +429,7 @@ private:
     Clients clients_;
     TokenHandler token_handler_;
     Membership membership_;
+    LedgerOutage outage_{context_, clients_};
     /// Set if this step queued a request, in which case more may be waiting on the sockets. To batch them into one
     /// round, the node schedules an immediate tick, and postpones TokenHandler::act_on_work() until no more requests
     /// arrive. For example, if 50 pushes are waiting at the holder, 50 steps queue them and step 51 closes a single
@@ -447,12 +437,8 @@ private:
     bool work_waits_ = false;
     std::optional<ReadSegmentState> poll_;  ///< the pending request for the journal segment's state
     Round tip_at_poll_;
-    /// When another node reports that the remote ledger is unreachable, we treat it as unreachable until this time.
-    Instant reported_away_until_;
-    std::optional<Instant> away_since_;  ///< when we first reported `ledger_away` since the ledger last made progress
     /// We are in a ring, or in a view change that has not timed out. On a slow disk, that can take many seconds.
     bool has_joined_ = false;
-    Instant excused_until_;    ///< a view change that waited for the remote ledger has not timed out before this time
     bool is_outside_ = false;  ///< we timed out waiting for a ring, and have rejected all queued requests
     Round written_;            ///< the last round that this node wrote in this epoch
     std::optional<Instant> leave_until_;
