@@ -98,8 +98,7 @@ struct NodeConfig {
     std::size_t token_bytes = 4 * 1024 * 1024;
     /// A token with this many bytes of bids is acked at each hop and never resent, because a copy would clog its link.
     std::size_t large_token_bytes = 128 * 1024;
-    /// Set if the ledger is stored on other machines. In that case, a round is durable as soon as it is decided. Nodes
-    /// also avoid polling such a ledger, because a poll makes the holder's next append fail.
+    /// Set if the ledger is stored on other machines, where each round takes a slow append.
     bool remote_ledger = false;
     /// The maximum total size of the requests that this node has accepted but that are not yet written.
     std::size_t pending_bytes = 64 * 1024 * 1024;
@@ -118,6 +117,10 @@ struct NodeConfig {
     std::uint64_t checkpoint_rounds = 10'000;
     Mode mode = Mode::strict;  ///< the mode that this node asks for; View::mode is the one in use
 
+    /// Returns true if a round needs no sync after it is decided.
+    [[nodiscard]] bool decided_is_durable() const { return remote_ledger; }
+    /// Returns true if asking the ledger for its last round makes the holder's next commit fail.
+    [[nodiscard]] bool polls_disturb_writer() const { return remote_ledger; }
     /// Returns the maximum bid size for the node that opens a round. With a remote ledger, this is the only bid that
     /// does not have to be encrypted and sent to another node. It therefore gets a higher limit, and busy members take
     /// turns opening rounds.

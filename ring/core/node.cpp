@@ -60,8 +60,7 @@ public:
         context_.ledger_wait.answered(input, context_.now.steady);
         outage_.input_arrived(input);
         std::visit([&](const auto& kind) { handle(kind); }, input);
-        // With a remote ledger, decided rounds are already durable, so there is no need to wait for a DurableNotice.
-        if (context_.config.remote_ledger) {
+        if (context_.config.decided_is_durable()) {
             raise_durable(context_.tip.round);
             if (std::holds_alternative<RoundWritten>(input)) handle(BecameDurable{context_.tip.round});
         }
@@ -378,7 +377,7 @@ private:
         const bool may_be_over = membership_.take_seal_check();
         if (!operational() || poll_) return;
         if (!clients_.wants_segment_state() && !may_be_over) return;
-        poll_ = {token_handler_.segment(), context_.config.remote_ledger && !clients_.wants_segment_state()};
+        poll_ = {token_handler_.segment(), context_.config.polls_disturb_writer() && !clients_.wants_segment_state()};
         tip_at_poll_ = context_.tip.round;
         if (!poll_->may_be_stale) clients_.segment_state_asked();
         context_.act(*poll_);

@@ -70,8 +70,8 @@ void Clients::handle_request(const ClientArrived& arrived) {
                *request);
 }
 
-std::optional<Bid> Clients::make_bid(std::size_t capacity, bool token_is_empty, bool is_opener) {
-    auto bid = queue_.make_bid(capacity, token_is_empty, is_opener);
+std::optional<Bid> Clients::make_bid(const BidSpace& space) {
+    auto bid = queue_.make_bid(space);
     // This bid, or else an empty one, also confirms that our tables are up to date (see judge_by_round).
     if (!bid && poll_needs_round()) bid = Bid{context_.config.self, {}, {}};
     if (bid && may_begin_proof()) {
@@ -159,7 +159,7 @@ void Clients::durable_raised() {
 }
 
 bool Clients::wants_segment_state() const {
-    if (context_.config.remote_ledger) return proof_ == Proof::poll;
+    if (context_.config.polls_disturb_writer()) return proof_ == Proof::poll;
     const auto recheck_at = answers_.recheck_at();
     if (recheck_at && *recheck_at <= context_.now.steady) return true;
     const bool waits_for_rounds = polls_.awaits_round() && recheck_at;

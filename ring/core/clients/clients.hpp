@@ -58,11 +58,8 @@ public:
 
     /// Builds a bid from queued frames, up to `bid_bytes` (the first frame may exceed this). If the frames do not all
     /// fit, the space is divided equally among the senders.
-    /// @param capacity  the bytes left on the token. If the token has no bids yet, the first frame may exceed this
-    /// limit.
-    /// @param is_opener  true if this node opened the round, in which case opener_bid_bytes() replaces `bid_bytes`
     /// @return nullopt if there is no work or nothing fits, in which case the node votes without bidding.
-    [[nodiscard]] std::optional<Bid> make_bid(std::size_t capacity, bool token_is_empty, bool is_opener = false);
+    [[nodiscard]] std::optional<Bid> make_bid(const BidSpace& space);
 
     /// Copies as many queued pushes as fit into a wake message, without dequeuing them.
     void add_copies(Wake& wake) const;
@@ -132,7 +129,7 @@ public:
     [[nodiscard]] std::size_t pending_bytes() const { return queue_.bytes(); }
     [[nodiscard]] std::size_t known() const { return known_.size(); }
     [[nodiscard]] std::optional<Instant> next_wakeup() const {
-        return context_.config.remote_ledger ? std::nullopt : answers_.recheck_at();
+        return context_.config.polls_disturb_writer() ? std::nullopt : answers_.recheck_at();
     }
 
     void check_invariants() const;
@@ -146,7 +143,9 @@ private:
         empty_bid,  ///< like `bid`, but the bid was submitted only for this check
         poll,       ///< poll the ledger instead, because the round was not decided, for example for lack of space
     };
-    [[nodiscard]] bool may_begin_proof() const { return context_.config.remote_ledger && proof_ == Proof::none; }
+    [[nodiscard]] bool may_begin_proof() const {
+        return context_.config.polls_disturb_writer() && proof_ == Proof::none;
+    }
     [[nodiscard]] bool any_awaits_poll() const { return hellos_.any_waits() || keyed_.any_awaits_poll(); }
     [[nodiscard]] bool poll_needs_round() const { return may_begin_proof() && any_awaits_poll(); }
     void handle_text(const ClientArrived& arrived);

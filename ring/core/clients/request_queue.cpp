@@ -83,7 +83,8 @@ void RequestQueue::dequeued(const Pending& pending) {
     pending_messages_ -= pending.messages();
 }
 
-std::optional<Bid> RequestQueue::make_bid(std::size_t capacity, bool token_is_empty, bool is_opener) {
+std::optional<Bid> RequestQueue::make_bid(const BidSpace& space) {
+    const auto [capacity, token_is_empty, is_opener] = space;
     ANEL_ASSERT(in_bid_ == 0);
     if (!has_work()) return std::nullopt;
     const auto limit = is_opener ? config_.opener_bid_bytes() : config_.bid_bytes;

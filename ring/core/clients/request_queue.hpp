@@ -35,6 +35,13 @@ struct Pending {
     [[nodiscard]] std::size_t cost() const { return frame.size() + sizeof(Pending); }
 };
 
+/// How large a bid may be.
+struct BidSpace {
+    std::size_t capacity = 0;     ///< the bytes left on the token
+    bool token_is_empty = false;  ///< the first frame may then exceed `capacity`, so that any message can travel
+    bool is_opener = false;       ///< this node opened the round, so opener_bid_bytes() replaces `bid_bytes`
+};
+
 /// Invariants:
 /// 1. The requests in this node's current bid are at the front of the queue.
 /// 2. Each client's requests are in arrival order.
@@ -50,7 +57,7 @@ public:
     void add(Pending pending);
 
     /// See Clients::make_bid().
-    [[nodiscard]] std::optional<Bid> make_bid(std::size_t capacity, bool token_is_empty, bool is_opener);
+    [[nodiscard]] std::optional<Bid> make_bid(const BidSpace& space);
     /// Copies as many queued pushes as fit into a wake message, without dequeuing them.
     void add_copies(Wake& wake) const;
     /// Dequeues the requests in the current bid, and appends them to `taken`.

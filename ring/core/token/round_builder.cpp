@@ -76,7 +76,7 @@ public:
         store_keys();
         // A node submits an empty bid when it needs a round to confirm that its tables are current
         // (Clients::judge_by_round).
-        const bool is_wanted = context_.config.remote_ledger &&
+        const bool is_wanted = context_.config.polls_disturb_writer() &&
                                std::ranges::any_of(bids, [](const Bid& bid) { return bid.entries.empty(); });
         if (record_.count == 0 && record_.changes.empty() && !is_wanted && !context_.round_is_due())
             return std::nullopt;

@@ -66,7 +66,7 @@ bool RoundWriter::refused() {
 
 void RoundWriter::sync() {
     undurable_.emplace_back(context_.tip.round, bidders_);
-    if (!context_.config.remote_ledger) context_.act(MakeDurable{segment_, context_.tip.round});
+    if (!context_.config.decided_is_durable()) context_.act(MakeDurable{segment_, context_.tip.round});
 }
 
 std::uint64_t RoundWriter::became_durable(Round round) {

@@ -25,8 +25,7 @@ void Rounds::bid() {
     if (bid_in_ || token_->hop.value <= view_.members.size()) return;
     const auto used = token_->open->bytes();
     const auto capacity = context_.config.token_bytes - std::min(used, context_.config.token_bytes);
-    const bool is_first_bid = used == 0;  // which may exceed the capacity, so that any message can travel
-    add_bid(clients_.make_bid(capacity, is_first_bid));
+    add_bid(clients_.make_bid({.capacity = capacity, .token_is_empty = used == 0}));
 }
 
 void Rounds::add_bid(std::optional<Bid> bid) {

@@ -49,7 +49,7 @@ BOOST_AUTO_TEST_CASE(a_batch_that_is_decided_after_a_no_ring_reject_does_not_blo
     ClientsFixture fixture;
     fixture.open_session("c", "id", 7);
     fixture.arrive("c", push("id", 7, 1, {"x", "y", "z"}));
-    auto bid = fixture.clients.make_bid(1'000'000, true);
+    auto bid = fixture.clients.make_bid({.capacity = 1'000'000, .token_is_empty = true});
     BOOST_REQUIRE(bid);
     fixture.clients.refuse_all(RejectCode::no_ring, "no ring");
     static_cast<void>(fixture.take_replies());
@@ -101,7 +101,7 @@ BOOST_AUTO_TEST_CASE(a_bid_from_a_clients_old_session_does_not_block_its_new_ses
     ClientsFixture fixture;
     fixture.open_session("c", "id", 7);
     fixture.arrive("c", push("id", 7, 1, {"a", "b"}));
-    auto bid = fixture.clients.make_bid(1'000'000, true);
+    auto bid = fixture.clients.make_bid({.capacity = 1'000'000, .token_is_empty = true});
     BOOST_REQUIRE(bid);
     fixture.decide({bid_of(1, {{fixture.session_epoch("id"), hello("id", 8)}})});
     fixture.decide({bid_of(1, {{fixture.session_epoch("id"), hello("id", 7)}})});

@@ -54,7 +54,7 @@ BOOST_AUTO_TEST_CASE(a_node_accepts_plain_text_again_after_disk_space_is_freed) 
     fixture.run();
     BOOST_TEST(answers(fixture) == "a OK ;");
     send_request(fixture, "b", std::string(150, 'b'));
-    BOOST_REQUIRE(fixture.clients.make_bid(1'000'000, true));
+    BOOST_REQUIRE(fixture.clients.make_bid({.capacity = 1'000'000, .token_is_empty = true}));
     send_request(fixture, "c", std::string(150, 'c'));
     fixture.clients.bid_round_closed(true);
     BOOST_TEST(answers(fixture) == "c ERR;b ERR;");

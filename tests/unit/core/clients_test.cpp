@@ -389,7 +389,7 @@ BOOST_AUTO_TEST_CASE(small_and_large_frames_in_a_bid_keep_their_bytes_and_their_
         frames.push_back(push("id", 7, sequence++, {std::string(size, 'x')}));
         fixture.arrive("c", frames.back());
     }
-    const auto bid = fixture.clients.make_bid(1'000'000, false);
+    const auto bid = fixture.clients.make_bid({.capacity = 1'000'000});
     BOOST_REQUIRE(bid);
     std::string chunks;
     for (const auto& chunk : bid->chunks) chunks += chunk.text();
@@ -414,7 +414,7 @@ BOOST_AUTO_TEST_CASE(a_full_disk_rejects_all_pending_batches_of_a_client_with_on
     for (std::uint64_t sequence = 1; sequence <= 5; ++sequence) {
         fixture.arrive("c", push("id", 7, sequence, {std::string(900, 'x')}));
     }
-    BOOST_REQUIRE(fixture.clients.make_bid(1'000'000, true));
+    BOOST_REQUIRE(fixture.clients.make_bid({.capacity = 1'000'000, .token_is_empty = true}));
     fixture.clients.bid_round_closed(true);
     const auto reject = fixture.only_reply<Reject>();
     BOOST_TEST((reject.code == RejectCode::disk_full));
@@ -430,7 +430,7 @@ BOOST_AUTO_TEST_CASE(a_client_can_retry_a_hello_that_was_rejected_for_a_full_dis
     ClientsFixture fixture;
     fixture.arrive("c", hello("id", 7));
     fixture.answer_segment_polls();
-    BOOST_REQUIRE(fixture.clients.make_bid(1'000'000, true));
+    BOOST_REQUIRE(fixture.clients.make_bid({.capacity = 1'000'000, .token_is_empty = true}));
     fixture.clients.bid_round_closed(true);
     BOOST_TEST((fixture.only_reply<Reject>().code == RejectCode::disk_full));
     fixture.open_session("c", "id", 7);
@@ -442,7 +442,7 @@ BOOST_AUTO_TEST_CASE(after_a_view_change_only_unwritten_batches_are_bid_again) {
     fixture.arrive("c", push("id", 7, 1, {std::string(900, 'a')}));
     fixture.arrive("c", push("id", 7, 2, {std::string(900, 'b')}));
     fixture.arrive("c", push("id", 7, 3, {std::string(900, 'c')}));
-    auto bid = fixture.clients.make_bid(1'000'000, true);
+    auto bid = fixture.clients.make_bid({.capacity = 1'000'000, .token_is_empty = true});
     BOOST_REQUIRE(bid);
     BOOST_TEST(bid->entries.size() == 2U);
     fixture.decide({*bid});  // but the token with its result was lost
@@ -465,7 +465,7 @@ BOOST_AUTO_TEST_CASE(the_messages_of_an_undecided_bid_are_bid_again_in_their_ori
     fixture.open_session("c", "id", 7);
     fixture.arrive("c", push("id", 7, 1, {"a"}));
     fixture.arrive("c", push("id", 7, 2, {"b"}));
-    BOOST_REQUIRE(fixture.clients.make_bid(1'000'000, true));
+    BOOST_REQUIRE(fixture.clients.make_bid({.capacity = 1'000'000, .token_is_empty = true}));
     fixture.view_change();
     fixture.run();
     BOOST_TEST(fixture.context.sessions.find("id")->last.value == 2U);

@@ -68,12 +68,12 @@ BOOST_AUTO_TEST_CASE(only_the_first_batch_of_a_bid_may_exceed_the_bid_size_limit
     fixture.arrive("c", push("id", 7, 4, {std::string(900, 'b')}));
     fixture.arrive("c", push("id", 7, 5, {std::string(900, 'c')}));
     fixture.arrive("c", push("id", 7, 6, {std::string(900, 'd')}));
-    auto first = fixture.clients.make_bid(1'000'000, false);
+    auto first = fixture.clients.make_bid({.capacity = 1'000'000});
     BOOST_REQUIRE(first);
     BOOST_TEST(first->entries.size() == 1U);  // larger than bid_bytes, but the first
     fixture.decide({*first});
     fixture.clients.bid_round_closed(false);
-    auto second = fixture.clients.make_bid(1'000'000, false);
+    auto second = fixture.clients.make_bid({.capacity = 1'000'000});
     BOOST_REQUIRE(second);
     BOOST_TEST(second->entries.size() == 2U);
     std::size_t sum = 0;
@@ -86,10 +86,10 @@ BOOST_AUTO_TEST_CASE(a_bid_may_exceed_the_tokens_free_space_only_if_the_token_is
     ClientsFixture fixture;
     fixture.open_session("c", "id", 7);
     fixture.arrive("c", push("id", 7, 1, {std::string(9000, 'a')}));
-    BOOST_TEST(!fixture.clients.make_bid(8999, false).has_value());
+    BOOST_TEST(!fixture.clients.make_bid({.capacity = 8999}).has_value());
     BOOST_TEST(!fixture.clients.has_bid());
-    BOOST_TEST(!fixture.clients.make_bid(0, false).has_value());
-    BOOST_TEST(fixture.clients.make_bid(0, true).has_value());
+    BOOST_TEST(!fixture.clients.make_bid({.capacity = 0}).has_value());
+    BOOST_TEST(fixture.clients.make_bid({.capacity = 0, .token_is_empty = true}).has_value());
     BOOST_TEST(fixture.clients.has_bid());
 }
 
@@ -119,7 +119,7 @@ BOOST_AUTO_TEST_CASE(repeated_hellos_from_one_client_occupy_only_one_table_entry
     fixture.answer_segment_polls();
     for (int index = 0; index < 1000; ++index) fixture.arrive("c", hello("id", 7));
     fixture.answer_segment_polls();
-    const auto bid = fixture.clients.make_bid(1'000'000, true);
+    const auto bid = fixture.clients.make_bid({.capacity = 1'000'000, .token_is_empty = true});
     BOOST_REQUIRE(bid);
     BOOST_TEST(bid->entries.size() == 1U);
 }

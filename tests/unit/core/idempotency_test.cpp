@@ -25,7 +25,7 @@ struct KeyedFixture : ClientsFixture {
         }
         return all;
     }
-    Bid bid() { return clients.make_bid(context.config.token_bytes, true).value(); }
+    Bid bid() { return clients.make_bid({.capacity = context.config.token_bytes, .token_is_empty = true}).value(); }
 };
 
 StoredKey numbered_key(std::uint64_t id, std::uint32_t client = 1, std::uint32_t scope = 0) {

@@ -71,7 +71,7 @@ BOOST_AUTO_TEST_CASE(pipelined_texts_keep_their_order_across_epochs_and_when_the
         if (dice.once_in(40)) fixture.round();
         if (dice.once_in(90)) fixture.make_durable();
         if (dice.once_in(70)) {
-            const auto bid = fixture.clients.make_bid(1'000'000, true);
+            const auto bid = fixture.clients.make_bid({.capacity = 1'000'000, .token_is_empty = true});
             fixture.clients.epoch_left();
             if (bid && dice.once_in(2)) fixture.decide({*bid});  // this node learns of it from the ledger
             fixture.clients.bid_again();
@@ -165,7 +165,7 @@ BOOST_AUTO_TEST_CASE(a_busy_node_still_replies_correctly_to_messages_that_it_has
 BOOST_DATA_TEST_CASE(a_new_message_never_gets_the_reply_meant_for_an_earlier_one, data::make(refusals_of_all), code) {
     ClientsFixture fixture;
     send_request(fixture, "old", "old");
-    auto bid = fixture.clients.make_bid(1'000'000, true);
+    auto bid = fixture.clients.make_bid({.capacity = 1'000'000, .token_is_empty = true});
     BOOST_REQUIRE(bid);
     fixture.clients.refuse_all(code, "no epoch");
     BOOST_TEST((fixture.only_reply<TextError>().code == RejectCode::unknown));
@@ -188,7 +188,7 @@ BOOST_DATA_TEST_CASE(a_message_that_may_have_been_written_is_reported_as_unknown
     send_request(fixture, "decided", "decided");
     fixture.round();  // but not durable
     send_request(fixture, "bid", "bid");
-    BOOST_REQUIRE(fixture.clients.make_bid(1'000'000, true));
+    BOOST_REQUIRE(fixture.clients.make_bid({.capacity = 1'000'000, .token_is_empty = true}));
     fixture.clients.epoch_left();
     send_request(fixture, "queued", "queued");
     fixture.clients.refuse_all(code, "no epoch");
@@ -209,7 +209,7 @@ BOOST_DATA_TEST_CASE(a_message_that_may_have_been_written_is_reported_as_unknown
 BOOST_AUTO_TEST_CASE(after_a_checkpoint_only_the_texts_that_were_bid_are_reported_as_unknown) {
     ClientsFixture fixture;
     send_request(fixture, "bid", "bid");
-    BOOST_REQUIRE(fixture.clients.make_bid(1'000'000, true));
+    BOOST_REQUIRE(fixture.clients.make_bid({.capacity = 1'000'000, .token_is_empty = true}));
     send_request(fixture, "queued", "queued");
     // This node slept while the journal was trimmed, so it cannot find out whether its bid was decided.
     fixture.clients.epoch_left();

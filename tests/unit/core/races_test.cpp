@@ -245,7 +245,7 @@ BOOST_AUTO_TEST_CASE(a_plain_text_message_gets_no_ok_for_an_earlier_rejected_mes
     send_request("b", "two");
     Wake late{Epoch{1}, {}, {}};
     fixture.clients.add_copies(late);
-    BOOST_REQUIRE(fixture.clients.make_bid(1'000'000, true));
+    BOOST_REQUIRE(fixture.clients.make_bid({.capacity = 1'000'000, .token_is_empty = true}));
     fixture.clients.bid_round_closed(true);
     BOOST_REQUIRE_EQUAL(fixture.take_replies_of<TextError>().size(), 1U);
     if (!late.entries.empty()) fixture.decide({Bid{NodeId{0}, late.entries, {late.frames}}});
@@ -301,7 +301,7 @@ BOOST_DATA_TEST_CASE(a_delayed_hello_does_not_revive_an_ended_session,
         fixture.answer_segment_polls();
         BOOST_REQUIRE(fixture.clients.has_work());
     }
-    if (place == "in a bid") BOOST_REQUIRE(fixture.clients.make_bid(1'000'000, true));
+    if (place == "in a bid") BOOST_REQUIRE(fixture.clients.make_bid({.capacity = 1'000'000, .token_is_empty = true}));
     fixture.clients.epoch_left();
     fixture.decide({bid_of(1, {{0, hello("id", 7)}})});
     const auto session_epoch = fixture.session_epoch("id");

@@ -148,7 +148,7 @@ struct EmptyBid : ClientsFixture {
     }
     void bid_nothing() {
         BOOST_REQUIRE(clients.has_work() && !clients.wants_segment_state());
-        BOOST_REQUIRE(clients.make_bid(1000, true).value().entries.empty());
+        BOOST_REQUIRE(clients.make_bid({.capacity = 1000, .token_is_empty = true}).value().entries.empty());
         BOOST_REQUIRE(clients.has_bid());
     }
 };

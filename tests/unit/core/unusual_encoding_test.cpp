@@ -22,7 +22,7 @@ constexpr std::uint64_t instance = UINT64_MAX - 4;  // -5
 
 /// The one frame of the node's bid, which is decided then.
 Blob bid_by(ClientsFixture& fixture) {
-    const auto bid = fixture.clients.make_bid(fixture.context.config.token_bytes, true);
+    const auto bid = fixture.clients.make_bid({.capacity = fixture.context.config.token_bytes, .token_is_empty = true});
     BOOST_REQUIRE(bid);
     BOOST_REQUIRE_EQUAL(bid->entries.size(), 1U);
     fixture.decide({*bid});

@@ -86,7 +86,7 @@ private:
             clients_.segment_state_asked();
             clients_.segment_state_read(context_.tip.round);
         } else if (step == Step::bid && !bid_) {
-            bid_ = clients_.make_bid(1000, true);
+            bid_ = clients_.make_bid({.capacity = 1000, .token_is_empty = true});
         } else if ((step == Step::close || step == Step::no_space) && bid_) {
             if (step == Step::close) decide(*bid_);
             bid_.reset();

@@ -82,15 +82,15 @@ void FastRing::advance() {
 
 /// Only our own clients are held back. A remote ledger needs no such wait, because the token waits for each append.
 bool FastRing::waits_for_sync() const {
-    const bool is_syncing =
-        !context_.config.remote_ledger && rounds_.writer().unsynced() > 0 && context_.durable < context_.tip.round;
+    const bool is_syncing = !context_.config.decided_is_durable() && rounds_.writer().unsynced() > 0 &&
+                            context_.durable < context_.tip.round;
     const bool is_urgent = woken_by_ != 0 || direct_.has_copies() || context_.round_is_due();
     return is_syncing && !is_urgent && gathering_.joins_next_group(clients_.pending_bytes());
 }
 
 void FastRing::became_durable(Round round) {
     const auto now = context_.now.steady;
-    if (!context_.config.remote_ledger && rounds_.writer().unsynced() > 0)
+    if (!context_.config.decided_is_durable() && rounds_.writer().unsynced() > 0)
         gathering_.sync_took(now - std::exchange(syncing_since_, now));
     gathering_.acks_sent(context_.actions, now);
     for (const auto member : rounds_.became_durable(round)) {
@@ -105,7 +105,8 @@ void FastRing::bid_and_close() {
     gathering_.end();
     auto& bids = token_->open->bids;
     others_bid_ = !bids.empty();
-    rounds_.add_bid(clients_.make_bid(context_.config.opener_bid_bytes(), true, true));
+    rounds_.add_bid(
+        clients_.make_bid({.capacity = context_.config.opener_bid_bytes(), .token_is_empty = true, .is_opener = true}));
     direct_.move_copies_to(bids);
     const bool is_lone = !others_bid_ && bids.size() == 1 && bids.front().node != self();
     handover_.round_closed(is_lone ? std::optional{bids.front().node} : std::nullopt);
