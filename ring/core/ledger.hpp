@@ -27,23 +27,21 @@ inline constexpr WallTime clock_wrong_from_us = std::int64_t{5} * 60 * 1'000'000
 /// The session state that the ledger stores for one client id.
 struct SessionEntry {
     Instance instance;
-    Round session_epoch;  ///< the round that created the session or transferred it to this instance
-    ClientSequence last;  ///< the last client sequence written, or 0
-    Sequence sequence;    ///< ledger sequence of `last`
-    Round round;          ///< the last round that changed this session
-    /// The time of `round`, negated if the session is ephemeral.
-    WallTime wall_us = 0;
+    Round session_epoch;       ///< the round that created the session or transferred it to this instance
+    ClientSequence last;       ///< the last client sequence written, or 0
+    Sequence sequence;         ///< ledger sequence of `last`
+    Round round;               ///< the last round that changed this session
+    WallTime wall_us = 0;      ///< the time of `round`, but at least 1
     ClientSequence inherited;  ///< the last client sequence written by earlier instances of this client
     /// The hash of the record for `round`. A record cannot contain its own hash, so set_hash() fills this in later.
     /// Comparisons ignore it.
     std::uint64_t hash = 0;
+    bool is_ephemeral = false;  ///< see HelloRequest::ephemeral
 
-    [[nodiscard]] bool is_ephemeral() const { return wall_us < 0; }
-    [[nodiscard]] WallTime used_us() const { return is_ephemeral() ? -std::max(wall_us, -INT64_MAX) : wall_us; }
-    void set_used(WallTime time, bool ephemeral) { wall_us = std::max<WallTime>(time, 0) * (ephemeral ? -1 : 1); }
     friend bool operator==(const SessionEntry& one, const SessionEntry& other) {
         const auto recorded = [](const SessionEntry& of) {
-            return std::tie(of.instance, of.session_epoch, of.last, of.sequence, of.round, of.wall_us, of.inherited);
+            return std::tie(of.instance, of.session_epoch, of.last, of.sequence, of.round, of.wall_us, of.inherited,
+                            of.is_ephemeral);
         };
         return recorded(one) == recorded(other);
     }

@@ -45,17 +45,17 @@ void SessionTable::change(const SessionChange& change) {
 
 void SessionTable::track(Position& position) {
     const auto& session = position.entry->second;
-    if (session.is_ephemeral()) position.ephemeral = ephemeral_.insert(ephemeral_.end(), &*position.entry);
-    else ++resumable_[session.used_us() / minute_us];
+    if (session.is_ephemeral) position.ephemeral = ephemeral_.insert(ephemeral_.end(), &*position.entry);
+    else ++resumable_[session.wall_us / minute_us];
 }
 
 void SessionTable::untrack(const Position& position) {
     const auto& session = position.entry->second;
-    if (session.is_ephemeral()) {
+    if (session.is_ephemeral) {
         ephemeral_.erase(position.ephemeral);
         return;
     }
-    const auto counted = resumable_.find(session.used_us() / minute_us);
+    const auto counted = resumable_.find(session.wall_us / minute_us);
     if (--counted->second == 0) resumable_.erase(counted);
 }
 

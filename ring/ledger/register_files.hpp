@@ -11,7 +11,7 @@
 //     clients 172.18.0.5:5000
 //     key rq:rM>}U?@Lns47E1%kR.o@n%FcmmsL/@{H8]yf7
 //     version 2.0.0
-//     protocols 9
+//     protocols 10
 //     end
 //
 // The file is padded with blanks to 512 bytes and never grows, so a node that reuses an id can start on a full disk.

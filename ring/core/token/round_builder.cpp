@@ -273,8 +273,8 @@ private:
             if (share.items.empty() && !begins && !ends) continue;
             if (change.session) {
                 change.session->round = record_.round;
-                change.session->set_used(record_.wall_us,
-                                         begins ? share.hello_is_ephemeral : change.session->is_ephemeral());
+                change.session->wall_us = std::max<WallTime>(record_.wall_us, 1);
+                if (begins) change.session->is_ephemeral = share.hello_is_ephemeral;
             }
             // If a client writes messages and ends its session in the same round, record two separate changes. The
             // first records its last message, so that the client can be acked, and the second ends the session.
@@ -314,8 +314,8 @@ private:
     [[nodiscard]] WallTime last_use(std::list<SessionTable::Entry>::const_iterator session) const {
         const auto end = context_.sessions.by_idleness().end();
         const auto known = std::find_if(
-            session, end, [this](const SessionTable::Entry& one) { return one.second.used_us() <= record_.wall_us; });
-        return known == end ? record_.wall_us : known->second.used_us();
+            session, end, [this](const SessionTable::Entry& one) { return one.second.wall_us <= record_.wall_us; });
+        return known == end ? record_.wall_us : known->second.wall_us;
     }
 
     /// Evicts the session that is least likely to be missed. Returns false if none qualifies.
@@ -337,7 +337,7 @@ private:
         const auto& sessions = context_.sessions.ephemeral();
         auto& idle = idle_ephemeral_.try_emplace(family, sessions.begin()).first->second;
         for (; idle != sessions.end() && !is_busy((*idle)->second); ++idle) {
-            if (std::abs(record_.wall_us - (*idle)->second.used_us()) < idle_us) return false;
+            if (std::abs(record_.wall_us - (*idle)->second.wall_us) < idle_us) return false;
             if (retire((*idle)->first, family)) return true;
         }
         return false;
@@ -348,7 +348,7 @@ private:
     [[nodiscard]] bool is_busy(const SessionEntry& session) const {
         const auto margin = context_.config.session_busy_us;
         const auto was_used_at = [&](WallTime time) {
-            return time - margin < session.used_us() && session.used_us() <= time;
+            return time - margin < session.wall_us && session.wall_us <= time;
         };
         const bool are_reconnecting =
             context_.now.steady < context_.view_began_at + std::chrono::microseconds{3 * margin};
@@ -359,7 +359,7 @@ private:
         const auto& sessions = context_.sessions.by_idleness();
         for (auto& idle = idle_.try_emplace(family, sessions.begin()).first->second; idle != sessions.end(); ++idle) {
             if (record_.wall_us - last_use(idle) < idle_us) return false;
-            if (!idle->second.is_ephemeral() && retire(idle->first, family)) return true;
+            if (!idle->second.is_ephemeral && retire(idle->first, family)) return true;
         }
         return false;
     }

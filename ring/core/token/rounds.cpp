@@ -84,7 +84,7 @@ std::optional<FinishedRound> Rounds::refused(DecideRefusal why) {
 }
 
 ClosedRound Rounds::closed_round() const {
-    return {token_->open->opened, self(), writer_.segment(), false, std::nullopt};
+    return {.opened = token_->open->opened, .writer = self(), .segment = writer_.segment(), .result = std::nullopt};
 }
 
 /// Replaces the open round on the token with its outcome.

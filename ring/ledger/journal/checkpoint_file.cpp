@@ -11,6 +11,7 @@
 #include "common/files/fail_points.hpp"
 #include "common/files/file_header.hpp"
 #include "common/hash/crc32c.hpp"
+#include "ring/ledger/journal/record.hpp"
 #include "ring/ledger/journal/spares.hpp"
 
 namespace anel {
@@ -41,7 +42,7 @@ std::optional<Snapshot> decode_body(const CheckpointHeader& header, BytesView bo
     ByteReader reader{body};
     for (std::uint64_t index = 0; index < header.sessions && reader.ok(); ++index) {
         std::string client{reader.short_text()};
-        snapshot.sessions.emplace_back(std::move(client), reader.number<SessionEntry>());
+        snapshot.sessions.emplace_back(std::move(client), from_stored(reader.number<StoredSession>()));
     }
     snapshot.keys.resize(reader.left() / sizeof(StoredKey));
     for (auto& key : snapshot.keys) key = reader.number<StoredKey>();
@@ -105,7 +106,7 @@ Result<void> write_checkpoint(const Folders& folders, LedgerId ledger, const Che
     ByteWriter writer{body};
     for (const auto& [client, session] : checkpoint.snapshot.sessions) {
         writer.short_text(client);
-        writer.number(session);
+        writer.number(to_stored(session));
     }
     const auto keys = std::as_bytes(std::span{checkpoint.snapshot.keys});
     CheckpointHeader header;

@@ -17,16 +17,7 @@ namespace {
 
 constexpr std::size_t crc_begins = offsetof(RecordHeader, length);
 
-// SessionEntry is written to disk byte for byte. This fails to compile if the fields are reordered.
-constexpr SessionEntry in_order{.instance = {},
-                                .session_epoch = {},
-                                .last = {},
-                                .sequence = {},
-                                .round = {},
-                                .wall_us = 0,
-                                .inherited = {},
-                                .hash = 0};
-static_assert(sizeof in_order == 8 * sizeof(std::uint64_t));
+static_assert(sizeof(StoredSession) == 8 * sizeof(std::uint64_t));
 static_assert(std::has_unique_object_representations_v<StoredKey> && offsetof(StoredKey, hash) == 64);
 
 // A record stores sessions and keys without their last field, the hash, because it equals the record's own hash.
@@ -57,7 +48,7 @@ void encode_changes(const RoundRecord& record, Bytes& into) {
         ANEL_ASSERT(change.client_id.size() <= 255);
         writer.short_text(change.client_id);
         writer.number(static_cast<std::uint8_t>(change.session ? 1 : 0));
-        if (change.session) write_without_hash(writer, *change.session);
+        if (change.session) write_without_hash(writer, to_stored(*change.session));
         writer.number(static_cast<std::uint32_t>(change.runs.size()));
         writer.append(std::as_bytes(std::span{change.runs}));
     }
@@ -76,7 +67,7 @@ std::optional<Record> decode_changes(BytesView bytes) {
         change.client_id = reader.short_text();
         const auto has_session = reader.number<std::uint8_t>();
         if (has_session > 1) return std::nullopt;
-        if (has_session == 1) change.session = read_without_hash<SessionEntry>(reader);
+        if (has_session == 1) change.session = from_stored(read_without_hash<StoredSession>(reader));
         const auto runs = reader.number<std::uint32_t>();
         if (runs > reader.left() / (2 * sizeof(std::uint64_t))) return std::nullopt;
         change.runs.resize(runs);
@@ -89,6 +80,17 @@ std::optional<Record> decode_changes(BytesView bytes) {
 }
 
 }  // namespace
+
+StoredSession to_stored(const SessionEntry& session) {
+    const auto& [instance, session_epoch, last, sequence, round, wall_us, inherited, hash, is_ephemeral] = session;
+    return {instance, session_epoch, last, sequence, round, is_ephemeral ? -wall_us : wall_us, inherited, hash};
+}
+
+SessionEntry from_stored(const StoredSession& stored) {
+    const auto& [instance, session_epoch, last, sequence, round, signed_wall_us, inherited, hash] = stored;
+    const auto wall_us = std::abs(std::max(signed_wall_us, -INT64_MAX));
+    return {instance, session_epoch, last, sequence, round, wall_us, inherited, hash, signed_wall_us < 0};
+}
 
 std::size_t padding(const RecordHeader& header) {
     return header.length - record_header_bytes - header.changes_bytes - header.text_bytes;

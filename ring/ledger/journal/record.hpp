@@ -46,6 +46,20 @@ inline constexpr std::uint32_t record_magic = 0x524c4e41;  // "ANLR"
 inline constexpr std::size_t record_header_bytes = sizeof(RecordHeader);
 inline constexpr std::uint64_t record_bytes_max = std::uint64_t{1} << 31U;
 
+/// A session as records and checkpoints store it, byte for byte.
+struct StoredSession {
+    Instance instance;
+    Round session_epoch;
+    ClientSequence last;
+    Sequence sequence;
+    Round round;
+    WallTime signed_wall_us = 0;  ///< negated if the session is ephemeral
+    ClientSequence inherited;
+    std::uint64_t hash = 0;
+};
+[[nodiscard]] StoredSession to_stored(const SessionEntry& session);
+[[nodiscard]] SessionEntry from_stored(const StoredSession& stored);
+
 /// A decoded record. `text` points into the source buffer.
 struct Record {
     RecordHeader header;

@@ -67,7 +67,7 @@ template <> inline constexpr auto shape_of<SessionChange> = shape(nested, &Sessi
     &SessionChange::session, &SessionChange::runs);
 template <> inline constexpr auto shape_of<SessionEntry> = shape(nested, &SessionEntry::instance,
     &SessionEntry::session_epoch, &SessionEntry::last, &SessionEntry::sequence, &SessionEntry::round,
-    &SessionEntry::wall_us, &SessionEntry::inherited, &SessionEntry::hash);
+    &SessionEntry::wall_us, &SessionEntry::inherited, &SessionEntry::hash, &SessionEntry::is_ephemeral);
 template <> inline constexpr auto shape_of<SequenceRun> = shape(nested, &SequenceRun::first, &SequenceRun::count);
 template <> inline constexpr auto shape_of<KeyDigest> = shape(nested, &KeyDigest::id_high, &KeyDigest::id_low,
     &KeyDigest::body, &KeyDigest::client, &KeyDigest::scope);

@@ -57,7 +57,7 @@ class Rolling:
         odd.environment["LATER_DROPS_TODAY"] = "1"
         self.replace(odd, LATER)
         told = {0: "node 2 cannot be in a ring with this node: it runs Anel 2.99.0 with ring protocol 10, and this one runs",
-                2: "with ring protocol 9, and this one runs 2.99.0 with ring protocol 10"}
+                2: "with ring protocol 10, and this one runs 2.99.0 with ring protocol 11"}
         for node, words in told.items():
             wait_until(lambda: words.encode() in file_bytes(ring.nodes[node].log), f"node {node} logs the cause")
             self.assertIn(words, ring.anel("status", "--timeout", str(TIMEOUT // 2)).stdout)

@@ -36,6 +36,8 @@ std::vector<SessionChange> take_changes(std::string_view& bytes) {
             change.session = SessionEntry{{number()}, {number()}, {number()},
                                           {number()}, {number()}, static_cast<WallTime>(number()),
                                           {number()}};
+            change.session->is_ephemeral = change.session->wall_us < 0;
+            change.session->wall_us = std::abs(change.session->wall_us);
         }
         change.runs.resize(number(4));
         for (auto& run : change.runs) run = {{number()}, number()};

@@ -168,7 +168,7 @@ void Judge::check_end_of_session(const DecidedRound& round, const std::string& c
     world_.strike(Fault::session_retired);
     std::size_t with_new = sessions_.size();
     for (const auto& change : round.record.changes) with_new += change.session && !sessions_.contains(change.client_id);
-    const auto idle_us = round.record.wall_us - session.used_us();
+    const auto idle_us = round.record.wall_us - session.wall_us;
     const auto allowed_us = is_ephemeral(session.instance) ? config.session_busy_us : config.session_idle_us;
     if (with_new > config.sessions && idle_us >= allowed_us) return;
     throw Violation{fmt::format("S3: round {} evicted the session of {} ({} sessions, idle for {} us)",

@@ -97,7 +97,7 @@ BOOST_FIXTURE_TEST_CASE(time_spent_in_an_outage_does_not_count_as_session_idle_t
 
 BOOST_FIXTURE_TEST_CASE(an_ephemeral_session_becomes_resumable_if_a_resumable_client_takes_it_over, EphemeralCrowd) {
     open_session("a", "a", 8);
-    BOOST_TEST(!context.sessions.find("a")->is_ephemeral());
+    BOOST_TEST(!context.sessions.find("a")->is_ephemeral);
     BOOST_TEST(context.sessions.ephemeral().size() == 1U);
 }
 

@@ -45,7 +45,8 @@ BOOST_AUTO_TEST_CASE(only_recent_sessions_that_are_not_ephemeral_count_as_resuma
     SessionTable table;
     const auto use = [&](const std::string& id, WallTime time, bool ephemeral) {
         auto session = at_round(1);
-        session.set_used(time, ephemeral);
+        session.wall_us = time;
+        session.is_ephemeral = ephemeral;
         table.change({id, session, {}});
     };
     use("leaked", hour, false);
