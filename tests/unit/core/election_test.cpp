@@ -123,6 +123,18 @@ BOOST_FIXTURE_TEST_CASE(the_token_brings_the_acks_after_the_sync_and_then_collec
     BOOST_TEST((is_acked(1) && is_acked(2)));
 }
 
+BOOST_FIXTURE_TEST_CASE(no_round_opens_during_the_ack_lap_so_the_next_one_includes_the_clients_just_acked, Voters) {
+    sync_time = 10ms;
+    for (std::uint64_t node = 0; node < 3; ++node) say(node, 1);
+    run(12ms);
+    say(1, 2);  // is waiting when the ack lap passes
+    while (!is_acked(2)) run(100us);
+    say(2, 3);
+    run(1s);
+    BOOST_TEST((writers == std::vector<std::uint64_t>{0, 1}));
+    BOOST_TEST((is_acked(1) && is_acked(2)));
+}
+
 BOOST_FIXTURE_TEST_CASE(a_slow_sync_holds_the_token_for_20_ms_and_the_acks_until_it_ends, Voters) {
     sync_time = 60ms;
     say(0, 1);

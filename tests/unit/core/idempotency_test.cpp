@@ -25,6 +25,9 @@ struct KeyedFixture : ClientsFixture {
         }
         return all;
     }
+    void push_keyed(const IdempotencyKey& key, const std::string& text = "x", const std::string& client_id = "tea") {
+        arrive("a", Blob::of(encode_keyed_push(client_id, 1, key, {{0, text}})));
+    }
     Bid bid() { return clients.make_bid({.capacity = context.config.token_bytes, .token_is_empty = true}).value(); }
 };
 
@@ -134,6 +137,56 @@ BOOST_FIXTURE_TEST_CASE(clients_and_scopes_and_parts_have_separate_keys, KeyedFi
         run();
         BOOST_TEST(context.tip.sequence.value == 10U);
     }
+}
+
+BOOST_FIXTURE_TEST_CASE(a_later_part_of_another_body_does_not_count_as_a_repeat, KeyedFixture) {
+    // Part 0 of the first body has been evicted, so the key is free again, but its part 1 is still in the table.
+    for (const auto* fingerprint : {"first body", "second body"}) {
+        push_keyed({"", "k", 1, fingerprint});
+        run();
+        BOOST_TEST(only_reply<KeyedAck>().first.value == context.tip.sequence.value);
+    }
+    BOOST_TEST(context.tip.sequence.value == 2U);
+}
+
+BOOST_FIXTURE_TEST_CASE(keyed_pushes_do_not_overfill_the_queue, KeyedFixture) {
+    context.config.pending_bytes = 20'000;
+    for (int number = 0; number < 30; ++number)
+        push_keyed({"", std::to_string(number), 0, "f"}, std::string(1000, 'x'));
+    BOOST_TEST(clients.pending_bytes() <= 20'000U);
+    const auto rejects = take_replies_of<KeyedReject>();
+    BOOST_TEST(rejects.size() + clients.pending_messages() == 30U);
+    for (const auto& reject : rejects) BOOST_TEST((reject.code == RejectCode::busy));
+}
+
+BOOST_FIXTURE_TEST_CASE(a_leaving_node_refuses_a_keyed_push, KeyedFixture) {
+    clients.refuse_new(RejectCode::shutting_down, "leaving");
+    push_keyed({"", "k", 0, "f"});
+    BOOST_TEST((only_reply<KeyedReject>().code == RejectCode::shutting_down));
+    BOOST_TEST(clients.idle());
+}
+
+BOOST_FIXTURE_TEST_CASE(a_keyed_push_cannot_pose_as_plain_text, KeyedFixture) {
+    push_keyed({"", "k", 0, "f"}, "x", "anon:0:000000000000abcd");
+    BOOST_TEST((only_reply<KeyedReject>().code == RejectCode::malformed));
+    BOOST_TEST(clients.idle());
+}
+
+BOOST_FIXTURE_TEST_CASE(a_reply_that_misses_its_durable_notice_polls_the_ledger, KeyedFixture) {
+    ask("key=k", "one");
+    round();
+    BOOST_TEST(!clients.wants_segment_state());
+    BOOST_TEST((clients.next_wakeup() == context.now.steady + context.config.timing.durable_recheck));
+    tick(context.config.timing.durable_recheck);
+    BOOST_TEST(clients.wants_segment_state());
+}
+
+BOOST_FIXTURE_TEST_CASE(a_request_that_did_not_fit_on_the_disk_is_told_so, KeyedFixture) {
+    ask("key=k", "keyed");
+    ask("", "plain");
+    static_cast<void>(bid());
+    clients.bid_round_closed(true);
+    BOOST_TEST(answers() == "ERR disk_full;ERR disk_full;");
 }
 
 BOOST_FIXTURE_TEST_CASE(a_request_that_may_be_stored_is_never_reported_as_refused, KeyedFixture) {
