@@ -70,6 +70,9 @@ struct KeyDigest {
 };
 
 /// An idempotency key, and where the messages of its request are stored. The on-disk layout matches this struct.
+///
+/// A node numbers the keys that it makes up in `id_low`, and each belongs to one message. An entry with such a key
+/// stands for `count` consecutive keys.
 struct StoredKey {
     KeyDigest digest;
     Sequence first;  ///< the messages have consecutive sequences
@@ -78,6 +81,20 @@ struct StoredKey {
     WallTime wall_us = 0;    ///< the time of `round`
     std::uint64_t hash = 0;  ///< like SessionEntry::hash
     friend bool operator==(const StoredKey&, const StoredKey&) = default;
+
+    /// Returns true if `next` has the made-up key and the sequence that follow this entry's last.
+    [[nodiscard]] bool is_continued_by(const StoredKey& next) const {
+        return !digest.is_repeatable() && !next.digest.is_repeatable() &&
+               next.digest.id() == KeyDigest::Id{digest.id_high, digest.id_low + count} &&
+               next.first.value == first.value + count;
+    }
+    /// Returns the part of this entry that belongs to the given key, if any.
+    [[nodiscard]] std::optional<StoredKey> part_of(const KeyDigest& wanted) const {
+        if (digest.is_repeatable()) return wanted.id() == digest.id() ? std::optional{*this} : std::nullopt;
+        const auto index = wanted.id_low - digest.id_low;
+        if (wanted.id_high != digest.id_high || index >= count) return std::nullopt;
+        return StoredKey{wanted, Sequence{first.value + index}, 1, round, wall_us, hash};
+    }
 };
 
 /// Stores a round's hash in its sessions and keys, for use in their acks.

@@ -82,11 +82,14 @@ void KeyedRequests::accept(const ClientArrived& arrived, const Request& request,
 
 void KeyedRequests::round_applied(const RoundResult& result) {
     if (result.keys.empty() || !queue_.has_keyed()) return;
-    std::map<KeyDigest::Id, const StoredKey*> stored;
+    std::map<KeyDigest::Id, const StoredKey*, std::greater<>> stored;
     for (const auto& key : result.keys) stored.emplace(key.digest.id(), &key);
     for (const auto& pending : queue_.all()) {
-        const auto key = may_be_stored(pending) ? stored.find(pending.keyed->digest.id()) : stored.end();
-        if (key != stored.end()) found(pending, *key->second);
+        if (!may_be_stored(pending)) continue;
+        const auto& digest = pending.keyed->digest;
+        const auto nearest = stored.lower_bound(digest.id());  // the last entry that does not begin after this key
+        if (const auto key = nearest != stored.end() ? nearest->second->part_of(digest) : std::nullopt)
+            found(pending, *key);
     }
     drop_settled();
 }

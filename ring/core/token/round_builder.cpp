@@ -251,13 +251,17 @@ private:
         append_run(*run.written, {sequence, 1});
     }
 
+    /// A run of texts with made-up keys gets a single entry, because the token carries every entry around the ring.
     void store_keys() {
+        auto& keys = record_.keys;
         for (const auto& share : keyed_) {
             ANEL_ASSERT(share.written.size() == 1);
             const auto [first, count] = share.written.front();
-            record_.keys.push_back({share.digest, first, count, record_.round, record_.wall_us});
+            const StoredKey key{share.digest, first, count, record_.round, record_.wall_us};
+            if (!keys.empty() && keys.back().is_continued_by(key)) ++keys.back().count;
+            else keys.push_back(key);
         }
-        std::ranges::sort(record_.keys, {}, &StoredKey::first);
+        std::ranges::sort(keys, {}, &StoredKey::first);
     }
 
     void change_sessions() {

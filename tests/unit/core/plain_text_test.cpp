@@ -57,6 +57,14 @@ BOOST_AUTO_TEST_CASE(a_message_is_confirmed_with_its_sequence_once_it_is_durable
     BOOST_TEST(fixture.context.keys.size() == 0U);
 }
 
+BOOST_AUTO_TEST_CASE(consecutive_texts_share_one_entry_in_the_record) {
+    ClientsFixture fixture;
+    for (const auto* text : {"one", "two", "three"}) send_request(fixture, "a", text);
+    const auto record = build_round(fixture.context, {fixture.clients.make_bid({.capacity = 1000}).value()});
+    BOOST_REQUIRE_EQUAL(record.value().keys.size(), 1U);
+    BOOST_TEST(record->keys.front().count == 3U);
+}
+
 BOOST_AUTO_TEST_CASE(pipelined_texts_keep_their_order_across_epochs_and_when_the_clock_steps_back) {
     ANEL_LOG_SEED();
     Dice dice{seed()};
