@@ -7,6 +7,8 @@ add_library(ring_core STATIC
   token/token_handler.cpp token/token_passing.cpp token/waking.cpp
   token/shortcuts/fast_ring.cpp token/shortcuts/gathering.cpp)
 target_link_libraries(ring_core PUBLIC anel_common common_json PRIVATE common_system)  # the last only for SHA-256
+# This is the file that people experiment with, so an edit of it must not recompile the whole library.
+set_source_files_properties(token/strict_ring.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 
 # The version and the commit are known to one small library, so that a new commit compiles nothing else. ANEL_COMMIT is for
 # sources without their history. `git archive` writes the commit into the next line.

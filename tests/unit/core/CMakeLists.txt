@@ -6,7 +6,9 @@ add_executable(unit_core plain_text_test.cpp clients_recovery_test.cpp session_e
                ring_modes_test.cpp ring_test.cpp ring_token_test.cpp round_builder_test.cpp races_test.cpp sessions_test.cpp
                fairness_test.cpp slow_ledger_test.cpp token_lap_test.cpp token_parking_test.cpp token_results_test.cpp
                token_waking_test.cpp unusual_encoding_test.cpp idempotency_test.cpp)
-set_target_properties(unit_core PROPERTIES UNITY_BUILD_BATCH_SIZE 10)  # with more, a sanitized build needs 2 GiB
+if(ANEL_SANITIZE)
+  set_target_properties(unit_core PROPERTIES UNITY_BUILD_BATCH_SIZE 10)  # with more, the compiler needs 2 GiB
+endif()
 target_link_libraries(unit_core PRIVATE ring_core nlohmann_json::nlohmann_json)
 anel_test(core SANITIZED ASAN COMMAND unit_core)
 anel_test(core.million_sessions TIER full COMMAND unit_core --run_test=bounds/a_million*)

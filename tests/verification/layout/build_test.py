@@ -34,7 +34,7 @@ class Build(unittest.TestCase):
     def test_the_release_preset_and_plain_cmake_use_identical_compiler_commands(self):
         plain = self.configure("-G", "Ninja")
         self.assertEqual(plain ^ self.configure("--preset", "release"), set())
-        core, = (command for command in plain if "ring_core.dir" in command)
+        core, = (command for command in plain if "ring_core.dir/Unity" in command)
         self.assertEqual(re.findall(r" (-O\S*)", core), ["-O2"])
 
     def test_the_default_target_builds_exactly_the_test_programs_that_ctest_runs(self):
@@ -67,6 +67,10 @@ class Build(unittest.TestCase):
         done = self.cmake("-DANEL_REQUIRE_FEATURES=ON")
         self.assertNotEqual(done.returncode, 0)
         self.assertIn("needs libnats", done.stderr)
+
+    def test_the_textbook_ring_is_compiled_alone(self):
+        self.configure("--preset", "release")
+        self.assertRegex(self.commands_for("aneld"), r"(?m)-c \S+/ring/core/token/strict_ring.cpp$")
 
     def test_the_dev_preset_compiles_each_file_separately(self):
         self.assertEqual([command for command in self.configure("--preset", "dev") if "/Unity/" in command], [])
