@@ -1,4 +1,4 @@
-"""`./dev` installs no packages from within a test, and continues if it cannot install them."""
+"""`./dev` installs only what it needs, never from within a test, and tells a newcomer what to expect."""
 
 import os
 import pathlib
@@ -16,6 +16,33 @@ def dev(*words, **variables):
 
 
 class Dev(unittest.TestCase):
+    def copy_of_dev(self):
+        """Returns a folder that has only the script and the presets."""
+        folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        for name in "dev", "CMakePresets.json":
+            shutil.copy(REPOSITORY / name, folder)
+        return folder
+
+    def test_up_says_that_the_build_takes_minutes_and_shows_the_elapsed_time(self):
+        folder = self.copy_of_dev()
+        (folder / "CMakeLists.txt").write_text("""cmake_minimum_required(VERSION 3.25)
+            project(tiny NONE)
+            add_custom_target(aneld COMMAND mkdir -p bin COMMENT "one step")
+            add_custom_target(anel COMMAND ln -s /bin/echo bin/anel DEPENDS aneld COMMENT "another step")
+            """)
+        said = subprocess.check_output([folder / "dev", "up"], text=True)
+        self.assertRegex(said, r"(?s)takes a few minutes.*\[1/2, [\d.]+ s\] one step\n\[2/2, [\d.]+ s\] another step\nup\n")
+
+    def test_only_the_plain_first_tier_does_without_libnats(self):
+        folder = self.copy_of_dev()
+        for name in "dpkg-query", "apt-get":  # a Debian without any package
+            (folder / name).symlink_to(shutil.which("false"))
+        bare = os.environ | {"PATH": f"{folder}:{os.environ['PATH']}", "DEV_NO_INSTALL": "1", "CONDA_PREFIX": ""}
+        for words in [], ["--strict"], ["full"], ["release"], ["nats.failover"]:
+            done = subprocess.run([folder / "dev", "test", *words], env=bare, capture_output=True, text=True, check=False)
+            self.assertIn("libzmq3-dev", done.stderr)
+            self.assertEqual("libnats-dev" in done.stderr, bool(words), words)
+
     def test_building_the_programs_needs_no_test_packages(self):
         self.assertNotRegex(dev("packages", "build").stdout, "boost-test|boost-context|python")
 
