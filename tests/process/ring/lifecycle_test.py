@@ -76,6 +76,7 @@ class Lifecycle(unittest.TestCase):
             self.assertEqual(node.stop(), 0)
             self.assertEqual(sorted(os.listdir(register)), ["7", "8", "beat"])
 
+    # Promise S2: no loss.
     def test_no_acked_message_is_lost_when_each_node_is_killed_under_load(self):
         with Ring(BINARIES, nodes=3) as ring:
             ring.wait_healthy()

@@ -59,6 +59,7 @@ class Rollback(unittest.TestCase):
                 push_text(ring, 1, text)
             self.check_ends_and_starts_again(ring, sleeper, "was rolled back to an earlier state", ["first", *later])
 
+    # Promise S7: one history.
     def test_a_node_exits_if_its_segment_was_rolled_back_and_rewritten(self):
         self.check_sleeper(same_segment=True)
 
@@ -92,6 +93,7 @@ class Rollback(unittest.TestCase):
     def test_a_node_does_not_ack_a_repeat_if_its_segment_is_gone(self):
         self.check_repeat(same_segment=False)
 
+    # Promise S7: one history.
     def test_a_node_exits_if_its_folder_is_replaced_by_a_backup(self):
         with Ring(BINARIES, nodes=1) as ring:
             node, = ring.nodes

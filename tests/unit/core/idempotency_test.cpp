@@ -98,6 +98,7 @@ BOOST_FIXTURE_TEST_CASE(with_a_remote_ledger_a_repeat_waits_for_a_round, KeyedFi
     BOOST_TEST(clients.idle());
 }
 
+// Promise S3: exactly once.
 BOOST_FIXTURE_TEST_CASE(the_writer_drops_a_repeat_that_another_node_did_not_recognize, KeyedFixture) {
     KeyedFixture stale;
     stale.ask("key=k", "one");
@@ -189,6 +190,7 @@ BOOST_FIXTURE_TEST_CASE(a_request_that_did_not_fit_on_the_disk_is_told_so, Keyed
     BOOST_TEST(answers() == "ERR disk_full;ERR disk_full;");
 }
 
+// Promise S6: honest failure.
 BOOST_FIXTURE_TEST_CASE(a_request_that_may_be_stored_is_never_reported_as_refused, KeyedFixture) {
     ask("key=k", "decided");
     round();

@@ -7,6 +7,7 @@ using namespace std::chrono_literals;
 
 BOOST_AUTO_TEST_SUITE(ring)
 
+// Promise S6: honest failure.
 BOOST_AUTO_TEST_CASE(a_ring_rejects_messages_on_a_full_disk_until_space_is_freed) {
     SmallRing ring{3};
     ring.boot_all();

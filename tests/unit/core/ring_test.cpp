@@ -38,6 +38,7 @@ BOOST_AUTO_TEST_CASE(nodes_that_start_one_after_another_form_one_ring) {
     check_service(ring, "hi");
 }
 
+// Promise S3: exactly once.
 BOOST_AUTO_TEST_CASE(a_killed_node_is_replaced_and_nothing_is_lost_or_duplicated) {
     for (std::uint64_t victim = 0; victim < 3; ++victim) {
         SmallRing ring{3};

@@ -187,6 +187,7 @@ BOOST_AUTO_TEST_CASE(messages_are_sorted_by_timestamp_then_node_then_client) {
     BOOST_TEST(messages_in(change_of(*record, "a")->runs) == 2U);
 }
 
+// Promise S4: one order.
 BOOST_AUTO_TEST_CASE(one_clients_messages_stay_in_order_regardless_of_their_timestamps) {
     Builder world;
     world.has("a", session_of(1, 1, 0));
@@ -196,6 +197,7 @@ BOOST_AUTO_TEST_CASE(one_clients_messages_stay_in_order_regardless_of_their_time
                lines({{0, "b1"}, {1, "a1"}, {1, "a2"}, {1, "a3"}, {0, "b2"}}));
 }
 
+// Promise S4: one order.
 BOOST_AUTO_TEST_CASE(a_clients_messages_keep_their_order_when_they_arrive_through_different_nodes) {
     Builder world;
     world.has("a", session_of(1, 1, 0));
@@ -207,6 +209,7 @@ BOOST_AUTO_TEST_CASE(a_clients_messages_keep_their_order_when_they_arrive_throug
                lines({{1, "b1"}, {2, "a1"}, {0, "a2"}}));
 }
 
+// Promise S3: exactly once.
 BOOST_AUTO_TEST_CASE(the_copy_from_the_lowest_node_id_is_kept_among_duplicates) {
     Builder world;
     world.has("a", session_of(1, 1, 0));
@@ -225,6 +228,7 @@ BOOST_AUTO_TEST_CASE(a_gap_in_a_clients_messages_can_be_filled_by_another_nodes_
 }
 
 // Regression: a message is written after a gap, and the next ack then covers the missing message too.
+// Promise S4: one order.
 BOOST_AUTO_TEST_CASE(messages_after_a_gap_in_the_client_sequence_are_not_written) {
     Builder world;
     world.has("a", session_of(1, 1, 4));

@@ -42,6 +42,7 @@ BOOST_AUTO_TEST_CASE(a_client_resumes_its_session_with_the_session_epoch_from_it
 // Regression: a hello waits in a frozen node's socket until its session has ended elsewhere, then recreates the session
 // from zero, and the client continues in it. Here, the client pushes to node 1. Before it gets an ack, another instance
 // takes over the session and ends it. When the frozen node resumes, it cannot tell the old hello from a new one.
+// Promise S3: exactly once.
 BOOST_AUTO_TEST_CASE(a_hello_that_was_delayed_in_a_socket_cannot_cause_duplicates) {
     ClientsFixture fixture;
     fixture.decide({bid_of(1, {{0, hello("id", 7)}})});

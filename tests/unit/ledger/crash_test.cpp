@@ -119,6 +119,7 @@ void recover(const Folder& folder, std::uint64_t reports) {
 
 }  // namespace
 
+// Promise S2: no loss.
 BOOST_AUTO_TEST_CASE(a_crash_at_any_system_call_loses_no_durable_round) {
     for (const CrashPoint cut : {CrashPoint::before, CrashPoint::within_write}) {
         int code = crash_status;

@@ -253,6 +253,7 @@ std::vector<FileCall::Kind> calls_of_a_healthy_life() {
 
 }  // namespace
 
+// Promise S2: no loss.
 BOOST_AUTO_TEST_CASE(no_failed_system_call_loses_a_durable_round) {
     ANEL_LOG_SEED();
     anel::testing::Dice dice{anel::testing::seed()};

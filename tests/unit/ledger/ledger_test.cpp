@@ -83,6 +83,7 @@ BOOST_AUTO_TEST_CASE(a_round_with_only_session_changes_leaves_the_output_unchang
     BOOST_TEST(folder.output() == text_of(2));
 }
 
+// Promise S1: one writer.
 BOOST_AUTO_TEST_CASE(a_sealed_segment_fences_its_holder) {
     const Folder folder;
     auto stale = must_open(options_for(folder));
@@ -102,6 +103,7 @@ BOOST_AUTO_TEST_CASE(a_sealed_segment_fences_its_holder) {
     BOOST_TEST(stale->read({1})->rounds.size() == 2U);
 }
 
+// Promise S1: one writer.
 BOOST_AUTO_TEST_CASE(the_second_node_to_decide_a_slot_is_fenced) {
     const Folder folder;
     auto first = must_open(options_for(folder));
@@ -277,6 +279,7 @@ BOOST_AUTO_TEST_CASE(a_small_round_is_synced_on_the_calling_thread_if_the_disk_i
     BOOST_TEST(does_so_soon());
 }
 
+// Promise S6: honest failure.
 BOOST_AUTO_TEST_CASE(a_failed_sync_is_reported_once_and_never_retried) {
     const Folder folder;
     auto options = options_for(folder);
@@ -300,6 +303,7 @@ BOOST_AUTO_TEST_CASE(a_failed_sync_is_reported_once_and_never_retried) {
     BOOST_TEST(rounds == 0);
 }
 
+// Promise S6: honest failure.
 BOOST_AUTO_TEST_CASE(a_full_disk_rejects_the_round_and_decides_nothing) {
     const Folder folder;
     auto ledger = must_open(options_for(folder));

@@ -215,6 +215,7 @@ void campaign(const std::string& adopted, std::size_t least) {
 
 }  // namespace
 
+// Promise S2: no loss.
 BOOST_AUTO_TEST_CASE(the_ledger_recovers_from_a_power_cut_at_any_point) { campaign("", 1000); }
 
 BOOST_AUTO_TEST_CASE(an_adopted_ledger_with_a_partial_last_line_survives_any_power_cut,

@@ -115,6 +115,7 @@ int struggle(const Folder& folder, std::uint64_t self, const Shared& shared) {
 }  // namespace
 
 // Regression: two candidates are granted the same epoch.
+// Promise S1: one writer.
 BOOST_AUTO_TEST_CASE(exactly_one_of_several_simultaneous_candidates_wins) {
     for (int turn = 0; turn < 30; ++turn) {
         const Folder folder;
@@ -147,6 +148,7 @@ BOOST_AUTO_TEST_CASE(exactly_one_of_several_simultaneous_candidates_wins) {
     }
 }
 
+// Promise S1: one writer.
 BOOST_AUTO_TEST_CASE(every_slot_of_a_shared_segment_is_decided_once) {
     constexpr std::uint64_t slots = 200'000;
     const Folder folder;

@@ -110,6 +110,7 @@ BOOST_AUTO_TEST_CASE(recovery_reports_damage_if_a_durable_round_is_missing) {
 }
 
 // Regression: a candidate computes the end of the output, freezes, and uses that offset after others have written more.
+// Promise S5: bytes never change.
 BOOST_AUTO_TEST_CASE(after_a_reboot_unacked_trailing_text_is_overwritten_with_spaces) {
     const Folder folder;
     {
@@ -167,6 +168,7 @@ BOOST_AUTO_TEST_CASE(recovery_rewrites_all_output_since_the_last_checkpoint) {
     BOOST_TEST(folder.output() == text_of(1) + text_of(2) + text_of(3) + text_of(4));
 }
 
+// Promise S5: bytes never change.
 BOOST_AUTO_TEST_CASE(the_next_candidate_blanks_out_unacked_text_if_the_previous_one_died) {
     const Folder folder;
     {
@@ -190,6 +192,7 @@ BOOST_AUTO_TEST_CASE(the_next_candidate_blanks_out_unacked_text_if_the_previous_
 }
 
 // Regression: a fenced holder's valid record is counted although it comes after the segment's final count.
+// Promise S1: one writer.
 BOOST_AUTO_TEST_CASE(recovery_ignores_a_record_that_a_fenced_holder_wrote_too_late) {
     const Folder folder;
     {

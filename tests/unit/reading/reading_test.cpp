@@ -189,6 +189,7 @@ BOOST_AUTO_TEST_CASE(in_a_replica_several_cursor_commits_share_one_sync) {
 }
 
 // Regression: a reader sees text that a power cut could still undo.
+// Promise S5: bytes never change.
 BOOST_AUTO_TEST_CASE(a_message_is_readable_once_it_is_durable) {
     const Folder folder;
     auto ledger = must_open(options_for(folder));
@@ -351,6 +352,7 @@ BOOST_FIXTURE_TEST_CASE(a_backup_can_be_searched_like_the_original, FiveFiles) {
 }
 
 // Here, the ledger has the same id and sequence numbers as before, but different messages.
+// Promise S7: one history.
 BOOST_AUTO_TEST_CASE(a_cursor_is_rejected_if_its_round_was_rolled_back) {
     const Folder folder;
     const Folder snapshot;
@@ -376,6 +378,7 @@ BOOST_AUTO_TEST_CASE(a_cursor_is_rejected_if_its_round_was_rolled_back) {
     BOOST_TEST(read_from(source, {.start = early}).sequences == from_to(4, 7));
 }
 
+// Promise S7: one history.
 BOOST_FIXTURE_TEST_CASE(a_cursor_of_another_ledger_is_refused, FiveFiles) {
     const FiveFiles other;
     check_error(read({.start = other.read().cursor}), ReadFault::other_ledger, "the reader is at sequence 30", 0);

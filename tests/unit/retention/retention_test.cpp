@@ -353,6 +353,7 @@ BOOST_FIXTURE_TEST_CASE(a_file_is_kept_until_every_named_reader_has_read_it, Ret
 }
 
 // Regression: a power cut rewinds a committed cursor into a file that has been deleted.
+// Promise S2: no loss.
 BOOST_FIXTURE_TEST_CASE(retention_syncs_a_readers_cursor_before_it_deletes_a_file, RetentionFixture) {
     BOOST_REQUIRE(commit_cursor("billing", 0) && commit_cursor("billing", 2));
     Numbers synced;
