@@ -36,7 +36,7 @@ endif()
 #           [PACKAGES NAME...] [COMMAND WORD...])
 #
 # Registers FOLDER.NAME, with its tier as a label. Without a COMMAND it runs NAME_test.py or NAME_test.sh of the folder.
-#   TIER       `quick` if none is named
+#   TIER       `quick` if none is named; `file`: it is in no tier, and NAME is its whole name, the path of its file
 #   SANITIZED  `release` also runs it with the address sanitizer and with the thread sanitizer
 #   ASAN, TSAN `full` already runs it with that sanitizer
 #   COMPILES   it runs a compiler, so no other test runs beside it
@@ -86,9 +86,18 @@ function(anel_test name)
   list(TRANSFORM test_PACKAGES PREPEND packages=)
   list(TRANSFORM test_NEEDS PREPEND target=)
   list(APPEND labels ${test_NEEDS} ${test_PACKAGES})
+  foreach(word ${test_COMMAND})  # `./dev test PATH` finds a script or a trace by this label
+    string(REPLACE ${PROJECT_SOURCE_DIR}/tests/ runs=tests/ label "${word}")
+    if(label MATCHES "^runs=.*(_test\\.(py|sh)|\\.trace)$")
+      list(APPEND labels ${label})
+    endif()
+  endforeach()
 
-  add_test(NAME ${folder}.${name} COMMAND ${test_COMMAND} ${only_on_request} WORKING_DIRECTORY ${CMAKE_BINARY_DIR})
-  set_tests_properties(${folder}.${name} PROPERTIES
+  if(NOT tier STREQUAL "file")
+    set(name ${folder}.${name})
+  endif()
+  add_test(NAME ${name} COMMAND ${test_COMMAND} ${only_on_request} WORKING_DIRECTORY ${CMAKE_BINARY_DIR})
+  set_tests_properties(${name} PROPERTIES
     LABELS "${labels}" SKIP_RETURN_CODE 77 RUN_SERIAL ${test_COMPILES} RESOURCE_LOCK "${test_LOCK}"
     ENVIRONMENT "ANEL_BIN=${CMAKE_RUNTIME_OUTPUT_DIRECTORY};DEV_NO_INSTALL=1;PYTHONDONTWRITEBYTECODE=1;PYTHONPATH=${python_path}")
 endfunction()

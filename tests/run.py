@@ -6,6 +6,7 @@
 
 Names after the tier choose tests: `unit` is all unit tests, `process.ring.lifecycle` is one test, `asan:unit.core` is one with the
 address sanitizer, and `asan:` is all of those.
+A path chooses the tests in a test file or folder, or the tests of a source file or folder, such as ring/ledger.
 A test that is named runs whatever its tier is. Only what the chosen tests need is installed and built.
 
 Exit codes: 0 no test failed, 1 a test or the build failed, or --strict met a skip, 2 usage, 130 interrupted.
@@ -70,6 +71,30 @@ PARTS = {
     "asan": ["asan:"],
     "tsan": ["tsan:"],
 }
+# The tests of each source folder, the closest ones first. A path counts for the longest entry that contains it. A feature
+# also has the tests unit.FEATURE and process.FEATURE, if they exist.
+FEATURES = "ring/features"
+TESTS_OF_SOURCES = {
+    "ring/core": "unit.core traces unit simulation chaos process.ring bench nats compatibility",
+    "ring/ledger": "unit.ledger unit simulation kernels process",
+    "ring/transport": "unit.transport process.ring process.client chaos compatibility",
+    "ring/driver": "simulation process.ring chaos nats",
+    "ring/example": "process.ring.small_node",
+    "ring/node": "process.ring unit process.client chaos compatibility",
+    "ring/node/settings": "unit.transport process.ring.configuration docs.reference",
+    "ring/cli": "process.cli install.manual",
+    "ring/package": "package compose.quick_start",
+    FEATURES: "chaos.operator",
+    f"{FEATURES}/monitoring": "page nats.probes",
+    f"{FEATURES}/replication": "simulation nats compatibility compose.three_machines",
+    "common": "unit.common unit interop install process.client",
+    "common/files": "unit.ledger unit simulation kernels process",
+    "client": "unit.client interop install process.client",
+    "client/tools": "unit.client unit.follow process.client docs",
+    "compose": "compose",
+    "compose/kubernetes": "kubernetes",
+    "docs": "docs",
+}
 FOR_TESTS = ("ANEL_SEED", "ANEL_TURNS", "ANEL_WERROR", "ANEL_ENGINE_DIR", "ANEL_REWRITE", "ANEL_POWER_CUT_SAMPLES")
 
 
@@ -117,9 +142,9 @@ def labels_of(test):
     return {label for one in test.get("properties", []) if one["name"] == "LABELS" for label in one["value"]}
 
 
-def tests_of(prefix):
-    """{name: labels} of all tests with this prefix."""
-    listed = json.loads(subprocess.check_output(["ctest", "--test-dir", BUILD / PRESETS[prefix], *ALL_TIERS,
+def tests_of(prefix, folder=None):
+    """{name: labels} of all tests with this prefix. @param folder  the build folder, if it is not the preset's"""
+    listed = json.loads(subprocess.check_output(["ctest", "--test-dir", folder or BUILD / PRESETS[prefix], *ALL_TIERS,
                                                  "--show-only=json-v1"]))
     return {prefix + test["name"]: labels_of(test) for test in listed["tests"] if labels_of(test)}
 
@@ -136,6 +161,60 @@ def select(known, names, tiers, is_strict):
     return {test: labels for test, labels in known.items() if test in chosen}
 
 
+def names_for_folder_of_tests(known, path):
+    """A test's name starts with its folder, as `anel_test` in tests/CMakeLists.txt derives it."""
+    groups = ("integration", "verification")
+    parts = [part for part in path.parts[1:] if part not in groups]
+    if not parts:
+        return [name for folder in sorted((ROOT / path).glob("*/"))
+                for name in names_for_folder_of_tests(known, folder.relative_to(ROOT))]
+    depth = 2 if parts[0] in ("unit", "process") else 1
+    names = (".".join(parts[:length]) for length in range(depth, 0, -1))
+    return [name for name in names if any(is_chosen(test, [name]) for test in known)][:1]
+
+
+def names_for_source(path):
+    """The tests of a source file or folder, the closest ones first."""
+    around = [folder for folder in TESTS_OF_SOURCES if path.is_relative_to(folder)]
+    names = TESTS_OF_SOURCES[max(around, key=len)].split() if around else []
+    if path.parent.is_relative_to(FEATURES):
+        feature = path.relative_to(FEATURES).parts[0]
+        return [f"unit.{feature}", f"process.{feature}", *names]
+    inner = {*map(pathlib.Path, TESTS_OF_SOURCES), *(folder.relative_to(ROOT) for folder in (ROOT / FEATURES).glob("*/"))}
+    return names + [name for folder in sorted(inner) if path in folder.parents for name in names_for_source(folder)]
+
+
+def tests_of_path(known, path, tiers):
+    """The names of the tests in a test file or folder, or of those that cover a source file or folder. Only the closest
+    tests of a source run whatever their tier is. @param path  relative to the repository's root"""
+    if str(path) in known:
+        return [str(path)]
+    if path.parts[:1] == ("tests",):
+        scripts = {test: labels for test, labels in known.items() if f"runs={path}" in labels}
+        if scripts:
+            lowest = next(tier for tier in TIERS if any(tier in labels for labels in scripts.values()))
+            return [test for test, labels in scripts.items() if labels & {lowest, *tiers}]
+        names = names_for_folder_of_tests(known, path)
+        return list(select(known, names, tiers, is_strict=False)) if names else []
+    names = [name for name in names_for_source(path) if any(is_chosen(test, [name]) for test in known)]
+    if not names:
+        return []
+    return list(select(known, names[:1], tiers, is_strict=False) | select(known, names, tiers, is_strict=True))
+
+
+def path_of(name):
+    """Finds a file or folder from the caller's folder or from the repository's root. Returns its path relative to the
+    root, or None if it does not exist."""
+    path = pathlib.Path(os.environ.get("DEV_CALLED_IN", ""), name)
+    path = (path if path.exists() else ROOT / name).resolve()
+    return pathlib.Path(os.path.relpath(path, ROOT)) if path.exists() else None
+
+
+def refuse(text):
+    print(f"dev test: {text}", file=sys.stderr)
+    sys.exit(2)
+
+
 def choose(options):
     """@return {name: labels} of the tests that the tier and the names ask for"""
     tiers = {options.tier} if options.rest else set(TIERS[:TIERS.index(options.tier) + 1])
@@ -146,13 +225,18 @@ def choose(options):
     known = {test: labels for prefix in prefixes for test, labels in tests_of(prefix).items()}
     if not known:
         sys.exit("dev test: the tests need Boost.Test and Boost.Context, and CMake did not find both")
-    chosen = select(known, options.names, tiers, is_strict=options.rest)
+    chosen = {} if options.names else select(known, [], tiers, is_strict=options.rest)
     for name in options.names:
-        if not any(is_chosen(test, [name]) for test in chosen):
-            where = "this tier adds" if options.rest else "there is"
-            print(f"dev test: {where} no test '{name}'; ./dev test release --list names them all", file=sys.stderr)
-            sys.exit(2)
-    return chosen
+        # A word such as `docs` may be both a name and a path, and then counts as a name.
+        if path := not any(is_chosen(test, [name]) for test in known) and path_of(name):
+            found = tests_of_path(known, path, tiers)
+            if not found:
+                refuse(f"{name} has no tests; give a test file, or a source file or folder such as ring/ledger")
+        elif not (found := select(known, [name], tiers, is_strict=options.rest)):
+            where = "this tier adds no test" if options.rest else "there is no test or path"
+            refuse(f"{where} '{name}'; ./dev test release --list names all tests")
+        chosen |= dict.fromkeys(found)
+    return {test: labels for test, labels in known.items() if test in chosen}
 
 
 def without_named_parts(chosen):
@@ -314,7 +398,7 @@ def close(results, tier, seconds):
 
 
 def parse():
-    parser = argparse.ArgumentParser(prog="./dev test", usage="./dev test [full|release] [NAME...] [OPTIONS]",
+    parser = argparse.ArgumentParser(prog="./dev test", usage="./dev test [full|release] [NAME|PATH...] [OPTIONS]",
                                      description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("names", nargs="*", help=argparse.SUPPRESS)
     parser.add_argument("--rest", action="store_true", help="only what this tier adds to the one before")

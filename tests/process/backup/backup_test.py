@@ -1,4 +1,4 @@
-"""Tests `anel backup --update` on a running ring. Power cuts at each step are covered by unit.ledger.backup_updates."""
+"""Tests `anel backup --update` on a running ring. Power cuts at each step are covered by unit.backup.backup_updates."""
 
 import fcntl
 import json

@@ -1,5 +1,5 @@
 """`anel repair --from` restores damaged output files and indexes from a copy, as `anel verify` suggests. Races with
-retention are covered by unit.ledger."""
+retention are covered by unit.retention."""
 
 import json
 import os

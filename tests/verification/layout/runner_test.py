@@ -1,17 +1,24 @@
 """Tests the test runner, tests/run.py. It must fail on unlisted skips, cover the slow tiers with their parts, and
 build only what the selected tests need."""
 
+import argparse
+import contextlib
 import datetime
+import io
 import json
+import os
 import pathlib
 import re
 import subprocess
 import unittest
+from unittest import mock
 
 import yaml
 
 from tests import run
 from tests.support.harness import BINARIES, REPOSITORY
+
+KNOWN = run.tests_of("", pathlib.Path(BINARIES).parent)
 
 
 def labelled(label):
@@ -40,6 +47,64 @@ class Runner(unittest.TestCase):
     def test_running_a_unit_test_builds_only_its_own_program(self):
         tests = {"unit.client": run.labels_of(test) for test in labelled("full") if test["name"] == "unit.client"}
         self.assertEqual((run.needs("target", tests), run.needs("packages", tests)), (["unit_client"], []))
+
+    def chosen_by(self, path, *tiers):
+        return run.tests_of_path(KNOWN, pathlib.Path(path), {"quick", *tiers})
+
+    def test_a_test_file_selects_its_own_tests(self):
+        for path, wanted in {"tests/unit/repair/salvage_test.cpp": ["tests/unit/repair/salvage_test.cpp"],
+                             "tests/process/ring/lifecycle_test.py": ["process.ring.lifecycle"],
+                             "tests/verification/layout/layering_test.py": ["layout.layering"],
+                             "tests/traces/election.trace": ["traces.election"],
+                             "tests/unit/repair": ["unit.repair"], "tests/support": [], "LICENSE": []}.items():
+            self.assertEqual(self.chosen_by(path), wanted)
+
+    def test_every_test_file_can_be_run_by_its_path(self):
+        files = [path.relative_to(REPOSITORY) for path in (REPOSITORY / "tests").rglob("*_test.*")
+                 if path.suffix in (".cpp", ".py", ".sh")]
+        self.assertGreater(len(files), 200)
+        self.assertEqual([str(file) for file in files if not self.chosen_by(file)], [])
+
+    def test_a_source_selects_its_closest_tests_and_those_of_the_tier(self):
+        for path in f"{run.FEATURES}/repair", f"{run.FEATURES}/repair/healing/heal.cpp":
+            tests = self.chosen_by(path)
+            self.assertEqual({".".join(test.split(".")[:2]) for test in tests}, {"unit.repair", "process.repair"})
+        self.assertIn("chaos.operator", self.chosen_by(f"{run.FEATURES}/repair", "full"))
+        self.assertIn("unit.transport", self.chosen_by("ring/transport"))  # although it is in the second tier
+        self.assertLessEqual({"unit.core", "unit.ledger"}, set(self.chosen_by("ring")))
+
+    def test_every_source_folder_has_tests_and_every_listed_name_exists(self):
+        sources = {path.parent.relative_to(REPOSITORY) for top in ("ring", "common", "client")
+                   for path in (REPOSITORY / top).rglob("*.cpp")}
+        self.assertEqual([str(folder) for folder in sources if not self.chosen_by(folder)], [])
+        for folder, names in run.TESTS_OF_SOURCES.items():
+            self.assertTrue((REPOSITORY / folder).is_dir(), folder)
+            for name in names.split():
+                self.assertTrue(any(run.is_chosen(test, [name]) for test in KNOWN), name)
+
+    def test_each_folder_of_unit_tests_has_its_own_name(self):
+        folders = {path.parent.name for path in (REPOSITORY / "tests/unit").glob("*/*_test.cpp")}
+        self.assertEqual({f"unit.{folder}" for folder in folders} - KNOWN.keys(), set())
+
+    def test_a_unit_test_program_runs_only_the_cases_in_the_given_path(self):
+        program = pathlib.Path(BINARIES, "unit_ledger")
+        for path, wanted in {"tests/unit/repair/": ["repairs", "salvage", "verification"],
+                             "tests/unit/repair/salvage_test.cpp": ["salvage"]}.items():
+            listed = subprocess.check_output([program, "--list_content", "--", path], stderr=subprocess.STDOUT, text=True)
+            self.assertCountEqual(re.findall(r"(?m)^\w+", listed), wanted)
+
+    def test_a_path_without_tests_gets_one_clear_line(self):
+        def choose(name):
+            with mock.patch.multiple(run, dev=mock.DEFAULT, tests_of=lambda _: KNOWN):
+                return list(run.choose(argparse.Namespace(tier="quick", rest=False, names=[name])))
+        for name, wanted in {"findings": "findings has no tests; give a test file", "no/such": "no test or path 'no/such'"}.items():
+            with contextlib.redirect_stderr(io.StringIO()) as said, self.assertRaises(SystemExit) as ended:
+                choose(name)
+            self.assertEqual(ended.exception.code, 2)
+            self.assertRegex(said.getvalue(), rf"\Adev test: .*{wanted}.*\n\Z")
+        self.assertIn("unit.ledger", choose("ring/ledger"))
+        with mock.patch.dict(os.environ, DEV_CALLED_IN=str(REPOSITORY / "tests/unit")):
+            self.assertEqual(choose("./repair/"), ["unit.repair"])
 
     def test_each_release_test_belongs_to_exactly_one_part(self):
         tests = labelled("release")
