@@ -64,7 +64,7 @@ void RingPicture::draw_node(NodeId id, const Json& document, Sample& sample, Jso
     picture["nodes"].push_back({{"id", id.value},
                                 {"answers", true},
                                 {"status", status},
-                                {"events", document.value("events", Json::array())},
+                                {"events", document.at("events")},
                                 {"acks", document.at("acks")},
                                 {"rejects", document.at("rejects")},
                                 {"busys", document.at("busys")}});

@@ -14,6 +14,7 @@ Json document(std::uint64_t id) {
         {"status", {{"node", id}, {"incarnation", "a"}, {"sequence", 0}, {"pending_messages", 0}, {"members", {0, 1}}}},
         {"token", {{"epoch", 1}, {"hop", 0}, {"open", nullptr}}},
         {"views", Json::array()},
+        {"events", Json::array()},
         {"written", {1, 0}},
         {"acks", 0},
         {"rejects", 0},

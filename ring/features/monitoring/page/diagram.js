@@ -90,7 +90,7 @@ function collectEvents(picture, strict, isPaused) {
 function rowsOfView(view, before) {
   const { epoch, coordinator, why, wall_ms } = view;
   // A node that was away reports departures that are already shown.
-  const departures = (view.departures ?? []).filter(({ node }) => !before || before.members.includes(node));
+  const departures = view.departures.filter(({ node }) => !before || before.members.includes(node));
   return [
     // From another machine, a dead node and a frozen one look the same.
     ...departures.map(({ node, kind }) => ({ key: `gone ${epoch} ${node}`, place: [epoch, -2, node], epoch, node,

@@ -197,7 +197,7 @@ function drawMember(ring, node, open) {
 function modeText(ring, picture) {
   const delay = hopDelayOf(picture);
   const pace = delay > 0 ? `slowed to ${time(delay)} a hop` : picture.point.hops > 0 && `${short(picture.point.hops)} hops per second`;
-  const modes = new Set(picture.nodes.flatMap(({ status }) => status?.configured_mode ?? status?.mode ?? []));
+  const modes = new Set(picture.nodes.flatMap(({ status }) => status?.configured_mode ?? []));
   return [ring.strict ? "strict mode" : "fast mode", modes.size > 1 && "because not every node has the same ANEL_MODE", pace]
     .filter(Boolean).join(", ");
 }
@@ -454,7 +454,7 @@ function draw(picture) {
   drawNodes(ring, picture);
   drawReaders(picture);
   const own = picture.nodes.find((node) => node.id === picture.served_by && node.answers);
-  put(at("settings"), own?.status.settings?.summary ?? "");
+  put(at("settings"), own?.status.settings.summary ?? "");
   drawOutput(picture.output);
 }
 
