@@ -7,11 +7,6 @@
 namespace anel {
 namespace {
 
-/// Whether an adoption has overwritten what the entry said. Version 1.3 did that to every round that it accepted.
-bool is_overwritten(const IndexEntry& entry) {
-    return entry.is_placeholder() || (entry.as_written().count == 0 && entry.text_bytes > 0);
-}
-
 /// Returns where the first round after `round` begins whose position is known, or else `end`.
 TextEnd next_known(IndexReader& index, Round round, const TextEnd& end) {
     while (const auto entry = index.stored(round.next(), end.round).value_or(std::nullopt)) {
@@ -40,7 +35,7 @@ Result<void> IndexHealer::heal(const OutputFile& file) {
     TextEnd limit;
     for (Round round{file.base_round + 1}; round <= end.round; round = round.next()) {
         const auto own = index.stored(round, round).value_or(std::nullopt);
-        if (own && !own->is_lost() && !is_overwritten(*own)) {
+        if (own && !own->is_lost() && !own->is_placeholder()) {
             before = *own;
             continue;
         }
@@ -110,8 +105,8 @@ Result<std::optional<IndexEntry>> IndexHealer::find_entry(Round round, const Ind
     if (!common_) common_ = ANEL_TRY(find_common_round());
     auto& source = healing_.source;
     const auto entry = round <= *common_ ? source.entry(round, before) : std::nullopt;
-    // What another ledger's adoption has overwritten says nothing about our text.
-    if (entry && (source.id() == healing_.view.id() || !is_overwritten(*entry))) return entry;
+    // A placeholder from another ledger's adoption says nothing about our text.
+    if (entry && (source.id() == healing_.view.id() || !entry->is_placeholder())) return entry;
     const auto found = journal_.find(round);
     return found != journal_.end() ? std::optional{found->second} : std::nullopt;
 }
@@ -121,8 +116,8 @@ Result<std::optional<IndexEntry>> IndexHealer::best_entry(Round round, const std
     // A placeholder starts where the previous round ends, which may have become known just now.
     const auto placeholder = placeholder_after(before, round);
     const auto otherwise = own && own->is_placeholder() ? placeholder : own;
-    const auto found = own && !is_overwritten(*own) ? own : ANEL_TRY(find_entry(round, before));
-    if (!found || (own && is_overwritten(*found))) return otherwise;
+    const auto found = own && !own->is_placeholder() ? own : ANEL_TRY(find_entry(round, before));
+    if (!found || (own && found->is_placeholder())) return otherwise;
     if (found->is_placeholder()) return placeholder;
     const auto entry = found->as_written();
     // A salvage that could not tell how much was lost has given these sequences or offsets to newer messages.
@@ -130,11 +125,7 @@ Result<std::optional<IndexEntry>> IndexHealer::best_entry(Round round, const std
         entry.last() > limit.sequence || entry.output_end() > limit.offset) {
         return otherwise;
     }
-    // Nodes stop if accepted text changes under the checkpoint's tail hash, which only version 1.3 computed over it.
-    const auto& mark = healing_.mark;
-    const bool is_hashed = own && mark.tail_hash != 0 && !healing_.output.is_rotated(entry.output_offset) &&
-                           entry.output_end() + OutputReader::tail_bytes > mark.output_end;
-    if (own_.has(entry) || (!is_hashed && theirs_.has(entry))) return entry;
+    if (own_.has(entry) || theirs_.has(entry)) return entry;
     if (!own) return healing_.source.id() == healing_.view.id() ? *found : entry;
     return own->is_placeholder() ? entry.as_lost() : *own;
 }

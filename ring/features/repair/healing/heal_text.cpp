@@ -71,7 +71,7 @@ Result<Damage> find_damage(const Healing& healing, const OutputFile& file, std::
             if (!damage.unhealable) damage.unhealable = part;
             return {};
         }
-        damage.replaces_gap = damage.replaces_gap || !part.entry || part.entry->count == 0;
+        damage.replaces_gap = damage.replaces_gap || !part.entry;
         // Text without a checksum is only completed, because the source's copy may be the worse one.
         const auto begin = part.is_exempt && end < part.bytes.end ? end : part.bytes.begin;
         end = std::max(end, part.bytes.end);
