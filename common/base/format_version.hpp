@@ -1,4 +1,4 @@
-// Helpers for versioned formats. Data from a newer release must never be reported as damaged, because trying to repair
+// Helpers for versioned formats. Data from another version must never be reported as damaged, because trying to repair
 // it would destroy it.
 #pragma once
 
@@ -22,6 +22,15 @@ namespace anel {
                    fmt::format("{} is newer than this program (it has format version {}, and this one reads up to {})",
                                what, found, known),
                    "do not modify it; upgrade Anel");
+}
+
+/// Returns an `unsupported` error for a ledger from before the first release.
+/// @param what  the name of the folder or stream
+/// @param start_anew  the steps that lead to a new ledger
+[[nodiscard]] inline tl::unexpected<Error> older_format(std::string_view what, std::string_view start_anew) {
+    return failure(ErrorCode::unsupported,
+                   fmt::format("{} was created by an older version of Anel, whose format is no longer supported", what),
+                   fmt::format("output.txt is still readable as plain text. To start anew, {}", start_anew));
 }
 
 /// A text format that is identified by its first line, such as "anel signer 1".

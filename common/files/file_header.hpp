@@ -2,8 +2,6 @@
 // (`crc`) of the fields that follow. Those fields depend on the kind.
 #pragma once
 
-#include <fmt/format.h>
-
 #include <array>
 #include <cstddef>
 
@@ -11,7 +9,6 @@
 #include "common/files/bytes.hpp"
 #include "common/files/files.hpp"
 #include "common/hash/crc32c.hpp"
-#include "common/protocol/format.hpp"
 
 namespace anel {
 
@@ -21,28 +18,20 @@ template <class Header>
     return crc32c(bytes_of(header).subspan(offsetof(Header, crc) + sizeof header.crc));
 }
 
-/// The format version of a new data folder. It covers all files in `.anel`, with or without a header, and the names of the
+/// The format version of a data folder. It covers all files in `.anel`, with or without a header, and the names of the
 /// output files. Every release stores it at the same offset in `.anel/ledger`. Decision 0056 explains how to increase
 /// it.
 inline constexpr std::uint32_t folder_version = 9;
-/// Folders of this version are continued without an upgrade. Settings and checkpoints have this version in all folders.
-inline constexpr std::uint32_t oldest_folder_version = 8;
+/// The version in the headers of the settings and the checkpoints, whose layout has not changed since then.
+inline constexpr std::uint32_t settings_and_checkpoint_version = 8;
 inline constexpr std::array<char, 8> ledger_magic{'A', 'N', 'E', 'L', 'L', 'E', 'D', '\n'};
+inline constexpr std::size_t ledger_header_bytes = 344;
 
-/// Returns the version of a ledger's segments, and of its `.anel/ledger` until LedgerFile::allow_keys() raises that.
-[[nodiscard]] constexpr std::uint32_t folder_version_of(OutputFormat format) {
-    return is_v8(format) ? oldest_folder_version : folder_version;
-}
-
-/// Fails with `unsupported` unless the version is between the oldest one and `newest`. The header's checksum does not
-/// cover the version, so a caller that accepts several must also compare it with folder_version_of().
-[[nodiscard]] inline Result<void> check_version(std::uint32_t found, std::uint32_t newest, std::string_view what) {
-    if (found >= oldest_folder_version && found <= newest) return {};
-    if (found > newest) return newer_format(what, found, newest);
-    return failure(ErrorCode::unsupported,
-                   fmt::format("{} is older than any release (it has format version {}, and this program reads {})",
-                               what, found, newest),
-                   "use the build that wrote it, or another data folder");
+/// Fails with `unsupported` if the version is newer than `known`. A lower version means damage, which the caller must
+/// check for, because the header's checksum does not cover the version.
+[[nodiscard]] inline Result<void> check_not_newer(std::uint32_t found, std::uint32_t known, std::string_view what) {
+    if (found > known) return newer_format(what, found, known);
+    return {};
 }
 
 /// Reads the header at `offset` without validating it. If the file is too short, the returned `magic` is empty. Files

@@ -35,13 +35,19 @@ struct Folders {
 /// it. 9p is not detected, because it reports the host's file system type.
 [[nodiscard]] bool is_on_share(const std::filesystem::path& path);
 
-/// Fails with `unsupported` if a later release wrote this folder. Call this before modifying a folder.
-/// LedgerFile::open() reports any other problem with the ledger file.
-[[nodiscard]] Result<void> check_not_newer(const Folders& folders);
+/// Whether the folder has a ledger from before the first release, which no program can read any more.
+[[nodiscard]] bool has_old_ledger(const Folders& folders);
 
-/// Opens the data folder. Fails with `folder_unusable` or an error from check_not_newer().
+/// Fails with `unsupported` if the folder has an old ledger or one of a later release. Call this before modifying it.
+/// LedgerFile::open() reports any other problem with the ledger file.
+[[nodiscard]] Result<void> check_folder_version(const Folders& folders);
+
+enum class OldLedger { refuse, allow };
+
+/// Opens the data folder. Fails with `folder_unusable` or an error from check_folder_version().
 /// @param magic  for tests: the file system type to assume instead of what statfs reports
-[[nodiscard]] Result<Folders> open_data_folder(const std::filesystem::path& path, std::optional<long> magic);
+[[nodiscard]] Result<Folders> open_data_folder(const std::filesystem::path& path, std::optional<long> magic,
+                                               OldLedger old_ledger = OldLedger::refuse);
 
 /// Opens `.anel` and its subfolders, durably creating any that are missing.
 /// Fails like make_folder().

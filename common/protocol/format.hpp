@@ -5,23 +5,10 @@
 
 namespace anel {
 
-/// Users choose `classic` or `jsonl`. A ledger of format version 8 has the matching `_v8` value for life, so use
-/// is_jsonl() to tell the two formats apart. The numbers are stored in `.anel/ledger`.
-enum class OutputFormat {
-    classic_v8 = 0,  ///< has the same lines as `classic`
-    jsonl_v8 = 1,    ///< stores JSON objects as strings, like all other payloads
-    classic = 2,
-    jsonl = 3,
-};
+/// The numbers are stored in `.anel/ledger`. Development versions used 0 and 1 (see has_old_ledger()).
+enum class OutputFormat { classic = 2, jsonl = 3 };
 
-[[nodiscard]] constexpr bool is_jsonl(OutputFormat format) {
-    return format == OutputFormat::jsonl || format == OutputFormat::jsonl_v8;
-}
-[[nodiscard]] constexpr bool is_v8(OutputFormat format) { return format < OutputFormat::classic; }
-[[nodiscard]] constexpr OutputFormat as_v8(OutputFormat format) {
-    return is_jsonl(format) ? OutputFormat::jsonl_v8 : OutputFormat::classic_v8;
-}
-
+[[nodiscard]] constexpr bool is_jsonl(OutputFormat format) { return format == OutputFormat::jsonl; }
 [[nodiscard]] constexpr const char* name_of(OutputFormat format) { return is_jsonl(format) ? "jsonl" : "classic"; }
 
 /// The line that ends each non-empty round in the `classic` format.

@@ -13,7 +13,7 @@ show_log() {
         "aneld: output.txt "*)
             cause=${line#aneld: }
             advise "${cause%%[:.] *}. Run 'docker compose stop && docker compose up': the demo repairs it, or says why not" ;;
-        "aneld: "*"anel repair"*) advise "$line" ;;
+        "aneld: "*"anel repair"* | "aneld: "*"run anel reset"*) advise "$line" ;;
         *"; still trying") if ! was_said advice && is_first outage; then printf '%s\n' "$line"; fi ;;
         *) if [ -n "${ANEL_LOG:-}" ] || is_first "$(topic_of "$line")"; then printf '%s\n' "$line"; fi ;;
         esac

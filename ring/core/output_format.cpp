@@ -34,8 +34,7 @@ void append_message(std::string& text, OutputFormat format, const OutputLine& li
     append_json_member(text, "client", line.client_id);
     append(text, FMT_COMPILE(R"(,"client_sequence":{},"timestamp":{},)"), line.client_sequence.value,
            line.message.timestamp);
-    if (is_v8(format)) append_json_member(text, "message", line.message.payload);
-    else append_payload_members(text, line.message.payload);
+    append_payload_members(text, line.message.payload);
     text += "}\n";
 }
 

@@ -100,7 +100,6 @@ Result<void> FileLedger::write_record(SegmentNumber number, RoundRecord&& record
         return failure(ErrorCode::output_full,
                        fmt::format("output.txt must be rotated before round {}", record.round.value));
     }
-    if (!record.keys.empty()) ANEL_TRY(file_.allow_keys());
     head_.clear();
     written_.header = encode_record(record, before, head_);
     const RecordHeader tagged = toggle_tag(written_.header, segment.header().life);

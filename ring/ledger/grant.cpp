@@ -185,7 +185,7 @@ Result<SegmentNumber> FileLedger::link_next(PreparedSegment prepared, SegmentHea
     auto* spare = std::get_if<Spare>(&prepared.file);
     const int fd = spare != nullptr ? spare->fd.get() : std::get<NewFile>(prepared.file).fd();
     header.life = spare != nullptr ? env().random() : 0;
-    const Bytes pages = Segment::first_pages(header, format());
+    const Bytes pages = Segment::first_pages(header);
     // This mirrors NewFile::publish(), but also handles spares and adds a folder sync before the link.
     ANEL_TRY(write_all(fd, {pages}, 0, "segment.write", "a segment"));
     if (sys::fsync(fd) != 0) return sync_failure("a segment", errno);

@@ -18,7 +18,7 @@ constexpr std::array<char, 8> settings_magic{'A', 'N', 'E', 'L', 'S', 'E', 'T', 
 
 struct SettingsFile {
     std::array<char, 8> magic = settings_magic;
-    std::uint32_t version = oldest_folder_version;
+    std::uint32_t version = settings_and_checkpoint_version;
     std::uint32_t crc = 0;  ///< CRC32C of the fields that follow
     OutputSettings settings;
 };
@@ -51,8 +51,9 @@ Result<OutputSettings> read_settings(const Folders& folders) {
     if (!fd.valid()) return OutputSettings{};
     const auto what = (folders.path / settings_path).string();
     const auto file = ANEL_TRY(read_header<SettingsFile>(fd.get(), 0, what));
-    if (file.magic == settings_magic) ANEL_TRY(check_version(file.version, oldest_folder_version, what));
-    if (file.magic != settings_magic || file.crc != crc_of_header(file) || file.settings.compress > Compress::zstd) {
+    if (file.magic == settings_magic) ANEL_TRY(check_not_newer(file.version, settings_and_checkpoint_version, what));
+    if (file.magic != settings_magic || file.version != settings_and_checkpoint_version ||
+        file.crc != crc_of_header(file) || file.settings.compress > Compress::zstd) {
         return ledger_damaged(what + " is damaged", damaged_settings_hint(folders));
     }
     return file.settings;

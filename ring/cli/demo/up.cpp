@@ -98,6 +98,9 @@ std::string prepare(UpOptions& options) {
     std::error_code error;
     ring.data = std::filesystem::absolute(options.data, error);
     if (const auto entered = enter_data_folder(ring.data); !entered) return entered.error().message();
+    if (const auto folders = open_folder_to_read(ring.data)) {
+        if (const auto usable = check_folder_version(*folders); !usable) return usable.error().message();
+    }
     if (auto problem = format_problem(options); !problem.empty()) return problem;
     const AsCaller caller;
     for (std::filesystem::path made; const auto& part : ring.data) {

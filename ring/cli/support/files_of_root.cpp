@@ -63,7 +63,7 @@ struct Visitor {
 void visit_root_files(const std::filesystem::path& folder, const Visit& visit) {
     const auto folders = open_folder_to_read(folder);
     struct stat top{};
-    if (!folders || ::fstat(folders->data.get(), &top) != 0 || !check_not_newer(*folders)) return;
+    if (!folders || ::fstat(folders->data.get(), &top) != 0 || !check_folder_version(*folders)) return;
     const AsCaller caller;  // safe even as root, because the code below never reads file contents
     const int data = folders->data.get();
     Visitor visitor{top, visit};

@@ -262,12 +262,12 @@ Result<void> create_missing_output(const fs::path& target) {
 
 Result<BackupReport> update_backup(const fs::path& folder, const fs::path& target, const Progress& progress,
                                    bool verifies) {
-    raise_descriptor_limit();  // a snapshot keeps every segment open
+    raise_descriptor_limit();                                   // a snapshot keeps every segment open
     const auto source = ANEL_TRY(open_source(folder)).folders;  // check the source before creating the target
     ANEL_TRY(add_target_folder(target));
     const PermissionsFor writing{target};
     auto folders = ANEL_TRY(open_target(source, target));
-    ANEL_TRY(check_not_newer(folders));
+    ANEL_TRY(check_folder_version(folders));
     const auto lock = lock_file(folders.data.get(), LockKind::exclusive);  // see folder_lock.hpp
     if (lock == Lock::failed) return io_failure("lock " + target.string(), errno);
     if (lock == Lock::busy) {

@@ -56,7 +56,7 @@ private:
         ANEL_TRY(add_target_folder(options_.backup));
         const AsCaller reading;
         backup_ = ANEL_TRY(open_folder_to_read(options_.backup));
-        ANEL_TRY(check_not_newer(backup_));
+        ANEL_TRY(check_folder_version(backup_));
         if (lock_file(backup_.data.get(), LockKind::shared) == Lock::busy)
             return unusable(options_.backup.string() + " is being updated", "try again when that has finished");
         for (const auto* ledger : {ledger_folder, unfinished_ledger}) {

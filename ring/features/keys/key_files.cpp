@@ -150,7 +150,7 @@ Result<Certificate> read_stored_certificate(const std::filesystem::path& file) {
 
 Result<Folders> open_key_folders(const std::filesystem::path& data) {
     auto folders = ANEL_TRY(open_folder_to_read(data));
-    ANEL_TRY(check_not_newer(folders));
+    ANEL_TRY(check_folder_version(folders));
     if (ANEL_TRY(open_inner_folders(folders))) return folders;
     return unusable(fmt::format("there is no ledger in {}", data.string()));
 }

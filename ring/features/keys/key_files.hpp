@@ -39,7 +39,7 @@ inline constexpr const char* no_client_keys_warning =
     ".anel/clients to allow all clients";
 
 /// Opens a data folder and its `.anel`. Fails with `folder_unusable` if `.anel` is missing.
-/// Also fails like open_folder_to_read() or check_not_newer().
+/// Also fails like open_folder_to_read() or check_folder_version().
 [[nodiscard]] Result<Folders> open_key_folders(const std::filesystem::path& data);
 
 /// Like read_certificate(), for a file in the data folder or a mounted secret. Never blocks on a pipe.

@@ -112,7 +112,7 @@ Result<std::optional<std::filesystem::path>> cut_output(const LedgerView& view, 
     auto identity = view.file.identity();
     if (!plan.adopts && output.newest().number == 1 && !same_file(output.identity(), identity.output)) {
         identity.output = output.identity();
-        ANEL_TRY(LedgerFile::replace(view.folders, identity, view.file.allows_keys()));
+        ANEL_TRY(LedgerFile::replace(view.folders, identity));
     }
     return copy;
 }

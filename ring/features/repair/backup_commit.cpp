@@ -212,7 +212,7 @@ Result<void> settle_restored_backup(const std::filesystem::path& backup) {
     auto folders = ANEL_TRY(open_folder_to_read(backup));
     const bool has_ledger = ANEL_TRY(is_committed(folders, ledger_folder));
     if (!has_ledger && !ANEL_TRY(is_committed(folders, unfinished_ledger))) return {};
-    ANEL_TRY(check_not_newer(folders));
+    ANEL_TRY(check_folder_version(folders));
     ANEL_TRY(take_exclusive_folder_lock(folders.data.get(), folders));
     if (has_ledger) ANEL_TRY(make_inner_folders(folders));
     return settle(backup, CutText::kept);

@@ -130,7 +130,7 @@ Result<void> make_journal(const LedgerView& old, const Folders& fresh, LedgerId 
                               std::move(accepted.gaps)};
     auto segment = ANEL_TRY(NewFile::create(fresh.journal.get(), {.kind = "repair", .what = "a segment"}));
     write_in_place(segment.fd());
-    ANEL_TRY(segment.append({Segment::first_pages(header, old.file.identity().format)}));
+    ANEL_TRY(segment.append({Segment::first_pages(header)}));
     ANEL_TRY(segment.publish(std::to_string(header.number)));
     return write_checkpoint(fresh, id, {.mark = mark, .snapshot = std::move(snapshot)});
 }
@@ -174,7 +174,7 @@ Result<std::string> replace_ledger(const LedgerView& old, const OutputReader& ou
     identity.adopted_bytes = identity.base_offset = size;
     identity.unnumbered_bytes += end.unnumbered_bytes;
     if (end.at.round.value > 0) ANEL_TRY(make_journal(old, fresh, identity.id, output, end, size));
-    ANEL_TRY(LedgerFile::create(fresh, identity, !end.sessions.keys.empty()));
+    ANEL_TRY(LedgerFile::create(fresh, identity));
     // The program that copied the folder may not have synced it, but the new ledger assumes that everything is durable.
     if (sys::sync_all(old.folders.data.get()) != 0) return sync_failure("the data folder", errno);
     ANEL_TRY(rename_folder(old.folders, ledger_folder, aside));

@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "common/files/durable_file.hpp"
-#include "common/files/file_header.hpp"
 #include "ring/core/snapshot_builder.hpp"
 #include "ring/features/repair/backup_contents.hpp"
 #include "ring/features/repair/surviving_manifest.hpp"
@@ -47,7 +46,6 @@ public:
             if (!ANEL_TRY(output_.is_removed(file))) ANEL_TRY(check_file(file));
         }
         ANEL_TRY(check_end());
-        if (!salvage_.journal.has_identity) recover_version();
         if (report_.is_backup) ANEL_TRY(verify_contents(view_, output_, report_));
         report_bad_blocks(view_.folders.path, report_);
         return explain_findings(view_, output_, report_);
@@ -114,8 +112,6 @@ private:
             const auto text =
                 whole != nullptr ? whole->text : as_text(ANEL_TRY(ahead_.get(read_, bytes.begin, entry.text_bytes)));
             salvage_.journal.identity.format = text.starts_with('{') ? OutputFormat::jsonl : OutputFormat::classic;
-            has_json_member_ =
-                has_json_member_ || (text.starts_with('{') && text.find(json_member_ending) != text.npos);
         }
         end_.entry = entry;
         at_ = position_of({entry.round, entry.last(), bytes.end});
@@ -186,13 +182,6 @@ private:
         return {};
     }
 
-    /// The segments have the ledger's version too. If they are lost as well, only the lines can show that it is not 8.
-    void recover_version() {
-        auto& journal = salvage_.journal;
-        if (!has_json_member_ && std::ranges::count(journal.headers, folder_version, &SegmentHeader::version) == 0)
-            journal.identity.format = as_v8(journal.identity.format);
-    }
-
     /// Keeps the sessions only if every change up to round `last` is known. A session that lacks a change would let its
     /// client store a message twice, whereas a client without a session is told so. Idempotency keys do not depend
     /// on each other, so all that have survived are kept.
@@ -224,7 +213,6 @@ private:
     std::map<Round, SurvivingRecord>& records_ = salvage_.journal.records;
     std::optional<IndexEntry> backed_up_ = read_backup_end(view_.folders);
     std::uint64_t total_bytes_ = 0;
-    bool has_json_member_ = false;
     OutputFile file_;             ///< the file that is being checked
     std::uint64_t file_end_ = 0;  ///< the output offset at which that file actually ends
     Position at_;                 ///< the end of the last round that was kept

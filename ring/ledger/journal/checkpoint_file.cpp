@@ -21,7 +21,7 @@ constexpr std::array<char, 8> checkpoint_magic{'A', 'N', 'E', 'L', 'C', 'H', 'K'
 
 struct CheckpointHeader {
     std::array<char, 8> magic = checkpoint_magic;
-    std::uint32_t version = oldest_folder_version;
+    std::uint32_t version = settings_and_checkpoint_version;
     std::uint32_t crc = 0;  ///< CRC32C of the fields that follow
     std::uint64_t ledger = 0;
     CheckpointEnd end;
@@ -59,9 +59,10 @@ Result<std::optional<Checkpoint>> read_one(const Folders& folders, LedgerId ledg
     auto fd = ANEL_TRY(open_existing(folders.checkpoint.get(), std::to_string(round), O_RDONLY));
     if (!fd.valid()) return std::nullopt;
     const auto header = ANEL_TRY(read_header<CheckpointHeader>(fd.get(), 0, what));
-    if (header.magic == checkpoint_magic) ANEL_TRY(check_version(header.version, oldest_folder_version, what));
-    if (header.magic != checkpoint_magic || header.crc != crc_of_header(header) || header.end.round.value != round ||
-        header.ledger != ledger.value) {
+    if (header.magic == checkpoint_magic)
+        ANEL_TRY(check_not_newer(header.version, settings_and_checkpoint_version, what));
+    if (header.magic != checkpoint_magic || header.version != settings_and_checkpoint_version ||
+        header.crc != crc_of_header(header) || header.end.round.value != round || header.ledger != ledger.value) {
         return std::nullopt;
     }
     CheckpointMark mark{header.end, {}};

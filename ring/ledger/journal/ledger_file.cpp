@@ -5,7 +5,6 @@
 #include <unistd.h>
 
 #include <array>
-#include <cerrno>
 #include <cstddef>
 
 #include "common/files/durable_file.hpp"
@@ -17,14 +16,14 @@ namespace {
 
 struct LedgerHeader {
     std::array<char, 8> magic = ledger_magic;
-    std::uint32_t version = 0;
+    std::uint32_t version = folder_version;
     std::uint32_t crc = 0;  ///< CRC32C of the fields that follow
     LedgerIdentity identity;
 };
+static_assert(sizeof(LedgerHeader) == ledger_header_bytes);
 
-Result<NewFile> new_ledger_file(const Folders& folders, const LedgerIdentity& identity, bool with_keys) {
+Result<NewFile> new_ledger_file(const Folders& folders, const LedgerIdentity& identity) {
     LedgerHeader header;
-    header.version = with_keys ? folder_version : folder_version_of(identity.format);
     header.identity = identity;
     auto file = ANEL_TRY(NewFile::create(folders.anel.get(), {.kind = "ledger", .what = ".anel/ledger"}));
     write_in_place(file.fd());
@@ -46,37 +45,25 @@ Result<std::optional<LedgerFile>> LedgerFile::open(const Folders& folders, bool 
     if (header.magic != ledger_magic) {
         return ledger_damaged(fmt::format("{} is not a ledger file", what), hints::salvage(folders.path));
     }
-    ANEL_TRY(check_version(header.version, folder_version, what));
-    if (header.crc != crc_of_header(header) || header.identity.format > OutputFormat::jsonl ||
-        header.version < folder_version_of(header.identity.format)) {
+    if (header.version != folder_version || header.crc != crc_of_header(header) ||
+        header.identity.format < OutputFormat::classic || header.identity.format > OutputFormat::jsonl) {
+        ANEL_TRY(check_folder_version(folders));
         return ledger_damaged(fmt::format("{} is damaged (its checksum is wrong)", what), hints::salvage(folders.path));
     }
     LedgerFile file;
     file.identity_ = header.identity;
-    file.allows_keys_ = header.version > oldest_folder_version;
     file.counters_ = ANEL_TRY(MappedPage::map(fd.get(), writable, what));
     file.present_ = ANEL_TRY(identity_of(fd.get(), what));
     file.fd_ = std::move(fd);
     return std::optional{std::move(file)};
 }
 
-Result<bool> LedgerFile::create(const Folders& folders, const LedgerIdentity& identity, bool with_keys) {
-    return ANEL_TRY(new_ledger_file(folders, identity, with_keys)).publish("ledger");
+Result<bool> LedgerFile::create(const Folders& folders, const LedgerIdentity& identity) {
+    return ANEL_TRY(new_ledger_file(folders, identity)).publish("ledger");
 }
 
-Result<void> LedgerFile::replace(const Folders& folders, const LedgerIdentity& identity, bool with_keys) {
-    return ANEL_TRY(new_ledger_file(folders, identity, with_keys)).replace("ledger");
-}
-
-/// Only one byte changes, and the checksum does not cover it, so neither a reader nor a power cut can find it torn.
-Result<void> LedgerFile::allow_keys() {
-    // Finding version 9 is not enough, because the node that wrote it may have died before its sync.
-    if (!is_v8(identity_.format) || has_raised_version_) return {};
-    const std::uint64_t offset = MappedPage::bytes + offsetof(LedgerHeader, version);
-    ANEL_TRY(write_all(fd(), {bytes_of(folder_version)}, offset, "ledger.version", ".anel/ledger"));
-    if (sys::fdatasync(fd()) != 0) return sync_failure(".anel/ledger", errno);
-    allows_keys_ = has_raised_version_ = true;
-    return {};
+Result<void> LedgerFile::replace(const Folders& folders, const LedgerIdentity& identity) {
+    return ANEL_TRY(new_ledger_file(folders, identity)).replace("ledger");
 }
 
 Result<void> LedgerFile::check_name(const Folders& folders) const {

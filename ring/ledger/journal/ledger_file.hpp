@@ -42,19 +42,16 @@ class LedgerFile {
 public:
     static constexpr std::size_t named_segment_counter = 0;
 
-    /// Returns nullopt if the file does not exist. Fails with `ledger_damaged`, or `unsupported` for an unknown
-    /// version.
-    /// Also fails with `io_failed`.
+    /// Returns nullopt if the file does not exist. Fails with `ledger_damaged`, with `io_failed`, or like
+    /// check_folder_version().
     [[nodiscard]] static Result<std::optional<LedgerFile>> open(const Folders& folders, bool writable);
 
     /// Creates and syncs the file. Returns false if another node created it first.
     /// Fails with `disk_full`, `io_failed` or `sync_failed`.
-    /// @param with_keys  the ledger already has idempotency keys; see allow_keys()
-    [[nodiscard]] static Result<bool> create(const Folders& folders, const LedgerIdentity& identity,
-                                             bool with_keys = false);
+    [[nodiscard]] static Result<bool> create(const Folders& folders, const LedgerIdentity& identity);
     /// Like create(), but replaces the existing file. No node may be running.
     /// Fails like create().
-    [[nodiscard]] static Result<void> replace(const Folders& folders, const LedgerIdentity& identity, bool with_keys);
+    [[nodiscard]] static Result<void> replace(const Folders& folders, const LedgerIdentity& identity);
 
     /// Stands in for a damaged file. Only identity() may be called on the result.
     [[nodiscard]] static LedgerFile in_memory(const LedgerIdentity& identity) {
@@ -70,12 +67,6 @@ public:
     /// Fails with `modified_externally` if the file was deleted or replaced.
     [[nodiscard]] Result<void> check_name(const Folders& folders) const;
 
-    /// Durably raises the file's version from 8 to 9, before the ledger gets its first idempotency key. Programs that
-    /// read only version 8 would take that record for a damaged or torn one. The ledger's lines do not change.
-    /// Fails like create().
-    [[nodiscard]] Result<void> allow_keys();
-    [[nodiscard]] bool allows_keys() const { return allows_keys_; }
-
     /// Returns the highest segment number known to have been added to the journal. If the journal ends before that
     /// segment, another program has deleted files from it. After a power cut, the value may be too low but never too
     /// high.
@@ -90,8 +81,6 @@ private:
     MappedPage counters_;
     LedgerIdentity identity_;
     FileIdentity present_;
-    bool allows_keys_ = false;
-    bool has_raised_version_ = false;  ///< this process has written and synced it
 };
 
 }  // namespace anel

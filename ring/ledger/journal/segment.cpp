@@ -53,9 +53,9 @@ Result<BootId> this_boot() {
     return boot;
 }
 
-Bytes Segment::first_pages(SegmentHeader header, OutputFormat format) {
+Bytes Segment::first_pages(SegmentHeader header) {
     header.magic = segment_magic;
-    header.version = folder_version_of(format);
+    header.version = folder_version;
     header.crc = crc_of_header(header);
     Bytes pages(records_begin);
     std::memcpy(pages.data() + MappedPage::bytes, &header, sizeof header);
@@ -77,8 +77,9 @@ Result<std::unique_ptr<Segment>> Segment::open(const Folders& folders, SegmentNu
     if (header.magic != segment_magic) {
         return ledger_damaged(fmt::format("{} is not a journal segment", what), hints::salvage(folders.path));
     }
-    ANEL_TRY(check_version(header.version, folder_version, what));
-    if (header.crc != crc_of_header(header) || header.number != number.value || header.ledger != ledger.value) {
+    ANEL_TRY(check_not_newer(header.version, folder_version, what));
+    if (header.version != folder_version || header.crc != crc_of_header(header) || header.number != number.value ||
+        header.ledger != ledger.value) {
         return ledger_damaged(fmt::format("the header of {} is damaged or belongs to another ledger", what),
                               hints::salvage(folders.path));
     }

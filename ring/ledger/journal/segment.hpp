@@ -33,8 +33,8 @@ using BootId = std::array<char, 40>;
 /// journal.
 struct SegmentHeader {
     std::array<char, 8> magic{};
-    std::uint32_t version = 0;  ///< folder_version_of(), which a repair needs if `.anel/ledger` is lost
-    std::uint32_t crc = 0;      ///< CRC32C of the fields that follow
+    std::uint32_t version = 0;
+    std::uint32_t crc = 0;  ///< CRC32C of the fields that follow
     std::uint64_t ledger = 0;
     std::uint64_t number = 0;
     std::uint64_t epoch = 0;
@@ -73,7 +73,7 @@ public:
     [[nodiscard]] static Result<std::unique_ptr<Segment>> open(const Folders& folders, SegmentNumber number,
                                                                LedgerId ledger, const BootId& boot, Access access);
     /// The first two pages of a new segment.
-    [[nodiscard]] static Bytes first_pages(SegmentHeader header, OutputFormat format);
+    [[nodiscard]] static Bytes first_pages(SegmentHeader header);
     /// The position before the first record of a segment with this header.
     [[nodiscard]] static Position base_of(const SegmentHeader& header);
 

@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "common/files/errors.hpp"
-#include "common/files/file_header.hpp"
 
 namespace anel {
 
@@ -21,10 +20,6 @@ Result<std::unique_ptr<Segment>> LedgerView::open_segment(SegmentNumber number, 
     // we have the right file, and holding it open prevents reuse. If so, ignore any error from opening it, since it may
     // already hold another segment.
     if (ANEL_TRY(is_trimmed(number))) return nullptr;
-    if (segment && (*segment)->header().version != folder_version_of(file.identity().format)) {
-        return ledger_damaged(fmt::format("the version in the header of .anel/journal/{} is damaged", number.value),
-                              hints::salvage(folders.path));
-    }
     return segment;
 }
 

@@ -59,7 +59,7 @@ std::string summary_of(OutputFormat format, const OutputSettings& settings) {
 
 std::vector<std::string> warnings_about(const Settings& node, const OutputSettings& stored) {
     std::vector<std::string> lines;
-    if (node.given.contains("format") && is_jsonl(node.format) != is_jsonl(node.node.format)) {
+    if (node.given.contains("format") && node.format != node.node.format) {
         lines.push_back(
             fmt::format("this node was given ANEL_FORMAT={}, but the ledger has {}, and the format cannot be changed: "
                         "remove the setting, or start a new ledger in another data folder",

@@ -18,7 +18,7 @@ def python_reader(_, address):
 
 def python_writer(_, address):
     with anel.Client(address, "alice/python") as client:
-        for payload in 'olá\n\t"\\\0\u2028', b"not UTF-8: \xff":
+        for payload in 'olá\n\t"\\\0\u2028', b"not UTF-8: \xff", '{"verb": "create", "n": [1.5, null]}':
             client.send(payload, 1, timeout=TIMEOUT)
 
 
@@ -50,9 +50,10 @@ def decoded(frame):
 
 
 def newest_output(workplace):
-    """The text of output.txt, without the times and the random id that the node chooses."""
-    return re.sub(r'(?<="time":")[^"]*|(?<="timestamp":)\d{9,}|:[0-9a-f]{16}"', lambda found: re.sub("[0-9a-f]", "0", found[0]),
-                  (workplace.path / "data/output.txt").read_bytes().decode())
+    """The text of output.txt, without what the node is free to choose: times, and how it numbers plain text."""
+    text = (workplace.path / "data/output.txt").read_bytes().decode()
+    text = re.sub(r'"round":\d+(,[^{]*"client":"anon:[^"]*","client_sequence":)\d+', r'"round":0\g<1>0', text)
+    return re.sub(r'(?<="time":")[^"]*|(?<="timestamp":)\d{9,}|:[0-9a-f]{16}"', lambda found: re.sub("[0-9a-f]", "0", found[0]), text)
 
 
 @contextlib.contextmanager

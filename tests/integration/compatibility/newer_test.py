@@ -10,20 +10,10 @@ import tempfile
 import unittest
 import zlib
 
-from tests.integration.compatibility.scenario import ANEL, Workplace
+from tests.integration.compatibility.scenario import ANEL, ON_FOLDER, Workplace
 from tests.support.harness import anel_commands
-from tests.support.process import ANELD, TIMEOUT, free_ports
+from tests.support.process import TIMEOUT, free_ports
 
-# Every command that takes a data folder, in each way in which it reads or changes one.
-ON_FOLDER = [
-    "read data", "read data --reader auditor", "watch data", "export data exported", "mirror data mirrored",
-    "status data --page --timeout 0.01", "verify data", "verify data --heads heads --public-key signing.key.pub",
-    "sign data --signing-key signing.key --heads heads --until-end", "prove 2 data --heads heads", "repair data",
-    "repair data --adopt", "reset data --yes", "backup data copied", "migrate data a b c", "settings data",
-    "settings data --retention-days 1 --yes", "prune data --retention-days 1", "doctor data", "key list data",
-    "key new carol data --out carol.key", "key remove alice data", "reader list data", "reader remove auditor data",
-    "up data --nodes 1 --clients 0 --base-port {port} --http-base-port 0 --pull-port 0", "restore data back",
-]
 WITHOUT_FOLDER = {"send", "gateway", "demo", "rotate", "completion", "help"}
 
 
@@ -46,29 +36,23 @@ class Newer(unittest.TestCase):
             opened.truncate(header + 32)  # a later header may be shorter
 
     def check(self, run, untouched, what):
-        def files():
-            paths = [self.path / untouched, *(self.path / untouched).rglob("*")]
-            return {path: path.is_file() and path.read_bytes() for path in paths}
-        before = files()
+        before = self.workplace.contents(untouched)
         done = run()
         said = done.stdout + done.stderr
         self.assertNotEqual(done.returncode, 0, what)
         self.assertRegex(said, r"newer .*version 99, and this \w+ reads up to \d+", what)
         self.assertNotRegex(said, r"(?i)damaged|differs|remove |move |repair |reset |restore(?!:)|put .* back|empty folder", what)
-        self.assertEqual(files(), before, what)
+        self.assertEqual(self.workplace.contents(untouched), before, what)
 
     def check_command(self, command, untouched):
         self.check(lambda: self.workplace.run(command, exit_code=None), untouched, command)
 
-    def start_node(self):
-        return subprocess.run([ANELD, "--data", "data", "--port", str(free_ports(1)[0])], cwd=self.path, timeout=TIMEOUT,
-                              capture_output=True, text=True, check=False)
-
     def test_the_node_and_every_command_refuse_a_newer_data_folder(self):
-        self.assertEqual({command.split()[0] for command in ON_FOLDER} | WITHOUT_FOLDER, set(anel_commands()))
+        commands = [*ON_FOLDER, "reset data --yes"]
+        self.assertEqual({command.split()[0] for command in commands} | WITHOUT_FOLDER, set(anel_commands()))
         self.raise_version(self.path / "data/.anel/ledger", 4096)
-        self.check(self.start_node, "data", "aneld")
-        for command in ON_FOLDER:
+        self.check(self.workplace.run_node, "data", "aneld")
+        for command in commands:
             self.check_command(command.format(port=free_ports(1)[0]), "data")
 
     def test_a_running_reader_stops_when_the_ledger_is_replaced_by_a_newer_one(self):
@@ -88,7 +72,7 @@ class Newer(unittest.TestCase):
             file = max((self.path / "data/.anel").glob(pattern), key=lambda path: int(path.name))
             original = file.read_bytes()
             self.raise_version(file, header)
-            self.check(self.start_node, "data", f"aneld with {pattern}")
+            self.check(self.workplace.run_node, "data", f"aneld with {pattern}")
             for command in ("read data", "verify data", "repair data", "repair data --adopt", "backup data copied"):
                 self.check_command(command, "data")
             file.write_bytes(original)

@@ -9,10 +9,22 @@ import sys
 import tarfile
 import tempfile
 
-from tests.integration.compatibility.exchanges import CLIENTS, asking, newest_output
+from tests.integration.compatibility.exchanges import CLIENTS, asking, newest_output, plain_writer
 from tests.integration.compatibility.scenario import FORMATS, Workplace
 from tests.support.process import wait_until
 from tests.support.relay import fake_server
+
+# An ordinary JSON event, and some at the limits of what the `json` field of a line can hold.
+EVENTS = ['{"verb":"create"}', '{"nul":"a\\u0000b"}', '{"unpaired":"\\ud83d"}', '{"unpaired":"\\ude00"}',
+          *('{"deep":' * depth + "1" + "}" * depth for depth in (31, 64, 100, 101))]
+
+
+def fill_without_session(workplace, ring, key):
+    """Sends a message with an idempotency key, and the events as plain text, which gets an `anon:` session."""
+    workplace.send_with_key(ring, key)
+    with asking(workplace, ring, "plain writer") as ask:
+        for text in "plain text", *EVENTS:
+            assert ask(text.encode()).startswith(b"OK ")
 
 
 def fill(workplace, output_format):
@@ -29,9 +41,11 @@ def fill(workplace, output_format):
             nodes = f"--nodes {ring.addresses()}"
             workplace.append("lines.txt", f"line {2 * life + 1}", f"line {2 * life + 2}: olá")
             run(f"send {nodes} --key alice.key --id alice/lines --resume --file lines.txt --state send.state")
+            fill_without_session(workplace, ring, f"rotated-{life}")
             run(f"rotate {nodes} --key rotate.key")
             workplace.produce(ring, f"row {life + 1}\nhas two lines")
             if life == 1:
+                fill_without_session(workplace, ring, "recent")
                 # A follower recognizes a log of more than eight lines by other fields of its state than a short one.
                 workplace.follow(ring, *(f"early entry {number}" for number in range(11)), "log 1")
             archive = workplace.path / "data" / f"output.00000{life + 1}.txt"
@@ -52,9 +66,11 @@ def fill_nats(workplace):
     with workplace.ring_on_nats(1) as ring:
         ring.wait_healthy()
         workplace.run(f"send --nodes {ring.addresses()} first")
+        plain_writer(workplace, ring.addresses())
         workplace.run(f"rotate --nodes {ring.addresses()}")
         workplace.run("key new alice data --out alice.key")
         workplace.produce(ring, "row 1", "row 2")
+        workplace.send_with_key(ring, "recent")
         ring.stop()
 
 
@@ -86,8 +102,8 @@ def record(recording, name):
         else:
             fill_nats(workplace)
         pack(workplace, recording / f"{name}.tar.gz")
-        rows = workplace.run("read data --json").stdout.splitlines()
-        facts = {"inodes": workplace.inodes(), "messages": [json.loads(row)["message"] + "\n" for row in rows]}
+        payloads = workplace.run("read data -z").stdout.split("\0")[:-1]
+        facts = {"inodes": workplace.inodes(), "messages": [payload + "\n" for payload in payloads]}
         if name in FORMATS:
             with workplace.node() as ring:
                 facts["exchanges"] = {client: exchange_of(workplace, ring, client) for client in CLIENTS}

@@ -28,6 +28,8 @@ class Releases(unittest.TestCase):
             run(f"send --nodes {ring.addresses()} --key alice.key --id alice/lines --resume --file lines.txt --state send.state")
             self.assertEqual(workplace.produce(ring, "row 3"), 2)
             workplace.follow(ring, "log 2")
+            for key in "rotated-0", "rotated-1", "recent":
+                self.assertEqual(workplace.send_with_key(ring, key), messages.index(f"paid-{key}\n") + 1)
             self.assertEqual(run(f"read {ring.feed(0)} --key bob.key --raw").stdout, "".join(messages))
             self.assertEqual(ring.stop(), [0])
         self.assertEqual(run("read data --reader auditor --raw").stdout, "".join(messages[4:]))
@@ -71,6 +73,7 @@ class Releases(unittest.TestCase):
             shutil.copy(workplace.path / "data/.anel/server.key_secret", replica)
             ring.wait_healthy()
             self.assertEqual(workplace.produce(ring, "row 3"), 2)
+            self.assertEqual(workplace.send_with_key(ring, "recent"), wanted.splitlines().index("paid-recent") + 1)
             for feed in ring.feeds():
                 wait_until(lambda: workplace.run(f"read {feed} --key alice.key --raw", None).stdout == wanted, f"{feed} has all")
 

@@ -14,11 +14,23 @@ HERE = pathlib.Path(__file__).resolve().parent
 import anel
 from tests.nats.cluster import NatsRing
 from tests.support.harness import crc32c
-from tests.support.process import BINARIES, TIMEOUT, Ring, wait_until
+from tests.support.process import ANELD, BINARIES, TIMEOUT, Ring, free_ports, wait_until
 from tests.support.readers import ANEL
 
 FORMATS = ("classic", "jsonl")
-RECORDING = HERE / "1.3"  # made with commit 31a2a23d
+RECORDING = HERE / "2.0"  # made with commit 6060f1e8
+
+# Every command that takes a data folder, in each way in which it reads or changes one. Only `reset` is missing.
+ON_FOLDER = [
+    "read data", "read data --reader auditor", "watch data", "export data exported", "mirror data mirrored",
+    "status data --page --timeout 0.01", "verify data", "verify data --heads heads --public-key signing.key.pub",
+    "sign data --signing-key signing.key --heads heads --until-end", "prove 2 data --heads heads", "repair data",
+    "repair data --auto", "repair data --dry-run", "repair data --adopt", "repair data --adopt --accept-loss",
+    "backup data copied", "migrate data a b c", "settings data", "settings data --retention-days 1 --yes",
+    "prune data --retention-days 1", "doctor data", "key list data", "key new carol data --out carol.key",
+    "key remove alice data", "reader list data", "reader remove auditor data",
+    "up data --nodes 1 --clients 0 --base-port {port} --http-base-port 0 --pull-port 0", "restore data back",
+]
 
 
 class Workplace:
@@ -41,6 +53,19 @@ class Workplace:
         with Ring(BINARIES, 1, folder=str(self.path), settings=settings, feeds=True) as ring:
             ring.wait_healthy()
             yield ring
+
+    def run_node(self, **variables):
+        """Runs a node on `data` that is expected to refuse to start."""
+        return subprocess.run([ANELD, "--data", "data", "--port", str(free_ports(1)[0])], cwd=self.path, timeout=TIMEOUT,
+                              env=os.environ | variables, capture_output=True, text=True, check=False)
+
+    def contents(self, name):
+        """Returns the bytes of a file, or of everything in a folder."""
+        return {path: path.is_file() and path.read_bytes() for path in [self.path / name, *(self.path / name).rglob("*")]}
+
+    def send_with_key(self, ring, key):
+        """Sends a message with an idempotency key, and returns its sequence."""
+        return int(self.run(f"send --nodes {ring.addresses()} --key alice.key --sequences --idempotency-key {key} paid-{key}").stdout)
 
     def ring_on_nats(self, nodes):
         """Node 0 uses `data`. The other nodes start with empty folders."""

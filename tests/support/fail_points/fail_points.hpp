@@ -19,7 +19,6 @@
 // a checkpoint: output.sync index.write checkpoint.write checkpoint.before_link trim.unlink
 // an archive: archive.write archive.before_link archive.before_rename archive.named
 // the first start: probe.write ledger.write ledger.before_link
-// the first idempotency key of an old ledger: ledger.version
 // a repair: repair.write repair.before_link; a backup: backup.write
 // a new named reader: reader.write reader.before_link; retention: index.last.write index.last.before_link
 // each fsync of a folder (named as in its error message): sync the data folder, sync .anel/journal,

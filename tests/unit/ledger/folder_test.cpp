@@ -364,19 +364,22 @@ BOOST_AUTO_TEST_CASE(a_ledger_keeps_its_original_format_and_rotation_settings) {
     BOOST_TEST(ledger->rotation().seconds == seconds_of_day);
 }
 
-BOOST_AUTO_TEST_CASE(files_from_an_unsupported_version_all_cause_one_error_code) {
-    for (const auto& [name, header] : {std::pair{"ledger", 4096}, {"journal/1", 4096}, {"checkpoint/1", 0}}) {
-        for (const auto& [version, program] : {std::pair{'\x01', "is older than"}, {'\xff', "is newer than"}}) {
-            BOOST_TEST_INFO_SCOPE(name);
-            const Folder folder;
-            {
-                auto ledger = must_open(options_for(folder));
-                must_append(*ledger, must_grant(*ledger, 0).segment, make_round(1));
-                must_checkpoint(*ledger, 1);
-            }
-            std::fstream{folder.path() / ".anel" / name}.seekp(header + 8).put(version);
-            has(refusal(options_for(folder), ErrorCode::unsupported), program);
+BOOST_AUTO_TEST_CASE(a_higher_version_in_one_file_is_unsupported_and_a_lower_one_is_damage) {
+    const auto check = [](const char* name, int header, char version, ErrorCode code) {
+        BOOST_TEST_INFO_SCOPE(name);
+        const Folder folder;
+        {
+            auto ledger = must_open(options_for(folder));
+            must_append(*ledger, must_grant(*ledger, 0).segment, make_round(1));
+            must_checkpoint(*ledger, 1);
         }
+        std::fstream{folder.path() / ".anel" / name}.seekp(header + 8).put(version);
+        has(refusal(options_for(folder), code), name);
+    };
+    check("checkpoint/1", 0, 99, ErrorCode::unsupported);
+    for (const auto* name : {"ledger", "journal/1"}) {
+        check(name, 4096, 99, ErrorCode::unsupported);
+        check(name, 4096, 8, ErrorCode::ledger_damaged);
     }
 }
 

@@ -17,11 +17,12 @@ BOOST_AUTO_TEST_CASE(a_stream_from_a_newer_release_is_reported_as_such) {
     BOOST_TEST(error.hint.text == "do not modify it; upgrade Anel");
 }
 
-BOOST_AUTO_TEST_CASE(the_layout_of_a_stream_tells_a_new_replica_which_lines_to_write) {
-    const std::string start = "anel ledger 0000000000000007 jsonl after round 0 0000000000000000 layout ";
-    BOOST_TEST((parse_description(start + "5").value().format == OutputFormat::jsonl_v8));
-    BOOST_TEST((parse_description(start + "6").value().format == OutputFormat::jsonl));
-    BOOST_TEST(!parse_description(start + "7"));
+BOOST_AUTO_TEST_CASE(a_stream_with_an_older_layout_is_reported_as_such) {
+    StreamFacts stream;
+    stream.description = "anel ledger 0000000000000007 jsonl after round 0 0000000000000000 layout 6";
+    BOOST_TEST((description_of(stream, {}).value().format == OutputFormat::jsonl));
+    stream.description.back() = '5';
+    BOOST_TEST(description_of(stream, {}).error().cause.find("created by an older version") != std::string::npos);
 }
 
 BOOST_AUTO_TEST_CASE(a_node_announcement_lists_its_release_and_tolerates_extra_fields) {

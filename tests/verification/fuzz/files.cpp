@@ -95,8 +95,7 @@ std::vector<Bytes> records() {
 
 /// The input is what follows the header of a segment from an earlier start of the machine: which records count?
 void read_segment(BytesView input) {
-    auto bytes =
-        Segment::first_pages({.ledger = ledger.value, .number = 1, .boot = {'a'}, .output = {}}, OutputFormat::classic);
+    auto bytes = Segment::first_pages({.ledger = ledger.value, .number = 1, .boot = {'a'}, .output = {}});
     bytes.insert(bytes.end(), input.begin(), input.end());
     data().write(".anel/journal/1", bytes);
     auto segment = Segment::open(data().folders, {1}, ledger, {'b'}, Access::read);

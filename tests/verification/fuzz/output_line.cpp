@@ -8,9 +8,9 @@
 namespace anel::fuzz {
 namespace {
 
-std::string line_with(std::string_view payload, OutputFormat format) {
+std::string line_with(std::string_view payload) {
     std::string line;
-    append_message(line, format, {{1}, "alice", {2}, {3}, {4}, {5, payload}, "noon"});
+    append_message(line, OutputFormat::jsonl, {{1}, "alice", {2}, {3}, {4}, {5, payload}, "noon"});
     MessageParser parser{{.round = {4}, .first = {3}, .count = 1, .text = line}};
     const auto* message = parser.next();
     require(message != nullptr && message->payload() == payload && parser.is_whole(), "the payload comes back");
@@ -19,18 +19,18 @@ std::string line_with(std::string_view payload, OutputFormat format) {
 
 void write_and_read_line(BytesView input) {
     const auto payload = as_text(input);
-    const auto line = line_with(payload, OutputFormat::jsonl);
-    const auto old_line = line_with(payload, OutputFormat::jsonl_v8);
+    const auto line = line_with(payload);
     for (const auto* line_break : {"\n", "\r", "\u0085", "\u2028", "\u2029"})
         require(line.find(line_break) >= line.size() - 1, "a payload stays on one line");
     require(line.size() <= usual_bytes_around_message(OutputFormat::jsonl) + 6 * payload.size(), "its size is bounded");
     auto row = nlohmann::json::parse(line, nullptr, false);
     require(row.is_object(), "the line parses");
-    if (!row.contains("json")) return require(line == old_line, "other payloads are stored as in older ledgers");
+    if (!row.contains("json")) return;
     require(row["json"].is_object() && row["json"] == nlohmann::json::parse(payload), "json has the payload's value");
+    require(row.value("message", std::string{payload}) == payload, "message, if present, is the payload");
     row.erase("json");
-    row.emplace("message", payload);
-    require(row == nlohmann::json::parse(old_line), "the payload changes no other field");
+    row["message"] = "text";
+    require(row == nlohmann::json::parse(line_with("text")), "the payload changes no other field");
 }
 
 std::vector<Bytes> json_events() {

@@ -10,7 +10,7 @@ namespace {
 /// Returns the text of one message in each output format.
 std::vector<std::string> texts_of(std::string_view payload) {
     std::vector<std::string> texts;
-    for (const auto format : {OutputFormat::classic, OutputFormat::jsonl_v8, OutputFormat::jsonl})
+    for (const auto format : {OutputFormat::classic, OutputFormat::jsonl})
         append_message(texts.emplace_back(), format, {{1}, "orders/1", {1}, {1}, {1}, {0, payload}, "t"});
     return texts;
 }

@@ -40,9 +40,9 @@ bool has_no_message(const std::string& folder) {
 
 Result<int> reset(ResetFlags flags) {
     if (flags.folder.empty()) flags.folder = ANEL_TRY(default_folder_to_change());
-    auto folders = ANEL_TRY(open_data_folder(flags.folder, std::nullopt));
+    auto folders = ANEL_TRY(open_data_folder(flags.folder, std::nullopt, OldLedger::allow));
     ANEL_TRY(take_exclusive_folder_lock(folders.data.get(), folders));
-    if (open_inner_folders(folders).value_or(false) && ANEL_TRY(is_bound_to_log(folders)) &&
+    if (!has_old_ledger(folders) && open_inner_folders(folders).value_or(false) && ANEL_TRY(is_bound_to_log(folders)) &&
         !has_no_message(flags.folder)) {
         return unusable(fmt::format("{} belongs to a ring on several machines, and its ledger is on the NATS servers",
                                     flags.folder),

@@ -63,7 +63,8 @@ Result<HealReport> heal(const HealOptions& options) {
     ANEL_TRY(add_target_folder(options.source));
     auto source = ANEL_TRY(HealSource::open(options.source).map_error([](Error error) {
         error.cause = "--from: " + error.cause;
-        if (error.code != ErrorCode::folder_unusable) error.hint = "use another backup or replica";
+        if (error.code != ErrorCode::folder_unusable && error.code != ErrorCode::unsupported)
+            error.hint = "use another backup or replica";
         return error;
     }));
     const bool has_inner = ANEL_TRY(open_inner_folders(folders));

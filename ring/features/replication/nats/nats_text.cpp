@@ -17,10 +17,8 @@
 namespace anel {
 namespace {
 
-/// The version in a stream's description. It follows the version of the ledger's folders, so that a node with an empty
-/// folder writes the same lines as the others.
+/// The version in a stream's description.
 constexpr unsigned stream_layout = 6;
-constexpr unsigned v8_stream_layout = 5;
 
 /// Null if there is no such member.
 const nlohmann::json& member(const nlohmann::json& object, const char* name) {
@@ -83,8 +81,7 @@ std::uint64_t remaining_of(std::uint64_t limit, std::uint64_t taken) { return li
 
 std::string to_text(const StreamDescription& about) {
     return fmt::format("anel ledger {:016x} {} after round {} {:016x} layout {}", about.start.id.value,
-                       name_of(about.format), about.start.round.value, about.start.hash,
-                       is_v8(about.format) ? v8_stream_layout : stream_layout);
+                       name_of(about.format), about.start.round.value, about.start.hash, stream_layout);
 }
 
 std::optional<StreamDescription> parse_description(std::string_view text) {
@@ -94,9 +91,8 @@ std::optional<StreamDescription> parse_description(std::string_view text) {
     unsigned version = 0;
     words >> anel >> ledger >> std::hex >> about.start.id.value >> format >> after >> round >> std::dec >>
         about.start.round.value >> std::hex >> about.start.hash >> layout >> std::dec >> version;
-    if (!words || anel != "anel" || (version != stream_layout && version != v8_stream_layout)) return std::nullopt;
+    if (!words || anel != "anel" || version != stream_layout) return std::nullopt;
     if (format == "jsonl") about.format = OutputFormat::jsonl;
-    if (version == v8_stream_layout) about.format = as_v8(about.format);
     return about;
 }
 
@@ -197,6 +193,8 @@ Result<StreamDescription> description_of(const StreamFacts& stream, const Engine
     const auto layout =
         text.starts_with("anel ledger ") ? parse_number(text.substr(text.rfind(' ') + 1)) : std::nullopt;
     if (layout > stream_layout) return newer_format(what, *layout, stream_layout);
+    if (layout && layout < stream_layout)
+        return older_format(what, "give all nodes empty folders and change the name at the end of ANEL_LEDGER");
     return wrong_ledger(what + " was not created by this version of Anel", "choose another name");
 }
 

@@ -22,7 +22,7 @@ struct MirrorFlags {
 int run_mirror(const MirrorFlags& flags) {
     catch_signals();
     const auto warn = [](const std::string& text) { fmt::print(stderr, "anel mirror: {}\n", text); };
-    if (const auto usable = open_folder_to_read(flags.folder).and_then(check_not_newer); !usable)
+    if (const auto usable = open_folder_to_read(flags.folder).and_then(check_folder_version); !usable)
         return fail("mirror", usable.error());
     const auto mirror = Mirror::open(flags.folder, flags.target, warn);
     if (!mirror) return fail("mirror", mirror.error());

@@ -214,7 +214,7 @@ void add_output_options(Command& command, ReadFlags& flags) {
         .excludes = {"--raw", "-z"};
     command
         .add("--parse-json", &flags.parse_json,
-             "Like --json, but with JSON payloads as objects in message, also for classic and older ledgers; other "
+             "Like --json, but with JSON payloads as objects in message, also for classic ledgers; other "
              "payloads go in message_text")
         .excludes = {"--raw", "-z"};
     command.add("--show-cursor", &flags.options.show_cursor,
