@@ -18,13 +18,13 @@ namespace anel {
 /// (see membership/). An expired timer only triggers a view change or a retransmission, and never determines what is
 /// written.
 ///
-/// For example, with the default timeout of 300 ms, an unacked token is resent after 50 ms and a wake after 20 ms. A
-/// node without a ring starts rejecting clients after 900 ms.
+/// For example, with the default timeout of 300 ms, a node asks for a hop's ack after 50 ms, and resends a wake after
+/// 20 ms. A node without a ring starts rejecting clients after 900 ms.
 struct Timing {
     Duration token_timeout;  ///< the token is overdue after this long without hearing from its holder
     /// How long a member of a working ring may be unresponsive; only used if longer than `token_timeout`.
     Duration silence;
-    Duration hop_resend;         ///< how long to wait for a HopAck before resending the token
+    Duration hop_query;          ///< how often to ask the successor whether a token that has not come back has arrived
     Duration hold_token;         ///< how long a fast holder may delay sending results around the ring
     Duration keep_result;        ///< how long a strict writer may keep the token for its sync or for the next message
     Duration wake_resend;        ///< how long a wake may go unanswered before it is sent to all members
@@ -52,7 +52,7 @@ struct Timing {
         return Timing{
             .token_timeout = token_timeout,
             .silence = silence,
-            .hop_resend = token_timeout / 6,
+            .hop_query = token_timeout / 6,
             .hold_token = std::min<Duration>(token_timeout * 10 / 3, std::chrono::seconds{1}),
             .keep_result = std::min<Duration>(token_timeout / 15, std::chrono::milliseconds{20}),
             .wake_resend = token_timeout / 15,
@@ -96,8 +96,8 @@ struct NodeConfig {
     /// The maximum total size of the bids on the token. A
     /// single holder formats and writes the whole round, so larger rounds would delay the token.
     std::size_t token_bytes = 4 * 1024 * 1024;
-    /// A token with this many bytes of bids is acked at each hop and never resent, because a copy would clog its link.
-    std::size_t large_token_bytes = 128 * 1024;
+    /// After a shared round with this many bytes of bids, a strict writer does not wait for its sync.
+    std::size_t large_round_bytes = 128 * 1024;
     /// Set if the ledger is stored on other machines, where each round takes a slow append.
     bool remote_ledger = false;
     /// The maximum total size of the requests that this node has accepted but that are not yet written.

@@ -170,8 +170,13 @@ struct LinkWelcome {
     Incarnation incarnation;
     friend bool operator==(const LinkWelcome&, const LinkWelcome&) = default;
 };
-/// Tells the predecessor to stop resending the token. It is only sent if the token stays at the successor, is large,
-/// or arrives twice.
+/// Asks the successor whether the token has arrived. It is only sent if the token does not come back promptly.
+struct HopQuery {
+    Epoch epoch;
+    Hop hop;
+    friend bool operator==(const HopQuery&, const HopQuery&) = default;
+};
+/// Answers a HopQuery, if the token with that hop number has arrived.
 struct HopAck {
     Epoch epoch;
     Hop hop;
@@ -242,6 +247,6 @@ struct Token {
     friend bool operator==(const Token&, const Token&) = default;
 };
 
-using LinkMessage = std::variant<LinkHello, LinkWelcome, HopAck, Token>;
+using LinkMessage = std::variant<LinkHello, LinkWelcome, HopQuery, HopAck, Token>;
 
 }  // namespace anel

@@ -227,6 +227,10 @@ private:
         std::visit(Overloaded{
                        [&](const LinkHello& hello) { membership_.link_hello_arrived(arrived.link, hello); },
                        [&](const LinkWelcome& welcome) { membership_.link_welcome_arrived(arrived.link, welcome); },
+                       [&](const HopQuery& query) {
+                           if (is_from_predecessor(arrived.link, query.epoch) && token_handler_.has_seen(query.hop))
+                               context_.act(SendLink{arrived.link, HopAck{query.epoch, query.hop}});
+                       },
                        [&](const HopAck& ack) {
                            if (membership_.is_outbound(arrived.link)) token_handler_.hop_acked(ack);
                        },
@@ -234,24 +238,18 @@ private:
                    },
                    arrived.message);
     }
-    /// Handles an incoming token. Duplicates and tokens from another epoch or link are dropped, so resending is
-    /// harmless. We send an ack only for a duplicate or a large token, or if we keep the token. Otherwise, the token
-    /// soon returns to the sender, which proves that it was delivered.
+    [[nodiscard]] bool is_from_predecessor(LinkId link, Epoch epoch) const {
+        return membership_.is_inbound(link) && membership_.may_take_token() && epoch == membership_.view()->epoch;
+    }
+    /// Drops a token that belongs to another epoch or link, or that we have already seen.
     void handle_token(LinkId link, const Token& token) {
-        if (!membership_.is_inbound(link) || !membership_.may_take_token()) return;
-        if (token.epoch != membership_.view()->epoch) return;
-        const HopAck ack{token.epoch, token.hop};
-        const bool is_duplicate = token_handler_.has_seen(token.hop);
-        const bool is_large = token_handler_.is_large(token);
-        if (is_duplicate || is_large) context_.act(SendLink{link, ack});
-        if (is_duplicate) return;
+        if (!is_from_predecessor(link, token.epoch) || token_handler_.has_seen(token.hop)) return;
         membership_.token_came();
         membership_.answer_callers();
         for (const auto& closed : token.closed) {
             if (closed.durable && closed.result) raise_durable(closed.result->round);
         }
         token_handler_.token_arrived(token);
-        if (!is_large && token_handler_.stays_here()) context_.act(SendLink{link, ack});
     }
     void handle(const ClientArrived& arrived) {
         clients_.arrived(arrived);

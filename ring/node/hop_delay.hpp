@@ -22,17 +22,15 @@ public:
         return config;
     }
 
-    /// Returns true if the caller must not send this now. Retransmissions of a waiting token are dropped.
+    /// Returns true if the caller must not send this now.
     [[nodiscard]] bool holds_back(const SendLink& send, Instant now) {
         const auto* token = std::get_if<Token>(&send.message);
         if (delay_ == Duration::zero() || token == nullptr || !token->open) return false;
         if (std::ranges::none_of(token->open->bids, [](const Bid& bid) { return bid.earliest.has_value(); }))
             return false;
-        if (const std::pair hop{send.link, token->hop}; std::exchange(last_hop_, hop) != hop) {
-            waiting_ = send;
-            since_ = now;
-        }
-        return waiting_.has_value();
+        waiting_ = send;
+        since_ = now;
+        return true;
     }
     [[nodiscard]] std::optional<Instant> due() const {
         return waiting_ ? std::optional{since_ + delay_} : std::nullopt;
@@ -45,7 +43,6 @@ public:
 
 private:
     Duration delay_;
-    std::pair<LinkId, Hop> last_hop_;
     std::optional<SendLink> waiting_;
     Instant since_;
 };

@@ -260,7 +260,6 @@ void Observer::client_refused(const Refusal& refusal, Instant now) {
 
 void Observer::token_came(const Token& token, Instant now) {
     ++counters_.tokens_received;
-    if (token.epoch == token_.epoch && token.hop <= token_.hop) return;  // a retransmission
     if (lap_began_ && token.epoch == token_.epoch) {
         histograms_.lap_us.observe(static_cast<std::uint64_t>((now - *lap_began_).count()));
     }
@@ -269,8 +268,6 @@ void Observer::token_came(const Token& token, Instant now) {
 }
 
 void Observer::token_goes(const Token& token, Instant now) {
-    const bool is_resent = token.epoch == token_.epoch && token.hop == token_.hop;
-    if (is_resent) return;
     if (is_logged(LogLevel::debug))
         log_debug("hop {}: node {} {}", token.hop.value, self_.value, text_of(self_, token));
     // Measure the lap time only if the token will circle the ring without stopping. That is guaranteed if this node
@@ -317,7 +314,7 @@ bool Observer::may_change_view(const Input& input) const {
     if (const auto* control = std::get_if<ControlArrived>(&input)) return !is_one_of<DurableNotice>(control->message);
     if (const auto* link = std::get_if<LinkArrived>(&input)) {
         const auto* token = std::get_if<Token>(&link->message);
-        if (token == nullptr) return !is_one_of<HopAck>(link->message);
+        if (token == nullptr) return !is_one_of<HopQuery, HopAck>(link->message);
         return phase_ != Phase::operational || epoch_ != token->epoch;
     }
     return !is_one_of<ClientArrived, BecameDurable, FreeSpaceFound, OutputFull, RoundWritten>(input);

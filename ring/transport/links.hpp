@@ -52,7 +52,7 @@ public:
     void connect(LinkId link, const std::string& address);
     void close(LinkId link);
     void close_all();
-    /// Never blocks. A message that cannot be sent is dropped, and the core retransmits it.
+    /// Never blocks. A message that cannot be sent is dropped. The core repeats it, or else ends the epoch.
     void send(LinkId link, const LinkMessage& message);
 
     void watch(PollSet& set);

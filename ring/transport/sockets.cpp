@@ -28,7 +28,7 @@ using std::chrono::milliseconds;
 constexpr milliseconds connect_timeout_min{1000};
 constexpr milliseconds reconnect_every{100};
 
-// Queue limits, in messages. They keep an unresponsive peer from exhausting memory. The core retransmits lost messages.
+// Queue limits, in messages. They keep an unresponsive peer from exhausting memory. The core tolerates lost messages.
 /// Without this one, a single flooding client would fill the memory, and the guard would disconnect all the others.
 constexpr int client_frames_waiting_max = 64;
 constexpr int client_answers_waiting_max = 1000;

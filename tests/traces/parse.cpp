@@ -146,6 +146,7 @@ LinkMessage link_message_of(const Term& term) {
     const Incarnation incarnation{term.number("incarnation")};
     if (kind == "hello") return LinkHello{epoch, from, incarnation};
     if (kind == "welcome") return LinkWelcome{epoch, from, incarnation};
+    if (kind == "hop_query") return HopQuery{epoch, {term.number("hop")}};
     if (kind == "hop_ack") return HopAck{epoch, {term.number("hop")}};
     if (kind == "token") return token_of(term);
     unknown("link message", term);

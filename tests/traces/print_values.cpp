@@ -218,17 +218,19 @@ Term term_of(const Control& message) {
 }
 
 Term term_of(const LinkMessage& message) {
-    return std::visit(Overloaded{
-                          [](const LinkHello& hello) {
-                              return term_of_link_end("hello", hello.epoch, hello.from, hello.incarnation);
-                          },
-                          [](const LinkWelcome& welcome) {
-                              return term_of_link_end("welcome", welcome.epoch, welcome.from, welcome.incarnation);
-                          },
-                          [](const HopAck& ack) { return Term{"hop_ack"}("epoch", ack.epoch)("hop", ack.hop); },
-                          [](const Token& token) { return term_of_token(token); },
-                      },
-                      message);
+    return std::visit(
+        Overloaded{
+            [](const LinkHello& hello) {
+                return term_of_link_end("hello", hello.epoch, hello.from, hello.incarnation);
+            },
+            [](const LinkWelcome& welcome) {
+                return term_of_link_end("welcome", welcome.epoch, welcome.from, welcome.incarnation);
+            },
+            [](const HopQuery& query) { return Term{"hop_query"}("epoch", query.epoch)("hop", query.hop); },
+            [](const HopAck& ack) { return Term{"hop_ack"}("epoch", ack.epoch)("hop", ack.hop); },
+            [](const Token& token) { return term_of_token(token); },
+        },
+        message);
 }
 
 Term term_of_frame(BytesView frame) {

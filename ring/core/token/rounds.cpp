@@ -53,7 +53,7 @@ std::optional<FinishedRound> Rounds::close() {
     std::uint64_t bidders = 0;
     for (const auto& bid : token_->open->bids) bidders |= bit_of(bid.node);
     closing_.was_shared = token_->open->is_shared();
-    closing_.was_large = token_.is_large(*token_.held());
+    closing_.was_large = token_->open->bytes() >= context_.config.large_round_bytes;
     auto record = build_round(context_, std::exchange(token_->open->bids, {}));
     if (!record) return finish(closed_round());
     writer_.write(std::move(*record), bidders);

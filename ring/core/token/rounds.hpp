@@ -13,7 +13,7 @@ namespace anel {
 struct FinishedRound {
     OpenRound round;          ///< without its bids
     bool was_shared = false;  ///< another member had a bid in it
-    bool was_large = false;   ///< see TokenPassing::is_large()
+    bool was_large = false;   ///< see NodeConfig::large_round_bytes
 };
 
 /// Works on the token while it is here, and never moves it. The mode decides when to take each step.

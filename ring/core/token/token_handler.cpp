@@ -31,7 +31,7 @@ void TokenHandler::start() {
 }
 
 void TokenHandler::token_arrived(Token token) {
-    if (token_.accept(std::move(token))) mode_->token_arrived();  // the caller acks duplicate tokens
+    if (token_.accept(std::move(token))) mode_->token_arrived();
 }
 
 void TokenHandler::round_written(std::uint64_t hash) {

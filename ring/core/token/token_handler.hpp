@@ -77,9 +77,6 @@ public:
         return (!holds() || token_.is_resting()) && rounds_.writer().unsynced() == 0;
     }
     [[nodiscard]] bool has_seen(Hop hop) const { return token_.has_seen(hop); }
-    [[nodiscard]] bool is_large(const Token& token) const { return token_.is_large(token); }
-    /// Returns true if the token will stay here until there is work to do, or until a remote ledger responds.
-    [[nodiscard]] bool stays_here() const { return context_.config.remote_ledger ? holds() : token_.is_resting(); }
     /// Returns true if the token is resting here, and nobody is known to be waiting for it.
     [[nodiscard]] bool parked() const { return token_.is_resting() && held()->closed.empty(); }
     [[nodiscard]] SegmentNumber segment() const { return rounds_.writer().segment(); }

@@ -29,7 +29,7 @@ bool TokenPassing::accept(Token token) {
     if (has_seen(token.hop) || held_) return false;
     last_hop_ = token.hop;
     held_ = std::move(token);
-    sent_.reset();  // the token has come back, so there is no need to resend it
+    sent_.reset();  // the token has come back, so our hop needs no ack
     return true;
 }
 
@@ -41,37 +41,33 @@ void TokenPassing::forward() {
         held_->closed.clear();
         return;
     }
-    sent_ = std::exchange(held_, std::nullopt);
+    sent_ = held_->hop;
     sent_at_ = context_.now.steady;
-    send();
-}
-
-void TokenPassing::send() {
-    resend_at_ = is_large(*sent_) ? std::nullopt : std::optional{context_.after(&Timing::hop_resend)};
-    context_.act(SendLink{*outbound_, *sent_});
+    query_at_ = context_.after(&Timing::hop_query);
+    context_.act(SendLink{*outbound_, *std::exchange(held_, std::nullopt)});
 }
 
 bool TokenPassing::is_on_slow_hop() const {
-    return sent_ && (is_large(*sent_) || context_.now.steady >= sent_at_ + context_.config.timing.wake_resend);
+    return sent_ && context_.now.steady >= sent_at_ + context_.config.timing.wake_resend;
 }
 
 void TokenPassing::hop_acked(const HopAck& ack) {
-    if (ack.epoch == view_.epoch && sent_ && ack.hop == sent_->hop) sent_.reset();
+    if (ack.epoch == view_.epoch && ack.hop == sent_) sent_.reset();
 }
 
 bool TokenPassing::ticked() {
     if (!sent_) return true;
     const auto now = context_.now.steady;
     if (now >= sent_at_ + context_.overdue_after()) return false;
-    if (resend_at_ && now >= *resend_at_) send();
+    if (now < query_at_) return true;
+    query_at_ = context_.after(&Timing::hop_query);
+    context_.act(SendLink{*outbound_, HopQuery{view_.epoch, *sent_}});
     return true;
 }
 
 std::optional<Instant> TokenPassing::next_wakeup() const {
     if (!sent_) return std::nullopt;
-    auto soonest = resend_at_;
-    sooner(soonest, sent_at_ + context_.overdue_after());
-    return soonest;
+    return std::min(query_at_, sent_at_ + context_.overdue_after());
 }
 
 void TokenPassing::check_invariants() const {

@@ -1,4 +1,4 @@
-// Receives, holds, sends and resends the token, in either mode.
+// Receives, holds and sends the token, in either mode.
 #pragma once
 
 #include <optional>
@@ -13,8 +13,8 @@ namespace anel {
 ///
 /// For example, node 0 sends hop 7 to node 1, which forwards the token as hop 8. Node 1 does not ack, because the
 /// token's return to node 0 proves that it arrived. If it does not return within 50 ms (a sixth of the timeout), node 0
-/// resends hop 7. Node 1 then acks the duplicate and drops it. A large token is acked at once and never resent. If it
-/// is lost, the epoch ends, and the members bid again in the next one.
+/// asks node 1 to ack hop 7. The token itself is never resent: a link is a TCP connection that is never reopened, so a
+/// copy could only wait behind the original. If no ack comes, the epoch ends, and the members bid again in the next one.
 class TokenPassing {
 public:
     /// @param view  the current view, which must outlive this object
@@ -34,7 +34,7 @@ public:
     void stop_resting() { is_resting_ = false; }
 
     void hop_acked(const HopAck& ack);
-    /// Resends the token when that is due. Returns false if the successor's ack is overdue.
+    /// Asks for the successor's ack when that is due. Returns false if the successor's ack is overdue.
     [[nodiscard]] bool ticked();
     /// Restarts the timeout after this process was paused.
     void forgive() { sent_at_ = context_.now.steady; }
@@ -46,24 +46,19 @@ public:
     [[nodiscard]] bool is_resting() const { return is_resting_; }
     [[nodiscard]] bool is_solo() const { return view_.members.size() == 1; }
     [[nodiscard]] bool has_seen(Hop hop) const { return hop <= last_hop_; }
-    [[nodiscard]] bool is_large(const Token& token) const {
-        return token.open && token.open->bytes() >= context_.config.large_token_bytes;
-    }
     [[nodiscard]] bool is_on_slow_hop() const;
     void check_invariants() const;
 
 private:
-    void send();
-
     Context& context_;
     const View& view_;
     std::optional<LinkId> outbound_;
     Hop last_hop_;
     std::optional<Token> held_;
     bool is_resting_ = false;
-    std::optional<Token> sent_;  ///< the forwarded token, until it is acked or returns
+    std::optional<Hop> sent_;  ///< the forwarded token's hop, until it is acked or the token returns
     Instant sent_at_;
-    std::optional<Instant> resend_at_;
+    Instant query_at_;
 };
 
 }  // namespace anel

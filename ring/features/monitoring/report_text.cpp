@@ -17,7 +17,7 @@ std::int64_t ms(Duration interval) { return interval.count() / 1000; }
 nlohmann::ordered_json timing_json(const Timing& timing) {
     return {{"token_timeout", ms(timing.token_timeout)},
             {"silence", ms(timing.silence)},
-            {"hop_resend", ms(timing.hop_resend)},
+            {"hop_query", ms(timing.hop_query)},
             {"wake_resend", ms(timing.wake_resend)},
             {"link_hello_resend", ms(timing.link_hello_resend)},
             {"call_stagger", ms(timing.call_stagger)},

@@ -46,6 +46,7 @@ template <> inline constexpr auto shape_of<LinkHello> = shape("hello", &LinkHell
     &LinkHello::incarnation);
 template <> inline constexpr auto shape_of<LinkWelcome> = shape("welcome", &LinkWelcome::epoch, &LinkWelcome::from,
     &LinkWelcome::incarnation);
+template <> inline constexpr auto shape_of<HopQuery> = shape("hop_query", &HopQuery::epoch, &HopQuery::hop);
 template <> inline constexpr auto shape_of<HopAck> = shape("hop_ack", &HopAck::epoch, &HopAck::hop);
 template <> inline constexpr auto shape_of<Token> = shape("token", &Token::epoch, &Token::hop, &Token::open,
     &Token::closed);

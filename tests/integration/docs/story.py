@@ -7,7 +7,7 @@ again, word for word, is left out."""
 import re
 
 CLIENTS = "clients"
-QUIET_LINK_MESSAGES = {"hello", "welcome", "hop_ack"}
+QUIET_LINK_MESSAGES = {"hello", "welcome", "hop_query", "hop_ack"}
 SILENT_GAP_US = 20_000
 
 

@@ -106,7 +106,7 @@ void draw_config(NodeConfig& config, Random& random) {
     if (random.chance(0.3)) config.bid_bytes = random.between(100, 4000);
     if (random.chance(0.2)) config.token_bytes = random.between(2000, 8000);
     if (random.chance(0.2)) config.pending_bytes = random.between(2000, 8000);
-    if (random.chance(0.2)) config.large_token_bytes = random.between(100, 3000);
+    if (random.chance(0.2)) config.large_round_bytes = random.between(100, 3000);
     if (random.chance(0.2)) config.client_limits.window_bytes = random.between(1000, 4000);
     config.timing.leave_timeout = random.between(100ms, 3000ms);
 }

@@ -183,7 +183,7 @@ BOOST_FIXTURE_TEST_CASE(a_wrong_clock_starves_nobody, Voters) {
     BOOST_TEST(is_acked(2));
 }
 
-BOOST_AUTO_TEST_CASE(a_long_lap_ends_no_epoch_and_a_large_token_crosses_each_link_once) {
+BOOST_AUTO_TEST_CASE(a_long_lap_ends_no_epoch_and_the_token_crosses_each_link_once) {
     for (const std::size_t bytes : {1U, 1'000'000U}) {
         for (const auto hop : {30ms, 200ms}) {
             Voters ring{12};
@@ -195,7 +195,7 @@ BOOST_AUTO_TEST_CASE(a_long_lap_ends_no_epoch_and_a_large_token_crosses_each_lin
                 BOOST_TEST(ring.is_acked(node));
             }
             BOOST_TEST((ring.ledger.tip().epoch == epoch));
-            if (bytes > 1) BOOST_TEST(ring.hops_with_bids == 24U);
+            BOOST_TEST(ring.hops_with_bids == 24U);
         }
     }
 }
@@ -222,7 +222,7 @@ BOOST_AUTO_TEST_CASE(in_a_long_lap_one_member_asks_for_all) {
     }
 }
 
-BOOST_AUTO_TEST_CASE(a_lost_large_token_costs_one_epoch_even_if_laps_are_long) {
+BOOST_AUTO_TEST_CASE(a_lost_token_costs_one_epoch_even_if_laps_are_long) {
     Voters ring{5};
     const auto epoch = ring.ledger.tip().epoch;
     ring.bid_delay = 200ms;

@@ -51,20 +51,20 @@ BOOST_AUTO_TEST_CASE(a_token_of_another_epoch_changes_nothing) {
 }
 
 // Regression: a token that was sent is assumed to have been delivered.
-BOOST_AUTO_TEST_CASE(the_token_is_retransmitted_unchanged_until_its_hop_is_acked) {
+BOOST_AUTO_TEST_CASE(the_token_is_sent_once_and_its_ack_is_requested_until_it_comes) {
     TokenFixture fixture;
     fixture.receive_token(fixture.opened_by_other(5));
-    const auto first = fixture.sent_tokens();
-    fixture.wait(fixture.context.config.timing.hop_resend);
-    BOOST_TEST((fixture.sent_tokens() == first));
+    BOOST_TEST(fixture.sent_tokens().size() == 1U);
     for (const auto& ack : {HopAck{{1}, {5}}, HopAck{{2}, {6}}}) {
         fixture.token_handler.hop_acked(ack);
-        fixture.wait(fixture.context.config.timing.hop_resend);
-        BOOST_TEST((fixture.sent_tokens() == first));
+        fixture.wait(fixture.context.config.timing.hop_query);
+        const auto sent = fixture.actions_of<SendLink>();
+        BOOST_REQUIRE_EQUAL(sent.size(), 1U);
+        BOOST_TEST((sent.front().message == LinkMessage{HopQuery{{1}, {6}}}));
     }
     fixture.token_handler.hop_acked({{1}, {6}});
     fixture.wait(1h);
-    BOOST_TEST(fixture.sent_tokens().empty());
+    BOOST_TEST(fixture.actions_of<SendLink>().empty());
     BOOST_TEST(!fixture.token_handler.suspicion().has_value());
 }
 

@@ -166,7 +166,7 @@ BOOST_AUTO_TEST_CASE(all_timeouts_are_derived_from_the_token_timeout) {
     const auto timing_of = [](Values values) { return resolve_settings({{"flag", std::move(values)}})->node.timing; };
     const auto timing = timing_of({{"token_timeout_ms", "600"}});
     BOOST_TEST((timing.token_timeout == milliseconds{600}));
-    BOOST_TEST((timing.hop_resend == milliseconds{100}));
+    BOOST_TEST((timing.hop_query == milliseconds{100}));
     BOOST_TEST((timing.no_ring_after == milliseconds{1800}));
     // A connection is not closed before its silence was noticed by the token.
     BOOST_TEST((timing.heartbeat == milliseconds{2000}));
@@ -216,7 +216,7 @@ BOOST_AUTO_TEST_CASE(unknown_flags_and_arguments_are_rejected) {
     }
     const auto asked = read_command_line({"--port", "5001", "--token-timeout-ms", "400"});
     BOOST_REQUIRE(asked);
-    BOOST_TEST((asked->settings.node.timing.hop_resend == std::chrono::microseconds{400'000 / 6}));
+    BOOST_TEST((asked->settings.node.timing.hop_query == std::chrono::microseconds{400'000 / 6}));
 }
 
 BOOST_AUTO_TEST_SUITE_END()

@@ -1,7 +1,7 @@
 /* One epoch: the token between its members, as ring/core/token does it.
  *
- * A link loses, repeats, delays and reorders (more than a PAIR socket does). A hop is sent again until it is acked; the
- * ack may be lost. An open round gathers votes; its candidate closes it at once or, while the token rests there, later;
+ * A link loses, repeats, delays and reorders (more than a PAIR socket does). A hop is sent once. Its ack only feeds
+ * the failure detector, and is left out. An open round gathers votes; its candidate closes it at once or, while the token rests there, later;
  * decides it in the next slot, puts the result on the token, mostly with the next open round, and takes it off after one
  * lap. It may also hold the token and decide the next round with the same votes; then one lap tells both results. A member
  * may end and start again: the new incarnation is in no view.
@@ -11,7 +11,7 @@
  * syncs and starts an ack lap, in which nobody opens a round, or gives up waiting. Without STAMPS, the epoch is fast.
  *
  * Sizes:   NODES, HOPS (the epoch ends there), RESTARTS, KEEPS (how often a token is held); HOLDERS_ALONE checks only that there is one holder
- * Breaks:  NO_HOP_FILTER   a hop that was seen is taken again
+ * Breaks:  NO_HOP_FILTER   a hop that the link repeats is taken again
  *          NO_INCARNATION  a restarted member takes what comes to its old link address
  *          EARLY_RESULT_OFF  the writer takes a result off before its lap is over
  *          KEEP_FORGETS    a token that was held tells only the last result
@@ -118,16 +118,18 @@ proctype node(byte k) {
     bool deciding;
     byte to = (k + 1) % NODES;
     do
-    /* send, or send again */
+    /* send */
     :: atomic { sent[k].hop != 0 && nfull(link[to]) && hop == 0 ->
-            link[to]!sent[k].hop, sent[k].candidate, sent[k].votes, sent[k].result[0], sent[k].result[1], R2(sent[k]) }
-    /* the network loses, or brings any of those on their way */
+            link[to]!sent[k].hop, sent[k].candidate, sent[k].votes, sent[k].result[0], sent[k].result[1], R2(sent[k]);
+            clear(sent[k]) }
+    /* the network loses, or brings any of those on their way, and may bring it again later */
     :: atomic { nempty(link[k]) && !deciding ->
             if
             :: link[k]?hop, candidate, votes, r0, r1, r2
             :: len(link[k]) > 1 -> link[k]?hop, candidate, votes, r0, r1, r2;
                link[k]!hop, candidate, votes, r0, r1, r2; link[k]?hop, candidate, votes, r0, r1, r2
             fi;
+            if :: link[k]!hop, candidate, votes, r0, r1, r2 :: true fi;
             if
             :: true                                                 /* lost */
 #ifdef NO_INCARNATION
@@ -135,7 +137,6 @@ proctype node(byte k) {
 #else
             :: member[k] ->
 #endif
-                if :: sent[(k + NODES - 1) % NODES].hop == hop -> clear(sent[(k + NODES - 1) % NODES]) :: true fi;   /* ack, perhaps lost */
 #ifdef NO_HOP_FILTER
                 if
                 :: held[k].hop == 0 ->
@@ -144,7 +145,6 @@ proctype node(byte k) {
                 :: hop > last_hop[k] && held[k].hop == 0 ->
 #endif
                     last_hop[k] = hop;
-                    clear(sent[k]);
                     held[k].hop = hop; held[k].candidate = candidate; held[k].votes = votes;
                     held[k].result[0] = r0; held[k].result[1] = r1; SET_R2(held[k], r2);
                     one_holder();                                   /* S1 within the epoch */
