@@ -43,7 +43,7 @@ struct Options {
 PlanRange Options::range() const {
     PlanRange range;
     const auto level = fault_level_named(faults);
-    if (!level) throw std::invalid_argument{"--faults must be none, slow, slow_disk, links, crash or all"};
+    if (!level) throw std::invalid_argument{"--faults must be none, slow, slow_disk, narrow, links, crash or all"};
     range.level = *level;
     const auto dots = nodes.find("..");
     range.nodes_min = std::stoul(nodes.substr(0, dots));
@@ -236,7 +236,7 @@ int main(int argc, char** argv) {
         {"--from", &options.from, "the first seed"},
         {"--seed", &options.seed, "this seed alone"},
         {"--nodes", &options.nodes, "A..B nodes"},
-        {"--faults", &options.faults, "none, slow, slow_disk, links, crash or all"},
+        {"--faults", &options.faults, "none, slow, slow_disk, narrow, links, crash or all"},
         {"--with", &options.with, "only the seeds whose line of --verbose has this word: named_reader"},
         {"--jobs", &options.jobs, "processes"},
         {"--months", &options.months, "one epoch of so many rounds: is all that is kept bounded?"},

@@ -10,6 +10,18 @@ namespace {
 
 /// After which a link that nobody answers is given up, as the real ones are.
 constexpr auto connect_timeout = 1s;
+/// The size of a packet that has no client messages in it.
+constexpr std::size_t packet_bytes = 150;
+
+std::size_t bytes_of(const LinkMessage& message) {
+    const auto* token = std::get_if<Token>(&message);
+    if (token == nullptr || !token->open) return packet_bytes;
+    auto bytes = packet_bytes;
+    for (const auto& bid : token->open->bids) {
+        for (const auto& chunk : bid.chunks) bytes += chunk.size();
+    }
+    return bytes;
+}
 
 }  // namespace
 
@@ -38,6 +50,16 @@ Duration Network::delay() {
     return world_.random.between(world_.plan.delay_min, world_.plan.delay_max);
 }
 
+Duration Network::transmit(NodeId from, NodeId to, std::size_t bytes) {
+    const auto& plan = world_.plan;
+    if (plan.line_bits_per_second == 0 || (!world_.faults && !plan.lines_stay_narrow)) return {};
+    auto& free_at = line_free_at_[{from, to}];
+    if (free_at > world_.now()) world_.strike(Fault::narrow_line);
+    free_at =
+        std::max(free_at, world_.now()) + std::chrono::microseconds{8'000'000 * bytes / plan.line_bits_per_second};
+    return free_at - world_.now();
+}
+
 void Network::send_control(NodeId from, Incarnation incarnation, NodeId to, Control message) {
     const SentControl sent{from, incarnation, to, std::move(message), boot_};
     if (world_.plan.stale_control_mean.count() > 0) {
@@ -48,8 +70,9 @@ void Network::send_control(NodeId from, Incarnation incarnation, NodeId to, Cont
     for (int copy = 0; copy < copies; ++copy) {
         if (is_cut(from, to) || world_.fault(world_.plan.control_loss, Fault::control_lost)) continue;
         const bool slow = world_.fault(world_.plan.slow_message, Fault::control_slow);
-        const auto takes = slow ? world_.random.between(0us, world_.plan.slow_delay)
-                                : world_.random.between(world_.plan.delay_min, world_.plan.delay_max);
+        auto takes = slow ? world_.random.between(0us, world_.plan.slow_delay)
+                          : world_.random.between(world_.plan.delay_min, world_.plan.delay_max);
+        takes += transmit(from, to, packet_bytes);
         auto& last = last_control_[{from, to}];
         if (world_.faults && world_.now() + takes < last) world_.strike(Fault::control_out_of_order);
         last = std::max(last, world_.now() + takes);
@@ -168,7 +191,8 @@ void Network::put_on_wire(const SharedPipe& pipe, std::size_t from, LinkMessage 
         const bool swapped = !wire.empty() && world_.fault(world_.plan.link_swap, Fault::link_swapped);
         wire.insert(swapped ? std::prev(wire.end()) : wire.end(), message);
         auto& last = pipe->last[from];
-        last = std::max(last, world_.now() + delay());
+        const auto queued = transmit(pipe->ends[from]->node, pipe->ends[1 - from]->node, bytes_of(message));
+        last = std::max(last, world_.now() + queued + delay());
         world_.events.after(last - world_.now(), [this, pipe, from] { deliver(pipe, from); });
     }
 }

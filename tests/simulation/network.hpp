@@ -64,6 +64,8 @@ private:
     using SharedPipe = std::shared_ptr<Pipe>;
 
     [[nodiscard]] Duration delay();
+    /// Queues a message on the line between two nodes, and returns how long it takes until the line has sent it.
+    [[nodiscard]] Duration transmit(NodeId from, NodeId to, std::size_t bytes);
     void attempt(const SharedEndpoint& connector, const std::string& address, SimTime until);
     void deliver_control(const SentControl& sent);
     void visit_by_stranger(const SharedEndpoint& endpoint);
@@ -86,6 +88,7 @@ private:
     std::deque<SentControl> old_control_;
     std::deque<LinkMessage> old_link_messages_;
     std::map<std::pair<NodeId, NodeId>, SimTime> last_control_;  ///< the latest arrival between two
+    std::map<std::pair<NodeId, NodeId>, SimTime> line_free_at_;
 };
 
 }  // namespace anel::simulation

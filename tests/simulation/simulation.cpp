@@ -91,6 +91,7 @@ Process Simulation::process_at(NodeId node) {
 
 void Simulation::run() {
     if (world_.plan.slow_sync > Duration{0}) run_slow_disk();
+    else if (world_.plan.lines_stay_narrow) start_whole_ring();
     else fault_phase();
     heal();
     liveness_phase();
@@ -120,6 +121,18 @@ void Simulation::fault_phase() {
     if (world_.plan.hostile_client) hostile_client_.start();
     begin_faults();
     run_until(world_.plan.fault_phase);
+}
+
+/// The clients begin only when every node is in the ring, and are spread evenly.
+void Simulation::start_whole_ring() {
+    for (auto& host : hosts_) host->start();
+    world_.events.after(world_.plan.fault_phase, [] {});  // time advances only with events
+    run_until(world_.plan.fault_phase);
+    for (std::size_t index = 0; index < clients_.size(); ++index) {
+        clients_[index]->stay_at(NodeId{index % hosts_.size()});
+        clients_[index]->start();
+    }
+    for (auto& reader : readers_) reader->start();
 }
 
 void Simulation::heal() {

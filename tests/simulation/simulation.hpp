@@ -45,6 +45,7 @@ private:
     void end_history();
     void run_until(SimTime end);
     void fault_phase();
+    void start_whole_ring();
     void heal();
     void remove_some();
     void liveness_phase();

@@ -133,7 +133,7 @@ void Client::hurry() {
 
 void Client::connect() {
     if (line_) client_network_.close(*line_);
-    node_ = world_.any_node();
+    node_ = home_ ? *home_ : world_.any_node();
     node_life_ = client_network_.life_of(node_);
     const auto line = std::make_shared<LineNumber>();
     *line = client_network_.open(node_, [this, line](const ClientReply& reply) { heard(*line, reply); });

@@ -18,6 +18,7 @@ public:
         : world_{world}, client_network_{client_network}, judge_{judge}, id_{std::move(id)}, name_{std::move(name)} {}
 
     void start();
+    void stay_at(NodeId node) { home_ = node; }
     /// The process dies and comes back, with its state and its messages or without.
     void crash();
     /// The process dies and comes back with a copy of another one's state, as a machine does that was cloned.
@@ -62,7 +63,9 @@ private:
     void push_acked_again();
     [[nodiscard]] bool is_overdue() const;
     void time_out();
-    [[nodiscard]] bool has_timeouts() const { return world_.plan.slow_sync == Duration{0}; }
+    [[nodiscard]] bool has_timeouts() const {
+        return world_.plan.slow_sync == Duration{0} && !world_.plan.lines_stay_narrow;
+    }
 
     void heard(LineNumber line, const ClientReply& reply);
     void on(const Welcome& welcome);
@@ -101,6 +104,7 @@ private:
     std::uint64_t made_ = 0;
     std::optional<LineNumber> line_;
     NodeId node_;
+    std::optional<NodeId> home_;              ///< if set, the only node that this client uses
     std::optional<std::uint64_t> node_life_;  ///< when the line was opened
     bool ticking_ = false;
     bool welcomed_ = false;

@@ -17,6 +17,7 @@ std::string_view name_of(Fault fault) {
         case Fault::link_without_port: return "link without a port";
         case Fault::link_end_heard_late: return "link's end heard late";
         case Fault::link_stranger: return "stranger on a link";
+        case Fault::narrow_line: return "queued on a narrow line";
         case Fault::partition: return "partition";
         case Fault::one_way_partition: return "one-way partition";
         case Fault::killed: return "killed";

@@ -23,6 +23,7 @@ enum class Fault : std::size_t {
     link_without_port,
     link_end_heard_late,
     link_stranger,
+    narrow_line,
     partition,
     one_way_partition,
     // Nodes.

@@ -217,11 +217,32 @@ Plan with_slow_disk(Plan plan, Random& random) {
     return plan;
 }
 
+/// A strict ring with default settings, whose nodes all have full bids. A hop then takes up to eleven timeouts.
+Plan with_narrow_lines(Plan plan, Random& random) {
+    if (random.chance(0.3)) plan.use_log();
+    plan.config.mode = Mode::strict;
+    plan.is_mixed = false;
+    plan.line_bits_per_second = random.chance(0.5) ? 6'000'000 : random.between(6'000'000, 30'000'000);
+    plan.lines_stay_narrow = true;
+    plan.entry_bytes_max = 1 << 20;
+    plan.remain = plan.nodes;
+    plan.clients = 2 * plan.nodes;
+    plan.text_clients = 0;
+    plan.padding = 40'000;
+    plan.messages_each = random.between(20, 80);
+    plan.fault_phase = 3s;
+    // If a message had to cross all lines twice, one after the other, the ring would still be done in half this time.
+    const auto bits = 8 * plan.clients * plan.messages_each * plan.padding;
+    plan.liveness_bound += std::chrono::seconds{2 * 2 * plan.nodes * bits / plan.line_bits_per_second};
+    plan.whole_within = 1min;
+    return plan;
+}
+
 }  // namespace
 
 std::optional<FaultLevel> fault_level_named(std::string_view name) {
-    for (const auto level : {FaultLevel::none, FaultLevel::slow, FaultLevel::slow_disk, FaultLevel::links,
-                             FaultLevel::crash, FaultLevel::all}) {
+    for (const auto level : {FaultLevel::none, FaultLevel::slow, FaultLevel::slow_disk, FaultLevel::narrow,
+                             FaultLevel::links, FaultLevel::crash, FaultLevel::all}) {
         if (name_of(level) == name) return level;
     }
     return std::nullopt;
@@ -232,6 +253,7 @@ std::string_view name_of(FaultLevel level) {
         case FaultLevel::none: return "none";
         case FaultLevel::slow: return "slow";
         case FaultLevel::slow_disk: return "slow_disk";
+        case FaultLevel::narrow: return "narrow";
         case FaultLevel::links: return "links";
         case FaultLevel::crash: return "crash";
         case FaultLevel::all: return "all";
@@ -253,6 +275,7 @@ Plan plan_of(std::uint64_t seed, const PlanRange& range) {
     if (random.chance(0.3)) plan.sync_max = 30ms;
     if (range.level == FaultLevel::slow) return slowed(plan, random);
     if (range.level == FaultLevel::slow_disk) return with_slow_disk(plan, random);
+    if (range.level == FaultLevel::narrow) return with_narrow_lines(plan, random);
     draw_config(plan.config, random);
     const bool is_about_ledger = range.nodes_min <= 3 && random.chance(0.4);
     if (is_about_ledger) work_the_ledger(plan, random);
@@ -287,6 +310,9 @@ Plan plan_of(std::uint64_t seed, const PlanRange& range) {
     // The operator's commands rebuild the table of idempotency keys at its real size.
     if (plan.restore_mean + plan.migrate_mean == Duration{0} && plan.text_clients > 0 && random.chance(0.5))
         plan.config.idempotency_keys = random.between(1, 4);
+    const bool has_link_faults =
+        !is_about_ledger && (range.level == FaultLevel::links || range.level == FaultLevel::all);
+    if (has_link_faults && random.chance(0.15)) plan.line_bits_per_second = random.between(50'000, 500'000);
     return plan;
 }
 
@@ -374,6 +400,7 @@ std::string describe(const Plan& plan) {
     part("client_slow", plan.client_slow);
     part("bye", plan.bye);
     part("hello_sleeps", plan.hello_sleeps);
+    if (plan.line_bits_per_second > 0) text += fmt::format(" lines={}kbit/s", plan.line_bits_per_second / 1000);
     if (plan.has_named_reader) text += " named_reader";
     if (plan.wrong_clock_us != 0) text += fmt::format(" clock_ahead={}h", plan.wrong_clock_us / (day_us / 24));
     if (plan.settings_differ) text += " settings_differ";

@@ -14,7 +14,8 @@ namespace anel::simulation {
 
 /// `slow` has no faults, but a machine so busy that each message takes tenths of a second, to the end.
 /// `slow_disk` has one fault at a time, while every sync takes up to 5 s.
-enum class FaultLevel { none, slow, slow_disk, links, crash, all };
+/// `narrow` has no other faults, but a heavy load on lines of 6 to 30 Mbit/s, to the end.
+enum class FaultLevel { none, slow, slow_disk, narrow, links, crash, all };
 [[nodiscard]] std::optional<FaultLevel> fault_level_named(std::string_view name);
 [[nodiscard]] std::string_view name_of(FaultLevel level);
 
@@ -41,6 +42,9 @@ struct Plan {
     Duration delay_max = std::chrono::microseconds{400};
     double slow_message = 0;  ///< takes up to `slow_delay`
     Duration slow_delay = std::chrono::milliseconds{50};
+    /// Of the line from each node to each other one, on which all messages wait in one queue. 0: unlimited.
+    std::uint64_t line_bits_per_second = 0;
+    bool lines_stay_narrow = false;  ///< after the fault phase. Clients then wait for as long as their node lives
     double control_loss = 0;
     double control_repeat = 0;
     double link_loss = 0;  ///< a PAIR does not lose; the core should not care
