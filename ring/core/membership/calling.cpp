@@ -210,7 +210,14 @@ void Calling::answer_arrived(NodeId from, Incarnation incarnation, const Answer&
     context_.highest = std::max(context_.highest, answer.highest);
     if (most_answered()) late_.clear();
     if (all_answered()) ask_for_epoch();
-    else if (!had_most && most_answered()) answers_until_ = context_.after(&Timing::late_answers);
+    else if (!had_most && most_answered()) answers_until_ = context_.now.steady + late_answer_timeout();
+}
+
+/// Returns how long to wait for the remaining nodes. After false alarms, this grows faster than the other timeouts,
+/// because a Call or an Answer may be waiting behind a token on a narrow line. It stays below `answer_backoff`.
+Duration Calling::late_answer_timeout() const {
+    const auto& timing = context_.config.timing;
+    return timing.late_answers + (context_.adapted(&Timing::token_timeout) - timing.token_timeout) / 3;
 }
 
 /// Increases the timeouts if most nodes answer late. One late answer is not enough, because that node may have been

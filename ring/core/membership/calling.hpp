@@ -108,6 +108,7 @@ private:
     void answer(const Offer& offer);
     void offer_link(NodeId candidate, CallId call);
     void ask_for_epoch();
+    [[nodiscard]] Duration late_answer_timeout() const;
     void answer_came_late(NodeId from);
     void answers_are_over();
     [[nodiscard]] Instant calls_at() const;

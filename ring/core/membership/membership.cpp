@@ -39,7 +39,7 @@ Phase Membership::phase() const {
 void Membership::leave_epoch() {
     if (stage_ == Stage::operational) no_ring_at_ = context_.now.steady + context_.config.timing.no_ring_after;
     ending_.had_token = stage_ == Stage::operational;
-    ending_.was_brief = context_.now.steady < entered_at_ + 3 * context_.overdue_after();
+    ending_.was_brief = context_.now.steady < entered_at_ + brief_time();
     token_handler_.end();
     clients_.epoch_left();
 }
@@ -151,6 +151,24 @@ void Membership::learn_from_ending(const View& next) {
     if (!ending.was_brief || (ending.had_token && !ending.was_silent)) brief_epochs_ = 0;
     else if (ending.was_silent && !ending.link_failed) ++brief_epochs_;
     if (ending.was_silent && (nobody_is_gone(*view_, next) || brief_epochs_ > 1)) context_.note_false_suspicion();
+    // A member whose link failed was left out on purpose.
+    if (view_ && !ending.link_failed) learn_from_returns(*view_, next);
+}
+
+/// Increases the timeouts if a member that was left out is back within a few timeouts, without having restarted.
+///
+/// For example, on a narrow line, node 0's token takes a second to reach node 1, so the epoch times out. Node 0's Call
+/// waits behind that token, and the next view lacks node 1. When node 1 joins, the Call waits behind another token, and
+/// the view lacks node 2. Without longer timeouts, this would go on forever.
+void Membership::learn_from_returns(const View& before, const View& next) {
+    const auto now = context_.now.steady;
+    std::erase_if(left_out_, [&](const LeftOut& one) { return now >= one.until; });
+    const auto is_back = [&](const LeftOut& one) { return next.has(one.id, one.incarnation); };
+    if (std::erase_if(left_out_, is_back) > 0) context_.note_false_suspicion();
+    for (const auto& member : before.members) {
+        if (!next.has(member.id, member.incarnation))
+            left_out_.push_back({member.id, member.incarnation, now + brief_time()});
+    }
 }
 
 /// Enters the granted epoch as its coordinator. The grant is discarded if another node obtained a newer epoch while

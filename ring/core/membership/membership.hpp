@@ -108,6 +108,8 @@ private:
     void enter(const View& view);
     [[nodiscard]] static bool nobody_is_gone(const View& before, const View& now);
     void learn_from_ending(const View& next);
+    void learn_from_returns(const View& before, const View& next);
+    [[nodiscard]] Duration brief_time() const { return 3 * context_.overdue_after(); }
     void ready_if_linked();
     void start_if_all_ready();
     void admit(NodeId joiner);
@@ -150,6 +152,13 @@ private:
         bool was_brief = false;  ///< the epoch lasted no longer than a few timeouts
     } ending_;
     int brief_epochs_ = 0;  ///< the number of epochs that timed out quickly since the ring was last healthy
+    /// A member that a recent view has lost.
+    struct LeftOut {
+        NodeId id;
+        Incarnation incarnation;
+        Instant until;  ///< if it is back before this time, it was alive all along
+    };
+    std::vector<LeftOut> left_out_;
     std::optional<LinkId> inbound_;
     std::optional<LinkId> outbound_;
     bool inbound_works_ = false;

@@ -10,9 +10,9 @@ namespace anel {
 
 /// A multiplier for the protocol's timeouts, normally 1. On an overloaded machine, live nodes can miss the token
 /// timeout. The factor doubles, up to 32, whenever a timeout appears to have been a false alarm. That is the case if
-/// all members rejoin the ring afterwards, if several epochs in a row time out quickly, or if most nodes answer a Call
-/// late. The factor is halved each time 64 timeout periods pass without a false alarm. The factor also applies to view
-/// changes, and to retransmissions, which would otherwise add to the load.
+/// all members rejoin the ring afterwards, if a member that was left out is soon back, if several epochs in a row time
+/// out quickly, or if most nodes answer a Call late. The factor is halved each time 64 timeout periods pass without a
+/// false alarm. The factor also applies to view changes, and to retransmissions, which would otherwise add to the load.
 ///
 /// For example, with a 300 ms timeout, node 2 stalls for 400 ms, and nodes 0 and 1 end the epoch. Node 2 is back in the
 /// next view, so the timeout becomes 600 ms. After 19 s it returns to 300 ms. A dead or frozen node is not in the next

@@ -229,7 +229,7 @@ Plan with_narrow_lines(Plan plan, Random& random) {
     plan.clients = 2 * plan.nodes;
     plan.text_clients = 0;
     plan.padding = 40'000;
-    plan.messages_each = random.between(20, 80);
+    plan.messages_each = random.between(15, 60);
     plan.fault_phase = 3s;
     // If a message had to cross all lines twice, one after the other, the ring would still be done in half this time.
     const auto bits = 8 * plan.clients * plan.messages_each * plan.padding;

@@ -31,6 +31,23 @@ BOOST_AUTO_TEST_CASE(a_false_alarm_about_a_late_token_raises_the_timeouts_tempor
     BOOST_TEST((ring.status(0).overdue_after == timeout));
 }
 
+BOOST_AUTO_TEST_CASE(a_member_that_was_left_out_is_a_false_alarm_only_if_it_is_soon_back) {
+    for (const auto& [away, factor] : {std::pair{600ms, 2}, {3000ms, 1}}) {
+        SmallRing ring{3, {.self = {}, .client_limits = {}}};
+        ring.boot_all();
+        ring.run(2s);
+        check_service(ring, "one");
+        auto frozen = ring.freeze(2);
+        ring.send_request(1, "one", push("one1", 7, 2, {"without it"}));
+        ring.run(away);
+        BOOST_REQUIRE(ring.status(0).view.value().members.size() == 2U);
+        ring.thaw(2, std::move(frozen));
+        ring.run(2s);
+        check_one_ring(ring, 3);
+        BOOST_TEST((ring.status(0).overdue_after == factor * ring.hosts[{0}].config.timing.token_timeout));
+    }
+}
+
 BOOST_AUTO_TEST_CASE(a_dead_node_is_detected_without_waiting_for_a_timeout) {
     SmallRing ring{3};
     ring.boot_all();

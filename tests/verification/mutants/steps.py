@@ -37,8 +37,8 @@ class Result:
 
 @dataclass
 class Step:
-    """One kind of test: one of UNITS, `traces`, `python_session`, `simulate SEEDS`, `process FOLDER/NAME`,
-    `chaos SECONDS SEED`."""
+    """One kind of test: one of UNITS, `traces`, `python_session`, `simulate SEEDS`, `narrow_lines`,
+    `process FOLDER/NAME`, `chaos SECONDS SEED`."""
 
     name: str
     targets: list
@@ -54,7 +54,7 @@ class Step:
             return Step(name, ["trace_runner"], 60)
         if name == PYTHON_SESSION:
             return Step(name, [], 60)
-        if kind == "simulate" and rest.isdigit():
+        if name == "narrow_lines" or (kind == "simulate" and rest.isdigit()):
             return Step(name, ["simulate"], 240)
         if kind == "process" and rest:
             return Step(name, ["programs", "failing_aneld"], 300)
@@ -62,7 +62,7 @@ class Step:
             # Its own bounds are those of a busy machine; it ends before.
             return Step(name, ["programs", "failing_aneld"], 600 + int(rest.split()[0]) * 20)
         raise KeyError(f"no test is called '{name}'; there are {', '.join([*UNITS, 'traces', PYTHON_SESSION])}, simulate SEEDS, "
-                       "process FOLDER/NAME, chaos SECONDS SEED")
+                       "narrow_lines, process FOLDER/NAME, chaos SECONDS SEED")
 
     def commands(self, binaries, source):
         """The test in small pieces, because the first one that fails is enough. The copy has to be unbroken now."""
@@ -73,6 +73,8 @@ class Step:
         if kind == "simulate":
             return [[os.path.join(binaries, "simulate"), "--from", str(first), "--seeds", str(SEEDS_AT_ONCE)]
                     for first in range(1, int(rest) + 1, SEEDS_AT_ONCE)]
+        if kind == "narrow_lines":  # the test of the first tier
+            return [[os.path.join(binaries, "simulate"), "--seeds", "8", "--nodes", "3..5", "--faults", "narrow"]]
         if kind == "process":
             # As ctest does: this is the python that apt-get gave zmq to.
             return [["/usr/bin/python3", os.path.join(source, "tests", "process", f"{rest}_test.py"), "--failfast"]]
