@@ -96,6 +96,7 @@ struct NodeConfig {
     /// The maximum total size of the bids on the token. A
     /// single holder formats and writes the whole round, so larger rounds would delay the token.
     std::size_t token_bytes = 4 * 1024 * 1024;
+    std::size_t kept_bid_bytes = 16 * 1024;  ///< a strict candidate keeps bids of at least this size off the token
     /// After a shared round with this many bytes of bids, a strict writer does not wait for its sync.
     std::size_t large_round_bytes = 128 * 1024;
     /// Set if the ledger is stored on other machines, where each round takes a slow append.

@@ -191,11 +191,14 @@ struct Bid {
     std::vector<Blob> chunks;
     /// The timestamp of the message that sorts first, or nullopt if the bid has only hellos and byes.
     std::optional<Timestamp> earliest = std::nullopt;
+    /// Returns the size of the frames, even if they are kept.
     [[nodiscard]] std::size_t bytes() const {
         std::size_t sum = 0;
-        for (const auto& chunk : chunks) sum += chunk.size();
+        for (const auto& entry : entries) sum += entry.bytes;
         return sum;
     }
+    /// Returns true if a member has taken the frames off the token for a lap (token/kept_bids.hpp).
+    [[nodiscard]] bool is_kept() const { return chunks.empty() && !entries.empty(); }
     friend bool operator==(const Bid&, const Bid&) = default;
 };
 

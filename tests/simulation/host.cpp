@@ -138,7 +138,7 @@ void Host::live() {
     auto config = world_.plan.config;
     config.self = node_id_;
     if (world_.plan.is_mixed && (node_id_.value + life_) % 2 == 0) config.mode = Mode::strict;
-    strict_watch_ = StrictWatch{config.mode};
+    strict_watch_ = StrictWatch{config};
     node_.emplace(config, incarnation_, *history, std::mt19937_64{world_.random.number()}, clock_.read(world_.now()));
     cluster_.living.insert(self_);
     cluster_.registered();

@@ -52,6 +52,11 @@ Bid bid_of(const Term& term) {
     Bid bid{{term.number("node")}, {}, {}};
     Bytes frames;
     for (const auto& entry : term.items("entries")) {
+        if (entry.has("kept_bytes")) {
+            bid.entries.push_back(
+                {{entry.number("session_epoch")}, static_cast<std::uint32_t>(entry.number("kept_bytes"))});
+            continue;
+        }
         const auto frame = frame_of(entry.at("frame"));
         bid.entries.push_back({{entry.number("session_epoch")}, static_cast<std::uint32_t>(frame.size())});
         frames.insert(frames.end(), frame.begin(), frame.end());

@@ -43,6 +43,10 @@ Term term_of_entries(const Bid& bid) {
     std::size_t chunk = 0;
     std::size_t offset = 0;
     for (const auto& entry : bid.entries) {
+        if (bid.is_kept()) {
+            entries.emplace_back()("session_epoch", entry.session_epoch)("kept_bytes", std::uint64_t{entry.bytes});
+            continue;
+        }
         while (chunk < bid.chunks.size() && offset >= bid.chunks[chunk].size()) {
             ++chunk;
             offset = 0;

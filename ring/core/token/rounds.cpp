@@ -42,8 +42,9 @@ bool Rounds::check_votes() {
     std::uint64_t members = 0;
     for (const auto& member : view_.members) members |= bit_of(member.id);
     const bool is_elected = (token_->open->votes | bit_of(self())) == members;
-    if (!is_elected) end_epoch();
-    return is_elected;
+    const bool is_complete = is_elected && std::ranges::none_of(token_->open->bids, &Bid::is_kept);
+    if (!is_complete) end_epoch();
+    return is_complete;
 }
 
 // --- write -----------------------------------------------------------------------------------------

@@ -30,7 +30,8 @@ public:
     void bid();
     /// Adds a bid from Clients::make_bid(). If there was no room for one, marks the round as full.
     void add_bid(std::optional<Bid> bid);
-    /// Returns true if every other member has voted for the candidate. Otherwise, the epoch must end.
+    /// Returns true if every other member has voted for the candidate, and has put back the bids that it kept.
+    /// Otherwise, the epoch must end.
     [[nodiscard]] bool check_votes();
 
     /// Sorts the round's messages, and asks the ledger to write them. The round finishes at once if it contains nothing

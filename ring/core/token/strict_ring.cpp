@@ -7,12 +7,14 @@ namespace anel {
 void StrictRing::reset() {
     is_wanted_ = false;
     keep_until_.reset();
+    kept_ = {};
 }
 
 // --- receive ---------------------------------------------------------------------------------------
 
 void StrictRing::token_arrived() {
     wait_.served();
+    if (token_->open) kept_.put_back(*token_->open);
     if (rounds_.apply_results()) serve();
 }
 
@@ -113,6 +115,8 @@ std::optional<Instant> StrictRing::next_wakeup() const {
 
 void StrictRing::forward() {
     reset();
+    if (token_->open && token_->open->candidate == self() && !token_.is_solo())
+        kept_.keep(*token_->open, context_.config.kept_bid_bytes);
     wait_.token_left(*token_.held(), will_return());
     token_.forward();
     if (token_.is_solo()) serve();

@@ -1,6 +1,7 @@
 // The textbook token ring: receive, bid, vote, elect, write, forward.
 #pragma once
 
+#include "ring/core/token/kept_bids.hpp"
 #include "ring/core/token/ring_mode.hpp"
 
 namespace anel {
@@ -8,7 +9,8 @@ namespace anel {
 /// One member of a strict ring. In each round, the members elect the one with the earliest message as the writer (Chang
 /// and Roberts, 1979). For example, nodes 0, 1 and 2 have messages stamped 30, 10 and 20:
 /// 1. Node 0 has the token. It opens a round with itself as the candidate, adds its messages (its *bid*) and its vote,
-///    and sends the token to node 1 (open_round, vote, forward).
+///    and sends the token to node 1 (open_round, vote, forward). Had the bid been large, the token would only
+///    list it, and node 0 would keep the messages until the token passes again (kept_bids.hpp).
 /// 2. Node 1 adds its bid, and replaces the candidate because 10 is earlier than 30 (token_arrived, serve, vote).
 /// 3. Node 2 adds its bid and votes for node 1. Node 0 votes for it too, and so would a node without messages.
 /// 4. The token returns to node 1 with every vote. Node 1 sorts all the messages and writes them (round_returned).
@@ -48,6 +50,7 @@ private:
     TokenPassing& token_;
     TokenWait& wait_;
     Rounds& rounds_;
+    KeptBids kept_;
     bool is_wanted_ = false;             ///< another member is counting on this node to open a round
     std::optional<Instant> keep_until_;  ///< set while this node keeps the token after a write
 };

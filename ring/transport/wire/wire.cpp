@@ -83,7 +83,7 @@ void Reader::get(Bid& bid) {
         const auto offset = as_bytes(frames).data() - frame_.bytes().data();
         bid.chunks.push_back(frame_.slice(static_cast<std::size_t>(offset), frames.size()));
     }
-    require(entries_fill(bid.entries, bid.bytes()));
+    require(entries_fill(bid.entries, bid.is_kept() ? bid.bytes() : frames.size()));
 }
 
 bool Reader::sound(const View& view) {

@@ -310,6 +310,7 @@ Plan plan_of(std::uint64_t seed, const PlanRange& range) {
     // The operator's commands rebuild the table of idempotency keys at its real size.
     if (plan.restore_mean + plan.migrate_mean == Duration{0} && plan.text_clients > 0 && random.chance(0.5))
         plan.config.idempotency_keys = random.between(1, 4);
+    if (random.chance(0.6)) plan.config.kept_bid_bytes = random.between(1, 300);
     const bool has_link_faults =
         !is_about_ledger && (range.level == FaultLevel::links || range.level == FaultLevel::all);
     if (has_link_faults && random.chance(0.15)) plan.line_bits_per_second = random.between(50'000, 500'000);

@@ -17,8 +17,9 @@ struct Voters : SmallRing {
     std::vector<std::uint64_t> writers;
     std::map<std::uint64_t, std::uint64_t> sent;
 
-    explicit Voters(std::uint64_t count = 3, std::initializer_list<std::uint64_t> fast = {})
-        : SmallRing{count, {.self = {}, .client_limits = {}, .token_bytes = 1000, .mode = Mode::strict}} {
+    explicit Voters(std::uint64_t count = 3, std::initializer_list<std::uint64_t> fast = {},
+                    std::size_t token_bytes = 1000)
+        : SmallRing{count, {.self = {}, .client_limits = {}, .token_bytes = token_bytes, .mode = Mode::strict}} {
         for (const auto node : fast) hosts[{node}].config.mode = Mode::fast;
         boot_all();
         run(2s);
@@ -28,7 +29,7 @@ struct Voters : SmallRing {
         run(5s);
         BOOST_REQUIRE(status(0).parked);
         ledger.output.clear();
-        hops_with_bids = 0;
+        hops_with_bids = bid_bytes_sent = 0;
         link_delay = 1ms;
         decided = [this](NodeId writer) { writers.push_back(writer.value); };
     }
@@ -65,6 +66,53 @@ BOOST_AUTO_TEST_CASE(the_earliest_timestamp_writes_and_a_tie_goes_to_the_lower_i
         }
         ring.check_one_round_by(static_cast<std::uint64_t>(std::ranges::min_element(times) - times.begin()));
     }
+}
+
+BOOST_AUTO_TEST_CASE(a_candidate_keeps_large_bids_and_puts_them_back_if_it_loses) {
+    struct Row {
+        std::array<Timestamp, 3> times;  ///< 0: no message
+        std::uint64_t winner;
+        std::size_t crossings;  ///< how often a message crosses a link
+    };
+    for (const auto& [times, winner, crossings] :
+         {Row{{10, 0, 0}, 0, 0}, Row{{0, 0, 10}, 2, 0}, Row{{10, 20, 30}, 0, 2 + 1}, Row{{20, 10, 0}, 1, 1},
+          Row{{30, 20, 10}, 2, 2 + 1}}) {
+        BOOST_TEST_INFO_SCOPE("times " << times[0] << " " << times[1] << " " << times[2]);
+        Voters ring{3, {}, 1'000'000};
+        for (std::uint64_t node = 0; node < 3; ++node) {
+            if (times[node] != 0) ring.say(node, times[node], 20'000);
+        }
+        ring.check_one_round_by(winner);
+        BOOST_TEST(ring.bid_bytes_sent / 20'000 == crossings);
+    }
+}
+
+BOOST_AUTO_TEST_CASE(a_small_bid_rides_on_the_token) {
+    Voters ring{3, {}, 1'000'000};
+    ring.say(0, 10, 16'000);
+    ring.check_one_round_by(0);
+    BOOST_TEST(ring.bid_bytes_sent / 16'000 == 3U);
+}
+
+BOOST_AUTO_TEST_CASE(kept_bids_count_toward_a_full_token) {
+    Voters ring{3, {}, 50'000};
+    for (std::uint64_t node = 0; node < 3; ++node) ring.say(node, 10, 20'000);
+    ring.run(1s);
+    BOOST_TEST(ring.writers.size() == 2U);
+    for (std::uint64_t node = 0; node < 3; ++node) BOOST_TEST(ring.is_acked(node));
+}
+
+BOOST_AUTO_TEST_CASE(a_bid_survives_the_death_of_the_member_that_keeps_it) {
+    Voters ring{3, {}, 1'000'000};
+    ring.say(1, 20, 20'000);
+    ring.say(0, 10);
+    ring.say(2, 5);  // node 2 takes over, and keeps the bid of node 1
+    ring.run(2500us);
+    BOOST_REQUIRE(ring.writers.empty() && ring.bid_bytes_sent / 20'000 == 1U);
+    ring.kill(2);
+    ring.sent.erase(2);
+    ring.check_one_round_by(0);
+    BOOST_TEST(ring.ledger.output.size() / 20'000 == 1U);
 }
 
 BOOST_FIXTURE_TEST_CASE(only_the_first_message_of_a_client_competes, Voters) {

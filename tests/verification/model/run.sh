@@ -53,6 +53,7 @@ breaks|result_off_too_early|token|-DEARLY_RESULT_OFF|decided==tip
 breaks|held_results_forgotten|token|-DKEEP_FORGETS|first[i]
 breaks|closed_without_votes|token|-DNO_VOTE_CHECK|voted==
 breaks|wrong_member_elected|token|-DSTAMPS=2 -DRESTARTS=0 -DKEEPS=0 -DLATEST_WINS|stamp[i]
+breaks|loser_keeps_a_bid|token|-DSTAMPS=2 -DRESTARTS=0 -DKEEPS=0 -DLOSER_KEEPS|keeper[i]
 breaks|ack_lap_before_sync|token|-DSTAMPS=1 -DRESTARTS=0 -DKEEPS=0 -DEARLY_ACK_LAP|synced
 breaks|instance_acked_as_repeat|sessions|-DREPEAT_ACKED|written&
 breaks|no_session_epoch|sessions|-DBYES=1 -DSEQS=1 -DNO_SESSION_EPOCH|written&

@@ -8,7 +8,8 @@
  *
  * With STAMPS, the members are strict: each may bid once in a round, with a timestamp from 1 to STAMPS, and then stands
  * against a later candidate unless the token is full. The writer then takes the result along with its next round, or
- * syncs and starts an ack lap, in which nobody opens a round, or gives up waiting. Without STAMPS, the epoch is fast.
+ * syncs and starts an ack lap, in which nobody opens a round, or gives up waiting. A candidate keeps every bid that
+ * is with the token, and puts it back when the token next passes. Without STAMPS, the epoch is fast.
  *
  * Sizes:   NODES, HOPS (the epoch ends there), RESTARTS, KEEPS (how often a token is held); HOLDERS_ALONE checks only that there is one holder
  * Breaks:  NO_HOP_FILTER   a hop that the link repeats is taken again
@@ -17,6 +18,7 @@
  *          KEEP_FORGETS    a token that was held tells only the last result
  *          NO_VOTE_CHECK   a holder that is not the candidate closes the round as well
  *          LATEST_WINS     a member stands against an earlier timestamp
+ *          LOSER_KEEPS     a member that has lost the vote does not put the bids back
  *          EARLY_ACK_LAP   a writer that gives up waiting for its sync says that the round is durable
  */
 #ifndef NODES
@@ -51,6 +53,7 @@ byte first[NODES];                /* result[k] on the token tells the rounds fro
 byte decided;                     /* the segment's word */
 byte voted;                       /* ghost: who really voted in the open round */
 byte stamp[NODES];                /* the bids of the open round, 0: none; kept here because there is only one token */
+byte keeper[NODES];               /* 1 + the member that keeps each bid; 0: it is with the token */
 bool no_room;                     /* the token is full */
 bool ack_lap;                     /* the token says that its result is durable */
 bool synced;                      /* ghost: the writer has waited for the sync of the last round */
@@ -98,18 +101,31 @@ inline vote(k) {
     :: !no_room && stamp[k] != 0 && BEATS(k, held[k].candidate) -> held[k].candidate = k; held[k].votes = 0; voted = 0
     :: else
     fi;
+    i = 0;
+    do
+    :: i < NODES ->
+        if
+        :: held[k].candidate == k && stamp[i] != 0 && keeper[i] == 0 -> keeper[i] = k + 1
+#ifndef LOSER_KEEPS
+        :: held[k].candidate != k && keeper[i] == k + 1 -> keeper[i] = 0
+#endif
+        :: else
+        fi;
+        i++
+    :: else -> break
+    od;
 #endif
     held[k].votes = held[k].votes | (1 << k); voted = voted | (1 << k)
 }
 
-/* The writer's bid sorts first, unless the token was full. */
+/* The writer's bid sorts first, unless the token was full, and no other member still keeps a bid. */
 inline check_winner(k) {
     i = 0;
     do
     :: i < NODES -> CHECK(no_room || stamp[i] == 0 || (stamp[k] != 0 && stamp[k] * NODES + k <= stamp[i] * NODES + i)); i++
     :: else -> break
     od;
-    do :: i > 0 -> i--; stamp[i] = 0 :: else -> break od;
+    do :: i > 0 -> i--; CHECK(keeper[i] == 0 || keeper[i] == k + 1); keeper[i] = 0; stamp[i] = 0 :: else -> break od;
     no_room = 0
 }
 
