@@ -118,6 +118,9 @@ if(NOT ANEL_PROGRAMS)
 endif()
 
 add_subdirectory(ring)
+add_subdirectory(programs)  # before the features, which add their sources to its targets
+add_subdirectory(features)
+add_subdirectory(programs/aneld/nats)  # after them, because replication looks for libnats
 add_subdirectory(client/tools)
 
 # `aneld` and `anel` are all that the demo needs. They execute the others for the optional features.
@@ -141,5 +144,5 @@ endif()
 
 install(TARGETS ${anel_programs} RUNTIME COMPONENT programs)
 if(ANEL_PACKAGING)
-  add_subdirectory(ring/package)  # last: it packs what the others install
+  add_subdirectory(programs/package)  # last: it packs what the others install
 endif()

@@ -65,6 +65,8 @@ WORKDIR /src
 COPY LICENSE CMakeLists.txt CMakePresets.json ./
 COPY common common
 COPY ring ring
+COPY features features
+COPY programs programs
 COPY client client
 RUN cmake --preset release -DANEL_TESTS=OFF -DANEL_PACKAGING=OFF \
     && cmake --build --preset release --target aneld anel

@@ -73,17 +73,17 @@ PARTS = {
 }
 # The tests of each source folder, the closest ones first. A path counts for the longest entry that contains it. A feature
 # also has the tests unit.FEATURE and process.FEATURE, if they exist.
-FEATURES = "ring/features"
+FEATURES = "features"
 TESTS_OF_SOURCES = {
     "ring/core": "unit.core traces unit simulation chaos process.ring bench nats compatibility",
     "ring/ledger": "unit.ledger unit simulation kernels process",
     "ring/transport": "unit.transport process.ring process.client chaos compatibility",
     "ring/driver": "simulation process.ring chaos nats",
     "ring/example": "process.ring.small_node",
-    "ring/node": "process.ring unit process.client chaos compatibility",
-    "ring/node/settings": "unit.transport process.ring.configuration docs.reference",
-    "ring/cli": "process.cli install.manual",
-    "ring/package": "package compose.quick_start",
+    "programs/aneld": "process.ring unit process.client chaos compatibility",
+    "features/settings": "unit.transport process.ring.configuration docs.reference",
+    "programs/anel": "process.cli install.manual",
+    "programs/package": "package compose.quick_start",
     FEATURES: "chaos.operator",
     f"{FEATURES}/monitoring": "page nats.probes",
     f"{FEATURES}/replication": "simulation nats compatibility compose.three_machines",

@@ -1,4 +1,4 @@
-# Publishes a tag such as v2.0.0. ring/package/dist/README.md lists the variables and the secret that this needs.
+# Publishes a tag such as v2.0.0. programs/package/dist/README.md lists the variables and the secret that this needs.
 name: Release
 
 on:

@@ -1,5 +1,5 @@
 // The core's interface to the shared ledger. FileLedger (ring/ledger) implements it on a shared folder, LogLedger
-// (ring/features/replication) on a replicated log, and the simulator in memory.
+// (features/replication) on a replicated log, and the simulator in memory.
 #pragma once
 
 #include <algorithm>

@@ -36,7 +36,7 @@ namespace anel {
 [[nodiscard]] Result<void> check_start(const Folders& folders, const LedgerFile& file,
                                        const std::optional<CheckpointMark>& mark, const OutputReader& output);
 
-/// Whether the folder is a replica (see ring/features/replication). A backup of a replica does not count as one.
+/// Whether the folder is a replica (see features/replication). A backup of a replica does not count as one.
 [[nodiscard]] Result<bool> is_replica(const Folders& folders);
 /// Fails with `folder_unusable` if the folder is a replica. A standalone node would write rounds that conflict with
 /// those in the replicated log.

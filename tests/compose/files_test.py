@@ -57,7 +57,7 @@ class Compose(unittest.TestCase):
 
     def test_the_released_image_has_each_name_that_the_files_use(self):
         """Otherwise Compose would compile Anel, although the user has loaded the image."""
-        script = (REPOSITORY / "ring/package/dist/image.sh").read_text(encoding="utf-8")
+        script = (REPOSITORY / "programs/package/dist/image.sh").read_text(encoding="utf-8")
         for service in self.ours.values():
             self.assertIn('"' + re.search(r"localhost/[^}]*", service["image"])[0] + '"', script)
 

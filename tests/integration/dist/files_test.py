@@ -65,7 +65,7 @@ class Files(unittest.TestCase):
 
     def test_the_source_archive_includes_the_build_files(self):
         names = {name.split("/", 1)[1] for name in names_in("anel-*-source.tar.gz")}
-        self.assertLessEqual({"LICENSE", "dev", ".env", "ring/package/dist/archive.sh", "compose/docker-compose.yml"}, names)
+        self.assertLessEqual({"LICENSE", "dev", ".env", "programs/package/dist/archive.sh", "compose/docker-compose.yml"}, names)
 
     def test_the_images_are_configured_as_in_the_dockerfile(self):
         dockerfile = (REPOSITORY / "compose" / "Dockerfile").read_text(encoding="utf-8").replace("\\\n", "")

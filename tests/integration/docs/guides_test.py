@@ -15,7 +15,7 @@ from tests.integration.docs.guide_runner import ORDER, Player, page, sessions
 from tests.support.gateway import Gateway
 from tests.support.ring import FAST_MODE, Ring
 
-PACKAGE = REPOSITORY / "ring" / "package" / "debian"
+PACKAGE = REPOSITORY / "programs" / "package" / "debian"
 
 
 def package_settings(name):

@@ -233,12 +233,12 @@ class Page(unittest.TestCase):
         self.assertEqual(with_json, set(re.findall(r"anel (\w+)", "\n".join(SECTIONS))))
 
     def test_the_documented_fields_for_a_ring_on_nats_match_the_source_code(self):
-        source = (REPOSITORY / "ring/features/monitoring" / "report_text.cpp").read_text(encoding="utf-8")
+        source = (REPOSITORY / "features/monitoring" / "report_text.cpp").read_text(encoding="utf-8")
         added = re.search(r"^void add_machines.*?^}", source, re.MULTILINE | re.DOTALL)[0]
         self.assertEqual({(STATUS, name) for name in re.findall(r'json\["(\w+)"\]', added)}, ON_SEVERAL_MACHINES)
 
     def test_the_documented_kinds_of_findings_match_the_source_code(self):
-        source = (REPOSITORY / "ring/features/repair/verify/verify_report.cpp").read_text(encoding="utf-8")
+        source = (REPOSITORY / "features/repair/verify/verify_report.cpp").read_text(encoding="utf-8")
         kinds = re.findall(r'"(\w+)"', re.search(r"std::array names\{.*?\}", source, re.DOTALL)[0])
         table = SECTIONS["A finding"].split("| kind |")[1]
         self.assertEqual(re.findall(r"`(\w+)`", table), kinds)

@@ -19,7 +19,7 @@ import unittest
 from tests.support.process import BINARIES, REPOSITORY, TIMEOUT, Ring, enter_namespaces, main, skip_file, wait_until
 
 TOOLS = pathlib.Path(REPOSITORY, "build/tools")
-PACKAGE = pathlib.Path(REPOSITORY, "ring/package/debian")
+PACKAGE = pathlib.Path(REPOSITORY, "programs/package/debian")
 GUIDE = pathlib.Path(REPOSITORY, "docs/guides/BACKUP.md").read_text(encoding="utf-8")
 SETTINGS, PREPARE, _, LIST, RESTORE = re.findall(r"(?ms)^```\w*\n(.*?)^```", GUIDE.split("### restic and S3")[1].split("\n## ")[0])
 UPLOAD = re.search(r"(?m)^ExecStart=(.*)", (PACKAGE / "anel-offsite.service").read_text(encoding="utf-8"))[1]

@@ -144,7 +144,7 @@ class Readme(unittest.TestCase):
         self.assertEqual(os.listdir(folder), [])
 
     def test_the_source_map_matches_the_source_tree(self):
-        named = set(re.findall(r"`((?:client|common|compose|docs|findings|ring|tests)/[\w/.]*)`", text("CONTRIBUTING.md")))
+        named = set(re.findall(r"`((?:client|common|compose|docs|features|findings|programs|ring|tests)/[\w/.]*)`", text("CONTRIBUTING.md")))
         self.assertEqual([path for path in named if not (REPOSITORY / path).exists()], [])
         ring = REPOSITORY / "ring"
         named = set(re.findall(r"`([a-z/]+?)/?`", text("ring/README.md")))

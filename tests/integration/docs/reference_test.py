@@ -101,7 +101,7 @@ def metrics():
 
 def citations():
     """(file, page, headings) for each page that the code, its settings or its tests name."""
-    for folder in "client", "common", "compose", "docs/manual", "ring", "tests":
+    for folder in "client", "common", "compose", "docs/manual", "ring", "features", "programs", "tests":
         for file in (REPOSITORY / folder).rglob("*"):
             if file.suffix in (".cpp", ".hpp", ".py", ".sh", ".yml", ".env", ".prose", ".service"):
                 text = re.sub(r'"\n\s*"', "", file.read_text(encoding="utf-8"))  # a string that has several lines
@@ -128,7 +128,7 @@ class Reference(unittest.TestCase):
 
     def test_systemd_restarts_a_node_whose_nats_servers_started_late(self):
         code = re.search(r"\| (\d+) \| The NATS servers in `ANEL_LEDGER`", read(REFERENCE / "exit-codes.md")).group(1)
-        final = re.search(r"RestartPreventExitStatus=(.*)", read("ring", "package", "debian", "aneld@.service")).group(1)
+        final = re.search(r"RestartPreventExitStatus=(.*)", read("programs", "package", "debian", "aneld@.service")).group(1)
         self.assertNotIn(code, final.split())
 
     def test_each_alert_has_a_documented_remedy(self):

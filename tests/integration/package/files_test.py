@@ -5,7 +5,7 @@ import unittest
 
 from tests.support.harness import REPOSITORY
 
-FOLDER = REPOSITORY / "ring" / "package" / "debian"
+FOLDER = REPOSITORY / "programs" / "package" / "debian"
 
 
 class Settings(unittest.TestCase):

@@ -12,7 +12,7 @@ from tests.support.process import REPOSITORY, TIMEOUT, check_memory, main
 class Flood(gateway_test.GatewayTest):
     def test_a_flooded_gateway_stays_within_the_default_memory_limits(self):
         limits = [re.search(pattern, (REPOSITORY / path).read_text())[1] for path, pattern in [
-            ("ring/package/debian/anel-gateway.service", r"MemoryMax=(\d+)G"), ("compose/docker-compose.yml", r"mem_limit: (\d+)g"),
+            ("programs/package/debian/anel-gateway.service", r"MemoryMax=(\d+)G"), ("compose/docker-compose.yml", r"mem_limit: (\d+)g"),
             ("compose/kubernetes/gateway/gateway.yaml", r"limits: {memory: (\d+)Gi")]]
         tokens = [f"{number:016}" for number in range(8)]
         self.tokens.write_text("".join(f"sender{token} {token}\n" for token in tokens))

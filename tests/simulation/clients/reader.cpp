@@ -2,7 +2,7 @@
 
 #include <fmt/format.h>
 
-#include "ring/features/reading/folder_reader.hpp"
+#include "features/reading/folder_reader.hpp"
 
 namespace anel::simulation {
 

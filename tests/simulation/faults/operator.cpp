@@ -2,10 +2,10 @@
 
 #include <fmt/format.h>
 
-#include "ring/features/backup/backup.hpp"
-#include "ring/features/repair/verify/verify.hpp"
-#include "ring/features/retention/compress.hpp"
-#include "ring/features/retention/prune.hpp"
+#include "features/backup/backup.hpp"
+#include "features/repair/verify/verify.hpp"
+#include "features/retention/compress.hpp"
+#include "features/retention/prune.hpp"
 #include "ring/ledger/file_ledger.hpp"
 
 namespace anel::simulation {

@@ -1,7 +1,7 @@
 // The simulated operator restores backups, migrates ledgers, and applies the fixes that nodes suggest in fatal errors.
 #include <fmt/format.h>
 
-#include "ring/features/backup/migrate.hpp"
+#include "features/backup/migrate.hpp"
 #include "tests/simulation/faults/operator.hpp"
 
 namespace anel::simulation {

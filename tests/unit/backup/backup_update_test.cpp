@@ -5,10 +5,10 @@
 #include <boost/test/unit_test.hpp>
 #include <set>
 
-#include "ring/features/backup/backup.hpp"
-#include "ring/features/repair/backup_commit.hpp"
-#include "ring/features/retention/compress.hpp"
-#include "ring/features/retention/prune.hpp"
+#include "features/backup/backup.hpp"
+#include "features/repair/backup_commit.hpp"
+#include "features/retention/compress.hpp"
+#include "features/retention/prune.hpp"
 #include "tests/unit/common/seed.hpp"
 #include "tests/unit/error_text.hpp"
 #include "tests/unit/intercept.hpp"

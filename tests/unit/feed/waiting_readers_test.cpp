@@ -1,5 +1,5 @@
 // When the feed responds to a waiting reader, depending on new messages, free capacity and deadlines.
-#include "ring/features/feed/waiting_readers.hpp"
+#include "features/feed/waiting_readers.hpp"
 
 #include <fmt/format.h>
 

@@ -6,7 +6,7 @@
 #include <csignal>
 #include <filesystem>
 
-#include "ring/features/keys/key_files.hpp"
+#include "features/keys/key_files.hpp"
 #include "ring/ledger/journal/segment.hpp"
 #include "ring/ledger/register_files.hpp"
 #include "tests/unit/ledger/fixtures/ledger_helpers.hpp"

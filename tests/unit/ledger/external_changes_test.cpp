@@ -6,8 +6,8 @@
 #include <functional>
 #include <map>
 
-#include "ring/features/repair/repair.hpp"
-#include "ring/features/repair/verify/verify.hpp"
+#include "features/repair/repair.hpp"
+#include "features/repair/verify/verify.hpp"
 #include "tests/unit/ledger/fixtures/ledger_helpers.hpp"
 
 using namespace anel;

@@ -10,7 +10,7 @@
 #include <random>
 #include <thread>
 
-#include "ring/features/repair/verify/verify.hpp"
+#include "features/repair/verify/verify.hpp"
 #include "ring/ledger/journal/segment.hpp"
 #include "tests/unit/common/seed.hpp"
 #include "tests/unit/error_text.hpp"

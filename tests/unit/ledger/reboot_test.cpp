@@ -2,7 +2,7 @@
 #include <boost/test/unit_test.hpp>
 #include <fstream>
 
-#include "ring/features/repair/verify/verify.hpp"
+#include "features/repair/verify/verify.hpp"
 #include "ring/ledger/journal/segment.hpp"
 #include "tests/unit/intercept.hpp"
 #include "tests/unit/ledger/fixtures/ledger_helpers.hpp"

@@ -5,8 +5,8 @@
 #include <atomic>
 #include <boost/test/unit_test.hpp>
 
-#include "ring/features/repair/verify/verify.hpp"
-#include "ring/features/retention/free_in_steps.hpp"
+#include "features/repair/verify/verify.hpp"
+#include "features/retention/free_in_steps.hpp"
 #include "tests/unit/error_text.hpp"
 #include "tests/unit/intercept.hpp"
 #include "tests/unit/ledger/fixtures/ledger_helpers.hpp"

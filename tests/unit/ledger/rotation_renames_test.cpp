@@ -13,8 +13,8 @@
 #include <functional>
 #include <mutex>
 
-#include "ring/features/repair/repair.hpp"
-#include "ring/features/repair/verify/verify.hpp"
+#include "features/repair/repair.hpp"
+#include "features/repair/verify/verify.hpp"
 #include "ring/ledger/output/output_reader.hpp"
 #include "tests/unit/error_text.hpp"
 #include "tests/unit/intercept.hpp"

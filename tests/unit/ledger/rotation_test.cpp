@@ -3,8 +3,8 @@
 #include <fstream>
 #include <functional>
 
-#include "ring/features/backup/backup.hpp"
-#include "ring/features/repair/verify/verify.hpp"
+#include "features/backup/backup.hpp"
+#include "features/repair/verify/verify.hpp"
 #include "ring/ledger/output/output_reader.hpp"
 #include "tests/unit/error_text.hpp"
 #include "tests/unit/intercept.hpp"

@@ -14,8 +14,8 @@
 #include <thread>
 
 #include "common/files/env.hpp"
-#include "ring/features/reading/opened_ledger.hpp"
-#include "ring/features/repair/verify/verify.hpp"
+#include "features/reading/opened_ledger.hpp"
+#include "features/repair/verify/verify.hpp"
 #include "tests/unit/error_text.hpp"
 #include "tests/unit/intercept.hpp"
 #include "tests/unit/ledger/fixtures/ledger_helpers.hpp"

@@ -1,5 +1,5 @@
 // How a node assesses the cluster's health from the responses of the servers and the other nodes.
-#include "ring/features/replication/cluster_health.hpp"
+#include "features/replication/cluster_health.hpp"
 
 #include <boost/test/unit_test.hpp>
 

@@ -1,5 +1,5 @@
 // Which file operations count as a hung disk, and which as a slow one.
-#include "ring/node/disk_watch.hpp"
+#include "programs/aneld/disk_watch.hpp"
 
 #include <boost/test/unit_test.hpp>
 

@@ -1,7 +1,7 @@
 // The buckets of the histograms that a node's metrics use.
 #include <boost/test/unit_test.hpp>
 
-#include "ring/node/histogram.hpp"
+#include "features/monitoring/histogram.hpp"
 
 using anel::Histogram;
 

@@ -6,7 +6,7 @@
 #include <functional>
 #include <string>
 
-#include "ring/node/observer.hpp"
+#include "features/monitoring/observer.hpp"
 
 using namespace anel;
 using namespace std::chrono_literals;

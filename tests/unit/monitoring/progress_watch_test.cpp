@@ -1,5 +1,5 @@
 // When a node warns that its folder lags behind the ring, and which cause it reports.
-#include "ring/node/progress_watch.hpp"
+#include "programs/aneld/progress_watch.hpp"
 
 #include <boost/test/unit_test.hpp>
 

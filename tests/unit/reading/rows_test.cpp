@@ -1,11 +1,11 @@
 // The output formats of `anel read` and `anel export`, and the parsing of their time arguments.
-#include "ring/features/reading/commands/rows.hpp"
+#include "features/reading/commands/rows.hpp"
 
 #include <boost/test/unit_test.hpp>
 
 #include "common/text/utc_time.hpp"
+#include "features/reading/commands/time_text.hpp"
 #include "ring/core/output_format.hpp"
-#include "ring/features/reading/commands/time_text.hpp"
 
 using namespace anel;
 using namespace anel::command;

@@ -3,9 +3,9 @@
 #include <numeric>
 
 #include "common/files/bytes.hpp"
-#include "ring/features/reading/folder_reader.hpp"
-#include "ring/features/repair/repair.hpp"
-#include "ring/features/retention/prune.hpp"
+#include "features/reading/folder_reader.hpp"
+#include "features/repair/repair.hpp"
+#include "features/retention/prune.hpp"
 #include "tests/unit/error_text.hpp"
 #include "tests/unit/intercept.hpp"
 #include "tests/unit/ledger/fixtures/ledger_helpers.hpp"

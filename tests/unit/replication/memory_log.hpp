@@ -11,8 +11,8 @@
 #include <thread>
 #include <vector>
 
-#include "ring/features/replication/log/log_entry.hpp"
-#include "ring/features/replication/log/replicated_log.hpp"
+#include "features/replication/log/log_entry.hpp"
+#include "features/replication/log/replicated_log.hpp"
 
 namespace anel::testing {
 

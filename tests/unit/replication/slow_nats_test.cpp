@@ -1,8 +1,8 @@
 // A node waits for a slow NATS server, instead of switching servers or repeating a write forever.
 #include <boost/test/unit_test.hpp>
 
-#include "ring/features/replication/nats/nats_probe.hpp"
-#include "ring/features/replication/nats/nats_value.hpp"
+#include "features/replication/nats/nats_probe.hpp"
+#include "features/replication/nats/nats_value.hpp"
 #include "tests/unit/replication/fake_nats.hpp"
 #include "tests/unit/wait_until.hpp"
 

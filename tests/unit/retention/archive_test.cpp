@@ -7,12 +7,12 @@
 #include <fstream>
 #include <set>
 
-#include "ring/features/backup/backup.hpp"
-#include "ring/features/repair/healing/heal.hpp"
-#include "ring/features/repair/verify/verify.hpp"
-#include "ring/features/retention/compress.hpp"
-#include "ring/features/retention/prune.hpp"
-#include "ring/features/search/word_index.hpp"
+#include "features/backup/backup.hpp"
+#include "features/repair/healing/heal.hpp"
+#include "features/repair/verify/verify.hpp"
+#include "features/retention/compress.hpp"
+#include "features/retention/prune.hpp"
+#include "features/search/word_index.hpp"
 #include "tests/unit/common/seed.hpp"
 #include "tests/unit/error_text.hpp"
 #include "tests/unit/intercept.hpp"

@@ -7,11 +7,11 @@
 #include <set>
 #include <thread>
 
-#include "ring/features/backup/backup.hpp"
-#include "ring/features/repair/repair.hpp"
-#include "ring/features/repair/verify/verify.hpp"
-#include "ring/features/retention/disk_space.hpp"
-#include "ring/features/retention/prune.hpp"
+#include "features/backup/backup.hpp"
+#include "features/repair/repair.hpp"
+#include "features/repair/verify/verify.hpp"
+#include "features/retention/disk_space.hpp"
+#include "features/retention/prune.hpp"
 #include "tests/unit/common/seed.hpp"
 #include "tests/unit/error_text.hpp"
 #include "tests/unit/intercept.hpp"

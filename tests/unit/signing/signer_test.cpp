@@ -1,5 +1,5 @@
 // The signer never signs two conflicting trees, even if it is killed. It keeps only a few of its signed tree heads.
-#include "ring/features/signing/signer.hpp"
+#include "features/signing/signer.hpp"
 
 #include <fcntl.h>
 #include <fmt/format.h>

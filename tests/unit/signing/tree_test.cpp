@@ -1,5 +1,5 @@
 // The Merkle tree's hashes match RFC 6962, and each leaf has exactly one valid inclusion path.
-#include "ring/features/signing/tree.hpp"
+#include "features/signing/tree.hpp"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>

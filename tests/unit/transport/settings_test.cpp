@@ -3,8 +3,8 @@
 
 #include "common/cli/quantity.hpp"
 #include "common/text/lines.hpp"
-#include "ring/node/settings/command_line.hpp"
-#include "ring/node/settings/ledger_settings.hpp"
+#include "features/settings/command_line.hpp"
+#include "features/settings/ledger_settings.hpp"
 #include "tests/unit/error_text.hpp"
 
 using namespace anel;

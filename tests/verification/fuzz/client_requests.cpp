@@ -2,9 +2,9 @@
 #include <fmt/format.h>
 
 #include "common/files/bytes.hpp"
+#include "features/feed/waiting_readers.hpp"
 #include "ring/core/clients/clients.hpp"
 #include "ring/core/token/round_builder.hpp"
-#include "ring/features/feed/waiting_readers.hpp"
 #include "ring/transport/client_keys.hpp"
 #include "ring/transport/frames.hpp"
 #include "tests/verification/fuzz/target.hpp"

@@ -9,7 +9,7 @@
 #include "client/tools/gateway/body.hpp"
 #include "common/base/descriptor.hpp"
 #include "common/text/escape.hpp"
-#include "ring/features/monitoring/page_server.hpp"
+#include "features/monitoring/page_server.hpp"
 #include "tests/verification/fuzz/target.hpp"
 
 namespace anel::fuzz {

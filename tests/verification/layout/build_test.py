@@ -54,7 +54,7 @@ class Build(unittest.TestCase):
 
     def test_the_programs_of_the_demo_compile_no_optional_feature(self):
         self.configure("--preset", "dev")
-        optional = r"(?:features/(?:backup|signing|replication/(?:log|nats|node))|tools/(?:gateway|send/follow))/\S*\.cpp$"
+        optional = r"(?:features/(?:backup|signing|replication/(?:log|nats))|aneld/nats|tools/(?:gateway|send/follow))/\S*\.cpp$"
         self.assertCountEqual(re.findall(optional, self.commands_for("aneld", "anel"), re.MULTILINE),
                               ["features/backup/commands/commands.cpp", "features/signing/commands/commands.cpp",
                                "tools/gateway/command.cpp"], "only their options and help")

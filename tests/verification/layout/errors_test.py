@@ -81,7 +81,7 @@ def failures(text):
 def product(root):
     """{path: text} of the C++ files."""
     return {str(path.relative_to(root)): path.read_text(encoding="utf-8")
-            for folder in ("common", "ring", "client") for path in sorted((root / folder).rglob("*.[ch]pp"))}
+            for folder in ("common", "ring", "features", "programs", "client") for path in sorted((root / folder).rglob("*.[ch]pp"))}
 
 
 def shared_headers(files):

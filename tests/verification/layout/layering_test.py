@@ -17,11 +17,9 @@ from tests.support.harness import BINARIES, REPOSITORY
 CLI, FILES, HASH, HTTP, JSON, OS = FOR_PROGRAMS = [f"common/{name}" for name in ("cli", "files", "hash", "http", "text/json", "os")]
 SYSTEM = [FILES, HASH, OS]
 RING = ["ring/core", *SYSTEM, "ring/ledger"]
-FEATURES = "ring/features"
-SUPPORT = "ring/cli/support"
+FEATURES = "features"
+SUPPORT = "features/command_support"
 BASE = [*RING, "ring/transport", "ring/driver"]
-# Features see a node's report and settings, but not its main loop.
-REPORT = ["ring/node/settings", *(f"ring/node/{name}.hpp" for name in ("report", "observer", "ack_timer", "histogram", "token_history"))]
 # What each module may include beside itself and the library's part of `common`. A file is in the module with the longest
 # path that it begins with.
 ALLOWED_INCLUDES = {
@@ -40,15 +38,12 @@ ALLOWED_INCLUDES = {
     "ring/transport": ["ring/core", "common/os/address.hpp"],
     "ring/driver": ["ring/core", *SYSTEM, "ring/transport/mailbox.hpp"],
     "ring/example": BASE,
-    "ring/node": [*BASE, f"{FEATURES}/reading"],
-    "ring/node/settings": [*BASE, CLI, f"{FEATURES}/replication/engine_address.hpp"],
-    # These put a node together.
-    **{module: [*BASE, HTTP, "ring/node", FEATURES]
-       for module in ("ring/node/backend", "ring/node/daemon.*", "ring/node/run_node.cpp", f"{FEATURES}/*/node")},
-    f"{FEATURES}/*": [*BASE, HTTP, *REPORT, FEATURES],
-    f"{FEATURES}/*/commands": [*FOR_PROGRAMS, *BASE, *REPORT, "client", SUPPORT, FEATURES, f"{FEATURES}/*/commands"],
-    SUPPORT: [*FOR_PROGRAMS, *BASE, *REPORT, "client"],
-    "ring/cli": [*FOR_PROGRAMS, "client", "client/tools", "ring", f"{FEATURES}/*/commands"],
+    f"{FEATURES}/*": [*BASE, HTTP],
+    f"{FEATURES}/settings": [*BASE, CLI, f"{FEATURES}/replication/engine_address.hpp"],
+    f"{FEATURES}/*/commands": [*FOR_PROGRAMS, *BASE, "client", SUPPORT, FEATURES],
+    SUPPORT: [*FOR_PROGRAMS, *BASE, f"{FEATURES}/settings", "client"],
+    "programs/aneld": [*BASE, HTTP, FEATURES],
+    "programs/anel": [*FOR_PROGRAMS, *BASE, "client", "client/tools", SUPPORT, FEATURES, f"{FEATURES}/*/commands"],
     "client": [],  # the library, which people build into their programs
     "client/include": [],
     "client/tools": [*FOR_PROGRAMS, "client"],
@@ -73,7 +68,7 @@ def allows(folder, header):
         return False
     if is_in(header, f"{FEATURES}/*/commands") and not folder.endswith("/commands"):
         return False  # a library never uses a command
-    return is_in(header, folder)
+    return is_in(header, folder) and (folder == SUPPORT or not is_in(header, SUPPORT))
 
 
 def matching(names, patterns):
@@ -83,7 +78,7 @@ def matching(names, patterns):
 @functools.cache
 def includes(root):
     """{source file: what it includes}. Headers of the system are named and not read."""
-    files = sorted(str(path.relative_to(root)) for folder in ("common", "ring", "client")
+    files = sorted(str(path.relative_to(root)) for folder in ("common", "ring", "features", "programs", "client")
                    for path in (root / folder).rglob("*.[ch]pp") if not path.is_relative_to(root / "client/example"))
     rules = subprocess.check_output(["g++", "-M", "-MG", "-nostdinc", "-w", "-I.", "-Iclient/include", "-Icommon/include",
                                      "-xc++", *files], cwd=root, text=True)
@@ -107,8 +102,8 @@ def wrong_arrows(root):
 
 
 def module_of(path):
-    """A feature has up to three modules: its library, its commands, and its part of a node. @return None outside of them"""
-    found = re.match(f"{FEATURES}/([^/]+(/commands|/node)?)/", path)
+    """A feature has up to two modules: its library and its commands. @return None outside of them"""
+    found = re.match(f"{FEATURES}/([^/]+(/commands)?)/", path)
     return found and found[1]
 
 
@@ -179,11 +174,11 @@ class Layering(unittest.TestCase):
                  ("ring/ledger", "ring/transport/a.hpp"), (FILES, "ring/ledger/a.hpp"),
                  ("client", "common/files/a.hpp"), ("ring/core", "common/os/a.hpp"),
                  ("client", "client/tools/a.hpp"), ("client/tools", "ring/core/a.hpp"),
-                 ("ring/node", "ring/features/monitoring/a.hpp"), ("client", "ring/core/a.hpp"),
-                 ("ring/features/monitoring", "ring/cli/support/a.hpp"), ("client/include", "common/a.hpp"), ("ring/node", "client/a.hpp"),
-                 ("ring/ledger", "ring/features/keys/a.hpp"), ("ring/features/keys", "ring/features/keys/commands/a.hpp"),
-                 ("ring/features/keys/commands", "ring/cli/a.hpp"), ("ring/features/keys", "ring/node/daemon.hpp"),
-                 ("ring/cli", "tests/a.hpp"), ("ring/core", "ring/core/../ledger/a.hpp")]
+                 ("programs/aneld", "features/monitoring/commands/a.hpp"), ("client", "ring/core/a.hpp"),
+                 ("features/monitoring", "features/command_support/a.hpp"), ("client/include", "common/a.hpp"), ("programs/aneld", "client/a.hpp"),
+                 ("ring/ledger", "features/keys/a.hpp"), ("features/keys", "features/keys/commands/a.hpp"),
+                 ("features/keys/commands", "programs/anel/a.hpp"), ("features/keys", "programs/aneld/daemon.hpp"),
+                 ("programs/anel", "tests/a.hpp"), ("ring/core", "ring/core/../ledger/a.hpp")]
         for number, (room, header) in enumerate([*wrong, ("ring/core", "common/a.hpp")]):
             (root / room).mkdir(parents=True, exist_ok=True)
             (root / room / f"{number}.cpp").write_text(f"#include <{header}>\n")

@@ -1,0 +1,168 @@
+// Finds missing or damaged files in a backup, and heals them from the source, as `anel repair --from` would.
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <set>
+
+#include "common/files/bad_blocks.hpp"
+#include "common/files/durable_file.hpp"
+#include "common/hash/crc32c.hpp"
+#include "features/backup/backup_steps.hpp"
+#include "features/repair/healing/heal_steps.hpp"
+#include "features/repair/surviving_manifest.hpp"
+#include "ring/ledger/output/output_writer.hpp"
+
+namespace anel {
+namespace {
+
+/// Returns the checksums of the text after the checkpoint, which are only in the journal.
+Result<std::vector<TextPart>> recent_parts(const LedgerView& view, OutputReader& output) {
+    const auto snapshot = ANEL_TRY(take_snapshot(view, output));
+    const auto& mark = snapshot.untrimmed.mark;
+    // Adopted text gets its checksum only with the first checkpoint.
+    std::vector<TextPart> parts;
+    if (!mark) parts.push_back({.bytes = {0, view.file.identity().adopted_bytes}, .crc = 0, .is_exempt = true});
+    for (std::size_t at = 0; const auto& segment : snapshot.segments) {
+        TextPart filler{{segment->header().gap_begin, segment->header().base_offset}, 0};
+        ANEL_TRY(for_each_filler(filler.bytes.begin, filler.bytes.end, [&](std::string_view text, std::uint64_t) {
+            filler.crc = crc32c(as_bytes(text), *filler.crc);
+            return Result<void>{};
+        }));
+        parts.push_back(filler);
+        for (std::uint64_t slot = 1, slots = snapshot.ends[at++].slots; slot <= slots; ++slot) {
+            const auto entry = index_entry(ANEL_TRY(segment->header_at(slot)), {});
+            parts.push_back({{entry.output_offset, entry.output_end()}, entry.text_crc, entry});
+        }
+    }
+    std::erase_if(parts, [&](const TextPart& part) { return mark && part.bytes.end <= mark->output_end; });
+    return parts;
+}
+
+class BackupCheck {
+public:
+    BackupCheck(const LedgerView& from, OutputReader& output, DurableRounds& old, std::uint64_t output_end,
+                const Progress& progress)
+        : from_{from}, output_{output}, old_{old}, output_end_{output_end}, progress_{progress} {}
+
+    Result<Healed> run(bool verifies) {
+        // If the backup's list of contents is damaged, verify all files. This update will then write a new list.
+        const auto listed = read_contents(folders_);
+        if (listed && *listed) contents_ = **listed;
+        healed_.series = contents_.series;
+        verifies = verifies || !listed || !ANEL_TRY(is_named(folders_.anel.get(), verified_marker));
+        const auto faults = verifies ? ANEL_TRY(verify_old_text()) : std::vector<VerifyFinding>{};
+        // Force a full check on every update until the faults are fixed.
+        if (!faults.empty()) sys::unlink(folders_.anel.get(), verified_marker);
+        for (const auto& fault : faults) suspects_.insert(fault.file);
+        for (const auto& gap : mark_.gaps) {
+            if (verifies && gap.is_lost != 0) suspects_.insert(manifest_.with_offset(gap.bytes.begin).number);
+        }
+        remove_abandoned(folders_.data.get(), "backup");
+        const auto oldest = ANEL_TRY(old_.output().oldest()).number;
+        for (const auto& file : manifest_) {
+            const bool is_expected = contents_.is_listed() ? contents_.has_file(file.number) : file.number >= oldest;
+            if (file == manifest_.back() || (is_expected && !ANEL_TRY(old_.output().is_expired(file.number))))
+                ANEL_TRY(check(file));
+        }
+        if (faults.empty() && healed_.given_up > 0 && !healed_.replaced.empty())
+            ANEL_TRY(verify_old_text());  // count again, because the source may have brought messages back
+        const auto remaining = faults.empty() ? faults : ANEL_TRY(verify_old_text());
+        healed_.is_verified = healed_.is_verified && remaining.empty();
+        if (!remaining.empty() && healed_.damage.empty()) healed_.damage.push_back(remaining.front().text);
+        return healed_;
+    }
+
+private:
+    /// Verifies the backup's existing text. The result omits missing files, which the size check detects, and problems
+    /// with files that the update replaces anyway.
+    Result<std::vector<VerifyFinding>> verify_old_text() {
+        auto report = ANEL_TRY(verify_ledger(folders_.path, VerifyScope::all_of_any_copy, progress_));
+        healed_.given_up = report.given_up;
+        std::erase_if(report.findings, [](const VerifyFinding& finding) {
+            return !finding.is_fault || finding.kind == FindingKind::incomplete ||
+                   finding.kind == FindingKind::file_missing;
+        });
+        return report.findings;
+    }
+
+    [[nodiscard]] std::optional<std::uint64_t> size_of(const std::string& name) const {
+        const auto status = status_at(folders_.data.get(), name.c_str());
+        return status ? std::optional{status->bytes} : std::nullopt;
+    }
+
+    Result<void> check(const OutputFile& file) {
+        const bool is_newest = file == manifest_.back();
+        const auto end = is_newest ? TextEnd{old_.last_round(), old_.last_sequence(), output_end_}
+                                   : end_before(manifest_.after(file.number));
+        const std::string plain = is_newest ? output_name : rotated_name(file.number);
+        const auto archive = archive_name(file.number);
+        if (!is_newest && size_of(plain) && has_archive(from_.folders, file.number)) {
+            old_.close_files();  // some shares cannot delete an open file
+            if (ANEL_TRY(swap_in_archive(from_, output_, folders_, file))) contents_.text.erase(archive);
+        }
+        const auto archive_bytes = is_newest ? std::nullopt : size_of(archive);
+        auto name = archive_bytes || (contents_.text.contains(archive) && !size_of(plain)) ? archive : plain;
+        auto bytes = name == plain                      ? end.offset - file.base
+                     : contents_.text.contains(archive) ? contents_.text[archive].bytes
+                                                        : *archive_bytes;
+        const auto rounds = std::max(std::min(end.round, mark_.round).value, file.base_round) - file.base_round;
+        const bool has_index = size_of(index_name(file.number)).value_or(0) >= rounds * offsetof(IndexEntry, round);
+        if (size_of(name) != bytes || !has_index || suspects_.contains(file.number)) {
+            const bool is_whole = ANEL_TRY(heal_file(file));
+            if (const auto& now = !is_newest && size_of(archive) ? archive : plain; size_of(now)) name = now;
+            if (is_whole) bytes = size_of(name).value_or(0);
+            else
+                healed_.damage.push_back(fmt::format("{} is {}",
+                                                     is_newest ? plain : describe_rotated(manifest_, file.number),
+                                                     size_of(name) ? "damaged" : "missing"));
+        }
+        if (!is_newest) healed_.text[name] = {bytes};
+        return {};
+    }
+
+    /// Returns whether the file and its index are intact afterwards.
+    Result<bool> heal_file(const OutputFile& file) {
+        old_.close_files();
+        auto backup = ANEL_TRY(open_to_read(folders_.path));
+        if (!source_) {
+            ANEL_TRY(check_manifest_is_whole(backup.view(), backup.output));
+            source_.emplace(ANEL_TRY(HealSource::open(from_.folders.path)));
+            recent_ = ANEL_TRY(recent_parts(backup.view(), backup.output));
+        }
+        const HealOptions options{.folder = folders_.path, .source = from_.folders.path, .progress = progress_};
+        HealReport report;
+        const Healing healing{backup.view(), backup.output, mark_, *source_, options, report, true, recent_};
+        // A file that is healed only in part has the right size, so only a full check can find it again.
+        sys::unlink(folders_.anel.get(), verified_marker);
+        ANEL_TRY(fsync_folder(folders_.anel.get(), ledger_folder));
+        ANEL_TRY(IndexHealer{healing}.heal(file));
+        ANEL_TRY(file == manifest_.back() ? heal_in_place(healing, file) : heal_rotated(healing, file));
+        healed_.replaced.insert(healed_.replaced.end(), report.healed.begin(), report.healed.end());
+        if (!report.left.empty() && !ANEL_TRY(backup.output.is_removed(file))) healed_.is_verified = false;
+        return report.left.empty();
+    }
+
+    LedgerView from_;
+    OutputReader& output_;  ///< the source's output
+    DurableRounds& old_;
+    std::uint64_t output_end_;
+    const Progress& progress_;
+    const Folders& folders_ = old_.ledger().folders;
+    Manifest manifest_ = old_.output().manifest();
+    CheckpointMark mark_ = old_.ledger().mark.value_or(CheckpointMark{});
+    BackupContents contents_;
+    std::set<std::uint64_t> suspects_;  ///< the files to heal even if their sizes are right
+    std::optional<HealSource> source_;  ///< unset until a file needs healing
+    std::vector<TextPart> recent_;
+    Healed healed_;
+};
+
+}  // namespace
+
+Result<Healed> heal_backup(const LedgerView& from, OutputReader& output, DurableRounds& old, std::uint64_t output_end,
+                           bool verifies, const Progress& progress) {
+    BadBlocks bad_blocks;
+    return BackupCheck{from, output, old, output_end, progress}.run(verifies);
+}
+
+}  // namespace anel

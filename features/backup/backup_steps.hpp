@@ -1,0 +1,88 @@
+// Internal steps of backup(), update_backup() and migrate().
+#pragma once
+
+#include <functional>
+
+#include "features/backup/backup.hpp"
+#include "features/backup/ledger_snapshot.hpp"
+#include "features/reading/durable_rounds.hpp"
+#include "features/repair/backup_contents.hpp"
+
+namespace anel {
+
+/// Opens the ledger to back up. Fails with `folder_unusable` if a restore or migration is still filling the folder,
+/// because its keys or readers may not have arrived yet.
+[[nodiscard]] Result<OpenedLedger> open_source(const std::filesystem::path& folder);
+/// If the source is itself a backup, checks it against its list of contents. The copy gets a new list, which would not
+/// reveal that files were missing or damaged.
+[[nodiscard]] Result<void> check_source_contents(const LedgerSnapshot& snapshot, const LedgerView& from,
+                                                 const OutputReader& output);
+
+/// Copies the snapshot into an empty folder, and verifies the result.
+[[nodiscard]] Result<BackupReport> copy_snapshot(const LedgerSnapshot& snapshot, const LedgerView& from,
+                                                 OutputReader& output, const std::filesystem::path& target,
+                                                 const Progress& progress);
+/// Takes a snapshot of all decided rounds, and passes it to copy_snapshot().
+[[nodiscard]] Result<BackupReport> copy_ledger(const std::filesystem::path& folder, const std::filesystem::path& target,
+                                               const Progress& progress);
+
+/// Opens the folder for a copy of `original`, and creates it if necessary.
+[[nodiscard]] Result<Folders> open_target(const Folders& original, const std::filesystem::path& target);
+/// Makes sure that nobody can read the files in a claimed target who cannot read the original's.
+void restrict_target(const Folders& original, const Folders& target);
+
+/// Returns whether the target is a complete backup. If so, removes the claim that an interrupted create_backup() has left.
+[[nodiscard]] Result<bool> release_if_complete(const Folders& target);
+/// Claims the target, lets `copy` fill it, and marks it as a complete backup. After a failure, the target is emptied.
+[[nodiscard]] Result<BackupReport> create_backup(const Folders& original, const std::filesystem::path& target,
+                                                 const std::function<Result<BackupReport>()>& copy);
+
+/// Creates the backup's list of contents from the report, without any file entries yet.
+[[nodiscard]] BackupContents contents_for(const BackupReport& report);
+
+struct Healed {
+    std::uint64_t series = 0;
+    BackupContents::Files text;         ///< the rotated files that the backup should have
+    std::vector<std::string> replaced;  ///< see BackupReport
+    std::vector<std::string> damage;
+    std::uint64_t given_up = 0;  ///< see VerifyReport; 0 unless all text was read
+    bool is_verified = true;     ///< false if damage remains that only a full check can detect
+};
+/// Repairs a backup's output and index files if they are missing or have the wrong size. A round can be repaired only if
+/// it is still intact in the source. Also replaces plain files with the source's archives.
+/// @param output_end  the offset at which the backup's last round ends
+/// @param verifies  also read all text and replace corrupt files
+[[nodiscard]] Result<Healed> heal_backup(const LedgerView& from, OutputReader& output, DurableRounds& old,
+                                         std::uint64_t output_end, bool verifies, const Progress& progress);
+/// Whether the source has an archive with this file number.
+[[nodiscard]] bool has_archive(const Folders& source, std::uint64_t number);
+/// Replaces a plain file of the backup with the source's archive, if that has exactly the same text and fits on the
+/// disk. The plain file is deleted only when the archive is durable, so an interruption leaves at least one of them.
+/// @param output  the source's output
+/// @return whether the file was replaced
+[[nodiscard]] Result<bool> swap_in_archive(const LedgerView& from, const OutputReader& output, const Folders& backup,
+                                           const OutputFile& file);
+
+/// If the backup already has everything that the snapshot has, and appears intact, marks it as fresh and returns the
+/// report. Otherwise returns nullopt or an error, and the caller must do a full update. This checks the backup's journal
+/// and side files, but only the sizes of its other files.
+[[nodiscard]] Result<std::optional<BackupReport>> renew_if_unchanged(const LedgerSnapshot& snapshot,
+                                                                     const LedgerView& from, const DurableRounds& old);
+
+/// Builds the next version of a backup in its staging folder and verifies the new data, without committing.
+/// @param old  the backup's rounds, which must be a prefix of the snapshot's history
+[[nodiscard]] Result<BackupReport> stage_update(const LedgerSnapshot& snapshot, const LedgerView& from,
+                                                OutputReader& output, DurableRounds& old, const Progress& progress);
+
+/// Builds the report, or returns the error that stopped the verification.
+[[nodiscard]] Result<BackupReport> report_on(const LedgerSnapshot& snapshot, const LedgerView& from,
+                                             VerifyReport check);
+
+/// Adds a placeholder to each empty folder in `.anel`, because S3, git and zip drop empty folders. If an empty
+/// `clients` folder were lost, for example, the restored ring would accept any client.
+[[nodiscard]] Result<void> fill_empty_folders(const Folders& copy);
+
+/// Removes any group or other permissions from the copy that the original does not grant.
+void narrow_permissions(const Folders& original, const Folders& copy);
+
+}  // namespace anel

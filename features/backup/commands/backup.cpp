@@ -1,0 +1,159 @@
+// `anel backup` copies a whole ledger, even while the ring is running.
+// `anel migrate` copies a stopped ring's ledger once for each destination machine.
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include "common/cli/console.hpp"
+#include "common/os/clock.hpp"
+#include "common/text/lines.hpp"
+#include "common/text/plural.hpp"
+#include "features/backup/backup.hpp"
+#include "features/backup/commands/commands.hpp"
+#include "features/backup/migrate.hpp"
+#include "features/command_support/moved_folder.hpp"
+#include "features/command_support/progress_line.hpp"
+#include "features/monitoring/commands/doctor/running.hpp"
+#include "features/repair/commands/report_json.hpp"
+#include "ring/ledger/last_backup.hpp"
+#include "ring/ledger/markers.hpp"
+
+namespace anel::command {
+namespace {
+
+/// Returns instructions for restoring the backup. The result is empty if `anel migrate` has closed the source folder,
+/// because a ring cannot be started from such a backup.
+std::string how_to_restore(const BackupReport& report, const BackupFlags& flags) {
+    if (was_moved(flags.folder)) return {};
+    return fmt::format("To restore: anel restore {} FOLDER{}", flags.target,
+                       report.is_of_replica ? ", with --replica for a node with ANEL_LEDGER" : "");
+}
+
+/// A replica contains only the messages that its node has fetched, so this briefly waits for the node to catch up.
+/// @return why the folder may lack acked messages, or an empty string if it is up to date
+std::string why_not_current(const std::string& folder) {
+    using namespace std::chrono_literals;
+    auto folders = open_folder_to_read(folder);
+    if (!folders || !open_inner_folders(*folders) || !is_bound_to_log(*folders).value_or(false)) return {};
+    Settings settings;
+    settings.data = folder;
+    const auto round_of = [](const NodeAnswer& answer) {
+        return answer.status ? parse_number(field_of(*answer.status, "round")).value_or(0) : 0;
+    };
+    std::optional<std::uint64_t> needed;
+    for (const auto until = steady_now() + 5s; steady_now() < until; sleep_for(100ms)) {
+        const auto ring = doctor::ask_running(settings, 2000);
+        if (ring.living.empty()) return "its node is not running";
+        if (!ring.is_from_own_node) continue;
+        const auto& own =
+            *std::next(ring.answers.begin(), std::distance(ring.living.begin(), ring.living.find(*ring.own)));
+        needed = needed.value_or(round_of(std::ranges::max(ring.answers, {}, round_of)));
+        if (is_serving(own) && own.status->value("folder_round", round_of(own)) >= *needed) return {};
+    }
+    return needed ? "its node is not up to date with the ring" : "its node does not answer";
+}
+
+void print_report(BackupReport report, const BackupFlags& flags, bool is_current) {
+    report.check.add_accepted_loss(flags.folder);
+    if (flags.json) {
+        return print_json({{"complete", report.is_intact() && report.damage.empty()},
+                           {"current", is_current},
+                           {"replaced", report.replaced},
+                           {"last_round", report.last_round.value},
+                           {"last_sequence", report.last_sequence.value},
+                           {"output_bytes", report.output_bytes},
+                           {"updated_from", report.updated_from ? nlohmann::json(report.updated_from->value) : nullptr},
+                           {"checked_from", report.check.checked_from},
+                           {"findings", json_of(report.check.findings)}});
+    }
+    if (const auto* loss = report.check.find(FindingKind::accepted_loss)) fmt::print("{}\n", loss->line());
+    const auto advice = how_to_restore(report, flags);
+    if (report.updated_from) {
+        fmt::print("updated: from sequence {} to {}, now {} of output\n", report.updated_from->value,
+                   report.last_sequence.value, plural(report.output_bytes, "byte"));
+        for (const auto& name : report.replaced) fmt::print("replaced: {}, which was missing or damaged\n", name);
+        if (flags.verify) fmt::print("checked: everything\n");
+        else
+            fmt::print("checked: the journal, and the output from byte {} on; anel verify {} checks everything\n",
+                       report.check.checked_from, flags.target);
+        if (!advice.empty()) fmt::print("{}\n", advice);
+        return;
+    }
+    fmt::print("copied: {}, {}, {} of output\n", plural(report.last_round.value, "round"),
+               plural(report.last_sequence.value, "message"), plural(report.output_bytes, "byte"));
+    if (!report.is_intact()) return;
+    const auto* state =
+        report.check.has(FindingKind::file_missing) ? "has all the files that still exist" : "is complete";
+    fmt::print("verified: the copy {}{}{}\n", state, advice.empty() ? "" : ". ", advice);
+}
+
+/// Records the time of the backup in the data folder, so that the nodes can report its age. The file is written as the
+/// folder's owner. Does nothing if the source is itself a backup.
+Result<void> record_backup(const std::string& folder, std::chrono::sys_seconds begun, const BackupReport& report) {
+    auto folders = ANEL_TRY(open_folder_to_read(folder));
+    ANEL_TRY(open_inner_folders(folders));
+    return ANEL_TRY(has_marker(folders, Marker::backup))
+               ? Result<void>{}
+               : write_backup_time(folders, last_backup_file, begun, report.last_entry);
+}
+
+}  // namespace
+
+int run_backup(const BackupFlags& flags) {
+    const auto begun = std::chrono::floor<std::chrono::seconds>(std::chrono::system_clock::now());
+    const auto lag = why_not_current(flags.folder);
+    ProgressLine progress{"backup"};
+    const auto report = flags.update ? update_backup(flags.folder, flags.target, progress.callback(), flags.verify)
+                                     : backup(flags.folder, flags.target, progress.callback());
+    progress.clear();
+    if (!report) return fail("backup", report.error());
+    print_report(*report, flags, lag.empty());
+    warn_if_moved("backup", flags.folder);
+    if (const auto* gap = report->check.find(FindingKind::file_missing)) {
+        fmt::print(stderr, "anel backup: in both the backup and the original, {}\n", gap->line());
+    }
+    if (!report->is_intact()) return fail("backup", damaged_copy_error(flags.folder).value());
+    if (!report->damage.empty()) {
+        return fail(
+            "backup",
+            fmt::format(
+                "the new messages are backed up, but the backup in {} is damaged: {}. The data folder has no intact "
+                "copy of those messages either. Restore an intact copy of the file, or keep this backup, and back up "
+                "into a new folder",
+                flags.target, fmt::join(report->damage, "; ")),
+            exit_incomplete);
+    }
+    if (!lag.empty()) {
+        fmt::print(
+            stderr,
+            "anel backup: {} is a replica, and {}. The backup may lack acked messages, and does not count as fresh\n",
+            flags.folder, lag);
+    } else if (const auto recorded = flags.update ? record_backup(flags.folder, begun, *report) : Result<void>{};
+               !recorded) {
+        fmt::print(stderr, "anel backup: the backup is complete, but anel status will not show its age: {}\n",
+                   recorded.error().cause);
+    }
+    return exit_success;
+}
+
+int run_migrate(const MigrateFlags& flags) {
+    const auto copied =
+        migrate(flags.folder, {flags.targets.begin(), flags.targets.end()}, ProgressLine{"migrate"}.callback());
+    if (!copied) return fail("migrate", copied.error());
+    if (copied->was_copied_before) {
+        fmt::print("finished: an earlier run already made these copies\n");
+    } else {
+        fmt::print("copied and verified: {}, {}, {} of output\n", plural(copied->copy.last_round.value, "round"),
+                   plural(copied->copy.last_sequence.value, "message"), plural(copied->copy.output_bytes, "byte"));
+    }
+    if (copied->is_adopted) {
+        fmt::print("{} is a replica, so the copies start a new ledger that continues from it.\n", flags.folder);
+    }
+    fmt::print(
+        "{} is now closed: nodes will refuse to start on it.\n"
+        "Move each copy to its machine, and start its node there with ANEL_LEDGER. The node on {} creates the log, and "
+        "the others wait for it.\n",
+        flags.folder, flags.targets.front());
+    return exit_success;
+}
+
+}  // namespace anel::command

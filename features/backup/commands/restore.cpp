@@ -1,0 +1,91 @@
+// `anel restore`: turns a backup into a data folder.
+#include "features/backup/restore.hpp"
+
+#include <fmt/format.h>
+#include <sys/stat.h>
+
+#include <algorithm>
+
+#include "common/cli/console.hpp"
+#include "common/files/bad_blocks.hpp"
+#include "common/text/plural.hpp"
+#include "features/backup/commands/commands.hpp"
+#include "features/command_support/files_of_root.hpp"
+#include "features/command_support/progress_line.hpp"
+#include "features/command_support/this_machine.hpp"
+#include "features/keys/commands/key.hpp"
+#include "features/repair/commands/report_json.hpp"
+#include "features/settings/ledger_settings.hpp"
+
+namespace anel::command {
+namespace {
+
+/// If the package's nodes use this folder, returns the mode that the package gives it, and adopts the nodes' umask. The
+/// backup's own mode may come from the tool that downloaded it.
+std::optional<mode_t> prepare_package_modes(const std::filesystem::path& folder) {
+    std::error_code ignored;
+    const auto without_slash = (absolute(folder, ignored) / "").lexically_normal().parent_path();
+    if (package_nodes_of(without_slash).empty()) return std::nullopt;
+    ::umask(S_IWGRP | S_IWOTH);
+    return S_IRWXU | S_IRGRP | S_IXGRP;
+}
+
+void print_reservations(const RestoreReport& report, const RestoreFlags& flags) {
+    if (report.files_left_out > 0) {
+        fmt::print("left out: {}, with the messages before sequence {}. Keep {}, which still has them\n",
+                   plural(report.files_left_out, "old file"), report.first_sequence.value, flags.backup);
+    }
+    if (std::ranges::any_of(report.findings, [](const VerifyFinding& finding) {
+            return finding.kind == FindingKind::incomplete && finding.text.starts_with(".anel/");
+        })) {
+        fmt::print(
+            "not verified: keys and settings that differ from the backup's list are left out, and cursors that "
+            "it does not confirm are rewound\n");
+    }
+}
+
+}  // namespace
+
+int run_restore(const RestoreFlags& flags) {
+    Values given;
+    if (!flags.retention_bytes.empty()) given["retention_bytes"] = flags.retention_bytes;
+    const auto limits = with_values({}, {"flag", given});
+    if (!limits) return fail("restore", limits.error());
+    BadBlocks bad_blocks;
+    ProgressLine progress{"restore"};
+    auto report = restore({.backup = flags.backup,
+                           .folder = flags.folder,
+                           .accept_loss = flags.accept_loss,
+                           .as_replica = flags.replica,
+                           .retention_bytes = limits->retention.bytes,
+                           .mode = prepare_package_modes(flags.folder),
+                           .progress = progress.callback(),
+                           .copied = [&] { static_cast<void>(chown_root_files(flags.folder)); }});
+    progress.clear();
+    if (!report) return fail("restore", report.error());
+    std::erase_if(report->findings, std::not_fn(&VerifyFinding::is_fault));
+    report->add_accepted_loss(flags.folder);
+    if (flags.json) {
+        print_json({{"last_round", report->last_round.value},
+                    {"last_sequence", report->last_sequence.value},
+                    {"first_sequence", report->first_sequence.value},
+                    {"findings", json_of(report->findings)},
+                    {"key_names", clients_in(flags.folder)}});
+        return exit_success;
+    }
+    for (const auto& finding : report->findings) {
+        if (finding.is_fault) fmt::print("{}: {}\n", flags.accept_loss ? "accepted" : "repaired", finding.text);
+        else fmt::print("{}\n", finding.line());
+    }
+    print_reservations(*report, flags);
+    fmt::print("restored and verified: {} of output, up to sequence {}. Start {} on {}\n",
+               plural(report->output_bytes - report->removed_bytes, "byte"), report->last_sequence.value,
+               flags.replica ? "the node with ANEL_LEDGER" : "the ring", flags.folder);
+    if (flags.replica) return exit_success;
+    if (report->is_of_replica)
+        fmt::print("This is a standalone ring. To rejoin a ring on several machines, use --replica instead.\n");
+    print_restored_keys(flags.folder);
+    return exit_success;
+}
+
+}  // namespace anel::command

@@ -1,0 +1,110 @@
+#include "features/command_support/files_of_root.hpp"
+
+#include <fcntl.h>
+#include <pwd.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <fstream>
+#include <functional>
+
+#include "common/files/folder.hpp"
+#include "common/files/path_walk.hpp"
+#include "common/files/privilege.hpp"
+#include "features/command_support/this_machine.hpp"
+
+namespace anel::command {
+namespace {
+
+constexpr auto package_user = "anel";
+
+/// @param may_chown  whether the file can be chowned without the risk of exposing data that is not the ring's
+using Visit = std::function<void(int file, const struct stat& owner, bool may_chown)>;
+
+bool is_closed_to_others(const struct stat& folder) {
+    return folder.st_uid == 0 && (folder.st_mode & (folder.st_gid == 0 ? S_IWOTH : S_IWOTH | S_IWGRP)) == 0;
+}
+
+/// Whether fs.protected_hardlinks is enabled. Without it, link counts cannot be trusted: an attacker could hard-link
+/// /etc/passwd into the folder, and delete the link just before we check the count.
+bool are_hard_links_protected() {
+    int value = 1;
+    std::ifstream{"/proc/sys/fs/protected_hardlinks"} >> value;
+    return value != 0;
+}
+
+Descriptor open_entry(int folder, const std::string& name) {
+    return Descriptor{::openat(folder, name.c_str(), O_PATH | O_NOFOLLOW | O_CLOEXEC)};
+}
+
+struct Visitor {
+    struct stat owner{};
+    const Visit& visit;
+    bool trusts_link_count = are_hard_links_protected();
+
+    /// Walks the tree, visiting each folder after its contents. If a folder were chowned first, its new owner could
+    /// swap its entries during the walk.
+    /// @param is_restored  root restored this entry as part of a ledger
+    void walk(int file, const struct stat& parent, bool is_restored) const {
+        struct stat status{};
+        if (::fstat(file, &status) != 0) return;
+        const bool is_folder = S_ISDIR(status.st_mode);
+        const mode_t open_to_all = is_folder ? S_IROTH | S_IXOTH : S_IROTH;
+        const bool may_chown = is_restored || (status.st_mode & open_to_all) == open_to_all;
+        if (is_folder && (status.st_uid != 0 || may_chown)) {
+            for (const auto& name : list_names(file, "a folder").value_or(std::vector<std::string>{}))
+                walk(open_entry(file, name).get(), status, is_restored && is_closed_to_others(status));
+        }
+        if (status.st_uid != 0 || !(is_folder || (S_ISREG(status.st_mode) && status.st_nlink == 1))) return;
+        visit(file, owner, may_chown && (is_folder || trusts_link_count || is_closed_to_others(parent)));
+    }
+};
+
+void visit_root_files(const std::filesystem::path& folder, const Visit& visit) {
+    const auto folders = open_folder_to_read(folder);
+    struct stat top{};
+    if (!folders || ::fstat(folders->data.get(), &top) != 0 || !check_folder_version(*folders)) return;
+    const AsCaller caller;  // safe even as root, because the code below never reads file contents
+    const int data = folders->data.get();
+    Visitor visitor{top, visit};
+    if (top.st_uid == 0) {  // for example, a backup that root moved into place
+        const auto* user = package_nodes_of(folder).empty() ? nullptr : ::getpwnam(package_user);
+        if (user == nullptr || PathWalk{folder}.is_redirectable()) return;
+        visitor.owner.st_uid = user->pw_uid;
+        visitor.owner.st_gid = user->pw_gid;
+    }
+    for (const auto& name : list_names(data, folder.native()).value_or(std::vector<std::string>{})) {
+        if (!is_name_of_ring(name)) continue;
+        const auto entry = open_entry(data, name);
+        const bool is_restored = is_closed_to_others(top) || (name == ledger_folder && ledger_owner(entry.get()) == 0U);
+        // The folder's owner can rename any entry to look like a ring file, so skip all folders except the ledger.
+        struct stat status{};
+        const bool is_folder = ::fstat(entry.get(), &status) == 0 && S_ISDIR(status.st_mode);
+        if (is_folder && !is_restored && (name != ledger_folder || status.st_uid == 0)) continue;
+        visitor.walk(entry.get(), top, is_restored);
+    }
+    if (top.st_uid == 0) visit(data, visitor.owner, true);
+}
+
+}  // namespace
+
+FilesOfRoot count_root_files(const std::filesystem::path& folder) {
+    FilesOfRoot files;
+    visit_root_files(folder, [&](int, const struct stat&, bool may_chown) {
+        ++files.count;
+        if (!may_chown) ++files.kept;
+    });
+    return files;
+}
+
+std::size_t chown_root_files(const std::filesystem::path& folder) {
+    if (::geteuid() != 0) return 0;
+    std::size_t count = 0;
+    visit_root_files(folder, [&](int file, const struct stat& owner, bool may_chown) {
+        if (may_chown && ::fchownat(file, "", owner.st_uid, owner.st_gid, AT_EMPTY_PATH) == 0) ++count;
+    });
+    leave_data_folder();  // the folder may have a new owner
+    return count;
+}
+
+}  // namespace anel::command

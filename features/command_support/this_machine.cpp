@@ -1,0 +1,138 @@
+#include "features/command_support/this_machine.hpp"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <fstream>
+
+#include "anel/options.hpp"
+#include "common/base/try.hpp"
+#include "common/cli/console.hpp"
+#include "common/files/folder.hpp"
+#include "common/files/privilege.hpp"
+#include "common/os/address.hpp"
+#include "common/protocol/endpoint.hpp"
+#include "common/text/lines.hpp"
+#include "ring/ledger/output/discarded_text.hpp"
+#include "ring/ledger/output/output_file.hpp"
+#include "ring/ledger/register_files.hpp"
+
+namespace anel::command {
+namespace {
+
+namespace fs = std::filesystem;
+
+constexpr auto package_settings = "/etc/anel/aneld.env";
+
+bool path_exists(const fs::path& path) { return ::access(path.c_str(), F_OK) == 0; }
+
+/// Adds the NAME=VALUE lines from a systemd environment file.
+Variables with_file(Variables variables, const fs::path& path) {
+    std::ifstream file{path};
+    for (std::string line; std::getline(file, line);) {
+        auto value = trimmed(line);
+        if (value.starts_with('#') || value.starts_with(';') || value.find('=') == value.npos) continue;
+        const std::string name{trimmed(take_until('=', value))};
+        value = trimmed(value);
+        const bool is_quoted = value.size() > 1 && value.front() == value.back() && value.find_first_of("\"'") == 0;
+        if (is_quoted) value = value.substr(1, value.size() - 2);
+        if (value.empty()) variables.erase(name);
+        else variables[name] = value;
+    }
+    return variables;
+}
+
+/// Returns the variables shared by all nodes of the Debian package. Keep this in sync with aneld@.service.
+Variables package_variables() { return with_file({{"ANEL_DATA", "/var/lib/anel"}}, package_settings); }
+
+}  // namespace
+
+std::string default_data_folder() {
+    if (auto folder = variable("ANEL_DATA"); !folder.empty()) return folder;
+    if (path_exists("shared_data/")) return "shared_data";
+    if (path_exists(".anel") || path_exists("output.txt") || !path_exists(package_settings)) return ".";
+    return package_variables()["ANEL_DATA"];
+}
+
+Result<std::string> default_folder_to_change() {
+    auto folder = default_data_folder();
+    if (!variable("ANEL_DATA").empty() || fs::path{folder}.is_absolute()) return folder;  // explicitly configured
+    const auto opened = ANEL_TRY(open_folder_to_read(folder));
+    auto names = ANEL_TRY(list_names(opened.data.get(), folder));
+    std::erase_if(names, std::not_fn(is_name_of_ring));
+    const bool had_ring = std::ranges::any_of(names, [](const auto& name) { return name.starts_with(ledger_folder); });
+    if (had_ring || (names.empty() && folder != ".")) return folder;
+    return failure(ErrorCode::bad_configuration,
+                   fmt::format("{} has no ledger, so nothing was changed", folder == "." ? "this folder" : folder),
+                   "specify the ring's data folder after the command, or in ANEL_DATA");
+}
+
+std::string package_file_of(std::string_view id) { return fmt::format("/etc/anel/aneld-{}.env", id); }
+
+std::vector<Variables> package_nodes() {
+    const AsCaller caller;  // the nodes' user may not have access to /etc/anel
+    std::vector<Variables> nodes;
+    if (!path_exists(package_settings)) return nodes;
+    const auto shared = package_variables();
+    for (std::size_t number = 0; number < limits::nodes_max; ++number) {
+        const auto id = std::to_string(number);
+        if (path_exists(package_file_of(id))) nodes.emplace_back(with_file(shared, package_file_of(id)))["ID"] = id;
+    }
+    return nodes;
+}
+
+std::vector<Variables> package_nodes_of(const fs::path& folder) {
+    const AsCaller caller;
+    auto nodes = package_nodes();
+    std::erase_if(nodes, [&](Variables& node) {
+        std::error_code ignored;
+        return node["ANEL_DATA"] != folder && !fs::equivalent(node["ANEL_DATA"], folder, ignored);
+    });
+    return nodes;
+}
+
+bool is_in_nodes_container() { return !variable("ANEL_DATA").empty() && !variable("PORT").empty(); }
+
+std::vector<std::string> default_nodes(const fs::path& folder) {
+    if (is_in_nodes_container()) return {"127.0.0.1:" + variable("PORT")};
+    std::vector<std::string> nodes;
+    for (const auto& [id, node] : RegisterFiles::living_in(folder)) nodes.push_back(as_seen_from_here(node.clients));
+    if (!nodes.empty()) return nodes;
+    for (auto& node : package_nodes_of(folder)) {
+        if (node.contains("PORT")) nodes.push_back("127.0.0.1:" + node["PORT"]);
+    }
+    return nodes.empty() ? std::vector<std::string>{"127.0.0.1:5001..5005"} : nodes;
+}
+
+std::string as_seen_from_here(const std::string& address) {
+    const auto endpoint = parse_endpoint(address);
+    if (!endpoint || is_numeric_host(endpoint->host) || resolve_host(endpoint->host)) return address;
+    return fmt::format("127.0.0.1:{}", endpoint->port);
+}
+
+bool is_name_of_ring(std::string_view name) {
+    return name == output_name || rotated_number(name) || name == ledger_folder || name == unfinished_ledger ||
+           name == discarded_folder || name == mirror_state_name || name.starts_with(old_ledger_prefix);
+}
+
+Result<std::vector<std::string>> nodes_of(const std::string& option, const std::string& folder) {
+    auto list = option;
+    if (list.empty()) {
+        // Commands such as `anel send` need the data folder only to find the nodes, so they leave it again afterwards.
+        const bool is_client = !is_in_data_folder();
+        if (!is_in_nodes_container()) ANEL_TRY(enter_data_folder(folder));
+        list = fmt::format("{}", fmt::join(default_nodes(folder), ","));
+        if (is_client) leave_data_folder();
+    }
+    auto nodes = client::parse_nodes(list);
+    if (!nodes) return failure(ErrorCode::bad_configuration, "--nodes: " + nodes.error().text);
+    return std::move(*nodes);
+}
+
+void add_folder_argument(Command& command, std::string& folder) {
+    command.add("folder", &folder, fmt::format("The data folder ({})", default_folder_help), "FOLDER");
+}
+
+}  // namespace anel::command

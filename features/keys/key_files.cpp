@@ -1,0 +1,295 @@
+#include "features/keys/key_files.hpp"
+
+#include <fcntl.h>
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <array>
+#include <cctype>
+#include <cerrno>
+#include <span>
+
+#include "common/base/random_number.hpp"
+#include "common/files/privilege.hpp"
+#include "ring/transport/key_pair.hpp"
+
+namespace anel {
+namespace {
+
+constexpr std::string_view ending = ".key";
+constexpr std::size_t token_letters = 32;
+
+/// Creates the key file unless it exists. If another process creates the file first, that file is kept.
+Result<void> write_missing_key(int folder, const std::string& name, std::string_view text) {
+    if (!ANEL_TRY(is_named(folder, name))) ANEL_TRY(write_key_file(folder, name, text));
+    return {};
+}
+
+Result<void> write_missing_pair(int folder, const std::string& name) {
+    const auto fresh = ANEL_TRY(new_key_pair());
+    return write_missing_key(folder, name, text_of(Certificate{fresh.public_key, fresh.secret, {}}));
+}
+
+Result<void> copy_key(int from, const Folders& to, int folder, const std::string& name) {
+    const auto text = ANEL_TRY(read_key_file(from, name));
+    const PermissionsFor writing{to.path};
+    if (!text.empty()) ANEL_TRY(write_missing_key(folder, name, text));
+    return {};
+}
+
+std::string new_token() { return fmt::format("{:016x}{:016x}", random_number(), random_number()); }
+
+Result<Descriptor> open_clients(const Folders& folders) {
+    return open_if_exists(folders.anel.get(), clients_folder, ".anel/clients");
+}
+
+std::string file_of(const std::string& name) { return fmt::format("{}{}", name, ending); }
+
+/// Rejects unknown metadata fields, because a misspelled `rights` would leave the key unrestricted.
+Result<void> check_metadata(const Certificate& certificate) {
+    // Anel uses the first four fields. The others are accepted because CZMQ's zmakecert writes them.
+    constexpr std::array known{"ids",   "rights",       "rate",       "server",      "name",
+                               "email", "organization", "created-by", "date-created"};
+    for (const auto& [name, value] : certificate.metadata) {
+        if (std::ranges::find(known, name) != known.end()) continue;
+        return failure(ErrorCode::malformed, fmt::format("'{}' is not a known metadata field; use ids, rights or rate, "
+                                                         "or begin the line with # to make it a comment",
+                                                         name));
+    }
+    return {};
+}
+
+Result<Certificate> read_client(const std::filesystem::path& file, bool is_secret) {
+    const auto reached = reachable(file);
+    std::error_code ignored;
+    // Compose mounts each secret separately, so the container still sees a file that was deleted on the host.
+    if (hard_link_count(reached, ignored) == 0) {
+        return failure(ErrorCode::malformed, fmt::format("{} was deleted or replaced on the host", file.string()));
+    }
+    // Require a regular file. Reading a pipe would block the node, and we would not notice if a symlink's target were
+    // deleted. Kubernetes secrets are symlinks, but are safe because every update also modifies their folder.
+    const auto kind = is_secret ? status(reached, ignored) : symlink_status(reached, ignored);
+    if (exists(kind) && !is_regular_file(kind)) {
+        return failure(ErrorCode::malformed, fmt::format("{} is not a regular file", file.string()));
+    }
+    return read_stored_certificate(file);
+}
+
+/// Reads these clients' key files in `own_folder`, followed by the mounted secrets.
+Result<std::vector<ClientFile>> with_secret_clients(const std::filesystem::path& own_folder,
+                                                    const std::vector<std::string>& own) {
+    std::vector<ClientFile> files;
+    std::map<std::string, std::string> first_with;  // maps each key to the first file that contains it
+    const auto add = [&](const std::string& name, const std::filesystem::path& folder, bool is_secret) {
+        auto& file = files.emplace_back(ClientFile{name, folder / file_of(name), is_secret});
+        file.rights = read_client(file.path, is_secret).and_then([&](const Certificate& certificate) {
+            file.key = certificate.public_key;
+            return check_metadata(certificate).and_then([&] { return rights_of(certificate, name); });
+        });
+        if (!file.rights || first_with.emplace(file.key, file.path.string()).second) return;
+        file.rights = failure(ErrorCode::malformed,
+                              fmt::format("{} has the same key as {}", file.path.string(), first_with[file.key]),
+                              "remove one of them");
+    };
+    for (const auto& name : own) add(name, own_folder, false);
+    // `/run/secrets` may belong to another program and be unreadable. That must not lock clients out.
+    if (std::error_code ignored; !std::filesystem::exists(secret_clients_folder, ignored)) return files;
+    const auto secrets = ANEL_TRY(key_names_in(AT_FDCWD, secret_clients_folder, secret_clients_folder));
+    for (const auto& name : secrets) add(name, secret_clients_folder, true);
+    return files;
+}
+
+}  // namespace
+
+Result<NewFile> new_key_file(int folder, const std::string& name, std::string_view text) {
+    const mode_t mode = name.ends_with(ending) ? 0666 : 0600;
+    auto file = ANEL_TRY(NewFile::create(folder, {.kind = "key", .what = name, .mode = mode}));
+    ANEL_TRY(file.append({as_bytes(text)}));
+    return file;
+}
+
+Result<bool> write_key_file(int folder, const std::string& name, std::string_view text) {
+    return ANEL_TRY(new_key_file(folder, name, text)).publish(name);
+}
+
+Result<std::string> read_key_file(int folder, const std::string& name) {
+    const auto fd = ANEL_TRY(open_existing(folder, name, O_RDONLY));
+    if (!fd.valid()) return "";
+    std::string text(ANEL_TRY(status_of(fd.get(), name)).bytes, '\0');
+    ANEL_TRY(read_at(fd.get(), std::as_writable_bytes(std::span{text}), 0, name));
+    return text;
+}
+
+Result<Descriptor> open_if_exists(int parent, const char* folder, const std::string& what) {
+    const int fd = open_at(parent, folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    if (fd < 0 && errno != ENOENT) return io_failure("open " + what, errno);
+    return Descriptor{fd};
+}
+
+Result<std::vector<std::string>> key_names_in(int parent, const char* path, const std::string& what) {
+    const auto folder = ANEL_TRY(open_if_exists(parent, path, what));
+    if (!folder.valid()) return {};
+    auto names = ANEL_TRY(list_names(folder.get(), what));
+    std::erase_if(names, [](const std::string& file) { return file.starts_with('.') || !file.ends_with(ending); });
+    for (auto& name : names) name.resize(name.size() - ending.size());
+    std::sort(names.begin(), names.end());
+    return names;
+}
+
+Result<Certificate> read_stored_certificate(const std::filesystem::path& file) {
+    constexpr std::size_t bytes_max = 64 * 1024;
+    const Descriptor fd{open_at(AT_FDCWD, file.c_str(), O_RDONLY | O_NONBLOCK | O_CLOEXEC)};
+    if (!fd.valid()) return io_failure("read " + file.string(), errno);
+    std::string text(bytes_max, '\0');
+    text.resize(ANEL_TRY(read_at(fd.get(), std::as_writable_bytes(std::span{text}), 0, file.string())));
+    return parse_certificate(text).map_error([&](Error error) {
+        error.cause = fmt::format("{} is not a key file: {}", file.string(), error.cause);
+        return error;
+    });
+}
+
+Result<Folders> open_key_folders(const std::filesystem::path& data) {
+    auto folders = ANEL_TRY(open_folder_to_read(data));
+    ANEL_TRY(check_folder_version(folders));
+    if (ANEL_TRY(open_inner_folders(folders))) return folders;
+    return unusable(fmt::format("there is no ledger in {}", data.string()));
+}
+
+std::string damaged_key_hint(const Folders& folders, const std::string& name) {
+    const auto path = folders.path / ledger_folder / name;
+    if (name == server_secret)
+        return fmt::format("run cp -p BACKUP/.anel/{} {}, where BACKUP is the newest backup that has it", name,
+                           path.string());
+    if (!name.starts_with(clients_folder)) return fmt::format("run rm {}, and restart the nodes", path.string());
+    return fmt::format("correct the file, or run rm {} && anel key new {} {}, and give the client its new key",
+                       path.string(), path.stem().string(), folders.path.string());
+}
+
+std::filesystem::path server_secret_path(const Folders& folders) {
+    std::error_code ignored;
+    return std::filesystem::exists(secret_ring_key, ignored) ? std::filesystem::path{secret_ring_key}
+                                                             : folders.path / ledger_folder / server_secret;
+}
+
+Result<Certificate> server_certificate(const Folders& folders) {
+    const auto path = server_secret_path(folders);
+    // Generate a key pair only if there is no public key yet. Clients rely on the existing public key, so replacing it
+    // would lock them all out.
+    if (path != secret_ring_key && !ANEL_TRY(is_named(folders.anel.get(), server_public)))
+        ANEL_TRY(write_missing_pair(folders.anel.get(), server_secret));
+    auto pair = ANEL_TRY(read_stored_certificate(path));
+    if (pair.secret_key.empty()) {
+        return failure(ErrorCode::malformed, fmt::format("{} has no secret-key", path.string()));
+    }
+    ANEL_TRY(write_missing_key(folders.anel.get(), server_public, text_of({.public_key = pair.public_key})));
+    return pair;
+}
+
+Result<Certificate> status_certificate(const Folders& folders) {
+    ANEL_TRY(write_missing_pair(folders.anel.get(), status_key_file));
+    return read_client(folders.path / ledger_folder / status_key_file, false);
+}
+
+std::optional<Certificate> read_status_certificate(const std::filesystem::path& data) {
+    const auto anel = data / ledger_folder;
+    if (std::error_code ignored; !exists(reachable(anel / clients_folder), ignored)) return std::nullopt;
+    auto own = read_client(anel / status_key_file, false);
+    const auto server = read_client(anel / server_public, false);
+    if (!own || own->secret_key.empty() || !server) return std::nullopt;
+    own->metadata["server"] = server->public_key;
+    return std::move(*own);
+}
+
+Result<std::string> http_token(const std::filesystem::path& data, const HttpTokenFile& file) {
+    if (std::error_code ignored; std::filesystem::exists(file.secret, ignored)) {
+        const auto text = ANEL_TRY(read_key_file(AT_FDCWD, file.secret));
+        const auto token = text.substr(0, text.find_first_of("\r\n"));
+        // The token must be valid in both a URL and a cookie.
+        const auto fits = [](char letter) {
+            return std::isalnum(static_cast<unsigned char>(letter)) != 0 || letter == '-' || letter == '_';
+        };
+        if (token.size() >= token_letters && std::ranges::all_of(token, fits)) return token;
+        return failure(
+            ErrorCode::bad_configuration,
+            fmt::format("{} must have at least {} characters (letters, digits, - and _)", file.secret, token_letters),
+            "openssl rand -hex 16 generates a suitable token");
+    }
+    const auto folders = ANEL_TRY(open_key_folders(data));
+    ANEL_TRY(write_missing_key(folders.anel.get(), file.name, new_token() + "\n"));
+    auto text = ANEL_TRY(read_key_file(folders.anel.get(), file.name));
+    text.resize(std::min(text.find('\n'), text.size()));
+    if (text.size() >= token_letters) return text;
+    return failure(ErrorCode::malformed,
+                   fmt::format("{} is too short", (folders.path / ledger_folder / file.name).string()),
+                   damaged_key_hint(folders, file.name));
+}
+
+Result<bool> keys_are_needed(const Folders& folders) {
+    if (!ANEL_TRY(open_clients(folders)).valid()) return false;
+    // The ring's key pair is created with the first client key, so its presence shows that a client key once existed.
+    return !ANEL_TRY(clients_with_keys(folders)).empty() || ANEL_TRY(is_named(folders.anel.get(), server_secret)) ||
+           ANEL_TRY(is_named(folders.anel.get(), server_public));
+}
+
+Result<void> disable_auth(const Folders& folders) {
+    remove_abandoned(ANEL_TRY(open_clients(folders)).get(), "key");
+    if (::unlinkat(folders.anel.get(), clients_folder, AT_REMOVEDIR) != 0)
+        return io_failure("remove .anel/clients to open the ring to everybody", errno);
+    return fsync_folder(folders.anel.get(), ".anel");
+}
+
+Result<std::vector<std::string>> clients_with_keys(const Folders& folders) {
+    return key_names_in(folders.anel.get(), clients_folder, ".anel/clients");
+}
+
+Result<std::vector<ClientFile>> client_files(const Folders& folders) {
+    return with_secret_clients(folders.path / ledger_folder / clients_folder, ANEL_TRY(clients_with_keys(folders)));
+}
+
+Result<std::vector<ClientFile>> secret_client_files() { return with_secret_clients({}, {}); }
+
+Result<bool> add_key(const Folders& folders, const std::string& name, const Certificate& certificate) {
+    const int anel = folders.anel.get();
+    const auto write_into = [&](const std::string& folder_name) -> Result<bool> {
+        const auto folder = ANEL_TRY(make_folder(folders, anel, folder_name.c_str()));
+        return write_key_file(folder.get(), file_of(name), text_of(certificate));
+    };
+    if (ANEL_TRY(is_named(anel, clients_folder))) return write_into(clients_folder);
+    // Authentication is enabled as soon as the clients folder exists. Write the first key into a temporary folder and
+    // rename that folder, so that a crash cannot leave an empty folder that locks out all clients.
+    const auto hidden = fmt::format(".{}.{:016x}", clients_folder, env().random());
+    const auto written = write_into(hidden);
+    if (written && sys::rename(anel, hidden.c_str(), clients_folder) == 0) {
+        ANEL_TRY(fsync_folder(anel, ".anel"));
+        return true;
+    }
+    std::error_code ignored;
+    std::filesystem::remove_all(reachable(folders.path / ledger_folder / hidden), ignored);
+    return written ? write_into(clients_folder) : written;  // another process may have created the folder
+}
+
+Result<bool> revoke_key(const Folders& folders, const std::string& name) {
+    const auto folder = ANEL_TRY(open_clients(folders));
+    if (!folder.valid()) return false;
+    if (sys::unlink(folder.get(), file_of(name).c_str()) != 0) {
+        if (errno == ENOENT) return false;
+        return io_failure(fmt::format("remove .anel/clients/{}", file_of(name)), errno);
+    }
+    ANEL_TRY(fsync_folder(folder.get(), ".anel/clients"));
+    return true;
+}
+
+Result<void> copy_keys(const Folders& from, const Folders& to) {
+    for (const auto* name : {server_secret, server_public, page_token_file.name}) {
+        ANEL_TRY(copy_key(from.anel.get(), to, to.anel.get(), name));
+    }
+    const auto names = ANEL_TRY(clients_with_keys(from));
+    const auto old = ANEL_TRY(open_clients(from));
+    if (!old.valid()) return {};
+    const auto fresh =
+        ANEL_TRY(with_permissions_for(to.path, [&] { return make_folder(to, to.anel.get(), clients_folder); }));
+    for (const auto& name : names) ANEL_TRY(copy_key(old.get(), to, fresh.get(), file_of(name)));
+    return {};
+}
+
+}  // namespace anel

@@ -1,0 +1,36 @@
+#include <fmt/format.h>
+#include <sys/stat.h>
+
+#include "common/files/privilege.hpp"
+#include "common/os/clock.hpp"
+#include "features/monitoring/commands/doctor/checks.hpp"
+
+namespace anel::command::doctor {
+namespace {
+
+constexpr const char* this_machine = "this machine";
+/// The tolerance for file timestamps, which use the kernel's coarse clock.
+constexpr std::int64_t behind_us = 1'000'000;
+
+/// Returns the modification time of output.txt in microseconds since 1970, or nullopt if the file is missing.
+std::optional<std::int64_t> last_written_us(const std::string& folder) {
+    struct stat status{};
+    if (::stat(reachable(folder + "/output.txt").c_str(), &status) != 0) return std::nullopt;
+    return std::int64_t{status.st_mtim.tv_sec} * 1'000'000 + status.st_mtim.tv_nsec / 1000;
+}
+
+}  // namespace
+
+Finding check_clock(const std::string& folder) {
+    const auto written_us = last_written_us(folder);
+    const auto now_us = moment_now().wall_us;
+    if (written_us && *written_us - now_us > behind_us) {
+        return {Level::warn, "clock", this_machine,
+                fmt::format("is {} s behind the last change of output.txt, so it was set back. This affects only "
+                            "plain-text timestamps and session ages. Correct the clock with timedatectl",
+                            (*written_us - now_us) / 1'000'000)};
+    }
+    return {Level::ok, "clock", this_machine, "no sign that it was set back"};
+}
+
+}  // namespace anel::command::doctor

@@ -1,0 +1,185 @@
+#include <fmt/format.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <map>
+#include <memory>
+#include <set>
+
+#include "anel/options.hpp"
+#include "common/base/try.hpp"
+#include "common/cli/console.hpp"
+#include "common/cli/print_json.hpp"
+#include "common/files/folder.hpp"
+#include "common/files/privilege.hpp"
+#include "common/text/plural.hpp"
+#include "features/command_support/files_of_root.hpp"
+#include "features/command_support/this_machine.hpp"
+#include "features/monitoring/commands/doctor/command.hpp"
+#include "features/settings/command_line.hpp"
+
+namespace anel::command {
+namespace {
+
+struct DoctorOptions {
+    std::string folder;
+    std::map<std::string, std::string> passed_on;  ///< aneld flags given to this command, and their values
+    std::string nodes;
+    std::string key_file;
+    double timeout_s = 2;
+    bool file_system = false;
+    bool json = false;
+};
+
+/// Returns the environments of the Debian package's nodes that use this folder. If there are none, returns this
+/// process's environment.
+std::vector<Variables> variables_of(const DoctorOptions& options) {
+    auto own = own_variables();
+    const auto folder = options.folder.empty() ? default_data_folder() : options.folder;
+    auto nodes = package_nodes_of(folder);
+    if (const auto id = options.passed_on.find("--id"); id != options.passed_on.end())
+        std::erase_if(nodes, [&](Variables& node) { return node["ID"] != id->second; });
+    if (folder != "." || ::access(ledger_folder, F_OK) == 0) own["ANEL_DATA"] = folder;
+    return nodes.empty() ? std::vector{own} : nodes;
+}
+
+/// Resolves each node's settings. Flags take precedence over environment variables.
+Result<std::vector<Settings>> settings_of(const DoctorOptions& options, const std::vector<Variables>& nodes) {
+    std::vector<std::string> arguments;
+    for (const auto& [flag, value] : options.passed_on) arguments.insert(arguments.end(), {flag, value});
+    if (!options.folder.empty()) arguments.insert(arguments.end(), {"--data", options.folder});
+    std::vector<Settings> all;
+    for (const auto& variables : nodes) {
+        auto asked = read_command_line(arguments, variables);
+        if (!asked && std::ranges::count(package_nodes(), variables) > 0)
+            asked.error().cause =
+                fmt::format("{} or aneld.env: {}", package_file_of(variables.at("ID")), asked.error().cause);
+        all.push_back(ANEL_TRY(std::move(asked)).settings);
+    }
+    return all;
+}
+
+/// Checks for conflicts between the nodes that the Debian package runs, and for problems specific to the user that they
+/// run as.
+doctor::Findings check_package(const Settings& settings) {
+    using enum doctor::Level;
+    doctor::Findings findings;
+    const auto here = package_nodes_of(settings.data);
+    if (here.empty()) return findings;
+    if (const auto [count, kept] = count_root_files(settings.data); count > 0) {
+        findings.push_back(
+            {fail, "owner", settings.data,
+             fmt::format("root owns {} that the nodes cannot use: stop all nodes and run anel repair {}{}",
+                         plural(count, "file"), settings.data,
+                         kept == 0 ? ""
+                                   : ". That command skips private files; list them with find -user root, and chown "
+                                     "only the files that you created")});
+    }
+    std::map<std::string, std::string> file_of_port;
+    for (auto& node : package_nodes()) {
+        const auto file = package_file_of(node["ID"]);
+        if (here.size() < settings.nodes_expected && std::ranges::count(here, node) == 0)
+            findings.push_back(
+                {warn, "settings", file,
+                 fmt::format("this node uses a different data folder ({}), so it is not in this ring; check ANEL_DATA",
+                             node["ANEL_DATA"])});
+        if (!node.contains("PORT"))
+            findings.push_back(
+                {warn, "settings", file, "this file sets no PORT, so this node may take another node's port"});
+        else if (const auto [first, is_new] = file_of_port.emplace(node["PORT"], file); !is_new && node["PORT"] != "0")
+            findings.push_back(
+                {fail, "settings", file,
+                 fmt::format("PORT={} is also set in {}; give each node its own port", first->first, first->second)});
+    }
+    return findings;
+}
+
+std::string name_of(doctor::Level level) {
+    return level == doctor::Level::ok ? "ok" : level == doctor::Level::warn ? "warn" : "fail";
+}
+
+/// Prints the findings, and returns the exit code.
+int report(const doctor::Findings& findings, const DoctorOptions& options) {
+    constexpr int exit_fails = 3;
+    auto worst = doctor::Level::ok;
+    auto list = nlohmann::json::array();
+    for (const auto& [level, what, where, text] : findings) {
+        worst = std::max(worst, level);
+        list.push_back({{"level", name_of(level)}, {"what", what}, {"where", where}, {"text", text}});
+        if (!options.json) fmt::print("{:<5} {:<13} {}: {}\n", name_of(level), what, where, text);
+    }
+    if (options.json) print_json({{"worst", name_of(worst)}, {"findings", list}});
+    return worst == doctor::Level::ok ? exit_success : worst == doctor::Level::warn ? exit_incomplete : exit_fails;
+}
+
+int run_doctor(const DoctorOptions& options, CheckLedger check_ledger) {
+    const auto timeout_ms = timeout_ms_of(options.timeout_s);
+    if (!timeout_ms) return fail("doctor", timeout_ms.error());
+    const auto variables = variables_of(options);
+    const auto nodes = settings_of(options, variables);
+    if (!nodes) return fail("doctor", nodes.error().message(), exit_usage);
+    const auto* settings = &nodes->front();
+    if (!settings->ledger.empty() && !options.file_system && check_ledger == nullptr) return needs_extras;
+    if (!package_nodes_of(settings->data).empty() && ::access(settings->data.c_str(), W_OK) != 0 && errno == EACCES)
+        return fail("doctor", fmt::format("{} belongs to the package's user: run sudo anel doctor", settings->data),
+                    exit_usage);
+    if (const auto entered = enter_data_folder(settings->data); !entered) return fail("doctor", entered.error());
+    if (options.file_system) return report({doctor::check_file_system(settings->data)}, options);
+    const auto clients = options.nodes.empty() ? std::vector<std::string>{} : client::parse_nodes(options.nodes);
+    if (!clients) return fail("doctor", "--nodes: " + clients.error().text, exit_usage);
+    const auto access = status_access(settings->data, options.key_file);
+    if (!access) return fail("doctor", access.error().message(), exit_usage);
+    auto findings = doctor::check_volume(*settings);
+    for (auto& one : check_package(*settings)) findings.push_back(std::move(one));
+    std::set<std::string> unknown;
+    for (const auto& node : variables) {
+        // This process's environment may also contain variables intended for Docker Compose.
+        for (auto& line : unknown_variables(node, !node.contains("ID"))) unknown.insert(std::move(line));
+    }
+    for (const auto& line : unknown) findings.push_back({doctor::Level::warn, "settings", "variables", line});
+    for (auto& one : doctor::check_secret_key(settings->data)) findings.push_back(std::move(one));
+    for (auto& one : doctor::check_network(*nodes, *clients, *access, *timeout_ms)) {
+        findings.push_back(std::move(one));
+    }
+    if (!settings->ledger.empty()) findings.push_back(check_ledger(settings->ledger, settings->data));
+    findings.push_back(doctor::check_clock(settings->data));
+    return report(findings, options);
+}
+
+}  // namespace
+
+Command doctor_command(CheckLedger check_ledger) {
+    auto options = std::make_shared<DoctorOptions>();
+    Command command{"doctor", "Diagnose problems with the nodes on this machine",
+                    [options, check_ledger] { return run_doctor(*options, check_ledger); }};
+    const auto pass_on = [&](const std::string& flag, const std::string& help, const std::string& value_name) {
+        command.add(
+            flag, [options, flag](const std::string& value) { options->passed_on[flag] = value; }, help, value_name);
+    };
+    add_folder_argument(command, options->folder);
+    pass_on("--id", "The node's id (ID)", "N");
+    pass_on("--port", "The node's client port (PORT)", "PORT");
+    pass_on("--cluster-port", "The node's cluster port (CLUSTER_PORT)", "PORT");
+    pass_on("--http-port", "The node's status page port (ANEL_HTTP_PORT)", "PORT");
+    pass_on("--advertise", "The node's advertised address (ANEL_ADVERTISE)", "HOST");
+    pass_on("--nodes-expected", "Expected number of nodes (ANEL_NODES_EXPECTED)", "N");
+    command
+        .add("--nodes", &options->nodes, "Comma-separated host:port list of client ports to check (default: none)",
+             "LIST")
+        .variable = "ANEL_NODES";
+    add_key_option(command, options->key_file);
+    add_timeout_option(command, options->timeout_s, "How long to wait for each node to respond");
+    command.add("--file-system", &options->file_system, "Check only whether the folder can hold a ledger");
+    command.add("--json", &options->json, "Print the findings as JSON");
+    command.footer =
+        "Uses the same settings as aneld: flags and environment variables, or /etc/anel for the package's\n"
+        "nodes. It changes nothing, apart from briefly creating a test file and binding each free port.\n"
+        "Each line shows ok, warn or fail, what was checked, where, and what to do.\n"
+        "Exit codes: 0 all checks passed, 1 warnings, 2 usage error, 3 a check failed.\n\n"
+        "Examples:\n"
+        "  anel doctor --id 0\n"
+        "  PORT=5000 anel doctor shared_data";
+    return command;
+}
+
+}  // namespace anel::command

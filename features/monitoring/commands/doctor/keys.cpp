@@ -1,0 +1,68 @@
+#include <fmt/format.h>
+#include <sys/stat.h>
+
+#include "common/files/privilege.hpp"
+#include "common/text/plural.hpp"
+#include "features/keys/shared_key_files.hpp"
+#include "features/monitoring/commands/doctor/checks.hpp"
+
+namespace anel::command::doctor {
+namespace {
+
+/// Warns if other users can access a secret key. Group access is allowed for a mounted secret, because root owns that
+/// file and the nodes read it through their group.
+void check_key_permissions(const std::filesystem::path& path, Findings& findings) {
+    struct stat status{};
+    const bool is_mounted = path == secret_ring_key;
+    if (::stat(reachable(path).c_str(), &status) != 0 || (status.st_mode & (is_mounted ? 0007U : 0077U)) == 0) return;
+    const auto hint = is_mounted ? "mount it with mode 0440 (defaultMode), and the node's group (fsGroup)"
+                                 : fmt::format("chmod 600 {}", path.string());
+    findings.push_back(
+        {Level::warn, "secret key", path.string(),
+         fmt::format(
+             "it has mode {:04o}, so other users can access it: {}. If they may have read it, replace it (SECURITY.md)",
+             status.st_mode & 07777U, hint)});
+}
+
+void check_shared_keys(const Folders& folders, const SharedKeys& keys, Findings& findings) {
+    const auto data = folders.path.string();
+    const auto pair = keys.set.is_closed() ? read_ring_pair(folders, keys.set.server()) : KeyPair{};
+    // Check only this machine. If another node lacks the secret key, the local node reports that in its warnings.
+    if (!pair) {
+        findings.push_back({Level::fail, "secret key", data,
+                            "a node started here would reject all clients: " + pair.error().message()});
+    }
+    if (const auto changes = key_changes(folders); changes && !changes->empty()) {
+        findings.push_back(
+            {Level::warn, "client keys", data,
+             fmt::format("{} pending until this folder's node is running and connected to the NATS servers",
+                         plural(changes->size(), "key change"))});
+    }
+}
+
+}  // namespace
+
+Findings check_secret_key(const std::string& data) {
+    const auto folders = open_key_folders(data);
+    if (!folders) return {};  // the volume check reports the error
+    Findings findings;
+    const auto own = folders->path / ledger_folder / server_secret;
+    check_key_permissions(own, findings);
+    check_key_permissions(secret_ring_key, findings);
+    const auto shared = read_shared_keys(*folders);
+    std::error_code ignored;
+    if (!shared) {
+        findings.push_back({Level::fail, "client keys", data, shared.error().message()});
+    } else if (*shared) {
+        check_shared_keys(*folders, **shared, findings);
+    } else if (keys_are_needed(*folders).value_or(false) &&
+               exists(reachable(own.parent_path() / server_public), ignored) &&
+               !exists(reachable(server_secret_path(*folders)), ignored)) {
+        findings.push_back({Level::fail, "secret key", data,
+                            fmt::format(".anel/{} is missing, so a node started now would reject all clients: {}",
+                                        server_secret, damaged_key_hint(*folders, server_secret))});
+    }
+    return findings;
+}
+
+}  // namespace anel::command::doctor

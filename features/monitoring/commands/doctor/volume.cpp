@@ -1,0 +1,159 @@
+#include <fcntl.h>
+#include <fmt/format.h>
+#include <sys/stat.h>
+#include <sys/statvfs.h>
+#include <sys/vfs.h>
+
+#include <cerrno>
+#include <cstring>
+
+#include "common/files/durable_file.hpp"
+#include "common/files/folder_errors.hpp"
+#include "common/files/power_cut_risk.hpp"
+#include "common/text/plural.hpp"
+#include "features/monitoring/commands/doctor/checks.hpp"
+#include "features/reading/opened_ledger.hpp"
+#include "features/repair/verify/verify.hpp"
+#include "features/replication/replica/replica_folder.hpp"
+#include "ring/ledger/check_start.hpp"
+#include "ring/ledger/register_files.hpp"
+
+namespace anel::command::doctor {
+namespace {
+
+constexpr std::uint64_t mib = 1024 * 1024;
+/// A node may refuse to start with less free space than this, because it needs room for a new epoch and a checkpoint.
+constexpr std::uint64_t free_bytes_min = 1 * mib;
+constexpr std::uint64_t free_files_min = 16;
+/// Warn if there is free space for fewer than this many journal segments. A node preallocates space, and deletes a
+/// segment only once a checkpoint covers it.
+constexpr std::uint64_t free_segments_min = 4;
+
+/// The numbers come from linux/magic.h. The name is only for display; unsupported file systems are rejected elsewhere.
+std::string file_system_named(long magic) {
+    switch (static_cast<std::uint64_t>(magic) & 0xffffffffU) {
+        case 0xef53: return "ext4";
+        case 0x58465342: return "xfs";
+        case 0x9123683e: return "btrfs";
+        case 0x01021994: return "tmpfs";
+        case 0x794c7630: return "overlayfs";
+        case 0x2fc12fc1: return "zfs";
+        case 0xf2f52010: return "f2fs";
+        default: return fmt::format("file system {:#x}", static_cast<std::uint64_t>(magic) & 0xffffffffU);
+    }
+}
+
+Finding kind_of(const std::string& folder, const Folders& folders) {
+    struct statfs system{};
+    struct stat status{};
+    if (::fstatfs(folders.data.get(), &system) != 0 || ::fstat(folders.data.get(), &status) != 0) {
+        return {Level::fail, "volume", folder, fmt::format("cannot be examined: {}", std::strerror(errno))};
+    }
+    const auto kind = file_system_named(static_cast<long>(system.f_type));
+    const auto owner = fmt::format("{}, owner uid {}, mode {:o}", kind, status.st_uid, status.st_mode & 07777U);
+    return {Level::ok, "volume", folder, owner};
+}
+
+Finding free_space_of(const std::string& folder, const Folders& folders, const Settings& settings) {
+    struct statvfs mount{};
+    if (::fstatvfs(folders.data.get(), &mount) != 0) {
+        return {Level::fail, "space", folder, fmt::format("cannot be examined: {}", std::strerror(errno))};
+    }
+    // Try an actual allocation, because the user's disk quota may be exhausted even if the disk has free space.
+    if (try_free_space(folders.data.get(), free_bytes_min) == EDQUOT) {
+        return {Level::fail, "space", folder, explain(folders, {}, EDQUOT).value().message()};
+    }
+    const std::uint64_t bytes = mount.f_bavail * mount.f_frsize;
+    const auto free = fmt::format("{} MiB free", bytes / mib);
+    if (bytes < free_bytes_min) {
+        return {Level::fail, "space", folder, free + ": free some space; a node may refuse to start"};
+    }
+    // Some file systems, such as btrfs, allocate inodes dynamically and report 0.
+    if (mount.f_files != 0 && mount.f_favail < free_files_min) {
+        return {Level::fail, "space", folder,
+                fmt::format("only {} can be created; delete some files", plural(mount.f_favail, "more file"))};
+    }
+    if (bytes < free_segments_min * settings.node.segment_bytes) {
+        return {Level::warn, "space", folder,
+                fmt::format("{}, less than {} journal segments (ANEL_SEGMENT_BYTES): free some space soon", free,
+                            free_segments_min)};
+    }
+    return {Level::ok, "space", folder, free};
+}
+
+/// Tests the features of the file system that a ledger needs.
+Finding probe_file_system(const std::string& folder, const Folders& folders) {
+    Folders beside{.path = folders.path, .data = {}, .anel = {}, .journal = {}, .checkpoint = {}};
+    beside.anel = Descriptor{::openat(folders.data.get(), ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC)};
+    if (const auto fit = try_file_system(beside); !fit) {
+        return {Level::fail, "file system", folder, fit.error().message()};
+    }
+    return {Level::ok, "file system", folder, "supports links, preallocation, shared memory mappings and fsync"};
+}
+
+Finding without_ledger(const std::string& folder, const Folders& folders) {
+    const auto output = OutputReader::open(folders);
+    const auto size = output && *output ? (*output)->size() : Result<std::uint64_t>{0};
+    if (!output || !size) return {Level::fail, "ledger", folder, (output ? size.error() : output.error()).message()};
+    if (*size > 0) {
+        return {Level::fail, "ledger", folder,
+                fmt::format("none, but {} has {}. If .anel was moved, move it back. Otherwise, move the file away, or "
+                            "keep its text with anel repair --adopt {}; either way, the new ring will have no keys",
+                            output_name, plural(*size, "byte"), folder)};
+    }
+    return {Level::ok, "ledger", folder, "none yet; the first node creates it"};
+}
+
+Finding ledger_in(const std::string& folder, const Settings& settings) {
+    const auto failed = [&](const Error& error) -> Finding {
+        return {Level::fail, "ledger", folder,
+                (settings.ledger.empty() ? error : with_hint_for_replica(error)).message()};
+    };
+    auto opened = open_to_read(folder);
+    if (!opened) return failed(opened.error());
+    // A replica requires ANEL_LEDGER. If a node is already running on the folder, it must have that setting, so do not
+    // report an error just because our own environment lacks it.
+    const bool lacks_log = settings.ledger.empty() && !RegisterFiles::has_node(folder);
+    for (const auto& checked : {lacks_log ? check_is_no_replica(opened->folders) : Result<void>{},
+                                check_start(opened->folders, opened->file, opened->mark, opened->output)}) {
+        if (checked) continue;
+        if (!settings.ledger.empty() && checked.error().code == ErrorCode::modified_externally &&
+            is_whole_copy(folder).value_or(false)) {
+            return {Level::ok, "ledger", folder, "a copy; the node will adopt it when it starts"};
+        }
+        return failed(checked.error());
+    }
+    const auto report = verify_ledger(opened->view(), opened->output, VerifyScope::journal);
+    if (!report) return failed(report.error());
+    for (const auto& finding : report->findings) {
+        // Writes lost from the page cache are recovered automatically when the next epoch starts.
+        const bool is_recovered = report->awaits_recovery && finding.kind == FindingKind::differs;
+        if (finding.is_fault && !is_recovered) return failed({ErrorCode::modified_externally, finding.line()});
+    }
+    return {Level::ok, "ledger", folder, "intact as far back as the journal goes (anel verify checks everything)"};
+}
+
+}  // namespace
+
+Finding check_file_system(const std::string& folder) {
+    const auto folders = open_data_folder(folder, std::nullopt);
+    return folders ? probe_file_system(folder, *folders)
+                   : Finding{Level::fail, "volume", folder, folders.error().message()};
+}
+
+Findings check_volume(const Settings& settings) {
+    const auto& folder = settings.data;
+    auto folders = open_data_folder(folder, std::nullopt);
+    if (!folders) return {{Level::fail, "volume", folder, folders.error().message()}};
+    Findings findings{kind_of(folder, *folders), free_space_of(folder, *folders, settings),
+                      probe_file_system(folder, *folders)};
+    if (const auto risk = power_cut_risk(folder); !risk.empty())
+        findings.push_back({Level::warn, "power cut", folder, risk});
+    const auto inner = open_inner_folders(*folders);
+    if (!inner) findings.push_back({Level::fail, "ledger", folder, inner.error().message()});
+    else if (!*inner) findings.push_back(without_ledger(folder, *folders));
+    else findings.push_back(ledger_in(folder, settings));
+    return findings;
+}
+
+}  // namespace anel::command::doctor

@@ -1,0 +1,310 @@
+#include "features/monitoring/commands/status/status_view.hpp"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <map>
+#include <set>
+
+#include "common/text/lines.hpp"
+#include "common/text/plural.hpp"
+#include "ring/core/ledger.hpp"
+#include "ring/core/version.hpp"
+
+namespace anel::command {
+
+std::string field_of(const nlohmann::json& status, const char* key) {
+    const auto found = status.find(key);
+    if (found == status.end() || found->is_null()) return "-";
+    if (found->is_string()) return found->get<std::string>();
+    if (found->is_boolean()) return found->get<bool>() ? "yes" : "no";
+    if (found->is_array()) {
+        std::string list;
+        for (const auto& one : *found) list += (list.empty() ? "" : ",") + one.dump();
+        return list.empty() ? "-" : list;
+    }
+    return found->dump();
+}
+
+namespace {
+
+std::size_t size_of(const nlohmann::json& status, const char* key) {
+    const auto found = status.find(key);
+    return found != status.end() && found->is_array() ? found->size() : 0;
+}
+
+bool is_operational(const nlohmann::json& status) { return field_of(status, "state") == "operational"; }
+
+/// Returns whether the node described by `other` is missing from the member list in `status`. Members are compared by
+/// incarnation, because two separate rings can have the same node ids and epochs.
+bool excludes_node(const nlohmann::json& status, const nlohmann::json& other) {
+    if (!is_operational(status) || size_of(status, "incarnations") == 0) return false;
+    const auto& members = status.at("incarnations");
+    return std::find(members.begin(), members.end(), nlohmann::json(field_of(other, "incarnation"))) == members.end();
+}
+
+std::string difference_of(const NodeAnswer& one, const NodeAnswer& other) {
+    if (!one.status || !other.status) return {};
+    const auto ledger = field_of(*one.status, "ledger");
+    if (const auto second = field_of(*other.status, "ledger"); second != ledger) {
+        return fmt::format(
+            "two rings: {} has ledger {} in {}, and {} has ledger {} in {}. Remove the address that is not part of "
+            "your ring, or correct that node's ANEL_DATA or ANEL_LEDGER\n",
+            one.address, ledger, field_of(*one.status, "data"), other.address, second, field_of(*other.status, "data"));
+    }
+    // Report two rings only if neither node lists the other as a member. If just one does, a join is in progress.
+    if (!excludes_node(*one.status, *other.status) || !excludes_node(*other.status, *one.status)) return {};
+    if (one.status->contains("folder_round")) {  // a replicated ledger
+        return fmt::format(
+            "two rings: {} and {} have not found each other. If this persists, check the network between them, "
+            "that they use the same NATS cluster, and that each server has a route to every other one\n",
+            one.address, other.address);
+    }
+    return fmt::format(
+        "two rings: {} and {} both write ledger {} independently. If this persists, one ring is running on a copy of "
+        "the data folder. Stop its nodes, but keep its folder, which may contain messages that exist nowhere else\n",
+        one.address, other.address, ledger);
+}
+
+bool are_far_apart(std::int64_t one_s, std::int64_t other_s) {
+    return std::abs(one_s - other_s) > clock_wrong_from_us / 1'000'000;
+}
+
+/// Returns an empty string if the node's clock agrees with ours.
+std::string clock_warning(const NodeAnswer& answer) {
+    if (!are_far_apart(answer.clock_ahead_s, 0)) return {};
+    const auto minutes = (std::abs(answer.clock_ahead_s) + 30) / 60;
+    const auto far = minutes < 120       ? fmt::format("{} minutes", minutes)
+                     : minutes < 48 * 60 ? fmt::format("{} hours", (minutes + 30) / 60)
+                                         : fmt::format("{} days", (minutes + 12 * 60) / (24 * 60));
+    return fmt::format(
+        "its clock is {} {} this machine's, which affects message timestamps; check both clocks (timedatectl)", far,
+        answer.clock_ahead_s > 0 ? "ahead of" : "behind");
+}
+
+}  // namespace
+
+bool accepts_pushes(const NodeAnswer& answer) {
+    return answer.status && field_of(*answer.status, "taking_pushes") == "yes";
+}
+
+bool is_serving(const NodeAnswer& answer) { return accepts_pushes(answer) && is_operational(*answer.status); }
+
+std::vector<std::string> warnings_of(const NodeAnswer& answer) {
+    std::vector<std::string> lines;
+    if (!answer.status || size_of(*answer.status, "warnings") == 0) return lines;
+    for (const auto& line : answer.status->at("warnings")) {
+        if (line.is_string()) lines.push_back(line.get<std::string>());
+    }
+    return lines;
+}
+
+std::string two_rings_of(const std::vector<NodeAnswer>& answers) {
+    for (auto one = answers.begin(); one != answers.end(); ++one) {
+        for (auto other = one + 1; other != answers.end(); ++other) {
+            if (auto difference = difference_of(*one, *other); !difference.empty()) return difference;
+        }
+    }
+    return {};
+}
+
+bool misses_nodes(const nlohmann::json& status) {
+    return size_of(status, "members") < parse_number(field_of(status, "nodes_expected")).value_or(0);
+}
+
+Health health_of(const std::vector<NodeAnswer>& answers) {
+    bool answered = false;
+    bool ring = false;
+    bool complete = two_rings_of(answers).empty();
+    for (const auto& answer : answers) {
+        if (!is_serving(answer)) complete = false;
+        if (!answer.status) continue;
+        answered = true;
+        if (is_operational(*answer.status)) ring = true;
+        if (misses_nodes(*answer.status)) complete = false;
+        if (!warnings_of(answer).empty()) complete = false;
+        // Compare the nodes' clocks with each other rather than with ours, because ours may be the wrong one.
+        for (const auto& other : answers) {
+            if (other.status && are_far_apart(answer.clock_ahead_s, other.clock_ahead_s)) complete = false;
+        }
+    }
+    if (!answered) return Health::no_answer;
+    if (!ring) return Health::no_ring;
+    return complete ? Health::healthy : Health::degraded;
+}
+
+int exit_code_of(Health health) {
+    switch (health) {
+        case Health::healthy: return 0;
+        case Health::degraded: return 1;
+        case Health::no_ring: return 3;
+        case Health::no_answer: return 4;
+    }
+    return 4;
+}
+
+std::string name_of(Health health) {
+    switch (health) {
+        case Health::healthy: return "healthy";
+        case Health::degraded: return "degraded";
+        case Health::no_ring: return "no ring";
+        case Health::no_answer: return "no node answered";
+    }
+    return {};
+}
+
+/// A warning that several nodes report is listed once.
+static std::vector<std::string> warning_lines(const std::vector<NodeAnswer>& answers) {
+    std::set<std::string> reported;
+    std::vector<std::string> lines;
+    for (const auto& answer : answers) {
+        if (answer.status && is_operational(*answer.status) && misses_nodes(*answer.status)) {
+            const auto line =
+                fmt::format("warning: the ring has {} of {} nodes; run anel doctor to find out why",
+                            size_of(*answer.status, "members"), field_of(*answer.status, "nodes_expected"));
+            if (reported.insert(line).second) lines.push_back(line);
+        }
+        for (const auto& line : warnings_of(answer)) {
+            if (reported.insert(line).second) lines.push_back(fmt::format("warning: {}: {}", answer.address, line));
+        }
+        if (const auto line = clock_warning(answer); !line.empty()) {
+            lines.push_back(fmt::format("warning: {}: {}", answer.address, line));
+        }
+    }
+    return lines;
+}
+
+std::string versions_of(const std::vector<NodeAnswer>& answers) {
+    std::map<std::string, std::vector<std::string>> builds{{version_text(), {"this program"}}};
+    for (const auto& answer : answers) {
+        if (!answer.status || !answer.status->contains("version")) continue;
+        const auto field = [&](const char* key) { return field_of(*answer.status, key); };
+        builds[version_text(field("version"), field("commit"))].push_back("node " + field("node"));
+    }
+    if (builds.size() == 1) return {};
+    std::vector<std::string> parts;
+    for (const auto& [build, users] : builds) parts.push_back(fmt::format("{}: {}", build, fmt::join(users, ", ")));
+    return fmt::to_string(fmt::join(parts, "; "));
+}
+
+/// Returns a single line if all nodes have the same settings. In a multi-machine ring, the settings can differ between
+/// folders.
+static std::vector<std::string> settings_lines(const std::vector<NodeAnswer>& answers) {
+    std::set<std::string> summaries;
+    std::vector<std::string> lines;
+    for (const auto& answer : answers) {
+        if (!answer.status || !answer.status->contains("settings")) continue;
+        const auto summary = field_of(answer.status->at("settings"), "summary");
+        summaries.insert(summary);
+        lines.push_back(fmt::format("output at {}: {}", answer.address, summary));
+    }
+    return summaries.size() == 1 ? std::vector{"output: " + *summaries.begin()} : lines;
+}
+
+/// Returns an empty string if no node has answered.
+static std::string mode_line(const std::vector<NodeAnswer>& answers) {
+    std::vector<std::string> strict;
+    std::vector<std::string> fast;
+    std::string mode;
+    for (const auto& answer : answers) {
+        if (!answer.status) continue;
+        const auto& status = *answer.status;
+        if (mode.empty() || field_of(status, "state") == "operational") mode = field_of(status, "mode");
+        (field_of(status, "configured_mode") == "fast" ? fast : strict).push_back(field_of(status, "node"));
+    }
+    if (mode.empty()) return "";
+    if (mode == "fast" || fast.empty()) return "mode: " + mode;
+    if (strict.empty()) strict.emplace_back("another node");
+    return fmt::format(
+        "mode: strict, because the settings differ (strict: {}; fast: {}); fast mode needs ANEL_MODE=fast on every "
+        "node",
+        fmt::join(strict, ","), fmt::join(fast, ","));
+}
+
+/// Returns the smallest value that any node reports for this field.
+static std::optional<std::uint64_t> smallest_of(const std::vector<NodeAnswer>& answers, const std::string& field) {
+    std::optional<std::uint64_t> smallest;
+    for (const auto& answer : answers) {
+        const auto value = answer.status ? parse_number(field_of(*answer.status, field.c_str())) : std::nullopt;
+        if (value) smallest = std::min(*value, smallest.value_or(*value));
+    }
+    return smallest;
+}
+
+static std::string rounded_age(std::uint64_t age_seconds) {
+    for (const auto& [seconds, unit] : {std::pair{86'400U, "days"}, {3'600U, "h"}, {60U, "min"}}) {
+        if (age_seconds >= 2 * seconds) return fmt::format("{} {}", age_seconds / seconds, unit);
+    }
+    return fmt::format("{} s", age_seconds);
+}
+
+/// Describes the most recent backup or upload across all nodes. Returns an empty string if there is none.
+static std::string age_line(const std::vector<NodeAnswer>& answers, const std::string& what) {
+    constexpr std::uint64_t never_seconds = std::uint64_t{50} * 365 * 86'400;  // the recorded time is 0
+    const auto newest = smallest_of(answers, what + "_age_seconds");
+    if (!newest) return {};
+    return fmt::format("last {}: {}", what, *newest > never_seconds ? "never" : rounded_age(*newest) + " ago");
+}
+
+/// Lists the named readers once per data folder. In a multi-machine ring, each node has its own readers.
+static std::vector<std::string> reader_lines(const std::vector<NodeAnswer>& answers) {
+    std::set<std::string> reported;
+    std::vector<std::string> lines;
+    for (const auto& answer : answers) {
+        if (!answer.status || size_of(*answer.status, "readers") == 0) continue;
+        const auto where = answer.status->contains("copies") ? " at " + answer.address : std::string{};
+        for (const auto& reader : answer.status->at("readers")) {
+            const auto who = field_of(reader, "name") + where;
+            if (!reported.insert(who).second) continue;
+            lines.push_back(fmt::format("reader {}: {} behind, after sequence {}", who,
+                                        plural(parse_number(field_of(reader, "behind")).value_or(0), "message"),
+                                        field_of(reader, "sequence")));
+        }
+    }
+    return lines;
+}
+
+std::set<std::string> risks_of(const std::vector<NodeAnswer>& answers) {
+    std::set<std::string> warnings;
+    for (const auto& answer : answers) {
+        if (!answer.status) continue;
+        if (field_of(*answer.status, "open_to_network") == "yes")
+            warnings.insert("anyone on the network can write; create a key with anel key new");
+        if (const auto risk = field_of(*answer.status, "power_cut_risk"); risk != "-") warnings.insert(risk);
+    }
+    return warnings;
+}
+
+std::vector<std::string> table_of(const std::vector<NodeAnswer>& answers) {
+    constexpr std::string_view row = "{:<{}}{:>4}  {:<12}{:<8}{:>6}  {:<11}{:>9}{:>10}{:>11}  {:<7}{:>8}";
+    std::size_t width = 8;
+    for (const auto& answer : answers) width = std::max(width, answer.address.size() + 1);
+    std::vector lines{fmt::format(row, "ADDRESS", width, "NODE", "STATE", "PUSHES", "EPOCH", "MEMBERS", "ROUND",
+                                  "DURABLE", "SEQUENCE", "HOLDER", "PENDING")};
+    for (const auto& answer : answers) {
+        if (!answer.status) {
+            lines.push_back(fmt::format("{:<{}}{:>4}  {}", answer.address, width, "-", answer.problem));
+            continue;
+        }
+        const auto field = [&](const char* key) { return field_of(*answer.status, key); };
+        const auto holder = field("holder") == "yes" && field("parked") == "yes" ? "parked" : field("holder");
+        lines.push_back(fmt::format(row, answer.address, width, field("node"), field("state"), field("taking_pushes"),
+                                    field("epoch"), field("members"), field("round"), field("durable_round"),
+                                    field("sequence"), holder, field("pending_messages")));
+        if (const auto why = field("refuses_because"); why != "-") lines.back() += "  " + why;
+    }
+    if (const auto versions = versions_of(answers); !versions.empty()) lines.push_back("versions: " + versions);
+    if (auto line = mode_line(answers); !line.empty()) lines.push_back(std::move(line));
+    for (auto& line : settings_lines(answers)) lines.push_back(std::move(line));
+    for (const auto* what : {"backup", "upload"}) {
+        if (auto line = age_line(answers, what); !line.empty()) lines.push_back(std::move(line));
+    }
+    if (const auto window = smallest_of(answers, "idempotency_window_seconds"))
+        lines.push_back("idempotency keys: the table is full, and the oldest key is " + rounded_age(*window) + " old");
+    for (auto& line : reader_lines(answers)) lines.push_back(std::move(line));
+    for (auto& line : warning_lines(answers)) lines.push_back(std::move(line));
+    return lines;
+}
+
+}  // namespace anel::command

@@ -1,0 +1,95 @@
+#include "features/monitoring/http_access.hpp"
+
+#include <fmt/format.h>
+
+#include "common/hash/crc32c.hpp"
+#include "common/os/address.hpp"
+#include "common/protocol/endpoint.hpp"
+#include "common/text/lines.hpp"
+
+namespace anel {
+namespace {
+
+/// Returns true if the request originates on this machine. A loopback address is not sufficient: the request could come
+/// from a proxy, or from a remote site whose host name resolves to this machine (DNS rebinding).
+bool is_local_request(const HttpRequest& request) {
+    for (const auto* passed_on : {"Forwarded", "X-Forwarded-For", "Via"}) {
+        if (request.header(passed_on)) return false;
+    }
+    const auto asked = request.header("Host").value_or("");
+    const bool ipv6 = asked.starts_with('[');
+    const std::string name{asked.substr(ipv6 ? 1 : 0, ipv6 ? asked.find(']') - 1 : asked.find(':'))};
+    return is_loopback(request.address) && (asked.empty() || name == "localhost" || is_numeric_host(name));
+}
+
+/// Detects cross-site requests from browsers. Other sites may link to the page, but must not fetch its data.
+bool is_for_another_site(const HttpRequest& request) {
+    const auto site = request.header("Sec-Fetch-Site");
+    return (site == "cross-site" || site == "same-site") && request.header("Sec-Fetch-Mode") != "navigate";
+}
+
+constexpr std::string_view cookie_prefix = "anel_";
+
+bool has_in_query(std::string_view query, const std::string& token) {
+    while (!query.empty()) {
+        if (same_token(take_until('&', query), "token=" + token)) return true;
+    }
+    return false;
+}
+
+bool has_in_headers(const HttpRequest& request, const std::string& token) {
+    for (auto cookies = request.header("Cookie").value_or(""); !cookies.empty();) {
+        auto cookie = trimmed(take_until(';', cookies));
+        if (take_until('=', cookie).starts_with(cookie_prefix) && same_token(cookie, token)) return true;
+    }
+    return same_token(request.header("Authorization").value_or(""), "Bearer " + token);
+}
+
+/// Moves the token from the URL into a cookie, so that it disappears from the address bar, and redirects to `path`.
+HttpResponse store_in_cookie(const HttpRequest& request, const std::string& token, std::string_view path) {
+    // The location is relative and the cookie has no `Path`, because a proxy may serve the page under any path.
+    const auto page = fmt::format("./{}", path.substr(path.rfind('/') + 1));
+    auto location = page;
+    for (auto query = request.query; !query.empty();) {
+        const auto parameter = take_until('&', query);
+        if (!parameter.starts_with("token=")) location.append(location == page ? "?" : "&").append(parameter);
+    }
+    // Browsers share cookies between all ports of a host, so each token needs a cookie name of its own. Behind a TLS
+    // proxy, mark the cookie as Secure so that the browser never sends it over plain HTTP.
+    const auto cookie = fmt::format("{}{:08x}={}; HttpOnly; SameSite=Lax{}", cookie_prefix, crc32c(as_bytes(token)),
+                                    token, request.header("X-Forwarded-Proto") == "https" ? "; Secure" : "");
+    return plain_answer(303, "the access token has been stored in a cookie",
+                        {{"Set-Cookie", cookie}, {"Location", location}});
+}
+
+}  // namespace
+
+MessageText message_text_for(const HttpRequest& request, const SearchAccess& search) {
+    const bool has_token = !search.token.empty() && has_in_headers(request, search.token);
+    return has_token || (search.has_view && !search.needs_token()) ? MessageText::shown : MessageText::hidden;
+}
+
+std::optional<HttpResponse> check_access(const HttpRequest& request, const std::string& token, RefusalLog& refusals,
+                                         LocalAccess local, const SearchAccess& search) {
+    if (request.path == "/healthz" || request.path == "/readyz") return std::nullopt;
+    if (is_for_another_site(request)) {
+        refusals.add(&RefusalCounters::http_other_site, request.address, "cross-site request for the status page");
+        return plain_answer(403, "cross-site requests are not allowed");
+    }
+    if (!search.token.empty() && has_in_query(request.query, search.token))
+        return store_in_cookie(request, search.token, search.has_view ? request.path : "/");
+    if (has_in_query(request.query, token)) return store_in_cookie(request, token, request.path);
+    if (!search.token.empty() && has_in_headers(request, search.token)) return std::nullopt;
+    const bool is_search = search.has_view && request.path.starts_with(search_path);
+    const bool is_open_locally = local == LocalAccess::all || request.path == "/metrics";
+    const bool may_see_page = has_in_headers(request, token) || (is_open_locally && is_local_request(request));
+    if (may_see_page && (!is_search || message_text_for(request, search) == MessageText::shown)) return std::nullopt;
+    refusals.add(&RefusalCounters::http_without_token, request.address, "the status page requires a token");
+    return plain_answer(401,
+                        fmt::format("an access token is required: run anel status {} to get a link that includes it "
+                                    "(with Compose, put docker compose exec cluster_sync_1 before it)",
+                                    is_search ? "--search" : "--page"),
+                        {{"WWW-Authenticate", "Bearer"}});
+}
+
+}  // namespace anel

@@ -1,0 +1,244 @@
+// Exports rotated output files as rows.
+#include <fcntl.h>
+#include <fmt/format.h>
+#include <sys/inotify.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <functional>
+#include <optional>
+#include <set>
+#include <tuple>
+#include <utility>
+
+#include "common/base/file_watch.hpp"
+#include "common/cli/console.hpp"
+#include "common/cli/print_json.hpp"
+#include "common/files/privilege.hpp"
+#include "common/reading/named_reader.hpp"
+#include "common/text/plural.hpp"
+#include "features/command_support/moved_folder.hpp"
+#include "features/command_support/progress_line.hpp"
+#include "features/reading/commands/export/command.hpp"
+#include "features/reading/commands/export/export_folder.hpp"
+#include "features/reading/folder_reader.hpp"
+#include "features/retention/change_gate.hpp"
+
+namespace anel::command {
+namespace {
+
+/// Some file systems do not report changes, so the folder is checked again after this time.
+constexpr std::chrono::milliseconds check_interval{2000};
+
+class Exporter {
+public:
+    Exporter(const ExportFlags& flags, const ExportFolder& target)
+        : flags_{flags}, target_{target}, reader_{flags.folder} {}
+
+    /// Exports the rotated files that were not exported yet, in order. It stops at the first failure.
+    ReadResult<void> export_rotated() {
+        ANEL_TRY(reader_.refresh());
+        const Changes changes{change_time(reader_.folders().data.get()), change_time(target_.descriptor()),
+                              reader_.manifest().with_round(reader_.last_round().next()).number};
+        if (!gate_.opens(changes, std::chrono::steady_clock::now())) return commit_cursor();
+        auto done = export_missing();
+        if (!done) gate_.reopen();
+        return done;
+    }
+
+    void print_remaining() const {
+        if (is_new_target_ && bounds_.oldest.value > 1) {
+            fmt::print(stderr, "anel export: skipped messages whose files were removed: {}\n",
+                       sequences_text({1}, {bounds_.oldest.value - 1}));
+        }
+        const Sequence first = manifest_.back().base_sequence.next();
+        if (first <= bounds_.end) {
+            fmt::print(stderr, "anel export: not exported until output.txt is rotated (anel rotate): {}\n",
+                       sequences_text(first, bounds_.end));
+        }
+        if (bounds_.unnumbered_bytes > 0) {
+            fmt::print(
+                stderr,
+                "anel export: left out: {} of text without sequence numbers, which anel repair --adopt had kept\n",
+                plural(bounds_.unnumbered_bytes, "byte"));
+        }
+    }
+
+private:
+    /// The change times of the data folder and the target, and the number of the file that the next round goes to.
+    using Changes = std::tuple<std::int64_t, std::int64_t, std::uint64_t>;
+
+    ReadResult<void> export_missing() {
+        bounds_ = ANEL_TRY(reader_.find({}));
+        manifest_ = reader_.manifest();
+        // Ignore files created after find().
+        while (manifest_.back().base_round > reader_.last_round().value) manifest_.pop_back();
+        const std::uint64_t exported = ANEL_TRY(target_.newest());
+        if (exported != checked_) ANEL_TRY(check_target(exported));
+        checked_ = exported;
+        is_new_target_ = exported == 0;
+        ANEL_TRY(commit_cursor());
+        for (std::uint64_t file = 1; file < manifest_.back().number && !(signalled() && flags_.follow); ++file) {
+            if (target_.has(file)) continue;
+            // A deleted file is an error only if it leaves a gap after the files that were already exported.
+            const bool is_due = checked_ > 0 && file > checked_;
+            if (!is_due && is_away(file)) continue;
+            const auto added = target_.add(file, rows_of(file));
+            progress_.clear();
+            if (!added && !is_due && is_away(file)) continue;  // the file was just deleted
+            if (!added) return with_resume_hint(added.error(), file);
+            checked_ = std::max(checked_, file);
+            ANEL_TRY(commit_cursor());
+            const auto name = target_.path_of(file).filename().string();
+            const auto rows = manifest_.after(file).base_sequence.value - manifest_.file(file).base_sequence.value;
+            if (flags_.json) print_json_line({{"file", name}, {"rows", rows}});
+            else fmt::print("{}: {}\n", name, plural(rows, "row"));
+            std::fflush(stdout);
+        }
+        return {};
+    }
+
+    /// With --reader, commits the cursor after the newest exported file, so retention keeps all later files.
+    ReadResult<void> commit_cursor() {
+        if (flags_.reader.empty()) return {};
+        const Sequence last = manifest_.file(std::min(checked_ + 1, manifest_.back().number)).base_sequence;
+        const bool may_make = !std::exchange(has_name_, true);
+        ANEL_TRY(reader_.commit_cursor({flags_.reader, Cursor{bounds_.ledger, last}, may_make}));
+        return {};
+    }
+
+    /// Whether a file was deleted. If someone is copying a deleted file back, it still counts as deleted until the copy
+    /// is complete.
+    [[nodiscard]] bool is_away(std::uint64_t file) {
+        if (manifest_.is_trimmed(file) || reader_.output().is_expired(file).value_or(false)) return true;
+        const std::filesystem::path folder{flags_.folder};
+        const std::uint64_t bytes = manifest_.after(file).base - manifest_.file(file).base;
+        const auto status = status_at(AT_FDCWD, (folder / rotated_name(file)).c_str());
+        // A copy grows without changing its folder, so keep checking until it is complete.
+        const auto unless_complete = [&](bool is_complete) {
+            if (!is_complete) gate_.reopen();
+            return !is_complete;
+        };
+        if (status) return seen_removed_.contains(file) && unless_complete(status->bytes >= bytes);
+        if (errno != ENOENT) return false;  // reading the file will report the error
+        const Descriptor archive{open_at(AT_FDCWD, (folder / archive_name(file)).c_str(), O_RDONLY | O_NONBLOCK)};
+        if (archive.valid()) {
+            const auto is_complete = [&](ArchiveReader reader) { return reader.is_complete(archive.get()); };
+            return seen_removed_.contains(file) &&
+                   unless_complete(ArchiveReader::open(archive.get(), archive_name(file), bytes)
+                                       .and_then(is_complete)
+                                       .value_or(true));
+        }
+        if (errno != ENOENT) return false;
+        seen_removed_.insert(file);
+        return true;
+    }
+
+    /// Checks that the target's last row belongs to this ledger's current history. This uses the index, so it works
+    /// even if the text was deleted manually.
+    /// @param file  the newest file in the target
+    ReadResult<void> check_target(std::uint64_t file) {
+        const auto has_no_rows = [&] {
+            return file < manifest_.back().number &&
+                   manifest_.after(file).base_sequence == manifest_.file(file).base_sequence;
+        };
+        while (file > 0 && (target_.is_empty(file) || has_no_rows())) --file;
+        if (file == 0 || manifest_.is_trimmed(file)) return {};
+        const auto name = target_.path_of(file).string();
+        if (file < manifest_.back().number) {
+            const Sequence last = manifest_.after(file).base_sequence;
+            const auto entry = ANEL_TRY(reader_.round_of(last));
+            if (!entry && is_away(file)) return {};  // retention has removed the index, too
+            if (!entry) {
+                return read_failure(ReadFault::damaged,
+                                    fmt::format("{} cannot be checked, because {} lacks sequence {}. To continue, "
+                                                "restore the index or specify a new folder",
+                                                name, index_name(file), last.value));
+            }
+            const auto begin = row_begin(flags_.row_format(), last, entry->round, entry->wall_us);
+            if (ANEL_TRY(target_.has_line(file, begin))) return {};
+        }
+        const auto first = manifest_.file(std::min(file, manifest_.back().number)).base_sequence.next();
+        return read_failure(
+            ReadFault::other_history,
+            fmt::format(
+                "{} has rows that {} does not have, starting at or before sequence {}. Either the rows are from "
+                "another ring, or a backup was restored after the export. To continue, specify a new folder",
+                name, flags_.folder, first.value));
+    }
+
+    [[nodiscard]] RowMaker rows_of(std::uint64_t file) {
+        return [this, file](const std::function<Result<void>(std::string_view)>& take) -> ReadResult<void> {
+            constexpr std::size_t batch_bytes = 256 * 1024;
+            const Sequence before = manifest_.file(file).base_sequence;
+            const Sequence last = manifest_.after(file).base_sequence;
+            const auto name = rotated_name(file);
+            RowWriter writer{flags_.row_format()};
+            if (flags_.row_format() == RowFormat::csv) ANEL_TRY(take(csv_head(bounds_.format)));
+            std::string rows;
+            for (Cursor cursor{bounds_.ledger, before}; cursor.sequence < last;) {
+                if (signalled()) return read_failure(ReadFault::shutting_down, "stopped before the end of " + name);
+                const auto batch = ANEL_TRY(reader_.read(cursor, batch_bytes));  // a batch never spans two files
+                rows.clear();
+                for (const auto& round : batch.rounds) ANEL_TRY(writer.append(rows, round));
+                ANEL_TRY(take(rows));
+                cursor = batch.next;
+                progress_.show(name, cursor.sequence.value - before.value, last.value - before.value);
+            }
+            return {};
+        };
+    }
+
+    [[nodiscard]] tl::unexpected<ReadError> with_resume_hint(ReadError error, std::uint64_t file) const {
+        if (error.resume.value != 0) {
+            error.text += fmt::format(". To continue without {}, create an empty file {}", rotated_name(file),
+                                      target_.path_of(file).string());
+        }
+        return tl::unexpected{std::move(error)};
+    }
+
+    const ExportFlags& flags_;
+    const ExportFolder& target_;
+    FolderReader reader_;
+    ChangeGate<Changes> gate_;
+    Bounds bounds_;
+    Manifest manifest_;          ///< lists the output files; the last one is the current output.txt
+    std::uint64_t checked_ = 0;  ///< the newest exported file, which is known to match the output
+    std::set<std::uint64_t> seen_removed_;
+    bool is_new_target_ = false;
+    bool has_name_ = false;
+    ProgressLine progress_{"export"};
+};
+
+}  // namespace
+
+int export_rows(const ExportFlags& flags) {
+    catch_signals();
+    if (flags.parse_json && flags.format == "csv")
+        return fail("export", "--parse-json requires --format jsonl", exit_usage);
+    if (const auto good = check_reader_name(flags.reader); !good && !flags.reader.empty()) {
+        return fail("export", "--reader: " + good.error().message(), exit_usage);
+    }
+    if (const auto folder = open_folder_to_read(flags.folder); !folder) return fail("export", folder.error());
+    warn_if_moved("export", flags.folder);
+    FileWatch arrivals;
+    arrivals.add(reachable(flags.folder), IN_CREATE | IN_MOVED_TO);
+    restrict_umask_to(flags.folder);
+    const auto target = ExportFolder::open(flags.target, flags.row_format());
+    if (!target) return fail("export", target.error());
+    for (Exporter exporter{flags, *target};; arrivals.wait(check_interval)) {
+        const auto done = exporter.export_rotated();
+        const auto fault = done ? std::nullopt : std::optional{done.error().fault};
+        // With --follow, keep waiting if the ring has not started yet.
+        if (flags.follow && (done || fault == ReadFault::no_ledger || fault == ReadFault::shutting_down)) {
+            if (signalled()) return exit_success;
+            continue;
+        }
+        if (!done)
+            return fail("export", done.error().text, fault == ReadFault::no_ledger ? exit_usage : exit_incomplete);
+        exporter.print_remaining();
+        return exit_success;
+    }
+}
+
+}  // namespace anel::command

@@ -1,0 +1,50 @@
+// The destination folder of an export. Each file is created atomically.
+#pragma once
+
+#include <filesystem>
+#include <functional>
+
+#include "common/base/descriptor.hpp"
+#include "features/reading/commands/rows.hpp"
+
+namespace anel::command {
+
+/// Generates the rows for one output file, and passes them to the callback in batches.
+using RowMaker = std::function<ReadResult<void>(const std::function<Result<void>(std::string_view)>&)>;
+
+/// Only one process can use the folder at a time. `file` is always an output file number.
+class ExportFolder {
+public:
+    /// Creates the folder if necessary, but not its parents. Fails with `bad_configuration` if it is unusable or in
+    /// use.
+    /// Also fails like add_target_folder().
+    /// @param format  `json`, `parsed_json` or `csv`
+    [[nodiscard]] static Result<ExportFolder> open(const std::filesystem::path& path, RowFormat format);
+
+    [[nodiscard]] int descriptor() const { return descriptor_.get(); }
+    [[nodiscard]] std::filesystem::path path_of(std::uint64_t file) const;
+    [[nodiscard]] bool has(std::uint64_t file) const;
+    /// Returns the highest exported file number, or 0.
+    /// Fails with `io_failed`.
+    [[nodiscard]] Result<std::uint64_t> newest() const;
+    /// Whether the exported file is missing or empty. Users can create an empty file here to make the export skip the
+    /// corresponding output file.
+    [[nodiscard]] bool is_empty(std::uint64_t file) const;
+    /// Whether a line of the exported file begins with this text.
+    /// Fails with `io_failed`.
+    [[nodiscard]] Result<bool> has_line(std::uint64_t file, std::string_view begin) const;
+    /// Creates the file atomically, so that it is never seen incomplete, even after a power loss.
+    /// Fails with an error of `rows`, or with `unreadable` if the file cannot be written.
+    [[nodiscard]] ReadResult<void> add(std::uint64_t file, const RowMaker& rows) const;
+
+private:
+    ExportFolder(std::filesystem::path path, Descriptor descriptor, RowFormat format)
+        : path_{std::move(path)}, descriptor_{std::move(descriptor)}, format_{format} {}
+
+    std::filesystem::path path_;
+    Descriptor descriptor_;
+    RowFormat format_;
+    mutable bool is_swept_ = false;  ///< add() has deleted what earlier exports abandoned
+};
+
+}  // namespace anel::command

@@ -1,0 +1,58 @@
+// Speeds up a filtered read by skipping messages that do not match. Batches can have gaps, and an empty batch advances
+// the cursor past skipped messages.
+//
+// In a folder, whatever the searcher cannot search is read from the underlying source, so the caller must still filter.
+#pragma once
+
+#include <map>
+
+#include "features/reading/commands/read/searcher.hpp"
+
+namespace anel::command {
+
+/// All functions can fail like those of MessageSource.
+class FilteredSource final : public MessageSource {
+public:
+    /// Whether the caller is going to read the same messages again.
+    enum class Pass { preview, final };
+
+    /// @param source  must outlive this object
+    /// @param searcher  null to forward all reads to the source
+    FilteredSource(MessageSource& source, std::unique_ptr<Searcher> searcher)
+        : source_{source}, searcher_{std::move(searcher)} {}
+
+    /// Enables the fast search for messages up to sequence `last`, which must be durable.
+    /// The newest matches of previews are kept, so that the final pass need not search again.
+    void search_up_to(Sequence last, Pass pass) {
+        last_ = last;
+        pass_ = pass;
+    }
+    /// Whether batches contain only matches, apart from rounds that cannot be parsed.
+    [[nodiscard]] bool is_exact() const { return searcher_ && searcher_->is_remote(); }
+
+    [[nodiscard]] ReadResult<std::optional<ReadBatch>> read(const Cursor& cursor, std::size_t bytes,
+                                                            std::chrono::milliseconds wait) override;
+    [[nodiscard]] ReadResult<std::optional<Bounds>> find(const Search& search,
+                                                         std::chrono::milliseconds wait) override {
+        return source_.find(search, wait);
+    }
+    [[nodiscard]] ReadResult<std::optional<CommittedCursor>> commit_cursor(const CommitCursor& request,
+                                                                           std::chrono::milliseconds wait) override {
+        return source_.commit_cursor(request, wait);
+    }
+
+private:
+    /// Returns the step that has examined the message after this one, or null.
+    [[nodiscard]] const MatchList* step_after(Sequence sequence) const;
+    /// Drops the steps that the final pass has left behind, and the oldest ones while they use too much memory.
+    void drop_steps(Sequence reached);
+
+    MessageSource& source_;
+    std::unique_ptr<Searcher> searcher_;
+    Sequence last_;
+    Pass pass_ = Pass::final;
+    std::map<Sequence, MatchList> steps_;  ///< the searcher's results, by the sequence after which each one starts
+    std::size_t kept_bytes_ = 0;           ///< the size of their text
+};
+
+}  // namespace anel::command

@@ -1,0 +1,312 @@
+// The command line of `anel read` and `anel watch`.
+#include "features/reading/commands/read/options.hpp"
+
+#include <fmt/format.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <memory>
+
+#include "anel/options.hpp"
+#include "common/base/try.hpp"
+#include "common/cli/console.hpp"
+#include "common/os/address.hpp"
+#include "common/reading/named_reader.hpp"
+#include "common/text/lines.hpp"
+#include "features/command_support/this_machine.hpp"
+#include "features/reading/commands/chosen_source.hpp"
+#include "features/reading/commands/commands.hpp"
+#include "features/reading/commands/time_text.hpp"
+
+namespace anel::command {
+namespace {
+
+struct ReadFlags {
+    std::vector<std::string> where;
+    std::optional<std::string> sequence;
+    std::optional<std::string> since;
+    std::optional<std::string> until;
+    std::optional<std::string> cursor;
+    std::optional<std::string> cursor_file;
+    std::optional<std::string> reader;
+    std::optional<std::string> exec;
+    std::optional<std::uint64_t> offset;
+    std::optional<std::uint64_t> before;
+    std::optional<std::uint64_t> after;
+    std::uint64_t around = 0;
+    std::vector<std::string> skip;
+    std::string from;
+    std::string key_file;
+    bool until_end = false;
+    bool raw = false;
+    bool nul = false;
+    bool json = false;
+    bool parse_json = false;
+    ReadOptions options;  ///< receives the options that need no validation
+};
+
+template <class... Args>
+tl::unexpected<Error> misuse(fmt::format_string<Args...> text, Args&&... args) {
+    return failure(ErrorCode::bad_configuration, fmt::format(text, std::forward<Args>(args)...));
+}
+
+/// Parses "N", "N..M" or "N..".
+Result<void> choose_sequences(std::string_view text, Selection& selection) {
+    const auto dots = text.find("..");
+    const auto rest = dots == text.npos ? text : text.substr(dots + 2);
+    const auto first = parse_number<std::int64_t>(text.substr(0, dots)).value_or(0);
+    const auto last = rest.empty() ? first : parse_number<std::int64_t>(rest).value_or(0);
+    if (first < 1 || last < first) {
+        return invalid_value("--sequence", text, "N, N..M or N.., where 1 <= N <= M");
+    }
+    selection.start = Sequence{static_cast<std::uint64_t>(first)};
+    if (!rest.empty()) selection.last = Sequence{static_cast<std::uint64_t>(last)};
+    return {};
+}
+
+Result<void> choose_messages(const ReadFlags& flags, ReadOptions& options) {
+    auto& selection = options.selection;
+    selection.search = {ANEL_TRY(choose_time("--since", flags.since)), ANEL_TRY(choose_time("--until", flags.until)),
+                        flags.offset.value_or(0)};
+    if (selection.search.is_late(selection.search.since)) return misuse("--since is later than --until");
+    // Named readers default to the oldest message, so that losing a cursor repeats messages instead of skipping them.
+    const bool names_start = flags.since || flags.offset || options.last_messages || flags.reader;
+    if (flags.from == "end" || (flags.from.empty() && selection.follow && !names_start))
+        selection.start = Selection::End{};
+    if (flags.offset == 0U) selection.start = Sequence{1};
+    if (flags.sequence) ANEL_TRY(choose_sequences(*flags.sequence, selection));
+    auto cursor = flags.cursor ? parse_cursor(*flags.cursor) : std::nullopt;
+    if (flags.cursor && !cursor)
+        return invalid_value("--cursor", *flags.cursor, "a cursor printed by --show-cursor or --position");
+    if (flags.cursor_file) cursor = options.cursor_file.emplace(ANEL_TRY(CursorFile::open(*flags.cursor_file))).found();
+    if (const auto good = check_reader_name(flags.reader.value_or("none")); !good)
+        return misuse("--reader '{}': {}", *flags.reader, good.error().message());
+    options.reader = flags.reader.value_or("");
+    if (cursor || options.cursor_file) selection.resume(cursor);
+    if (flags.until_end) selection.follow = false;
+    return {};
+}
+
+Result<void> check_filter(const FilterOptions& filter) {
+    constexpr const char* client = "a client id, or a pattern such as 'orders/*'";
+    constexpr const char* text = "a non-empty string";
+    for (const auto& [name, values, allowed] : {std::tuple{"--client", &filter.clients, client},
+                                                {"--exclude-client", &filter.excluded_clients, client},
+                                                {"--grep", &filter.texts, text},
+                                                {"--exclude", &filter.excluded_texts, text}}) {
+        if (std::ranges::any_of(*values, &std::string::empty)) return invalid_value(name, "", allowed);
+    }
+    if ((filter.whole_words || filter.ignores_case) && filter.texts.empty() && filter.excluded_texts.empty())
+        return misuse("{} requires --grep or --exclude", filter.whole_words ? "-w" : "-i");
+    return {};
+}
+
+Result<void> choose_output(const ReadFlags& flags, ReadOptions& options) {
+    if (flags.raw) options.format = RowFormat::raw;
+    if (flags.nul) options.format = RowFormat::nul;
+    if (flags.json) options.format = RowFormat::json;
+    if (flags.parse_json) options.format = RowFormat::parsed_json;
+    if (options.show_cursor && !flags.json && !flags.parse_json)
+        return misuse("--show-cursor requires --json or --parse-json");
+    // Reject a blank command. The shell would exit with 0, and we would commit messages that were never delivered.
+    if (flags.exec && flags.exec->find_first_not_of(" \t\r\n") == std::string::npos)
+        return invalid_value("--exec", "", "a shell command");
+    auto& forward = options.forward;
+    forward.command = flags.exec.value_or("");
+    for (const auto& key : flags.skip) {
+        const auto after = parse_cursor(fmt::format(":{}", key));
+        if (!after || after->hash == 0)
+            return invalid_value("--skip", key,
+                                 "a key such as 42:9be0c4d17a3f5e68, as printed by --json --show-cursor");
+        forward.skipped.push_back(*after);
+    }
+    if (forward.messages_max == 0) return invalid_value("--batch-messages", 0, "at least 1");
+    if (forward.bytes_max == 0 || forward.bytes_max > 1U << 30U)
+        return invalid_value("--batch-bytes", forward.bytes_max, fmt::format("between 1 and {}", 1U << 30U));
+    if (forward.delay_ms > 86'400'000) return invalid_value("--batch-ms", forward.delay_ms, "at most 86400000");
+    return {};
+}
+
+/// Whether the default folder is only a guess and has no ledger, while one of the demo's first feed ports is in use.
+bool has_only_demo_feeds() {
+    if (!variable("ANEL_DATA").empty()) return false;
+    const bool has_no_ledger = ::access((default_data_folder() + "/.anel").c_str(), F_OK) != 0 && errno == ENOENT;
+    return has_no_ledger && !(listening_problem("127.0.0.1", 7001) + listening_problem("127.0.0.1", 7002)).empty();
+}
+
+Result<void> choose_source(const ReadFlags& flags, ReadOptions& options) {
+    auto where = flags.where;
+    if (const auto feeds = variable("ANEL_FEEDS"); where.empty() && !feeds.empty()) {
+        if (!client::parse_nodes(feeds))
+            return invalid_value("ANEL_FEEDS", feeds, "a comma-separated list of host:port addresses");
+        where = {feeds};
+    }
+    if (where.empty() && options.selection.follow && has_only_demo_feeds()) {
+        where = {"127.0.0.1:7001..7005"};
+        fmt::print(stderr, "anel {}: there is no ledger here; reading from {}\n", options.command, where.front());
+    }
+    auto chosen = ANEL_TRY(open_source(where, flags.key_file));
+    options.searcher = make_searcher(chosen, options.filter, options.selection.last);
+    options.source = std::move(chosen.source);
+    options.folder = std::move(chosen.folder);
+    const auto before = flags.before.value_or(flags.around);
+    const auto after = flags.after.value_or(flags.around);
+    if (before > 0 || after > 0)
+        options.context.emplace(ANEL_TRY(open_source(where, flags.key_file)).source, before, after,
+                                options.selection.follow);
+    return {};
+}
+
+int run(ReadFlags& flags) {
+    auto options = std::move(flags.options);
+    options.filter.unicode_words = options.filter.whole_words && has_utf8_locale();
+    const auto chosen = choose_output(flags, options)
+                            .and_then([&] { return check_filter(options.filter); })
+                            .and_then([&] { return choose_messages(flags, options); })
+                            .and_then([&] { return choose_source(flags, options); });
+    return chosen ? read_messages(std::move(options)) : fail(options.command, chosen.error());
+}
+
+void add_filter_options(Command& command, ReadFlags& flags) {
+    auto& filter = flags.options.filter;
+    command.add("--client", &filter.clients,
+                "Select messages from these client ids, such as 'orders/*'; repeatable (jsonl format only)", "PATTERN");
+    command.add("--exclude-client", &filter.excluded_clients, "Omit messages from these client ids; repeatable",
+                "PATTERN");
+    command.add("--grep", &filter.texts,
+                "Select messages whose payload contains this literal string; if repeated, all must match", "TEXT");
+    command.add("--exclude", &filter.excluded_texts, "Omit messages whose payload contains this string; repeatable",
+                "TEXT");
+    command.add("-i", &filter.ignores_case, "Ignore case in --grep and --exclude");
+    command.add("-w", &filter.whole_words, "Match whole words, like grep -w; faster on indexed archives");
+    const std::vector<std::string> no_context{"--exec", "-c"};
+    command.add("-A", &flags.after, "Also print N messages after each match", "N").excludes = no_context;
+    command.add("-B", &flags.before, "Also print N messages before each match", "N").excludes = no_context;
+    command.add("-C", &flags.around, "Also print N messages before and after each match", "N").excludes = no_context;
+    command.hints = {{"-v -iv -vi --invert-match", "--exclude TEXT or --exclude-client PATTERN"},
+                     {"-e -g -F --fixed-strings", "--grep TEXT"},
+                     {"-E -P --regexp", "--grep TEXT, and pipe --raw into grep for a regular expression"},
+                     {"--ignore-case --case-sensitive", "-i to ignore case"},
+                     {"--word-regexp", "-w"},
+                     {"--context --after-context --before-context", "-C N, -A N or -B N"},
+                     {"-m --max-count", "--count N"},
+                     {"-q --quiet", "-c --count 1"},
+                     {"-r --reverse --lines --tail", "-n N for the newest messages"},
+                     {"-f --follow", "anel watch"},
+                     {"-u -t --unit --identifier", "--client PATTERN"},
+                     {"-S -U", "--since TIME or --until TIME"},
+                     {"-o --output --color", "--short, --raw or --json"}};
+}
+
+void add_output_options(Command& command, ReadFlags& flags) {
+    command.add("-c", &flags.options.only_counts, "Print only the number of matches; like grep, exit with 1 if it is 0")
+        .excludes = {"--exec", "--position"};
+    command
+        .add("--short", &flags.options.is_short,
+             "Print one readable line per message: local time, sequence, sender and text")
+        .excludes = {"--raw", "-z", "--json", "--parse-json", "--exec"};
+    command.add("--raw", &flags.raw, "Print raw payloads, each followed by a newline");
+    command.add("-z", &flags.nul, "Print raw payloads, each followed by NUL, as anel send -z expects");
+    command
+        .add("--json", &flags.json,
+             "Print one JSON object per message: sequence, round, time, node, and message (message_base64 if it is not "
+             "UTF-8); for a jsonl ledger, print its lines, which have JSON events in json")
+        .excludes = {"--raw", "-z"};
+    command
+        .add("--parse-json", &flags.parse_json,
+             "Like --json, but with JSON payloads as objects in message, also for classic ledgers; other "
+             "payloads go in message_text")
+        .excludes = {"--raw", "-z"};
+    command.add("--show-cursor", &flags.options.show_cursor,
+                "Include each message's key and cursor; requires --json or --parse-json");
+    command
+        .add("--exec", &flags.exec,
+             "Pipe each batch to this shell command, and advance the cursor only if it exits with 0. Sets "
+             "ANEL_BATCH_FIRST, ANEL_BATCH_LAST and ANEL_BATCH_COUNT. JSON rows get a key for deduplication",
+             "COMMAND")
+        .excludes = {"--position"};
+    command.add("--skip", &flags.skip, "Do not forward the message with this key; repeatable", "KEY").needs = "--exec";
+    const auto add_limit = [&](const char* name, std::uint64_t& limit, const char* help) {
+        auto& option = command.add(name, &limit, help, "N");
+        option.show_default = true;
+        option.needs = "--exec";
+    };
+    auto& forward = flags.options.forward;
+    add_limit("--batch-messages", forward.messages_max, "Maximum messages per batch");
+    add_limit("--batch-bytes", forward.bytes_max, "Maximum bytes per batch; a larger message gets its own batch");
+    add_limit("--batch-ms", forward.delay_ms, "Maximum time to wait for a batch to fill");
+}
+
+Command reading_command(const char* name, const char* summary, bool follow) {
+    auto flags = std::make_shared<ReadFlags>();
+    auto& options = flags->options;
+    options.command = name;
+    options.selection.follow = follow;
+    options.retries_command = follow;
+    Command command{name, summary, [flags] { return run(*flags); }};
+    add_where_option(command, flags->where);
+    command.add("--sequence", &flags->sequence, "Select messages by sequence number", "N|N..M|N..");
+    command.add("--since", &flags->since,
+                fmt::format("Start at this time, by the ring's clock. Examples: {}", time_forms), "TIME");
+    command.add("--until", &flags->until, "Stop after this time, by the ring's clock", "TIME");
+    command.add("-n", &options.last_messages, "Start with the last N matching messages", "N");
+    add_filter_options(command, *flags);
+    command.add("--offset", &flags->offset, "Start at the first message at or after this byte offset", "BYTES");
+    auto& from = command.add(
+        "--from", &flags->from,
+        fmt::format("Start at the oldest message, or after the newest (default: {})", follow ? "end" : "start"));
+    from.one_of = {"start", "end"};
+    from.excludes = {"--sequence", "--since", "-n", "--offset"};
+    command.add("--cursor", &flags->cursor, "Start after this cursor, overriding other options", "CURSOR");
+    command
+        .add("--cursor-file", &flags->cursor_file, "Save the cursor in this file, and resume from it if it exists",
+             "FILE")
+        .excludes = {"--cursor"};
+    command.add("--reader", &flags->reader,
+                "Resume from the cursor committed under this name; retention keeps its unread messages. A new name "
+                "starts at the oldest message, unless other options say otherwise",
+                "NAME");
+    command.add("--count", &options.messages_max, "Stop after this many messages", "N");
+    command.add("--rounds", &options.rounds_max, "Stop after this many non-empty rounds", "N");
+    if (follow) command.add("--until-end", &flags->until_end, "Stop at the current end of the output, like anel read");
+    add_output_options(command, *flags);
+    command.add("--position", &options.position, "Print only the oldest and newest sequence, and the end cursor")
+        .excludes = {"--reader"};
+    add_key_option(command, flags->key_file);
+    command.footer =
+        "Without FOLDER or HOST:PORT, reads from the feeds in ANEL_FEEDS if that is set.\n"
+        "Only durable messages are shown. Without --short, --raw, -z or --json, they appear as in output.txt.\n"
+        "Exit codes: 0 all messages were printed, or Ctrl-C was pressed while waiting for more, 1 reading failed\n"
+        "or was interrupted (causes include missing or damaged messages, a cursor from a different history, a\n"
+        "rejected reader name and a failed --exec), 2 usage error or no ledger, 4 no feed responded. anel watch\n"
+        "retries feeds and --exec.\n\n";
+    return command;
+}
+
+}  // namespace
+
+Command read_command() {
+    auto command = reading_command("read", "Print messages, filtered by sequence, time, client or text", false);
+    command.synonyms = {"cat", "grep", "search", "log", "logs"};
+    command.footer +=
+        "Examples: one message; the last ten minutes from two nodes; new messages since the last run; one user\n"
+        "  anel read shared_data --sequence 42 --raw\n"
+        "  anel read 127.0.0.1:7000..7001 --since -10m --json\n"
+        "  anel read shared_data --cursor-file billing.cursor --raw\n"
+        "  anel read shared_data --grep u0012345 -w -C 2 --short";
+    return command;
+}
+
+Command watch_command() {
+    auto command = reading_command("watch", "Print messages as they become durable", true);
+    command.synonyms = {"tail", "follow"};
+    command.footer +=
+        "Examples: tail from the last ten messages; the same from two nodes; forward all messages\n"
+        "  anel watch shared_data -n 10 --raw\n"
+        "  anel watch 127.0.0.1:7000..7001 -n 10 --json\n"
+        "  anel watch shared_data --reader siem --json --exec 'curl -fsSL --max-redirs 0 -m 30 --json @- "
+        "http://siem/events'";
+    return command;
+}
+
+}  // namespace anel::command

@@ -1,0 +1,23 @@
+// `--short`: one human-readable line per message, with its local time, sequence, sender and text.
+#pragma once
+
+#include "features/search/message_filter.hpp"
+
+namespace anel::command {
+
+class ShortRows {
+public:
+    /// @param filter  must outlive this object; its matches are highlighted if standard output is a color terminal
+    /// @param marks_gaps  print `--` where messages are left out, as grep does between groups of context
+    ShortRows(const MessageFilter& filter, bool marks_gaps);
+    /// Escapes all control characters. Returns false and appends nothing if the payload cannot be decoded.
+    [[nodiscard]] bool append(std::string& rows, const RoundText& round, const ParsedMessage& message);
+
+private:
+    const MessageFilter& filter_;
+    bool marks_gaps_;
+    bool highlights_;
+    Sequence last_;
+};
+
+}  // namespace anel::command

@@ -1,0 +1,87 @@
+// `anel reader`: shows and removes the named readers of a data folder.
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <memory>
+
+#include "common/cli/console.hpp"
+#include "common/cli/print_json.hpp"
+#include "common/reading/named_reader.hpp"
+#include "features/command_support/this_machine.hpp"
+#include "features/reading/commands/commands.hpp"
+#include "features/reading/durable_rounds.hpp"
+#include "features/reading/read_only_backup.hpp"
+#include "features/reading/reader_names.hpp"
+
+namespace anel::command {
+namespace {
+
+struct ReaderFlags {
+    std::string action;
+    std::string name;
+    std::string data;
+    bool json = false;
+};
+
+Result<void> print_readers(OpenedLedger opened, const ReaderFlags& flags) {
+    const auto readers = ANEL_TRY(list_readers(opened.folders));
+    DurableRounds rounds{std::move(opened)};
+    ANEL_TRY(rounds.refresh());
+    auto list = nlohmann::json::array();
+    std::size_t width = 6;
+    for (const auto& reader : readers) width = std::max(width, reader.name.size());
+    constexpr std::string_view row = "{:<{}}  {:>12}  {:>12}  {}\n";
+    if (!flags.json) fmt::print(row, "READER", width, "SEQUENCE", "BEHIND", "KEY");
+    for (const auto& reader : readers) {
+        const auto& [name, committed_to, key] = reader;
+        const auto behind = reader.behind(rounds.last_sequence());
+        list.push_back({{"name", name}, {"sequence", committed_to.value}, {"behind", behind}, {"key", nullptr}});
+        if (!key.empty()) list.back()["key"] = key;
+        if (!flags.json) fmt::print(row, name, width, committed_to.value, behind, key.empty() ? "-" : key);
+    }
+    if (flags.json) print_json({{"readers", list}});
+    return {};
+}
+
+Result<void> do_reader_action(ReaderFlags flags) {
+    // The `list` action has no NAME argument, so its first argument is the data folder.
+    if (flags.action == "list" && flags.data.empty()) std::swap(flags.name, flags.data);
+    if (flags.data.empty()) flags.data = default_data_folder();
+    if ((flags.action == "list") != flags.name.empty()) {
+        return failure(ErrorCode::bad_configuration, "remove requires a reader NAME; list does not accept one");
+    }
+    if (flags.json && flags.action != "list")
+        return failure(ErrorCode::bad_configuration, "--json applies only to anel reader list");
+    auto opened = ANEL_TRY(open_to_read(flags.data));
+    if (flags.action == "list") return print_readers(std::move(opened), flags);
+    ANEL_TRY(check_not_backup(opened.folders));
+    if (check_reader_name(flags.name) && ANEL_TRY(remove_reader(opened.folders, flags.name))) return {};
+    return failure(
+        ErrorCode::bad_configuration,
+        fmt::format("{} has no reader '{}'; anel reader list shows the existing readers", flags.data, flags.name));
+}
+
+}  // namespace
+
+Command reader_command() {
+    auto flags = std::make_shared<ReaderFlags>();
+    Command command{"reader", "List and remove named readers", [flags] {
+                        const auto done = do_reader_action(*flags);
+                        return done ? exit_success : fail("reader", done.error());
+                    }};
+    auto& action = command.add("action", &flags->action, "The action to perform");
+    action.required = true;
+    action.one_of = {"list", "remove"};
+    command.add("name", &flags->name, "For remove: the reader's name", "NAME");
+    add_folder_argument(command, flags->data);
+    command.add("--json", &flags->json, "For list: print JSON");
+    command.footer =
+        "Use --reader with anel read or anel watch to create a reader. SEQUENCE is the last message it has processed;\n"
+        "retention keeps all later ones until the reader is removed. Removing a running reader makes it fail.\n"
+        "Exit codes: 0 success, 1 a file cannot be read or deleted, 2 usage error, or no such reader or ledger.\n\n"
+        "Example:\n"
+        "  anel reader list shared_data";
+    return command;
+}
+
+}  // namespace anel::command

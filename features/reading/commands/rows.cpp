@@ -1,0 +1,132 @@
+#include "features/reading/commands/rows.hpp"
+
+#include <fmt/compile.h>
+
+#include "common/text/base64.hpp"
+#include "common/text/escape.hpp"
+#include "common/text/json/json_payload.hpp"
+#include "common/text/utc_time.hpp"
+
+namespace anel::command {
+namespace {
+
+/// Appends a short formatted string.
+void append_short(std::string& rows, auto format, const auto&... values) {
+    std::array<char, 256> buffer;
+    const char* end = fmt::format_to(buffer.data(), format, values...);
+    rows.append(buffer.data(), static_cast<std::size_t>(end - buffer.data()));
+}
+
+/// Appends a text cell and a base64 cell. Valid UTF-8 goes in the first, and anything else in the second.
+void append_cells(std::string& rows, std::string_view bytes) {
+    if (!is_utf8(bytes)) {
+        rows += ',';
+        return append_base64(rows, bytes);
+    }
+    // Always quote the cell, so that consumers neither trim it nor treat an empty string as NULL.
+    rows += '"';
+    for (auto quote = bytes.find('"'); quote != std::string_view::npos; quote = bytes.find('"')) {
+        rows.append(bytes.substr(0, quote + 1));
+        rows += '"';
+        bytes.remove_prefix(quote + 1);
+    }
+    rows.append(bytes);
+    rows += "\",";
+}
+
+/// Appends `message`, `message_text` or `message_base64`, depending on the payload, so that each field has the same
+/// type in every row.
+void append_parsed(std::string& rows, std::string_view payload) {
+    if (!is_json_object(payload))
+        return append_json_member(rows, is_utf8(payload) ? "message_text" : "message", payload);
+    rows += R"("message":)";
+    append_json_on_one_line(rows, payload);
+}
+
+}  // namespace
+
+std::string_view csv_head(OutputFormat format) {
+    if (!is_jsonl(format)) return "sequence,round,time,node,message,message_base64\n";
+    return "sequence,round,time,node,client,client_base64,client_sequence,timestamp,message,message_base64\n";
+}
+
+std::string row_begin(RowFormat format, Sequence sequence, Round round, WallTime wall_us) {
+    if (format == RowFormat::csv) return fmt::format("{},{},{},", sequence.value, round.value, utc_text(wall_us));
+    return fmt::format(R"({{"sequence":{},"round":{},"time":"{}",)", sequence.value, round.value, utc_text(wall_us));
+}
+
+std::string message_key(Sequence sequence, std::uint64_t round_hash) {
+    return fmt::format(FMT_COMPILE("{}:{:016x}"), sequence.value, round_hash);
+}
+
+bool RowWriter::is_verbatim(const RoundText& round) const {
+    return format_ == RowFormat::text || (format_ == RowFormat::json && round.text.starts_with('{') && !has_keys_);
+}
+
+ReadResult<void> RowWriter::append(std::string& rows, const RoundText& round) {
+    if (is_verbatim(round)) {
+        rows.append(round.text);
+        return {};
+    }
+    // A payload that cannot be decoded ends the loop with an error.
+    return for_each_message(round, [&](const ParsedMessage& message) { (void)append(rows, round, message); });
+}
+
+bool RowWriter::append(std::string& rows, const RoundText& round, const ParsedMessage& message) {
+    const bool needs_payload = format_ != RowFormat::text && !(format_ == RowFormat::json && message.client);
+    const auto payload = needs_payload ? message.payload() : "";
+    if (!payload) return false;
+    switch (format_) {
+        case RowFormat::text: rows.append(message.text); break;
+        case RowFormat::raw: rows.append(*payload) += '\n'; break;
+        case RowFormat::nul: rows.append(*payload) += '\0'; break;
+        case RowFormat::json:
+        case RowFormat::parsed_json: append_json(rows, round, message, *payload); break;
+        case RowFormat::csv: append_csv(rows, round, message, *payload); break;
+    }
+    return true;
+}
+
+void RowWriter::append_json(std::string& rows, const RoundText& round, const ParsedMessage& message,
+                            std::string_view payload) {
+    if (!message.client) {
+        append_short(rows, FMT_COMPILE(R"({{"sequence":{},"round":{},"time":"{}","node":{},)"), message.sequence.value,
+                     round.round.value, time_of(round), message.node.value);
+    }
+    if (format_ == RowFormat::parsed_json) {
+        // Copy the fields that precede the message. The search cannot match inside a client id, because quotation marks
+        // are escaped there.
+        const auto line = message.text;
+        if (message.client) rows.append(line.substr(0, line.find(',', line.find(R"(,"timestamp":)") + 1) + 1));
+        append_parsed(rows, payload);
+    } else if (message.client) {
+        rows.append(message.text.substr(0, message.text.size() - 2));  // without the brace and the line feed
+    } else {
+        append_json_member(rows, "message", payload);
+    }
+    if (has_keys_) rows.append(R"(,"key":")").append(message_key(message.sequence, round.hash)) += '"';
+    if (cursors_of_) {
+        rows += ',';
+        append_json_member(rows, "cursor", to_text(Cursor{*cursors_of_, message.sequence, round.hash}));
+    }
+    rows += "}\n";
+}
+
+void RowWriter::append_csv(std::string& rows, const RoundText& round, const ParsedMessage& message,
+                           std::string_view payload) {
+    append_short(rows, FMT_COMPILE("{},{},{},{},"), message.sequence.value, round.round.value, time_of(round),
+                 message.node.value);
+    if (const auto& client = message.client) {
+        append_cells(rows, client->client_id);
+        append_short(rows, FMT_COMPILE(",{},{},"), client->client_sequence.value, client->timestamp);
+    }
+    append_cells(rows, payload);
+    rows += '\n';
+}
+
+const std::string& RowWriter::time_of(const RoundText& round) {
+    if (std::exchange(timed_, round.round) != round.round) time_ = utc_text(round.wall_us);
+    return time_;
+}
+
+}  // namespace anel::command

@@ -1,0 +1,200 @@
+// `anel repair` fixes a data folder that was modified externally, or accepts the folder as it is.
+#include <fmt/format.h>
+
+#include <memory>
+
+#include "common/cli/console.hpp"
+#include "common/files/bad_blocks.hpp"
+#include "common/files/privilege.hpp"
+#include "common/text/plural.hpp"
+#include "features/command_support/files_of_root.hpp"
+#include "features/command_support/progress_line.hpp"
+#include "features/command_support/this_machine.hpp"
+#include "features/keys/commands/key.hpp"
+#include "features/repair/auto_repair.hpp"
+#include "features/repair/backup_commit.hpp"
+#include "features/repair/commands/commands.hpp"
+#include "features/repair/commands/report_json.hpp"
+#include "features/repair/healing/heal.hpp"
+#include "features/repair/repair.hpp"
+#include "features/settings/settings.hpp"
+
+namespace anel::command {
+namespace {
+
+constexpr int exit_unrepaired = 1;
+
+struct RepairFlags {
+    std::string folder;
+    std::string from;
+    bool automatic = false;
+    bool adopt = false;
+    bool accept_loss = false;
+    bool dry_run = false;
+    bool json = false;
+};
+
+nlohmann::json report_as_json(const RepairReport& report) {
+    return {{"findings", json_of(report.findings)},
+            {"archives_put_aside", report.archives_put_aside},
+            {"saved_text", report.saved_text},
+            {"exact_from", report.exact_from},
+            {"output_bytes", report.output_bytes},
+            {"last_round", report.last_round.value},
+            {"last_sequence", report.last_sequence.value},
+            {"adopted", report.adopted},
+            {"old_ledger_folder", json_of(report.old_ledger)},
+            {"needs_adoption", report.needs_adoption()}};
+}
+
+void print_healed(const HealReport& report, const RepairFlags& flags) {
+    const auto* would = flags.dry_run ? "would be " : "";
+    for (const auto& name : report.healed) fmt::print("{}healed from {}: {}\n", would, flags.from, name);
+    for (const auto& name : report.deleted) fmt::print("{}deleted, and a node will rebuild it: {}\n", would, name);
+    for (const auto& line : report.left) fmt::print("cannot heal {}\n", line);
+}
+
+Result<HealReport> heal_and_print(const RepairFlags& flags, const RepairOptions& options, ProgressLine& progress) {
+    auto healed = heal({.folder = options.folder,
+                        .source = flags.from,
+                        .dry_run = flags.dry_run,
+                        .creates_output = flags.adopt,
+                        .progress = options.progress});
+    progress.clear();
+    if (healed && !flags.json) print_healed(*healed, flags);
+    if (healed && healed->lacks_space) return failure(ErrorCode::disk_full, "the disk is too full to heal every file");
+    return healed;
+}
+
+/// Checks the folder after heal(). The nodes have to be stopped only if that leaves work for a plain repair.
+Result<RepairReport> repair_rest(const RepairOptions& options) {
+    if (options.mode == RepairMode::adopt) return repair(options);
+    auto check = options;
+    check.dry_run = true;
+    auto report = repair(check);
+    return report && report->needs_rewrite() && report->may_rewrite() ? repair(options) : report;
+}
+
+bool serves_every_message(const RepairOptions& options) {
+    const auto report = verify_ledger(options.folder, VerifyScope::checksums, options.progress);
+    return report && !report->difference && report->given_up == 0;
+}
+
+int fail_repair(Error error) {
+    if (error.code == ErrorCode::disk_full) error.hint = "free some space, and run this command again";
+    return fail("repair", error.message(), error.code == ErrorCode::folder_unusable ? exit_usage : exit_unrepaired);
+}
+
+int run(const RepairFlags& flags) {
+    RepairOptions options;
+    options.folder = flags.folder.empty() ? default_data_folder() : flags.folder;
+    if (flags.automatic) {
+        const auto done = auto_repair(options.folder);
+        if (done && !done->empty()) fmt::print("{}\n", *done);
+        return done ? exit_success : fail("repair", done.error());
+    }
+    if (flags.folder.empty() && flags.adopt && !flags.dry_run) {
+        if (const auto safe = default_folder_to_change(); !safe) return fail("repair", safe.error());
+    }
+    options.mode = flags.adopt ? RepairMode::adopt : RepairMode::rewrite;
+    options.accept_loss = flags.accept_loss;
+    options.dry_run = flags.dry_run;
+    options.is_healed = !flags.from.empty();
+    auto environment = values_of(own_variables());
+    for (const auto& setting : setting_table()) {
+        if (setting.scope == Setting::Scope::node) environment.erase(setting.name);
+    }
+    const auto settings = resolve_settings({{"environment", environment}});
+    if (!settings) return fail("repair", settings.error());
+    if (environment.contains("format")) options.format = settings->format;
+    options.settings = settings->output;
+    BadBlocks bad_blocks;
+    if (!flags.dry_run) {
+        // An interrupted `anel backup --update` leaves hard-linked files, which chown_root_files() would skip, so
+        // finish or roll back that update first. Errors are ignored here because repair() reports them.
+        static_cast<void>(settle_restored_backup(options.folder));
+        leave_data_folder();
+    }
+    if (const auto given = flags.dry_run ? 0 : chown_root_files(options.folder); given > 0)
+        fmt::print(stderr, "anel repair: transferred {} from root to the owner of {}\n", plural(given, "file"),
+                   options.folder.string());
+    ProgressLine progress{"repair"};
+    options.progress = progress.callback();
+    auto healed = flags.from.empty() ? HealReport{} : heal_and_print(flags, options, progress);
+    const auto code = healed ? std::nullopt : std::optional{healed.error().code};
+    // A damaged ledger has to be salvaged first, and is healed afterwards.
+    const bool is_postponed =
+        flags.accept_loss && (code == ErrorCode::ledger_damaged || code == ErrorCode::modified_externally);
+    if (is_postponed) healed = HealReport{};
+    if (!healed) return fail_repair(healed.error());
+    bool has_healed = !healed->healed.empty() || !healed->deleted.empty();
+    // The check below would only list the same damage again.
+    if (flags.dry_run && has_healed && !flags.json) return healed->left.empty() ? exit_success : exit_unrepaired;
+    auto report = flags.from.empty() ? repair(options) : repair_rest(options);
+    progress.clear();
+    if (!report) return fail_repair(report.error());
+    report->saved_text.insert(report->saved_text.begin(), healed->saved_text.begin(), healed->saved_text.end());
+    const bool heals_again =
+        !flags.from.empty() && !flags.dry_run && (is_postponed || (report->adopted && report->gives_up_text()));
+    const auto more = heals_again ? heal_and_print(flags, options, progress) : HealReport{};
+    if (heals_again && more) healed->left = more->left;
+    if (more && !more->healed.empty()) {
+        healed->healed.insert(healed->healed.end(), more->healed.begin(), more->healed.end());
+        has_healed = true;
+        report->is_loss_healed = report->gives_up_text() && serves_every_message(options);
+        progress.clear();
+    }
+    const bool is_whole = !report->needs_adoption() && !report->needs_operator();
+    if (flags.json) {
+        auto json = report_as_json(*report);
+        json["key_names"] = clients_in(options.folder);
+        json["healed"] = healed->healed;
+        json["not_healed"] = healed->left;
+        print_json(json);
+    } else {
+        auto lines = describe(*report, options);
+        if (has_healed && is_whole && !report->adopted) lines.back() = "repaired";
+        for (const auto& line : lines) fmt::print("{}\n", line);
+        if (flags.adopt && report->has(FindingKind::ledger_copied)) print_restored_keys(options.folder);
+    }
+    if (!more) return fail_repair(more.error());  // after the report, which says what the salvage has given up
+    return report->adopted || is_whole ? exit_success : exit_unrepaired;
+}
+
+}  // namespace
+
+Command repair_command() {
+    auto flags = std::make_shared<RepairFlags>();
+    Command command{"repair", "Repair a modified data folder, or adopt a copied one", [flags] { return run(*flags); }};
+    add_folder_argument(command, flags->folder);
+    command.add("--from", &flags->from,
+                "Restore damaged older output and indexes from this backup or replica; safe while nodes are running",
+                "BACKUP");
+    command.add("--adopt", &flags->adopt,
+                "Accept a copied folder, text without a ledger, or damage that the journal cannot repair");
+    command
+        .add("--accept-loss", &flags->accept_loss,
+             "Adopt even an incomplete backup or a damaged journal, and keep what is intact")
+        .needs = {"--adopt"};
+    command.add("--dry-run", &flags->dry_run, "Show what would be done; safe while nodes are running");
+    command.add("--json", &flags->json, "Print the report as JSON");
+    command
+        .add("--auto", &flags->automatic,
+             "Repair or adopt as the demo does: only if no message is lost, and never a backup, or a folder with keys, "
+             "named readers or a recorded backup")
+        .excludes = {"--from", "--adopt", "--dry-run", "--json"};
+    command.footer =
+        "Rewrites the parts of output.txt that differ from the journal, and saves a copy of them. Stop all nodes "
+        "first.\n"
+        "Older damage needs --from, which copies only what matches this ledger's checksums.\n"
+        "If there is no ledger, --adopt creates one, in the format given by ANEL_FORMAT or found in the text.\n"
+        "Exit codes: 0 repaired, adopted or nothing to do, 1 some damage cannot be repaired, 2 the folder has no\n"
+        "ledger to repair, a node is running, or --adopt was used on a replica.\n\n"
+        "Examples:\n"
+        "  anel repair --dry-run shared_data\n"
+        "  anel repair shared_data --from /backups/anel\n"
+        "  anel repair --adopt shared_data    # after copying the folder";
+    return command;
+}
+
+}  // namespace anel::command

@@ -1,0 +1,194 @@
+#include "features/repair/new_ledger.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "common/files/durable_file.hpp"
+#include "common/files/errors.hpp"
+#include "common/files/privilege.hpp"
+#include "common/files/remove_tree.hpp"
+#include "features/repair/ledger_files.hpp"
+#include "ring/ledger/output/discarded_text.hpp"
+
+namespace anel {
+namespace {
+
+/// Flags exactly those rounds of one file whose text does not match its checksum. Readers then see a gap in the sequences
+/// and report an error, so a sequence number always refers to the bytes that were acked.
+Result<void> flag_lost_rounds(const Folders& fresh, const ReadAt& read, const OutputFile& file, const TextEnd& end) {
+    auto index = ANEL_TRY(IndexReader::open(fresh, file));
+    ReadAhead ahead;
+    IndexWriter changed;
+    IndexEntry before = entry_before(file);
+    const auto replace_entry = [&](Round round) {
+        before = placeholder_after(before, round);
+        changed.add(file, before);
+        return Result<void>{};
+    };
+    const auto check = [&](const TextPart& part) -> Result<void> {
+        if (!part.entry) return {};
+        before = ANEL_TRY(index.stored(part.entry->round, part.entry->round)).value_or(*part.entry);
+        const bool is_lost =
+            ANEL_TRY(crc_of_text(ahead, read, {before.output_offset, before.output_end()})) != before.text_crc;
+        if (is_lost != before.is_lost()) changed.add(file, is_lost ? before.as_lost() : before.as_written());
+        return {};
+    };
+    ANEL_TRY(walk_index(index, file, end, {}, {check, replace_entry}));
+    return changed.write(fresh);
+}
+
+struct Accepted {
+    std::vector<TextSum> gaps;       ///< the checksums of the text that belongs to no intact round
+    std::vector<Round> lost_rounds;  ///< in ascending order
+};
+
+/// Accepts one file as it is.
+Result<void> accept_text(const Folders& fresh, const OutputReader& output, const OutputFile& file, const TextEnd& end,
+                         std::span<const TextSum> old_gaps, Accepted& accepted) {
+    const ReadAt read = output.text();
+    ANEL_TRY(flag_lost_rounds(fresh, read, file, end));
+    auto index = ANEL_TRY(IndexReader::open(fresh, file));
+    ReadAhead ahead;
+    bool is_lost = false;  // whether a lost round has followed the last round with text
+    const auto changed = [&](Round) -> Result<void> {
+        return modified_externally(fmt::format("{} was changed during the repair", output.name_of(file)));
+    };
+    const auto accept = [&](const TextPart& part) -> Result<void> {
+        if (part.entry) {
+            const auto entry = ANEL_TRY(index.stored(part.entry->round, part.entry->round)).value_or(*part.entry);
+            if (entry.is_lost() || entry.is_placeholder()) accepted.lost_rounds.push_back(entry.round);
+            is_lost = entry.is_lost() || entry.is_placeholder() || (is_lost && entry.text_bytes == 0);
+            return {};
+        }
+        const auto crc = ANEL_TRY(crc_of_text(ahead, read, part.bytes));
+        if (!crc) return changed({});
+        accepted.gaps.push_back({part.bytes, *crc, is_lost ? 1U : 0U});
+        return {};
+    };
+    return walk_index(index, file, end, old_gaps, {accept, changed});
+}
+
+/// Writes the new ledger's manifest and index.
+Result<Accepted> accept_output(const LedgerView& old, const Folders& fresh, const OutputReader& output,
+                               const LedgerEnd& end, std::uint64_t output_end) {
+    auto manifest = output.manifest();
+    auto newest = manifest.back();
+    newest.identity = output.identity();
+    manifest.pop_back();
+    manifest.push_back(newest);
+    const auto index = ANEL_TRY(hold_index(old.folders, output.newest()));
+    ANEL_TRY(copy_text_metadata(old, fresh, manifest, index));
+    ANEL_TRY(end.index.write(fresh));
+    Accepted accepted;
+    for (const auto& file : manifest) {
+        const auto file_end = file.number < manifest.back().number ? end_before(manifest.after(file.number))
+                                                                   : TextEnd{end.at.round, end.at.sequence, output_end};
+        if (!ANEL_TRY(output.is_removed(file))) {
+            ANEL_TRY(accept_text(fresh, output, file, file_end, end.gaps, accepted));
+            continue;
+        }
+        // This file was deleted but may be restored later, so keep the existing checksums for its gaps (see
+        // text_sums.hpp).
+        std::ranges::copy_if(end.gaps, std::back_inserter(accepted.gaps), [&](const TextSum& gap) {
+            return gap.bytes.begin >= file.base && gap.bytes.end <= file_end.offset;
+        });
+    }
+    return accepted;
+}
+
+Result<void> make_journal(const LedgerView& old, const Folders& fresh, LedgerId id, const OutputReader& output,
+                          const LedgerEnd& end, std::uint64_t output_end) {
+    auto accepted = ANEL_TRY(accept_output(old, fresh, output, end, output_end));
+    // Forget the idempotency keys of lost messages, so that their senders can store them again.
+    auto snapshot = end.sessions;
+    std::erase_if(snapshot.keys,
+                  [&](const StoredKey& key) { return std::ranges::binary_search(accepted.lost_rounds, key.round); });
+    const auto tail = has_loss_before(accepted.gaps, output_end, OutputReader::tail_bytes)
+                          ? 0
+                          : ANEL_TRY(output.tail_hash(output_end));
+    SegmentHeader header;
+    header.ledger = id.value;
+    header.number = end.segment.next().value;
+    header.epoch = end.epoch.value;
+    header.boot = old.boot;
+    header.base_round = end.at.round.value;
+    header.base_sequence = end.at.sequence.value;
+    header.base_wall_us = end.at.wall_us;
+    header.base_hash = end.at.hash;
+    header.gap_begin = header.base_offset = output_end;
+    header.output = output.newest();
+    if (header.output.number > 1) header.output.identity = output.identity();
+    const CheckpointMark mark{{.round = end.at.round,
+                               .sequence = end.at.sequence,
+                               .wall_us = end.at.wall_us,
+                               .segment = {header.number},
+                               .output_end = output_end,
+                               .hash = end.at.hash,
+                               .tail_hash = tail,
+                               .rising_from = end.entry.rising_from},
+                              std::move(accepted.gaps)};
+    auto segment = ANEL_TRY(NewFile::create(fresh.journal.get(), {.kind = "repair", .what = "a segment"}));
+    write_in_place(segment.fd());
+    ANEL_TRY(segment.append({Segment::first_pages(header)}));
+    ANEL_TRY(segment.publish(std::to_string(header.number)));
+    return write_checkpoint(fresh, id, {.mark = mark, .snapshot = std::move(snapshot)});
+}
+
+Result<std::string> free_name(const Folders& folders) {
+    for (int number = 1;; ++number) {
+        std::string name = fmt::format("{}{}", old_ledger_prefix, number);
+        if (!ANEL_TRY(is_named(folders.data.get(), name))) return name;
+    }
+}
+
+Result<void> rename_folder(const Folders& folders, const std::string& from, const std::string& to) {
+    if (sys::rename(folders.data.get(), from.c_str(), to.c_str()) != 0) {
+        return io_failure(fmt::format("rename {} to {}", from, to), errno);
+    }
+    return fsync_folder(folders.data.get(), "the data folder");
+}
+
+}  // namespace
+
+Result<std::string> replace_ledger(const LedgerView& old, const OutputReader& output, const LedgerEnd& end,
+                                   LedgerId id) {
+    const auto size = ANEL_TRY(output.size());
+    auto fresh = ANEL_TRY(open_folder_to_read(old.folders.path));
+    ANEL_TRY(void_unfinished_ledger(old.folders));
+    if (!remove_tree(old.folders.path, unfinished_ledger)) {  // left by an interrupted repair
+        const auto kept = ANEL_TRY(free_name(old.folders));
+        ANEL_TRY(rename_folder(old.folders, unfinished_ledger, kept));
+    }
+    auto aside = ANEL_TRY(free_name(old.folders));
+    ANEL_TRY(make_inner_folders(fresh, unfinished_ledger));
+    LedgerIdentity identity = old.file.identity();
+    const auto purpose = id == identity.id ? CopyPurpose::take_over : CopyPurpose::adoption;
+    ANEL_TRY(copy_side_files(old, fresh, purpose, end.at.sequence));
+    if (id != identity.id) {
+        std::shift_right(identity.ancestors.begin(), identity.ancestors.end(), 1);
+        identity.ancestors.front() = {identity.id, {end.at.sequence.value - end.skipped_messages}};
+    }
+    identity.id = id;
+    identity.output = output.identity();
+    identity.adopted_bytes = identity.base_offset = size;
+    identity.unnumbered_bytes += end.unnumbered_bytes;
+    if (end.at.round.value > 0) ANEL_TRY(make_journal(old, fresh, identity.id, output, end, size));
+    ANEL_TRY(LedgerFile::create(fresh, identity));
+    // The program that copied the folder may not have synced it, but the new ledger assumes that everything is durable.
+    if (sys::sync_all(old.folders.data.get()) != 0) return sync_failure("the data folder", errno);
+    ANEL_TRY(rename_folder(old.folders, ledger_folder, aside));
+    ANEL_TRY(rename_folder(old.folders, unfinished_ledger, ledger_folder));
+    // Without this file, retention merely keeps the old journal.
+    static_cast<void>(
+        open_or_make(old.folders.anel.get(), fmt::format("{}{}", last_file_prefix, output.newest().number)));
+    return aside;
+}
+
+Result<void> finish_replacement(const Folders& folders) {
+    const bool has_ledger_folder = ANEL_TRY(is_named(folders.data.get(), ledger_folder));
+    const bool complete = ANEL_TRY(is_named(folders.data.get(), fmt::format("{}/ledger", unfinished_ledger)));
+    return has_ledger_folder || !complete ? Result<void>{} : rename_folder(folders, unfinished_ledger, ledger_folder);
+}
+
+}  // namespace anel

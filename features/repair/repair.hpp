@@ -1,0 +1,91 @@
+// `anel repair` fixes a data folder that was modified externally, or accepts the folder as it is.
+//
+// By default, a repair only rewrites data from the journal, so it is safe to interrupt and rerun. With `adopt`, the
+// current output.txt becomes authoritative, and a new ledger continues from its end (docs/decisions/0018).
+#pragma once
+
+#include <filesystem>
+
+#include "features/repair/verify/verify.hpp"
+#include "ring/core/config.hpp"
+#include "ring/core/ledger.hpp"
+#include "ring/ledger/journal/segment.hpp"
+#include "ring/ledger/output_settings.hpp"
+
+namespace anel {
+
+enum class RepairMode {
+    rewrite,  ///< restore output.txt from the journal where possible
+    adopt,    ///< also accept whatever cannot be restored
+};
+
+struct RepairOptions {
+    std::filesystem::path folder;
+    RepairMode mode = RepairMode::rewrite;
+    bool dry_run = false;      ///< report problems without fixing them; safe while nodes are running
+    bool accept_loss = false;  ///< adopt even an incomplete backup or a damaged ledger (salvage.hpp)
+    bool keep_id = false;      ///< keep the ledger id, because the folder will rejoin its replicated log
+    bool is_healed = false;    ///< `--from` has already been tried, so the report does not suggest it
+    /// The format to use if the folder has text but no ledger. Defaults to `jsonl` if the text starts with a brace.
+    std::optional<OutputFormat> format{};
+    OutputSettings settings{};  ///< the initial settings, if the folder has no ledger
+    Progress progress = no_progress;
+
+    // For tests.
+    std::optional<BootId> boot;   ///< overrides the machine's boot id
+};
+
+/// What verification found before the repair, and what was done about it.
+struct RepairReport : VerifyReport {
+    explicit RepairReport(VerifyReport found) : VerifyReport{std::move(found)} {}
+
+    std::vector<std::string> archives_put_aside;  ///< the new names of damaged archives that were unpacked
+    std::vector<std::string> saved_text;          ///< the paths of the copies of text that was overwritten
+    std::vector<Round> repaired_records;  ///< the rounds whose damaged journal records were rebuilt from the output
+    bool is_bound_to_log = false;         ///< the folder is a replica, so it cannot be adopted
+    bool adopted = false;                 ///< a new ledger was created (in a dry run: would be created)
+    bool is_loss_healed = false;          ///< after the adoption, `--from` brought back every message that was given up
+    std::optional<std::string> old_ledger;     ///< the folder to which the old ledger was moved
+    std::optional<OutputFormat> first_ledger;  ///< the new ledger's format, if the folder had no ledger before
+
+    /// Whether there is damage that can be fixed from the journal, or by removing what the ring did not write.
+    [[nodiscard]] bool needs_rewrite() const {
+        using enum FindingKind;
+        return has(differs, index_differs, word_index, file_extra, appended);
+    }
+    /// Whether the output can be rewritten without `--adopt`. The files must be the originals rather than copies, and
+    /// no older text may be missing. Writing past missing text would extend the file and hide the loss from later
+    /// checks.
+    [[nodiscard]] bool may_rewrite() const {
+        return !is_restored() && !has(FindingKind::output_missing, FindingKind::lost);
+    }
+    /// Whether there are problems that require `--adopt`.
+    [[nodiscard]] bool needs_adoption() const {
+        return !has_all_text() || is_restored() || has(FindingKind::sessions) ||
+               (has(FindingKind::unreadable) && !needs_rewrite());
+    }
+    /// Whether there are missing files, which the operator must put back, heal or give up.
+    [[nodiscard]] bool needs_operator() const { return has(FindingKind::file_missing); }
+    /// Whether an adoption leaves messages unreadable that another copy of the ledger may still have.
+    [[nodiscard]] bool gives_up_text() const {
+        using enum FindingKind;
+        return !first_ledger && has(lost, changed, unchecked, index_lost);
+    }
+    /// Whether a replica node can take over this copied folder as it is. Text that exists only in the journal is fine,
+    /// since a backup of a running node may miss the latest text.
+    [[nodiscard]] bool is_whole_copy() const {
+        return has(FindingKind::ledger_copied) && has_all_text() && !has(FindingKind::trailing);
+    }
+};
+
+/// Fails with `folder_unusable` if there is nothing to repair, a node is running, or adoption was requested for a
+/// replica. Fails with `ledger_damaged` if the ledger can only be salvaged, which needs `accept_loss`. In those cases nothing is changed. Adopting an
+/// incomplete backup fails with `modified_externally`.
+/// Also fails with `disk_full`, `io_failed`, `sync_failed` or `unsupported`, with `modified_externally` for changes
+/// that it cannot undo, or with `try_again` if another program is still appending to output.txt.
+[[nodiscard]] Result<RepairReport> repair(const RepairOptions& options);
+
+/// Formats the report as human-readable lines, ending with the outcome.
+[[nodiscard]] std::vector<std::string> describe(const RepairReport& report, const RepairOptions& options);
+
+}  // namespace anel

@@ -1,0 +1,124 @@
+#include <fmt/format.h>
+
+#include "common/files/errors.hpp"
+#include "common/reading/source.hpp"
+#include "common/text/plural.hpp"
+#include "features/repair/repair.hpp"
+#include "features/repair/verify/verify_output.hpp"
+#include "ring/ledger/markers.hpp"
+
+namespace anel {
+namespace {
+
+/// Describes a finding and how the repair handles it.
+std::string line_of(const VerifyFinding& finding, const RepairReport& report, const RepairOptions& options) {
+    const bool adopts = options.mode == RepairMode::adopt;
+    const bool wrote = !options.dry_run && (adopts || report.may_rewrite());
+    const auto* from_journal = wrote ? "rewritten from the journal" : "recoverable from the journal";
+    const auto of_bytes = [&](std::string_view what) {
+        const auto [begin, end] = finding.bytes;
+        return fmt::format("{}: the output from byte {} to {} ({}{})", what, begin, end, plural(end - begin, "byte"),
+                           finding.first.value == 0 ? "" : ", " + sequences_text(finding.first, finding.last));
+    };
+    switch (finding.kind) {
+        using enum FindingKind;
+        case ledger_copied: return "restored: .anel is a copy, not the original";
+        case output_replaced: return "restored: output.txt is not the ledger's own file";
+        case output_missing: return "missing: output.txt";
+        case differs: return of_bytes(from_journal);
+        case changed:
+            return of_bytes(adopts ? "changed, accepted as it is" : "changed, and too old to repair from the journal");
+        case unchecked:
+            return of_bytes(adopts ? "accepted without a check; kept, but not served to readers"
+                                   : "can no longer be checked");
+        case lost:
+            if (!adopts) return of_bytes("lost, and too old to repair from the journal");
+            return of_bytes(options.dry_run ? "lost, would be replaced with blanks" : "lost, replaced with blanks");
+        case appended:
+            if (adopts || !report.has_all_text()) return of_bytes("after the last round, kept");
+            return of_bytes(wrote ? "after the last round, removed" : "after the last round, can be saved and removed");
+        case trailing:
+            return of_bytes(report.is_restored()
+                                ? "kept, although it follows the last round, so clients may resend some of it"
+                                : "after the last round, will be saved and replaced with blanks");
+        case index_differs: return fmt::format("{}: {}", from_journal, finding.text);
+        case word_index: return (wrote ? "deleted, and a node will rebuild it: " : "can be deleted: ") + finding.text;
+        case index_lost:
+            return (adopts ? "accepted, so readers cannot get these rounds: "
+                           : "too old to repair from the journal: ") +
+                   finding.text;
+        case file_extra: return wrote ? finding.text : finding.line();
+        case unreadable: return finding.text;
+        case accepted_loss:
+        case discarded:
+        case file_missing:
+        case file_expired:
+        case sessions:
+        case incomplete:
+        case damaged: break;
+    }
+    return finding.line();
+}
+
+std::string outcome_line(const RepairReport& report, const RepairOptions& options) {
+    if (!report.adopted && (report.needs_adoption() || report.needs_operator())) {
+        const auto heal = options.is_healed ? "" : fmt::format("run {}, or ", heal_command(options.folder));
+        if (report.is_bound_to_log) {
+            return fmt::format(
+                "CANNOT be repaired in place, because the folder belongs to a ring on several machines: {}if its node "
+                "refuses to start on it, {}",
+                heal, hints::start_on_backup);
+        }
+        const bool needs_consent = report.has(FindingKind::file_missing, FindingKind::unreadable);
+        const auto accept =
+            fmt::format("anel repair --adopt {}{}", needs_consent ? "--accept-loss " : "", options.folder.string());
+        using enum FindingKind;
+        if (!needs_consent && !report.has(lost, changed, unchecked, index_lost, incomplete, damaged, sessions)) {
+            return fmt::format("no messages are lost, but {}. To use it: {}",
+                               report.has(output_missing) ? "output.txt must be rebuilt" : "these files are copies",
+                               accept);
+        }
+        return fmt::format(
+            "CANNOT be restored from the journal, which begins at byte {}: {}accept the file as it is: {}",
+            report.exact_from, heal, accept);
+    }
+    if (report.first_ledger) {
+        return fmt::format("{}adopted: a new ledger with output format {} begins after that text",
+                           options.dry_run ? "would be " : "", name_of(*report.first_ledger));
+    }
+    if (report.adopted) {
+        const std::string after =
+            fmt::format("after round {}, sequence {}", report.last_round.value, report.last_sequence.value);
+        if (options.dry_run) return fmt::format("would be adopted: a new ledger would continue {}", after);
+        return fmt::format("adopted: a new ledger continues {}; the old one is in {}, which you can delete", after,
+                           (options.folder / *report.old_ledger).string());
+    }
+    if (!report.needs_rewrite() && report.repaired_records.empty()) return "nothing to do";
+    return options.dry_run ? "can be repaired" : "repaired";
+}
+
+}  // namespace
+
+std::vector<std::string> describe(const RepairReport& report, const RepairOptions& options) {
+    std::vector<std::string> lines;
+    for (const auto round : report.repaired_records)
+        lines.push_back(fmt::format("the damaged journal record of round {} was rebuilt from the output", round.value));
+    for (const auto& finding : report.findings) lines.push_back(line_of(finding, report, options));
+    if (report.adopted && !options.dry_run && !report.first_ledger) {
+        if (report.is_loss_healed) {
+            lines.emplace_back("the backup has since healed the lost text, so every message can be read");
+        } else if (report.gives_up_text()) {
+            lines.push_back("if another copy has the lost messages, you can bring them back at any time with " +
+                            heal_command(options.folder));
+        }
+        lines.emplace_back("existing backups can no longer be updated: keep them, and back up into a new folder");
+    }
+    for (const auto& name : report.archives_put_aside) {
+        lines.push_back(fmt::format("rewrote a damaged file; the original is kept as {}", name));
+    }
+    for (const auto& copy : report.saved_text) lines.push_back("the text that was replaced is saved in " + copy);
+    lines.push_back(outcome_line(report, options));
+    return lines;
+}
+
+}  // namespace anel

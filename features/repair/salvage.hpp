@@ -1,0 +1,27 @@
+// Works out what can be kept of a ledger whose journal, checkpoint, manifest or header is damaged. `anel repair --adopt
+// --accept-loss` then starts a new ledger from the result.
+//
+// A round is kept if an intact record header or index entry has its checksum. All other text stays in the output, but
+// readers see a gap in the sequences. For example, the record of round 7 is destroyed, and no checkpoint has indexed it
+// yet. Round 6 ends with sequence 20 at byte 600, and round 8 starts with sequence 24 at byte 700. Bytes 600 to 700 are
+// then reported as unchecked, and sequences 21 to 23 cannot be read.
+#pragma once
+
+#include "features/repair/new_ledger.hpp"
+#include "features/repair/surviving_journal.hpp"
+#include "features/repair/verify/verify.hpp"
+
+namespace anel {
+
+struct Salvage {
+    SurvivingJournal journal;  ///< has only the records that are kept, and the format that was found in the text
+    Manifest manifest;
+    LedgerEnd end;
+    VerifyReport report;  ///< starts with the damage, followed by everything that could not be verified
+};
+
+/// Changes nothing. Fails with `io_failed`, or like OutputReader::read() or list_readers().
+/// @param damage  why the ledger cannot be used
+[[nodiscard]] Result<Salvage> plan_salvage(const Folders& folders, const Error& damage, const Progress& progress);
+
+}  // namespace anel

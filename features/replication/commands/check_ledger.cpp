@@ -1,0 +1,38 @@
+#include "features/replication/commands/check_ledger.hpp"
+
+#include "common/files/privilege.hpp"
+#include "features/replication/replica/own_log.hpp"
+#include "ring/ledger/journal/ledger_file.hpp"
+
+namespace anel::command::doctor {
+namespace {
+
+/// Checks whether the data folder belongs to the ledger on the NATS servers. Returns nullopt if it does, or if the
+/// folder is unreadable, which check_volume() reports.
+std::optional<Mismatch> mismatch_in(const std::string& data, const std::string& name,
+                                    std::optional<LedgerId> on_servers) {
+    auto folders = open_folder_to_read(data);
+    if (!folders || !open_inner_folders(*folders).value_or(false)) return std::nullopt;
+    const auto file = LedgerFile::open(*folders, false);
+    if (!file || !*file) return std::nullopt;
+    return mismatch_of(*folders, (*file)->identity().id, name, on_servers).value_or(std::nullopt);
+}
+
+}  // namespace
+
+Finding check_ledger(const std::string& address, const std::string& data) {
+    const auto engine = *parse_engine_address(address);
+    const auto where = hide_passwords(address);
+    // Run as the invoking user, because this reads that user's credential files.
+    const auto found = as_caller([&] { return check_servers(engine); });
+    if (!found) return {Level::fail, "ledger", where, found.error().message()};
+    if (const auto mismatch = mismatch_in(data, engine.name, found->ledger)) {
+        return {mismatch->passes ? Level::warn : Level::fail, "ledger", where,
+                mismatch->text + (found->warnings.empty() ? "" : ". ") + found->warnings};
+    }
+    if (!found->warnings.empty()) return {Level::warn, "ledger", where, found->warnings};
+    return {Level::ok, "ledger", where,
+            "the servers accept this node, run a supported version, and sync before acknowledging"};
+}
+
+}  // namespace anel::command::doctor

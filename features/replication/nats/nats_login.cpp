@@ -1,0 +1,168 @@
+#include "features/replication/nats/nats_login.hpp"
+
+#include <fmt/format.h>
+#include <openssl/evp.h>
+
+#include <boost/crc.hpp>
+#include <cerrno>
+#include <cstring>
+#include <fstream>
+#include <optional>
+#include <sstream>
+#include <vector>
+
+#include "common/base/try.hpp"
+
+namespace anel {
+namespace {
+
+constexpr std::string_view base32_letters = "ABCDEFGHIJKLMNOPQRSTUVWXYZ234567";
+using Octets = std::vector<unsigned char>;
+
+/// Repacks bits into groups of a different width, and drops any leftover bits.
+Octets regroup(const Octets& groups, unsigned from_bits, unsigned to_bits) {
+    Octets result;
+    unsigned value = 0;
+    unsigned bits = 0;
+    for (const auto group : groups) {
+        value = (value << from_bits | group) & 0xffffU;
+        for (bits += from_bits; bits >= to_bits; bits -= to_bits) {
+            result.push_back(static_cast<unsigned char>(value >> (bits - to_bits) & ((1U << to_bits) - 1)));
+        }
+    }
+    return result;
+}
+
+/// Derives a user's public nkey from the seed, which libnats cannot do itself. Both are the base32 encoding of a
+/// prefix, 32 Ed25519 bytes and a checksum. Returns nullopt if `seed` is not a user seed.
+std::optional<std::string> public_nkey_of(std::string_view seed) {
+    constexpr std::size_t seed_letters = 58;
+    constexpr unsigned char user_prefix = 20 << 3;  // the letter U
+    std::size_t key_bytes = 32;
+    if (seed.size() != seed_letters || !seed.starts_with("SU")) return std::nullopt;
+    Octets digits;
+    for (const auto letter : seed) digits.push_back(static_cast<unsigned char>(base32_letters.find(letter)));
+    const std::unique_ptr<EVP_PKEY, NatsDelete<EVP_PKEY_free>> pair{
+        EVP_PKEY_new_raw_private_key(EVP_PKEY_ED25519, nullptr, regroup(digits, 5, 8).data() + 2, key_bytes)};
+    Octets key(1 + key_bytes, user_prefix);
+    if (!pair || EVP_PKEY_get_raw_public_key(pair.get(), key.data() + 1, &key_bytes) != 1) return std::nullopt;
+    boost::crc_optimal<16, 0x1021> crc;
+    crc.process_bytes(key.data(), key.size());
+    key.push_back(static_cast<unsigned char>(crc.checksum() & 0xff));
+    key.push_back(static_cast<unsigned char>(crc.checksum() >> 8));
+    std::string text;
+    for (const auto digit : regroup(key, 8, 5)) text += base32_letters[digit];
+    return text;
+}
+
+/// Returns this thread's last libnats error message, without a source location such as "(conn.c:12): ".
+std::string last_nats_error(natsStatus status) {
+    const char* detail = nats_GetLastError(nullptr);
+    std::string_view reason = detail == nullptr ? natsStatus_GetText(status) : detail;
+    if (const auto end = reason.find("): "); reason.starts_with('(') && end != reason.npos)
+        reason.remove_prefix(end + 3);
+    return std::string{reason};
+}
+
+tl::unexpected<Error> unusable_file(const std::string& text) { return failure(ErrorCode::bad_configuration, text); }
+
+Result<void> check_loaded(natsStatus status) {
+    if (status == NATS_OK) return {};
+    return unusable_file(fmt::format("{}; the files must be in PEM format, and the key must not have a password",
+                                     last_nats_error(status)));
+}
+
+/// Checks that the file contains credentials before passing it to libnats, which would otherwise send arbitrary file
+/// contents to the server as a JWT.
+Result<void> set_credentials(natsOptions* options, const std::string& path) {
+    std::ifstream file{path};
+    bool has_jwt = false;
+    std::optional<std::string> nkey;
+    for (std::string word; !nkey && file >> word;) {
+        has_jwt = has_jwt || word.starts_with("JWT---");
+        nkey = public_nkey_of(word);
+    }
+    if (!nkey)
+        return unusable_file(
+            fmt::format("{} contains no nkey seed; specify a .creds file, or a file with a user's seed (SU...)", path));
+    return check_loaded(has_jwt ? natsOptions_SetUserCredentialsFromFiles(options, path.c_str(), nullptr)
+                                : natsOptions_SetNKeyFromSeed(options, nkey->c_str(), path.c_str()));
+}
+
+Result<NatsOptions> nats_options_for(const EngineAddress& address) {
+    natsOptions* made = nullptr;
+    ANEL_TRY(check_loaded(natsOptions_Create(&made)));
+    NatsOptions options{made};
+    natsOptions_SetName(made, "anel");
+    natsOptions_SetAllowReconnect(made, false);
+    natsOptions_SetSendAsap(made, true);
+    natsOptions_SetPingInterval(made, 0);  // NatsConnection sends the pings
+    // NatsSocket::refusal() reports errors, which libnats would otherwise print.
+    natsOptions_SetErrorHandler(made, [](natsConnection*, natsSubscription*, natsStatus, void*) {}, nullptr);
+    // libnats ignores the URL scheme, so enable TLS explicitly. Otherwise, it is used only if the server requires it.
+    if (address.scheme == "tls" || !address.ca.empty() || !address.cert.empty()) {
+        ANEL_TRY(check_loaded(natsOptions_SetSecure(made, true)));
+    }
+    if (!address.ca.empty()) ANEL_TRY(check_loaded(natsOptions_LoadCATrustedCertificates(made, address.ca.c_str())));
+    if (!address.cert.empty()) {
+        const auto& key = address.key.empty() ? address.cert : address.key;
+        ANEL_TRY(check_loaded(natsOptions_LoadCertificatesChain(made, address.cert.c_str(), key.c_str())));
+    }
+    if (!address.creds.empty()) ANEL_TRY(set_credentials(made, address.creds));
+    return options;
+}
+
+Result<NatsHandle> log_in(natsOptions* options, const std::string& server, std::chrono::milliseconds timeout) {
+    natsOptions_SetTimeout(options, timeout.count());
+    natsOptions_SetWriteDeadline(options, 2 * timeout.count());
+    natsConnection* made = nullptr;
+    const auto deadline = std::chrono::steady_clock::now() + timeout * 9 / 10;
+    auto status = natsOptions_SetURL(options, server.c_str());
+    if (status == NATS_OK) status = natsConnection_Connect(&made, options);
+    NatsHandle handle{made};
+    if (status == NATS_OK) return handle;
+    // libnats reports a timeout during login in the same way as a failed login.
+    const bool is_late = std::chrono::steady_clock::now() >= deadline;
+    const auto reason = last_nats_error(status);
+    if (is_late && reason.ends_with("got ''")) return NatsHandle{};
+    const auto refused = [&](std::string_view hint) {
+        return failure(ErrorCode::unreachable,
+                       fmt::format("cannot connect to {}: \"{}\"", without_login(server), reason), std::string{hint});
+    };
+    if (status == NATS_CONNECTION_AUTH_FAILED) return refused("check the password, token or creds= in ANEL_LEDGER");
+    if (status == NATS_SECURE_CONNECTION_WANTED)
+        return refused("ANEL_LEDGER requires TLS, but this server does not offer it");
+    if (status == NATS_SSL_ERROR) {
+        return refused(
+            "check ca=, cert= and key= in ANEL_LEDGER, and that the server's certificate matches its host name");
+    }
+    // With TLS 1.3 a client learns only after the handshake that its certificate was rejected. libnats 3.4 drops the
+    // reason, and reports an empty response. With OpenSSL 3.0, libnats 3.10 reports a closed connection.
+    const bool is_closed_with_tls = status == NATS_CONNECTION_CLOSED && server.starts_with("tls://");
+    if (reason.starts_with("SSL_") || reason.ends_with("got ''") || is_closed_with_tls) {
+        return refused(
+            "the login was interrupted; if the server requires a client certificate, check cert= and key= in "
+            "ANEL_LEDGER");
+    }
+    if (status == NATS_ERR || status == NATS_PROTOCOL_ERROR) return refused("see the server's log for details");
+    return NatsHandle{};
+}
+
+}  // namespace
+
+Result<NatsHandle> NatsLogin::to(const std::string& server, std::chrono::milliseconds timeout) {
+    std::ostringstream files;
+    for (const auto& path : {address_.ca, address_.cert, address_.key, address_.creds}) {
+        if (path.empty()) continue;
+        const std::ifstream file{path};
+        if (!file) return unusable_file(fmt::format("{} cannot be read: {}", path, std::strerror(errno)));
+        files << file.rdbuf();
+    }
+    if (std::exchange(files_, files.str()) != files.view()) options_.reset();
+    if (!options_) options_ = ANEL_TRY(nats_options_for(address_));
+    auto handle = log_in(options_.get(), server, timeout);
+    if (!handle) options_.reset();  // the system's CAs may have changed
+    return handle;
+}
+
+}  // namespace anel

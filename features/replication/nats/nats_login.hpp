@@ -1,0 +1,32 @@
+// Connects and authenticates to one NATS server, using TLS, certificates, passwords, JWTs or nkeys.
+#pragma once
+
+#include <chrono>
+#include <string>
+#include <utility>
+
+#include "common/base/result.hpp"
+#include "features/replication/engine_address.hpp"
+#include "features/replication/nats/nats_handles.hpp"
+
+namespace anel {
+
+/// Not thread-safe.
+class NatsLogin {
+public:
+    explicit NatsLogin(EngineAddress address) : address_{std::move(address)} {}
+
+    /// Makes one connection attempt, with the credentials that are on disk now. Returns null if the server does not
+    /// respond. Fails with `unreachable` if the server rejects this node or its certificate is invalid, and with
+    /// `bad_configuration` if a file is unusable.
+    /// @param server  one of EngineAddress::servers
+    /// @param timeout  the login timeout. The connection is later closed if a write blocks for twice this long
+    [[nodiscard]] Result<NatsHandle> to(const std::string& server, std::chrono::milliseconds timeout);
+
+private:
+    EngineAddress address_;
+    NatsOptions options_;  ///< reused while the files stay the same, because loading the system's CAs is slow
+    std::string files_;    ///< the text from which the options were made
+};
+
+}  // namespace anel

@@ -1,0 +1,147 @@
+// `anel settings`: shows and changes how a ledger rotates, retains and compresses its output.
+#include <fmt/format.h>
+
+#include <memory>
+
+#include "common/cli/console.hpp"
+#include "common/cli/print_json.hpp"
+#include "common/files/file_lock.hpp"
+#include "common/files/folder_lock.hpp"
+#include "common/os/clock.hpp"
+#include "common/text/plural.hpp"
+#include "features/command_support/this_machine.hpp"
+#include "features/reading/opened_ledger.hpp"
+#include "features/reading/read_only_backup.hpp"
+#include "features/retention/commands/commands.hpp"
+#include "features/retention/commands/servers_copy.hpp"
+#include "features/retention/prune.hpp"
+#include "features/settings/ledger_settings.hpp"
+#include "features/settings/settings_json.hpp"
+#include "ring/ledger/check_start.hpp"
+#include "ring/ledger/markers.hpp"
+
+namespace anel::command {
+namespace {
+
+struct SettingsFlags {
+    std::string folder = default_data_folder();
+    Values values;
+    bool yes = false;
+    bool json = false;
+};
+
+struct SettingsChange {
+    OutputFormat format = OutputFormat::classic;
+    OutputSettings before{};
+    OutputSettings after{};  ///< equals `before` if nothing was stored
+    DueText due{};           ///< the most data that lowered retention limits could delete now
+    bool is_replica = false;
+    bool needs_yes = false;  ///< set if the change was not stored because it requires --yes
+
+    [[nodiscard]] bool changes_rotation() const { return after.rotation_in_force() != before.rotation_in_force(); }
+    [[nodiscard]] bool needs_restart() const { return changes_rotation() && is_replica; }
+};
+
+bool is_lower(std::uint64_t limit, std::uint64_t before) { return limit != 0 && (before == 0 || limit < before); }
+
+/// Whether the new settings could delete files that the old settings would keep.
+bool retains_less(const OutputSettings& wanted, const OutputSettings& old) {
+    const bool stops_compressing = old.compress != Compress::off && wanted.compress == Compress::off;
+    return is_lower(wanted.retention.bytes, old.retention.bytes) ||
+           is_lower(wanted.retention.days, old.retention.days) || (stops_compressing && wanted.retention.bytes != 0);
+}
+
+std::string text_of(const DueText& due) {
+    const auto adopted = fmt::format(" and {} of adopted text", plural(due.unnumbered_bytes, "byte"));
+    return fmt::format("up to {}{}", plural(due.messages, "message"), due.unnumbered_bytes > 0 ? adopted : "");
+}
+
+Result<SettingsChange> change_settings(const SettingsFlags& flags) {
+    const auto ledger = ANEL_TRY(open_to_read(flags.folder));
+    const auto& folders = ledger.folders;
+    Descriptor lock;
+    if (!flags.values.empty()) {
+        ANEL_TRY(check_not_backup(folders));
+        ANEL_TRY(share_folder_lock(folders.data.get(), folders));
+        lock = ANEL_TRY(lock_out_other_writers(folders.anel.get()));
+    }
+    SettingsChange change{.format = ledger.file.identity().format, .is_replica = ANEL_TRY(is_replica(folders))};
+    change.after = change.before = ANEL_TRY(read_settings(folders));
+    const auto wanted = ANEL_TRY(with_values(change.before, {"flag", flags.values}));
+    if (retains_less(wanted, change.before)) {
+        change.due = ANEL_TRY(count_due(flags.folder, wanted.retention, moment_now().wall_us));
+    }
+    change.needs_yes = change.due.any() && !flags.yes;
+    if (wanted == change.before || change.needs_yes) return change;
+    change.after = wanted;
+    if (change.due.any() && wanted.retention.bytes != 0) {
+        ANEL_TRY(allow_removal(folders, change.due.last_file, wanted.retention.bytes));
+    }
+    if (change.needs_restart()) ANEL_TRY(put_marker(folders, Marker::new_rotation));
+    ANEL_TRY(replace_settings(folders, wanted));
+    return change;
+}
+
+void print_change(const SettingsChange& change) {
+    const bool is_changed = change.after != change.before;
+    if (is_changed) fmt::print("before: {}\n", summary_of(change.format, change.before));
+    fmt::print("output: {}\n", summary_of(change.format, change.after));
+    if (!is_changed) return;
+    if (change.due.any()) fmt::print("retention will now remove {}\n", text_of(change.due));
+    if (const auto limit = change.after.retention.bytes; limit != 0 && change.after.rotation.bytes > limit / 2) {
+        fmt::print(
+            "only whole files are removed, so the retained output may be far below the limit; lower --output-bytes\n");
+    }
+    if (change.is_replica) fmt::print("retention and compression apply to this machine's folder only\n");
+    if (!change.needs_restart()) return;
+    fmt::print("restart the nodes one by one, starting with this folder's node, so that they use the new rotation\n");
+}
+
+int run(const SettingsFlags& flags) {
+    const auto change = change_settings(flags);
+    if (!change) return fail("settings", change.error());
+    if (flags.json) {
+        auto json = settings_json<nlohmann::json>(change->format, change->after);
+        json["changed"] = change->after != change->before;
+        json["messages_due"] = change->due.messages;
+        json["adopted_bytes_due"] = change->due.unnumbered_bytes;
+        json["needs_restart"] = change->needs_restart();
+        print_json(json);
+    } else {
+        print_change(*change);
+    }
+    if (change->is_replica && (change->after.retention.any() || change->due.any()))
+        fmt::print(flags.json ? stderr : stdout, "{}\n", servers_copy_notice);
+    if (!change->needs_yes) return exit_success;
+    return fail("settings",
+                fmt::format("nothing was changed, because these limits would remove {} now; to confirm, add --yes",
+                            text_of(change->due)),
+                exit_incomplete);
+}
+
+}  // namespace
+
+Command settings_command() {
+    auto flags = std::make_shared<SettingsFlags>();
+    Command command{"settings", "Show or change rotation, retention and compression", [flags] { return run(*flags); }};
+    add_folder_argument(command, flags->folder);
+    for (const auto& setting : setting_table()) {
+        if (setting.scope != Setting::Scope::ledger) continue;
+        const std::function<void(const std::string&)> take = [flags, &setting](const std::string& value) {
+            flags->values[setting.name] = value;
+        };
+        command.add(flag_of(setting.name), take, setting.help, "VALUE").values = setting.allowed;
+    }
+    command.add("--yes", &flags->yes, "Apply the limits even if that deletes messages now");
+    command.add("--json", &flags->json, "Print the current settings as JSON");
+    command.footer =
+        "These settings are stored in the ledger and apply to all nodes. Running nodes apply them without a restart.\n"
+        "On several machines, changing the rotation requires a restart. The format cannot be changed.\n"
+        "Exit codes: 0 success, 1 not changed: --yes is missing, or the file cannot be written, 2 usage error or\n"
+        "no ledger.\n\n"
+        "Example:\n"
+        "  anel settings shared_data --retention-bytes 20G --retention-days 30d --compress zstd";
+    return command;
+}
+
+}  // namespace anel::command

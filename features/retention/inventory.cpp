@@ -1,0 +1,68 @@
+#include "features/retention/inventory.hpp"
+
+#include <algorithm>
+#include <string>
+
+#include "features/search/word_index.hpp"
+
+namespace anel {
+
+Result<void> Inventory::update(const Folders& folders) {
+    range_ = ANEL_TRY(read_manifest_range(folders.anel.get()));
+    // Go from newest to oldest, so that an index is measured after we have seen whether a newer one exists.
+    const std::uint64_t lowest = std::clamp(growing_, range_.first, std::max(range_.first, range_.newest));
+    for (auto number = range_.newest; number >= lowest; --number) {
+        examine(folders, number);
+        const auto found = entries_.find(number);
+        if (found != entries_.end() && found->second.index) growing_ = std::max(growing_, number);
+    }
+    for (std::uint64_t number = 0; number != oldest() && oldest() != 0;) {
+        number = oldest();
+        examine(folders, number);
+    }
+    return {};
+}
+
+void Inventory::examine(const Folders& folders, std::uint64_t number) {
+    const auto size_of = [&](const std::string& name) {
+        const auto status = status_at(folders.data.get(), name.c_str());
+        return status ? std::optional{in_blocks(status->bytes)} : std::nullopt;
+    };
+    // Compression creates the archive before it deletes the plain file, so this order finds at least one of them.
+    const Entry now{size_of(rotated_name(number)), size_of(archive_name(number)), size_of(index_name(number)),
+                    size_of(word_index_name(number))};
+    const Entry before = std::exchange(entries_[number], now);
+    if (now == Entry{}) entries_.erase(number);
+    if (now == before) return;
+    bytes_ = bytes_ - before.bytes() + now.bytes();
+    if (now.plain) plain_.insert(number);
+    else plain_.erase(number);
+    if (now.words ? !now.archive : now.archive && !now.plain) unindexed_.insert(number);
+}
+
+std::uint64_t Inventory::find_missing(const Folders& folders) {
+    const auto has_text = [](const auto& one) { return one.second.plain || one.second.archive; };
+    const auto is_retained = [&](const auto& one) { return has_text(one) && one.second.index; };
+    for (std::pair<std::uint64_t, std::uint64_t> examined;;) {
+        const auto older = std::ranges::find_if(entries_, is_retained);
+        const auto missing = std::find_if_not(older, entries_.end(), has_text);
+        if (missing == entries_.end() || missing->first >= range_.newest) return 0;
+        // Both entries may be out of date. Files are deleted oldest first, so examine the older one last.
+        const std::pair found{older->first, missing->first};
+        if (std::exchange(examined, found) == found) return found.second;
+        examine(folders, found.second);
+        examine(folders, found.first);
+    }
+}
+
+FileNumbers Inventory::review_next(const Folders& folders, std::uint64_t count) {
+    FileNumbers numbers;
+    for (count = std::min(count, range_.newest - std::min(range_.first, range_.newest)); count > 0; --count) {
+        reviewed_ = (reviewed_ > range_.first ? reviewed_ : range_.newest) - 1;
+        examine(folders, reviewed_);
+        numbers.insert(reviewed_);
+    }
+    return numbers;
+}
+
+}  // namespace anel

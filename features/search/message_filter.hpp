@@ -1,0 +1,64 @@
+// Filters messages by client id and payload text.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "common/reading/matches.hpp"
+#include "common/text/text_scan.hpp"
+#include "features/search/search_text.hpp"
+#include "features/search/word_index.hpp"
+
+namespace anel {
+
+/// A single `--grep` or `--exclude` pattern.
+class TextPattern {
+public:
+    TextPattern(std::string_view text, const FilterOptions& options);
+    [[nodiscard]] bool is_in(const ParsedMessage& message) const;
+    /// A quick test on the encoded text of messages. Returns false only if the pattern cannot occur in them. This does
+    /// not work for base64 payloads.
+    [[nodiscard]] bool may_be_in(std::string_view output) const;
+    /// Sets `is_match[i]` for each payload byte `i` that is part of a match.
+    void mark(std::string_view payload, std::vector<bool>& is_match) const;
+
+private:
+    /// Calls `stops(begin, end)` for each match until it returns true.
+    /// @return whether any call returned true
+    bool any_match(std::string_view text, const auto& stops) const;
+
+    bool whole_words_;
+    Letters letters_;
+    bool folds_unicode_;
+    Needle needle_;
+    // The longest run of plain ASCII in the pattern, as it is and as it would appear in a JSON string.
+    Needle verbatim_;
+    Needle in_string_;
+};
+
+/// Not thread-safe. Give each thread its own instance.
+class MessageFilter {
+public:
+    explicit MessageFilter(FilterOptions options);
+    [[nodiscard]] bool passes_all() const { return !options_.names_clients() && texts_.empty() && excluded_.empty(); }
+    [[nodiscard]] bool passes(const ParsedMessage& message);
+    /// Returns false if no message in the round can match. This is much faster than parsing the round.
+    [[nodiscard]] bool may_pass(const RoundText& round) const;
+    /// Returns a flag for each payload byte that shows whether it is part of a match.
+    [[nodiscard]] std::vector<bool> matches_in(std::string_view payload) const;
+    /// Returns a query for the word index, listing the words and client ids that a message needs in order to match.
+    [[nodiscard]] WordQuery query() const;
+
+private:
+    [[nodiscard]] bool has_client(const ParsedMessage& message);
+
+    FilterOptions options_;
+    std::vector<TextPattern> texts_;
+    std::vector<TextPattern> excluded_;
+    std::optional<std::string> last_id_;  ///< cached, because consecutive messages usually share a client
+    bool last_passed_ = false;
+};
+
+}  // namespace anel

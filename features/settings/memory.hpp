@@ -1,0 +1,19 @@
+// Divides up a node's memory and file descriptor budgets. See the table in docs/reference/limits.md.
+#pragma once
+
+#include "common/base/result.hpp"
+#include "features/settings/settings.hpp"
+
+namespace anel {
+
+/// The ratio of client connections to feed connections.
+inline constexpr std::size_t readers_part = 4;
+
+/// Derives the limits from `memory_bytes`. Fails with `bad_configuration` if it is too low for the other settings.
+[[nodiscard]] Result<void> share_memory(Settings& settings);
+
+/// Raises the open file limit as far as possible, and returns how many client connections it allows. Fails with
+/// `bad_configuration` if the limit is too low for a node.
+[[nodiscard]] Result<std::size_t> connections_that_fit();
+
+}  // namespace anel

@@ -1,0 +1,110 @@
+// `anel prove`: prints the proof that one message is in a signed tree, or that a head extends an older one.
+#include <fmt/format.h>
+
+#include "common/base/try.hpp"
+#include "common/cli/console.hpp"
+#include "common/cli/print_json.hpp"
+#include "common/files/privilege.hpp"
+#include "common/reading/tailer.hpp"
+#include "common/text/lines.hpp"
+#include "common/text/plural.hpp"
+#include "features/reading/commands/chosen_source.hpp"
+#include "features/reading/commands/read_exit_code.hpp"
+#include "features/signing/commands/commands.hpp"
+#include "features/signing/consistency.hpp"
+#include "features/signing/heads_folder.hpp"
+
+namespace anel::command {
+namespace {
+
+/// Waits for a head that covers the message, because messages are signed shortly after they are acked.
+Result<signing::Prover> await_head(const ProveFlags& flags, std::uint64_t sequence) {
+    const AsCaller caller;
+    constexpr double polls_per_second = 10;
+    for (int polls = 0;; ++polls) {
+        auto prover = ANEL_TRY(signing::Prover::open(flags.heads, {sequence}));
+        if (prover) return std::move(*prover);
+        if (!(polls / polls_per_second < flags.timeout_s)) break;
+        sleep_for(std::chrono::duration<double>{1.0 / polls_per_second});
+    }
+    return failure(
+        ErrorCode::malformed,
+        fmt::format(
+            "no signed head in {} covers sequence {}: there is no such message, or anel sign has not reached it yet",
+            flags.heads, sequence));
+}
+
+ReadResult<signing::Proof> make_proof(MessageSource& source, signing::Prover& prover) {
+    while (const auto range = as_caller([&] { return prover.next_range(); })) {
+        for (Tailer tailer{source, {.start = range->first, .last = range->last}}; !tailer.is_done();) {
+            const auto rounds = ANEL_TRY(tailer.next(std::chrono::seconds{1}));
+            for (const auto& round : rounds) ANEL_TRY(prover.take(round));
+        }
+    }
+    return prover.finish();
+}
+
+int prove_message(const ProveFlags& flags) {
+    const auto sequence = parse_number(flags.sequence).value_or(0);
+    if (sequence == 0) {
+        return fail(
+            "prove",
+            invalid_value("sequence", flags.sequence, "at least 1; for a consistency proof, use --from").value(),
+            exit_usage);
+    }
+    const auto chosen = open_source(flags.where, flags.key_file);
+    if (!chosen) return fail("prove", chosen.error());
+    auto prover = await_head(flags, sequence);
+    if (!prover) return fail("prove", prover.error());
+    const auto proof = make_proof(*chosen->source, *prover);
+    if (!proof) return fail("prove", proof.error().text, read_exit_code(proof.error()));
+    if (flags.json) print_json_line({{"sequence", sequence}, {"proof", proof->text()}});
+    else fmt::print("{}", proof->text());
+    return exit_success;
+}
+
+int prove_consistency(ProveFlags flags) {
+    if (!flags.sequence.empty()) flags.where.insert(flags.where.begin(), flags.sequence);
+    const auto newest = std::filesystem::path{flags.heads} / signing::newest_head_name;
+    const auto head = signing::read_head(flags.to.empty() ? newest : std::filesystem::path{flags.to}, nullptr);
+    if (!head) return fail("prove", head.error());
+    std::optional<signing::Head> old;
+    if (!parse_number(flags.from)) {
+        const auto read = signing::read_head(flags.from, nullptr);
+        if (!read) return fail("prove", "--from " + read.error().message(), exit_usage);
+        old = *read;
+    }
+    signing::ConsistencyProof proof{.old_size = old ? old->size : *parse_number(flags.from), .path = {}, .head = *head};
+    const auto refuse = [&](const std::string& why) {
+        return fail("prove",
+                    fmt::format("cannot prove that the signed head for {} follows --from {}: {}",
+                                plural(head->size, "message"), flags.from, why),
+                    exit_incomplete);
+    };
+    if (old && old->origin != head->origin)
+        return refuse("the two signed heads were written by different signers, or the signer started over");
+    if (proof.old_size > head->size) return refuse(fmt::format("that has {}", proof.old_size));
+    if (proof.old_size > 0 && proof.old_size < head->size) {
+        const auto chosen = open_source(flags.where, flags.key_file);
+        if (!chosen) return fail("prove", chosen.error());
+        auto prover = as_caller(
+            [&] { return signing::Prover::open(flags.heads, {head->origin.first.value + proof.old_size}, *head); });
+        if (!prover) return fail("prove", prover.error());
+        const auto first_new = make_proof(*chosen->source, *prover);
+        if (!first_new) return fail("prove", first_new.error().text, read_exit_code(first_new.error()));
+        proof = signing::consistency_before(*first_new);
+    }
+    if (old && !proof.holds_for(*old))
+        return refuse(
+            "the two signed heads describe different histories. This can happen if both the data folder and the "
+            "--heads folder were restored from a backup");
+    if (flags.json) print_json_line({{"old_size", proof.old_size}, {"size", head->size}, {"proof", proof.text()}});
+    else fmt::print("{}", proof.text());
+    return exit_success;
+}
+
+}  // namespace
+
+int run_prove(const ProveFlags& flags) { return flags.from.empty() ? prove_message(flags) : prove_consistency(flags); }
+
+}  // namespace anel::command

@@ -1,0 +1,245 @@
+// `anel sign`: tails a ring's output as a named reader, and writes signed heads. It also generates signing keys.
+#include <fcntl.h>
+#include <fmt/format.h>
+
+#include "common/cli/console.hpp"
+#include "common/cli/print_json.hpp"
+#include "common/files/durable_file.hpp"
+#include "common/files/privilege.hpp"
+#include "common/os/clock.hpp"
+#include "common/os/systemd.hpp"
+#include "common/reading/named_reader.hpp"
+#include "features/command_support/moved_folder.hpp"
+#include "features/reading/commands/chosen_source.hpp"
+#include "features/reading/commands/read_exit_code.hpp"
+#include "features/reading/reader_names.hpp"
+#include "features/signing/commands/commands.hpp"
+#include "features/signing/signer.hpp"
+
+namespace anel::command {
+namespace {
+
+Result<void> make_signing_key(const SignFlags& flags) {
+    const auto key = ANEL_TRY(signing::SigningKey::make(flags.new_key));
+    const std::string secret_file = ANEL_TRY(add_target_file(flags.signing_key));
+    const auto public_file = secret_file + ".pub";
+    const auto already_exists = [](const std::string& path) {
+        return failure(ErrorCode::bad_configuration,
+                       fmt::format("{} already exists, and will not be overwritten", path), "name another file");
+    };
+    if (ANEL_TRY(is_named(AT_FDCWD, public_file))) return already_exists(public_file);
+    const auto public_text = key.public_key().text();
+    if (!ANEL_TRY(create_file(secret_file, key.secret_text() + "\n", 0600))) return already_exists(flags.signing_key);
+    if (!ANEL_TRY(create_file(public_file, public_text + "\n", 0644))) return already_exists(public_file);
+    if (flags.json) print_json_line({{"public_key", public_text}});
+    else fmt::print("{}\n", public_text);
+    return {};
+}
+
+Result<signing::Signer> open_signer(const SignFlags& flags) {
+    const auto refuse = [](std::string why) { return failure(ErrorCode::bad_configuration, std::move(why)); };
+    constexpr std::uint64_t interval_ms_max = 24 * 3'600'000;
+    if (flags.heads.empty()) return refuse("--heads is required; see anel sign --help");
+    if (flags.interval_ms > interval_ms_max)
+        return invalid_value("--interval-ms", flags.interval_ms, fmt::format("at most {}", interval_ms_max));
+    if (flags.first.value_or(1) < 1) return invalid_value("--first", *flags.first, "at least 1");
+    ANEL_TRY(check_reader_name(flags.reader));
+    const AsCaller caller;
+    const auto key_text = signing::read_whole(ANEL_TRY(add_target_file(flags.signing_key)));
+    const auto key = signing::SigningKey::parse(key_text.value_or(""));
+    if (!key) {
+        return refuse(
+            fmt::format("--signing-key {}; specify the secret key file created by anel sign --new-key",
+                        key_text ? flags.signing_key + ": it is not a signing key" : key_text.error().message()));
+    }
+    ANEL_TRY(add_target_folder(flags.heads));
+    if (const auto error = make_durable_folder(flags.heads)) {
+        return refuse(fmt::format("--heads {}: {}", flags.heads, error.message()));
+    }
+    auto signer = ANEL_TRY(signing::Signer::open(flags.heads, *key));
+    const auto& newest = signer.newest();
+    if (newest && flags.first && static_cast<std::uint64_t>(*flags.first) != newest->origin.first.value) {
+        return refuse(fmt::format(
+            "--first {}: the signatures in {} start at sequence {}; specify an empty folder to start a new Merkle tree",
+            *flags.first, flags.heads, newest->origin.first.value));
+    }
+    return signer;
+}
+
+class Signing {
+public:
+    Signing(const SignFlags& flags, ChosenSource& chosen, signing::Signer& signer)
+        : flags_{flags}, chosen_{chosen}, signer_{signer}, named_{*chosen.source, flags.reader} {}
+
+    int run() {
+        catch_signals();
+        const auto tailed = tail();
+        // Sign the remaining messages even if reading failed. They were durable when we read them, so if the ledger has
+        // since lost them, the signature is evidence of that loss.
+        if (const auto written = signer_.sign(); !written) return fail("sign", written.error());
+        if (!tailed) return report(tailed.error());
+        if (end_) commit_cursor();
+        print_newest();
+        if (is_moved_) return fail("sign", moved_text(*chosen_.folder), exit_incomplete);
+        return flags_.until_end && !is_done() ? fail("sign", "stopped before the end of the output", exit_incomplete)
+                                              : exit_success;
+    }
+
+private:
+    /// The longest time that we block without checking for a signal.
+    static constexpr std::chrono::milliseconds slice{200};
+    static constexpr std::size_t batch_bytes = 256 * 1024;
+
+    [[nodiscard]] bool is_done() const {
+        return is_moved_ || (flags_.until_end && end_ && signer_.cursor().sequence >= *end_);
+    }
+
+    ReadResult<void> tail() {
+        while (!signalled() && !is_done()) {
+            auto stepped = end_ ? read_next_batch() : start();
+            ANEL_TRY(sign_if_due());
+            if (stepped) continue;
+            const auto fault = stepped.error().fault;
+            // A restore or `anel repair --adopt` gives the ledger a new id. Run start() again to handle that case.
+            if (fault == ReadFault::other_ledger && std::exchange(end_, std::nullopt)) continue;
+            if (fault == ReadFault::name_refused && has_started_) {
+                release_reader_name();
+                continue;
+            }
+            if (is_final(fault) || fault == ReadFault::unreadable || flags_.until_end) return stepped;
+            warn(stepped.error().text);
+            sleep_for(slice);
+        }
+        return {};
+    }
+
+    /// Checks that the ledger contains all signed messages, and commits the cursor so that retention keeps the unsigned
+    /// ones. Sets `end_` on completion.
+    ReadResult<void> start() {
+        if (!has_found_) {
+            const auto bounds = ANEL_TRY(chosen_.source->find({}, slice));
+            if (!bounds) return {};
+            const auto first = flags_.first ? Sequence{static_cast<std::uint64_t>(*flags_.first)} : bounds->oldest;
+            if (signer_.is_empty()) signer_.begin(bounds->ledger, first);
+            else signer_.accept_adoption(bounds->ledger);
+            has_found_ = true;
+        }
+        const auto checked = ANEL_TRY(chosen_.source->read(signer_.cursor(), 0, slice));
+        if (!checked) return {};
+        const Sequence end = checked->end;
+        ReadResult<bool> committed = !is_named_;
+        while (committed && !*committed && !signalled())
+            committed = named_.commit_cursor(signer_.signed_cursor(), slice);
+        // The machine that stores the cursor may be down. That must not delay signing; read_next_batch() tries again.
+        if (!committed && is_final(committed.error().fault)) return forward_error(committed);
+        end_ = end;
+        has_started_ = true;
+        has_found_ = false;
+        return {};
+    }
+
+    ReadResult<void> read_next_batch() {
+        const auto due_in = std::chrono::ceil<std::chrono::milliseconds>(sign_at_ - steady_now());
+        const auto wait = has_unsigned() ? std::clamp(due_in, std::chrono::milliseconds{1}, slice) : slice;
+        // Check before reading, because the last messages may have arrived just before the folder was closed.
+        const bool is_closed = is_idle_ && chosen_.folder && was_moved(*chosen_.folder);
+        const auto batch = ANEL_TRY(chosen_.source->read(signer_.cursor(), batch_bytes, wait));
+        if (batch) ANEL_TRY(signer_.take(*batch));
+        is_idle_ = batch && batch->rounds.empty();
+        is_moved_ = is_closed && is_idle_;
+        if (is_named_) ANEL_TRY(named_.commit_if_due(signer_.signed_cursor(), steady_now()));
+        if (batch) warn(is_named_ ? named_.last_error() : "");
+        return {};
+    }
+
+    [[nodiscard]] bool has_unsigned() const { return signer_.cursor().sequence != signer_.signed_cursor().sequence; }
+
+    Result<void> sign_if_due() {
+        if (!has_unsigned() || steady_now() < sign_at_) return {};
+        sign_at_ = steady_now() + std::chrono::milliseconds{static_cast<std::int64_t>(flags_.interval_ms)};
+        return signer_.sign();
+    }
+
+    /// Anyone who can write to the data folder can remove our reader name, but that must not stop the signer.
+    void release_reader_name() {
+        is_named_ = false;
+        fmt::print(stderr,
+                   "anel sign: the reader {} was removed; signing continues, but retention will not wait for the "
+                   "signer until you restart it\n",
+                   flags_.reader);
+    }
+
+    /// Commits the cursor before exiting. A failure is not fatal, because it only makes retention keep old files until
+    /// the signer runs again.
+    void commit_cursor() {
+        if (!is_named_) return;
+        const auto confirmed = named_.commit_cursor(signer_.signed_cursor(), 10 * slice);
+        if (confirmed && *confirmed) return;
+        fmt::print(stderr, "anel sign: the reader {} could not commit its cursor: {}\n", flags_.reader,
+                   confirmed ? "the commit timed out" : confirmed.error().text);
+    }
+
+    /// Prints an error only when it first occurs. An empty string clears the error.
+    void warn(const std::string& error) {
+        const bool had_error = std::exchange(has_error_, !error.empty());
+        if (has_error_ && !had_error) fmt::print(stderr, "anel sign: {}; still trying\n", error);
+    }
+
+    void print_newest() const {
+        const auto& head = signer_.newest();
+        if (flags_.json && head) {
+            print_json_line({{"origin", head->origin.text()},
+                             {"first_sequence", head->origin.first.value},
+                             {"last_sequence", head->last().value}});
+        } else if (flags_.json) {
+            print_json_line({{"origin", nullptr}, {"first_sequence", nullptr}, {"last_sequence", nullptr}});
+        } else {
+            fmt::print("signed: {}\n", head ? sequences_text(head->origin.first, head->last()) : "no messages yet");
+        }
+    }
+
+    /// Prints the error with a hint on how to continue, and returns the exit code.
+    [[nodiscard]] int report(const ReadError& error) const {
+        const auto start_over_hint =
+            signer_.newest() ? fmt::format("keep {}, and start a new tree in a different --heads folder", flags_.heads)
+                             : std::string{"start the tree at a later sequence"};
+        std::string way;
+        if (error.resume.value != 0)
+            way = fmt::format(". To continue past this point, {}: --first {}", start_over_hint, error.resume.value);
+        if (error.fault == ReadFault::other_ledger || error.fault == ReadFault::other_history) {
+            way = ". Nothing in this history was signed. To continue, " + start_over_hint;
+        }
+        if (error.fault == ReadFault::name_refused) way = ". With --unnamed, retention does not wait for the signer";
+        return fail("sign", error.text + way, read_exit_code(error));
+    }
+
+    const SignFlags& flags_;
+    ChosenSource& chosen_;
+    signing::Signer& signer_;
+    NamedReader named_;
+    std::optional<Sequence> end_;  ///< the end of the ledger at startup; unset until start() completes
+    Instant sign_at_{};
+    bool has_found_ = false;    ///< the first step of start() has completed
+    bool has_started_ = false;  ///< start() has completed at least once; it reruns if the ledger id changes
+    bool is_named_ = !flags_.unnamed;
+    bool has_error_ = false;
+    bool is_idle_ = false;
+    bool is_moved_ = false;
+};
+
+}  // namespace
+
+int run_sign(const SignFlags& flags) {
+    if (!flags.new_key.empty()) {
+        const auto made = make_signing_key(flags);
+        return made ? exit_success : fail("sign", made.error());
+    }
+    auto chosen = open_source(flags.where, flags.key_file);
+    if (!chosen) return fail("sign", chosen.error());
+    auto signer = open_signer(flags);
+    if (!signer) return fail("sign", signer.error());
+    notify_ready();
+    return Signing{flags, *chosen, *signer}.run();
+}
+
+}  // namespace anel::command

@@ -1,0 +1,38 @@
+// The folder of signed heads: the names of its files, and how they are read and written (docs/reference/audit.md).
+#pragma once
+
+#include <filesystem>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "common/files/durable_file.hpp"
+#include "features/signing/head.hpp"
+
+namespace anel::signing {
+
+inline constexpr const char* newest_head_name = "checkpoint";  ///< the name that transparency log tools expect
+inline constexpr const char* signer_state_name = "signer.state";
+inline constexpr const char* head_extension = ".head";
+inline constexpr const char* frontier_extension = ".frontier";
+inline constexpr const char* proof_extension = ".proof";
+/// The size limit for heads, frontiers, keys and the signer's state. It leaves room for witness signatures.
+inline constexpr std::size_t small_file_bytes_max = 128 * 1024;
+
+/// Reads a whole file, or standard input for "-". Fails with `bad_configuration` if it is unreadable or too large.
+[[nodiscard]] Result<std::string> read_whole(const std::filesystem::path& path,
+                                             std::size_t bytes_max = small_file_bytes_max);
+
+/// Recursively lists the head files. Auditors may add heads under any name, so this includes every file except hidden
+/// files, frontiers, proofs and the signer's state. If `folder` is a file, returns just that file. Fails with
+/// `bad_configuration` if the folder cannot be listed.
+[[nodiscard]] Result<std::vector<std::filesystem::path>> list_heads(const std::filesystem::path& folder);
+/// Parses the last sequence from a permanent head's file name. Returns nullopt for any other name.
+[[nodiscard]] std::optional<Sequence> last_by_name(const std::filesystem::path& path);
+/// Reads a head and verifies its signature, unless `key` is null. Errors include the file name.
+/// Fails with `bad_configuration` if the file is unreadable, or like open_head().
+[[nodiscard]] Result<Head> read_head(const std::filesystem::path& path, const PublicKey* key);
+/// Loads a head's tree from its frontier file. Returns nullopt if the frontier is missing or does not match.
+[[nodiscard]] std::optional<Tree> read_tree(const std::filesystem::path& path, const Head& head);
+
+}  // namespace anel::signing

@@ -1,0 +1,35 @@
+// `anel-extras`: the commands that need an optional feature. `anel` executes it with the same arguments.
+#include "client/tools/gateway/command.hpp"
+#include "client/tools/send/command.hpp"
+#include "common/cli/console.hpp"
+#include "common/os/optional_program.hpp"
+#include "features/backup/commands/commands.hpp"
+#include "features/command_support/this_machine.hpp"
+#include "features/monitoring/commands/doctor/command.hpp"
+#include "features/reading/commands/export/command.hpp"
+#include "features/repair/commands/verify.hpp"
+#include "features/replication/commands/check_ledger.hpp"
+#include "features/signing/commands/commands.hpp"
+#include "programs/anel/command_line.hpp"
+#include "ring/core/version.hpp"
+
+int main(int argc, char** argv) {
+    using namespace anel::command;
+    const auto accepted = anel::accept_caller("anel", "anel-extras", anel::version_text());
+    if (!accepted) return fail(argc > 1 ? argv[1] : "", accepted.error());
+    const auto run_export = [](const ExportFlags& flags) {
+        return flags.heads ? export_excerpt(flags) : export_rows(flags);
+    };
+    std::vector<Command> commands{gateway_command(find_nodes, run_gateway),
+                                  send_command(find_nodes, send_resuming),
+                                  backup_command(run_backup),
+                                  restore_command(run_restore),
+                                  migrate_command(run_migrate),
+                                  sign_command(run_sign),
+                                  prove_command(run_prove),
+                                  verify_command(verify_signed),
+                                  export_command(run_export),
+                                  doctor_command(doctor::check_ledger)};
+    for (auto& command : commands) command.group = "Optional";
+    return run_command_line(commands, argc, argv);
+}

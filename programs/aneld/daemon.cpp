@@ -1,0 +1,352 @@
+#include "programs/aneld/daemon.hpp"
+
+#include <algorithm>
+
+#include "common/base/random_number.hpp"
+#include "common/base/try.hpp"
+#include "common/os/clock.hpp"
+#include "common/os/log.hpp"
+#include "ring/core/version.hpp"
+
+namespace anel {
+namespace {
+
+/// The maximum number of bytes to read from clients before polling the other nodes again.
+constexpr std::size_t client_bytes_per_cycle = 4 * 1024 * 1024;
+/// The maximum size of a `status` or `nodes` request in any encoding. Larger frames must be other requests, so
+/// answer_question() need not decode them.
+constexpr std::size_t question_bytes_max = 32;
+constexpr std::chrono::milliseconds close_linger{200};
+
+/// Returns what ProgressWatch needs to blame the servers for slow acks, or nothing if there are no servers.
+std::function<std::string()> slow_servers_of(const ProcessInfo& process) {
+    if (!process.settings.node.remote_ledger) return {};
+    return [&process] { return process.health.now().slow_leader_text(); };
+}
+
+}  // namespace
+
+Daemon::Daemon(Parts parts, const History& history)
+    : parts_{std::move(parts)},
+      settings_{parts_.process.settings},
+      nodes_{parts_.backend.nodes()},
+      hop_delay_{settings_.hop_delay},
+      node_{hop_delay_.allowed_in(settings_.node), parts_.process.incarnation, history,
+            std::mt19937_64{random_number()}, moment_now()},
+      driver_{*this, node_, parts_.ledger, parts_.answers},
+      network_{parts_.transport, nodes_, [this] { nodes_changed(); }},
+      cursor_checks_{settings_.data, parts_.backend.ledger().id(),
+                     settings_.node.remote_ledger ? &parts_.ledger : nullptr},
+      observer_{settings_.node.self,
+                [this](const Member& member) { return nodes_.has_left(member.id, member.incarnation); },
+                [this](const Member& member) {
+                    network_.read_register();
+                    return network_.is_known(member.id, member.incarnation);
+                }},
+      progress_{node_, settings_.node, settings_.hop_delay, slow_servers_of(parts_.process)},
+      space_check_{parts_.backend.space_check()} {}
+
+// --- the loop ------------------------------------------------------------------------------------
+
+ExitStatus Daemon::run() {
+    reload_keys();
+    step(Ticked{});
+    while (!exit_) {
+        wait();
+        run_cycle();
+        if (!exit_) publish();
+    }
+    // A REQ socket would wait forever. Clients with a session fail over by themselves.
+    const auto unanswered = node_.unanswered_texts();
+    const Refusal stopped{RejectCode::unknown,
+                          "the node has stopped, and its log says why; the message may or may not have been written",
+                          RequestId::plain_text()};
+    for (const auto& sender : unanswered) parts_.transport.perform(ReplyClient{sender, stopped});
+    // Refresh the list of live nodes, so that we do not wait to deliver messages to nodes that have exited.
+    if (exit_->exit_code == 0) network_.read_register();
+    if (exit_->exit_code == 0 || !unanswered.empty()) parts_.transport.finish(close_linger);
+    return *exit_;
+}
+
+void Daemon::wait() {
+    auto until = std::min<Instant>(driver_.next_wakeup(), steady_now() + Observer::stall / 2);
+    until = std::min({until, reload_keys_at_.value_or(until), hop_delay_.due().value_or(until)});
+    parts_.transport.wait(until - steady_now(), {{parts_.signals.descriptor(), &ready_.signals},
+                                                 {parts_.answers.descriptor(), &ready_.answers},
+                                                 {cursor_checks_.verdicts().descriptor(), &ready_.cursor_checks},
+                                                 {parts_.report_requests.descriptor(), &ready_.report_requests},
+                                                 {nodes_.descriptor(), &ready_.nodes},
+                                                 {parts_.backend.keys_descriptor(), &ready_.keys},
+                                                 {parts_.transport.refusals().descriptor(), &ready_.refusals}});
+    observer_.awake(steady_now());
+}
+
+void Daemon::run_cycle() {
+    if (const auto begun = driver_.begin_cycle(steady_now(), ready_.answers); !begun) fail(begun.error());
+    if (exit_) return;
+    if (ready_.keys || (reload_keys_at_ && *reload_keys_at_ <= steady_now())) reload_keys();
+    if (const auto signal = ready_.signals ? parts_.signals.take() : ""; !signal.empty()) stop_asked(signal);
+    take_from_ring();
+    if (ready_.cursor_checks) take_verdicts();
+    take_clients();
+    if (const auto token = hop_delay_.take(steady_now())) parts_.transport.perform(*token);
+    if (exit_) return;
+    if (const auto ended = driver_.end_cycle(steady_now()); !ended) fail(ended.error());
+}
+
+void Daemon::take_from_ring() {
+    auto inputs = network_.receive(ready_.nodes);
+    if (!inputs) return fail(inputs.error());
+    for (auto& input : *inputs) step(std::move(input));
+}
+
+void Daemon::take_clients() {
+    if (!parts_.transport.clients_waiting()) return;
+    for (std::size_t bytes = 0; bytes < client_bytes_per_cycle && !exit_;) {
+        auto arrived = parts_.transport.next_from_client();
+        if (!arrived) break;
+        bytes += arrived->options.size() + arrived->frame.size();
+        if (answer_question(*arrived)) continue;
+        if (pause_) refuse_while_paused(*arrived);
+        else if (!cursor_checks_.takes(*arrived)) step(std::move(*arrived));
+    }
+    // Building the status is expensive, so do it only once for all clients that requested it in this cycle.
+    if (status_asked_.empty()) return;
+    const auto text = status_json(report(), parts_.process);
+    for (const auto& client : std::exchange(status_asked_, {})) {
+        parts_.transport.perform(ReplyClient{client, StatusReply{text}});
+    }
+}
+
+void Daemon::take_verdicts() {
+    for (auto& verdict : cursor_checks_.verdicts().take()) {
+        auto* hello = std::get_if<ClientArrived>(&verdict);
+        if (hello == nullptr) parts_.transport.perform(std::get<ReplyClient>(verdict));
+        else if (pause_) refuse_while_paused(*hello);
+        else step(std::move(*hello));
+    }
+}
+
+void Daemon::step(Input input) {
+    if (exit_) return;
+    if (const auto stepped = driver_.step(std::move(input)); !stepped) fail(stepped.error());
+}
+
+// --- what the driver calls -----------------------------------------------------------------------
+
+Actions Daemon::step_core(const Input& input) {
+    const auto now = moment_now();
+    observer_.awake(now.steady);
+    observer_.observe(input, now);
+    const bool may_change_view = observer_.may_change_view(input);
+    auto actions = node_.step(input, now);
+    progress_.update(now.steady);
+    for (const auto& action : actions) observer_.observe(action, now);
+    if (may_change_view && !pause_) observer_.after(node_.status(), now);
+    return actions;
+}
+
+ActionOutcome Daemon::perform(Action& action) {
+    const auto now = steady_now();
+    if (const auto* send = std::get_if<SendLink>(&action); send && hop_delay_.holds_back(*send, now))
+        return std::nullopt;
+    if (auto* reply = std::get_if<ReplyClient>(&action)) complete(*reply);
+    if (is_one_of<Stop>(action)) {
+        if (pause_) parts_.transport.close_links();
+        else exit_ = ExitStatus{};
+    }
+    auto outcome = network_.perform(action, now);
+    if (is_one_of<BindLink>(action) && std::get<LinkBound>(**outcome).address.empty())
+        observer_.link_bind_failed(parts_.transport.link_bind_error(), now);
+    return outcome;
+}
+
+Result<void> Daemon::check_folder() {
+    ANEL_TRY(parts_.backend.check_path());
+    node_.set_rotation(parts_.backend.reload_rotation());
+    return {};
+}
+
+/// An ack may include the token holder's address, so that the client can switch to that node. Only clients that
+/// subscribe to the node list get this address, because the others cannot use it.
+void Daemon::complete(ReplyClient& action) const {
+    auto* ack = std::get_if<Ack>(&action.reply);
+    const auto holder = ack != nullptr ? node_.holder_hint() : std::nullopt;
+    if (holder && listeners_.contains(action.connection)) {
+        const auto& living = nodes_.known();
+        if (const auto found = living.find(*holder); found != living.end()) ack->holder = found->second.clients;
+    }
+    auto* refusal = std::get_if<Refusal>(&action.reply);
+    if (refusal != nullptr && refusal->code == RejectCode::disk_full) refusal->text = with_slow_reader(refusal->text);
+}
+
+std::string Daemon::with_slow_reader(std::string text) const {
+    const auto held = parts_.process.retention.last_scan().held;
+    return held.empty() ? text : text + "; " + held;
+}
+
+// --- keys, node lists and reports ----------------------------------------------------------------
+
+void Daemon::reload_keys() {
+    const auto keys = parts_.backend.read_keys();
+    const auto for_clients = parts_.transport.set_client_keys(keys);
+    parts_.set_feed_keys(keys);
+    serves_keys_ = for_clients && (!keys.needed || !keys.clients.empty());
+    const auto error = for_clients ? std::nullopt : std::optional{for_clients.error()};
+    if (error && error != keys_error_) log_error("this node cannot serve clients: {}", error->message());
+    keys_error_ = error;
+    const bool is_open = parts_.transport.is_open();
+    if (is_open && !was_open_) {
+        log_warning("anyone who can reach {} can write, because no client has a key (anel key new)",
+                    parts_.transport.registration().clients);
+    }
+    was_open_ = is_open;
+    reload_keys_at_.reset();
+    if (!keys.certain || error) reload_keys_at_ = steady_now() + std::chrono::seconds{1};
+}
+
+void Daemon::nodes_changed() {
+    notify_listeners();
+    const auto logged = std::exchange(mismatches_, protocol_mismatches(nodes_.known()));
+    for (const auto& line : mismatches_) {
+        if (std::ranges::find(logged, line) == logged.end()) log_warning("{}", line);
+    }
+}
+
+bool Daemon::send_node_list(const Connection& client) {
+    NodesReply reply{parts_.backend.ledger().id(), {}};
+    for (const auto& [id, node] : nodes_.known()) reply.nodes.push_back(node.clients);
+    return parts_.transport.perform(ReplyClient{client, std::move(reply)});
+}
+
+void Daemon::notify_listeners() {
+    std::erase_if(listeners_, [&](const Connection& client) { return !send_node_list(client); });
+    listeners_max_ = 2 * listeners_.size() + 1024;
+}
+
+bool Daemon::answer_question(const ClientArrived& arrived) {
+    const auto frame = arrived.frame.bytes();
+    if (is_plain_text(frame) || frame.size() > question_bytes_max) return false;
+    const auto request = decode_request(frame, settings_.node.client_limits);
+    if (!request) return false;
+    if (std::holds_alternative<StatusRequest>(*request)) {
+        status_asked_.push_back(arrived.connection);
+    } else if (std::holds_alternative<NodesRequest>(*request)) {
+        (void)send_node_list(arrived.connection);
+        if (arrived.connection.takes_news()) listeners_.insert(arrived.connection);
+        if (listeners_.size() > listeners_max_) notify_listeners();  // drops disconnected listeners
+    } else {
+        return false;
+    }
+    return true;
+}
+
+void Daemon::publish() {
+    publish_durable_round();
+    progress_.update(steady_now());
+    if (check_progress_at_ <= steady_now()) {
+        check_progress();
+        heap_.trim_if_quiet();
+    }
+    observer_.observe(parts_.transport.counters(), steady_now());
+    if (ready_.refusals) {
+        for (const auto& line : parts_.transport.refusals().take_lines()) log_warning("{}", line);
+    }
+    if (parts_.transport.metrics_asked()) parts_.transport.send_metrics(metrics_json(report(), parts_.process));
+    if (ready_.report_requests) {
+        const auto for_all = report();
+        for (auto& request : parts_.report_requests.take()) request.set_value(for_all);
+    }
+}
+
+void Daemon::publish_durable_round() {
+    if (const auto durable = node_.durable_round()) parts_.known_durable = *durable;
+    else if (node_.status().refuses_all) parts_.known_durable = unknown_round;
+}
+
+Report Daemon::report() {
+    network_.read_register();  // we are not notified when a node dies
+    auto node = node_.status();
+    if (is_ready(node.readiness) && !serves_keys_) node.readiness = Readiness::no_keys;
+    if (is_ready(node.readiness) && parts_.transport.has_stale_keys()) node.readiness = Readiness::no_ledger;
+    auto warnings = mismatches_;
+    if (pause_) {
+        node.leaving = false;
+        node.readiness = pause_->is_full ? Readiness::no_space : Readiness::no_sync;
+        warnings.push_back(pause_->why);
+    } else {
+        std::ranges::copy(progress_.warnings(), std::back_inserter(warnings));
+        if (const auto& warning = observer_.link_port_warning()) warnings.push_back(*warning);
+    }
+    if (keys_error_) warnings.push_back("this node cannot serve clients: " + keys_error_->message());
+    return {.node = std::move(node),
+            .ledger = parts_.backend.ledger().id(),
+            .ring = observer_.counters(),
+            .histograms = observer_.histograms(),
+            .token = node_.held_token().value_or(observer_.token()),
+            .views = observer_.views(),
+            .transport = parts_.transport.counters(),
+            .refusals = parts_.transport.refusals().counters(),
+            .living = nodes_.known(),
+            .keys_needed = parts_.transport.keys_needed(),
+            .open = parts_.transport.is_open(),
+            .warnings = std::move(warnings),
+            .slow_acks = !pause_ && progress_.are_acks_slow(),
+            .replica = parts_.backend.replica_progress(),
+            .history = observer_.history()};
+}
+
+// --- stopping and pausing ------------------------------------------------------------------------
+
+void Daemon::fail(const Error& error) {
+    if (exit_ || pause_) return;
+    if (error.code == ErrorCode::disk_full && space_check_ && !is_stopping_)
+        return pause({.is_full = true, .why = space_check_->warning(error)});
+    exit_ = exit_status_of(error);
+    const bool may_change_id = !settings_.id;
+    if (error.code == ErrorCode::id_taken && may_change_id && !is_stopping_) {
+        log_warning("another node has the same id, so this node is choosing a new one");
+        exit_ = ExitStatus{exit_code_restart, {}};
+    }
+}
+
+void Daemon::stop_asked(const std::string& signal) {
+    log_info("stopping on {}{}", signal, pause_ ? "" : ": finishing the messages already accepted");
+    hop_delay_.turn_off();
+    if (pause_) exit_ = ExitStatus{};
+    else if (!std::exchange(is_stopping_, true)) step(LeaveAsked{});
+}
+
+void Daemon::check_progress() {
+    check_progress_at_ = steady_now() + std::chrono::seconds{1};
+    const bool is_hung = parts_.disk != nullptr && parts_.disk->is_hung();
+    if (pause_) {
+        if (is_hung || (pause_->is_full && !space_check_->has_space())) return;
+        log_info("{}", pause_->is_full ? "there is free space again" : "the disk is responding again");
+        exit_ = ExitStatus{exit_code_restart, {}};
+    } else if (is_hung && !is_stopping_) {
+        pause({.why = fmt::format("paused, because the disk of node {} has hung: check that disk, and this node will "
+                                  "catch up automatically once it responds",
+                                  settings_.node.self.value)});
+    } else {
+        progress_.poll(parts_.backend.replica_progress());
+    }
+}
+
+void Daemon::pause(Pause reason) {
+    pause_ = std::move(reason);
+    check_progress_at_ = steady_now() + SpaceCheck::poll_interval;
+    log_error("{}", pause_->why);
+    parts_.why_paused = pause_->is_full ? "its disk is full" : "its disk has hung";
+    driver_.leave_now();
+}
+
+void Daemon::refuse_while_paused(const ClientArrived& arrived) {
+    const auto code = pause_->is_full ? RejectCode::disk_full : RejectCode::no_ring;
+    const auto text = pause_->is_full ? with_slow_reader("the disk of this machine is full; try another node")
+                                      : "the disk of this machine has hung; try another node";
+    parts_.transport.perform(
+        ReplyClient{arrived.connection, Refusal{code, text, RequestId::of_frame(arrived.frame.bytes())}});
+}
+
+}  // namespace anel

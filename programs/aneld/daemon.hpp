@@ -1,0 +1,147 @@
+// The main loop of aneld. It runs the ring as ring/example/small_node.cpp does, and adds what a production node needs:
+// client keys, cursor checks, reports, a graceful stop, and a pause while its disk does not work.
+#pragma once
+
+#include <atomic>
+#include <functional>
+#include <optional>
+#include <set>
+
+#include "common/base/exit_status.hpp"
+#include "features/monitoring/observer.hpp"
+#include "features/monitoring/report.hpp"
+#include "features/monitoring/report_text.hpp"
+#include "programs/aneld/backend.hpp"
+#include "programs/aneld/cursor_checks.hpp"
+#include "programs/aneld/disk_watchdog.hpp"
+#include "programs/aneld/heap.hpp"
+#include "programs/aneld/hop_delay.hpp"
+#include "programs/aneld/progress_watch.hpp"
+#include "programs/aneld/signals.hpp"
+#include "programs/aneld/space_check.hpp"
+#include "ring/driver/driver.hpp"
+#include "ring/transport/ring_network.hpp"
+
+namespace anel {
+
+/// A pseudo exit code that restarts the node within the same process.
+inline constexpr int exit_code_restart = -1;
+
+class Daemon final : Driver::Host {
+public:
+    /// What exists before the loop starts. Most of it is shared with other threads.
+    struct Parts {
+        const ProcessInfo& process;
+        Backend& backend;
+        LedgerQueue& ledger;
+        LedgerAnswers& answers;
+        Transport& transport;
+        Signals& signals;
+        const DiskWatchdog* disk;  ///< null if all nodes share one disk
+        Mailbox<ReportRequest>& report_requests;
+        std::atomic<Round>& known_durable;     ///< see publish_durable_round()
+        std::atomic<const char*>& why_paused;  ///< set to a string literal when a pause begins
+        std::function<void(const ClientKeys&)> set_feed_keys;
+    };
+    /// @param history  everything that the ledger contains
+    Daemon(Parts parts, const History& history);
+
+    /// Runs until the node leaves the ring, fails, or needs to restart.
+    [[nodiscard]] ExitStatus run();
+    [[nodiscard]] const Node& node() const { return node_; }
+
+private:
+    /// Which descriptors are readable.
+    struct Ready {
+        bool signals = false;
+        bool answers = false;
+        bool cursor_checks = false;
+        bool report_requests = false;
+        bool nodes = false;
+        bool keys = false;
+        bool refusals = false;
+    };
+    struct Pause {
+        bool is_full = false;  ///< otherwise the disk is hung
+        std::string why;
+    };
+
+    // --- the loop --------------------------------------------------------------------------------
+    void wait();
+    /// Serves the ledger, the ring and the clients, in that order.
+    void run_cycle();
+    void take_from_ring();
+    void take_clients();
+    /// Passes hellos with valid cursors to the core, and rejects the others.
+    void take_verdicts();
+    void step(Input input);
+
+    // --- what the driver calls -------------------------------------------------------------------
+    Actions step_core(const Input& input) override;
+    ActionOutcome perform(Action& action) override;
+    /// Also reloads the rotation policy.
+    Result<void> check_folder() override;
+    /// Adds to a reply what the core does not know.
+    void complete(ReplyClient& action) const;
+    /// Appends an explanation to a disk-full message if old files cannot be deleted because a reader still needs them.
+    [[nodiscard]] std::string with_slow_reader(std::string text) const;
+
+    // --- keys, node lists and reports ------------------------------------------------------------
+    /// Reloads the client keys and applies them to the ports.
+    void reload_keys();
+    void nodes_changed();
+    /// Returns false if the client has disconnected or is not reading.
+    bool send_node_list(const Connection& client);
+    /// Sends the list of live nodes to subscribed clients, so that they can fail over if this node dies.
+    void notify_listeners();
+    /// Handles `nodes` and `status` requests, which do not involve the core. `status` is answered once all waiting
+    /// requests have been read. Returns false for any other request.
+    [[nodiscard]] bool answer_question(const ClientArrived& arrived);
+    /// Runs after each cycle, and updates the feed, the warnings, the log and the metrics.
+    void publish();
+    /// Tells the feed the last durable round. The value survives a view change, but not a lasting loss of the ring.
+    void publish_durable_round();
+    [[nodiscard]] Report report();
+
+    // --- stopping and pausing --------------------------------------------------------------------
+    /// Ends, restarts or pauses the node.
+    void fail(const Error& error);
+    void stop_asked(const std::string& signal);
+    /// Runs once a second. Refreshes the warnings, and begins or ends a pause.
+    void check_progress();
+    /// Leaves the ring until the disk works again. The ports stay open to report the reason to clients, readers and
+    /// operators.
+    void pause(Pause reason);
+    void refuse_while_paused(const ClientArrived& arrived);
+
+    Parts parts_;
+    const Settings& settings_;
+    NodeRegister& nodes_;
+    HopDelay hop_delay_;
+    Node node_;
+    Driver driver_;
+    RingNetwork network_;
+    CursorChecks cursor_checks_;
+    Observer observer_;
+    ProgressWatch progress_;
+    std::optional<SpaceCheck> space_check_;  ///< decides when a pause ends; unset if the node never pauses
+    HeapTrimmer heap_;
+    Ready ready_;
+
+    /// When to reload the keys. Set only if the last reload failed, or if we cannot be notified of changes.
+    std::optional<Instant> reload_keys_at_;
+    std::optional<Error> keys_error_;      ///< why the client port is closed
+    bool serves_keys_ = true;              ///< the client port is open, and at least one client may use it
+    bool was_open_ = false;                ///< Transport::is_open() at the last key reload
+    std::vector<std::string> mismatches_;  ///< a warning for each live node with a different protocol
+    std::vector<Connection> status_asked_;
+    std::set<Connection> listeners_;  ///< clients that subscribe to the list of live nodes
+    std::size_t listeners_max_ = 1024;
+
+    Instant check_progress_at_{};
+    bool is_stopping_ = false;
+    std::optional<Pause> pause_;
+    std::optional<ExitStatus> exit_;
+};
+
+}  // namespace anel
