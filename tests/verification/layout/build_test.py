@@ -68,6 +68,12 @@ class Build(unittest.TestCase):
         self.assertNotEqual(done.returncode, 0)
         self.assertIn("needs libnats", done.stderr)
 
+    def test_the_example_is_built_only_from_ring_and_common(self):
+        self.configure("--preset", "dev")
+        sources = re.findall(rf"(?m)-c {re.escape(str(REPOSITORY))}/(\w+)/\S+$", self.commands_for("small_node"))
+        self.assertEqual(set(sources), {"ring", "common"})
+        self.assertNotIn("small_node", self.commands_for("aneld", "anel"))
+
     def test_the_textbook_ring_is_compiled_alone(self):
         self.configure("--preset", "release")
         self.assertRegex(self.commands_for("aneld"), r"(?m)-c \S+/ring/core/token/strict_ring.cpp$")

@@ -5,6 +5,7 @@ import collections
 import fnmatch
 import functools
 import graphlib
+import itertools
 import pathlib
 import re
 import subprocess
@@ -18,6 +19,7 @@ CLI, FILES, HASH, HTTP, JSON, OS = FOR_PROGRAMS = [f"common/{name}" for name in 
 SYSTEM = [FILES, HASH, OS]
 RING = ["ring/core", *SYSTEM, "ring/ledger"]
 FEATURES = "features"
+LAYERS = ["common", "ring", FEATURES, "programs"]  # each may include only itself and those before it
 SUPPORT = "features/command_support"
 BASE = [*RING, "ring/transport", "ring/driver"]
 # What each module may include beside itself and the library's part of `common`. A file is in the module with the longest
@@ -101,6 +103,14 @@ def wrong_arrows(root):
     return wrong
 
 
+def upward_includes(root):
+    """Unlike wrong_arrows(), this does not depend on ALLOWED_INCLUDES, so no edit of that table can allow one."""
+    def layer(path):
+        return next((rank for rank, folder in enumerate(LAYERS) if is_in(path, folder)), None)
+    return [f"{file} includes {header}" for file, headers in includes(root).items() if layer(file) is not None
+            for header in headers if (layer(header) or 0) > layer(file)]
+
+
 def module_of(path):
     """A feature has up to two modules: its library and its commands. @return None outside of them"""
     found = re.match(f"{FEATURES}/([^/]+(/commands)?)/", path)
@@ -133,11 +143,22 @@ class Layering(unittest.TestCase):
         self.assertGreater(len(includes(REPOSITORY)), 300)
         self.assertEqual(wrong_arrows(REPOSITORY), [])
 
-    def test_the_ring_and_its_example_include_no_feature(self):
-        reached = {header for file, headers in includes(REPOSITORY).items() for header in headers
-                   if any(is_in(file, f"ring/{folder}") for folder in ("core", "ledger", "transport", "driver", "example"))}
-        self.assertIn("ring/core/io.hpp", reached)
-        self.assertEqual([header for header in reached if is_in(header, FEATURES)], [])
+    def test_includes_run_from_programs_to_features_to_ring_to_common_and_never_back(self):
+        self.assertLessEqual(set(LAYERS), {file.partition("/")[0] for file in includes(REPOSITORY)})
+        self.assertEqual(upward_includes(REPOSITORY), [])
+
+    def test_every_upward_include_is_detected(self):
+        root = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        for folder in LAYERS:
+            (root / folder).mkdir()
+            (root / folder / "api.hpp").touch()
+            (root / folder / "code.cpp").write_text("".join(f"#include <{other}/api.hpp>\n" for other in LAYERS))
+        self.assertCountEqual(upward_includes(root), [f"{lower}/code.cpp includes {upper}/api.hpp"
+                                                      for lower, upper in itertools.combinations(LAYERS, 2)])
+
+    def test_the_ring_folder_holds_only_the_ring(self):
+        self.assertCountEqual([path.name for path in (REPOSITORY / "ring").iterdir() if path.is_dir()],
+                              ["core", "ledger", "transport", "driver", "example"])
 
     def test_the_features_form_no_cycle(self):
         self.assertEqual(cycle_of_features(REPOSITORY), [])
