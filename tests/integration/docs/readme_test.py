@@ -39,8 +39,16 @@ def without_numbers(lines):
 
 
 class Readme(unittest.TestCase):
-    def test_the_readme_has_at_most_900_words(self):
-        self.assertLessEqual(len(text("README.md").split()), 900)
+    def test_the_readme_has_at_most_900_words_besides_its_source_layout(self):
+        self.assertLessEqual(len(re.sub(r"(?s)## Source layout\n.*?\n## ", "## ", text("README.md")).split()), 900)
+
+    def test_both_readmes_show_the_top_level_in_ten_lines(self):
+        folders = {path.name for path in REPOSITORY.iterdir() if path.is_dir() and not path.name.startswith(".")}
+        for name in "README.md", "README.pt-BR.md":
+            shown = re.findall(r"(?m)^(\w+)/  +\w", text(name))
+            self.assertEqual(len(shown), 10)
+            self.assertLessEqual(set(shown), folders)
+            self.assertLessEqual({folder for folder in folders if (REPOSITORY / folder / "CMakeLists.txt").exists()}, set(shown))
 
     def test_dev_up_works_as_the_readme_describes(self):
         self.assertIn(["./dev", "up"], list(commands("README.md")))
@@ -146,10 +154,9 @@ class Readme(unittest.TestCase):
     def test_the_source_map_matches_the_source_tree(self):
         named = set(re.findall(r"`((?:client|common|compose|docs|features|findings|programs|ring|tests)/[\w/.]*)`", text("CONTRIBUTING.md")))
         self.assertEqual([path for path in named if not (REPOSITORY / path).exists()], [])
-        ring = REPOSITORY / "ring"
-        named = set(re.findall(r"`([a-z/]+?)/?`", text("ring/README.md")))
-        folders = {str(path.relative_to(ring)) for path in [*ring.iterdir(), *ring.glob("features/*")] if path.is_dir()}
-        self.assertEqual([folder for folder in folders if not any(f"{name}/".startswith(f"{folder}/") for name in named)], [])
+        for top in "ring", "features":
+            named = set(re.findall(r"[`\[](\w+)[/`]", text(f"{top}/README.md")))
+            self.assertEqual([path.name for path in (REPOSITORY / top).iterdir() if path.is_dir() and path.name not in named], [])
 
     def test_dev_installs_the_packages_for_the_clients_in_other_languages(self):
         """Or the tests would pass over them without a word."""
