@@ -52,13 +52,16 @@ std::vector<char*> pointers(std::vector<std::string>& texts) {
 
 }  // namespace
 
-std::string Children::start(const Spec& spec) {
+Result<void> Children::start(const Spec& spec) {
     const AsCaller caller;  // each node drops its own privileges
     if (::access(spec.arguments.front().c_str(), X_OK) != 0) {
-        return fmt::format("cannot start {}: {}", spec.arguments.front(), std::strerror(errno));
+        return failure(ErrorCode::io_failed,
+                       fmt::format("cannot start {}: {}", spec.arguments.front(), std::strerror(errno)));
     }
     const int log = ::open(spec.log.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0644);
-    if (log < 0) return fmt::format("{} cannot be written: {}", spec.log.string(), std::strerror(errno));
+    if (log < 0)
+        return failure(ErrorCode::io_failed,
+                       fmt::format("{} cannot be written: {}", spec.log.string(), std::strerror(errno)));
     const auto log_offset = static_cast<std::uintmax_t>(::lseek(log, 0, SEEK_END));
     auto arguments = spec.arguments;
     auto environment = merged_environment(spec.environment);
@@ -68,7 +71,8 @@ std::string Children::start(const Spec& spec) {
     const auto pid = ::fork();
     if (pid == 0) exec_child(argument_pointers.data(), environment_pointers.data(), log, parent);
     ::close(log);
-    if (pid < 0) return fmt::format("cannot start {}: {}", spec.name, std::strerror(errno));
+    if (pid < 0)
+        return failure(ErrorCode::io_failed, fmt::format("cannot start {}: {}", spec.name, std::strerror(errno)));
     std::erase_if(children_, [&](const Child& child) { return child.name == spec.name && !child.running; });
     children_.push_back({.name = spec.name, .log = spec.log, .pid = pid, .log_offset = log_offset});
     return {};

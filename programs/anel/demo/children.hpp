@@ -11,6 +11,8 @@
 #include <string>
 #include <vector>
 
+#include "common/base/result.hpp"
+
 namespace anel::command {
 
 class Children {
@@ -33,8 +35,8 @@ public:
 
     ~Children() { stop("", std::chrono::milliseconds{0}); }
 
-    /// Replaces an exited child of the same name. Returns an error message, or an empty string on success.
-    [[nodiscard]] std::string start(const Spec& spec);
+    /// Fails with `io_failed` if the program or its log cannot be opened.
+    [[nodiscard]] Result<void> start(const Spec& spec);
     /// Reaps the children that have exited, and calls `each` for every one.
     void reap(const std::function<void(const Child&)>& each);
     /// Calls `each` for every complete line that a child has logged since the last call.

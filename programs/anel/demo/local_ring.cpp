@@ -6,6 +6,7 @@
 #include <thread>
 
 #include "anel/options.hpp"
+#include "common/base/try.hpp"
 #include "common/cli/console.hpp"
 #include "common/os/address.hpp"
 #include "common/os/optional_program.hpp"
@@ -15,28 +16,31 @@
 namespace anel::command {
 namespace {
 
-/// Checks `nodes` consecutive ports, starting at `first`. Returns an error message or an empty string.
-std::string ports_problem(std::string_view flag, std::uint64_t first, std::uint64_t nodes) {
+/// Checks `nodes` consecutive ports, starting at `first`.
+Result<void> check_ports(std::string_view flag, std::uint64_t first, std::uint64_t nodes) {
     constexpr std::uint64_t port_end = 65536;
     if (first == 0 || first > port_end - nodes) {
-        return fmt::format("{} {}: {} consecutive ports between 1 and 65535 are needed", flag, first, nodes);
+        return failure(ErrorCode::bad_configuration,
+                       fmt::format("{} {}: {} consecutive ports between 1 and 65535 are needed", flag, first, nodes));
     }
     if (flag == "--http-base-port") return {};  // a node can do without its page
     for (std::uint64_t node = 0; node < nodes; ++node) {
         const auto port = static_cast<std::uint16_t>(first + node);
         const auto problem = listening_problem("localhost", port);
         if (problem.empty()) continue;
-        return fmt::format("{} {}: node {} cannot use port {}: {}; ss -ltnp shows which program is using it", flag,
-                           first, node, port, problem);
+        return failure(ErrorCode::bad_configuration,
+                       fmt::format("{} {}: node {} cannot use port {}: {}; ss -ltnp shows which program is using it",
+                                   flag, first, node, port, problem));
     }
     return {};
 }
 
 }  // namespace
 
-std::string LocalRing::problem_of(const Options& options) {
+Result<void> LocalRing::check(const Options& options) {
     if (options.nodes == 0 || options.nodes > limits::nodes_max) {
-        return fmt::format("invalid --nodes {}: must be between 1 and {}", options.nodes, limits::nodes_max);
+        return failure(ErrorCode::bad_configuration,
+                       fmt::format("invalid --nodes {}: must be between 1 and {}", options.nodes, limits::nodes_max));
     }
     std::vector<std::pair<const char*, std::uint64_t>> ranges{{"--base-port", options.base_port}};
     if (options.http_base_port != 0) ranges.emplace_back("--http-base-port", options.http_base_port);
@@ -45,10 +49,11 @@ std::string LocalRing::problem_of(const Options& options) {
         const auto& [flag, first] = *range;
         for (const auto& [other_flag, other] : std::span{ranges.begin(), range}) {
             if (first >= other + options.nodes || other >= first + options.nodes) continue;
-            return fmt::format("{} {}: its ports overlap those of {} {}; keep the two at least {} apart", flag, first,
-                               other_flag, other, options.nodes);
+            return failure(ErrorCode::bad_configuration,
+                           fmt::format("{} {}: its ports overlap those of {} {}; keep the two at least {} apart", flag,
+                                       first, other_flag, other, options.nodes));
         }
-        if (auto problem = ports_problem(flag, first, options.nodes); !problem.empty()) return problem;
+        ANEL_TRY(check_ports(flag, first, options.nodes));
     }
     return {};
 }
@@ -76,7 +81,7 @@ std::string LocalRing::page() const {
     return {};
 }
 
-std::string LocalRing::start() {
+Result<void> LocalRing::start() {
     for (std::uint64_t node = 0; node < options_.nodes; ++node) {
         std::map<std::string, std::string> environment{
             {"ID", std::to_string(node)},
@@ -90,11 +95,10 @@ std::string LocalRing::start() {
             {"ANEL_HOP_DELAY_MS", std::to_string(options_.hop_delay_ms)}};
         if (!options_.format.empty()) environment["ANEL_FORMAT"] = options_.format;
         if (!options_.mode.empty()) environment["ANEL_MODE"] = options_.mode;
-        auto problem = children_.start({fmt::format("node {}", node),
-                                        {(program_folder() / "aneld").string()},
-                                        environment,
-                                        options_.logs / fmt::format("node_{}.log", node)});
-        if (!problem.empty()) return problem;
+        ANEL_TRY(children_.start({fmt::format("node {}", node),
+                                  {(program_folder() / "aneld").string()},
+                                  environment,
+                                  options_.logs / fmt::format("node_{}.log", node)}));
     }
     return {};
 }

@@ -32,10 +32,10 @@ public:
     };
     LocalRing(Options options, Children& children);
 
-    /// Validates the options and checks that the client and feed ports are free. Returns an error message or an empty string.
-    [[nodiscard]] static std::string problem_of(const Options& options);
-    /// Returns an error message, or an empty string on success.
-    [[nodiscard]] std::string start();
+    /// Validates the options and checks that the client and feed ports are free. Fails with `bad_configuration`.
+    [[nodiscard]] static Result<void> check(const Options& options);
+    /// Fails like Children::start().
+    [[nodiscard]] Result<void> start();
     /// Returns true once every node accepts pushes. Gives up on a signal, on timeout, or if all nodes exit. Calls
     /// `ended` for each child that exits in the meantime.
     bool wait_serving(std::chrono::milliseconds timeout, const std::function<void(const Children::Child&)>& ended);

@@ -13,6 +13,7 @@
 #include <utility>
 #include <vector>
 
+#include "common/base/try.hpp"
 #include "common/cli/console.hpp"
 #include "common/cli/print_json.hpp"
 #include "common/files/durable_file.hpp"
@@ -69,46 +70,45 @@ void set_pace(UpOptions& options) {
     options.ring.hop_delay_ms = options.hop_delay_ms.value_or(options.clients > 0 ? fitting : 0);
 }
 
-std::string format_problem(const UpOptions& options) {
+Result<void> check_format(const UpOptions& options) {
     const auto ledger = open_to_read(options.ring.data);
     const auto wanted = options.ring.format.empty() ? variable("ANEL_FORMAT") : options.ring.format;
     if (!ledger || wanted.empty() || wanted == name_of(ledger->file.identity().format)) return {};
-    return fmt::format(
-        "{} uses the {} format, which cannot be changed. For {}, specify another folder, or start over with anel reset "
-        "{}",
-        options.data, name_of(ledger->file.identity().format), wanted, options.data);
+    return failure(ErrorCode::bad_configuration,
+                   fmt::format("{} uses the {} format, which cannot be changed. For {}, specify another folder, or "
+                               "start over with anel reset "
+                               "{}",
+                               options.data, name_of(ledger->file.identity().format), wanted, options.data));
 }
 
-/// Validates and completes the options, and creates the data and log folders. Returns an error message or an empty
-/// string.
-std::string prepare(UpOptions& options) {
+/// Validates and completes the options, and creates the data and log folders.
+Result<void> prepare(UpOptions& options) {
     auto& ring = options.ring;
     if (options.hop_delay_ms > hop_delay_ms_max)
-        return fmt::format("invalid --hop-delay-ms {}: must be between 0 and {}", *options.hop_delay_ms,
-                           hop_delay_ms_max);
+        return invalid_value("--hop-delay-ms", *options.hop_delay_ms,
+                             fmt::format("between 0 and {}", hop_delay_ms_max));
     set_pace(options);
     // A ring on the default ports also gets the default feed ports if they are free. Other rings have no feeds by
     // default.
     ring.feed_base_port = options.feed_base_port.value_or(ring.base_port == LocalRing::Options{}.base_port ? 7001 : 0);
-    if (!options.feed_base_port && !LocalRing::problem_of(ring).empty()) ring.feed_base_port = 0;
-    if (auto problem = LocalRing::problem_of(ring); !problem.empty()) return problem;
-    if (options.pull_port > UINT16_MAX)
-        return invalid_value("--pull-port", options.pull_port, "at most 65535").value().message();
-    if (program_folder().empty()) return "cannot locate the anel executable";
+    if (!options.feed_base_port && !LocalRing::check(ring)) ring.feed_base_port = 0;
+    ANEL_TRY(LocalRing::check(ring));
+    if (options.pull_port > UINT16_MAX) return invalid_value("--pull-port", options.pull_port, "at most 65535");
+    if (program_folder().empty()) return failure(ErrorCode::io_failed, "cannot locate the anel executable");
     std::error_code error;
     ring.data = std::filesystem::absolute(options.data, error);
-    if (const auto entered = enter_data_folder(ring.data); !entered) return entered.error().message();
-    if (const auto folders = open_folder_to_read(ring.data)) {
-        if (const auto usable = check_folder_version(*folders); !usable) return usable.error().message();
-    }
-    if (auto problem = format_problem(options); !problem.empty()) return problem;
+    ANEL_TRY(enter_data_folder(ring.data));
+    if (const auto folders = open_folder_to_read(ring.data)) ANEL_TRY(check_folder_version(*folders));
+    ANEL_TRY(check_format(options));
     const AsCaller caller;
     for (std::filesystem::path made; const auto& part : ring.data) {
         if (!error) error = make_durable_folder(made /= part);
     }
-    if (error) return fmt::format("data folder {}: {}", options.data, error.message());
+    if (error)
+        return failure(ErrorCode::folder_unusable, fmt::format("data folder {}: {}", options.data, error.message()));
     auto pattern = (std::filesystem::temp_directory_path(error) / "anel-up-XXXXXX").string();
-    if (::mkdtemp(pattern.data()) == nullptr) return fmt::format("{}: {}", pattern, std::strerror(errno));
+    if (::mkdtemp(pattern.data()) == nullptr)
+        return failure(ErrorCode::io_failed, fmt::format("{}: {}", pattern, std::strerror(errno)));
     ring.logs = pattern;
     return {};
 }
@@ -122,10 +122,11 @@ public:
         repair();
         // Show only new messages. If there is no ledger yet, all messages are new.
         if (const auto before = source_->find({}, {}); before && *before) next_ = (*before)->end.next();
-        if (const auto problem = start_nodes(); !problem.empty()) return fail("up", problem, exit_incomplete);
+        if (const auto started = start_nodes(); !started) return fail("up", started.error().message(), exit_incomplete);
         check_children();
         if (children_.any_running("node")) {
-            if (const auto problem = start_clients(); !problem.empty()) return fail("up", problem, exit_incomplete);
+            if (const auto started = start_clients(); !started)
+                return fail("up", started.error().message(), exit_incomplete);
         }
         while (!signalled() && (options_.seconds <= 0 || seconds() < options_.seconds) &&
                children_.any_running("node")) {
@@ -149,16 +150,16 @@ public:
 private:
     [[nodiscard]] double seconds() const { return std::chrono::duration<double>(steady_clock::now() - begun_).count(); }
 
-    std::string start_nodes() {
+    Result<void> start_nodes() {
         // A repair may have replaced the files or the ledger's id, so read them afresh.
         tailer_.emplace(source_.emplace(options_.ring.data), Selection{.start = next_, .follow = true});
-        auto problem = ring_.start();
+        auto started = ring_.start();
         // Wait for the nodes, so that each client connects to its assigned node. Ignore a timeout, because the ring can
         // run without a node that is slow to start.
         const bool serves =
-            problem.empty() && ring_.wait_serving(form_timeout, [this](const auto& child) { ended_.push_back(child); });
+            started && ring_.wait_serving(form_timeout, [this](const auto& child) { ended_.push_back(child); });
         failed_starts_ = serves ? 0 : failed_starts_ + 1;
-        return problem;
+        return started;
     }
 
     /// Undoes an accident with output.txt, or returns false and says why it does not. Our nodes must not be running.
@@ -187,7 +188,7 @@ private:
                     "saved in " +
                     (options_.ring.data / discarded_folder).string()))
             return false;
-        if (const auto problem = start_nodes(); !problem.empty()) notices_.show(problem);
+        if (const auto started = start_nodes(); !started) notices_.show(started.error().message());
         return true;
     }
 
@@ -210,7 +211,7 @@ private:
         if (child.name != "pull" || child.exit_code >= 0 || signalled()) return false;
         fmt::print(stderr, "anel up: restarting the PULL port, which ended with {}; its queued messages are lost\n",
                    child.ending);
-        return start_pull().empty();
+        return start_pull().has_value();
     }
 
     void show_logs() {
@@ -218,7 +219,7 @@ private:
     }
 
     /// A PULL port accepts messages from anybody, so it never gets a key, and a ring with keys has none.
-    std::string start_pull() {
+    Result<void> start_pull() {
         if (open_key_folders(options_.ring.data).and_then(keys_are_needed).value_or(false)) return {};
         const auto port = port_if_free(options_.pull_port, "there is no PULL port", "--pull-port");
         if (port == 0) return {};
@@ -230,19 +231,18 @@ private:
                                 options_.ring.logs / "pull.log"});
     }
 
-    std::string start_clients() {
+    Result<void> start_clients() {
         const auto& ring = options_.ring;
         const auto nodes = ring_.addresses();
         for (std::uint64_t client = 0; client < options_.clients; ++client) {
             const auto number = std::to_string(client);
-            const auto problem =
+            ANEL_TRY(
                 children_.start({"client " + number,
                                  {(program_folder() / "anel").string(), "demo", "--client", number, "--nodes", nodes,
                                   "--first-node", std::to_string(client % ring.nodes), "--interval-ms",
                                   std::to_string(*options_.interval_ms), "--together", (ring.logs / "start").string()},
                                  {},
-                                 ring.logs / fmt::format("client_{}.log", client)});
-            if (!problem.empty()) return problem;
+                                 ring.logs / fmt::format("client_{}.log", client)}));
         }
         fmt::print(stderr, "anel up: {} on {}, {}, {}; logs in {}; press Ctrl-C to stop\n", plural(ring.nodes, "node"),
                    nodes, plural(options_.clients, "client"), (ring.data / "output.txt").string(), ring.logs.string());
@@ -331,7 +331,7 @@ private:
 };
 
 int run(UpOptions& options) {
-    if (const auto problem = prepare(options); !problem.empty()) return fail("up", problem, exit_usage);
+    if (const auto prepared = prepare(options); !prepared) return fail("up", prepared.error().message(), exit_usage);
     return Ring{options}.run();
 }
 
