@@ -40,6 +40,7 @@ void NatsRegister::run(const std::stop_token& stop) {
             announce("lives");
         }
         if (beats_now_.exchange(false)) announce("beats");
+        send_queued();
         const auto until_due = std::chrono::ceil<std::chrono::milliseconds>(announced_at + announce_interval - now);
         if (const auto message = subscriber_.next(until_due)) take(text_of(message.get()));
     }
@@ -69,21 +70,49 @@ void NatsRegister::announce(std::string_view what) {
     connection_->publish({.subject = subscriber_.subject(), .text = text});
 }
 
+void NatsRegister::send_soon(std::string what, NodeId about, std::uint64_t question) {
+    queued_.push_back(
+        to_text(Announcement{std::move(what), about, number_, {}, ledger_.value_or(LedgerId{}), question}));
+    subscriber_.interrupt();
+}
+
+void NatsRegister::send_queued() {
+    std::unique_lock lock{mutex_};
+    const auto texts = std::exchange(queued_, {});
+    lock.unlock();
+    for (const auto& text : texts) connection_->publish({.subject = subscriber_.subject(), .text = text});
+}
+
+bool NatsRegister::is_asking_about(NodeId node) const {
+    return question_ && question_->about == node && Clock::now() < question_->expires_at;
+}
+
+void NatsRegister::ask_about(NodeId node) {
+    if (!is_asking_about(node))
+        question_ = {node, random_number(), Clock::now() + silent_max + connection_->extra_time()};
+    send_soon("asks", node, question_->number);
+}
+
 void NatsRegister::take(std::string_view text) {
     const auto announcement = parse_announcement(text);
     if (!announcement) return;
-    const auto& [what, node, number, registration, ledger] = *announcement;
+    const auto& [what, node, number, registration, ledger, question] = *announcement;
     const std::lock_guard lock{mutex_};
     if (ledger_ && ledger != *ledger_) return;
     announcement_arrived_.notify_all();
     if (what == "beats") {
         ++beats_;
     } else if (number == number_) {
-        claimed_ = claimed_ || node == self_;
+        claimed_ = claimed_ || (what == "lives" && node == self_);
+    } else if (what == "asks") {
+        if (node == self_ && !lost_) send_soon("answers", node, question);
+    } else if (what == "answers") {
+        if (!is_asking_about(node) || question != question_->number || (self_ && number > number_)) return;
+        lost_ = true;
+        changes_.put({});  // so that the next register_node() fails
     } else if (node == self_) {
-        lost_ = lost_ || (what == "lives" && number < number_);
-        announce_now();    // so that the other node also detects the conflict
-        changes_.put({});  // if we lost the id, the next register_node() fails
+        if (what == "lives" && number < number_) ask_about(node);
+        announce_now();  // a rival then sees the conflict too, and the other nodes get our address back
     } else if (what == "leaves") {
         heard_.erase(node);
         left_[node] = registration.incarnation;
@@ -123,6 +152,11 @@ void NatsRegister::belong_to(LedgerId ledger) {
     std::erase_if(heard_, [&](const auto& one) { return one.second.ledger != ledger; });
 }
 
+bool NatsRegister::has_live_owner(std::unique_lock<std::mutex>& lock, NodeId node) {
+    for (lost_ = false; !lost_ && is_taken(node); listen(lock, claim_settle_time)) ask_about(node);
+    return lost_;
+}
+
 Result<NodeId> NatsRegister::take_id(std::optional<NodeId> wanted) {
     std::unique_lock lock{mutex_};
     number_ = number_ >> 1U | (wanted ? 0 : std::uint64_t{1} << 63U);
@@ -130,19 +164,17 @@ Result<NodeId> NatsRegister::take_id(std::optional<NodeId> wanted) {
     while (true) {
         NodeId node = wanted.value_or(NodeId{0});
         while (!wanted && node.value < limits::nodes_max && is_taken(node)) node = node.next();
-        // If the requested id is in use, wait for its registration to expire, because its owner may have just died.
-        for (const auto until = Clock::now() + silent_max; wanted && is_taken(node) && Clock::now() < until;) {
-            listen(lock, claim_settle_time);
-        }
-        if (node.value == limits::nodes_max || is_taken(node)) {
+        if (node.value == limits::nodes_max || has_live_owner(lock, node)) {
             return failure(ErrorCode::id_taken, fmt::format("id = {}: already used by a running node", node.value),
                            "choose another id, or leave it out to get the lowest free one");
         }
         self_ = node;
         announce_now();
-        claimed_ = lost_ = false;
+        claimed_ = false;
+        question_.reset();
         announcement_arrived_.wait(lock, [this] { return claimed_ || lost_; });
         listen(lock, claim_settle_time);
+        if (question_ && !lost_) listen(lock, claim_settle_time);  // for the answer
         if (!lost_) return node;
         self_.reset();
         listen(lock, claim_settle_time);  // learn which node won the id

@@ -1,5 +1,8 @@
 // A registry of live nodes over NATS. Each node broadcasts its address twice a second, and is presumed dead after two
 // seconds of silence. Its ring neighbours detect a failure much sooner through their links.
+//
+// A frozen server can deliver a broadcast long after its sender has died. A broadcast therefore never costs a node its
+// id. It only makes the node ask who has that id, and only a live rival can answer.
 #pragma once
 
 #include <atomic>
@@ -28,7 +31,7 @@ public:
     /// the node with the lowest random number gets it. The numbers are chosen so that a node with a configured id
     /// always wins against a node that picked the id automatically.
     [[nodiscard]] Result<NodeId> take_id(std::optional<NodeId> wanted) override;
-    /// Fails with `id_taken` if this node has lost its id to another node, which can happen after a long pause.
+    /// Fails with `id_taken` if this node has lost its id to a live rival, which can happen after a long pause.
     [[nodiscard]] Result<void> register_node(const Registration& own) override;
     void deregister() override;
     [[nodiscard]] bool has_left(NodeId node, Incarnation incarnation) const override;
@@ -46,12 +49,24 @@ private:
         Clock::time_point at;
         LedgerId ledger;
     };
+    struct Question {
+        NodeId about;
+        std::uint64_t number = 0;
+        Clock::time_point expires_at;
+    };
     /// Sends and receives announcements, so that no other thread ever waits for the connection.
     void run(const std::stop_token& stop);
     void listen(std::unique_lock<std::mutex>& lock, Clock::duration time);
     /// Waits long enough to hear from every live node on the current connection.
     void discover_nodes(std::unique_lock<std::mutex>& lock);
     void take(std::string_view text);
+    /// Asks whether another process has this id. An answer sets `lost_` if that process may keep it.
+    void ask_about(NodeId node);
+    [[nodiscard]] bool is_asking_about(NodeId node) const;
+    /// Waits until the id's owner answers, or until its announcements have stopped.
+    [[nodiscard]] bool has_live_owner(std::unique_lock<std::mutex>& lock, NodeId node);
+    void send_soon(std::string what, NodeId about, std::uint64_t question);
+    void send_queued();
     void announce_now();
     void announce(std::string_view what);
     [[nodiscard]] bool is_taken(NodeId node) const;
@@ -72,7 +87,9 @@ private:
     std::atomic<bool> announces_now_ = false;  ///< an announcement is due immediately
     std::atomic<bool> beats_now_ = false;      ///< a heartbeat is due immediately
     bool claimed_ = false;                     ///< the server has echoed our claim for the id
-    bool lost_ = false;                        ///< another node claimed the same id and won
+    bool lost_ = false;                        ///< a live node has the id that we claim or want, and may keep it
+    std::optional<Question> question_;
+    std::vector<std::string> queued_;  ///< questions and answers for the thread to send
     std::atomic<std::uint64_t> beats_ = 0;
     Registrations known_;  ///< used only by the main loop
     std::jthread thread_;  ///< declared last because it uses the other members

@@ -98,11 +98,11 @@ std::optional<StreamDescription> parse_description(std::string_view text) {
 
 std::string to_text(const Announcement& announcement) {
     const auto word = [](const std::string& text) { return text.empty() ? "-" : text; };
-    return fmt::format("{} {} {:016x} {:016x} {} {} {} {:016x} {} {}", announcement.what, announcement.id.value,
+    return fmt::format("{} {} {:016x} {:016x} {} {} {} {:016x} {} {} {:x}", announcement.what, announcement.id.value,
                        announcement.number, announcement.node.incarnation.value, word(announcement.node.nodes),
                        word(announcement.node.clients), word(announcement.node.key), announcement.ledger.value,
                        word(announcement.node.version),
-                       word(fmt::to_string(fmt::join(announcement.node.protocols, ","))));
+                       word(fmt::to_string(fmt::join(announcement.node.protocols, ","))), announcement.question);
 }
 
 std::optional<Announcement> parse_announcement(std::string_view text) {
@@ -114,6 +114,7 @@ std::optional<Announcement> parse_announcement(std::string_view text) {
         announcement.node.key >> announcement.ledger.value >> announcement.node.version >> protocols;
     announcement.node.protocols = parse_numbers(protocols);
     if (!words || announcement.id.value >= limits::nodes_max) return std::nullopt;
+    words >> announcement.question;  // a node without this field is still heard, so that we can report its protocol
     return announcement;
 }
 

@@ -23,14 +23,15 @@ struct StreamDescription {
 [[nodiscard]] std::optional<StreamDescription> parse_description(std::string_view text);
 
 /// A node's broadcast, for example "lives 2 5d1c07a9e5b7f3a2 8f11c07a9e5b7f01 10.0.0.3:6000 10.0.0.3:5000 rq:rM...
-/// 4a550839ecf2e550 1.0.0 7". The fields after the first are the node's id, random number, incarnation, addresses, key,
-/// ledger, release and ring protocols. Fields that are unknown during startup are "-". Later releases may add fields.
+/// 4a550839ecf2e550 1.0.0 7 0". The fields after the first are the node's id, random number, incarnation, addresses, key,
+/// ledger, release, ring protocols and question. Fields that are unknown during startup are "-". Later releases may add fields.
 struct Announcement {
-    std::string what;  ///< "lives", "beats" or "leaves"
+    std::string what;  ///< "lives", "beats", "leaves", or "asks" and "answers" about who has `id`
     NodeId id;
     std::uint64_t number = 0;
     Registration node;
     LedgerId ledger{};
+    std::uint64_t question = 0;  ///< a random number that an answer repeats; otherwise 0
 };
 [[nodiscard]] std::string to_text(const Announcement& announcement);
 [[nodiscard]] std::optional<Announcement> parse_announcement(std::string_view text);
