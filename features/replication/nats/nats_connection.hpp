@@ -70,6 +70,12 @@ public:
 
     /// The `max_payload` of the current or most recent server. The limit includes headers.
     [[nodiscard]] std::size_t payload_bytes_max() const { return payload_bytes_max_; }
+    /// The size of the largest message that can also be read back. JetStream returns a message in base64, inside some
+    /// JSON. A leaf node closes its link to the hub if that answer exceeds `max_payload` (seen with nats-server 2.15.1).
+    [[nodiscard]] std::size_t stored_bytes_max() const {
+        constexpr std::size_t wrapping_bytes = 1024;
+        return (std::max(payload_bytes_max(), wrapping_bytes) - wrapping_bytes) / 4 * 3;
+    }
     /// The number of connections opened so far. If it changes, messages may have been missed.
     [[nodiscard]] std::uint64_t openings() const { return openings_; }
     /// Increases within a few seconds after the log loses or changes its leader. Pending appends may then be lost.

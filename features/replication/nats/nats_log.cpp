@@ -13,8 +13,6 @@ constexpr std::chrono::milliseconds usual_append_timeout{1000};
 constexpr std::chrono::seconds unconditional_timeout{10};
 /// Reads get a longer timeout, because an entry can be as large as a megabyte.
 constexpr std::chrono::milliseconds read_timeout{5000};
-/// An upper bound on the size of an append's headers.
-constexpr std::size_t header_bytes_max = 256;
 
 }  // namespace
 
@@ -25,9 +23,7 @@ NatsLog::NatsLog(std::unique_ptr<NatsConnection> connection, std::string name, s
       consumer_{*connection_, name_},
       append_timeout_{usual_append_timeout} {}
 
-std::size_t NatsLog::entry_bytes_max() const {
-    return std::max(connection_->payload_bytes_max(), header_bytes_max) - header_bytes_max;
-}
+std::size_t NatsLog::entry_bytes_max() const { return connection_->stored_bytes_max(); }
 
 std::shared_ptr<NatsQueue> NatsLog::send(const Blob& entry, std::optional<std::uint64_t> position) {
     NatsOutgoing message{.subject = subject_, .text = entry.text(), .headers = {{"Nats-Expected-Stream", name_}}};

@@ -74,6 +74,6 @@ Result<bool> NatsValue::replace(std::uint64_t position, const std::string& text)
     return failed(answer);
 }
 
-std::size_t NatsValue::bytes_max() { return std::min(connection_->payload_bytes_max(), value_bytes_max); }
+std::size_t NatsValue::bytes_max() { return std::min(connection_->stored_bytes_max(), value_bytes_max); }
 
 }  // namespace anel
