@@ -130,11 +130,11 @@ public:
     Result<ExitStatus> run() {
         ANEL_TRY(open_backend());
         ANEL_TRY(open_ports());
-        const auto history = ANEL_TRY(backend_->ledger().read(Round{}));
+        auto history = ANEL_TRY(backend_->ledger().read(Round{}));
         monitor_ = backend_->finish_startup({settings_.node.self, report_requests_, context_, key_, health_});
         ledger_queue_.emplace(backend_->ledger(), [this](Result<Input> answer) { answers_.put(std::move(answer)); });
         if (settings_.feed_port != 0) feed_ = ANEL_TRY(OutputFeed::start(context_, feed_options()));
-        return run_loop(history);
+        return run_loop(std::move(history));
     }
 
 private:
@@ -222,7 +222,7 @@ private:
             .admit_reader = [this](const CommitCursor& request) { return backend_->admit_reader(request); }};
     }
 
-    ExitStatus run_loop(const History& history) {
+    ExitStatus run_loop(History history) {
         const auto at = transport_->registration();
         log_info("anel {} incarnation {:016x}: clients at {}, nodes at {}, ledger {} up to round {}", version_text(),
                  process_->incarnation.value, at.clients, at.nodes, settings_.data, history.tip.round.value);
@@ -242,6 +242,7 @@ private:
                        .why_paused = why_paused_,
                        .set_feed_keys = set_feed_keys},
                       history};
+        history = {};  // the core has its own copy of the tables, which can be large
         notify_ready();
         auto status = begin_shutdown(daemon.run());
         if (status.exit_code != 0 || why_paused_ != nullptr) return status;

@@ -4,6 +4,7 @@ import unittest
 
 from tests.support.load import Load
 from tests.support.process import BINARIES, Ring, main, wait_until
+from tests.support.ring import store_keys
 
 
 class Memory(unittest.TestCase):
@@ -18,6 +19,21 @@ class Memory(unittest.TestCase):
             load.wait_acks(9)
             load.finish()
             wait_until(lambda: resident_mib() < at_rest + 15, "the nodes have returned their memory", step=0.2)
+
+    def test_a_restarted_node_keeps_only_one_copy_of_the_idempotency_keys(self):
+        with Ring(BINARIES, nodes=1) as ring:
+            def heap_mib():
+                with open(f"/proc/{ring.nodes[0].pid}/status", encoding="ascii") as status:
+                    return next(int(line.split()[1]) for line in status if line.startswith("RssAnon")) / 1024
+
+            ring.wait_healthy()
+            at_rest = heap_mib()
+            store_keys(ring, range(100_000))
+            ring.nodes[0].stop()
+            ring.nodes[0].start()
+            ring.wait_healthy()
+            # The table takes 12 MiB, and what the node has read at its start would take another 7.
+            wait_until(lambda: heap_mib() < at_rest + 16, "the node has freed the history", step=0.2)
 
 
 if __name__ == "__main__":
