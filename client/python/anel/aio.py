@@ -50,6 +50,7 @@ class Client(Shell):
         self._has_timed_out = False  # set when `close` times out
         self._cycle_is_due = False
         self._timer: asyncio.TimerHandle | None = None
+        self._timer_due = 0.0
         self._cycle_soon()
 
     async def push(self, text: Text, time: int | None = None) -> asyncio.Future[Durable]:
@@ -195,12 +196,19 @@ class Client(Shell):
             self._cycle_soon()
 
     def _set_timer(self) -> None:
+        """Keeps a timer that is due early enough. An early cycle is harmless, and cheaper than a new timer for each message."""
+        due = self._session.next_wakeup()
         if self._timer is not None:
+            if due is not None and self._timer_due <= due:
+                return
             self._timer.cancel()
             self._timer = None
-        due = self._session.next_wakeup()
         if due is not None:
-            self._timer = self._loop.call_later(max(0.0, due - monotonic()), self._cycle_soon)
+            self._timer, self._timer_due = self._loop.call_later(max(0.0, due - monotonic()), self._timer_fired), due
+
+    def _timer_fired(self) -> None:
+        self._timer = None
+        self._cycle_soon()
 
     def _wake(self) -> None:
         try:

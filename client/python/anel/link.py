@@ -103,17 +103,27 @@ class Link:
         # Poll instead of using a socket timeout, which would restart after every signal.
         if self._socket is None or not zmq_poll([(self._socket, _READABLE)], round(seconds * 1000)):
             return None
+        return self._frame()
+
+    def _frame(self) -> bytes | None:
         try:
-            return self._socket.recv(zmq.NOBLOCK)
+            return None if self._socket is None else self._socket.recv(zmq.NOBLOCK)
         except zmq.Again:
             return None
+
+    def _readable(self) -> list[zmq.Socket[Any]]:
+        """One poll of both sockets costs far less than a `recv` that raises `Again`, or than reading their EVENTS."""
+        return [one for one, _ in zmq_poll([(one, _READABLE) for one in self._sockets()], 0)]
 
     def next_arrival(self) -> Arrival | None:
         """Frames come before events, because an ack may have arrived just before the connection dropped."""
         if self._probe is not None:
             return self._diagnosis(self._probe)
-        if (frame := self.next_frame(0)) is not None or self._monitor is None:
+        readable = self._readable()
+        if self._socket in readable and (frame := self._frame()) is not None:
             return frame
+        if self._monitor is None or self._monitor not in readable:
+            return None
         try:
             event = self._monitor.recv_multipart(zmq.NOBLOCK)
         except zmq.Again:
@@ -142,7 +152,7 @@ class Link:
     def is_ready(self) -> bool:
         if not self.is_open:
             return not self.is_looking_up
-        return self._probe is None and any(int(one.getsockopt(zmq.EVENTS)) & zmq.POLLIN for one in self._sockets())
+        return self._probe is None and bool(self._readable())
 
 
 class Links(dict[int, Link]):
