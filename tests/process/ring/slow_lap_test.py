@@ -27,13 +27,19 @@ def has_reached_all_nodes(ring, round_number):
 
 class SlowLap(unittest.TestCase):
     def test_the_log_shows_each_hop_of_an_election(self):
+        self.check_log_of_election(b"x")
+
+    def test_the_log_is_the_same_if_the_candidate_keeps_its_bid(self):
+        self.check_log_of_election(b"x" * 100_000)
+
+    def check_log_of_election(self, text):
         with slow_ring(20) as ring:
             ring.wait_healthy()
             with Dealer(ring, 1, "tea", 7) as client:
                 client.hello()
                 # Otherwise, the message's round could take that result along. Any node may have written the hello's round.
                 wait_until(lambda: has_reached_all_nodes(ring, 1), "the hello's result has made its lap")
-                client.push(1, [[42, b"x"]])
+                client.push(1, [[42, text]])
                 client.receive_ack(1)
             wait_until(lambda: "node 0 passes on the result of round 2" in log_of(ring), "the result has made its lap")
             for node in ring.nodes:

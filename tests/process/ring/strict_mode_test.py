@@ -4,8 +4,9 @@ import subprocess
 import tempfile
 import unittest
 
+from tests.support.load import Load, check
 from tests.support.ports import free_ports
-from tests.support.process import BINARIES, FAST_MODE, TIMEOUT, Dealer, Ring, is_stopped, main, wait_until
+from tests.support.process import BINARIES, FAST_FAILOVER, FAST_MODE, TIMEOUT, Dealer, Ring, is_stopped, main, wait_until
 from tests.support.readers import ANEL
 
 STRICT = {"ANEL_MODE": "strict", "ANEL_SILENCE_MS": "60000"}
@@ -30,10 +31,32 @@ def check_frozen_member_stops_the_ring(test, ring):
         client.receive_ack(20)
 
 
+def send_large_bids_through_failures(ring, load):
+    """Every bid is large enough to be kept, and two of them fill the token. Each node is killed once, and frozen once."""
+    ring.wait_healthy()
+    load.start_everywhere([0, 1, 2], batch=3, filler=600_000)
+    for node in ring.nodes:
+        for fail, recover in (node.kill, node.start), (node.pause, node.resume):
+            for pusher in load.pushers:
+                pusher.limit = pusher.acked + 6
+            wait_until(lambda: load.raise_errors() or any(one.sent > one.acked for one in load.pushers)
+                       or all(one.acked >= one.limit for one in load.pushers), "bids are under way")
+            fail()
+            load.wait_acks(3)
+            recover()
+            ring.wait_healthy()
+    load.finish()
+
+
 class StrictMode(unittest.TestCase):
     def test_a_frozen_member_stops_a_strict_ring(self):
         with Ring(BINARIES, nodes=3, settings=STRICT) as ring:
             check_frozen_member_stops_the_ring(self, ring)
+
+    def test_kept_bids_survive_kills_freezes_and_a_full_token(self):
+        with Ring(BINARIES, nodes=3, settings=FAST_FAILOVER) as ring, Load(ring, on_demand=True) as load:
+            send_large_bids_through_failures(ring, load)
+            check(self, ring, load)
 
     def test_the_status_shows_the_mode_while_nodes_switch_one_by_one(self):
         with Ring(BINARIES, nodes=2, settings=FAST_MODE) as ring:
