@@ -21,6 +21,7 @@ anel_test(full_disk TIER full SANITIZED PACKAGES filesystems)
 anel_test(journal TIER full SANITIZED)
 anel_test(lost_volume TIER full SANITIZED PACKAGES filesystems)
 anel_test(namespaces TIER full SANITIZED PACKAGES iproute2)
+anel_test(narrow_lines TIER full PACKAGES iproute2)
 anel_test(no_ipv6 TIER full SANITIZED PACKAGES iproute2)
 anel_test(no_proc TIER full)  # a sanitizer needs /proc
 anel_test(power_cut_risk TIER full SANITIZED PACKAGES filesystems)
