@@ -61,7 +61,7 @@ class Node(WithRing):
             for text in texts[start:start + 500]:
                 peer.send_string(text)
             self.assertEqual([peer.recv_string() for _ in range(500)], [f"OK {start + one}" for one in range(1, 501)])
-        self.assertEqual(self.stored(), texts)
+        self.assertTrue(self.stored() == [text.encode() for text in texts], "the file has other texts, or another order")
         self.assertEqual([self.ring.status(0)[table] for table in ("sessions", "idempotency_keys")], [0, 0])
 
     def test_the_metrics_count_the_answers_to_plain_text(self):
