@@ -101,14 +101,13 @@ std::string with_headers(std::string_view headers, std::string_view event) {
 
 Result<Body> Body::parse(std::string body, BodyFormat format, std::size_t bytes_max, std::string_view sender) {
     if (format.compression && !body.empty()) body = ANEL_TRY(decompress(*format.compression, body, bytes_max));
+    if (body.empty()) {
+        if (!format.may_be_empty) return failure(ErrorCode::malformed, "the body is empty");
+        format.split = BodyFormat::Split::message;
+    }
     Body parsed;
     parsed.set_key(body, format, sender);
-    // An event may consist of headers alone, like a CloudEvent without data.
-    if (body.empty() && format.split == BodyFormat::Split::message && !format.headers.empty() && format.headers != "{}")
-        body = with_headers(std::exchange(format.headers, {}), {});
-    // Reject other empty bodies. When `curl --retry` retries an upload from a pipe, it sends no data, and a 200 response
-    // would hide the loss.
-    if (body.empty()) return failure(ErrorCode::malformed, "the body is empty");
+    if (body.empty()) body = with_headers(std::exchange(format.headers, {}), {});
     if (format.split == BodyFormat::Split::array) {
         JsonScanner json{body, element_rules};
         parsed.text_ =

@@ -17,6 +17,7 @@ namespace anel::command {
 struct KeySource {
     std::string headers{};  ///< what the headers contribute
     bool has_body = false;
+    std::optional<std::string> missing_header{};  ///< a header that `?key=` names, but the request lacks
 };
 
 struct BodyFormat {
@@ -30,6 +31,7 @@ struct BodyFormat {
     std::optional<Compression> compression{};
     std::string headers{};  ///< an optional JSON object to store with each event
     KeySource key_source{};
+    bool may_be_empty = false;  ///< whether an empty body is an event that consists of `headers` alone
 };
 
 /// A request body. Its messages are returned in batches, so that memory use does not grow with the message count.

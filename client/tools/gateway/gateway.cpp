@@ -84,6 +84,12 @@ HttpRoute Gateway::route(const HttpRequest& request) {
     auto format = body_format_of(request);
     if (!format) return {format.error(), name};
     if (!sender) return {sender.error(), name};
+    if (const auto& header = format->key_source.missing_header) {
+        warn(name + " without a key",
+             fmt::format(R"({} at {} sent no header "{}", which ?key= names, so each retry will be stored again; )"
+                         "correct the name in the sender's URL",
+                         name, request.address, printable(header->substr(0, 100))));
+    }
     if (parse_number(request.header("Content-Length").value_or("")) > small_body_bytes && !accepts_upload())
         return {retry_later("too many requests are waiting for the ring"), name};
     HttpHandler submit = [this, name, format, wants_all = wants_all_sequences(request)](

@@ -65,19 +65,26 @@ std::string headers_to_store(const HttpRequest& request) {
 KeySource key_source_of(const HttpRequest& request) {
     const std::set<std::string> standard{"idempotency-key"};
     auto names = query_values(request, "key");
-    if (names.empty()) names = standard;
+    const bool is_named = !names.empty();
+    if (!is_named) names = standard;
     KeySource source{.has_body = names.erase("body") > 0};
     for (const auto& name : names) {
         auto value = request.header(name.c_str()).value_or("");
         if (value.size() >= 2 && value.starts_with('"') && value.ends_with('"'))
             value = value.substr(1, value.size() - 2);
-        if (value.empty()) return {};
+        if (value.empty()) return is_named ? KeySource{.missing_header = name} : KeySource{};
         // This key is the one that plain text and `anel send` would use. All others contain a line feed.
         if (names == standard && !source.has_body && value.size() <= limits::idempotency_key_bytes_max)
             return {std::string{value}};
         source.headers = "\n" + hash_bytes(sha256({source.headers, name, "\n", value}));
     }
     return source;
+}
+
+/// Whether an empty body means a CloudEvent without data. Any other empty body may be a lost one: when curl or a proxy
+/// retries an upload from a stream, it sends the same headers and no chunks. A 200 would hide that loss.
+bool may_lack_data(const HttpRequest& request) {
+    return !request.header("ce-id").value_or("").empty() && !request.header("Transfer-Encoding");
 }
 
 std::optional<BodyFormat> format_of_path(std::string_view path) {
@@ -126,6 +133,7 @@ tl::expected<BodyFormat, HttpResponse> body_format_of(const HttpRequest& request
     else if (!encoding.empty() && encoding != "identity")
         return refusal(415, "Content-Encoding must be gzip or zstd", {{"Accept-Encoding", "gzip, zstd"}});
     format->headers = headers_to_store(request);
+    format->may_be_empty = !format->headers.empty() && may_lack_data(request);
     format->key_source = key_source_of(request);
     return std::move(*format);
 }

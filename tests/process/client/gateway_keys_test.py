@@ -2,6 +2,8 @@
 
 import gzip
 import json
+import re
+import time
 
 from tests.process.client.gateway_test import ALICE, BOB, GatewayTest, bearer, zstd
 from tests.support.gateway import read_response, request_bytes
@@ -28,7 +30,20 @@ class Keys(GatewayTest):
                 ("/array?key=id,body", {"id": "1"}, {"id": "2"}, False), ("/lines?key=body&headers=a", {"a": "1"}, {"a": "2"}, False)]:
             self.assertEqual(one.post(path, b"[1,1]", first) == other.post(path, b"[1,1]", second), is_repeat, (path, first, second))
         self.assertNotEqual(*(one.post("/lines?key=body", body) for body in (b"a", b"b")))
-        self.assertNotEqual(*(one.post("/message?key=body&headers=a", b"", {"a": value}) for value in "12"))
+        self.assertNotEqual(*(one.post("/message?key=body&headers=a", b"", {"a": value, "ce-id": value}) for value in "12"))
+
+    def test_a_missing_key_header_causes_a_rate_limited_warning(self):
+        gateway, headers, begun = self.start("--tokens", self.tokens), bearer(ALICE) | {"svix-id": "1"}, time.monotonic()
+        gateway.post("/message", b"needs no key", headers)
+        self.assertEqual(*(gateway.post("/message?key=svix-id,body", b"paid", headers) for _ in range(2)))
+        self.assertEqual(gateway.request("POST", "/message?key=webhook-id", b"paid").status, 401)
+        for number in range(20):
+            gateway.post(f"/message?key=body,webhook-id{number or ''}", b"paid", headers)
+        gateway.post("/message?key=idempotency-key", b"paid", bearer(BOB))
+        gateway.wait_for_log('no header "idempotency-key"')
+        warnings = re.findall(r'(\S+) at \S+ sent no header "(.*?)"', gateway.log.read_text())
+        self.assertEqual((warnings[0], warnings[-1]), (("alice", "webhook-id"), ("bob", "idempotency-key")))
+        self.assertLessEqual(len(warnings), 2 + (time.monotonic() - begun) // 10)
 
     def test_another_body_gets_a_422(self):
         gateway = self.start()

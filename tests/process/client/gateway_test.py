@@ -171,11 +171,20 @@ class Bodies(GatewayTest):
             {"headers": {"a": "1"}, "body_text": '{},"headers":1'}, {"headers": {"a": "1"}, "body_base64": "/w=="}])
 
     def test_a_cloud_event_without_data_is_stored_with_its_actor(self):
-        gateway, event = self.start(), {"ce-type": "order.deleted", "ce-authid": "ana", "ce-authtype": "user"}
+        gateway, event = self.start(), {"ce-id": "1", "ce-type": "order.deleted", "ce-authid": "ana", "ce-authtype": "user"}
         path = re.search(r"/message\?key=ce-\S+", (REPOSITORY / "docs/guides/HTTP.md").read_text(encoding="utf-8"))[0]
         gateway.post(path, b"", event)
         self.assert_refused(gateway.request("POST", path, b""), 400, "empty")
         self.assertEqual(list(map(json.loads, self.messages())), [{"headers": event, "body_text": ""}])
+
+    def test_a_retry_that_has_lost_its_body_is_refused_and_can_be_repeated(self):
+        gateway, event = self.start(), {"X-Event": "paid", "Idempotency-Key": "1"}
+        for path in "/message", "/lines", "/array":
+            for query, body, headers in [("?headers=x-event", b"", {}), ("?headers=x-event", b"", {"ce-id": ""}), ("", b"", {"ce-id": "1"}),
+                                         ("?headers=x-event", iter([]), {}), ("?headers=x-event", iter([]), {"ce-id": "1"})]:
+                self.assert_refused(gateway.request("POST", path + query, body, event | headers), 400, "empty")
+        self.assertEqual(gateway.post("/message?headers=x-event", b"order 17", event), [1])
+        self.assertEqual([gateway.post(f"{path}?headers=x-event", b"", {"ce-id": "1"}) for path in ("/lines", "/array")], [[2], [3]])
 
     def test_one_connection_carries_many_requests(self):
         gateway = self.start()
