@@ -20,6 +20,7 @@
 #include "common/base/try.hpp"
 #include "common/cli/console.hpp"
 #include "common/protocol/endpoint.hpp"
+#include "common/protocol/text_options.hpp"
 
 namespace anel::command {
 namespace {
@@ -92,6 +93,13 @@ private:
         if (!client_.wait_for_capacity(100ms)) return true;
         auto frame = receive();
         if (!frame) return false;
+        // Options have no effect here, because a PUSH sender never learns that it should retry. The message is still
+        // stored, because its sender would not learn of a refusal either.
+        if (frame->more() && starts_with_option(frame->to_string_view()) && !std::exchange(has_seen_options_, true)) {
+            print_send_notice(
+                "key= and time= have no effect on the PULL port, and are stored as part of the text; to use them, send "
+                "the message to a node's port with a REQ socket");
+        }
         // Many loggers send a topic and a text, so the frames are joined by spaces.
         const auto limit = client_.max_message_bytes();
         std::string joined{frame->to_string_view().substr(0, limit)};
@@ -131,6 +139,7 @@ private:
     client::Client& client_;
     Tally& tally_;
     int exit_code_ = exit_success;
+    bool has_seen_options_ = false;
 };
 
 }  // namespace

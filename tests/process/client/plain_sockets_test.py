@@ -16,6 +16,7 @@ import zmq
 import zmq.log.handlers
 
 from tests.support.process import BINARIES, REPOSITORY, TIMEOUT, TIMEOUT_MS, Ring, check_memory, free_ports, main, push_text, wait_until
+from tests.support.ring import request_text
 from tests.support.zmtp import GREETING, Raw
 
 HTTP = b"POST /lines HTTP/1.1\r\nHost: example.org\r\n\r\n" + b"order 12 was paid by card\n" * 400
@@ -176,6 +177,19 @@ class Pull(WithPull):
         self.pusher.send_multipart([b"", b"a", b"", b"b"])
         self.wait_stored(3)
         self.assertEqual((self.stop(), self.stored()[1:]), (0, [b"WARNING.std vector is full", b" a  b"]))
+
+    def test_a_frame_of_options_is_stored_as_text_and_causes_one_warning(self):
+        self.pull()
+        self.pusher.send(b"key=value, in a single frame")
+        self.pusher.send_multipart([b"topic", b"key=value"])
+        self.wait_read()
+        self.assertNotIn("REQ", self.log.read_text())
+        for options in b"key=17 time=5", b"time=5":
+            self.pusher.send_multipart([options, b"paid"])
+        self.wait_stored(5)
+        self.stop()
+        self.assertEqual((self.stored()[3:], self.log.read_text().count("REQ")), ([b"key=17 time=5 paid", b"time=5 paid"], 1))
+        self.assertEqual([request_text(self.ring, 0, b"key=17 time=5", b"paid") for _ in range(2)], ["OK 6"] * 2)
 
     def test_the_relay_in_the_guide_stores_what_a_pub_logger_sends(self):
         self.pull()
