@@ -22,6 +22,7 @@ namespace {
 constexpr JsonScanner::Rules element_rules{.depth_max = 10'100, .is_lenient = true};
 
 // These decide where a body's parts end. If they changed, a retry after an upgrade could skip or repeat events.
+constexpr int wrapped_depth_max = 100;  // a deeper event is wrapped as a string, which is longer
 constexpr std::size_t part_events_max = 16'384;
 constexpr std::size_t piece_text_bytes_max = (1U << 20U) - piece_mark_bytes_max;
 constexpr std::size_t part_bytes_max = 2 * piece_text_bytes_max;
@@ -85,7 +86,7 @@ std::string with_headers(std::string_view headers, std::string_view event) {
     auto json = fmt::format(R"({{"headers":{},)", headers);
     // JSON needs six bytes for a control character, so a million of them make an event binary.
     const auto is_control = [](char byte) { return static_cast<unsigned char>(byte) < ' '; };
-    if (is_json_object(event)) {
+    if (is_json_object(event, wrapped_depth_max)) {
         json.append(R"("body":)").append(event);
     } else if (is_utf8(event) && std::ranges::count_if(event, is_control) < 1'000'000) {
         append_json_member(json, "body_text", event);

@@ -6,27 +6,29 @@
 namespace anel {
 namespace {
 
-constexpr int payload_depth_max = 100;
 /// A string needs at most six bytes for each byte of the payload, and a node's memory budget relies on that.
 constexpr std::size_t payload_growth_max = 6;
 
-/// Returns the payload without surrounding whitespace, if it is one object. Does not check UTF-8.
-std::optional<std::string_view> object_in(std::string_view payload, JsonScanner::Rules rules) {
-    JsonScanner json{payload, rules};
+/// Returns the sanitized text without surrounding whitespace, if it is one object. Does not check UTF-8.
+std::optional<std::string_view> take_only_object(JsonScanner& json) {
     if (!JsonScanner{json}.take_mark('{')) return std::nullopt;
     const auto object = json.take_value();
-    return json.is_at_end() ? object : std::nullopt;
+    const auto end = json.offset();
+    if (!object || !json.is_at_end()) return std::nullopt;
+    return json.sanitized().substr(end - object->size(), object->size());
 }
 
 }  // namespace
 
-bool is_json_object(std::string_view payload) {
-    return object_in(payload, {.depth_max = payload_depth_max}) && is_utf8(payload);
+bool is_json_object(std::string_view payload, int depth_max) {
+    JsonScanner scanner{payload, {.depth_max = depth_max}};
+    return take_only_object(scanner) && is_utf8(payload);
 }
 
 void append_payload_members(std::string& line, std::string_view payload) {
     constexpr std::string_view key = R"("json":)";
-    const auto object = object_in(payload, {.depth_max = payload_depth_max, .is_cautious = true});
+    JsonScanner scanner{payload, {.depth_max = payload_depth_max, .is_cautious = true}};
+    const auto object = take_only_object(scanner);
     if (!object) return append_json_member(line, "message", payload);
     const auto begin = line.size();
     const bool is_text = append_json_on_one_line(line.append(key), *object);

@@ -29,6 +29,9 @@ inline std::size_t literal_length(std::string_view text) {
     return length;
 }
 
+bool is_high_surrogate(unsigned unit) { return unit >= 0xd800 && unit < 0xdc00; }
+bool is_low_surrogate(unsigned unit) { return unit >= 0xdc00 && unit < 0xe000; }
+
 }  // namespace
 
 inline bool JsonScanner::take(char byte) {
@@ -93,15 +96,26 @@ bool JsonScanner::take_number() {
     return !rules_.is_cautious || length + exponent <= digits_max;
 }
 
+/// Consumes nothing unless a whole escape of a low surrogate follows.
+bool JsonScanner::take_low_surrogate() {
+    const auto before = text_;
+    if (take("\\u") && is_low_surrogate(take_hex(text_, 4).value_or(0))) return true;
+    text_ = before;
+    return false;
+}
+
 /// Call this after consuming the backslash.
 bool JsonScanner::take_escape() {
     if (take_one_of(R"("\/bfnrt)")) return true;
     const auto unit = take('u') ? take_hex(text_, 4) : std::nullopt;
-    if (!unit || (rules_.is_cautious && *unit == 0)) return false;
-    if (rules_.is_lenient) return true;
-    const auto is_low_surrogate = [](unsigned code) { return code >= 0xdc00 && code < 0xe000; };
-    if (*unit < 0xd800 || *unit >= 0xdc00) return !is_low_surrogate(*unit);
-    return take("\\u") && is_low_surrogate(take_hex(text_, 4).value_or(0));
+    if (!unit) return false;
+    const bool is_unpaired = is_high_surrogate(*unit) ? !take_low_surrogate() : is_low_surrogate(*unit);
+    if (!rules_.is_cautious) return !is_unpaired || rules_.is_lenient;
+    if (is_unpaired || *unit == 0) {
+        if (sanitized_.empty()) sanitized_ = all_;
+        sanitized_.replace(offset() - 4, 4, "fffd");
+    }
+    return true;
 }
 
 inline bool JsonScanner::take_string() {

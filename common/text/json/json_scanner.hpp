@@ -3,6 +3,7 @@
 #pragma once
 
 #include <optional>
+#include <string>
 #include <string_view>
 
 namespace anel {
@@ -14,8 +15,9 @@ public:
         int depth_max = 0;  ///< the maximum nesting of objects and arrays
         /// Allows lone surrogates, NaN, Infinity, and control characters other than a line feed in strings.
         bool is_lenient = false;
-        /// Rejects valid JSON that common readers refuse: `\u0000` (PostgreSQL), and numbers whose length and exponent
-        /// add up to more than 308 (Python, PostgreSQL, and parsers that need a finite double).
+        /// Guards against valid JSON that common readers refuse. Rejects numbers whose length and exponent add up to
+        /// more than 308 (Python, PostgreSQL, and parsers that need a finite double). Accepts `\u0000` (PostgreSQL) and
+        /// unpaired surrogates (jq, DuckDB), but replaces them in sanitized().
         bool is_cautious = false;
     };
     JsonScanner(std::string_view text, Rules rules) : all_{text}, text_{text}, rules_{rules} {}
@@ -30,6 +32,9 @@ public:
     [[nodiscard]] bool is_at_end();
     /// Returns the number of bytes consumed. After a failure, this is the position of the error.
     [[nodiscard]] std::size_t offset() const { return all_.size() - text_.size(); }
+    /// Returns the whole text, with `\ufffd` in place of each escape that a cautious scan has replaced so far. All
+    /// offsets stay the same. The view is valid as long as the scanner.
+    [[nodiscard]] std::string_view sanitized() const { return sanitized_.empty() ? all_ : sanitized_; }
 
 private:
     bool take(std::string_view literal);
@@ -39,6 +44,7 @@ private:
     void skip_whitespace();
     bool take_digits();
     bool take_number();
+    bool take_low_surrogate();
     bool take_escape();
     bool take_string();
     bool take_scalar();
@@ -46,6 +52,7 @@ private:
 
     std::string_view all_;
     std::string_view text_;  ///< the remaining input
+    std::string sanitized_;  ///< empty until the first replacement
     Rules rules_;
 };
 

@@ -1,12 +1,13 @@
 """The recipes for JSON events in docs/guides/READING.md work with the real tools, whatever else the log contains."""
 
+import json
 import os
 import pathlib
 import re
 import subprocess
 import sys
 
-from tests.support.json_events import PAYLOADS
+from tests.support.json_events import PAYLOADS, STRINGS
 from tests.support.kubernetes import from_conda
 from tests.support.process import BINARIES, REPOSITORY, TIMEOUT, main
 from tests.support.reading import ReadingTest, SingleNodeRing
@@ -14,8 +15,10 @@ from tests.support.reading import ReadingTest, SingleNodeRing
 GUIDE = (REPOSITORY / "docs/guides/READING.md").read_text(encoding="utf-8")
 SECTION = GUIDE.split("\n## Query JSON events\n")[1].split("\n## ")[0]
 SHELL, SQL, PYTHON, LNAV = re.findall(r"(?ms)^```\w+\n(.*?)^```", SECTION)
-SEND, GREP, JQ, SAVE = SHELL.splitlines()
-USERS = ["ana", "bia", "u0012345"]
+SEND, GREP, JQ, JQ_SKIPPED, SAVE = SHELL.splitlines()
+USERS = ["ana", "bia", "caio", "u0012345"]
+# The sequence numbers of the lines without `json`. The guide's own commands send the last one.
+SKIPPED = [sequence for sequence, payload in enumerate(PAYLOADS, 1) if payload in STRINGS] + [len(PAYLOADS) + 2]
 
 
 class WithEvents(ReadingTest):
@@ -28,8 +31,8 @@ class WithEvents(ReadingTest):
 
     def lines_of(self, *command):
         environment = {"PATH": f"{BINARIES}:{os.environ['PATH']}", "ANEL_NODES": self.ring.addresses(), "HOME": self.ring.folder}
-        return subprocess.check_output(command, cwd=self.ring.folder, env=environment, stdin=subprocess.DEVNULL, text=True,
-                                       timeout=TIMEOUT).splitlines()
+        printed = subprocess.check_output(command, cwd=self.ring.folder, env=environment, stdin=subprocess.DEVNULL, timeout=TIMEOUT)
+        return [line.decode() for line in printed.splitlines()]
 
     def shell(self, commands):
         return self.lines_of("bash", "-eo", "pipefail", "-c", commands)
@@ -38,11 +41,17 @@ class WithEvents(ReadingTest):
 class StandardTools(WithEvents):
     def test_grep_finds_the_events_as_they_were_sent(self):
         self.assertEqual([line.split('"json":')[1] for line in self.shell(GREP)],
-                         ['{"verb":"create","user":"ana"}}', '{"verb":"create","user":"u0012345"}}'])
+                         ['{"verb":"create","user":"ana"}}', r'{"verb":"create","user":"caio","search":"tea\ufffd"}}',
+                          '{"verb":"create","user":"u0012345"}}'])
 
-    def test_jq_and_python_also_find_an_indented_event(self):
+    def test_jq_finds_each_event_or_shows_that_it_was_skipped(self):
         self.assertEqual(self.shell(JQ), USERS)
-        self.assertEqual(self.lines_of(sys.executable, "-c", PYTHON), USERS)
+        self.assertEqual([json.loads(line)["sequence"] for line in self.shell(JQ_SKIPPED)], SKIPPED)
+
+    def test_python_finds_each_event_or_shows_that_it_was_skipped(self):
+        printed = [line.partition("skipped: ") for line in self.lines_of(sys.executable, "-c", PYTHON)]
+        self.assertEqual([user for user, _, _ in printed if user], USERS)
+        self.assertEqual([json.loads(row)["sequence"] for _, _, row in printed if row], SKIPPED)
 
     def test_a_payload_fools_grep_but_not_the_client_filter(self):
         self.ring.write([b"the real one"], "admin")
@@ -58,7 +67,9 @@ class DuckDB(WithEvents):
     def test_the_query_counts_the_events_beside_the_longest_line(self):
         self.ring.write([b'{"a":"%s"}' % (b"\x7f" * (2**20 - 8))])
         self.shell(SAVE)
-        self.assertEqual(sorted(self.lines_of(self.duckdb, "-csv", "-noheader", "-c", SQL)), [f"{user},1" for user in USERS])
+        counts, skipped = (self.lines_of(self.duckdb, "-jsonlines", "-c", query) for query in SQL.split(";")[:-1])
+        self.assertEqual(sorted(tuple(json.loads(row).values()) for row in counts), [(user, 1) for user in USERS])
+        self.assertEqual([json.loads(row)["skipped"] for row in skipped], [*SKIPPED, SKIPPED[-1] + 1])
 
 
 class Lnav(WithEvents):

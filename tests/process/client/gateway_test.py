@@ -17,6 +17,7 @@ import time
 import unittest
 
 from tests.support.gateway import Gateway, make_certificate, read_response, request_bytes, rows_of
+from tests.support.json_events import nested
 from tests.support.long_lines import MARK, joined_lines
 from tests.support.process import BINARIES, REPOSITORY, TIMEOUT, Ring, check_memory, end_session, main, wait_until
 from tests.support.reading import payload_of
@@ -169,6 +170,11 @@ class Bodies(GatewayTest):
         self.assertEqual(list(map(json.loads, self.messages())), [
             {"headers": {"x-event-key": 'p"'} | {name.lower(): "(redacted)" for name in secrets}, "body": {"a": 1}},
             {"headers": {"a": "1"}, "body_text": '{},"headers":1'}, {"headers": {"a": "1"}, "body_base64": "/w=="}])
+
+    def test_the_depth_of_a_wrapped_event_decides_its_field_as_in_earlier_versions(self):
+        """Otherwise the parts of a large body would end elsewhere, and a retry after an upgrade could skip events."""
+        self.start().post("/lines?headers=a", nested(100) + b"\n" + nested(101))
+        self.assertEqual([list(json.loads(message))[1] for message in self.messages()], ["body", "body_text"])
 
     def test_a_cloud_event_without_data_is_stored_with_its_actor(self):
         gateway, event = self.start(), {"ce-id": "1", "ce-type": "order.deleted", "ce-authid": "ana", "ce-authtype": "user"}

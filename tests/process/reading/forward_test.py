@@ -16,11 +16,11 @@ from tests.support.json_events import nested
 from tests.support.process import TIMEOUT, main, wait_until
 from tests.support.reading import FORMATS, ReadingTest, SingleNodeRing, exported, json_rows, lines, numbered, payload_of, run
 
-OBJECTS = [b'{"verb":"create"}', b' {\r\n\t"a" : [1, -0.5e+3, true, null, {}, []]\n}\n', b"{}", nested(100),
+OBJECTS = [b'{"verb":"create"}', b' {\r\n\t"a" : [1, -0.5e+3, true, null, {}, []]\n}\n', b"{}", nested(30),
            b'{"big":12345678901234567890123}', r'{"a":"\"\\\/\n\ud83d\ude00 ã'.encode() + '\x7f\x85\u2028"}'.encode()]
 OTHERS = [b"", b"plain", b"[1]", b'"text"', b"7", b"{", b'{"a":1}x', b'{"a":1}{}', b'{"a":1}\0', b'{"a":01}', b'{"a":1.}',
           b'{"a":1,}', b'{"a":[1,]}', b'{"a":NaN}', b'{"a":"\n"}', rb'{"a":"\x"}', rb'{"a":"\ud83d"}', rb'{"a":"\ude00"}',
-          b'{a:1}', b'{"a" 1}', b"\xef\xbb\xbf{}", nested(101), b'{"a":"\xff"}', b'{"a":1},"sequence":0']
+          b'{a:1}', b'{"a" 1}', b"\xef\xbb\xbf{}", nested(31), b'{"a":"\xff"}', b'{"a":1},"sequence":0']
 
 
 class ParsedJson(ReadingTest):

@@ -5,7 +5,7 @@ import pathlib
 import shutil
 
 import anel
-from tests.support.json_events import PAYLOADS, REWRITTEN, STRINGS, VERBATIM
+from tests.support.json_events import PAYLOADS, SANITIZED, STRINGS, VERBATIM
 from tests.support.long_lines import joined_lines
 from tests.support.process import main, wait_until
 from tests.support.reading import FORMATS, SingleNodeRing, exported, json_rows, lines, payload_of
@@ -28,11 +28,11 @@ class JsonEvents(SigningTest):
         envelope = ["sequence", "round", "time", "node", "client", "client_sequence", "timestamp"]
         for sequence, (line, payload) in enumerate(zip(stored, PAYLOADS, strict=True), 1):
             keys = [key.removesuffix("_base64") for key, _ in json.loads(line, object_pairs_hook=list)]
-            members = ["json"] if payload in VERBATIM else ["message", "json"] if payload in REWRITTEN else ["message"]
+            members = ["json"] if payload in VERBATIM else ["message"] if payload in STRINGS else ["message", "json"]
             self.assertEqual(keys, envelope + members, payload)
             row = json.loads(line)
             self.assertEqual((row["sequence"], row["client"], row.get("json")),
-                             (sequence, CLIENT, None if payload in STRINGS else json.loads(payload)))
+                             (sequence, CLIENT, None if payload in STRINGS else SANITIZED.get(payload, json.loads(payload))))
 
     def test_all_readers_return_each_payload_byte_for_byte(self):
         ring = self.written()
@@ -59,7 +59,7 @@ class JsonEvents(SigningTest):
     def test_search_finds_the_same_messages_as_in_classic_with_and_without_the_index(self):
         classic, ring = (self.written(one, ANEL_COMPRESS="zstd") for one in FORMATS)
         texts = ['"verb":"create"', '"verb": "create"', "José", "/home/quarterly", '"hi"', r'\"hi\"', "C:\\u", "São", "\u2028",
-                 '"client":"admin"', '"json":{', '",\n\t"user', "sequence"]
+                 '"client":"admin"', '"json":{', '",\n\t"user', "sequence", "caio", r"tea\u0000"]
         searches = [["--grep", text] for text in texts]
         searches += [["--grep", "JOSÉ", "-i"], ["--grep", "quarterly", "-w"], ["--exclude", '"verb":']]
         for is_indexed in False, True:
