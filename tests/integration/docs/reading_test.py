@@ -9,6 +9,7 @@ import subprocess
 import sys
 import unittest
 
+from tests.integration.docs import guide_runner
 from tests.integration.docs.common import BINARIES, REPOSITORY, TIMEOUT, free_ports
 from tests.support.ring import Ring
 
@@ -48,7 +49,9 @@ class Reading(unittest.TestCase):
         self.shell(f"{resume}anel send five\n{resume}")
         self.assertEqual((self.folder / "billing.txt").read_text(), "hello, ring\ntwo\nthree\nfour\nfive\n")
         # Without a receiver's address curl fails, so nothing may be committed.
+        (self.folder / "sink.sh").write_text(next(text for heading, _, text in guide_runner.blocks("FORWARDING") if heading == "HTTP"))
         self.assertIn("sequences 1 to 5 not delivered", self.shell(forward.replace("watch", "read --batch-ms 600000"), code=1))
+        self.assertIn(forward.split("--reader")[1], self.shell("anel watch --help"))
 
     def test_the_json_row_and_the_error_match_the_reference_page(self):
         self.start()

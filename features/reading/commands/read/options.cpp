@@ -304,8 +304,8 @@ Command watch_command() {
         "Examples: tail from the last ten messages; the same from two nodes; forward all messages\n"
         "  anel watch shared_data -n 10 --raw\n"
         "  anel watch 127.0.0.1:7000..7001 -n 10 --json\n"
-        "  anel watch shared_data --reader siem --json --exec 'curl -fsSL --max-redirs 0 -m 30 --json @- "
-        "http://siem/events'";
+        "  anel watch shared_data --reader siem --json --exec 'sh sink.sh'\n"
+        "docs/guides/FORWARDING.md has a sink.sh for HTTP, PostgreSQL and SQLite.";
     return command;
 }
 
