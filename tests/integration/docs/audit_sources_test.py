@@ -1,20 +1,16 @@
-"""kube-apiserver, syslog-ng and Vault write to a ring as described in HTTP.md and RECIPES.md, while nodes and senders are
-killed."""
+"""kube-apiserver and Vault write to a ring as described in HTTP.md and RECIPES.md, while nodes and senders are killed."""
 
 import collections
 import json
 import os
-import platform
 import re
-import socket
 import subprocess
 import unittest
 
 from tests.integration.docs.recipes_test import Recipe
-from tests.integration.docs.shipping_test import check_equal_lines_in_an_outage
 from tests.support.gateway import Gateway, make_certificate, rows_of
 from tests.support.harness import REPOSITORY, TIMEOUT, enter_namespaces, wait_until
-from tests.support.kubernetes import ApiServer, control_plane_folders, from_conda, from_debian
+from tests.support.kubernetes import ApiServer, control_plane_folders, from_conda
 
 GUIDE = (REPOSITORY / "docs" / "guides" / "HTTP.md").read_text(encoding="utf-8")
 TOKEN = "0123456789abcdef"
@@ -116,36 +112,8 @@ class Sources(Recipe):
         written = subprocess.check_output("zcat -f $(ls -r)", shell=True, cwd=self.folder / "app", text=True).splitlines()
         wait_until(lambda: [row["message"] for row in rows_of(self.ring)] == written, "the ledger has each event once")
 
-    def test_syslog_ng_loses_no_line(self):
-        gateway, (destination,) = self.start_gateway("syslog-ng")
-        entrance, libraries = self.folder / "socket", [str(path) for path in SYSLOG_NG.glob("**/lib/*-linux-gnu")]
-        (self.folder / "syslog-ng.conf").write_text(
-            f'@version: 3.38\n{destination}log {{ source {{ unix-dgram("{entrance}"); }}; destination(anel); }};\n')
-        self.environment["LD_LIBRARY_PATH"] = ":".join([*libraries, *map(str, SYSLOG_NG.glob("usr/lib/**/syslog-ng"))])
-        self.start(SYSLOG_NG / "usr/sbin/syslog-ng", "--foreground", "--no-caps", "--cfgfile=syslog-ng.conf", "--control=control",
-                   f"--persist-file={self.folder}/persist", f"--pidfile={self.folder}/pid",
-                   f"--module-path={next(SYSLOG_NG.rglob('libhttp.so')).parent}", cwd=self.folder)
-        wait_until(entrance.exists, "syslog-ng listens")
-        for victim in [*self.ring.nodes, gateway]:
-            with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as logger:
-                for number, line in enumerate(self.new_lines()):
-                    logger.sendto(f"<14>app: {line}".encode(), str(entrance))
-                    if number == 150:
-                        victim.kill()
-            victim.start()
-
-            def stored():
-                return [row["message"].split("app: ")[1] for row in rows_of(self.ring)]
-            wait_until(lambda: set(stored()) == set(self.expected), "the ledger has each line", step=0.1)
-            if victim is not gateway:
-                self.assertEqual(stored(), self.expected)
-        check_equal_lines_in_an_outage(self, gateway, entrance)
-
 
 if __name__ == "__main__":
-    RELEASE = platform.freedesktop_os_release()["VERSION_CODENAME"]
-    SYSLOG_NG = from_debian(f"syslog-ng-{RELEASE}", RELEASE, "syslog-ng-core", "syslog-ng-mod-http", "^libivykis0", "libnet1", "libwrap0",
-                            "libjson-c5", "^libglib2.0-0", "^libpcre3$|^libpcre2-8-0$")
     os.environ["PATH"] = ":".join(map(str, [*control_plane_folders(), from_conda("vault", "vault=2.0.1"), os.environ["PATH"]]))
     enter_namespaces("--net")
     subprocess.run(["ip", "address", "add", "10.0.0.1/24", "dev", "lo"], check=True)

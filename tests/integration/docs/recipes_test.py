@@ -8,6 +8,7 @@ import contextlib
 import json
 import os
 import pathlib
+import platform
 import re
 import shutil
 import signal
@@ -18,11 +19,14 @@ import unittest
 
 from tests.integration.docs.common import BINARIES, REPOSITORY, TIMEOUT, wait_until
 from tests.support.harness import enter_namespaces, skip_file  # after common, which says where they are
+from tests.support.kubernetes import from_debian
 from tests.support.ring import Ring
 from tests.support.watched_process import Watched, reap
 
 PAGE = (REPOSITORY / "docs" / "guides" / "RECIPES.md").read_text(encoding="utf-8")
 TOOLS = REPOSITORY / "build" / "tools"
+RELEASE = platform.freedesktop_os_release()["VERSION_CODENAME"]
+LOCAL0 = "<134>app: "  # begins a syslog entry with the priority local0.info
 LINES = 200  # in each step
 
 # Writes what it is given to its log, and opens that again after SIGHUP.
@@ -37,6 +41,24 @@ while read -r line; do echo "$line"; echo >&3; done
 def program(name, *folders):
     found = shutil.which(name, path=":".join(f"{root}{folder}" for root in (TOOLS, "") for folder in folders))
     return found or skip_file(f"{name} is missing")
+
+
+def libraries_in(root):
+    return ":".join(map(str, [*root.glob("lib/*-linux-gnu"), *root.glob("usr/lib/*-linux-gnu")]))
+
+
+def mount_empty(*folders):
+    for folder in folders:
+        subprocess.run(["mount", "-t", "tmpfs", "-o", "mode=755", "none", folder], check=True)
+
+
+def datagrams_to(entrance, prefix):
+    """Returns a function that sends lines to a Unix socket, and waits while the receiver's queue is full."""
+    def produce(lines):
+        with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as sender:
+            for line in lines:
+                sender.sendto(f"{prefix}{line}\n".encode(), str(entrance))
+    return produce
 
 
 class Recipe(unittest.TestCase):
@@ -136,29 +158,63 @@ class LogFile(Recipe):
         self.assertTrue((self.folder / "app" / "app.log.4.gz").exists())
 
 
-class Rsyslog(Recipe):
-    def test_the_log_file_of_rsyslog_is_shipped_completely(self):
-        action, command = self.blocks("rsyslog")
-        rsyslogd, entrance = program("rsyslogd", "/usr/sbin"), self.folder / "socket"
-        modules, = pathlib.Path(rsyslogd).parents[1].glob("lib/*/rsyslog")
-        settings = self.folder / "rsyslog.conf"
+class Syslog(Recipe):
+    """Each `start` method returns a function that logs lines."""
+
+    def start_rsyslog(self, action, name="app", rsyslogd=None):
+        rsyslogd = rsyslogd or pathlib.Path(program("rsyslogd", "/usr/sbin"))
+        entrance, settings = self.folder / f"{name}.socket", self.folder / f"{name}.conf"
+        modules, = rsyslogd.parents[1].glob("lib/*/rsyslog")
         settings.write_text(f'module(load="imuxsock" SysSock.Name="{entrance}")\n{action}')
-        self.start(rsyslogd, "-n", "-f", settings, "-i", self.folder / "app.pid", "-M", modules)
+        self.start(rsyslogd, "-n", "-f", settings, "-i", self.folder / f"{name}.pid", "-M", modules)
         wait_until(entrance.exists, "rsyslog listens")
-        log, rotate = self.folder / "app" / "syslog.log", self.logrotate("syslog.log")
+        return datagrams_to(entrance, LOCAL0)
+
+    def start_syslog_ng(self, destination, name="app"):
+        root = from_debian(f"syslog-ng-{RELEASE}", RELEASE, "syslog-ng-core", "^libivykis0", "libnet1", "libwrap0", "libjson-c5",
+                           "^libglib2.0-0", "^libpcre3$|^libpcre2-8-0$")
+        entrance, modules = self.folder / f"{name}.socket", next(root.rglob("libaffile.so")).parent
+        (self.folder / f"{name}.conf").write_text(f'@version: current\nsource s_src {{ unix-dgram("{entrance}"); }};\n{destination}')
+        files = (f"--{option}={self.folder}/{name}.{suffix}"
+                 for option, suffix in [("cfgfile", "conf"), ("pidfile", "pid"), ("control", "control"), ("persist-file", "persist")])
+        self.start("env", f"LD_LIBRARY_PATH={libraries_in(root)}:{modules.parent}", root / "usr/sbin/syslog-ng", "--foreground",
+                   "--no-caps", f"--module-path={modules}", *files)
+        wait_until(entrance.exists, "syslog-ng listens")
+        return datagrams_to(entrance, LOCAL0)
+
+    def prove_with_rotation(self, command, log_lines):
+        log = pathlib.Path(command.split()[-1])
+        rotate = self.logrotate(log.name)
 
         def produce(lines):
-            subprocess.run(["logger", "--socket", entrance, "--priority", "local0.info"], input="\n".join(lines), text=True,
-                           check=True)
-            wait_until(lambda: any(path.exists() and lines[-1] in path.read_text() for path in (log, log.with_suffix(".log.1"))),
-                       "rsyslog has written the lines")
+            log_lines(lines)
+            wait_until(lambda: any(path.exists() and lines[-1] in path.read_text() for path in (log, log.with_name(f"{log.name}.1"))),
+                       "the daemon has written the lines")
 
         def rotate_and_wait():
             rotate()
             held = pathlib.Path("/proc", (self.folder / "app.pid").read_text().strip(), "fd")
-            wait_until(lambda: "log.1" not in subprocess.run(["ls", "-l", held], capture_output=True, text=True, check=False).stdout,
-                       "rsyslog has closed the old file")
+            wait_until(lambda: f"{log.name}.1" not in subprocess.run(["ls", "-l", held], capture_output=True, text=True, check=False).stdout,
+                       "the daemon has closed the old file")
         self.prove(command, produce, rotate_and_wait)
+
+
+class Rsyslog(Syslog):
+    def test_the_log_file_of_rsyslog_is_shipped_completely(self):
+        action, command = self.blocks("rsyslog")
+        self.prove_with_rotation(command, self.start_rsyslog(action))
+
+
+class SyslogNg(Syslog):
+    def test_the_log_file_of_syslog_ng_is_shipped_completely_with_one_message_for_each_entry(self):
+        destination, command = self.blocks("syslog-ng")
+        log_lines = self.start_syslog_ng(destination)
+        self.prove_with_rotation(command, log_lines)
+        log_lines(["error\n  at main"])
+        wait_until(lambda: b"error" in self.ring.output().messages[-1], "the stack trace is stored")
+        event = json.loads(self.ring.output().messages[-1].replace(b"\\\\", b"\\"))
+        self.assertEqual(event["MESSAGE"], "error\n  at main")
+        self.assertRegex(event["ISODATE"], r"^\d{4}-")
 
 
 class Logging(Recipe):
@@ -197,46 +253,30 @@ class ChildProcess(Recipe):
         self.assertEqual((child.wait(TIMEOUT), self.orders()), (0, self.expected[:20] + self.expected[LINES:LINES + 20]))
 
 
-def mount_empty(*folders):
-    for folder in folders:
-        subprocess.run(["mount", "-t", "tmpfs", "-o", "mode=755", "none", folder], check=True)
+class SystemDaemons(Recipe):
+    """These daemons have fixed paths, so they run in a mount namespace with an empty /run."""
 
-
-class Journald(Recipe):
     @classmethod
     def setUpClass(cls):
-        cls.journald = program("systemd-journald", "/usr/lib/systemd", "/lib/systemd")
         enter_namespaces("--mount")
+        mount_empty("/run")
 
-    def test_the_journald_entries_of_one_program_are_stored(self):
-        mount_empty("/run", "/var/log", "/etc/systemd")
+    def start_journald(self):
+        """Returns a function that logs lines."""
+        journald = program("systemd-journald", "/usr/lib/systemd", "/lib/systemd")
+        mount_empty("/var/log", "/etc/systemd")
         (self.folder / "machine-id").write_text("0123456789abcdef0123456789abcdef\n")
         subprocess.run(["mount", "--bind", self.folder / "machine-id", "/etc/machine-id"], check=True)
-        pathlib.Path("/etc/systemd/journald.conf").write_text("[Journal]\nReadKMsg=no\nAudit=\nRateLimitBurst=0\n")
-        self.start(self.journald, stderr=subprocess.DEVNULL)
+        no_rate_limit = re.search(r"`(RateLimit.*?)`", PAGE)[1]
+        pathlib.Path("/etc/systemd/journald.conf").write_text(f"[Journal]\nReadKMsg=no\nAudit=\n{no_rate_limit}\n")
+        self.start(journald, stderr=subprocess.DEVNULL)
         wait_until(lambda: list(pathlib.Path("/run/log/journal").glob("*/system.journal")), "journald has a file")
+        return datagrams_to("/run/systemd/journal/socket", "SYSLOG_IDENTIFIER=app\nMESSAGE=")
 
-        def produce(lines):
-            with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as entrance:
-                for line in lines:
-                    entrance.sendto(f"SYSLOG_IDENTIFIER=app\nMESSAGE={line}\n".encode(), "/run/systemd/journal/socket")
-        self.prove(self.blocks("journald")[0], produce)
-
-
-class Cron(Recipe):
-    """It takes up to two minutes, because cron runs a job once a minute."""
-
-    @classmethod
-    def setUpClass(cls):
-        cls.cron = program("cron", "/usr/sbin")
-        enter_namespaces("--mount")
-
-    def test_a_killed_cron_job_resumes_a_minute_later(self):
-        def produce():
-            with open(self.folder / "orders.csv", "a", encoding="ascii") as file:
-                file.writelines(line + "\n" for line in self.new_lines())
+    def start_cron(self):
+        cron = program("cron", "/usr/sbin")
         # It must see no job of this machine, and no rules for logins.
-        mount_empty("/run", "/var/spool", *filter(os.path.isdir, ["/etc/cron.d"]), "/etc/pam.d")
+        mount_empty("/var/spool", *filter(os.path.isdir, ["/etc/cron.d"]), "/etc/pam.d")
         if os.path.exists("/etc/crontab"):
             subprocess.run(["mount", "--bind", os.devnull, "/etc/crontab"], check=True)
         pathlib.Path("/etc/pam.d/cron").write_text(
@@ -246,9 +286,24 @@ class Cron(Recipe):
         table.write_text("".join(f"{name}={self.environment[name]}\n" for name in ("PATH", "ANEL_NODES", "HOME"))
                          + self.blocks("A cron job")[0])
         table.chmod(0o600)
+        self.start(cron, "-f")
+
+
+class Journald(SystemDaemons):
+    def test_the_journald_entries_of_one_program_are_stored(self):
+        self.prove(self.blocks("journald")[0], self.start_journald())
+
+
+class Cron(SystemDaemons):
+    """It takes up to two minutes, because cron runs a job once a minute."""
+
+    def test_a_killed_cron_job_resumes_a_minute_later(self):
+        def produce():
+            with open(self.folder / "orders.csv", "a", encoding="ascii") as file:
+                file.writelines(line + "\n" for line in self.new_lines())
         for _ in range(2000):
             produce()
-        self.start(self.cron, "-f")
+        self.start_cron()
         output, state = self.folder / "data" / "output.txt", self.folder / ".local" / "state" / "anel" / "orders.state"
         wait_until(lambda: output.stat().st_size > 0, "the job has begun", step=0.001)
         self.ring.nodes[0].kill()

@@ -1,11 +1,11 @@
 """Runs the recipes in SHIPPERS.md and FORWARDING.md. The arguments select the test classes."""
 
+import base64
 import contextlib
 import gzip
 import json
 import os
 import pathlib
-import platform
 import re
 import shutil
 import signal
@@ -16,42 +16,24 @@ import unittest
 import uuid
 
 from tests.integration.docs import guide_runner
-from tests.integration.docs.recipes_test import Recipe
+from tests.integration.docs.recipes_test import RELEASE, Recipe, libraries_in
 from tests.process.reading.forward_test import Receiver
-from tests.support.gateway import Gateway, make_certificate, read_response, request_bytes, rows_of
+from tests.support.gateway import Gateway, read_response, request_bytes, rows_of
 from tests.support.harness import TIMEOUT, wait_until
 from tests.support.kubernetes import from_debian
 from tests.support.process import free_ports
 from tests.support.watched_process import Watched
 
 TOKEN = "0123456789abcdef"
-RELEASE = platform.freedesktop_os_release()["VERSION_CODENAME"]
 
 
 def recipe(guide, heading):
     return next(text for title, _, text in guide_runner.blocks(guide) if title == heading).replace("TOKEN", TOKEN)
 
 
-def libraries_in(root):
-    return ":".join(map(str, [*root.glob("lib/*-linux-gnu"), *root.glob("usr/lib/*-linux-gnu")]))
-
-
-def check_equal_lines_in_an_outage(test, gateway, entrance):
-    """Logs two equal lines in separate requests, and then a third one, to the syslog socket `entrance`."""
-    def log(text):
-        subprocess.run(["logger", "--socket", entrance, text], check=True)
-
-    def count(text):
-        return sum(text in row["message"] for row in rows_of(test.ring))
-    test.ring.stop()
-    log("door open")
-    gateway.wait_for_metric("held_requests", 1, {"Authorization": f"Bearer {TOKEN}"})
-    log("door open")
-    test.ring.start()
-    wait_until(lambda: count("door open") >= 2, "both lines are stored", step=0.1)
-    log("the end")
-    wait_until(lambda: count("the end"), "the shipper has caught up", step=0.1)
-    test.assertEqual(count("door open"), 2)
+def is_listening(port):
+    with socket.socket() as probe:
+        return probe.connect_ex(("127.0.0.1", port)) == 0
 
 
 class Shipping(Recipe):
@@ -61,6 +43,22 @@ class Shipping(Recipe):
 
     def messages(self):
         return [row["message"] for row in rows_of(self.ring)]
+
+    def start_proxy(self, heading, gateway):
+        """Starts nginx or HAProxy with its recipe, and returns its port."""
+        if heading == "nginx":
+            paths = "".join(f"{kind}_temp_path {kind};" for kind in ("client_body", "proxy", "fastcgi", "uwsgi", "scgi"))
+            frame = "daemon off; master_process off; pid pid; events {} http { access_log off;" + paths + "server { listen :8080; %s } }"
+            command = from_debian(f"nginx-{RELEASE}", RELEASE, "nginx") / "usr/sbin/nginx", "-p", self.folder, "-e", "stderr", "-c"
+        else:
+            root = from_debian(f"haproxy-{RELEASE}", RELEASE, "haproxy", "^liblua5.[34]-0$", "^libopentracing(-c-wrapper)?[0-9]", "libjemalloc2")
+            frame, command = "%s", ("env", f"LD_LIBRARY_PATH={libraries_in(root)}", root / "usr/sbin/haproxy", "-n", "100", "-f")
+        (port,), settings = free_ports(1), self.folder / f"{heading}.conf"
+        text = (frame % recipe("SHIPPERS", heading)).replace(":8080", " 127.0.0.1:PORT").replace("8090", str(gateway.port))
+        settings.write_text(text.replace("PORT", str(port)))
+        self.start(*command, settings)
+        wait_until(lambda: is_listening(port), "the proxy listens")
+        return port
 
     def retry_during_an_outage(self, gateway, port, path, bodies, *headers):
         """Abandons each attempt but the last, as a shipper does after its timeout."""
@@ -91,16 +89,22 @@ class Fluents(Shipping):
         self.assertEqual(len(self.messages()), sum(sizes))
 
     def test_equal_lines_are_both_stored_and_their_retries_are_not(self):
-        gateway, login = self.start_gateway(), {"Authorization": f"Bearer {TOKEN}"}
-        for name, pattern, frame in [("Fluent Bit", r"uuid_key +(\w+).*uri +(\S+)", "[%s]"),
-                                     ("Fluentd", r"(\w+) \${SecureRandom.uuid}.*8090(\S+)", "%s\n")]:
+        gateway = self.start_gateway()
+        account = ":".join(re.search(r"method basic\s+username (\S+)\s+password (\S+)", recipe("SHIPPERS", "Fluentd")).groups())
+        for name, pattern, frame, credentials in [
+                ("Fluent Bit", r"uuid_key +(\w+).*uri +(\S+)", "[%s]", f"Bearer {TOKEN}"),
+                ("Fluentd", r"(\w+) \${SecureRandom.uuid}.*8090(\S+)", "%s\n", f"Basic {base64.b64encode(account.encode()).decode()}")]:
             field, path = re.search(pattern, recipe("SHIPPERS", name), re.DOTALL).groups()
             first, second = ((frame % json.dumps({"log": name, field: str(uuid.uuid4())})).encode() for _ in range(2))
             other = self.start_gateway()
             self.retry_during_an_outage(other, other.port, path, [first] * 3)
             for body in second, first, second:
-                gateway.post(path, body, login)
+                gateway.post(path, body, {"Authorization": credentials})
             self.assertEqual(sum(name in message for message in self.messages()), 2)
+
+    def test_the_recipes_add_only_fields_with_their_own_prefix(self):
+        fields = re.findall(r"_key +(\w+)", recipe("SHIPPERS", "Fluent Bit")) + re.findall(r"(\w+) \${", recipe("SHIPPERS", "Fluentd"))
+        self.assertEqual({field.partition("_")[0] for field in fields}, {"anel"})
 
     def test_a_fluentd_chunk_is_stored_once_although_each_retry_is_compressed_anew(self):
         path, mebibytes = re.search(r"(?s):8090(\S+).*chunk_limit_size (\d+)m", recipe("SHIPPERS", "Fluentd")).groups()
@@ -111,37 +115,10 @@ class Fluents(Shipping):
         self.assertEqual(self.messages(), events)
 
 
-class Rsyslog(Shipping):
-    def test_the_omhttp_module_of_rsyslog_loses_no_line(self):
-        root = from_debian("omhttp", "sid", "--with-needs", "^rsyslog(-.*http.*)?$", "^libcurl4(t64)?$")
-        certificate, key = make_certificate(self.folder, "gateway")
-        gateway, entrance = self.start_gateway("--tls-cert", certificate, "--tls-key", key, trusted=certificate), self.folder / "socket"
-        action = recipe("SHIPPERS", "rsyslog").replace("example.org", "localhost").replace("8090", str(gateway.port))
-        (self.folder / "rsyslog.conf").write_text(
-            f'module(load="imuxsock" SysSock.Name="{entrance}")\n{action.replace("gateway.crt", str(certificate))}')
-        self.start(next(root.glob("usr/lib/*/ld-linux*")), "--library-path", libraries_in(root), root / "usr/sbin/rsyslogd", "-n",
-                   "-f", self.folder / "rsyslog.conf", "-iNONE", "-M", next(root.glob("usr/lib/*/rsyslog")))
-        wait_until(entrance.exists, "rsyslog listens")
-        for victim in [*self.ring.nodes, gateway]:
-            victim.kill()
-            subprocess.run(["logger", "--socket", entrance], input="\n".join(self.new_lines()), text=True, check=True)
-            victim.start()
-            wait_until(lambda: self.orders() == self.expected, "the ledger has each line once", step=0.1)
-        check_equal_lines_in_an_outage(self, gateway, entrance)
-
-
 class Proxies(Shipping):
-    def check(self, heading, frame, *command):
-        gateway, (port,) = self.start_gateway(), free_ports(1)
-        settings = self.folder / "proxy.conf"
-        text = (frame % recipe("SHIPPERS", heading)).replace(":8080", " 127.0.0.1:PORT").replace("8090", str(gateway.port))
-        settings.write_text(text.replace("PORT", str(port)))
-        self.start(*command, settings)
-
-        def listens():
-            with socket.socket() as probe:
-                return probe.connect_ex(("127.0.0.1", port)) == 0
-        wait_until(listens, "the proxy listens")
+    def check(self, heading):
+        gateway = self.start_gateway()
+        port = self.start_proxy(heading, gateway)
         events = ["x" * 999_999] * 16
         self.retry_during_an_outage(gateway, port, "/lines?key=body", ["\n".join(events).encode()] * 4)
         self.assertTrue(self.messages() == events)
@@ -161,15 +138,10 @@ class Proxies(Shipping):
             self.assertEqual((read_response(connection)[0], self.messages().count("late")), (200, 1))
 
     def test_a_request_retried_through_nginx_is_stored_once(self):
-        paths = "".join(f"{kind}_temp_path {kind};" for kind in ("client_body", "proxy", "fastcgi", "uwsgi", "scgi"))
-        self.check("nginx", "daemon off; master_process off; pid pid; events {} http { access_log off;" + paths +
-                   "server { listen :8080; %s } }",
-                   from_debian(f"nginx-{RELEASE}", RELEASE, "nginx") / "usr/sbin/nginx", "-p", self.folder, "-e", "stderr", "-c")
+        self.check("nginx")
 
     def test_a_request_retried_through_haproxy_is_stored_once(self):
-        root = from_debian(f"haproxy-{RELEASE}", RELEASE, "haproxy", "^liblua5.[34]-0$", "^libopentracing(-c-wrapper)?[0-9]", "libjemalloc2")
-        self.environment["LD_LIBRARY_PATH"] = libraries_in(root)
-        self.check("HAProxy", "%s", root / "usr/sbin/haproxy", "-n", "100", "-f")
+        self.check("HAProxy")
 
 
 class WithPostgreSQL(Recipe):

@@ -4,7 +4,7 @@ import pathlib
 import re
 import subprocess
 
-from tests.integration.docs.shipping_test import RELEASE, libraries_in
+from tests.integration.docs.recipes_test import RELEASE, libraries_in
 from tests.process.client.plain_sockets_test import GUIDE, WithPull
 from tests.support.kubernetes import from_debian
 from tests.support.process import main, wait_until
