@@ -3,6 +3,14 @@
 #include "ring/transport/wire_form.hpp"
 
 namespace anel {
+namespace {
+
+Sender sender_of(const KnownClient& client) {
+    const auto& ids = client.rights.ids;  // the key for status requests has none
+    return Sender::with_key(client.name, ids.empty() ? "" : ids.front());
+}
+
+}  // namespace
 
 bool ClientPort::admits(const Message& message) {
     if (const auto wait = has_stale_keys() ? refusal_while_stale(message.request->frame.bytes()) : std::nullopt) {
@@ -23,7 +31,7 @@ std::optional<ClientArrived> ClientPort::next() {
         auto& [request, client, address] = *message;
         if (!request) ++counters_.malformed;
         if (!request || !admits(*message)) continue;
-        request->sender = client ? Sender::with_key(client->name) : Sender::at(request->connection.routing_id);
+        request->sender = client ? sender_of(*client) : Sender::at(request->connection.routing_id);
         request->rate = client ? client->rights.rate : 0;
         return std::move(request);
     }

@@ -128,6 +128,19 @@ Result<std::string> server_key_of(const Folders& folders, const std::optional<Ke
     return forward_error(server);
 }
 
+/// Tells the operator if the new key shares its idempotency keys with others, which may be a mistake.
+void print_same_sender(std::FILE* to, const std::vector<ClientFile>& others, const ClientRights& rights) {
+    std::vector<std::string> names;
+    for (const auto& other : others) {
+        if (other.rights && other.rights->push && other.rights->ids.front() == rights.ids.front())
+            names.push_back(other.name);
+    }
+    if (names.empty() || !rights.push) return;
+    fmt::print(to,
+               "This key joins the sender of {}: they have the same first id, {}, and share their idempotency keys.\n",
+               fmt::join(names, ", "), rights.ids.front());
+}
+
 Result<int> make_key(const KeyOptions& options) {
     auto certificate = ANEL_TRY(make_certificate(options));
     const Certificate public_part{certificate.public_key, {}, certificate.metadata};
@@ -137,7 +150,8 @@ Result<int> make_key(const KeyOptions& options) {
     auto ring = ANEL_TRY(ring_keys_of(folders));
     if (ring) ring = ANEL_TRY(with_waiting_changes(folders, *ring));
     certificate.metadata["server"] = ANEL_TRY(server_key_of(folders, ring));
-    const bool is_first = ring ? !ring->is_closed() : ANEL_TRY(client_files(folders)).empty();
+    const auto others = ANEL_TRY(client_files(folders));
+    const bool is_first = ring ? !ring->is_closed() : others.empty();
 
     const auto path = options.out.empty() ? options.name + ".key_secret" : options.out;
     const bool prints = path == "-";
@@ -158,6 +172,7 @@ Result<int> make_key(const KeyOptions& options) {
     if (!added) return tl::unexpected{added.error()};
     std::FILE* to = prints ? stderr : stdout;
     if (is_first) fmt::print(to, "This is the first key: the ring now accepts only clients with a key.\n");
+    print_same_sender(to, others, ANEL_TRY(rights_of(certificate, options.name)));
     if (ring) print_holders(to, *added);
     if (!is_named(folders.anel.get(), "ledger").value_or(true)) {
         fmt::print(to,

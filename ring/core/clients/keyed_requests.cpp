@@ -13,7 +13,7 @@ constexpr std::size_t keyed_requests_max = 32'768;
 
 /// Ledgers store these hashes, so this function must never change.
 KeyDigest digest_of(const Sender& sender, const IdempotencyKey& key) {
-    const auto client = sender.is_key ? std::string_view{sender.name} : "";
+    const std::string_view client = sender.first_id;
     const auto sizes = fmt::format("{} {} {} {}\n", client.size(), key.scope.size(), key.name.size(), key.part);
     // Only the first part can conflict. Later parts outlive it in the table, and must not block the key's next user.
     const auto id = hash_words(sha256({sizes, client, key.scope, key.name, key.part == 0 ? "" : key.fingerprint}));

@@ -12,9 +12,15 @@ namespace anel {
 struct Sender {
     std::string name;
     bool is_key = false;
+    /// The owner of the sender's idempotency keys: the first client id of its key, which a replacement key shares.
+    /// Empty without a key.
+    std::string first_id{};
     friend auto operator<=>(const Sender&, const Sender&) = default;
 
-    [[nodiscard]] static Sender with_key(std::string key_name) { return {std::move(key_name), true}; }
+    /// @param first_id  defaults to the key's name, as the ids of a key do
+    [[nodiscard]] static Sender with_key(const std::string& key_name, const std::string& first_id = {}) {
+        return {key_name, true, first_id.empty() ? key_name : first_id};
+    }
     [[nodiscard]] static Sender at(std::string connection_or_address) {
         return {std::move(connection_or_address), false};
     }

@@ -3,6 +3,7 @@
 import concurrent.futures
 import hashlib
 import pathlib
+import re
 import shutil
 import subprocess
 import tempfile
@@ -58,10 +59,22 @@ class PlainText(unittest.TestCase):
             self.assertEqual([request_text(ring, 0, b"time=-1", b"text") for _ in range(2)], ["OK 2", "OK 3"])
             self.assertEqual([row["timestamp"] for row in rows_of(ring)], [5, -1, -1])
 
-    def test_a_key_belongs_to_the_name_of_the_client_key(self):
+    def test_other_client_keys_have_their_own_idempotency_keys(self):
         with Ring(BINARIES, 1, keys=["alice", "bob"]) as ring:
             alice, bob, *again = (request_text(ring, 0, b"key=1", name.encode(), key=name) for name in ["alice", "bob"] * 2)
             self.assertEqual((again, bob), ([alice, bob], f"OK {int(alice[3:]) + 1}"))
+
+    def test_client_keys_with_the_same_first_id_are_one_sender(self):
+        with Ring(BINARIES, 1, keys=["alice"]) as ring:
+            ring.stop()
+            for name, ids, joined in [("alice-2", "alice, alice/*", "alice"), ("alice-3", "alice, alice/*, alice-2", "alice, alice-2"),
+                                      ("web-1", "web/*", None), ("web-2", "web/*", "web-1"), ("bob", "bob, alice", None)]:
+                said = ring.anel("key", "new", name, ring.data, "--ids", ids, "--out", ring.key_file(name)).stdout
+                self.assertEqual(re.findall("joins the sender of (.*):", said), [joined] if joined else [])
+            ring.start()
+            sequences = [int(request_text(ring, 0, b"key=1", b"paid", key=name)[3:])
+                         for name in ("alice", "alice-2", "alice-3", "web-1", "web-2", "bob")]
+            self.assertEqual([sequence - sequences[0] for sequence in sequences], [0, 0, 0, 1, 1, 2])
 
     def test_a_restore_keeps_the_keys_of_exactly_its_messages(self):
         with Ring(BINARIES, 1) as ring:
