@@ -104,7 +104,7 @@ void put_state(Families& out, const Report& report, const ProcessInfo& process) 
     out.gauge("idempotency_keys", "Number of idempotency keys that the ledger remembers.", node.idempotency_keys);
     if (node.idempotency_window) {
         out.gauge("idempotency_window_seconds",
-                  "Age of the oldest idempotency key of the sender with the most keys, once the table is full.",
+                  "Age up to which the idempotency keys of every sender are remembered, once the table has filled up.",
                   node.idempotency_window->count());
     }
     out.gauge("clients", "Number of client ids tracked by this node.", node.clients);

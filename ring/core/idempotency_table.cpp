@@ -46,12 +46,21 @@ void IdempotencyTable::add(std::span<const StoredKey> keys) {
         if (!key.digest.is_repeatable() || find(key.digest) != nullptr) continue;
         if (const auto* victim = next_to_evict()) evict(*victim);
         insert(key);
+        window_start_us_ = std::min(window_start_us_, key.wall_us);  // a wrong clock may have been set back
+        if (const auto* next = next_to_evict()) window_start_us_ = std::max(window_start_us_, next->wall_us);
     }
 }
 
 void IdempotencyTable::reset(const Snapshot& snapshot) {
     *this = IdempotencyTable{capacity_};
     add(snapshot.keys);
+    window_start_us_ = snapshot.window_start_us;
+    if (window_start_us_ != 0 || !is_full()) return;
+    // Older checkpoints lack that time, but each evicted key was older than all that are left of its scope.
+    for (const auto& [client_name, client] : clients_) {
+        for (const auto& [scope_name, scope] : client.scopes)
+            window_start_us_ = std::max(window_start_us_, scope.oldest->key.wall_us);
+    }
 }
 
 void IdempotencyTable::insert(StoredKey key) {

@@ -30,6 +30,8 @@ public:
     [[nodiscard]] bool is_full() const { return size() >= capacity_; }
     /// Returns the key that the next new key will evict, or null if the table is not full.
     [[nodiscard]] const StoredKey* next_to_evict() const;
+    /// Returns the time after which no sender's key has been evicted, or is next to be. It is 0 until the table fills up.
+    [[nodiscard]] WallTime window_start_us() const { return window_start_us_; }
     /// Returns all keys. Those of each scope are listed oldest first, so that reset() rebuilds the same table.
     [[nodiscard]] std::vector<StoredKey> all() const;
 
@@ -64,6 +66,7 @@ private:
     std::set<Entry> entries_;  ///< not a hash table, because clients could choose keys that share a bucket
     std::map<std::uint32_t, Client> clients_;
     Ranking ranking_;
+    WallTime window_start_us_ = 0;
 };
 
 }  // namespace anel

@@ -60,7 +60,7 @@ struct KeyDigest {
     std::uint64_t id_high = 0;  ///< with `id_low`, the hash of the idempotency key and the names that it belongs to
     std::uint64_t id_low = 0;
     std::uint64_t body = 0;    ///< tells a repeat from another request with the same key
-    std::uint32_t client = 0;  ///< of the client key's name; 0 if the node made the key up, so nobody can repeat it
+    std::uint32_t client = 0;  ///< of Sender::first_id; 0 if the node made the key up, so nobody can repeat it
     std::uint32_t scope = 0;   ///< of the scope that the client chose, such as the name of a gateway token
 
     using Id = std::pair<std::uint64_t, std::uint64_t>;
@@ -155,6 +155,7 @@ struct Snapshot {
     WallTime wall_us = 0;
     std::vector<std::pair<std::string, SessionEntry>> sessions;
     std::vector<StoredKey> keys{};  ///< see IdempotencyTable::all()
+    WallTime window_start_us = 0;   ///< see IdempotencyTable::window_start_us()
     friend bool operator==(const Snapshot&, const Snapshot&) = default;
 };
 

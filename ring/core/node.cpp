@@ -145,19 +145,17 @@ public:
     [[nodiscard]] std::vector<Connection> unanswered_texts() const { return clients_.unanswered_texts(); }
     [[nodiscard]] Snapshot snapshot() const {
         const auto& entries = context_.sessions.by_idleness();
-        return {context_.tip.round,
-                context_.tip.sequence,
-                context_.tip.wall_us,
-                {entries.begin(), entries.end()},
-                context_.keys.all()};
+        return {context_.tip.round,   context_.tip.sequence,
+                context_.tip.wall_us, {entries.begin(), entries.end()},
+                context_.keys.all(),  context_.keys.window_start_us()};
     }
 
 private:
     [[nodiscard]] bool operational() const { return membership_.phase() == Phase::operational; }
     [[nodiscard]] std::optional<std::chrono::seconds> idempotency_window() const {
-        const auto* oldest = context_.keys.next_to_evict();
-        if (oldest == nullptr) return std::nullopt;
-        return std::chrono::seconds{std::max<WallTime>(context_.now.wall_us - oldest->wall_us, 0) / 1'000'000};
+        const auto start_us = context_.keys.window_start_us();
+        if (start_us == 0) return std::nullopt;
+        return std::chrono::seconds{std::max<WallTime>(context_.now.wall_us - start_us, 0) / 1'000'000};
     }
     [[nodiscard]] Readiness readiness() const {
         if (leave_until_) return Readiness::leaving;

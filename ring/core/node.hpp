@@ -56,7 +56,7 @@ struct NodeStatus {
     std::size_t resumable_sessions = 0;          ///< those that are neither ephemeral nor idle enough to be evicted
     std::optional<Instant> early_eviction_at{};  ///< when this node last evicted a session that was used recently
     std::size_t idempotency_keys = 0;
-    /// The age of the idempotency key that will be evicted next; only set once the table is full.
+    /// Every sender's idempotency keys that are younger than this are remembered. Only set once the table has filled up.
     std::optional<std::chrono::seconds> idempotency_window{};
 };
 

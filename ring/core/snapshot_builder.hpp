@@ -23,7 +23,7 @@ public:
     /// The arguments describe the last round.
     [[nodiscard]] Snapshot build(Round round, Sequence sequence, WallTime wall_us) const {
         const auto& entries = sessions_.by_idleness();
-        return {round, sequence, wall_us, {entries.begin(), entries.end()}, keys_.all()};
+        return {round, sequence, wall_us, {entries.begin(), entries.end()}, keys_.all(), keys_.window_start_us()};
     }
 
 private:

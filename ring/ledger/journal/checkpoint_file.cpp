@@ -46,6 +46,7 @@ std::optional<Snapshot> decode_body(const CheckpointHeader& header, BytesView bo
     }
     snapshot.keys.resize(reader.left() / sizeof(StoredKey));
     for (auto& key : snapshot.keys) key = reader.number<StoredKey>();
+    if (reader.left() > 0) snapshot.window_start_us = reader.number<WallTime>();
     if (!reader.done()) return std::nullopt;
     return snapshot;
 }
@@ -103,25 +104,26 @@ Result<std::optional<Checkpoint>> newest(const Folders& folders, LedgerId ledger
 Result<void> write_checkpoint(const Folders& folders, LedgerId ledger, const Checkpoint& checkpoint) {
     const auto& mark = checkpoint.mark;
     Bytes body;
-    body.reserve(checkpoint.snapshot.sessions.size() * 64);
+    body.reserve(checkpoint.snapshot.sessions.size() * 128 + (checkpoint.snapshot.keys.size() + 1) * sizeof(StoredKey));
     ByteWriter writer{body};
     for (const auto& [client, session] : checkpoint.snapshot.sessions) {
         writer.short_text(client);
         writer.number(to_stored(session));
     }
-    const auto keys = std::as_bytes(std::span{checkpoint.snapshot.keys});
+    for (const auto& key : checkpoint.snapshot.keys) writer.number(key);
+    if (checkpoint.snapshot.window_start_us != 0) writer.number(checkpoint.snapshot.window_start_us);
     CheckpointHeader header;
     header.ledger = ledger.value;
     header.end = static_cast<const CheckpointEnd&>(mark);
-    header.body_bytes = body.size() + keys.size();
+    header.body_bytes = body.size();
     header.sessions = checkpoint.snapshot.sessions.size();
-    header.body_crc = crc32c(keys, crc32c(body));
+    header.body_crc = crc32c(body);
     const auto gaps = std::as_bytes(std::span{mark.gaps});
     header.gaps_crc = crc32c(gaps);
     header.gaps = mark.gaps.size();
     header.crc = crc_of_header(header);
     ANEL_TRY(create_file(folders.checkpoint.get(), std::to_string(mark.round.value),
-                         {.kind = "checkpoint", .what = "a checkpoint"}, {bytes_of(header), gaps, body, keys}));
+                         {.kind = "checkpoint", .what = "a checkpoint"}, {bytes_of(header), gaps, body}));
     return {};
 }
 

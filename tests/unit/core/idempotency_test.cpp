@@ -271,6 +271,33 @@ BOOST_AUTO_TEST_CASE(a_full_table_forgets_the_oldest_key_of_the_largest_sender) 
     BOOST_TEST(restarted.next_to_evict()->first.value == 93U);
 }
 
+BOOST_AUTO_TEST_CASE(the_window_starts_after_every_evicted_key_even_after_a_restart) {
+    IdempotencyTable table{10};
+    const auto add = [&](std::uint64_t id, std::uint32_t client) {
+        auto key = numbered_key(id, client);
+        key.wall_us = static_cast<WallTime>(id);
+        table.add(std::array{key});
+    };
+    const auto restarted = [&](WallTime stored_us) {
+        IdempotencyTable other{10};
+        other.reset({{}, {}, 0, {}, table.all(), stored_us});
+        return other.window_start_us();
+    };
+    for (std::uint64_t id = 1; id <= 9; ++id) add(id, 1);
+    BOOST_TEST(table.window_start_us() == 0);
+    add(10, 1);
+    BOOST_TEST(table.window_start_us() == 1);
+    for (std::uint64_t id = 100; id < 120; ++id) add(id, 3);
+    add(200, 1);
+    BOOST_REQUIRE(table.next_to_evict()->wall_us < 10);
+    BOOST_REQUIRE(!table.find(numbered_key(115).digest) && table.find(numbered_key(116).digest));
+    BOOST_TEST(table.window_start_us() == 115);
+    BOOST_TEST(restarted(115) == 115);
+    BOOST_TEST(restarted(0) == 116);  // from an older checkpoint
+    add(50, 1);                       // the clock was set back
+    BOOST_TEST(table.window_start_us() == 50);
+}
+
 BOOST_AUTO_TEST_CASE(a_client_gains_nothing_by_inventing_scopes) {
     IdempotencyTable table{100};
     for (std::uint32_t id = 1; id <= 1000; ++id)

@@ -82,6 +82,21 @@ BOOST_AUTO_TEST_CASE(a_restart_from_a_checkpoint_restores_the_session_table) {
     require_clean(folder);
 }
 
+BOOST_AUTO_TEST_CASE(a_checkpoint_keeps_the_start_of_the_idempotency_window) {
+    const Folder folder;
+    auto ledger = must_open(options_for(folder));
+    auto folders = open_folder_to_read(options_for(folder).folder).value();
+    BOOST_REQUIRE(open_inner_folders(folders).value());
+    Checkpoint written{.mark = {}, .snapshot = make_snapshot(4)};
+    written.mark.round = {4};
+    written.snapshot.keys.resize(2);
+    written.snapshot.window_start_us = 77;
+    BOOST_REQUIRE(write_checkpoint(folders, ledger->id(), written).has_value());
+    const auto read = newest_checkpoint(folders, ledger->id()).value().value().snapshot;
+    BOOST_TEST((read.keys == written.snapshot.keys));
+    BOOST_TEST(read.window_start_us == 77);
+}
+
 BOOST_AUTO_TEST_CASE(a_node_that_was_paused_during_trimming_catches_up_from_the_checkpoint) {
     const Folder folder;
     auto sleeper = must_open(options_for(folder));
