@@ -9,6 +9,7 @@
 #include "common/files/privilege.hpp"
 #include "common/files/remove_tree.hpp"
 #include "features/repair/ledger_files.hpp"
+#include "features/repair/surviving_keys.hpp"
 #include "ring/ledger/output/discarded_text.hpp"
 
 namespace anel {
@@ -38,14 +39,9 @@ Result<void> flag_lost_rounds(const Folders& fresh, const ReadAt& read, const Ou
     return changed.write(fresh);
 }
 
-struct Accepted {
-    std::vector<TextSum> gaps;       ///< the checksums of the text that belongs to no intact round
-    std::vector<Round> lost_rounds;  ///< in ascending order
-};
-
-/// Accepts one file as it is.
+/// Accepts one file as it is, and adds the checksums of the text that belongs to no intact round to `gaps`.
 Result<void> accept_text(const Folders& fresh, const OutputReader& output, const OutputFile& file, const TextEnd& end,
-                         std::span<const TextSum> old_gaps, Accepted& accepted) {
+                         std::span<const TextSum> old_gaps, std::vector<TextSum>& gaps) {
     const ReadAt read = output.text();
     ANEL_TRY(flag_lost_rounds(fresh, read, file, end));
     auto index = ANEL_TRY(IndexReader::open(fresh, file));
@@ -57,21 +53,20 @@ Result<void> accept_text(const Folders& fresh, const OutputReader& output, const
     const auto accept = [&](const TextPart& part) -> Result<void> {
         if (part.entry) {
             const auto entry = ANEL_TRY(index.stored(part.entry->round, part.entry->round)).value_or(*part.entry);
-            if (entry.is_lost() || entry.is_placeholder()) accepted.lost_rounds.push_back(entry.round);
             is_lost = entry.is_lost() || entry.is_placeholder() || (is_lost && entry.text_bytes == 0);
             return {};
         }
         const auto crc = ANEL_TRY(crc_of_text(ahead, read, part.bytes));
         if (!crc) return changed({});
-        accepted.gaps.push_back({part.bytes, *crc, is_lost ? 1U : 0U});
+        gaps.push_back({part.bytes, *crc, is_lost ? 1U : 0U});
         return {};
     };
     return walk_index(index, file, end, old_gaps, {accept, changed});
 }
 
-/// Writes the new ledger's manifest and index.
-Result<Accepted> accept_output(const LedgerView& old, const Folders& fresh, const OutputReader& output,
-                               const LedgerEnd& end, std::uint64_t output_end) {
+/// Writes the new ledger's manifest and index, and returns its gaps.
+Result<std::vector<TextSum>> accept_output(const LedgerView& old, const Folders& fresh, const OutputReader& output,
+                                           const LedgerEnd& end, std::uint64_t output_end) {
     auto manifest = output.manifest();
     auto newest = manifest.back();
     newest.identity = output.identity();
@@ -80,33 +75,29 @@ Result<Accepted> accept_output(const LedgerView& old, const Folders& fresh, cons
     const auto index = ANEL_TRY(hold_index(old.folders, output.newest()));
     ANEL_TRY(copy_text_metadata(old, fresh, manifest, index));
     ANEL_TRY(end.index.write(fresh));
-    Accepted accepted;
+    std::vector<TextSum> gaps;
     for (const auto& file : manifest) {
         const auto file_end = file.number < manifest.back().number ? end_before(manifest.after(file.number))
                                                                    : TextEnd{end.at.round, end.at.sequence, output_end};
         if (!ANEL_TRY(output.is_removed(file))) {
-            ANEL_TRY(accept_text(fresh, output, file, file_end, end.gaps, accepted));
+            ANEL_TRY(accept_text(fresh, output, file, file_end, end.gaps, gaps));
             continue;
         }
         // This file was deleted but may be restored later, so keep the existing checksums for its gaps (see
         // text_sums.hpp).
-        std::ranges::copy_if(end.gaps, std::back_inserter(accepted.gaps), [&](const TextSum& gap) {
+        std::ranges::copy_if(end.gaps, std::back_inserter(gaps), [&](const TextSum& gap) {
             return gap.bytes.begin >= file.base && gap.bytes.end <= file_end.offset;
         });
     }
-    return accepted;
+    return gaps;
 }
 
-Result<void> make_journal(const LedgerView& old, const Folders& fresh, LedgerId id, const OutputReader& output,
-                          const LedgerEnd& end, std::uint64_t output_end) {
-    auto accepted = ANEL_TRY(accept_output(old, fresh, output, end, output_end));
-    // Forget the idempotency keys of lost messages, so that their senders can store them again.
-    auto snapshot = end.sessions;
-    std::erase_if(snapshot.keys,
-                  [&](const StoredKey& key) { return std::ranges::binary_search(accepted.lost_rounds, key.round); });
-    const auto tail = has_loss_before(accepted.gaps, output_end, OutputReader::tail_bytes)
-                          ? 0
-                          : ANEL_TRY(output.tail_hash(output_end));
+/// Writes everything but the checkpoint, and returns its mark.
+Result<CheckpointMark> make_journal(const LedgerView& old, const Folders& fresh, LedgerId id,
+                                    const OutputReader& output, const LedgerEnd& end, std::uint64_t output_end) {
+    auto gaps = ANEL_TRY(accept_output(old, fresh, output, end, output_end));
+    const auto tail =
+        has_loss_before(gaps, output_end, OutputReader::tail_bytes) ? 0 : ANEL_TRY(output.tail_hash(output_end));
     SegmentHeader header;
     header.ledger = id.value;
     header.number = end.segment.next().value;
@@ -119,20 +110,20 @@ Result<void> make_journal(const LedgerView& old, const Folders& fresh, LedgerId 
     header.gap_begin = header.base_offset = output_end;
     header.output = output.newest();
     if (header.output.number > 1) header.output.identity = output.identity();
-    const CheckpointMark mark{{.round = end.at.round,
-                               .sequence = end.at.sequence,
-                               .wall_us = end.at.wall_us,
-                               .segment = {header.number},
-                               .output_end = output_end,
-                               .hash = end.at.hash,
-                               .tail_hash = tail,
-                               .rising_from = end.entry.rising_from},
-                              std::move(accepted.gaps)};
+    CheckpointMark mark{{.round = end.at.round,
+                         .sequence = end.at.sequence,
+                         .wall_us = end.at.wall_us,
+                         .segment = {header.number},
+                         .output_end = output_end,
+                         .hash = end.at.hash,
+                         .tail_hash = tail,
+                         .rising_from = end.entry.rising_from},
+                        std::move(gaps)};
     auto segment = ANEL_TRY(NewFile::create(fresh.journal.get(), {.kind = "repair", .what = "a segment"}));
     write_in_place(segment.fd());
     ANEL_TRY(segment.append({Segment::first_pages(header)}));
     ANEL_TRY(segment.publish(std::to_string(header.number)));
-    return write_checkpoint(fresh, id, {.mark = mark, .snapshot = std::move(snapshot)});
+    return mark;
 }
 
 Result<std::string> free_name(const Folders& folders) {
@@ -151,8 +142,8 @@ Result<void> rename_folder(const Folders& folders, const std::string& from, cons
 
 }  // namespace
 
-Result<std::string> replace_ledger(const LedgerView& old, const OutputReader& output, const LedgerEnd& end,
-                                   LedgerId id) {
+Result<std::string> replace_ledger(const LedgerView& old, const OutputReader& output, const LedgerEnd& end, LedgerId id,
+                                   const HealNewLedger& heal) {
     const auto size = ANEL_TRY(output.size());
     auto fresh = ANEL_TRY(open_folder_to_read(old.folders.path));
     ANEL_TRY(void_unfinished_ledger(old.folders));
@@ -173,7 +164,16 @@ Result<std::string> replace_ledger(const LedgerView& old, const OutputReader& ou
     identity.output = output.identity();
     identity.adopted_bytes = identity.base_offset = size;
     identity.unnumbered_bytes += end.unnumbered_bytes;
-    if (end.at.round.value > 0) ANEL_TRY(make_journal(old, fresh, identity.id, output, end, size));
+    if (end.at.round.value > 0) {
+        Checkpoint checkpoint{ANEL_TRY(make_journal(old, fresh, id, output, end, size)), end.sessions};
+        const auto file = LedgerFile::in_memory(identity);
+        auto of_copy = heal ? ANEL_TRY(heal({fresh, file, old.boot}, checkpoint.mark)) : std::vector<StoredKey>{};
+        // A replica must keep the same keys as the others, which still have any file that it lacks.
+        if (purpose == CopyPurpose::adoption)
+            ANEL_TRY(
+                keep_surviving_keys(checkpoint.snapshot, old.folders, fresh, output.manifest(), std::move(of_copy)));
+        ANEL_TRY(write_checkpoint(fresh, id, checkpoint));
+    }
     ANEL_TRY(LedgerFile::create(fresh, identity));
     // The program that copied the folder may not have synced it, but the new ledger assumes that everything is durable.
     if (sys::sync_all(old.folders.data.get()) != 0) return sync_failure("the data folder", errno);

@@ -4,6 +4,8 @@
 // deleted. Nodes therefore need no special handling for it.
 #pragma once
 
+#include <functional>
+
 #include "ring/ledger/journal/round_index.hpp"
 #include "ring/ledger/journal/untrimmed_journal.hpp"
 #include "ring/ledger/output/output_reader.hpp"
@@ -25,14 +27,18 @@ struct LedgerEnd {
     std::uint64_t skipped_messages = 0;
 };
 
+/// Heals a new ledger that is not in place yet, and returns the idempotency keys of the copy that it was healed from.
+using HealNewLedger = std::function<Result<std::vector<StoredKey>>(const LedgerView&, const CheckpointMark&)>;
+
 /// Starts a new ledger with this `id` at the end of the output, which must end with a line feed. All existing text is
 /// accepted and checksummed as it is. After a crash, either the old ledger is still in place or finish_replacement()
 /// completes the new one.
 /// Fails with `disk_full`, `io_failed` or `sync_failed`, with `modified_externally` if the output changes meanwhile, or
-/// like copy_side_files().
+/// like copy_side_files() or `heal`.
+/// @param heal  if set, runs before the ledger forgets the idempotency keys of lost messages (surviving_keys.hpp)
 /// @return the name of the folder to which the old ledger was moved
 [[nodiscard]] Result<std::string> replace_ledger(const LedgerView& old, const OutputReader& output,
-                                                 const LedgerEnd& end, LedgerId id);
+                                                 const LedgerEnd& end, LedgerId id, const HealNewLedger& heal);
 
 /// Completes a replacement that was interrupted between moving the old ledger aside and renaming the new one.
 /// Fails with `disk_full`, `io_failed` or `sync_failed`.

@@ -55,7 +55,7 @@ public:
 
     /// @param id  the id of the new ledger
     /// @param salvage  what is left of a damaged ledger, or null if the journal is intact
-    Result<void> adopt(LedgerId id, const Salvage* salvage = nullptr) {
+    Result<void> adopt(LedgerId id, const RepairOptions& options, const Salvage* salvage = nullptr) {
         using enum FindingKind;
         ANEL_TRY(save_foreign_text());
         ANEL_TRY(unpack_archives(view_.folders, output_, report_));
@@ -66,7 +66,12 @@ public:
         if (report_.has(lost)) ANEL_TRY(output_.make_durable(report_.removed_bytes));
         auto end = ANEL_TRY(salvage != nullptr ? write_salvaged(*salvage) : write_journal());
         end.unnumbered_bytes = ANEL_TRY(end_output());
-        report_.old_ledger = ANEL_TRY(replace_ledger(view_, output_, end, id));
+        const HealNewLedger heal = [&](const LedgerView& fresh, const CheckpointMark& mark) {
+            const HealOptions from{.folder = options.folder, .source = options.source, .progress = options.progress};
+            return heal_new_ledger(fresh, mark, from, report_.healing);
+        };
+        const bool heals = !options.source.empty() && (salvage != nullptr || report_.gives_up_text());
+        report_.old_ledger = ANEL_TRY(replace_ledger(view_, output_, end, id, heals ? heal : nullptr));
         report_discarded_text(view_.folders, report_);
         return {};
     }
@@ -234,7 +239,7 @@ Result<RepairReport> repair_ledger(const LedgerView& view, const RepairOptions& 
     if (!reader) report.findings.insert(report.findings.begin(), {.kind = FindingKind::output_missing});
     Repairer repairer{view, output, report};
     if (report.adopted) {
-        ANEL_TRY(repairer.adopt(options.keep_id ? view.id() : descendant_of(view.id(), env().random())));
+        ANEL_TRY(repairer.adopt(options.keep_id ? view.id() : descendant_of(view.id(), env().random()), options));
     } else if (report.may_rewrite() && report.needs_rewrite()) {
         ANEL_TRY(repairer.rewrite());
     }
@@ -256,7 +261,7 @@ Result<RepairReport> salvage_ledger(const Folders& folders, const BootId& boot, 
     const auto file = LedgerFile::in_memory(salvage.journal.identity);
     const LedgerView view{folders, file, boot};
     auto output = ANEL_TRY(OutputWriter::open_as(salvage.manifest, folders));
-    ANEL_TRY(Repairer{view, output, report}.adopt(descendant_of(view.id(), env().random()), &salvage));
+    ANEL_TRY(Repairer{view, output, report}.adopt(descendant_of(view.id(), env().random()), options, &salvage));
     return report;
 }
 

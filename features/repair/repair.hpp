@@ -6,6 +6,7 @@
 
 #include <filesystem>
 
+#include "features/repair/healing/heal.hpp"
 #include "features/repair/verify/verify.hpp"
 #include "ring/core/config.hpp"
 #include "ring/core/ledger.hpp"
@@ -25,14 +26,15 @@ struct RepairOptions {
     bool dry_run = false;      ///< report problems without fixing them; safe while nodes are running
     bool accept_loss = false;  ///< adopt even an incomplete backup or a damaged ledger (salvage.hpp)
     bool keep_id = false;      ///< keep the ledger id, because the folder will rejoin its replicated log
-    bool is_healed = false;    ///< `--from` has already been tried, so the report does not suggest it
+    /// The copy given with `--from`, or empty. An adoption heals from it what it would otherwise give up.
+    std::filesystem::path source{};
     /// The format to use if the folder has text but no ledger. Defaults to `jsonl` if the text starts with a brace.
     std::optional<OutputFormat> format{};
     OutputSettings settings{};  ///< the initial settings, if the folder has no ledger
     Progress progress = no_progress;
 
     // For tests.
-    std::optional<BootId> boot;   ///< overrides the machine's boot id
+    std::optional<BootId> boot;  ///< overrides the machine's boot id
 };
 
 /// What verification found before the repair, and what was done about it.
@@ -41,6 +43,7 @@ struct RepairReport : VerifyReport {
 
     std::vector<std::string> archives_put_aside;  ///< the new names of damaged archives that were unpacked
     std::vector<std::string> saved_text;          ///< the paths of the copies of text that was overwritten
+    HealReport healing;                           ///< what an adoption has healed from the source
     std::vector<Round> repaired_records;  ///< the rounds whose damaged journal records were rebuilt from the output
     bool is_bound_to_log = false;         ///< the folder is a replica, so it cannot be adopted
     bool adopted = false;                 ///< a new ledger was created (in a dry run: would be created)
@@ -81,7 +84,7 @@ struct RepairReport : VerifyReport {
 /// Fails with `folder_unusable` if there is nothing to repair, a node is running, or adoption was requested for a
 /// replica. Fails with `ledger_damaged` if the ledger can only be salvaged, which needs `accept_loss`. In those cases nothing is changed. Adopting an
 /// incomplete backup fails with `modified_externally`.
-/// Also fails with `disk_full`, `io_failed`, `sync_failed` or `unsupported`, with `modified_externally` for changes
+/// Also fails like heal_new_ledger(), with `disk_full`, `io_failed`, `sync_failed` or `unsupported`, with `modified_externally` for changes
 /// that it cannot undo, or with `try_again` if another program is still appending to output.txt.
 [[nodiscard]] Result<RepairReport> repair(const RepairOptions& options);
 

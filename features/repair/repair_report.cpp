@@ -62,7 +62,7 @@ std::string line_of(const VerifyFinding& finding, const RepairReport& report, co
 
 std::string outcome_line(const RepairReport& report, const RepairOptions& options) {
     if (!report.adopted && (report.needs_adoption() || report.needs_operator())) {
-        const auto heal = options.is_healed ? "" : fmt::format("run {}, or ", heal_command(options.folder));
+        const auto heal = !options.source.empty() ? "" : fmt::format("run {}, or ", heal_command(options.folder));
         if (report.is_bound_to_log) {
             return fmt::format(
                 "CANNOT be repaired in place, because the folder belongs to a ring on several machines: {}if its node "

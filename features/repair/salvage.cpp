@@ -192,9 +192,9 @@ private:
         const auto first = checkpoint ? checkpoint->mark.round.next() : Round{1};
         auto missing = first;
         for (const auto& [round, record] : records_) {
-            if (round < first || round > last || !record.whole) continue;
-            snapshot.apply(*record.whole);
-            if (round == missing) missing = round.next();
+            if (round < first || round > last) continue;
+            snapshot.apply(record.whole.value_or(Record{{}, {}, {}, record.keys}));
+            if (record.whole && round == missing) missing = round.next();
         }
         end_.sessions = snapshot.build(last, {}, 0);
         if (missing > last) return;

@@ -89,7 +89,8 @@ void find_records(const SegmentFile& segment, std::map<Round, SurvivingRecord>& 
         }
         is_chained = is_chained && offset == known->file_offset && !fault_of(header, *known);
         auto whole = decode_record(header, bytes);
-        records[{header.round}] = {header, whole ? std::optional{std::move(*whole)} : std::nullopt, is_chained};
+        records[{header.round}] = {header, whole ? std::optional{std::move(*whole)} : std::nullopt, is_chained,
+                                   decode_keys(header, bytes)};
         known = position_after(header, {});
         known->file_offset = offset += header.length;
     }

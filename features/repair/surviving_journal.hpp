@@ -16,6 +16,7 @@ struct SurvivingRecord {
     /// Whether an unbroken hash chain leads from the segment's header to this record. Otherwise, the bytes may only
     /// look like a record, or be left over in a reused file, so they must not overrule the index or the output.
     bool is_chained = false;
+    std::vector<StoredKey> keys{};  ///< these can survive even if the text does not
 };
 
 struct SurvivingJournal {

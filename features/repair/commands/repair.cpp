@@ -48,9 +48,14 @@ nlohmann::json report_as_json(const RepairReport& report) {
 }
 
 void print_healed(const HealReport& report, const RepairFlags& flags) {
+    if (flags.json) return;
     const auto* would = flags.dry_run ? "would be " : "";
     for (const auto& name : report.healed) fmt::print("{}healed from {}: {}\n", would, flags.from, name);
     for (const auto& name : report.deleted) fmt::print("{}deleted, and a node will rebuild it: {}\n", would, name);
+}
+
+void print_unhealed(const HealReport& report, const RepairFlags& flags) {
+    if (flags.json) return;
     for (const auto& line : report.left) fmt::print("cannot heal {}\n", line);
 }
 
@@ -61,9 +66,10 @@ Result<HealReport> heal_and_print(const RepairFlags& flags, const RepairOptions&
                         .creates_output = flags.adopt,
                         .progress = options.progress});
     progress.clear();
-    if (healed && !flags.json) print_healed(*healed, flags);
-    if (healed && healed->lacks_space) return failure(ErrorCode::disk_full, "the disk is too full to heal every file");
-    return healed;
+    if (healed) print_healed(*healed, flags);
+    if (!healed || !healed->lacks_space) return healed;
+    print_unhealed(*healed, flags);
+    return too_full_to_heal();
 }
 
 /// Checks the folder after heal(). The nodes have to be stopped only if that leaves work for a plain repair.
@@ -99,7 +105,7 @@ int run(const RepairFlags& flags) {
     options.mode = flags.adopt ? RepairMode::adopt : RepairMode::rewrite;
     options.accept_loss = flags.accept_loss;
     options.dry_run = flags.dry_run;
-    options.is_healed = !flags.from.empty();
+    options.source = flags.from;
     auto environment = values_of(own_variables());
     for (const auto& setting : setting_table()) {
         if (setting.scope == Setting::Scope::node) environment.erase(setting.name);
@@ -129,17 +135,28 @@ int run(const RepairFlags& flags) {
     if (!healed) return fail_repair(healed.error());
     bool has_healed = !healed->healed.empty() || !healed->deleted.empty();
     // The check below would only list the same damage again.
-    if (flags.dry_run && has_healed && !flags.json) return healed->left.empty() ? exit_success : exit_unrepaired;
+    if (flags.dry_run && has_healed && !flags.json) {
+        print_unhealed(*healed, flags);
+        return healed->left.empty() ? exit_success : exit_unrepaired;
+    }
     auto report = flags.from.empty() ? repair(options) : repair_rest(options);
     progress.clear();
-    if (!report) return fail_repair(report.error());
+    if (!report) {
+        print_unhealed(*healed, flags);
+        return fail_repair(report.error());
+    }
     report->saved_text.insert(report->saved_text.begin(), healed->saved_text.begin(), healed->saved_text.end());
-    const bool heals_again =
-        !flags.from.empty() && !flags.dry_run && (is_postponed || (report->adopted && report->gives_up_text()));
+    print_healed(report->healing, flags);
+    // The repair may have cured what the first attempt could not, so only the last attempt says what is left.
+    const bool heals_again = !flags.from.empty() && !flags.dry_run &&
+                             (is_postponed || !healed->left.empty() || (report->adopted && report->gives_up_text()));
     const auto more = heals_again ? heal_and_print(flags, options, progress) : HealReport{};
     if (heals_again && more) healed->left = more->left;
-    if (more && !more->healed.empty()) {
-        healed->healed.insert(healed->healed.end(), more->healed.begin(), more->healed.end());
+    if (more) print_unhealed(*healed, flags);
+    const auto healed_first = healed->healed.size();
+    std::ranges::copy(report->healing.healed, std::back_inserter(healed->healed));
+    if (more) std::ranges::copy(more->healed, std::back_inserter(healed->healed));
+    if (healed->healed.size() > healed_first) {
         has_healed = true;
         report->is_loss_healed = report->gives_up_text() && serves_every_message(options);
         progress.clear();

@@ -19,6 +19,7 @@ Result<void> heal_text(const Healing& healing, const OutputFile& file) {
     if (file != output.newest() && healing.mark.segment.value >= output.manifest().after(file.number).segment)
         return heal_rotated(healing, file);
     if (ANEL_TRY(output.is_removed(file)) || output.archive_of(file)) return {};
+    if (healing.is_new_ledger) return heal_in_place(healing, file);
     // Verification fails if this is the wrong file, or if its text has shifted. It must not be overwritten then.
     if (const auto report = ANEL_TRY(verify_ledger(healing.view.folders.path, VerifyScope::journal)); report.failure)
         return tl::unexpected{*report.failure};
@@ -50,7 +51,23 @@ Result<void> heal_files(const Healing& healing) {
         if (!healed && healed.error().code == ErrorCode::disk_full) healing.report.lacks_space = true;
         healing.output.forget_rotated();
     }
-    return delete_wrong_word_indexes(healing);
+    return healing.is_new_ledger ? Result<void>{} : delete_wrong_word_indexes(healing);
+}
+
+Result<HealSource> open_heal_source(const HealOptions& options) {
+    ANEL_TRY(add_target_folder(options.source));
+    return HealSource::open(options.source).map_error([](Error error) {
+        error.cause = "--from: " + error.cause;
+        if (error.code != ErrorCode::folder_unusable && error.code != ErrorCode::unsupported)
+            error.hint = "use another backup or replica";
+        return error;
+    });
+}
+
+Result<void> check_same_ring(LedgerId id, const HealSource& source, const HealOptions& options) {
+    if (are_related(id, source.id())) return {};
+    return unusable(fmt::format("--from: {} belongs to another ring", options.source.string()),
+                    fmt::format("specify a backup or another replica of {}", options.folder.string()));
 }
 
 }  // namespace
@@ -60,25 +77,27 @@ Result<HealReport> heal(const HealOptions& options) {
                                             : open_data_folder(options.folder, std::nullopt));
     // Lock the folder like a node, so that no adoption changes the checksums meanwhile.
     ANEL_TRY(share_folder_lock(folders.data.get(), folders));
-    ANEL_TRY(add_target_folder(options.source));
-    auto source = ANEL_TRY(HealSource::open(options.source).map_error([](Error error) {
-        error.cause = "--from: " + error.cause;
-        if (error.code != ErrorCode::folder_unusable && error.code != ErrorCode::unsupported)
-            error.hint = "use another backup or replica";
-        return error;
-    }));
+    auto source = ANEL_TRY(open_heal_source(options));
     const bool has_inner = ANEL_TRY(open_inner_folders(folders));
     const auto file = has_inner ? ANEL_TRY(LedgerFile::open(folders, false)) : std::nullopt;
-    if (file && !are_related(file->identity().id, source.id())) {
-        return unusable(fmt::format("--from: {} belongs to another ring", options.source.string()),
-                        fmt::format("specify a backup or another replica of {}", options.folder.string()));
-    }
+    if (file) ANEL_TRY(check_same_ring(file->identity().id, source, options));
     if (file && options.creates_output && !options.dry_run) ANEL_TRY(OutputWriter::create(folders));
     auto ledger = ANEL_TRY(open_to_read(options.folder));
     ANEL_TRY(check_manifest_is_whole(ledger.view(), ledger.output));
     HealReport report;
     if (ledger.mark) ANEL_TRY(heal_files({ledger.view(), ledger.output, *ledger.mark, source, options, report}));
     return report;
+}
+
+Result<std::vector<StoredKey>> heal_new_ledger(const LedgerView& view, const CheckpointMark& mark,
+                                               const HealOptions& options, HealReport& report) {
+    auto source = ANEL_TRY(open_heal_source(options));
+    ANEL_TRY(check_same_ring(view.id(), source, options));
+    const auto manifest = ANEL_TRY(read_manifest(view.folders.anel.get()));
+    auto output = ANEL_TRY(OutputReader::open_as(manifest, view.folders));
+    ANEL_TRY(heal_files({view, output, mark, source, options, report, false, {}, true}));
+    if (report.lacks_space) return too_full_to_heal();
+    return source.keys();
 }
 
 }  // namespace anel

@@ -11,6 +11,7 @@
 
 #include "common/base/progress.hpp"
 #include "common/files/files.hpp"
+#include "ring/ledger/journal/untrimmed_journal.hpp"
 
 namespace anel {
 
@@ -32,6 +33,10 @@ struct HealReport {
     bool lacks_space = false;  ///< some of those files could be healed if the disk had more free space
 };
 
+[[nodiscard]] inline auto too_full_to_heal() {
+    return failure(ErrorCode::disk_full, "the disk is too full to heal every file");
+}
+
 /// Heals everything up to the newest checkpoint. A missing rotated file is restored only if an older one exists, because
 /// retention and operators delete the oldest files on purpose.
 ///
@@ -39,5 +44,10 @@ struct HealReport {
 /// Also fails like open_to_read(), OutputWriter::create() or check_manifest_is_whole(). An error in a single file is
 /// recorded in the report.
 [[nodiscard]] Result<HealReport> heal(const HealOptions& options);
+
+/// Like heal(), for the ledger that an adoption is about to put in place. Adds to `report`, and returns the source's
+/// idempotency keys. Also fails with `disk_full` if a file lacks space, so that the adoption can be repeated.
+[[nodiscard]] Result<std::vector<StoredKey>> heal_new_ledger(const LedgerView& view, const CheckpointMark& mark,
+                                                             const HealOptions& options, HealReport& report);
 
 }  // namespace anel

@@ -80,7 +80,7 @@ Result<void> IndexHealer::read_journal() {
 
 Result<Round> IndexHealer::find_common_round() {
     // A running ring may trim the journal meanwhile. The index then has those rounds. The verifier reports any damage.
-    static_cast<void>(read_journal());
+    if (!healing_.is_new_ledger) static_cast<void>(read_journal());
     const auto& view = healing_.view;
     auto& source = healing_.source;
     const auto own_hash = [&](Round round, std::uint64_t expected) -> Result<std::uint64_t> {

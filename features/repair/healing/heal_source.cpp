@@ -43,6 +43,13 @@ std::optional<IndexEntry> HealSource::entry(Round round, const IndexEntry& befor
     return record->second.is_chained || TextCheck{text()}.has(found) ? std::optional{found} : std::nullopt;
 }
 
+std::vector<StoredKey> HealSource::keys() const {
+    auto keys = journal_.checkpoint ? journal_.checkpoint->snapshot.keys : std::vector<StoredKey>{};
+    for (const auto& [round, record] : journal_.records)
+        keys.insert(keys.end(), record.keys.begin(), record.keys.end());
+    return keys;
+}
+
 ReadAt HealSource::text() const {
     return [this](std::span<std::byte> into, std::uint64_t at) -> Result<std::size_t> {
         const PermissionsFor reading{path()};

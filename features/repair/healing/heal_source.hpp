@@ -24,6 +24,8 @@ public:
     [[nodiscard]] std::optional<IndexEntry> entry(Round round, const IndexEntry& before = {});
     /// Reads by output offset, whether the text is in output.txt, a rotated file, an archive or only the journal.
     [[nodiscard]] ReadAt text() const;
+    /// Returns the idempotency keys of its checkpoint and its journal.
+    [[nodiscard]] std::vector<StoredKey> keys() const;
 
 private:
     Folders folders_;

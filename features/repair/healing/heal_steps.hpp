@@ -19,6 +19,7 @@ struct Healing {
     /// Set if the caller is updating this backup, and has locked out nodes and retention.
     bool is_backup = false;
     std::span<const TextPart> recent{};  ///< the text after the checkpoint, if that is to be healed too
+    bool is_new_ledger = false;  ///< an adoption has just accepted the output, and has not put the ledger in place yet
 
     /// Returns where the checkpoint's part of this file ends.
     [[nodiscard]] TextEnd end_of(const OutputFile& file) const {

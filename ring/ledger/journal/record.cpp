@@ -191,4 +191,13 @@ tl::expected<Record, std::string> decode_record(const RecordHeader& header, Byte
     return std::move(*decoded);
 }
 
+std::vector<StoredKey> decode_keys(const RecordHeader& header, BytesView bytes) {
+    if (bytes.size() < record_header_bytes + header.changes_bytes) return {};
+    const auto changes = bytes.subspan(record_header_bytes, header.changes_bytes);
+    auto record = crc32c(changes) == header.changes_crc ? decode_changes(changes) : std::nullopt;
+    if (!record) return {};
+    set_hash(*record, hash_of(header));
+    return std::move(record->keys);
+}
+
 }  // namespace anel

@@ -4,24 +4,85 @@
 ANEL_TURNS: so many faults in an order from ANEL_SEED; without it, a few in a fixed order.
 """
 
+import contextlib
 import os
+import pathlib
 import shutil
 import unittest
 
 from tests.support.process import BINARIES, SEED, Ring, main
+from tests.support.ring import request_text
 from tests.verification.chaos.campaign import Campaign, freeze, output_of, settings_for
-from tests.verification.chaos.history import WentBack
+from tests.verification.chaos.history import Outcome, Seen, WentBack, rows_of
 from tests.verification.chaos.snapshot import Snapshot
 
 
 class OneFolder(Campaign):
     KINDS = ("crash", "take_snapshot", "put_back", "put_back_under_sleeper", "backup", "restore", "start_backup",
-             "start_old_folder", "foreign_ring")
+             "start_old_folder", "foreign_ring", "restore_damaged", "salvage")
 
     def __init__(self, ring, seed):
         super().__init__(ring, seed)
         self.data = ring.data
         self.snapshot = None
+        self.keyed = []  # the texts that were sent with an idempotency key
+
+    def retry_keyed(self, ring):
+        """@return the sequence that the ring reports for each keyed text."""
+        answers = (request_text(ring, self.chance.choice(ring.nodes).id, b"key=" + text.replace(" ", "-").encode(), text.encode())
+                   for text in self.keyed)
+        return dict(zip(self.keyed, (int(answer.removeprefix("OK ")) for answer in answers)))
+
+    def settle(self, everybody=False):
+        """Also repeats every keyed request. The judge finds any that is stored twice."""
+        super().settle(everybody)
+        self.keyed.append(f"keyed{len(self.keyed)} 1")
+        self.events.append(Outcome(self.keyed[-1], "unknown"))
+        sequences = self.retry_keyed(self.ring)
+        stored = {row["sequence"]: row["message"] for row in rows_of(output_of(self.data))}
+        assert all(stored.get(sequence) == text for text, sequence in sequences.items()), f"a key has outlived its message: {sequences}"
+        self.events.append(Seen(self.data, output_of(self.data)))
+
+    @contextlib.contextmanager
+    def ring_with_losses(self):
+        """Yields a stopped ring, for the caller to fill from a new backup, because the judge knows no gaps. Afterwards, a
+        retry must get its original sequence if that message can be read, and be stored again if not."""
+        self.run_ok("rotate")
+        self.backup()
+        before = self.retry_keyed(self.ring)
+        with Ring(BINARIES, 1, settings={"ANEL_FORMAT": "jsonl"}) as other:
+            other.stop()
+            shutil.rmtree(other.data)
+            yield other
+            other.start()
+            for text, sequence in self.retry_keyed(other).items():
+                def is_at(place):
+                    return other.anel("read", other.data, "--sequence", place, "-n", 1, "--raw").stdout == text + "\n"
+                assert is_at(sequence), f"the key of {text!r} has outlived its message"
+                assert sequence == before[text] or not is_at(before[text]), f"{text!r} is stored twice"
+
+    def damage_text(self, folder):
+        """Deletes the oldest file of a backup, or garbles a keyed text, or both."""
+        files = sorted(pathlib.Path(folder).glob("output.0*.txt"))
+        deletes, garbles = self.chance.choice([(True, False), (False, True), (True, True)])
+        victim = self.chance.choice(self.keyed).encode()
+        for file in files if garbles else []:
+            file.write_bytes(file.read_bytes().replace(victim, victim.upper()))
+        if deletes and os.path.exists(f"{folder}/.anel/backup"):
+            files[0].unlink()
+
+    def restore_damaged(self):
+        with self.ring_with_losses() as other:
+            backup = self.backups.pop()
+            self.damage_text(backup)
+            self.run_ok("restore", "--accept-loss", backup, other.data)
+
+    def salvage(self):
+        with self.ring_with_losses() as other:
+            self.run_ok("restore", self.backups[-1], other.data)
+            self.damage_text(other.data)
+            os.unlink(f"{other.data}/.anel/ledger")
+            self.run_ok("repair", "--adopt", "--accept-loss", other.data, *self.chance.choice([[], ["--from", self.backups[-1]]]))
 
     def went_back(self, is_adopted=False):
         self.events.append(WentBack(output_of(self.data), is_adopted))
@@ -84,7 +145,7 @@ def run(seed, turns, mode="strict"):
     print(f"the operator on one folder: seed {seed}", flush=True)
     with Ring(BINARIES, nodes=3, settings=settings_for(seed) | {"ANEL_MODE": mode}, feeds=True) as ring:
         campaign = OneFolder(ring, seed)
-        campaign.run(campaign.deal(turns) if turns else ["put_back", "restore", "start_backup", "put_back"])
+        campaign.run(campaign.deal(turns) if turns else ["put_back", "restore", "start_backup", "restore_damaged", "salvage", "put_back"])
 
 
 class Operator(unittest.TestCase):
