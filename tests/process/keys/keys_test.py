@@ -85,7 +85,11 @@ class Keys(unittest.TestCase):
             wait_until(lambda: feed.read(0.1) is None and words in str(feed.last_error), "the reader in Python says so")
 
     def test_programs_without_a_key_are_told_that_the_ring_needs_one(self):
-        with Ring(BINARIES, nodes=1, feeds=True, keys=["alice"]) as ring:
+        # A node logs one refusal per address and minute. If it started without keys, that could be a different refusal.
+        ring = Ring(BINARIES, nodes=1, feeds=True)
+        ring.anel_key("new", "alice")
+        with ring:
+            ring.wait_healthy()
             self.everybody_is_told(ring, "this ring needs a key")
             wait_until(lambda: "refused 127.0.0.1: this ring needs a key" in ring.log_tail(0, 100), "the log names them")
 
