@@ -17,7 +17,7 @@ from tests.support.harness import REPOSITORY
 
 PAGES = ("docs/internals/PERFORMANCE.md", "README.md", "README.pt-BR.md")
 ROWS = ("equal-1-1", "equal-5-1", "equal-50-1", "equal-5-256", "python-one", "python-reader", "bulk-100", "bulk-events",
-        "replicated-1", "replicated-5", "replicated-50", "pause-kill", "pause-freeze", "pause-nats-leader", "idle", "idle-clients",
+        "bulk-file", "replicated-1", "replicated-5", "replicated-50", "pause-kill", "pause-freeze", "pause-nats-leader", "idle", "idle-clients",
         "idle-nats", "wait-slow-5", "wait-slow-16", "watch-feed", "search")
 EQUAL = ("fast", "strict", "redis", "flock")
 REPLICATED = ("anel", "nats", "etcd")
@@ -95,6 +95,8 @@ def performance(results):
                       ("five C++ clients, 100-byte messages", "five nodes, one folder", cell("bulk-100", *RATE)),
                       ("one `anel send`, JSON events", "three nodes, one folder", cell("bulk-events", "shared", *RATE)),
                       ("one `anel send`, JSON events", "three nodes on NATS", cell("bulk-events", "replicated", *RATE))),
+        "file": table(("messages per second", "Anel, fast", "Anel, strict", "Redis"),
+                      ("a file of JSON events", *compared("bulk-file", ("fast", "strict", "redis")))),
         "python": table(("messages per second", "Anel", "redis-py"),
                         ("send and wait for the ack", *compared("python-one", ("ours", "theirs"))),
                         ("read stored messages", *compared("python-reader", ("ours", "theirs")))),

@@ -4,9 +4,11 @@ import contextlib
 import functools
 import os
 import pathlib
+import subprocess
+import time
 import unittest.mock
 
-from tests.bench import measure, peers, rings
+from tests.bench import events, measure, peers, rings
 from tests.bench.measure import script, warm_up
 from tests.bench.rows import P50, Limit, Row, in_turn, pair, repeated, side
 from tests.support.ring import store_keys
@@ -76,6 +78,31 @@ def bulk_row(name, title, at_least, **options):
     return Row(name, title, repeated(once), [Limit("messages per second", "messages_per_second", at_least)], seconds=3)
 
 
+def bulk_file(place, turns, seconds):
+    """A file of 68 MB. Redis gets its commands ready-made, and each time includes the start of the client."""
+    lines = events.events_of(place, 0, 5000 if place.quick else 100_000).splitlines()
+    commands = (b"*5\r\n$4\r\nXADD\r\n$3\r\nlog\r\n$1\r\n*\r\n$1\r\nm\r\n$%d\r\n%s\r\n" % (len(line), line) for line in lines)
+
+    def rate(*command, **options):
+        begun = time.monotonic()
+        subprocess.run(command, check=True, stdout=subprocess.DEVNULL, **options)  # waiting with a timeout would poll
+        return {"messages_per_second": len(lines) / (time.monotonic() - begun)}
+
+    with place.folder() as folder:
+        (for_anel := pathlib.Path(folder, "events")).write_bytes(b"\n".join([*lines, b""]))
+        (for_redis := pathlib.Path(folder, "commands")).write_bytes(b"".join(commands))
+        os.sync()
+
+        def send(_, ring, __):
+            return rate(place.program("anel"), "send", "--quiet", "--nodes", ring.addresses(), "--file", for_anel)
+
+        def pipe(_, server, __):
+            with for_redis.open("rb") as file:
+                return rate("redis-cli", "-p", str(server.ports[0]), "--pipe", stdin=file)
+        sides = {mode: side(functools.partial(rings.shared, settings={"ANEL_MODE": mode}), send) for mode in ("fast", "strict")}
+        return in_turn(sides | {"redis": side(peers.Redis, pipe)})(place, turns, seconds)
+
+
 def disk_share(size):
     """Anel writes each message twice, to the journal and to the output."""
     def share(run):
@@ -104,6 +131,9 @@ def rows():
             python("one", "one Python client, against redis-py", 0.54),
             python("many", "bulk load from Python, against a redis-py pipeline", 2.7),
             bulk_row("bulk-100", "bulk load with messages of 100 bytes", 1_000_000),
+            Row("bulk-file", "`anel send --file` with JSON events: both modes, and Redis", bulk_file,
+                [Limit("strict mode, against fast mode", lambda run: run["strict"]["messages_per_second"]
+                       / run["fast"]["messages_per_second"], at_least=0.5)], turns=5),
             bulk_row("bulk-1k", "bulk load with messages of 1 KiB", 150_000, size=KIB),
             bulk_row("bulk-unbatched", "bulk load with one message per request", 300_000, batch=1, window=1024, stay="true"),
             pair("bulk-flock", "bulk load, against flock with 1,024 lines per sync", bulk(), flock(5, batch=1024),
