@@ -6,13 +6,18 @@ endif()
 # The load generator, for Anel and for the systems that it is compared with.
 add_executable(bench_load EXCLUDE_FROM_ALL load/main.cpp load/meter.cpp load/conversation.cpp load/redis.cpp load/nats.cpp
                load/etcd.cpp load/anel.cpp load/library.cpp load/processes.cpp load/flock.cpp load/bulk.cpp
-               load/reader_latency.cpp load/gateway.cpp load/floor.cpp load/hiredis.cpp)
+               load/reader_latency.cpp load/gateway.cpp load/floor.cpp load/hiredis.cpp load/sqlite.cpp)
 target_link_libraries(bench_load PRIVATE anel_client anel_common PkgConfig::zmq fmt::fmt Boost::program_options
                                          nlohmann_json::nlohmann_json Threads::Threads)
 find_library(HIREDIS_LIBRARY hiredis)
 if(HIREDIS_LIBRARY)
   target_link_libraries(bench_load PRIVATE ${HIREDIS_LIBRARY})
   target_compile_definitions(bench_load PRIVATE ANEL_HAS_HIREDIS)
+endif()
+find_library(SQLITE_LIBRARY sqlite3)
+if(SQLITE_LIBRARY)
+  target_link_libraries(bench_load PRIVATE ${SQLITE_LIBRARY})
+  target_compile_definitions(bench_load PRIVATE ANEL_HAS_SQLITE)
 endif()
 
 add_executable(bench_events EXCLUDE_FROM_ALL events.cpp)

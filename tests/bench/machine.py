@@ -60,5 +60,6 @@ def described(place):
                    f"{memory_kib / 2**20:.0f} GiB of memory",
         "System": f"{platform.freedesktop_os_release()['PRETTY_NAME']}, Linux {platform.release().split('-')[0]}",
         "File system": file_system(place.work),
-        "Peers": f"Redis {peers.Redis.version()}, NATS {peers.Nats.version()}, etcd {peers.Etcd.version()}",
+        "Peers": f"Redis {peers.Redis.version()}, SQLite {printed('pkg-config', '--modversion', 'sqlite3')}, "
+                 f"NATS {peers.Nats.version()}, etcd {peers.Etcd.version()}",
     }

@@ -17,22 +17,20 @@ from tests.support.harness import REPOSITORY
 
 PAGES = ("docs/internals/PERFORMANCE.md", "README.md", "README.pt-BR.md")
 ROWS = ("equal-1-1", "equal-5-1", "equal-50-1", "equal-5-256", "python-one", "python-reader", "bulk-100", "bulk-events",
-        "bulk-file", "replicated-1", "replicated-5", "replicated-50", "pause-kill", "pause-freeze", "pause-nats-leader", "idle", "idle-clients",
-        "idle-nats", "wait-slow-5", "wait-slow-16", "watch-feed", "search")
-EQUAL = ("fast", "strict", "redis", "flock")
+        "bulk-file", "replicated-1", "replicated-5", "replicated-50", "pause-kill", "pause-freeze", "pause-restart",
+        "pause-nats-leader", "idle", "idle-clients", "idle-nats", "wait-slow-5", "wait-slow-16", "watch-feed", "search")
+EQUAL = ("fast", "strict", "redis", "sqlite", "flock")
 REPLICATED = ("anel", "nats", "etcd")
 
-ENGLISH = """The disk took {sync} ms per sync. With five clients, Redis is up to four times as fast on a quicker disk,
-but with 5 ms syncs, fast mode reaches {ratio} times Redis's rate.
+ENGLISH = """{rates}
 
-{rates}
+This disk took {sync} ms per sync; a quicker one favors Redis, and a slower one narrows the gaps between Anel and Redis.
 
 Acks pause for {killed} ms when the holder is killed (bound: {bound} ms), and for {frozen} ms when it freezes (medians)."""
 
-PORTUGUESE = """O disco levou {sync} ms em cada sync. Com cinco clientes, o Redis é até quatro vezes mais rápido em um disco mais veloz,
-mas, com syncs de 5 ms, o modo fast chega a {ratio}× a taxa do Redis.
+PORTUGUESE = """{rates}
 
-{rates}
+Este disco levou {sync} ms em cada sync; um mais veloz favorece o Redis, e um mais lento aproxima o Anel do Redis.
 
 Os acks param por {killed} ms quando o detentor cai (limite: {bound} ms), e por {frozen} ms quando ele trava (medianas)."""
 
@@ -81,7 +79,7 @@ def workloads(batches):
 def performance(results):
     """The blocks of PERFORMANCE.md, by the names in their markers."""
     cell, compared = results.cell, results.compared
-    systems, replicated = ("Anel, fast", "Anel, strict", "Redis", "flock"), ("Anel on NATS", "JetStream", "etcd")
+    systems, replicated = ("Anel, fast", "Anel, strict", "Redis", "SQLite", "flock"), ("Anel on NATS", "JetStream", "etcd")
     searches = (("read everything", "all", "`cat`"), ("find a sequence number", "sequence", "`grep -m1`"),
                 ("find a JSON field's value", "field", "ripgrep"), ("archives: find one user with `-w`", "word", "`zstdcat`, `grep`"),
                 ("archives: find a substring", "part", "`zstdcat`, `grep`"))
@@ -89,6 +87,8 @@ def performance(results):
         "machine": "\n".join(f"- **{name}:** {value}" for name, value in results.machine.items()),
         "throughput": table(("clients", *systems),
                             *((title, *compared(row, EQUAL)) for row, title in workloads("with batches of").items())),
+        "single": table(("clients", "one node", "five nodes, fast", "five nodes, strict"),
+                        *((title, *compared(row, ("single", "fast", "strict"))) for row, title in workloads("with batches of").items())),
         "slow_disk": table(("clients", *systems), *((str(clients), *compared(f"wait-slow-{clients}", EQUAL)) for clients in (5, 16))),
         "latency": table(("time to ack", *systems), *results.latencies("equal-1-1", EQUAL)),
         "bulk": table(("load", "ring", "messages per second"),
@@ -102,6 +102,7 @@ def performance(results):
                         ("read stored messages", *compared("python-reader", ("ours", "theirs")))),
         "pauses": table(("failure", "pause, ms"), ("the holder is killed", cell("pause-kill", "pause_ms")),
                         ("the holder freezes", cell("pause-freeze", "pause_ms")),
+                        ("a single node is killed, and restarted at once", cell("pause-restart", "pause_ms")),
                         ("on NATS: the leading server is killed", cell("pause-nats-leader", "pause_ms"))),
         "replicated": table(("clients", *replicated),
                             *((str(clients), *compared(f"replicated-{clients}", REPLICATED)) for clients in (1, 5, 50))),
@@ -127,7 +128,6 @@ def readme(results, head, batches, template, localize=str):
     rates = table(head, *((title, *(localize(number(results.median(row, side, *RATE))) for side in EQUAL))
                           for row, title in workloads(batches).items()))
     figures = {"sync": results.median("equal-1-1", "flock", *P50) / 1000,  # a lone flock client only appends and syncs
-               "ratio": results.median("wait-slow-5", "fast", *RATE) / results.median("wait-slow-5", "redis", *RATE),
                "killed": results.median("pause-kill", "pause_ms"), "bound": KILL_BOUND_MS,
                "frozen": results.median("pause-freeze", "pause_ms")}
     text = template.format(rates=rates, **{name: localize(number(value)) for name, value in figures.items()})
@@ -136,9 +136,10 @@ def readme(results, head, batches, template, localize=str):
 
 def blocks(results):
     """{page: {marker: text}}"""
-    english = readme(results, ("clients", "Anel, fast", "Anel, strict", "Redis, `appendfsync always`", "a plain file with `flock`"),
-                     "with batches of", ENGLISH)
-    portuguese = readme(results, ("clientes", "Anel, fast", "Anel, strict", "Redis, `appendfsync always`", "um arquivo comum com `flock`"),
+    english = readme(results, ("clients", "Anel, fast", "Anel, strict", "Redis, `appendfsync always`", "SQLite",
+                               "a plain file with `flock`"), "with batches of", ENGLISH)
+    portuguese = readme(results, ("clientes", "Anel, fast", "Anel, strict", "Redis, `appendfsync always`", "SQLite",
+                                  "um arquivo comum com `flock`"),
                         "com lotes de", PORTUGUESE, lambda figure: figure.translate(str.maketrans(",.", ".,")))
     return dict(zip(PAGES, ({name: f"\n{text}\n" for name, text in performance(results).items()}, english, portuguese)))
 

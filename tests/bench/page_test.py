@@ -107,12 +107,10 @@ class Pages(unittest.TestCase):
         self.assertEqual(int(stated), bound)
         self.assertLessEqual(float(measured), bound)
 
-    def test_the_readme_describes_the_disk_before_the_table(self):
+    def test_the_readme_starts_with_the_table_and_then_describes_the_disk(self):
         results = MadeUp()
-        known = {("equal-1-1", "flock", "latency", "p50_us"): 250, ("wait-slow-5", "fast", "messages_per_second"): 600,
-                 ("wait-slow-5", "redis", "messages_per_second"): 400}
-        results.values = lambda row, path: [known.get((row, *path), 1)]
-        self.assertRegex(page.blocks(results)["README.md"]["readme"], r"\A[^|]* 0\.25 ms per sync[^|]* 1\.5 times")
+        results.values = lambda row, path: [250 if (row, *path) == ("equal-1-1", "flock", "latency", "p50_us") else 1]
+        self.assertRegex(page.blocks(results)["README.md"]["readme"], r"(?s)\A\n\| clients .*SQLite.*\|\n\n[^|]* 0\.25 ms per sync")
 
     def test_a_page_without_markers_is_refused(self):
         with self.assertRaisesRegex(ValueError, "machine"):

@@ -1,5 +1,6 @@
 """How long no client gets an ack when a node dies, freezes, leaves or joins under full load. Each fault gets a new ring."""
 
+import functools
 import json
 import signal
 import subprocess
@@ -47,6 +48,12 @@ def join(ring):
     ring.wait_healthy()
 
 
+def kill_and_restart(ring):
+    """As a supervisor would that does not wait at all."""
+    ring.nodes[0].kill()
+    ring.nodes[0].start()
+
+
 def row(name, title, fault, limits=(), start=rings.shared, prepare=lambda _: None, turns=5, **clients):
     def once(place, _):
         with start(place) as ring:
@@ -71,5 +78,7 @@ def rows():
             row("leave", "the holder is stopped", lambda ring: holder(ring).stop(), [longest(100)]),
             row("join", "a node joins", join, [longest(250)], prepare=leave_out_first),
             row("all-but-one", "four of five nodes are killed at once", kill_all_but_one, [median(KILL_BOUND_MS)]),
+            row("restart", "a single node is killed and restarted at once", kill_and_restart,
+                start=functools.partial(rings.shared, nodes=1)),
             row("nats-leader", "the NATS leader is killed", lambda ring: ring.nats.wait_leader("ANEL_orders").kill(),
                 start=rings.replicated, turns=3)]

@@ -1,4 +1,4 @@
-"""Write throughput and latency on one machine, compared with Redis and with a plain file under flock."""
+"""Write throughput and latency on one machine, compared with Redis, SQLite and a plain file under flock."""
 
 import contextlib
 import functools
@@ -23,12 +23,12 @@ def processes(clients, **options):
     return {"clients": clients, "processes": "true", "warm_up": warm_up(clients), **options}
 
 
-def anel(kind, clients, settings=None, **options):
+def anel(kind, clients, settings=None, nodes=5, **options):
     """Clients of the library start out spread over the nodes. Plain sockets cannot move, so they all use one node."""
     def once(place, ring, seconds):
         ports = rings.ports_of(ring)
         return measure.load(place, kind, seconds, ports if kind == "library" else ports[:1], **processes(clients, **options))
-    return side(functools.partial(rings.shared, settings=settings), once)
+    return side(functools.partial(rings.shared, nodes=nodes, settings=settings), once)
 
 
 def redis(clients, **options):
@@ -36,17 +36,22 @@ def redis(clients, **options):
         place, "redis", seconds, server.ports, **processes(clients, **options), **server.load_options))
 
 
-def flock(clients, **options):
+def on_file(kind, clients, **options):
     return side(measure.Place.folder, lambda place, folder, seconds: measure.load(
-        place, "flock", seconds, path=os.path.join(folder, "log"), **processes(clients, **options)))
+        place, kind, seconds, path=os.path.join(folder, "log"), **processes(clients, **options)))
+
+
+flock, sqlite = functools.partial(on_file, "flock"), functools.partial(on_file, "sqlite")
 
 
 def equal(clients, batch):
     kind = "library" if batch == 1 else "anel"  # the library would choose its own batch size
     sides = {"fast": anel(kind, clients, {"ANEL_MODE": "fast"}, batch=batch),
              "strict": anel(kind, clients, {"ANEL_MODE": "strict"}, batch=batch),
-             "redis": redis(clients, batch=batch), "flock": flock(clients, batch=batch)}
-    return Row(f"equal-{clients}-{batch}", f"{clients} x {batch} in flight: both modes, Redis and flock", in_turn(sides), turns=5)
+             "single": anel(kind, clients, {"ANEL_MODE": "strict"}, nodes=1, batch=batch),
+             "redis": redis(clients, batch=batch), "sqlite": sqlite(clients, batch=batch), "flock": flock(clients, batch=batch)}
+    return Row(f"equal-{clients}-{batch}", f"{clients} x {batch} in flight: both modes, one node, Redis, SQLite and flock",
+               in_turn(sides), turns=5)
 
 
 def slow_disk(clients):
@@ -56,10 +61,12 @@ def slow_disk(clients):
             slow = {"LD_PRELOAD": place.program("slow_syncs.so"), "SYNC_SECONDS_FILE": str(file)}
             sides = {mode: anel("library", clients, {"ANEL_MODE": mode, **slow}) for mode in ("fast", "strict")}
             with unittest.mock.patch.dict(os.environ, slow):
-                return in_turn(sides | {"redis": redis(clients), "flock": flock(clients)})(place, turns, seconds)
+                others = {"redis": redis(clients), "sqlite": sqlite(clients), "flock": flock(clients)}
+                return in_turn(sides | others)(place, turns, seconds)
     # Two groups of clients that take turns get at most one half.
     share = Limit("share of the syncs that serve a client", lambda run: run["fast"]["messages_per_second"] * 0.005 / clients, 0.6)
-    return Row(f"wait-slow-{clients}", f"{clients} clients and syncs of 5 ms: both modes, Redis and flock", runs, [share], turns=5)
+    return Row(f"wait-slow-{clients}", f"{clients} clients and syncs of 5 ms: both modes, Redis, SQLite and flock", runs,
+               [share], turns=5)
 
 
 def bulk(nodes=5, idempotency_keys=0, **options):

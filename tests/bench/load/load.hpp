@@ -96,6 +96,7 @@ void run_floor_server(const Load& load);
 void run_floor(const Load& load);
 void run_reader_latency(const Load& load);
 void run_flock(const Load& load);
+void run_sqlite(const Load& load);
 /// Here `window` is in messages, and `batch` is an upper limit.
 void run_bulk(const Load& load);
 /// Like run_bulk(), but runs until standard input closes, and reports the longest time without an ack.

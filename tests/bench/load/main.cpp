@@ -24,6 +24,7 @@ int main(int argc, char** argv) {
                                                              {"nats", run_nats},
                                                              {"etcd", run_etcd},
                                                              {"flock", run_flock},
+                                                             {"sqlite", run_sqlite},
                                                              {"bulk", run_bulk},
                                                              {"pause", run_pause},
                                                              {"anel", run_anel},
@@ -44,7 +45,7 @@ int main(int argc, char** argv) {
     add("hosts", list_of(load.hosts), "Addresses of the servers");
     add("first", po::value(&load.first), "The node at which the first client of the library begins");
     add("ports", list_of(load.ports), "Ports of the servers");
-    add("path", po::value(&load.path), "The file, for flock");
+    add("path", po::value(&load.path), "The file, for flock and sqlite");
     add("clients", po::value(&load.clients), "How many clients");
     add("size", po::value(&load.size), "Bytes of a message");
     add("window", po::value(&load.window), "Requests in flight of a client");
@@ -68,7 +69,7 @@ int main(int argc, char** argv) {
         std::cerr << "bench_load: " << error.what() << '\n' << known;
         return 2;
     }
-    const bool on_file = kind == "flock";
+    const bool on_file = kind == "flock" || kind == "sqlite";
     if (on_file ? load.path.empty() : load.ports.empty() && kind != "reader-latency") {
         std::cerr << "bench_load: " << kind << " needs " << (on_file ? "--path" : "--ports") << '\n';
         return 2;
