@@ -2,8 +2,10 @@
 """Injects random faults from a seed into a ring of real nodes under load, and then verifies every byte of the output.
 
     chaos.py [--seconds N] [--seed S] [--operator TURNS]
+    chaos.py --soak MINUTES [--seed S]
 
-After that an operator works on another ring (operator_test.py), unless the ring is in containers.
+After that an operator works on another ring (operator_test.py), unless the ring is in containers. The second form is
+the long run of soak.py instead.
 
 Exit code 0, figures and the seed when all is well; 1 otherwise, and the run's folder is kept.
 """
@@ -23,6 +25,7 @@ from tests.verification.chaos.judge import Judge
 from tests.verification.chaos.operator_test import run as run_operator
 from tests.verification.chaos.plan import CONTAINERS, NODES, PROCESSES, Plan
 from tests.verification.chaos.senders import Sender
+from tests.verification.chaos.soak import run as run_soak
 from tests.verification.chaos.tailer import Follower
 
 # Small pieces, so that rotations, checkpoints and trimming happen all the time.
@@ -190,12 +193,16 @@ def parse(arguments):
     parser.add_argument("--mode", choices=("strict", "fast"), default="strict", help="of local nodes (default: strict)")
     parser.add_argument("--operator", type=int, default=27, metavar="TURNS",
                         help="faults of an operator afterwards, such as snapshots that are put back (default 27)")
+    parser.add_argument("--soak", type=int, metavar="MINUTES", help="a long run under light load instead, which also fails if "
+                        "memory, descriptors, threads or files keep growing (at least 10 minutes)")
     # By tests/compose/demo_test.sh, which has started the ring.
     parser.add_argument("--project", help=argparse.SUPPRESS)
     parser.add_argument("--folder", help=argparse.SUPPRESS)
     options = parser.parse_args(arguments)
     if options.seconds < 1:
         parser.error(f"--seconds {options.seconds}: allowed is 1 and more")
+    if options.soak is not None and options.soak < 10:
+        parser.error(f"--soak {options.soak}: must be at least 10 minutes, because the figures need some to level off")
     if options.seed is None:
         options.seed = random.randrange(1, 2**31)
     return options
@@ -210,7 +217,16 @@ def open_ring(options, rotates):
 
 def main(arguments):
     options = parse(arguments)
-    print(f"chaos: --seconds {options.seconds} --seed {options.seed} --mode {options.mode}", flush=True)
+    length = f"--soak {options.soak}" if options.soak else f"--seconds {options.seconds}"
+    print(f"chaos: {length} --seed {options.seed} --mode {options.mode}", flush=True)
+    if options.soak:
+        run_soak(options.seed, options.soak, options.mode)
+    else:
+        run_faults(options)
+    print(f"chaos: passed with seed {options.seed}", flush=True)
+
+
+def run_faults(options):
     kinds = CONTAINERS if options.project else PROCESSES
     rotates = bool(options.project) or options.seed % 2 == 1
     with open_ring(options, rotates) as ring:
@@ -219,7 +235,6 @@ def main(arguments):
             raise AssertionError("the output is not what was promised:\n  " + "\n  ".join(findings))
     if options.operator > 0 and not options.project:
         run_operator(options.seed, options.operator, options.mode)
-    print(f"chaos: passed with seed {options.seed}", flush=True)
 
 
 if __name__ == "__main__":

@@ -198,6 +198,8 @@ class WireClient(Client):
 class TextClient(Client):
     """Plain text from one node to the next. No answer: it may stand in the output, once, or not."""
 
+    PAUSE_S = 0.02
+
     def __init__(self, ring, client_id, seed, ack_times):
         super().__init__(ring, client_id, seed, ack_times)
         self.asked = 0
@@ -211,9 +213,13 @@ class TextClient(Client):
         while not self.ending and not self.aborted:
             with self.ring.context.socket(zmq.REQ) as socket:
                 socket.linger = 0
+                self.secure(socket)
                 socket.connect(self.ring.address(self.chance.choice(self.ring.nodes).id))
                 while not self.ending and not self.aborted and self.ask(socket):
-                    time.sleep(0.02)
+                    time.sleep(self.PAUSE_S)
+
+    def secure(self, socket):
+        """Sets the keys of a new socket, if the ring has keys."""
 
     def ask(self, socket):
         self.asked += 1
