@@ -10,7 +10,7 @@
 # ANEL_KEYS: the folder for the keys (../keys). Each client gets its own as a secret, and nobody else sees it.
 # share/readers.secure.yml gives `feed_reader` its key.
 #
-# docs/reference/SECURITY.md tells what this defends, and what it does not.
+# docs/reference/security.md tells what this defends, and what it does not.
 
 services:
   keys:

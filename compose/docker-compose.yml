@@ -19,9 +19,9 @@
 # ANEL_RETENTION_BYTES and ANEL_RETENTION_DAYS (how much of the output is retained; by default all),
 # ANEL_COMPRESS (zstd: archives).
 #
-# docs/guides/CONTAINERS.md is the guide. The scripts in /opt/demo come from compose/demo.
+# docs/guides/containers.md is the guide. The scripts in /opt/demo come from compose/demo.
 #
-# With `--profile gateway` the ring takes messages over HTTP (ANEL_HOST_GATEWAY_PORT, 8090; docs/guides/HTTP.md).
+# With `--profile gateway` the ring takes messages over HTTP (ANEL_HOST_GATEWAY_PORT, 8090; docs/guides/http.md).
 # With `--profile observe` Prometheus (ANEL_HOST_PROMETHEUS_PORT, 9090) and Grafana (ANEL_HOST_GRAFANA_PORT, 3000) run
 # beside the ring, with what compose/observe/ has for them.
 
@@ -76,7 +76,7 @@ x-node-environment: &node_environment
   # In production, replace this with ANEL_MODE: fast.
   ANEL_HOP_DELAY_MS: ${ANEL_DEMO_HOP_MS:-70}
   ANEL_LOG:  # debug shows each hop
-  # These seed a new ledger, if your environment sets them. Later anel settings changes them (docs/guides/RETENTION.md).
+  # These seed a new ledger, if your environment sets them. Later anel settings changes them (docs/guides/retention.md).
   ANEL_FORMAT:
   ANEL_OUTPUT_BYTES:
   ANEL_OUTPUT_SECONDS:

@@ -12,7 +12,7 @@ services:
     build: {context: .., dockerfile: compose/Dockerfile, target: "${ANEL_BUILD_TARGET:-runtime}", args: [ANEL_DEBIAN]}
     environment:
       ANEL_MODE: fast  # skips the election of each writer, for higher throughput
-      # Taken from your environment, if they are set there (docs/guides/RETENTION.md).
+      # Taken from your environment, if they are set there (docs/guides/retention.md).
       ANEL_RETENTION_BYTES:
       ANEL_RETENTION_DAYS:
       ANEL_COMPRESS:

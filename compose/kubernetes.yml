@@ -1,4 +1,4 @@
-# The overlay kubernetes/replicated as one file, for `kubectl apply -f`. docs/guides/KUBERNETES.md is the guide.
+# The overlay kubernetes/replicated as one file, for `kubectl apply -f`. docs/guides/kubernetes.md is the guide.
 # Generated: ANEL_REWRITE=1 ./dev test full kubernetes.manifests
 apiVersion: v1
 data:

@@ -29,7 +29,7 @@ x-node-environment: &node_environment
   ANEL_HTTP_PORT: 8080
   ANEL_HTTP_BIND: "*"
   ANEL_FEED_PORT: 7000
-  # Retention and archives, if your environment sets them (docs/guides/RETENTION.md).
+  # Retention and archives, if your environment sets them (docs/guides/retention.md).
   ANEL_RETENTION_BYTES:
   ANEL_RETENTION_DAYS:
   ANEL_COMPRESS:

@@ -3,7 +3,7 @@
 #   docker compose -f compose/three-machines.yml up --build
 #   docker compose -f compose/three-machines.yml exec node_2 tail -F /shared_data/output.txt
 #
-# docs/guides/SCALE.md says when to go there, and how to run it on real machines. ANEL_NATS_IMAGE: the image of the servers, 2.14
+# docs/guides/multiple-machines.md says when to go there, and how to run it on real machines. ANEL_NATS_IMAGE: the image of the servers, 2.14
 # or newer.
 
 x-nats: &nats
@@ -25,7 +25,7 @@ x-node: &node
 x-node-environment: &node_environment
   ANEL_NODES_EXPECTED: 3
   ANEL_MODE: fast  # skips the election of each writer, for higher throughput
-  # Taken from your environment, if they are set there (docs/guides/RETENTION.md).
+  # Taken from your environment, if they are set there (docs/guides/retention.md).
   ANEL_RETENTION_BYTES:
   ANEL_RETENTION_DAYS:
   ANEL_COMPRESS:

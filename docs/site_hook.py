@@ -107,5 +107,5 @@ def on_post_build(config):
     """Removes the design decisions from the search index. Material 8.2 has no setting for excluding pages."""
     path = pathlib.Path(config["site_dir"], "search", "search_index.json")
     index = json.loads(path.read_text(encoding="utf-8"))
-    index["docs"] = [entry for entry in index["docs"] if not entry["location"].startswith("docs/decisions/")]
+    index["docs"] = [entry for entry in index["docs"] if not entry["location"].startswith("docs/internals/decisions/")]
     path.write_text(json.dumps(index), encoding="utf-8")

@@ -1,4 +1,4 @@
-# Every folder registers its own tests. tests/run.py runs them, and docs/internals/TESTING.md says what belongs in which tier.
+# Every folder registers its own tests. tests/run.py runs them, and docs/internals/testing.md says what belongs in which tier.
 
 set(ANEL_TIER quick CACHE STRING "The last tier that the default target builds and that ctest runs: quick, full or release")
 set(tiers quick full release)

@@ -1,4 +1,4 @@
-"""Builds and runs the tests of a tier, and reports the results. See docs/internals/TESTING.md.
+"""Builds and runs the tests of a tier, and reports the results. See docs/internals/testing.md.
 
   ./dev test            everything that proves the ring on one machine
   ./dev test full       that, each real part once, lint, and the unit tests and hostile input with sanitizers

@@ -1,4 +1,4 @@
-// Anel's client and reader for Node.js. anel.d.ts documents the calls, and docs/PROTOCOL.md, section 1.1, has the rules.
+// Anel's client and reader for Node.js. anel.d.ts documents the calls, and docs/reference/protocol.md, section 1.1, has the rules.
 import { randomBytes } from "node:crypto";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { AnelError, Link, readKey } from "./link.js";

@@ -1,4 +1,4 @@
-// A MessageSource that reads from the nodes' feeds (docs/PROTOCOL.md, part 3). It runs an Asker on real sockets.
+// A MessageSource that reads from the nodes' feeds (docs/reference/protocol.md, part 3). It runs an Asker on real sockets.
 #pragma once
 
 #include "client/src/links.hpp"

@@ -1,4 +1,4 @@
-// docs/decisions/0051 explains how a restarted producer determines exactly how many of its messages were stored.
+// docs/internals/decisions/0051 explains how a restarted producer determines exactly how many of its messages were stored.
 #include "anel/producer.hpp"
 
 #include <fmt/format.h>

@@ -1,5 +1,5 @@
 // All of the ledger's side effects go through this interface: file operations, mapped counters, threads, waiting, time
-// and randomness. This lets the simulator run the production ledger and stop it at any point (docs/decisions/0039).
+// and randomness. This lets the simulator run the production ledger and stop it at any point (docs/internals/decisions/0039).
 // leveldb has an Env for the same purpose.
 #pragma once
 

@@ -1,4 +1,4 @@
-// The ledger's most common errors, and their hints. docs/reference/messages.md has more.
+// The ledger's most common errors, and their hints. docs/reference/error-messages.md has more.
 #pragma once
 
 #include <fmt/format.h>

@@ -1,4 +1,4 @@
-// Detects file systems that can lose synced data on power loss (docs/internals/RECOVERY.md).
+// Detects file systems that can lose synced data on power loss (docs/internals/recovery.md).
 #pragma once
 
 #include <filesystem>

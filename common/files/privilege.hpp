@@ -1,4 +1,4 @@
-// Prevents the owner of a data folder from gaining privileges through commands that root runs (docs/decisions/0058).
+// Prevents the owner of a data folder from gaining privileges through commands that root runs (docs/internals/decisions/0058).
 //
 // When a privileged process opens a data folder, it switches to the user who owns that folder (the "owner"). A thread
 // regains the permissions of the user who ran the command (the "caller") only within an AsCaller scope. Symbolic links

@@ -1,4 +1,4 @@
-// Version 1 of the protocol between clients and nodes, as specified in docs/PROTOCOL.md, part 1.
+// Version 1 of the protocol between clients and nodes, as specified in docs/reference/protocol.md, part 1.
 #pragma once
 
 #include <cstdint>
@@ -44,7 +44,7 @@ struct PushRequest {
     [[nodiscard]] ClientSequence last() const { return {first.value + count - 1}; }
 };
 
-/// Identifies a request, so that its repeats are not stored again (docs/PROTOCOL.md, "Push with a key").
+/// Identifies a request, so that its repeats are not stored again (docs/reference/protocol.md, "Push with a key").
 struct IdempotencyKey {
     std::string_view scope;  ///< separates the keys of a client's users; may be empty
     std::string_view name;
@@ -242,7 +242,7 @@ struct NodesReply {
     std::vector<std::string> nodes{};  ///< the client addresses of the live nodes, such as "172.18.0.3:5000"
     friend bool operator==(const NodesReply&, const NodesReply&) = default;
 };
-/// The status of a node and its ring as a JSON document. See docs/reference/JSON.md.
+/// The status of a node and its ring as a JSON document. See docs/reference/json.md.
 struct StatusReply {
     std::string json;
     friend bool operator==(const StatusReply&, const StatusReply&) = default;

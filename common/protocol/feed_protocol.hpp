@@ -1,4 +1,4 @@
-// Version 1 of the feed protocol, which readers use to fetch durable messages from a node (docs/PROTOCOL.md, part 3).
+// Version 1 of the feed protocol, which readers use to fetch durable messages from a node (docs/reference/protocol.md, part 3).
 // It carries MessageSource requests and their responses, one at a time.
 #pragma once
 

@@ -1,4 +1,4 @@
-// The two output formats, which are described in docs/DESIGN.md, section 8.
+// The two output formats, which are described in docs/internals/design.md, section 8.
 #pragma once
 
 #include <string_view>

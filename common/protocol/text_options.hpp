@@ -1,4 +1,4 @@
-// The optional frame before a plain text message, such as "key=order-17 time=5" (docs/PROTOCOL.md, section 1.9).
+// The optional frame before a plain text message, such as "key=order-17 time=5" (docs/reference/protocol.md, section 1.9).
 #pragma once
 
 #include <algorithm>

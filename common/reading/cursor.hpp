@@ -1,4 +1,4 @@
-// The ledger position that a reader or client sends when it resumes (docs/DESIGN.md, promise S7).
+// The ledger position that a reader or client sends when it resumes (docs/internals/design.md, promise S7).
 #pragma once
 
 #include <cstdint>

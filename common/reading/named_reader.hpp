@@ -1,5 +1,5 @@
 // The client side of a named reader, for both folders and feeds. The data folder stores the reader's committed cursor,
-// and retention keeps everything after it (docs/guides/RETENTION.md). Use a Tailer to read the messages:
+// and retention keeps everything after it (docs/guides/retention.md). Use a Tailer to read the messages:
 //
 //     NamedReader named{source, "billing"};
 //     named.fetch(wait);                           // repeat until true; skip if you store your own cursor

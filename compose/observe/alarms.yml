@@ -1,4 +1,4 @@
-# docs/reference/alarms.md says what to do about each alarm.
+# docs/reference/alerts.md says what to do about each alarm.
 groups:
   - name: anel
     rules:

@@ -1,5 +1,5 @@
 # Two applications that only write their own log files, and a sidecar for each that sends the lines into the ring of
-# ../docker-compose.yml, exactly once (docs/guides/RECIPES.md):
+# ../docker-compose.yml, exactly once (docs/guides/log-files.md):
 #
 #   docker compose -f compose/docker-compose.yml -f compose/share/sidecars.yml up --build
 #

@@ -32,7 +32,7 @@ struct BackupReport {
                                           const Progress& progress = no_progress);
 
 /// Adds all newly durable rounds to the backup in `target`, or creates a backup if `target` is new or empty. The backup
-/// stays restorable throughout, and keeps files that retention has deleted from `folder` (docs/decisions/0062). New
+/// stays restorable throughout, and keeps files that retention has deleted from `folder` (docs/internals/decisions/0062). New
 /// data is always verified. Old files are checked only by size, unless `verifies` is set.
 ///
 /// Fails with `bad_configuration` or `folder_unusable` if the target is in use or belongs to a different ledger or

@@ -1,5 +1,5 @@
 // `anel migrate` moves a stopped ring to several machines. The source and its replicas are never writable at the same
-// time (docs/decisions/0034).
+// time (docs/internals/decisions/0034).
 #pragma once
 
 #include <filesystem>

@@ -1,5 +1,5 @@
 // The credentials stored with the ledger: the ring's key pair, the public keys of authorized clients, the status key,
-// and the status page tokens. docs/reference/DISK.md lists the files.
+// and the status page tokens. docs/internals/disk-format.md lists the files.
 //
 // All functions can fail with `io_failed`. Those that may create or remove a file can also fail with `disk_full` or
 // `sync_failed`.

@@ -1,4 +1,4 @@
-// The keys of a replicated ring, stored as a single value in the engine (docs/decisions/0036).
+// The keys of a replicated ring, stored as a single value in the engine (docs/internals/decisions/0036).
 //
 // Keys are only ever added and removed, and removals leave tombstones. Any two states can therefore be merged without
 // losing a removal. For example, suppose that the servers are restored to a snapshot in which alice has a key. A node
@@ -69,7 +69,7 @@ struct SharedKeys {
     friend bool operator==(const SharedKeys&, const SharedKeys&) = default;
 };
 
-/// docs/reference/DISK.md describes the format.
+/// docs/internals/disk-format.md describes the format.
 [[nodiscard]] std::string to_text(const SharedKeys& keys);
 /// Fails with `malformed`, and reports the line number.
 [[nodiscard]] Result<SharedKeys> parse_shared_keys(std::string_view text);

@@ -1,4 +1,4 @@
-// `.anel/readers/<name>` stores the committed cursor of a named reader (docs/guides/RETENTION.md).
+// `.anel/readers/<name>` stores the committed cursor of a named reader (docs/guides/retention.md).
 //
 // The file is created atomically with link(), and the cursor is a memory-mapped counter that only increases. A delayed
 // commit therefore cannot move the cursor back or recreate a deleted reader. Commits also work on a full disk. The

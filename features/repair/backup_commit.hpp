@@ -1,4 +1,4 @@
-// Commits `anel backup --update`, and recovers from an interrupted update (docs/decisions/0062).
+// Commits `anel backup --update`, and recovers from an interrupted update (docs/internals/decisions/0062).
 //
 // An update builds a complete new `.anel` in the staging folder, along with any new output files. Creating the `backup`
 // marker there commits the update. Until then, the old backup's files are only appended to.

@@ -1,5 +1,5 @@
 // This table shows which files in `.anel` are copied for each CopyPurpose. Add any new file to this table and to
-// docs/reference/DISK.md.
+// docs/internals/disk-format.md.
 //
 //                                     backup                   adoption       take-over by a replica
 //     manifest.*, index/, settings    copied                   copied         copied

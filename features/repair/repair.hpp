@@ -1,7 +1,7 @@
 // `anel repair` fixes a data folder that was modified externally, or accepts the folder as it is.
 //
 // By default, a repair only rewrites data from the journal, so it is safe to interrupt and rerun. With `adopt`, the
-// current output.txt becomes authoritative, and a new ledger continues from its end (docs/decisions/0018).
+// current output.txt becomes authoritative, and a new ledger continues from its end (docs/internals/decisions/0018).
 #pragma once
 
 #include <filesystem>

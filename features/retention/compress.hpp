@@ -1,5 +1,5 @@
 // Compresses rotated output files into archives. Any number of processes may do so in one folder at once, alongside
-// retention and readers, and each may freeze or die at any point (docs/decisions/0045).
+// retention and readers, and each may freeze or die at any point (docs/internals/decisions/0045).
 #pragma once
 
 #include <filesystem>

@@ -1,4 +1,4 @@
-// See docs/reference/DISK.md for the layout. The encoding must never change, because `anel verify` checks an index by
+// See docs/internals/disk-format.md for the layout. The encoding must never change, because `anel verify` checks an index by
 // rebuilding it and comparing the bytes. A new layout requires a new folder.
 #include "features/search/word_index.hpp"
 

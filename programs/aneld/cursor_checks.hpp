@@ -1,5 +1,5 @@
 // When a client resumes a session, its hello contains a cursor: the ledger position of its last acknowledged message.
-// The hello is passed to the core only if the ledger still contains that position (docs/DESIGN.md, promise S7).
+// The hello is passed to the core only if the ledger still contains that position (docs/internals/design.md, promise S7).
 //
 // For example, client "tea" receives an ack for sequence 50. Then a snapshot that ends at sequence 30 is restored, and
 // other clients write 31 to 60. The round that contains sequence 50 now has a different hash, so the next hello from

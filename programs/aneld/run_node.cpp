@@ -125,7 +125,7 @@ public:
           disk_{settings_.node.remote_ledger ? std::make_unique<DiskWatchdog>() : nullptr},
           backend_{make_backend(settings_)} {}
 
-    /// Starts and runs the node. Normal startup also recovers from a crash or power loss (docs/internals/RECOVERY.md).
+    /// Starts and runs the node. Normal startup also recovers from a crash or power loss (docs/internals/recovery.md).
     /// @return an error if the node could not start
     Result<ExitStatus> run() {
         ANEL_TRY(open_backend());

@@ -185,7 +185,7 @@ struct SegmentState {
 
 /// The interface through which a node reads and writes the shared ledger. Calls must not overlap, except where noted.
 /// The errors `sync_failed`, `io_failed`, `ledger_damaged` and `modified_externally` are fatal, while `epoch_must_end`,
-/// `cancelled`, `newer_epoch` and `disk_full` are expected. docs/DESIGN.md, section 6, explains what each call does on
+/// `cancelled`, `newer_epoch` and `disk_full` are expected. docs/internals/design.md, section 6, explains what each call does on
 /// disk and why it is safe to retry.
 ///
 /// All functions can fail with the errors above, or with `unsupported`, `folder_unusable` or `unreachable`, which are
@@ -205,7 +205,7 @@ public:
     /// append that it needs to guarantee an up-to-date read.
     [[nodiscard]] virtual Result<History> read_until(Round applied, Epoch /*epoch*/) { return read(applied); }
 
-    /// Verifies that the ledger still contains the last round that this node applied (guarantee S7 in docs/DESIGN.md).
+    /// Verifies that the ledger still contains the last round that this node applied (guarantee S7 in docs/internals/design.md).
     /// The node may have received that round on the token without ever reading it from the ledger. Any error is fatal.
     [[nodiscard]] virtual Result<void> check_contains(const Tip& /*known*/) { return {}; }
 

@@ -21,7 +21,7 @@ std::vector<std::string> protocol_mismatches(const Registrations& living) {
         if (can_talk_to(node)) continue;
         lines.push_back(fmt::format(
             "node {} cannot be in a ring with this node: it runs Anel {} with ring protocol {}, and this one runs {} "
-            "with ring protocol {}. Run the same release on both (UPGRADE.md)",
+            "with ring protocol {}. Run the same release on both (upgrade.md)",
             id.value, node.version, fmt::join(node.protocols, " or "), this_build().version,
             fmt::join(this_build().protocols, " or ")));
     }

@@ -1,4 +1,4 @@
-// Build information, and compatibility checks between nodes. See also docs/guides/UPGRADE.md.
+// Build information, and compatibility checks between nodes. See also docs/guides/upgrade.md.
 #pragma once
 
 #include <cstdint>

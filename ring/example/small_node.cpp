@@ -28,7 +28,7 @@
 //  6. It is acked.     Only now does Clients::durable_raised() release the reply, and ClientPort::reply() sends "OK 1":
 //                      this is message 1 of the ledger, and no crash can change that.
 //
-// This node keeps the same safety promises as aneld (docs/DESIGN.md, section 2). It has no settings, metrics or graceful
+// This node keeps the same safety promises as aneld (docs/internals/design.md, section 2). It has no settings, metrics or graceful
 // stop. It also ignores client keys, and therefore listens only on the loopback interface. It serves clients that send
 // plain text; one that resumes a session also needs aneld's check of its cursor.
 #include <fmt/format.h>

@@ -1,4 +1,4 @@
-// The ledger on the shared volume: the journal, the checkpoints and output.txt. See docs/DESIGN.md, section 6.
+// The ledger on the shared volume: the journal, the checkpoints and output.txt. See docs/internals/design.md, section 6.
 //
 // A node may be paused at any line of this code and resume hours later. Every change to the volume must therefore
 // either fail because another node got there first, or be harmless when it happens late.
@@ -36,7 +36,7 @@ struct LedgerOptions {
     std::optional<LedgerId> replica_of;
     DurableCallback durable;  ///< called on a ledger thread, or from within sync()
     SyncTookCallback sync_took;
-    WarningCallback warn;         ///< may be called on any thread
+    WarningCallback warn;  ///< may be called on any thread
 
     // For tests.
     std::optional<long> file_system;  ///< overrides the type that statfs reports

@@ -2,7 +2,7 @@
 // full.
 //
 // A new segment is added to the journal with link(), but only after the previous segment has been sealed and synced.
-// The new header records the final number of rounds in the previous segment. See docs/internals/RECOVERY.md for startup
+// The new header records the final number of rounds in the previous segment. See docs/internals/recovery.md for startup
 // after a power cut or volume failure.
 //
 // For example, the power fails while segment 8 holds rounds 51 to 60. Some of those rounds may be missing from

@@ -2,7 +2,7 @@
 //
 // All containers that share the folder can see the lock. The kernel releases it when the process exits, even after a
 // crash. A frozen process keeps its lock. The lock therefore shows only that a node is alive, and does not authorize it
-// to write the output (docs/DESIGN.md, section 3).
+// to write the output (docs/internals/design.md, section 3).
 //
 // For example, `.anel/nodes/3` has these lines while node 3 is alive:
 //

@@ -32,7 +32,7 @@ struct Received {
 
 /// The longest routing id of a ROUTER's peer.
 inline constexpr std::size_t routing_id_bytes_max = 255;
-/// The envelope limits from docs/PROTOCOL.md. The size limit counts one extra byte per frame for its length.
+/// The envelope limits from docs/reference/protocol.md. The size limit counts one extra byte per frame for its length.
 inline constexpr std::size_t envelope_frames_max = 9;
 inline constexpr std::size_t envelope_bytes_max = 512;
 /// Returns the next message on a ROUTER socket, if there is one.

@@ -1,4 +1,4 @@
-// Translates a node's replies into those of the client protocol (docs/PROTOCOL.md, part 1).
+// Translates a node's replies into those of the client protocol (docs/reference/protocol.md, part 1).
 #pragma once
 
 #include "ring/core/io.hpp"

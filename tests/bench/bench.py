@@ -19,7 +19,7 @@ RESULTS = REPOSITORY / "build" / "bench"
 
 
 def arguments():
-    parser = argparse.ArgumentParser(prog="./dev bench", description="Measures what docs/internals/PERFORMANCE.md shows, and "
+    parser = argparse.ArgumentParser(prog="./dev bench", description="Measures what docs/reference/performance.md shows, and "
                                      "rewrites the figures on that page and in the READMEs.")
     instead = parser.add_mutually_exclusive_group()
     instead.add_argument("--limits", action="store_true", help="check all rows that have a limit instead, and write no page")

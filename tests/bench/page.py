@@ -1,4 +1,4 @@
-"""Writes the figures of one run into docs/internals/PERFORMANCE.md and both READMEs, between their `bench:` markers.
+"""Writes the figures of one run into docs/reference/performance.md and both READMEs, between their `bench:` markers.
 
     python3 -m tests.bench.page build/bench/results.json
 
@@ -15,7 +15,7 @@ from tests.bench.pauses import KILL_BOUND_MS
 from tests.bench.rows import P50, P99, RATE, figure_at
 from tests.support.harness import REPOSITORY
 
-PAGES = ("docs/internals/PERFORMANCE.md", "README.md", "README.pt-BR.md")
+PAGES = ("docs/reference/performance.md", "README.md", "README.pt-BR.md")
 ROWS = ("equal-1-1", "equal-5-1", "equal-50-1", "equal-5-256", "python-one", "python-reader", "bulk-100", "bulk-events",
         "bulk-file", "replicated-1", "replicated-5", "replicated-50", "pause-kill", "pause-freeze", "pause-restart",
         "pause-nats-leader", "idle", "idle-clients", "idle-nats", "wait-slow-5", "wait-slow-16", "watch-feed", "search")
@@ -77,7 +77,7 @@ def workloads(batches):
 
 
 def performance(results):
-    """The blocks of PERFORMANCE.md, by the names in their markers."""
+    """The blocks of performance.md, by the names in their markers."""
     cell, compared = results.cell, results.compared
     systems, replicated = ("Anel, fast", "Anel, strict", "Redis", "SQLite", "flock"), ("Anel on NATS", "JetStream", "etcd")
     searches = (("read everything", "all", "`cat`"), ("find a sequence number", "sequence", "`grep -m1`"),

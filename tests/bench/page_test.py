@@ -100,7 +100,7 @@ class Pages(unittest.TestCase):
             self.assertEqual(page.rewritten(after, blocks), after)
 
     def test_the_pause_after_a_kill_has_one_bound_and_the_published_figure_keeps_it(self):
-        bound = 1000 * float(re.search(r"nodes are killed.*\| ([\d.]+) s", text_of("docs/DESIGN.md"))[1])
+        bound = 1000 * float(re.search(r"nodes are killed.*\| ([\d.]+) s", text_of("docs/internals/design.md"))[1])
         limits = [limit.at_most for row in pauses.rows() if row.name in ("pause-kill", "pause-all-but-one") for limit in row.limits]
         self.assertEqual(limits, [bound, bound])
         measured, stated = re.search(r"(\S+) ms when the holder is killed \(bound: (\d+) ms", text_of("README.md")).groups()
@@ -130,7 +130,7 @@ class Pages(unittest.TestCase):
         self.assertEqual(results.compared("row", ("ours", "theirs"), ("ms",), min), ["3 (1–4)", "**2**"])
 
     def test_the_page_and_the_notes_stay_short(self):
-        self.assertLessEqual(len(text_of("docs/internals/PERFORMANCE.md").split()), 2000)
+        self.assertLessEqual(len(text_of("docs/reference/performance.md").split()), 2000)
         self.assertLessEqual(len(text_of("tests/bench/README.md").split()), 900)
 
 

@@ -10,7 +10,7 @@ from tests.bench import measure, rings
 from tests.bench.rows import Limit, Row, repeated
 from tests.support.harness import wait_until
 
-KILL_BOUND_MS = 200  # on the median, as in docs/DESIGN.md
+KILL_BOUND_MS = 200  # on the median, as in docs/internals/design.md
 
 
 def pause(place, ring, fault, clients):

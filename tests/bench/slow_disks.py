@@ -1,4 +1,4 @@
-"""How long acks pause while every sync is slow, checked against the bounds in docs/DESIGN.md.
+"""How long acks pause while every sync is slow, checked against the bounds in docs/internals/design.md.
 
 The disk turns slow abruptly, under traffic. Delaying the syncs of NATS and etcd needs root.
 """

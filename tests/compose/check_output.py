@@ -40,7 +40,7 @@ def parse(data):
 
 
 def check_order(number, entries):
-    """By (time, container); a client's later message is raised to its earlier one, as DESIGN section 4 says."""
+    """By (time, container); a client's later message is raised to its earlier one, as section 4 of the design says."""
     last_of_client, before = {}, (-1, -1)
     for container, client, time, _ in entries:
         key = max((time, container), last_of_client.get(client, (-1, -1)))

@@ -216,7 +216,7 @@ has_all_programs() {
 
 gateway_is_ready() { curl -fs -o /dev/null "http://$(host_address gateway 8090)/readyz"; }
 
-# Adds the gateway to a running demo, as docs/guides/HTTP.md does, and sends a message through it.
+# Adds the gateway to a running demo, as docs/guides/http.md does, and sends a message through it.
 adds_the_gateway() {
     local -x COMPOSE_PROFILES=gateway
     local token=0123456789abcdef0123456789abcdef

@@ -78,7 +78,7 @@ class Compose(unittest.TestCase):
         self.assertEqual(published & {"5000", "7000"}, set())
 
     def test_commands_that_scale_a_running_ring_do_not_rebuild_the_image(self):
-        for name in ("elastic.yml", "../docs/guides/CONTAINERS.md"):
+        for name in ("elastic.yml", "../docs/guides/containers.md"):
             self.assertTrue("up -d --no-build --scale" in (FOLDER / name).read_text(encoding="utf-8"), name)
 
     def test_each_anel_service_runs_with_restricted_privileges(self):

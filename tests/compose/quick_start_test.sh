@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Runs the README's first command with default settings and an empty image store, first in a local clone and then in a
-# folder shared as Docker Desktop shares it. In between, it follows docs/start/ASSIGNMENT.md. The image contains the
+# folder shared as Docker Desktop shares it. In between, it follows docs/start/assignment.md. The image contains the
 # programs from the Debian package. Run this script through latest_docker.sh.
 #
 #   quick_start_test.sh BIN_DIR | --from-sources
@@ -52,7 +52,7 @@ press_ctrl_c() {
 
 # ring_answers TEXT: runs the assignment's client, and sets `answer`. A ring that is forming refuses, and writes nothing.
 ring_answers() {
-    answer=$(sed -n '/^```python/,/^```$/ { /^```/d; s/hello, ring/'"$1"'/; p }' "$root/docs/start/ASSIGNMENT.md" |
+    answer=$(sed -n '/^```python/,/^```$/ { /^```/d; s/hello, ring/'"$1"'/; p }' "$root/docs/start/assignment.md" |
         timeout 60 /usr/bin/python3 -)
     [[ $answer != "ERR no_ring "* ]]
 }
@@ -97,8 +97,8 @@ page_of_node_1_goes_on_without_node_0() {
 follows_the_assignment() {
     tail -n +1 -F shared_data/output.txt >"$stage/seen" 2>/dev/null &
     local tail=$!
-    timeout 400 /usr/bin/python3 "$root/tests/integration/docs/tutorial.py" ASSIGNMENT.md bash >"$log" 2>&1 ||
-        { tail -n 60 "$log"; fail "docs/start/ASSIGNMENT.md"; }
+    timeout 400 /usr/bin/python3 "$root/tests/integration/docs/tutorial.py" assignment.md bash >"$log" 2>&1 ||
+        { tail -n 60 "$log"; fail "docs/start/assignment.md"; }
     wait_until 60 "the last message of the assignment is missing" grep -q "while one sleeps" "$stage/seen"
     kill "$tail"
     awk '/^####/ { last = 0 } / stamped / { if ($3 < last) wrong = 1; last = $3 } END { exit wrong }' "$stage/seen" ||

@@ -10,7 +10,7 @@ from tests.nats.judge import finish
 from tests.support.harness import REPOSITORY
 from tests.support.process import BINARIES, main, wait_until
 
-GUIDE = (REPOSITORY / "docs/guides/SCALE.md").read_text(encoding="utf-8").split("## Add or replace a server")[1]
+GUIDE = (REPOSITORY / "docs/guides/multiple-machines.md").read_text(encoding="utf-8").split("## Add or replace a server")[1]
 SCALE_LOG, SCALE_KEYS, REMOVE = re.findall(r"(?m)^ *(nats .*)", GUIDE)
 SYSTEM_ACCOUNT = "accounts { $SYS { users: [{user: system, password: system}] } }"
 

@@ -77,7 +77,7 @@ class Retention(ReadingTest):
             wait_pruned(0)
 
     def test_a_message_deleted_by_retention_does_not_reach_a_new_machine(self):
-        """The steps of guides/SCALE.md and of reference/machines.md, "The servers' copy"."""
+        """The steps of guides/multiple-machines.md and of reference/machines.md, "The servers' copy"."""
         ring = NatsRing(BINARIES, settings={"ANEL_OUTPUT_BYTES": "16KiB", "ANEL_OUTPUT_SECONDS_MIN": "0"}, feeds=True)
         feeds = ring.feeds()
         folders = [ring.data_of(node.id) for node in ring.nodes]

@@ -1,4 +1,4 @@
-// Checks that the ring makes progress when every sync is slow, within the bounds in docs/DESIGN.md, section 2.
+// Checks that the ring makes progress when every sync is slow, within the bounds in docs/internals/design.md, section 2.
 #include <fmt/format.h>
 
 #include "tests/simulation/simulation.hpp"

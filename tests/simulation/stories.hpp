@@ -1,4 +1,4 @@
-// Stories are scripted scenarios without random faults. The diagrams in docs/internals/EXPLAINED.md are drawn from
+// Stories are scripted scenarios without random faults. The diagrams in docs/start/explained.md are drawn from
 // their traces.
 #pragma once
 

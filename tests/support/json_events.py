@@ -1,4 +1,4 @@
-"""Payloads for each kind of `jsonl` line. docs/reference/JSON.md has the rules."""
+"""Payloads for each kind of `jsonl` line. docs/reference/json.md has the rules."""
 
 
 def nested(levels):

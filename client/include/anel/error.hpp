@@ -9,7 +9,7 @@ namespace anel::client {
 
 /// The kind of a ClientError. Later versions may add more.
 enum class Code {
-    // Rejections from a node. See docs/PROTOCOL.md, section 1.8.
+    // Rejections from a node. See docs/reference/protocol.md, section 1.8.
     too_large,
     malformed,
     conflict,

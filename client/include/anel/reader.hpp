@@ -38,7 +38,7 @@ struct ReaderOptions {
     std::variant<from::Oldest, from::End, Sequence, from::Time, from::Cursor> start = from::Oldest{};
     std::optional<std::filesystem::path> key_file{};  ///< see Options::key_file
     /// A named reader commits its cursor to the ledger, and retention keeps all messages after that cursor
-    /// (docs/guides/RETENTION.md). If the name already exists, `start` is ignored unless it is a cursor. A message
+    /// (docs/guides/retention.md). If the name already exists, `start` is ignored unless it is a cursor. A message
     /// counts as processed when you request the next one.
     std::string name{};
     /// Called from next(), once per outage, when no node has responded for five seconds. By default, the warning is
@@ -54,7 +54,7 @@ struct ReadMessage {
     NodeId node;           ///< the node that received the message
     std::string payload;   ///< the exact bytes that were pushed
     /// To process each message exactly once, save this cursor in the same transaction as your results, and resume with
-    /// from::Cursor (docs/guides/READING.md).
+    /// from::Cursor (docs/guides/reading.md).
     std::string cursor;
     // These fields are only set if the ledger's format is `jsonl`.
     std::string client_id;
@@ -63,7 +63,7 @@ struct ReadMessage {
 };
 
 /// The error returned when no node can provide the next message. The reader stays at its current position. The code is
-/// `removed`, `damaged`, `other_ledger`, `other_history`, `name_refused`, `malformed` (docs/PROTOCOL.md, section 3.3)
+/// `removed`, `damaged`, `other_ledger`, `other_history`, `name_refused`, `malformed` (docs/reference/protocol.md, section 3.3)
 /// or `forked`. The text lists the affected sequences.
 struct Unreadable : ClientError {
     std::optional<Sequence> resume;  ///< to skip the lost messages, open a new reader at this sequence

@@ -14,7 +14,7 @@ from .redirect import HolderRedirect
 
 
 class Claim(NamedTuple):
-    """Pins a Producer's session to one instance and one session epoch (docs/decisions/0051).
+    """Pins a Producer's session to one instance and one session epoch (docs/internals/decisions/0051).
 
     Such a session fails rather than skip a message or switch to a new instance.
     """

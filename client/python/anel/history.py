@@ -1,4 +1,4 @@
-"""Tracks a client's ledger and cursor, to detect other rings and lost messages (docs/DESIGN.md, S7).
+"""Tracks a client's ledger and cursor, to detect other rings and lost messages (docs/internals/design.md, S7).
 
 This module performs no I/O.
 """

@@ -1,4 +1,4 @@
-"""The key that a client uses to encrypt its connections (docs/PROTOCOL.md, section 1.3)."""
+"""The key that a client uses to encrypt its connections (docs/reference/protocol.md, section 1.3)."""
 
 from __future__ import annotations
 

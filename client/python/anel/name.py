@@ -1,4 +1,4 @@
-"""Fetches and commits a named reader's cursor (docs/guides/RETENTION.md). This module performs no I/O."""
+"""Fetches and commits a named reader's cursor (docs/guides/retention.md). This module performs no I/O."""
 
 from __future__ import annotations
 

@@ -57,7 +57,7 @@ class Error(CodedError):
 class Refused(Error):
     """The message was not stored, and will not be unless you push it again.
 
-    `code` is a reject code from docs/PROTOCOL.md, `would_block` (the window is full) or `closed`. If the client gave
+    `code` is a reject code from docs/reference/protocol.md, `would_block` (the window is full) or `closed`. If the client gave
     up, it is the last code received from a node.
     """
 

@@ -1,4 +1,4 @@
-"""A sender that delivers each message exactly once, even if the program restarts. See docs/decisions/0051."""
+"""A sender that delivers each message exactly once, even if the program restarts. See docs/internals/decisions/0051."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Whether a client goes to the node that its acks name as the holder, and by which address (docs/decisions/0041).
+"""Whether a client goes to the node that its acks name as the holder, and by which address (docs/internals/decisions/0041).
 
 Pure: no socket, clock, thread or randomness. The C++ library has the same rule. No promise depends on it.
 """

@@ -1,4 +1,4 @@
-"""The reader's side of the feed protocol (docs/PROTOCOL.md, part 3). This module performs no I/O."""
+"""The reader's side of the feed protocol (docs/reference/protocol.md, part 3). This module performs no I/O."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Encodes and decodes version 1 of the client protocol (docs/PROTOCOL.md, part 1)."""
+"""Encodes and decodes version 1 of the client protocol (docs/reference/protocol.md, part 1)."""
 
 from __future__ import annotations
 

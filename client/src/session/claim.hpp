@@ -1,4 +1,4 @@
-// The interface between a Producer and its session (docs/decisions/0051).
+// The interface between a Producer and its session (docs/internals/decisions/0051).
 #pragma once
 
 #include <cstddef>

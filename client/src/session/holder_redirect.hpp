@@ -1,5 +1,5 @@
 // Decides when a client reconnects to the token holder reported in its acks, and which address it uses
-// (docs/decisions/0041).
+// (docs/internals/decisions/0041).
 #pragma once
 
 #include <chrono>

@@ -1,4 +1,4 @@
-// Identifiers and counters. They are defined in docs/DESIGN.md, section 1, and docs/PROTOCOL.md, section 1.2.
+// Identifiers and counters. They are defined in docs/internals/design.md, section 1, and docs/reference/protocol.md, section 1.2.
 #pragma once
 
 #include <string>

@@ -1,7 +1,7 @@
 // Reads the fields of a msgpack frame. msgpack-c parses one value at a time, so no tree is built, and nothing is
 // allocated, whatever sizes the frame declares.
 //
-// The reader tolerates the differences between encoders (docs/PROTOCOL.md, "Rules of encoding"). JavaScript and Lua
+// The reader tolerates the differences between encoders (docs/reference/protocol.md, "Rules of encoding"). JavaScript and Lua
 // send numbers as floats, Perl sends text as bin, and Java sends large unsigned values as negative numbers. For
 // example, Java sends the instance 0xffff000000000001 as -281474976710655.
 #pragma once
@@ -50,7 +50,7 @@ public:
     std::optional<std::int64_t> timestamp();
     /// Reads a str or bin value whose length in bytes must be within the given bounds.
     std::optional<std::string_view> text(std::size_t least = 0, std::size_t most = SIZE_MAX);
-    /// Skips values of any type, such as the fields that a newer release appends (docs/PROTOCOL.md, section 1.5).
+    /// Skips values of any type, such as the fields that a newer release appends (docs/reference/protocol.md, section 1.5).
     /// Returns false if they are malformed or incomplete.
     bool skip(std::uint64_t count);
 

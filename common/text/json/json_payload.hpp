@@ -21,7 +21,7 @@ inline constexpr int payload_depth_max = 30;
 ///   U+FFFD in place of `\u0000` or an unpaired surrogate;
 /// - `message` or `message_base64` for anything else, including objects that some readers would reject.
 ///
-/// These rules are part of the ledger's format, and docs/reference/JSON.md lists them.
+/// These rules are part of the ledger's format, and docs/reference/json.md lists them.
 void append_payload_members(std::string& line, std::string_view payload);
 
 }  // namespace anel

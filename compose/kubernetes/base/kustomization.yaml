@@ -1,4 +1,4 @@
-# What both overlays share. Apply ../single or ../replicated; docs/guides/KUBERNETES.md is the guide.
+# What both overlays share. Apply ../single or ../replicated; docs/guides/kubernetes.md is the guide.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources: [nodes.yaml]

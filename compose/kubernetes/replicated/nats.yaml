@@ -1,4 +1,4 @@
-# The servers that store the ledger (docs/guides/SCALE.md).
+# The servers that store the ledger (docs/guides/multiple-machines.md).
 apiVersion: v1
 kind: ConfigMap
 metadata: {name: anel-nats}

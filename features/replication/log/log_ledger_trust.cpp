@@ -1,6 +1,6 @@
 // Verifies that the log still contains the entries that this node has read. Comparing positions is not enough, because
 // the servers may have been restored from a snapshot and then accepted new entries at the same positions (promise S7,
-// docs/decisions/0034).
+// docs/internals/decisions/0034).
 //
 // For example, node 0 has read up to position 40 and is paused. The log is rolled back to position 30, and the other
 // nodes append ten new entries. Node 0 resumes and appends a round at position 41. That round links to the old entry

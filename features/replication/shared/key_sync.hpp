@@ -1,4 +1,4 @@
-// Synchronizes this node's keys with those of its replicated ring (docs/decisions/0036).
+// Synchronizes this node's keys with those of its replicated ring (docs/internals/decisions/0036).
 //
 // Twice a second, the node reads the ring's keys from the servers, merges in its local state and any changes from `anel
 // key`, and applies the result to its ports. If anything changed, the node writes the keys back, along with a report

@@ -326,7 +326,7 @@ void Membership::start_overdue() {
     if (!accuse_successor()) suspect({SuspectReason::start_overdue, context_.config.self});
 }
 
-// --- a view change that waits for a ledger (docs/decisions/0065) ---------------------------------
+// --- a view change that waits for a ledger (docs/internals/decisions/0065) ---------------------------------
 
 /// Returns when to send the next Waiting message. Returns nullopt if the view change is not waiting for this node's
 /// ledger, or if the ledger is hung.

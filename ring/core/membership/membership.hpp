@@ -14,7 +14,7 @@
 
 namespace anel {
 
-/// Implements view changes (docs/DESIGN.md, section 5). Safety requires only two things: the coordinator creates one
+/// Implements view changes (docs/internals/design.md, section 5). Safety requires only two things: the coordinator creates one
 /// token per epoch, and a view specifies each member's incarnation and link address. Everything else only affects
 /// recovery time.
 ///

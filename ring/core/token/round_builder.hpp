@@ -9,7 +9,7 @@
 
 namespace anel {
 
-/// Selects and sorts the messages of a round (docs/DESIGN.md, section 4). This is a pure function, so every node would
+/// Selects and sorts the messages of a round (docs/internals/design.md, section 4). This is a pure function, so every node would
 /// produce the same result.
 ///
 /// A message is included only if its session epoch is still current and its client sequence is the next one in that

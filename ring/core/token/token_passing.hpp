@@ -7,7 +7,7 @@
 
 namespace anel {
 
-/// Three rules guarantee that an epoch has only one token, and safety depends on all of them (docs/DESIGN.md, section
+/// Three rules guarantee that an epoch has only one token, and safety depends on all of them (docs/internals/design.md, section
 /// 3). First, the coordinator creates the token only once. Second, a member accepts a token only from its predecessor
 /// in the current view. Third, a member ignores a token unless its hop number is higher than any seen before.
 ///

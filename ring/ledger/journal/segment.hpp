@@ -1,4 +1,4 @@
-// A segment is one numbered file of the journal. See docs/reference/DISK.md for the exact layout.
+// A segment is one numbered file of the journal. See docs/internals/disk-format.md for the exact layout.
 //
 // Page 0 holds two counters that all nodes map into memory. Counter 0 holds the number of decided slots and the sealed
 // bit, and counter 1 holds the number of durable slots. Page 1 holds the immutable header, and the records follow. Slot
@@ -10,7 +10,7 @@
 //
 // The counters coordinate running processes, but they are not synced along with the records. If an unsynced page is
 // lost, the counters may show more or fewer rounds than the file contains. The number of rounds is therefore always
-// determined by the records, never by a counter (docs/decisions/0057).
+// determined by the records, never by a counter (docs/internals/decisions/0057).
 #pragma once
 
 #include <array>

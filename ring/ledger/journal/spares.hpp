@@ -1,5 +1,5 @@
 // `.anel/spare/<number>` holds trimmed segment files for reuse. Freeing a large file stalls every sync on the file
-// system, and a reused file needs no new blocks. See docs/decisions/0040 for why reuse is safe.
+// system, and a reused file needs no new blocks. See docs/internals/decisions/0040 for why reuse is safe.
 //
 // Spares are only an optimization, so these functions neither sync nor report errors.
 #pragma once

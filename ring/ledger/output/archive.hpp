@@ -1,7 +1,7 @@
 // Reads and writes archives, which are rotated output files compressed with Zstandard.
 //
 // Archives use zstd's seekable format (contrib/seekable_format in the zstd sources): independent frames followed by a
-// table of their sizes, which `zstdcat` skips. See docs/reference/DISK.md for the layout. Other Zstandard files can
+// table of their sizes, which `zstdcat` skips. See docs/internals/disk-format.md for the layout. Other Zstandard files can
 // also be read, but only sequentially.
 #pragma once
 

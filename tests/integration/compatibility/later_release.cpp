@@ -1,5 +1,5 @@
 // Turns `aneld` into `later_aneld`, a simulated future release. It makes the changes that
-// docs/decisions/0056-formats-that-can-grow.md allows:
+// docs/internals/decisions/0056-formats-that-can-grow.md allows:
 //
 // - It appends fields to its replies to clients and readers.
 // - It speaks the next version of the ring protocol, whose messages have one more field, if all live nodes do.

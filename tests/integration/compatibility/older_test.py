@@ -12,7 +12,7 @@ from tests.nats.cluster import NatsCluster
 from tests.support.harness import crc32c
 from tests.support.process import free_ports, wait_until
 
-HEADER = slice(4096, 4096 + 344)  # of `.anel/ledger`; see docs/reference/DISK.md
+HEADER = slice(4096, 4096 + 344)  # of `.anel/ledger`; see docs/internals/disk-format.md
 VERSION, CRC, FORMAT = 8, 12, 24
 
 

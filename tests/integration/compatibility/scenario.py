@@ -116,7 +116,7 @@ class Workplace:
 
     def pass_for_original(self, inodes, boot):
         """A node refuses a copy of its folder, which it knows by the inodes of its files. This writes the new ones into
-        the headers (docs/reference/DISK.md), so that the node continues the folder in place, as it does after an upgrade.
+        the headers (docs/internals/disk-format.md), so that the node continues the folder in place, as it does after an upgrade.
 
         @param inodes  as inodes() gave them in the original   @param boot  in which the segments were written"""
         new = {inodes[name]: inode for name, inode in self.inodes().items()}

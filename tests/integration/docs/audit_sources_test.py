@@ -1,4 +1,4 @@
-"""kube-apiserver and Vault write to a ring as described in HTTP.md and RECIPES.md, while nodes and senders are killed."""
+"""kube-apiserver and Vault write to a ring as described in http.md and log-files.md, while nodes and senders are killed."""
 
 import collections
 import json
@@ -12,7 +12,7 @@ from tests.support.gateway import Gateway, make_certificate, rows_of
 from tests.support.harness import REPOSITORY, TIMEOUT, enter_namespaces, wait_until
 from tests.support.kubernetes import ApiServer, control_plane_folders, from_conda
 
-GUIDE = (REPOSITORY / "docs" / "guides" / "HTTP.md").read_text(encoding="utf-8")
+GUIDE = (REPOSITORY / "docs" / "guides" / "http.md").read_text(encoding="utf-8")
 TOKEN = "0123456789abcdef"
 AUDIT_LOGS = "Audit logs of Kubernetes and Vault"
 POLICY = {"apiVersion": "audit.k8s.io/v1", "kind": "Policy",

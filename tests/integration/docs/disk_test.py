@@ -1,4 +1,4 @@
-"""Checks the file formats in docs/reference/DISK.md by using its tables to parse a freshly written ledger."""
+"""Checks the file formats in docs/internals/disk-format.md by using its tables to parse a freshly written ledger."""
 
 import os
 import pathlib
@@ -11,7 +11,7 @@ import unittest
 from tests.integration.docs.common import BINARIES, REPOSITORY, free_ports, wait_until
 from tests.support.harness import crc32c
 
-PAGE = (REPOSITORY / "docs" / "reference" / "DISK.md").read_text(encoding="utf-8")
+PAGE = (REPOSITORY / "docs" / "internals" / "disk-format.md").read_text(encoding="utf-8")
 PAGE_BYTES, RECORDS = 4096, 8192
 
 

@@ -1,4 +1,4 @@
-"""Runs the experiments in docs/internals/EXPLAINED.md in order on one ring, and checks the results that the page describes."""
+"""Runs the experiments in docs/start/explained.md in order on one ring, and checks the results that the page describes."""
 
 import os
 import re
@@ -24,7 +24,7 @@ EXPECTED = {
 
 def blocks():
     """[(title, commands)] of every shell block of section 7."""
-    text = (REPOSITORY / "docs" / "internals" / "EXPLAINED.md").read_text(encoding="utf-8")
+    text = (REPOSITORY / "docs" / "start" / "explained.md").read_text(encoding="utf-8")
     section = text.split("## 7. Break it yourself")[1].split("\n## ")[0]
     parts = re.split(r"^### (Experiment \d+).*$", section, flags=re.MULTILINE)
     return [(title, "".join(re.findall(r"^```sh\n(.*?)^```", part, re.MULTILINE | re.DOTALL)))

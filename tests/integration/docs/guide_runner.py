@@ -10,7 +10,7 @@ from tests.integration.docs import tutorial
 from tests.support.harness import REPOSITORY, TimedOut, wait_until
 
 # Each of these must work on the installation that the ones before it leave behind.
-ORDER = ("SERVICE", "KEYS", "RETENTION", "BACKUP", "AUDIT", "MONITORING", "UPGRADE")
+ORDER = ("systemd", "client-keys", "retention", "backup", "audit", "monitoring", "upgrade")
 # These need another machine. offsite_test.py follows them.
 OFF_SITE = ("restic and S3",)
 # These give up soon, or show something a moment after its cause. It does no harm to run them again: that send is refused.
@@ -96,9 +96,9 @@ class Player:
     def follow(self, name):
         """Follows one guide of ORDER from top to bottom, and checks that it leaves a healthy ring."""
         for heading, language, text in blocks(name):
-            if (name, heading) == ("BACKUP", "Restore") and "anel restore" in text:
+            if (name, heading) == ("backup", "Restore") and "anel restore" in text:
                 self.play("$ anel send 'sent after the backup'\n", text)
-            elif (name, heading) == ("BACKUP", "Repair"):
+            elif (name, heading) == ("backup", "Repair"):
                 stop, repair = text.split("\n", 1)
                 self.play(f"$ anel send 'to be cut'\n{stop}\n$ truncate -s -20 /var/lib/anel/output.txt\n", repair,
                           "$ anel read --raw\nhello, ring\nto be cut\n")

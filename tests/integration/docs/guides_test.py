@@ -70,23 +70,23 @@ class Guides(unittest.TestCase):
     def test_the_guides_work_when_followed_in_order(self):
         for name in ORDER:
             self.player.follow(name)
-            if name == "BACKUP":
+            if name == "backup":
                 self.play("$ anel backup --update /var/lib/anel /var/backups/anel\n$ anel status\nlast backup: 1 s ago\n")
         # A reader that is left behind would degrade the ring later, and hold back retention.
         self.assertNotRegex(self.player.run("anel reader list")[0], "billing|signer")
 
     def test_the_service_guide_lists_the_other_guides_in_the_tested_order(self):
-        self.assertEqual(re.findall(r"^\d\. .*\((\w+)\.md\)", page("SERVICE"), re.MULTILINE), list(ORDER[1:]))
+        self.assertEqual(re.findall(r"^\d\. .*\(([\w-]+)\.md\)", page("systemd"), re.MULTILINE), list(ORDER[1:]))
 
     def test_the_documented_ports_and_prometheus_settings_match_the_package(self):
         first, last = package_settings("aneld-0.env"), package_settings("aneld-2.env")
         for name in "PORT", "ANEL_FEED_PORT", "ANEL_HTTP_PORT":
-            self.assertRegex(page("SERVICE"), rf"127.0.0.1:{first[name]}(\.\.|/` to ){last[name]}")
+            self.assertRegex(page("systemd"), rf"127.0.0.1:{first[name]}(\.\.|/` to ){last[name]}")
         lines = re.sub(r"#.*\n", "", (PACKAGE / "prometheus.yml").read_text(encoding="utf-8"))
-        self.assertIn(f"```yaml\n{lines}```", page("MONITORING"))
+        self.assertIn(f"```yaml\n{lines}```", page("monitoring"))
 
     def test_the_troubleshooting_guide_works_as_written(self):
-        degraded, port_taken, edited = sessions("TROUBLESHOOTING")
+        degraded, port_taken, edited = sessions("troubleshooting")
         self.send()
         self.play("$ systemctl stop aneld@2\n", degraded)
         with socket.create_server(("127.0.0.1", self.ring.nodes[2].port)):
@@ -95,16 +95,16 @@ class Guides(unittest.TestCase):
 
     def test_the_retention_guide_works_on_a_ring_without_keys(self):
         self.send()
-        self.play(*(text.replace(" --key rotate.key_secret", "") for text in sessions("RETENTION")))
+        self.play(*(text.replace(" --key rotate.key_secret", "") for text in sessions("retention")))
 
     def test_the_reading_guide_works_as_written(self):
-        self.play(*sessions("READING"))
+        self.play(*sessions("reading"))
 
     def test_the_recipes_guide_works_as_written(self):
-        self.play(*sessions("RECIPES"), "$ anel read --raw\none\ntwo\nthree\n")
+        self.play(*sessions("log-files"), "$ anel read --raw\none\ntwo\nthree\n")
 
     def test_the_search_guide_works_as_written(self):
-        self.play(*sessions("SEARCH"))
+        self.play(*sessions("search"))
 
     def test_the_http_guide_works_as_written(self):
         self.places["http://localhost:8090"] = self.enterContext(Gateway(self.ring)).url
@@ -113,14 +113,14 @@ class Guides(unittest.TestCase):
     def test_the_clients_guide_works_as_written(self):
         client = REPOSITORY / "client"
         self.play(f"$ printf 'one\\ntwo\\n' | PYTHONPATH={client}/python {sys.executable} -B {client}/example/push.py "
-                  f"{self.ring.addresses()} tea\n", *sessions("CLIENTS"))
+                  f"{self.ring.addresses()} tea\n", *sessions("other-languages"))
 
     def test_the_scale_guide_works_as_written(self):
         self.send()
-        self.play(*sessions("SCALE"))
+        self.play(*sessions("multiple-machines"))
         settings = re.sub(r" *#.*", "", (REPOSITORY / "compose" / "nats.conf").read_text(encoding="utf-8"))
         settings = settings.replace("name: anel", "name: $NATS_CLUSTER_NAME")  # a Compose project has a network of its own
-        self.assertIn(re.sub(r"nats_(\d)", lambda found: "_abc"[int(found[1])], settings).strip(), page("SCALE"))
+        self.assertIn(re.sub(r"nats_(\d)", lambda found: "_abc"[int(found[1])], settings).strip(), page("multiple-machines"))
 
 
 if __name__ == "__main__":

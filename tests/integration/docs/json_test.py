@@ -1,4 +1,4 @@
-"""All JSON output has the fields and types listed in docs/reference/JSON.md, and that page lists no others."""
+"""All JSON output has the fields and types listed in docs/reference/json.md, and that page lists no others."""
 
 import base64
 import collections
@@ -13,7 +13,7 @@ import unittest
 from tests.integration.docs.common import BINARIES, REPOSITORY, TIMEOUT, free_port_ranges, free_ports, wait_until
 from tests.support.ring import Ring, output_bytes  # after common, which says where it is
 
-PAGE = (REPOSITORY / "docs" / "reference" / "JSON.md").read_text(encoding="utf-8")
+PAGE = (REPOSITORY / "docs" / "reference" / "json.md").read_text(encoding="utf-8")
 SECTIONS = dict(re.findall(r"^### (.*)\n((?s:.*?))(?=^##|\Z)", PAGE, re.MULTILINE))
 STATUS = "The status of a node"
 # Only a ring on several machines prints these, so it is enough that the source has them.

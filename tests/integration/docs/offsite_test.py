@@ -1,4 +1,4 @@
-"""Tests the package's off-site backup script and the commands in BACKUP.md, with restic from Debian 12 and 13. Needs root.
+"""Tests the package's off-site backup script and the commands in backup.md, with restic from Debian 12 and 13. Needs root.
 
 The repository is a local folder. Only the class S3 uses a server: SeaweedFS from conda-forge.
 """
@@ -20,7 +20,7 @@ from tests.support.process import BINARIES, REPOSITORY, TIMEOUT, Ring, enter_nam
 
 TOOLS = pathlib.Path(REPOSITORY, "build/tools")
 PACKAGE = pathlib.Path(REPOSITORY, "programs/package/debian")
-GUIDE = pathlib.Path(REPOSITORY, "docs/guides/BACKUP.md").read_text(encoding="utf-8")
+GUIDE = pathlib.Path(REPOSITORY, "docs/guides/backup.md").read_text(encoding="utf-8")
 SETTINGS, PREPARE, _, LIST, RESTORE = re.findall(r"(?ms)^```\w*\n(.*?)^```", GUIDE.split("### restic and S3")[1].split("\n## ")[0])
 UPLOAD = re.search(r"(?m)^ExecStart=(.*)", (PACKAGE / "anel-offsite.service").read_text(encoding="utf-8"))[1]
 THIN = "--keep-last 1 --keep-daily 0 --keep-monthly 0"

@@ -31,7 +31,7 @@ from tests.support.watched_process import Watched
 OUTAGE_SECONDS = 120
 EVENTS = 30_000  # for each recipe, in addition to event 0, which shows that it works before the outage
 EVENT = re.compile(r"(\w+)-event-(\d+)")
-CLIENTS = guide_runner.page("CLIENTS")
+CLIENTS = guide_runner.page("other-languages")
 FOR_EACH_LINE = "\nfor line in open(0):\n    %s(line.strip())\n"
 
 
@@ -137,7 +137,7 @@ class Outage(SystemDaemons, Syslog, Shipping, WithPostgreSQL):
         return contextlib.closing(sqlite3.connect(self.folder / file, isolation_level=None, timeout=TIMEOUT))
 
     def start_outboxes(self):
-        (_, _, schema), (_, _, relay), *_ = guide_runner.blocks("OUTBOX")
+        (_, _, schema), (_, _, relay), *_ = guide_runner.blocks("outbox")
         (self.folder / "relay.py").write_text(relay)
 
         def in_sqlite(script):
@@ -149,7 +149,7 @@ class Outage(SystemDaemons, Syslog, Shipping, WithPostgreSQL):
 
         def insert(run, lines):
             run("INSERT INTO outbox (body) VALUES " + ", ".join(f"('{line}')" for line in lines))
-        in_sqlite(schema.replace(*re.search(r"replace `(.*?)` with `(.*?)`", guide_runner.page("OUTBOX")).groups()))
+        in_sqlite(schema.replace(*re.search(r"replace `(.*?)` with `(.*?)`", guide_runner.page("outbox")).groups()))
         in_postgresql(schema)
         for name, database in ("outbox_sqlite", "shop.db"), ("outbox_postgresql", "postgresql:///postgres"):
             self.start(sys.executable, "relay.py", self.ring.addresses(), name, database, cwd=self.folder, popen=Watched)
@@ -161,9 +161,9 @@ class Outage(SystemDaemons, Syslog, Shipping, WithPostgreSQL):
         receiver = self.enterContext(Receiver(lambda: 200 if self.are_sinks_up else 503, json.loads))
         self.addCleanup(receiver.shutdown)
         self.psql("postgres", "CREATE DATABASE sink").check_returncode()
-        command = next(guide_runner.blocks("FORWARDING"))[2].strip()
+        command = next(guide_runner.blocks("forwarding"))[2].strip()
         for heading in "HTTP", "SQLite", "PostgreSQL":
-            (self.folder / f"{heading}.sh").write_text(recipe("FORWARDING", heading))
+            (self.folder / f"{heading}.sh").write_text(recipe("forwarding", heading))
             self.shell(f"PGDATABASE=sink SIEM_URL=http://127.0.0.1:{receiver.server_port}/ no_proxy='*' "
                        f"{command.replace('sink', heading)} --client shop {self.ring.data}", cwd=self.folder)
         query = "SELECT event FROM events"

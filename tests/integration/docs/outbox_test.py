@@ -1,4 +1,4 @@
-"""Runs the schema and the relay of docs/guides/OUTBOX.md. The argument selects the database: SQLite or PostgreSQL."""
+"""Runs the schema and the relay of docs/guides/outbox.md. The argument selects the database: SQLite or PostgreSQL."""
 
 import contextlib
 import importlib.util
@@ -15,7 +15,7 @@ from tests.integration.docs.recipes_test import Recipe
 from tests.integration.docs.shipping_test import WithPostgreSQL
 from tests.support.harness import TIMEOUT, skip_file, wait_until
 
-CODE = {language: text for _, language, text in guide_runner.blocks("OUTBOX")}
+CODE = {language: text for _, language, text in guide_runner.blocks("outbox")}
 TOO_LARGE = "é" * 3000  # exceeds the limit in bytes, but not in characters
 # Runs relay.py, and kills it when it reaches the line that the first argument specifies.
 KILL_AT_LINE = """
@@ -146,7 +146,7 @@ class SQLite(Outbox, Recipe):
         super().setUp()
         self.database = self.folder / "shop.db"
         self.db = self.enterContext(contextlib.closing(sqlite3.connect(self.database, isolation_level=None, timeout=TIMEOUT)))
-        self.db.executescript(CODE["sql"].replace(*re.search(r"replace `(.*?)` with `(.*?)`", guide_runner.page("OUTBOX")).groups()))
+        self.db.executescript(CODE["sql"].replace(*re.search(r"replace `(.*?)` with `(.*?)`", guide_runner.page("outbox")).groups()))
 
     def test_a_row_with_invalid_utf_8_is_sent_unchanged(self):
         (self.folder / "relay.py").write_text(CODE["python"])

@@ -10,7 +10,7 @@ from tests.integration.docs.story import Story
 from tests.integration.docs.traces import Reader, read
 
 ROOT = pictures.PICTURES.parent.parent
-AGAIN = "run ./dev pictures, look at the new picture, and see whether docs/internals/EXPLAINED.md still tells it"
+AGAIN = "run ./dev pictures, look at the new picture, and see whether docs/start/explained.md still tells it"
 
 # What the text says of each picture, in this order.
 POINTS = {

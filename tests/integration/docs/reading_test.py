@@ -1,4 +1,4 @@
-"""The commands in docs/guides/READING.md and its reference page, and the example reader in docs/PROTOCOL.md, work as
+"""The commands in docs/guides/reading.md and its reference page, and the example reader in docs/reference/protocol.md, work as
 documented."""
 
 import json
@@ -13,7 +13,7 @@ from tests.integration.docs import guide_runner
 from tests.integration.docs.common import BINARIES, REPOSITORY, TIMEOUT, free_ports
 from tests.support.ring import Ring
 
-PAGE = (REPOSITORY / "docs" / "guides" / "READING.md").read_text(encoding="utf-8").split("\n## In a program")[0]
+PAGE = (REPOSITORY / "docs" / "guides" / "reading.md").read_text(encoding="utf-8").split("\n## In a program")[0]
 REFERENCE = (REPOSITORY / "docs" / "reference" / "reading.md").read_text(encoding="utf-8")
 
 
@@ -49,7 +49,7 @@ class Reading(unittest.TestCase):
         self.shell(f"{resume}anel send five\n{resume}")
         self.assertEqual((self.folder / "billing.txt").read_text(), "hello, ring\ntwo\nthree\nfour\nfive\n")
         # Without a receiver's address curl fails, so nothing may be committed.
-        (self.folder / "sink.sh").write_text(next(text for heading, _, text in guide_runner.blocks("FORWARDING") if heading == "HTTP"))
+        (self.folder / "sink.sh").write_text(next(text for heading, _, text in guide_runner.blocks("forwarding") if heading == "HTTP"))
         self.assertIn("sequences 1 to 5 not delivered", self.shell(forward.replace("watch", "read --batch-ms 600000"), code=1))
         self.assertIn(forward.split("--reader")[1], self.shell("anel watch --help"))
 
@@ -67,7 +67,7 @@ class Reading(unittest.TestCase):
         port, = free_ports(1)
         self.start(ANEL_FEED_PORT=str(port))
         self.shell("anel send removed; anel rotate; anel send one two; rm shared_data/output.000001.txt")
-        protocol = (REPOSITORY / "docs" / "PROTOCOL.md").read_text(encoding="utf-8")
+        protocol = (REPOSITORY / "docs" / "reference" / "protocol.md").read_text(encoding="utf-8")
         program, = blocks(protocol.split("# Part 3")[1], "python")
         with subprocess.Popen(["timeout", str(TIMEOUT), sys.executable, "-c", program.replace("7001", str(port))],
                               stdout=subprocess.PIPE) as reader:

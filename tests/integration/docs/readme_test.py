@@ -91,7 +91,7 @@ class Readme(unittest.TestCase):
             client, line = re.findall(r"(?ms)^```python\n(.*?)^```", text(name))
             program = re.sub(r"socket\.send_string.*\n", line, client)
             answers.add(subprocess.check_output([sys.executable, "-I", "-c", program], text=True, timeout=TIMEOUT))
-        store = re.search(r"(?s)import itertools.*?(?=```)", text("docs/guides/CLIENTS.md"))[0] + "print('OK', store('order-17', 'order 17 paid'))"
+        store = re.search(r"(?s)import itertools.*?(?=```)", text("docs/guides/other-languages.md"))[0] + "print('OK', store('order-17', 'order 17 paid'))"
         answers.add(subprocess.check_output([sys.executable, "-I", "-c", store], text=True, timeout=TIMEOUT))
         self.assertRegex("".join(answers), r"\AOK \d+\n\Z")
         before, _ = (folder / "output.txt").read_text().split("Container 0 \nMensagem: order 17 paid\n")
@@ -114,14 +114,14 @@ class Readme(unittest.TestCase):
             wait_until(lambda: "Mensagem: pushed" in screen.read_text(), "the pushed message is shown")
 
     def test_the_client_guide_starts_with_the_client_of_the_readme(self):
-        self.assertEqual(block("docs/guides/CLIENTS.md", r"\w+"), block("README.md", "python"))
+        self.assertEqual(block("docs/guides/other-languages.md", r"\w+"), block("README.md", "python"))
 
     def test_the_readme_shows_the_measured_results(self):
         def figures(page, marker):
             """The first number in each cell of a generated block, and those in its sentences."""
             block = re.search(f"(?s)<!-- bench:{marker} -->(.*?)<!-- /bench", text(page))[1]
             return re.findall(r"(?:\| \**|for |por )(\d(?:[\d.,]*\d)?)", block)
-        page = "docs/internals/PERFORMANCE.md"
+        page = "docs/reference/performance.md"
         english = figures("README.md", "readme")
         self.assertGreater(len(english), 5)
         self.assertEqual(english, figures(page, "throughput") + figures(page, "pauses")[:2])
@@ -140,7 +140,7 @@ class Readme(unittest.TestCase):
 
     def test_the_first_log_tutorial_prints_the_documented_output(self):
         """package.debian does the same with the installed package."""
-        tutorial.follow("FIRST-LOG.md", ["bash"], cwd=self.enterContext(tempfile.TemporaryDirectory()),
+        tutorial.follow("first-log.md", ["bash"], cwd=self.enterContext(tempfile.TemporaryDirectory()),
                         env=os.environ | {"PATH": f"{BINARIES}:{os.environ['PATH']}"})
 
     def test_the_assignment_tutorial_works_without_docker(self):
@@ -148,7 +148,7 @@ class Readme(unittest.TestCase):
         folder = self.enterContext(tempfile.TemporaryDirectory())
         environment = os.environ | {"PATH": f"{BINARIES}:{os.environ['PATH']}", "TMPDIR": folder}
         del environment["ANEL_SILENCE_MS"]  # the others must notice the frozen holder
-        tutorial.follow("ASSIGNMENT.md#without-docker", ["bash"], cwd=folder, env=environment)
+        tutorial.follow("assignment.md#without-docker", ["bash"], cwd=folder, env=environment)
         self.assertEqual(os.listdir(folder), [])
 
     def test_the_source_map_matches_the_source_tree(self):
@@ -160,7 +160,7 @@ class Readme(unittest.TestCase):
 
     def test_dev_installs_the_packages_for_the_clients_in_other_languages(self):
         """Or the tests would pass over them without a word."""
-        wanted = {word for words in commands("docs/guides/CLIENTS.md") if words[0] == "apt-get" for word in words[2:]}
+        wanted = {word for words in commands("docs/guides/other-languages.md") if words[0] == "apt-get" for word in words[2:]}
         installed = subprocess.check_output(["./dev", "packages", "languages", "test", "golang-go"], cwd=REPOSITORY, text=True)
         self.assertGreater(len(wanted), 10)
         self.assertEqual(wanted - set(installed.split()), set())
@@ -172,7 +172,7 @@ class Readme(unittest.TestCase):
 
     def test_the_translated_assignment_tutorial_matches_the_english_one(self):
         english, portuguese = (re.findall(r"(?ms)^```.*?^```|\]\(\.\..*?\)", re.sub(r"  # .*", "", text(f"docs/start/{name}.md")))
-                               for name in ("ASSIGNMENT", "ASSIGNMENT.pt-BR"))
+                               for name in ("assignment", "assignment.pt-BR"))
         self.assertGreater(len(english), 20)
         self.assertEqual(english, portuguese)
 

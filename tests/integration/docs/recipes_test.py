@@ -1,4 +1,4 @@
-"""Runs each recipe in docs/guides/RECIPES.md with the real program, while the sender and a node are killed.
+"""Runs each recipe in docs/guides/log-files.md with the real program, while the sender and a node are killed.
 
 The arguments name the classes to run. `./dev test full` unpacks the programs into build/tools, because installing them
 would start them as services.
@@ -23,7 +23,7 @@ from tests.support.kubernetes import from_debian
 from tests.support.ring import Ring
 from tests.support.watched_process import Watched, reap
 
-PAGE = (REPOSITORY / "docs" / "guides" / "RECIPES.md").read_text(encoding="utf-8")
+PAGE = (REPOSITORY / "docs" / "guides" / "log-files.md").read_text(encoding="utf-8")
 TOOLS = REPOSITORY / "build" / "tools"
 RELEASE = platform.freedesktop_os_release()["VERSION_CODENAME"]
 LOCAL0 = "<134>app: "  # begins a syslog entry with the priority local0.info

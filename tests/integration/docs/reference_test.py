@@ -133,7 +133,7 @@ class Reference(unittest.TestCase):
 
     def test_each_alert_has_a_documented_remedy(self):
         alarms = read("compose", "observe", "alarms.yml")
-        told = read(REFERENCE / "alarms.md").split("\n## Alerts")[1].split("\n## ")[0]
+        told = read(REFERENCE / "alerts.md").split("\n## Alerts")[1].split("\n## ")[0]
         rows = [row for row in told.splitlines() if row.startswith("| ") and "---" not in row][1:]
         named = [name for row in rows for name in re.findall(r"`(Anel\w+)`", row)]
         self.assertEqual(sorted(named), sorted(re.findall(r"- alert: (\w+)", alarms)))

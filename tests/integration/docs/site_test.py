@@ -38,22 +38,22 @@ class Site(unittest.TestCase):
 
     def test_the_search_index_includes_page_sections(self):
         index = json.loads((SITE / "search" / "search_index.json").read_text(encoding="utf-8"))
-        self.assertIn("docs/start/FIRST-LOG.html#restore", [entry["location"] for entry in index["docs"]])
+        self.assertIn("docs/start/first-log.html#restore", [entry["location"] for entry in index["docs"]])
 
     def test_design_decisions_are_published_but_excluded_from_the_search(self):
-        self.assertTrue(list(SITE.glob("docs/decisions/0*.html")))
+        self.assertTrue(list(SITE.glob("docs/internals/decisions/0*.html")))
         index = json.loads((SITE / "search" / "search_index.json").read_text(encoding="utf-8"))
         self.assertEqual([entry["location"] for entry in index["docs"] if "decisions/" in entry["location"]], [])
 
     def test_the_index_of_design_decisions_is_complete(self):
-        folder = REPOSITORY / "docs" / "decisions"
+        folder = REPOSITORY / "docs" / "internals" / "decisions"
         listed = re.findall(r"\]\((\d.+?)\)", (folder / "index.md").read_text(encoding="utf-8"))
         self.assertCountEqual(listed, [page.name for page in folder.glob("0*.md")])
 
     def test_each_page_is_in_the_menu_once(self):
         docs = REPOSITORY / "docs"
         pages = {str(page.relative_to(docs)) for page in docs.rglob("*.md") if page.parent.name != "decisions"}
-        listed = re.findall(r'href="docs/(?!decisions/)([^"]+)\.html" class="md-nav__link"', (SITE / "index.html").read_text("utf-8"))
+        listed = re.findall(r'href="docs/(?!internals/decisions/)([^"]+)\.html" class="md-nav__link"', (SITE / "index.html").read_text("utf-8"))
         self.assertCountEqual([f"{page}.md" for page in listed], pages)
 
     def test_the_menu_starts_with_a_path_for_each_reader_and_ends_with_the_optional_features(self):
@@ -97,12 +97,12 @@ class InABrowser(unittest.TestCase):
 
     def test_the_search_finds_a_page(self):
         self.open("index.html?q=backup")
-        self.browser.until("document.querySelector('.md-search-result a[href*=\"guides/BACKUP.html\"]')", "it is found")
+        self.browser.until("document.querySelector('.md-search-result a[href*=\"guides/backup.html\"]')", "it is found")
 
     def test_the_navigation_is_beside_the_text(self):
-        self.open("docs/guides/KEYS.html")
+        self.open("docs/guides/client-keys.html")
         self.assertTrue(self.browser.ask("""
-            const link = document.querySelector('.md-nav--primary a[href="RETENTION.html"]').getBoundingClientRect();
+            const link = document.querySelector('.md-nav--primary a[href="retention.html"]').getBoundingClientRect();
             link.left >= 0 && link.width > 0 && link.right <= document.querySelector('article').getBoundingClientRect().left"""))
 
     def test_dark_mode_follows_the_system_and_has_a_switch(self):
@@ -116,11 +116,11 @@ class InABrowser(unittest.TestCase):
         self.browser.until("getComputedStyle(document.body).backgroundColor === 'rgb(255, 255, 255)'", "the page is light")
 
     def test_the_copy_button_copies_commands_without_their_output(self):
-        source = (REPOSITORY / "docs/guides/KEYS.md").read_text(encoding="utf-8")
+        source = (REPOSITORY / "docs/guides/client-keys.md").read_text(encoding="utf-8")
         block = re.search(r"```console\n(.*?)```", source, re.DOTALL).group(1)
-        self.open("docs/start/FIRST-LOG.html")
+        self.open("docs/start/first-log.html")
         self.assertNotEqual(self.style(".highlight code", "backgroundColor"), self.style(".printed code", "backgroundColor"))
-        self.open("docs/guides/KEYS.html")
+        self.open("docs/guides/client-keys.html")
         self.assertNotEqual(self.style(".session .command", "color"), self.style(".session .output", "color"))
         self.browser.until("document.querySelector('.session button')", "there is a copy button")
         # The button selects its text in a hidden field, and then asks the browser to copy the selection.

@@ -1,6 +1,6 @@
 """Runs a tutorial's commands in one shell, and compares their output with the page.
 
-    tutorial.py PAGE SHELL...       for example: tutorial.py FIRST-LOG.md docker exec -i NAME bash
+    tutorial.py PAGE SHELL...       for example: tutorial.py first-log.md docker exec -i NAME bash
 
 PAGE ends before a section "Without Docker"; PAGE#without-docker is that section.
 A block marked `sh` or `python` is run. A block marked `text` after it is its standard output.
@@ -20,8 +20,8 @@ TIMEOUT = 120  # only ends a hang
 
 # What differs from run to run. In the assignment that is every number, and the row in which the token is parked.
 VARIES = {
-    "FIRST-LOG.md": r'in \d+ m?s$|round"?[ :]\d+|\d+ (round|segment|byte)s?|"time":"[^"]+"|"timestamp":\d+',
-    "ASSIGNMENT.md": r"(?<=token=)\w+|(?<=^Stored 1 message).*|(?<= message)s?$|\d+|\b(parked|no)(?= +\d+$)",
+    "first-log.md": r'in \d+ m?s$|round"?[ :]\d+|\d+ (round|segment|byte)s?|"time":"[^"]+"|"timestamp":\d+',
+    "assignment.md": r"(?<=token=)\w+|(?<=^Stored 1 message).*|(?<= message)s?$|\d+|\b(parked|no)(?= +\d+$)",
 }
 # This depends on the disk of the machine, so the pages leave it out.
 UNSAFE_DISK = re.compile(r"^warning: .* a power cut can lose acked messages.*\n", re.MULTILINE)

@@ -127,7 +127,7 @@ class Installed(unittest.TestCase):
 class Subproject(unittest.TestCase):
     def test_the_examples_in_the_guide_work_without_the_server_dependencies(self):
         folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="anel-subproject-")))
-        guide = (REPOSITORY / "docs/guides/CPP.md").read_text(encoding="utf-8")
+        guide = (REPOSITORY / "docs/guides/cpp.md").read_text(encoding="utf-8")
         examples = re.findall(r"```cpp\n(.*?)```\n\n```text\n(.*?)```", guide, re.DOTALL)
         self.assertEqual(len(examples), 3)
         hidden = [f"-DCMAKE_DISABLE_FIND_PACKAGE_{name}=ON"

@@ -26,7 +26,7 @@ set(producer ${python} ${CMAKE_CURRENT_SOURCE_DIR}/producer_test.py)
 anel_test(producer_Python TIER full COMMAND ${producer} Python -v)
 anel_test(producer_Cpp TIER full COMPILES PACKAGES libsqlite3-dev COMMAND ${producer} C++ -v)
 
-# The readers of both libraries, and the programs of docs/guides/READING.md.
+# The readers of both libraries, and the programs of docs/guides/reading.md.
 add_executable(reader_driver reader_driver.cpp)
 target_link_libraries(reader_driver PRIVATE anel_client nlohmann_json::nlohmann_json)
 anel_compile(cold reader_driver)
@@ -35,7 +35,7 @@ anel_test(reader TIER full NEEDS reader_driver)
 # The Node.js module of client/node.
 anel_test(node TIER full PACKAGES node)
 
-# The clients of docs/guides/CLIENTS.md. A language that is not installed is skipped, and the test says what is missing.
+# The clients of docs/guides/other-languages.md. A language that is not installed is skipped, and the test says what is missing.
 set(example ${python} ${CMAKE_CURRENT_SOURCE_DIR}/examples_test.py)
 anel_test(example_Go TIER full PACKAGES languages golang-go COMMAND ${example} Go -v Consumer)
 foreach(language Perl PHP Ruby Python)

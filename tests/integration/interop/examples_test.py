@@ -1,4 +1,4 @@
-"""Installs and runs the senders and consumers in client/example, following docs/guides/CLIENTS.md and READING.md.
+"""Installs and runs the senders and consumers in client/example, following docs/guides/other-languages.md and reading.md.
 
 Usage: examples_test.py LANGUAGE [unittest arguments]. What it builds stays in build/examples for the next run.
 """
@@ -84,7 +84,7 @@ def check_warns_about_keys(test, ring, command):
 class Sender(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
-        installing, cls.running = told("CLIENTS.md")
+        installing, cls.running = told("other-languages.md")
         prepare(installing)
 
     def command(self, nodes):
@@ -176,7 +176,7 @@ class Sender(unittest.TestCase):
 class Consumer(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
-        installing, cls.running = told("READING.md")
+        installing, cls.running = told("reading.md")
         prepare(installing)
 
     def setUp(self):

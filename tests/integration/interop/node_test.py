@@ -1,4 +1,4 @@
-"""Packs and installs the Node.js module as docs/guides/NODE.md says, and uses it with real rings."""
+"""Packs and installs the Node.js module as docs/guides/nodejs.md says, and uses it with real rings."""
 
 import contextlib
 import json
@@ -21,7 +21,7 @@ from tests.support.relay import fake_server
 from tests.support.ring import FAST_FAILOVER, Dealer, Ring, push_text
 
 PROJECT = REPOSITORY / "build" / "node" / "project"
-INSTALL, SEND, READ = re.findall(r"```\w+\n(.*?)```", (REPOSITORY / "docs/guides/NODE.md").read_text(encoding="utf-8"), re.DOTALL)
+INSTALL, SEND, READ = re.findall(r"```\w+\n(.*?)```", (REPOSITORY / "docs/guides/nodejs.md").read_text(encoding="utf-8"), re.DOTALL)
 # Evaluates each line of its input, and prints the outcome as JSON.
 SHELL = """
 import { createInterface } from "node:readline";

@@ -87,7 +87,7 @@ class Interop(SharedRing):
         asking = zmq.Context.instance().socket(zmq.REQ)
         asking.rcvtimeo, asking.linger = 20_000, 0
         asking.connect(self.ring.address(4))
-        # The lines of docs/start/ASSIGNMENT.md begin here.
+        # The lines of docs/start/assignment.md begin here.
         asking.send_string("ol\u00e1, anel")
         answer = asking.recv_string()
         self.assertRegex(answer, r"^OK [1-9][0-9]*$")

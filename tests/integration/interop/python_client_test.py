@@ -122,7 +122,7 @@ class OnOneRing(unittest.TestCase):
         asyncio.run(body())
 
     def test_the_examples_in_the_guide_run(self):
-        guide = (REPOSITORY / "docs" / "guides" / "PYTHON.md").read_text(encoding="utf-8")
+        guide = (REPOSITORY / "docs" / "guides" / "python.md").read_text(encoding="utf-8")
         # python_logging_test.py and reader_test.py run the others.
         examples = re.findall(r"^```python\n([^`]*)```\n\n```text\n([^`]*)```", guide, re.M)
         self.assertEqual(len(examples), 3)

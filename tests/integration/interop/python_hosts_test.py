@@ -16,7 +16,7 @@ from tests.support.harness import BINARIES, REPOSITORY, TIMEOUT, wait_until
 from tests.support.ports import free_ports
 from tests.support.ring import Ring
 
-GUIDE = (REPOSITORY / "docs/guides/PYTHON.md").read_text(encoding="utf-8")
+GUIDE = (REPOSITORY / "docs/guides/python.md").read_text(encoding="utf-8")
 RECORDS = 50
 PAUSE = 2.5  # seconds that a host gets to exit too early. A slow machine can only make a test easier to pass.
 APPLICATION = """

@@ -30,7 +30,7 @@ def numbered(name, count):
 
 
 def example_with(word):
-    blocks = re.findall(r"^```python\n(.*?)^```", (REPOSITORY / "docs/guides/PYTHON.md").read_text(encoding="utf-8"), re.M | re.S)
+    blocks = re.findall(r"^```python\n(.*?)^```", (REPOSITORY / "docs/guides/python.md").read_text(encoding="utf-8"), re.M | re.S)
     return next(block for block in blocks if word in block)
 
 

@@ -315,13 +315,13 @@ class InPython(WithARing):
 
 
 class Pages(WithARing):
-    PAGE = (REPOSITORY / "docs" / "guides" / "READING.md").read_text(encoding="utf-8")
+    PAGE = (REPOSITORY / "docs" / "guides" / "reading.md").read_text(encoding="utf-8")
 
     def test_the_short_example_readers_in_the_docs_print_a_message(self):
         self.start()
         self.push(b"tea")
         pages = self.PAGE + "".join((REPOSITORY / "docs" / name).read_text(encoding="utf-8")
-                                    for name in ("guides/PYTHON.md", "reference/python.md"))
+                                    for name in ("guides/python.md", "reference/python.md"))
         blocks = [one for one in re.findall(r"^```python\n(.*?)^```", pages, re.M | re.S) if ":700" in one]
         self.assertEqual(len(blocks), 2)
         for block in blocks:

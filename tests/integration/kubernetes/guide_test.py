@@ -1,4 +1,4 @@
-"""Follows docs/guides/KUBERNETES.md on a real cluster, with the image of `./dev dist`.
+"""Follows docs/guides/kubernetes.md on a real cluster, with the image of `./dev dist`.
 
 A writer runs while all pods are replaced and a machine is drained. Each of its messages must be there once.
 """
@@ -16,7 +16,7 @@ import urllib.request
 from tests.integration.kubernetes.cluster import ARCHITECTURE, Cluster, prepare
 from tests.support.harness import BINARIES, REPOSITORY, TIMEOUT, wait_until
 
-GUIDE = (REPOSITORY / "docs" / "guides" / "KUBERNETES.md").read_text(encoding="utf-8")
+GUIDE = (REPOSITORY / "docs" / "guides" / "kubernetes.md").read_text(encoding="utf-8")
 
 
 def blocks_of(heading, language="sh"):

@@ -16,7 +16,7 @@ from tests.support.kubernetes import VERSION, from_conda
 
 FOLDER = REPOSITORY / "compose" / "kubernetes"
 COMPONENTS = ("backup", "gateway", "examples/client", "examples/sidecar")
-HEADER = """# The overlay kubernetes/replicated as one file, for `kubectl apply -f`. docs/guides/KUBERNETES.md is the guide.
+HEADER = """# The overlay kubernetes/replicated as one file, for `kubectl apply -f`. docs/guides/kubernetes.md is the guide.
 # Generated: ANEL_REWRITE=1 ./dev test full kubernetes.manifests
 """
 

@@ -100,7 +100,7 @@ systemctl stop anel-gateway.socket anel-gateway
 
 echo "a forwarder that is stopped delivers its batch again"
 echo 'trap "exit 0" TERM; [ -e begun ] || { touch begun; sleep 600 & wait; }; cat >>rows' >sink.sh
-sed -n '/^anel key new sink/,/^systemctl/p' /source/docs/guides/FORWARDING.md | sh -e
+sed -n '/^anel key new sink/,/^systemctl/p' /source/docs/guides/forwarding.md | sh -e
 eventually '[ -e /var/lib/anel-forward-sink/begun ]'
 systemctl restart anel-forward@sink
 eventually 'anel read --json --exec cat | cmp -s - /var/lib/anel-forward-sink/rows'

@@ -49,7 +49,7 @@ def check_that_everything_still_runs(operator):
     operator.check("anel verify /var/backups/anel --heads /var/lib/anel-signer/heads --public-key signing.key.pub")
     operator.check("anel status", ["ring: healthy"])
 
-    queries = re.findall(r"^\| `(.*anel_.*)` \|", page("MONITORING"), re.MULTILINE)
+    queries = re.findall(r"^\| `(.*anel_.*)` \|", page("monitoring"), re.MULTILINE)
     assert len(queries) > 3
     for query in 'sum(up{job="anel"}) == 3', 'prometheus_rule_group_rules{rule_group=~".*anel/alarms.yml.*"} > 0', *queries:
         print(query, wait_until(lambda: operator.query(query), f"Prometheus has a result for {query}", 1)[0]["value"][1])
@@ -61,7 +61,7 @@ def main():
             operator.check(f"useradd alice && {INSTALL}")
             for name in ORDER:
                 print(f"--- {name}.md")
-                if name == "UPGRADE":
+                if name == "upgrade":
                     operator.check(INSTALL)
                 operator.follow(name)
             check_that_everything_still_runs(operator)

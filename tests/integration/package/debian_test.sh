@@ -107,5 +107,5 @@ docker run -d --name "$name" --cap-add SYS_ADMIN --security-opt seccomp=unconfin
 docker cp "$package" "$name:/anel.deb" >/dev/null
 docker cp "$here/in_container.sh" "$name:/in_container.sh" >/dev/null
 timeout --foreground 240 docker exec "$name" /in_container.sh /anel.deb || fail "in the container"
-"$here/first_log.sh" "$name" /anel.deb || fail "docs/start/FIRST-LOG.md"
+"$here/first_log.sh" "$name" /anel.deb || fail "docs/start/first-log.md"
 say "passed"

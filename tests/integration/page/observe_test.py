@@ -225,7 +225,7 @@ class Observe(unittest.TestCase):
                 run_tool(self, PROMTOOL, "test", "rules", file.name)
 
     def test_the_alerts_match_the_documentation(self):
-        documented = read("docs", "reference", "alarms.md").split("\n## Alerts")[1].split("\n## ")[0]
+        documented = read("docs", "reference", "alerts.md").split("\n## Alerts")[1].split("\n## ")[0]
         for metric in set(re.findall(r"anel_\w+", read("compose", "observe", "alarms.yml"))):
             self.assertIn(metric, documented)
 

@@ -1,4 +1,4 @@
-"""Tests the status page behind a real TLS proxy, configured as shown in docs/reference/alarms.md."""
+"""Tests the status page behind a real TLS proxy, configured as shown in docs/reference/alerts.md."""
 
 import os
 import re
@@ -25,7 +25,7 @@ class Proxy(unittest.TestCase):
 
     def start_caddy(self, node_port):
         """The address of the page as the proxy shows it."""
-        with open(os.path.join(REPOSITORY, "docs", "reference", "alarms.md"), encoding="utf-8") as file:
+        with open(os.path.join(REPOSITORY, "docs", "reference", "alerts.md"), encoding="utf-8") as file:
             shown = re.search(r"```\n(anel\.example\.org \{\n.*?)```", file.read(), re.DOTALL).group(1)
         port, = free_ports(1)
         shown = shown.replace("127.0.0.1:8080", f"127.0.0.1:{node_port}")

@@ -14,7 +14,7 @@ import unittest
 from tests.support.gateway import Gateway, make_certificate, rows_of
 from tests.support.process import BINARIES, REPOSITORY, TIMEOUT, Ring, main, skip_file, wait_until
 
-GUIDE = (REPOSITORY / "docs" / "guides" / "HTTP.md").read_text(encoding="utf-8")
+GUIDE = (REPOSITORY / "docs" / "guides" / "http.md").read_text(encoding="utf-8")
 TOKEN = "0123456789abcdef"
 LINES = 50  # of a request
 

@@ -120,14 +120,14 @@ class Bodies(GatewayTest):
                 ("/lines", gzip.compress(b"a\n") + b"more", GZIP, 400, "invalid gzip"),
                 ("/lines", b"a", {"Content-Encoding": "br"}, 415, "gzip"),
                 ("/lines", b"1\r\na\r\n0\r\n\r\n", {"Transfer-Encoding": "gzip, chunked"}, 400, "chunked"),
-                ("/lines", b"a", {"Content-Type": "application/x-protobuf"}, 415, "SHIPPERS.md#opentelemetry"),
-                ("/v1/logs", b"{}", {}, 404, "SHIPPERS.md#opentelemetry"),
+                ("/lines", b"a", {"Content-Type": "application/x-protobuf"}, 415, "shippers.md#opentelemetry"),
+                ("/v1/logs", b"{}", {}, 404, "shippers.md#opentelemetry"),
                 ("/lines", b"a", {"Origin": "http://localhost"}, 403, "web pages"),
                 ("/lines", b"a", {"X-Long": "x" * 40_000}, 431, "32768"),
                 ("/", b"a", {}, 404, "/lines"), ("/array/", b"[1]", {}, 404, "/array/KEY"), ("/metrics", b"a", {}, 405, "GET")]:
             with self.subTest(path=path, pattern=pattern):
                 self.assert_refused(gateway.request("POST", path, body, headers), status, pattern)
-        self.assertIn("\n## OpenTelemetry\n", (REPOSITORY / "docs/guides/SHIPPERS.md").read_text(encoding="utf-8"))
+        self.assertIn("\n## OpenTelemetry\n", (REPOSITORY / "docs/guides/shippers.md").read_text(encoding="utf-8"))
         self.assert_refused(gateway.request("GET", "/lines"), 405, "POST")
         with gateway.connect(request_bytes("/lines", b"a\nb\n")[:-1]) as cut_off:
             cut_off.shutdown(socket.SHUT_WR)
@@ -178,7 +178,7 @@ class Bodies(GatewayTest):
 
     def test_a_cloud_event_without_data_is_stored_with_its_actor(self):
         gateway, event = self.start(), {"ce-id": "1", "ce-type": "order.deleted", "ce-authid": "ana", "ce-authtype": "user"}
-        path = re.search(r"/message\?key=ce-\S+", (REPOSITORY / "docs/guides/HTTP.md").read_text(encoding="utf-8"))[0]
+        path = re.search(r"/message\?key=ce-\S+", (REPOSITORY / "docs/guides/http.md").read_text(encoding="utf-8"))[0]
         gateway.post(path, b"", event)
         self.assert_refused(gateway.request("POST", path, b""), 400, "empty")
         self.assertEqual(list(map(json.loads, self.messages())), [{"headers": event, "body_text": ""}])

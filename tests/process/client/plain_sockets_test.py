@@ -20,7 +20,7 @@ from tests.support.ring import request_text
 from tests.support.zmtp import GREETING, Raw
 
 HTTP = b"POST /lines HTTP/1.1\r\nHost: example.org\r\n\r\n" + b"order 12 was paid by card\n" * 400
-GUIDE = (REPOSITORY / "docs/guides/CLIENTS.md").read_text(encoding="utf-8")
+GUIDE = (REPOSITORY / "docs/guides/other-languages.md").read_text(encoding="utf-8")
 
 
 class WithRing(unittest.TestCase):

@@ -1,4 +1,4 @@
-"""The real rsyslog logs to the PULL port with the action in CLIENTS.md."""
+"""The real rsyslog logs to the PULL port with the action in other-languages.md."""
 
 import pathlib
 import re

@@ -18,7 +18,7 @@ from tests.support.process import (BINARIES, REPOSITORY, TIMEOUT, TIMEOUT_MS, De
                                    report_figure, wait_until)
 from tests.support.status_page import wait_picture
 
-PAGES = [REPOSITORY / "docs" / f"{name}.md" for name in ("guides/MONITORING", "reference/alarms", "reference/metrics")]
+PAGES = [REPOSITORY / "docs" / f"{name}.md" for name in ("guides/monitoring", "reference/alerts", "reference/metrics")]
 FEED_METRICS = ("connections", "waiting", "round", "answers_total", "bytes_total", "refused_total", "dropped_total")
 
 

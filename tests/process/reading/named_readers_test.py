@@ -124,7 +124,7 @@ class NamedReaders(ReadingTest):
         os.remove(ring.rows / "output.000002.jsonl")
         self.assertIn("create an empty file", run("export", ring.data, ring.rows)[2])
 
-        page = (REPOSITORY / "docs" / "guides" / "RETENTION.md").read_text(encoding="utf-8")
+        page = (REPOSITORY / "docs" / "guides" / "retention.md").read_text(encoding="utf-8")
         commands = re.findall(r"(?<=^\$ )anel (?:prune|reader|read --reader) .*", page, re.MULTILINE)
         self.assertGreater(len(commands), 3)
         for command in commands:

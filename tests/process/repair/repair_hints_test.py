@@ -349,7 +349,7 @@ class EveryFileInClassic(EveryFile):
 
 class Journal(WithHistory):
     def test_these_tests_cover_every_documented_ledger_file(self):
-        table = (REPOSITORY / "docs/reference/DISK.md").read_text().split("\n## `.anel/ledger`")[0]
+        table = (REPOSITORY / "docs/internals/disk-format.md").read_text().split("\n## `.anel/ledger`")[0]
         paths = {path for cell in re.findall(r"(?m)^\| (`(?:\.|output).*?) \|", table) for path in re.findall("`(.*?)`", cell)}
         self.assertGreater(len(paths), len(DAMAGED))
         paths -= set(" ".join(NOT_DAMAGED.values()).split())

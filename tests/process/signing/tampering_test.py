@@ -12,7 +12,7 @@ from tests.support.process import TIMEOUT, main, output_bytes
 from tests.support.reading import ANEL, FORMATS, change, numbered, run
 from tests.support.signing import SigningTest
 
-ENTRY = struct.Struct("<QqQQQIIII")  # of the index; docs/reference/DISK.md has all layouts
+ENTRY = struct.Struct("<QqQQQIIII")  # of the index; docs/internals/disk-format.md has all layouts
 TIME, OFFSET, COUNT, TEXT_BYTES, TEXT_CRC, CRC = 1, 2, 5, 6, 7, 8
 SEPARATOR = 56 * b"#" + b"\n"
 FORGED = b"Container 0 \nMensagem: pay 900\n"

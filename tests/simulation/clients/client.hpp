@@ -1,4 +1,4 @@
-// A simulated client that follows docs/PROTOCOL.md. After a crash, it resumes from its saved state.
+// A simulated client that follows docs/reference/protocol.md. After a crash, it resumes from its saved state.
 #pragma once
 
 #include <deque>

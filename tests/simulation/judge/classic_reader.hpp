@@ -1,4 +1,4 @@
-// An independent parser for the classic output format, written from its specification (docs/DESIGN.md, section 8).
+// An independent parser for the classic output format, written from its specification (docs/internals/design.md, section 8).
 #pragma once
 
 #include <string>

@@ -1,4 +1,4 @@
-// An independent parser for segments and records, written from their specification (docs/reference/DISK.md).
+// An independent parser for segments and records, written from their specification (docs/internals/disk-format.md).
 #pragma once
 
 #include <optional>

@@ -164,7 +164,7 @@ BOOST_AUTO_TEST_CASE(plain_text_in_any_script_is_distinguished_from_msgpack) {
 }
 
 BOOST_AUTO_TEST_CASE(the_protocol_document_lists_each_reject_code_and_whether_it_is_final) {
-    std::ifstream page{ANEL_DOCS "/PROTOCOL.md"};
+    std::ifstream page{ANEL_DOCS "/reference/protocol.md"};
     std::string line;
     while (std::getline(page, line) && !line.ends_with("Reject codes")) {
     }

@@ -1,4 +1,4 @@
-// Tests how the bids of an elected round become a journal record (docs/DESIGN.md, section 4).
+// Tests how the bids of an elected round become a journal record (docs/internals/design.md, section 4).
 #include <map>
 
 #include "tests/unit/common/seed.hpp"

@@ -121,7 +121,7 @@ BOOST_AUTO_TEST_CASE(a_client_may_start_a_new_session_on_the_same_connection_aft
     fixture.open_session("c", "id", 7);
 }
 
-// As clients did that know of no session epochs: section 1.6 of docs/PROTOCOL.md says what they can rely on.
+// As clients did that know of no session epochs: section 1.6 of docs/reference/protocol.md says what they can rely on.
 BOOST_AUTO_TEST_CASE(a_hello_without_a_session_epoch_resumes_if_the_client_has_sent_messages) {
     ClientsFixture fixture;
     fixture.open_session("c", "id", 7);

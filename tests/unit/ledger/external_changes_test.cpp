@@ -180,10 +180,8 @@ BOOST_AUTO_TEST_CASE(externally_appended_text_stops_the_ring_until_it_is_removed
             }
             std::ofstream{folder.path() / "output.txt", std::ios::app} << "mine";
             options.boot = boot(reboot ? 'B' : 'A');
-            const RepairOptions refresh{.folder = folder.path(),
-                                        .mode = RepairMode::rewrite,
-                                        .dry_run = !reboot,
-                                        .boot = options.boot};
+            const RepairOptions refresh{
+                .folder = folder.path(), .mode = RepairMode::rewrite, .dry_run = !reboot, .boot = options.boot};
             BOOST_TEST(repair(refresh)->has(FindingKind::appended) == !reboot);
             auto ledger = must_open(options);
             const auto segment = must_grant(*ledger, 1).segment;

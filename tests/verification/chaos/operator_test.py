@@ -123,7 +123,7 @@ class OneFolder(Campaign):
         self.plain.ask([sleeper], meanwhile=sleeper.resume)
 
     def restore(self):
-        """BACKUP.md, "Restore". A machine is replaced by an empty one in this way. @return the old folder."""
+        """backup.md, "Restore". A machine is replaced by an empty one in this way. @return the old folder."""
         backup = self.some_backup()
         self.stop(self.nodes)
         old = shutil.move(self.data, self.new_name("old"))

@@ -31,7 +31,7 @@ read_on() {
     grep -q "\"log $1 " /tmp/history
 }
 
-# The field `life` of a segment's header is 0 unless its file was another segment before (docs/reference/DISK.md).
+# The field `life` of a segment's header is 0 unless its file was another segment before (docs/internals/disk-format.md).
 has_recycled_segment() {
     for segment in data/.anel/journal/[0-9]*; do
         case $(od -A n -t x8 -j $((4096 + 208)) -N 8 "$segment" 2>/dev/null) in *[1-9a-f]*) return 0 ;; esac

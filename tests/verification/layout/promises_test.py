@@ -8,7 +8,7 @@ from tests.support.harness import REPOSITORY
 
 class Promises(unittest.TestCase):
     def test_the_unit_tests_name_exactly_the_promises_of_the_design(self):
-        promised = set(re.findall(r"(?m)^- \*\*(S\d+), (.+?)\.\*\*", (REPOSITORY / "docs/DESIGN.md").read_text(encoding="utf-8")))
+        promised = set(re.findall(r"(?m)^- \*\*(S\d+), (.+?)\.\*\*", (REPOSITORY / "docs/internals/design.md").read_text(encoding="utf-8")))
         named = {promise for file in (REPOSITORY / "tests/unit").rglob("*_test.cpp")
                  for promise in re.findall(r"// Promise (S\d+): (.+)\.\nBOOST_\w+_CASE", file.read_text(encoding="utf-8"))}
         self.assertGreaterEqual(len(promised), 7)

@@ -20,7 +20,7 @@ void check_key_permissions(const std::filesystem::path& path, Findings& findings
     findings.push_back(
         {Level::warn, "secret key", path.string(),
          fmt::format(
-             "it has mode {:04o}, so other users can access it: {}. If they may have read it, replace it (SECURITY.md)",
+             "it has mode {:04o}, so other users can access it: {}. If they may have read it, replace it (security.md)",
              status.st_mode & 07777U, hint)});
 }
 

@@ -305,7 +305,7 @@ Command watch_command() {
         "  anel watch shared_data -n 10 --raw\n"
         "  anel watch 127.0.0.1:7000..7001 -n 10 --json\n"
         "  anel watch shared_data --reader siem --json --exec 'sh sink.sh'\n"
-        "docs/guides/FORWARDING.md has a sink.sh for HTTP, PostgreSQL and SQLite.";
+        "docs/guides/forwarding.md has a sink.sh for HTTP, PostgreSQL and SQLite.";
     return command;
 }
 

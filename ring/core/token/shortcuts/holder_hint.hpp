@@ -1,4 +1,4 @@
-// Chooses the member that this node recommends to clients as the token holder (docs/decisions/0041). A client at the
+// Chooses the member that this node recommends to clients as the token holder (docs/internals/decisions/0041). A client at the
 // holder saves a wake and a notice per round. A wrong choice is safe, because every node accepts messages.
 //
 // For example, nodes 1, 2 and 3 have busy clients and take turns writing. All three recommend the coordinator, node 0,

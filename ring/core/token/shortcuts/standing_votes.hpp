@@ -4,7 +4,7 @@
 // Node 0 writes each at once, and one second later, a single lap delivers all results and collects new votes.
 //
 // It is safe because a vote only shows that a member has had its turn. A round is decided by the ledger's
-// compare-and-set, which fails once the others have started a new epoch (docs/decisions/0020).
+// compare-and-set, which fails once the others have started a new epoch (docs/internals/decisions/0020).
 #pragma once
 
 #include "common/base/instant.hpp"
