@@ -12,6 +12,7 @@
 
 #include "anel/client.hpp"
 #include "client/src/checks.hpp"
+#include "client/tools/send/line_reader.hpp"
 #include "client/tools/send/options.hpp"
 #include "client/tools/send/pull_guard.hpp"
 #include "client/tools/send/summary.hpp"
