@@ -108,7 +108,7 @@ class Guides(unittest.TestCase):
 
     def test_the_http_guide_works_as_written(self):
         self.places["http://localhost:8090"] = self.enterContext(Gateway(self.ring)).url
-        self.play(*sessions("HTTP"), '$ anel read --raw\nhello, ring\none\ntwo\n{"id":1}\n{"id":2}\n')
+        self.play(*sessions("http"), '$ anel read --raw\nhello, ring\none\ntwo\n{"id":1}\n{"id":2}\n')
 
     def test_the_clients_guide_works_as_written(self):
         client = REPOSITORY / "client"

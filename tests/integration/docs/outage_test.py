@@ -114,10 +114,10 @@ class Outage(SystemDaemons, Syslog, Shipping, WithPostgreSQL):
 
     def start_http_senders(self, steady, killed):
         """A proxy must wait for the `steady` gateway, so curl may not retry there. The direct senders must retry the `killed` one."""
-        (self.folder / "post.go").write_text(recipe("HTTP", "Post from Go").replace(TOKEN, "TOKEN"))
+        (self.folder / "post.go").write_text(recipe("http", "Post from Go").replace(TOKEN, "TOKEN"))
         subprocess.run(["go", "build", "post.go"], cwd=self.folder, check=True,
                        env=os.environ | {"CGO_ENABLED": "0", "GOCACHE": str(REPOSITORY / "build" / "tools" / "go-cache")})
-        curl = recipe("HTTP", "Retry safely").replace(TOKEN, "TOKEN")
+        curl = recipe("http", "Retry safely").replace(TOKEN, "TOKEN")
 
         def post(command, port, lines):
             for begin in range(0, len(lines), 1000):
