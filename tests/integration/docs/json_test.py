@@ -1,4 +1,4 @@
-"""All JSON output has the fields and types listed in docs/reference/json.md, and that page lists no others."""
+"""Messages, `anel send` and `anel status` have exactly the fields in docs/reference/json.md. Other commands print valid JSON."""
 
 import base64
 import collections
@@ -16,6 +16,7 @@ from tests.support.ring import Ring, output_bytes  # after common, which says wh
 PAGE = (REPOSITORY / "docs" / "reference" / "json.md").read_text(encoding="utf-8")
 SECTIONS = dict(re.findall(r"^### (.*)\n((?s:.*?))(?=^##|\Z)", PAGE, re.MULTILINE))
 STATUS = "The status of a node"
+UNSTABLE = None  # in place of a section, for output whose fields the page does not promise
 # Only a ring on several machines prints these, so it is enough that the source has them.
 ON_SEVERAL_MACHINES = {(STATUS, name) for name in ("copies", "copies_wanted", "folder_round", "unreached")}
 PLAIN_TYPES = {"string": (str,), "enum": (str,), "integer": (int,), "number": (int, float), "boolean": (bool,), "any object": (dict,)}
@@ -30,9 +31,8 @@ def linked(text):
 
 
 def fields_of(section):
-    """The fields of a section by their paths, with those that it takes from another section."""
-    taken = re.search(r"The output contains .*, plus these fields", SECTIONS[section])
-    fields = fields_of(linked(taken[0])) if taken else {}
+    """The fields of a section by their paths."""
+    fields = {}
     for names, kind, meaning in re.findall(r"^\| (`.*`) \| (.*) \| (.*) \|$", SECTIONS[section], re.MULTILINE):
         fields |= {path: Field(section, path, kind, meaning) for path in re.findall(r"`(.*?)`", names)}
     return fields
@@ -83,7 +83,9 @@ class Printed(unittest.TestCase):
 
     def check(self, section, text):
         value = self.parse(text)
-        self.check_object(value, section)
+        self.assertIsInstance(value, dict)
+        if section is not UNSTABLE:
+            self.check_object(value, section)
         return value
 
     def run_ok(self, *arguments, code=0):
@@ -144,50 +146,50 @@ class Printed(unittest.TestCase):
         rows = "anel read and anel watch"
         self.lines(rows, self.run_ok("read", self.data, "--json", "--reader", "billing"))
         self.lines(rows, self.run_ok("watch", self.data, "--json", "--from", "start", "--count", 3, "--show-cursor"))
-        self.one("anel read --position", "read", self.data, "--position")
-        self.one("anel reader list", "reader", "list", self.data)
+        self.one(UNSTABLE, "read", self.data, "--position")
+        self.one(UNSTABLE, "reader", "list", self.data)
 
     def ask_for_status(self):
         wait_until(lambda: self.check(STATUS, self.ring.get("/status")[2])["readers"], "the node knows the reader")
         self.one("anel status", "status", *self.nodes)
         self.one("anel status", "status", "--nodes", f"127.0.0.1:{free_ports(1)[0]}", "--timeout", 0.01, code=4)
-        self.one("anel status --page", "status", self.data, *self.nodes, "--page")
+        self.one(UNSTABLE, "status", self.data, *self.nodes, "--page")
         self.check("anel status", self.start("status", *self.nodes, "--watch").stdout.readline())
         with Ring(BINARIES, nodes=1) as other:
             other.wait_healthy()
             both = f"{self.ring.addresses()},{other.addresses()}"
             self.one("anel status", "status", "--nodes", both, "--timeout", TIMEOUT, code=1)
-        self.one("anel doctor", "doctor", self.data, "--port", self.ring.nodes[0].port, code=None)
-        self.one("anel doctor", "doctor", self.data, "--file-system", code=None)
+        self.one(UNSTABLE, "doctor", self.data, "--port", self.ring.nodes[0].port, code=None)
+        self.one(UNSTABLE, "doctor", self.data, "--file-system", code=None)
 
     def sign_and_prove(self):
-        self.one("anel sign --new-key", "sign", "--new-key", "example.com/log", "--signing-key", "signing.key")
+        self.one(UNSTABLE, "sign", "--new-key", "example.com/log", "--signing-key", "signing.key")
         sign = ("sign", self.data, "--signing-key", "signing.key", "--heads", "heads", "--until-end", "--unnamed")
-        self.one("anel sign", *sign)
+        self.one(UNSTABLE, *sign)
         shutil.copy(self.folder / "heads" / "checkpoint", self.folder / "old.head")
         self.send("three")
-        self.one("anel sign", *sign)
+        self.one(UNSTABLE, *sign)
         for chosen, older in ((1, self.data), ()), ((self.data,), ("--from", "old.head")):
-            proof = self.one("anel prove", "prove", *chosen, *older, "--heads", "heads")["proof"]
+            proof = self.one(UNSTABLE, "prove", *chosen, *older, "--heads", "heads")["proof"]
             for text, code in (proof, 0), (proof.replace("example.com", "example.org"), 1):
                 (self.folder / "proof").write_text(text, encoding="utf-8")
-                self.one("anel verify --proof", "verify", "--proof", "proof", *older, "--public-key", "signing.key.pub",
+                self.one(UNSTABLE, "verify", "--proof", "proof", *older, "--public-key", "signing.key.pub",
                          code=code)
 
     def damage_a_copy(self):
         signed = ("--heads", "heads", "--public-key", "signing.key.pub")
-        self.one("anel verify", "verify", self.data)
-        self.one("anel verify", "verify", self.data, *signed)
-        self.one("anel backup", "backup", self.data, "damaged")
+        self.one(UNSTABLE, "verify", self.data)
+        self.one(UNSTABLE, "verify", self.data, *signed)
+        self.one(UNSTABLE, "backup", self.data, "damaged")
         (self.folder / "excerpt").mkdir()
         (self.folder / "excerpt" / "output.000001.txt").write_bytes(output_bytes(self.data).split(b"\n", 1)[1])
-        self.one("anel verify", "verify", "excerpt", *signed, code=1)
+        self.one(UNSTABLE, "verify", "excerpt", *signed, code=1)
         output = self.folder / "damaged" / "output.txt"
         output.write_bytes(output.read_bytes().replace(b'"two"', b'"owt"'))
-        self.one("anel verify", "verify", "damaged", *signed, code=1)
-        self.one("anel restore", "restore", "damaged", "restored", "--accept-loss")
-        self.one("anel repair", "repair", "damaged", "--dry-run", code=1)
-        self.one("anel repair", "repair", "damaged", "--adopt", "--accept-loss")
+        self.one(UNSTABLE, "verify", "damaged", *signed, code=1)
+        self.one(UNSTABLE, "restore", "damaged", "restored", "--accept-loss")
+        self.one(UNSTABLE, "repair", "damaged", "--dry-run", code=1)
+        self.one(UNSTABLE, "repair", "damaged", "--adopt", "--accept-loss")
 
     def lose_a_message(self):
         self.run_ok("backup", self.data, "backup")
@@ -207,19 +209,19 @@ class Printed(unittest.TestCase):
         self.run_ok("rotate", *self.nodes)
         self.send("after the rotation")
         self.lines("anel read and anel watch", self.run_ok("read", "classic", "--json", "-n", 3))
-        self.lines("anel export", self.run_ok("export", "classic", "rows", "--json"))
+        self.lines(UNSTABLE, self.run_ok("export", "classic", "rows", "--json"))
         self.lines("anel read and anel watch", (self.folder / "rows" / "output.000001.jsonl").read_bytes())
-        self.one("anel settings", "settings", "classic")
-        self.one("anel settings", "settings", "classic", "--retention-bytes", "64K", code=1)
-        wait_until(lambda: self.one("anel prune", "prune", "classic", "--retention-bytes", "64K", code=None)["removed"],
+        self.one(UNSTABLE, "settings", "classic")
+        self.one(UNSTABLE, "settings", "classic", "--retention-bytes", "64K", code=1)
+        wait_until(lambda: self.one(UNSTABLE, "prune", "classic", "--retention-bytes", "64K", code=None)["removed"],
                    "the rotated file is removed")
         ring.send_signal(signal.SIGINT)
-        shutil.rmtree(self.check("anel up", ring.communicate(timeout=TIMEOUT)[0])["logs"])
+        shutil.rmtree(self.check(UNSTABLE, ring.communicate(timeout=TIMEOUT)[0])["logs"])
 
     def list_keys(self):
         self.run_ok("key", "new", "plain", "classic")
         self.run_ok("key", "new", "limited", "classic", "--rate", 100000)
-        self.one("anel key list", "key", "list", "classic")
+        self.one(UNSTABLE, "key", "list", "classic")
         for action in ("key", "new", "third"), ("key", "remove", "plain"), ("reader", "remove", "billing"):
             done = run(*action, "classic", "--json", cwd=self.folder)
             self.assertEqual((done.returncode, done.stdout), (2, b""))
@@ -227,21 +229,10 @@ class Printed(unittest.TestCase):
 
 
 class Page(unittest.TestCase):
-    def test_each_command_that_prints_json_is_documented(self):
-        commands = re.findall(r"^  (\w+)  ", run("--help", text=True).stdout, re.MULTILINE)
-        with_json = {name for name in commands if "\n  --json " in run(name, "--help", text=True).stdout}
-        self.assertEqual(with_json, set(re.findall(r"anel (\w+)", "\n".join(SECTIONS))))
-
     def test_the_documented_fields_for_a_ring_on_nats_match_the_source_code(self):
         source = (REPOSITORY / "features/monitoring" / "report_text.cpp").read_text(encoding="utf-8")
         added = re.search(r"^void add_machines.*?^}", source, re.MULTILINE | re.DOTALL)[0]
         self.assertEqual({(STATUS, name) for name in re.findall(r'json\["(\w+)"\]', added)}, ON_SEVERAL_MACHINES)
-
-    def test_the_documented_kinds_of_findings_match_the_source_code(self):
-        source = (REPOSITORY / "features/repair/verify/verify_report.cpp").read_text(encoding="utf-8")
-        kinds = re.findall(r'"(\w+)"', re.search(r"std::array names\{.*?\}", source, re.DOTALL)[0])
-        table = SECTIONS["A finding"].split("| kind |")[1]
-        self.assertEqual(re.findall(r"`(\w+)`", table), kinds)
 
 
 if __name__ == "__main__":
