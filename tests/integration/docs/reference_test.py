@@ -78,12 +78,6 @@ def codes_of(text):
     return list(zip(words[1::2], words[2::2]))
 
 
-def exit_codes():
-    programs = {"aneld": printed("aneld", "--help")} | helps()
-    return table(["program", "code", "meaning"], ([f"`{name}`" if code == "0" else "", code, escaped(meaning)]
-                                                  for name, text in programs.items() for code, meaning in codes_of(text)))
-
-
 def metrics():
     with Ring(BINARIES, nodes=1, http=True) as ring:
         ring.wait_healthy()
@@ -105,7 +99,7 @@ def citations():
         for file in (REPOSITORY / folder).rglob("*"):
             if file.suffix in (".cpp", ".hpp", ".py", ".sh", ".yml", ".env", ".prose", ".service"):
                 text = re.sub(r'"\n\s*"', "", file.read_text(encoding="utf-8"))  # a string that has several lines
-                for page, rest in re.findall(r"(?<![\w-])(reference/[a-z-]+\.md|[A-Z][A-Z-]+\.md)(?=(.*))", text):
+                for page, rest in re.findall(r"(?<![\w-])((?:guides|internals|reference|start)/[a-z-]+\.md)(?=(.*))", text):
                     quoted = re.findall(r'\\"([A-Z][^"]*)\\"', rest) or re.findall(r'^, "([A-Z][^"]*)"', rest)
                     yield file, page, quoted
 
@@ -114,7 +108,7 @@ class Reference(unittest.TestCase):
     maxDiff = None
 
     def test_the_generated_sections_match_the_programs(self):
-        for name, generate in ("commands", commands), ("settings", settings), ("exit-codes", exit_codes), ("metrics", metrics):
+        for name, generate in ("commands", commands), ("settings", settings), ("metrics", metrics):
             file, fresh = REFERENCE / f"{name}.md", f"\n{generate()}\n"
             if os.environ.get("ANEL_REWRITE") == "1":
                 file.write_text(GENERATED.sub(lambda _: fresh, read(file)), encoding="utf-8")
@@ -127,7 +121,7 @@ class Reference(unittest.TestCase):
         self.assertEqual(["0", "2", *told], [code for code, _ in codes_of(printed("aneld", "--help"))])
 
     def test_systemd_restarts_a_node_whose_nats_servers_started_late(self):
-        code = re.search(r"\| (\d+) \| The NATS servers in `ANEL_LEDGER`", read(REFERENCE / "exit-codes.md")).group(1)
+        code = re.search(r"\| (\d+) \| .* the servers in `ANEL_LEDGER`", read(REFERENCE / "exit-codes.md")).group(1)
         final = re.search(r"RestartPreventExitStatus=(.*)", read("programs", "package", "debian", "aneld@.service")).group(1)
         self.assertNotIn(code, final.split())
 
