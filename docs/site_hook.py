@@ -104,8 +104,8 @@ def on_page_content(content, **_):
 
 
 def on_post_build(config):
-    """Removes the design decisions from the search index. Material 8.2 has no setting for excluding pages."""
+    """Removes the internals from the search index. Material 8.2 has no setting for excluding pages."""
     path = pathlib.Path(config["site_dir"], "search", "search_index.json")
     index = json.loads(path.read_text(encoding="utf-8"))
-    index["docs"] = [entry for entry in index["docs"] if not entry["location"].startswith("docs/internals/decisions/")]
+    index["docs"] = [entry for entry in index["docs"] if not entry["location"].startswith("docs/internals/")]
     path.write_text(json.dumps(index), encoding="utf-8")

@@ -1,4 +1,4 @@
-// The entries of a replicated log. docs/reference/machines.md has the layout.
+// The entries of a replicated log. docs/internals/replicated-log.md has the layout.
 #pragma once
 
 #include <optional>

@@ -40,26 +40,26 @@ class Site(unittest.TestCase):
         index = json.loads((SITE / "search" / "search_index.json").read_text(encoding="utf-8"))
         self.assertIn("docs/start/first-log.html#restore", [entry["location"] for entry in index["docs"]])
 
-    def test_design_decisions_are_published_but_excluded_from_the_search(self):
+    def test_the_internals_are_published_but_excluded_from_the_search(self):
         self.assertTrue(list(SITE.glob("docs/internals/decisions/0*.html")))
         index = json.loads((SITE / "search" / "search_index.json").read_text(encoding="utf-8"))
-        self.assertEqual([entry["location"] for entry in index["docs"] if "decisions/" in entry["location"]], [])
+        self.assertEqual([entry["location"] for entry in index["docs"] if "internals/" in entry["location"]], [])
 
-    def test_the_index_of_design_decisions_is_complete(self):
-        folder = REPOSITORY / "docs" / "internals" / "decisions"
-        listed = re.findall(r"\]\((\d.+?)\)", (folder / "index.md").read_text(encoding="utf-8"))
-        self.assertCountEqual(listed, [page.name for page in folder.glob("0*.md")])
+    def test_the_indexes_of_the_internals_are_complete(self):
+        for folder in REPOSITORY / "docs/internals", REPOSITORY / "docs/internals/decisions":
+            listed = re.findall(r"\]\(([\w-]+\.md)\)", (folder / "index.md").read_text(encoding="utf-8"))
+            self.assertCountEqual([*listed, "index.md"], [page.name for page in folder.glob("*.md")])
 
-    def test_each_page_is_in_the_menu_once(self):
+    def test_the_menu_has_each_page_for_users_once_and_one_link_to_the_internals(self):
         docs = REPOSITORY / "docs"
-        pages = {str(page.relative_to(docs)) for page in docs.rglob("*.md") if page.parent.name != "decisions"}
-        listed = re.findall(r'href="docs/(?!internals/decisions/)([^"]+)\.html" class="md-nav__link"', (SITE / "index.html").read_text("utf-8"))
-        self.assertCountEqual([f"{page}.md" for page in listed], pages)
+        pages = {str(page.relative_to(docs)) for page in docs.rglob("*.md") if "internals" not in page.relative_to(docs).parts}
+        listed = re.findall(r'href="docs/([^"]+)\.html" class="md-nav__link"', (SITE / "index.html").read_text("utf-8"))
+        self.assertCountEqual([f"{page}.md" for page in listed], [*pages, "internals/index.md"])
 
-    def test_the_menu_starts_with_a_path_for_each_reader_and_ends_with_the_optional_features(self):
+    def test_the_menu_starts_with_a_path_for_each_reader_and_ends_with_what_is_optional(self):
         sections = re.findall(r"(?m)^## (.*)", (REPOSITORY / "docs" / "index.md").read_text(encoding="utf-8"))
         self.assertEqual(sections[:3], ["For students", "For application developers", "For operators"])
-        self.assertEqual(sections[-1], "Optional features")
+        self.assertEqual(sections[-2:], ["Optional features", "For contributors"])
 
 
 class QuietHandler(http.server.SimpleHTTPRequestHandler):

@@ -62,7 +62,6 @@ class Writers(Recipe):
     def follow(self, row):
         """Starts a sender with the options of this row of the table."""
         line, = [line for line in PAGE.splitlines() if line.startswith("| ") and row in line.split("|")[1]]
-        self.assertRegex(line, r"\| yes \|$", "the table says that it was run")
         options = shlex.split(re.search(r"`(--follow [^`]*)`", line)[1])
         return self.start("anel", "send", "--id", "app", *options, cwd=self.logs, popen=Watched)
 

@@ -1,4 +1,4 @@
-// Tells the judge which rounds the replicated log has decided. The parser is written from docs/reference/machines.md.
+// Tells the judge which rounds the replicated log has decided. The parser is written from docs/internals/replicated-log.md.
 #pragma once
 
 #include "common/base/blob.hpp"

@@ -1,4 +1,4 @@
-// Checks classify() against the table in docs/reference/sending.md, row by row.
+// Checks classify() against the table in docs/internals/following-logs.md, row by row.
 #include "client/tools/send/follow/verdict.hpp"
 
 #include <fmt/format.h>
@@ -122,7 +122,7 @@ BOOST_AUTO_TEST_CASE(each_example_is_classified_by_the_rule_that_it_illustrates)
 
 BOOST_AUTO_TEST_CASE(the_documentation_lists_the_same_rules_as_the_code) {
     constexpr std::array labels{"new", "continuation", "duplicate", "wait"};
-    std::ifstream page{ANEL_DOCS "/reference/sending.md"};
+    std::ifstream page{ANEL_DOCS "/internals/following-logs.md"};
     std::string line;
     while (line != "| path | condition | result |") BOOST_REQUIRE(std::getline(page, line));
     std::getline(page, line);

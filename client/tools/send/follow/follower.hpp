@@ -1,5 +1,5 @@
 // The line source for `anel send --follow`. It never skips a line silently. If it cannot tell whether a line was
-// already sent, it either waits or sends the line with a warning. See docs/reference/sending.md for the rules.
+// already sent, it either waits or sends the line with a warning. See docs/internals/following-logs.md for the rules.
 //
 //     log_folder    lists the files that the user selected
 //     identity      pairs the listed files with their entries in the state

@@ -1,5 +1,5 @@
 // Decides whether an unknown file is new, or continues or duplicates a file that was already sent (its *original*).
-// The rules are listed in docs/reference/sending.md, and verdict_test.cpp checks them against that table.
+// The rules are listed in docs/internals/following-logs.md, and verdict_test.cpp checks them against that table.
 #pragma once
 
 namespace anel::command {
