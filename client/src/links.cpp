@@ -41,8 +41,13 @@ std::optional<zmq::message_t> receive_frame(zmq::socket_t& socket) {
 
 }  // namespace
 
-Links::Links(zmq::context_t& context, std::optional<Key> key, void (*prepare)(zmq::socket_t&))
-    : context_{context}, key_{std::move(key)}, prepare_{prepare}, epoll_{::epoll_create1(EPOLL_CLOEXEC)} {
+Links::Links(zmq::context_t& context, std::optional<Key> key, void (*prepare)(zmq::socket_t&),
+             const NodeDirectory* directory)
+    : context_{context},
+      key_{std::move(key)},
+      prepare_{prepare},
+      directory_{directory},
+      epoll_{::epoll_create1(EPOLL_CLOEXEC)} {
     if (!epoll_.valid()) throw zmq::error_t{};  // takes its text from errno
 }
 
@@ -77,6 +82,11 @@ std::optional<Links::Arrival> Links::next() {
 
 /// Returns nullopt while the DNS lookup is still in progress.
 std::optional<Input> Links::connect(Link& link) {
+    if (directory_ != nullptr && link.node == directory_->name()) {
+        const auto running = directory_->nodes();
+        if (running.empty()) return Disconnected{"no node is running"};
+        link.node = running[directory_turn_++ % running.size()];
+    }
     const auto address = parse_address(link.node);
     if (!address) return Disconnected{address.error().message()};
     const auto host = resolver_.resolve(address->host);

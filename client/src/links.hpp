@@ -9,6 +9,7 @@
 #include <zmq.hpp>
 
 #include "client/src/dealer.hpp"
+#include "client/src/node_directory.hpp"
 #include "client/src/resolver.hpp"
 #include "client/src/session/events.hpp"
 #include "common/base/descriptor.hpp"
@@ -25,7 +26,9 @@ public:
 
     /// Throws zmq::error_t if the process has run out of file descriptors.
     /// @param prepare  sets the options of each new socket
-    Links(zmq::context_t& context, std::optional<Key> key, void (*prepare)(zmq::socket_t&));
+    /// @param directory  if set, must outlive this object
+    Links(zmq::context_t& context, std::optional<Key> key, void (*prepare)(zmq::socket_t&),
+          const NodeDirectory* directory = nullptr);
 
     /// Performs an OpenLink, a CloseLink or a SendFrame, and ignores other actions. Failures are reported by next().
     void perform(const Action& action);
@@ -74,6 +77,8 @@ private:
     zmq::context_t& context_;
     std::optional<Key> key_;
     void (*prepare_)(zmq::socket_t&);
+    const NodeDirectory* directory_;
+    std::size_t directory_turn_ = 0;
     Descriptor epoll_;  ///< watches the socket and the monitor of each link
     Resolver resolver_;
     std::map<LinkNumber, Link> links_;

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "client/src/checks.hpp"
+#include "client/src/node_directory.hpp"
 #include "common/base/try.hpp"
 #include "common/protocol/client_protocol.hpp"
 #include "common/text/lines.hpp"
@@ -57,7 +58,7 @@ Expected<std::vector<std::string>> parse_nodes(const std::string& text) {
 Result<void> check(const Options& options) {
     if (options.nodes.empty()) return bad_option("no nodes were specified", "provide at least one host:port");
     for (const auto& node : options.nodes) {
-        ANEL_TRY(parse_address(node));
+        if (!options.directory || node != options.directory->name()) ANEL_TRY(parse_address(node));
     }
     if (options.client_id.size() > limits::client_id_bytes_max) {
         return bad_option(fmt::format("the client id has {} bytes; it must have 1 to {}", options.client_id.size(),

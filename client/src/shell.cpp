@@ -71,8 +71,13 @@ void set_client_options(zmq::socket_t& socket) {
     socket.set(zmq::sockopt::handshake_ivl, 0);  // the dialer decides when to give up
 }
 
-std::optional<Input> input_of(const zmq::message_t& frame) {
-    return decode_input({frame.data<std::byte>(), frame.size()});
+/// Every link starts with a `nodes` request, so a node of another ring is dropped before it gets any message.
+std::optional<Input> input_of(const zmq::message_t& frame, const Options& options) {
+    auto input = decode_input({frame.data<std::byte>(), frame.size()});
+    const auto* replied = input ? std::get_if<Replied>(&*input) : nullptr;
+    const auto* ring = replied ? std::get_if<NodesReply>(&replied->reply) : nullptr;
+    if (ring == nullptr || !options.directory || !options.directory->is_foreign(ring->ledger)) return input;
+    return Disconnected{fmt::format("the node belongs to another ring than {}", options.directory->name())};
 }
 
 }  // namespace
@@ -99,7 +104,7 @@ Shell::Shell(Options options, std::optional<Key> key, const std::optional<Claim>
     : options_{std::move(options)},
       context_{shared_context()},
       wake_fd_{::eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC)},
-      links_{*context_, std::move(key), set_client_options},
+      links_{*context_, std::move(key), set_client_options, options_.directory.get()},
       session_{options_, [] { return Instance{random_number()}; }, claim} {
     if (!wake_fd_.valid()) throw std::system_error{errno, std::generic_category()};
     thread_ = std::thread{[this] {
@@ -203,7 +208,7 @@ void Shell::await_ack(Duration at_most) {
     const auto left = std::chrono::floor<std::chrono::milliseconds>(at_most);
     const auto link = session_.link();
     if (const auto frame = links_.wait_for_frame(link, std::clamp(left, {}, ack_wait_max), wake_fd_.get()))
-        pending_input_ = input_of(*frame);
+        pending_input_ = input_of(*frame, options_);
     links_.unmute(link);
     const auto* replied = pending_input_ ? std::get_if<Replied>(&*pending_input_) : nullptr;
     if (replied == nullptr || !std::holds_alternative<Ack>(replied->reply)) return;
@@ -333,7 +338,8 @@ void Shell::receive() {
         const auto arrival = links_.next();
         if (!arrival) return;
         if (const auto* event = std::get_if<Input>(&arrival->content)) step(*event, arrival->link);
-        else if (const auto reply = input_of(std::get<zmq::message_t>(arrival->content))) step(*reply, arrival->link);
+        else if (const auto reply = input_of(std::get<zmq::message_t>(arrival->content), options_))
+            step(*reply, arrival->link);
     }
 }
 

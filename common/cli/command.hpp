@@ -7,6 +7,10 @@
 
 #include "common/cli/arguments.hpp"
 
+namespace anel::client {
+struct Options;
+}
+
 namespace anel::command {
 
 struct Command {
@@ -36,9 +40,9 @@ using Run = std::function<int(const Flags&)>;
 /// Not an exit code. A command returns this, before it has done anything, to be run again by `anel-extras`.
 inline constexpr int needs_extras = -1;
 
-/// Turns the value of `--nodes` into addresses, or finds the local nodes if it is empty. Fails with
-/// `bad_configuration`. Client commands are given this function because they know nothing of data folders.
-using FindNodes = Result<std::vector<std::string>> (*)(const std::string& option);
+/// Turns the value of `--nodes` into client options, or finds the local ring if it is empty. Fails with
+/// `bad_configuration` or `folder_unusable`. Client commands are given this function because they know nothing of data folders.
+using FindNodes = Result<client::Options> (*)(const std::string& option);
 
 /// Adds `--nodes`, which defaults to ANEL_NODES.
 void add_nodes_option(Command& command, std::string& nodes);

@@ -1,23 +1,22 @@
 #include "features/command_support/this_machine.hpp"
 
 #include <fmt/format.h>
-#include <fmt/ranges.h>
 #include <unistd.h>
 
 #include <algorithm>
+#include <cerrno>
 #include <fstream>
 
-#include "anel/options.hpp"
 #include "common/base/try.hpp"
 #include "common/cli/console.hpp"
 #include "common/files/folder.hpp"
 #include "common/files/privilege.hpp"
 #include "common/os/address.hpp"
 #include "common/protocol/endpoint.hpp"
+#include "common/protocol/limits.hpp"
 #include "common/text/lines.hpp"
 #include "ring/ledger/output/discarded_text.hpp"
 #include "ring/ledger/output/output_file.hpp"
-#include "ring/ledger/register_files.hpp"
 
 namespace anel::command {
 namespace {
@@ -54,6 +53,12 @@ std::string default_data_folder() {
     if (path_exists("shared_data/")) return "shared_data";
     if (path_exists(".anel") || path_exists("output.txt") || !path_exists(package_settings)) return ".";
     return package_variables()["ANEL_DATA"];
+}
+
+bool has_default_ring() {
+    const fs::path folder = default_data_folder();
+    if (!variable("ANEL_DATA").empty() || folder.is_absolute() || path_exists(folder / ledger_folder)) return true;
+    return errno == EACCES && folder != ".";  // a shared_data that we may not enter
 }
 
 Result<std::string> default_folder_to_change() {
@@ -93,19 +98,6 @@ std::vector<Variables> package_nodes_of(const fs::path& folder) {
     return nodes;
 }
 
-bool is_in_nodes_container() { return !variable("ANEL_DATA").empty() && !variable("PORT").empty(); }
-
-std::vector<std::string> default_nodes(const fs::path& folder) {
-    if (is_in_nodes_container()) return {"127.0.0.1:" + variable("PORT")};
-    std::vector<std::string> nodes;
-    for (const auto& [id, node] : RegisterFiles::living_in(folder)) nodes.push_back(as_seen_from_here(node.clients));
-    if (!nodes.empty()) return nodes;
-    for (auto& node : package_nodes_of(folder)) {
-        if (node.contains("PORT")) nodes.push_back("127.0.0.1:" + node["PORT"]);
-    }
-    return nodes.empty() ? std::vector<std::string>{"127.0.0.1:5001..5005"} : nodes;
-}
-
 std::string as_seen_from_here(const std::string& address) {
     const auto endpoint = parse_endpoint(address);
     if (!endpoint || is_numeric_host(endpoint->host) || resolve_host(endpoint->host)) return address;
@@ -115,20 +107,6 @@ std::string as_seen_from_here(const std::string& address) {
 bool is_name_of_ring(std::string_view name) {
     return name == output_name || rotated_number(name) || name == ledger_folder || name == unfinished_ledger ||
            name == discarded_folder || name == mirror_state_name || name.starts_with(old_ledger_prefix);
-}
-
-Result<std::vector<std::string>> nodes_of(const std::string& option, const std::string& folder) {
-    auto list = option;
-    if (list.empty()) {
-        // Commands such as `anel send` need the data folder only to find the nodes, so they leave it again afterwards.
-        const bool is_client = !is_in_data_folder();
-        if (!is_in_nodes_container()) ANEL_TRY(enter_data_folder(folder));
-        list = fmt::format("{}", fmt::join(default_nodes(folder), ","));
-        if (is_client) leave_data_folder();
-    }
-    auto nodes = client::parse_nodes(list);
-    if (!nodes) return failure(ErrorCode::bad_configuration, "--nodes: " + nodes.error().text);
-    return std::move(*nodes);
 }
 
 void add_folder_argument(Command& command, std::string& folder) {

@@ -1,4 +1,4 @@
-// Finds the local ring's data folder and nodes when the command line does not specify them. The defaults come from the
+// Finds the local ring's data folder when the command line does not specify it. The defaults come from the
 // environment, the current folder, or the Debian package's configuration.
 #pragma once
 
@@ -19,6 +19,9 @@ inline constexpr auto default_folder_help = "default: ANEL_DATA, shared_data, th
 /// Returns the first that applies: ANEL_DATA, ./shared_data, the current folder if it contains output, or the package's
 /// folder.
 [[nodiscard]] std::string default_data_folder();
+/// Whether default_data_folder() stands for a ring, because it was configured or has a ledger. Only if it does not may a
+/// command try the demo's ports.
+[[nodiscard]] bool has_default_ring();
 /// Like default_data_folder(), for commands that delete or adopt output.txt. Fails with `bad_configuration` if the
 /// folder was guessed and has no ledger, because the file may belong to another program.
 /// Fails with `folder_unusable` or `io_failed` if the guessed folder cannot be opened or listed.
@@ -33,19 +36,6 @@ inline constexpr auto default_folder_help = "default: ANEL_DATA, shared_data, th
 /// Returns the path of the package's per-node settings file.
 [[nodiscard]] std::string package_file_of(std::string_view id);
 
-/// Whether we are running in a node's environment, where both ANEL_DATA and PORT are set.
-[[nodiscard]] bool is_in_nodes_container();
-
-/// Returns the default client addresses. In order of preference, these are the node in this container, the nodes
-/// running on this folder, the package's nodes for this folder, or the five demo nodes.
-[[nodiscard]] std::vector<std::string> default_nodes(const std::filesystem::path& folder);
-
-/// Parses `--nodes`, or returns the folder's default_nodes() if it is empty. Fails with `bad_configuration`.
-/// Also fails like enter_data_folder().
-[[nodiscard]] Result<std::vector<std::string>> nodes_of(const std::string& option,
-                                                        const std::string& folder = default_data_folder());
-/// nodes_of() with the default data folder, for commands that take a FindNodes. Fails like nodes_of().
-[[nodiscard]] inline Result<std::vector<std::string>> find_nodes(const std::string& option) { return nodes_of(option); }
 /// Adds the data folder as an optional positional argument.
 void add_folder_argument(Command& command, std::string& folder);
 

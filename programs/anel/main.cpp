@@ -7,7 +7,7 @@
 #include "common/cli/console.hpp"
 #include "common/os/optional_program.hpp"
 #include "features/backup/commands/commands.hpp"
-#include "features/command_support/this_machine.hpp"
+#include "features/command_support/chosen_ring.hpp"
 #include "features/keys/commands/commands.hpp"
 #include "features/monitoring/commands/commands.hpp"
 #include "features/monitoring/commands/doctor/command.hpp"

@@ -98,6 +98,18 @@ Registrations RegisterFiles::living_in(const std::filesystem::path& folder) {
     return all.folder_.valid() ? all.refresh() : Registrations{};
 }
 
+Result<Registrations> RegisterFiles::living_at(int anel) {
+    RegisterFiles all;
+    all.folder_ = ANEL_TRY(open_existing(anel, "nodes", O_RDONLY | O_DIRECTORY));
+    if (!all.folder_.valid()) return Registrations{};
+    for (NodeId node{0}; node.value < limits::nodes_max; node = node.next()) {
+        all.files_[node.value] = open_entry(all.folder_.get(), node);
+        if (!all.files_[node.value].valid() && errno == EACCES)
+            return io_failure(fmt::format("open .anel/nodes/{}", node.value), errno);
+    }
+    return all.refresh();
+}
+
 bool RegisterFiles::has_node(const std::filesystem::path& folder) {
     const auto nodes = open_register(folder);
     for (NodeId node{0}; node.value < limits::nodes_max; node = node.next()) {

@@ -37,6 +37,8 @@ public:
     [[nodiscard]] static Result<RegisterFiles> open(const std::filesystem::path& folder);
     /// Lists the live nodes without modifying anything, for use by tools.
     [[nodiscard]] static Registrations living_in(const std::filesystem::path& folder);
+    /// Like living_in(), for an open `.anel`. Fails with `io_failed` if the register exists but cannot be read.
+    [[nodiscard]] static Result<Registrations> living_at(int anel);
     /// Whether any process holds a node id in this folder, even if it has not registered yet.
     [[nodiscard]] static bool has_node(const std::filesystem::path& folder);
 

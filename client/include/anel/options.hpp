@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <filesystem>
 #include <functional>
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
@@ -13,6 +14,8 @@
 #include <anel/timing.hpp>
 
 namespace anel::client {
+
+class NodeDirectory;
 
 /// The default timestamp of a message: microseconds since 1970.
 [[nodiscard]] inline Timestamp timestamp_now() {
@@ -61,6 +64,7 @@ struct Options {
     /// A client normally claims its id with its first message, so that an unused client does not stop another process
     /// with that id. Set this to claim the id, and learn the ring's limits, immediately. Implied by a random id.
     bool claim_at_start = false;
+    std::shared_ptr<const NodeDirectory> directory{};  ///< internal to the `anel` program; leave it empty
 };
 
 /// Parses a comma-separated list of "host:port" or "[v6]:port" addresses, each with an optional "tcp://" prefix. A port

@@ -68,7 +68,7 @@ Result<GatewayOptions> gateway_options(const GatewayArguments& given) {
         .bind = given.bind,
         .port = static_cast<std::uint16_t>(given.port),
         .http = {.body_bytes_max = body_bytes, .certificate_file = given.tls_cert, .private_key_file = given.tls_key}};
-    options.client.nodes = ANEL_TRY(given.find_nodes(given.nodes));
+    options.client = ANEL_TRY(given.find_nodes(given.nodes));
     options.client.client_id = ANEL_TRY(client_id_prefix(given.key_file));
     options.client.ephemeral = true;
     if (!given.key_file.empty()) options.client.key_file = given.key_file;

@@ -74,7 +74,8 @@ void add_resume_options(Command& command, SendOptions& options) {
 }  // namespace
 
 Result<client::Options> client_options(const SendOptions& options) {
-    client::Options wanted{.nodes = ANEL_TRY(options.find_nodes(options.nodes)), .client_id = options.id};
+    auto wanted = ANEL_TRY(options.find_nodes(options.nodes));
+    wanted.client_id = options.id;
     if (options.resume || !options.follow.empty())
         wanted.on_warning = [](const std::string&) {};  // these modes print their own warnings
     wanted.first_node = options.first_node;

@@ -8,6 +8,7 @@
 #include "common/base/random_number.hpp"
 #include "common/cli/console.hpp"
 #include "common/protocol/client_protocol.hpp"
+#include "features/command_support/chosen_ring.hpp"
 #include "features/command_support/this_machine.hpp"
 #include "features/retention/commands/commands.hpp"
 
@@ -15,18 +16,19 @@ namespace anel::command {
 namespace {
 
 struct RotateOptions {
+    std::string folder;
     std::string nodes;
     std::string key_file;
     double timeout_s = 30;
 };
 
 int run(const RotateOptions& options) {
-    auto nodes = nodes_of(options.nodes);
-    if (!nodes) return fail("rotate", nodes.error());
-    client::Options wanted{.nodes = std::move(*nodes),
-                           .client_id = fmt::format("{}{:016x}", rotate_prefix, random_number()),
-                           .ephemeral = true,
-                           .claim_at_start = true};
+    const auto ring = choose_ring(options.nodes, options.folder);
+    if (!ring) return fail("rotate", ring.error());
+    auto wanted = ring->client_options();
+    wanted.client_id = fmt::format("{}{:016x}", rotate_prefix, random_number());
+    wanted.ephemeral = true;
+    wanted.claim_at_start = true;
     if (!options.key_file.empty()) wanted.key_file = options.key_file;
     auto started = client::Client::open(std::move(wanted));
     if (!started) return fail("rotate", started.error().text, exit_usage);
@@ -53,6 +55,7 @@ int run(const RotateOptions& options) {
 Command rotate_command() {
     auto options = std::make_shared<RotateOptions>();
     Command command{"rotate", "Rotate output.txt now", [options] { return run(*options); }};
+    add_folder_argument(command, options->folder);
     add_nodes_option(command, options->nodes);
     add_key_option(command, options->key_file);
     add_timeout_option(command, options->timeout_s, "Give up after waiting this long for the ring");

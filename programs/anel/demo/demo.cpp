@@ -14,7 +14,7 @@
 #include "common/base/random_number.hpp"
 #include "common/cli/console.hpp"
 #include "common/os/clock.hpp"
-#include "features/command_support/this_machine.hpp"
+#include "features/command_support/chosen_ring.hpp"
 #include "programs/anel/commands.hpp"
 
 namespace anel::command {
@@ -57,9 +57,10 @@ std::optional<Instant> agree_on_start(const Descriptor& file, Instant start) {
 }
 
 int run(const DemoOptions& options) {
-    auto nodes = nodes_of(options.nodes);
-    if (!nodes) return fail("demo", nodes.error());
-    client::Options wanted{.nodes = *nodes};
+    const auto ring = find_nodes(options.nodes);
+    if (!ring) return fail("demo", ring.error());
+    const auto& nodes = ring->nodes;
+    auto wanted = *ring;
     wanted.client_id = options.id;
     if (!options.key_file.empty()) wanted.key_file = options.key_file;
     else if (options.id.empty()) wanted.client_id = fmt::format("client-{}", options.client);
@@ -90,7 +91,7 @@ int run(const DemoOptions& options) {
     for (const auto end = options.count == 0 ? UINT64_MAX : next + options.count; next < end;) {
         // After a failover, try our own node again now and then, because two clients at one node may split a round.
         if (!client ||
-            (shared.valid() && next % 5 == 0 && client->node() != (*nodes)[options.first_node % nodes->size()])) {
+            (shared.valid() && next % 5 == 0 && client->node() != nodes[options.first_node % nodes.size()])) {
             auto started = client::Client::open(wanted);
             if (!started) return fail("demo", started.error().text, exit_usage);
             client = std::move(*started);

@@ -58,6 +58,14 @@ Result<std::optional<LedgerFile>> LedgerFile::open(const Folders& folders, bool 
     return std::optional{std::move(file)};
 }
 
+std::optional<LedgerId> LedgerFile::id_at(int anel) {
+    const Descriptor fd{open_at(anel, "ledger", O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC)};
+    if (!fd.valid()) return std::nullopt;
+    const auto header = read_header<LedgerHeader>(fd.get(), MappedPage::bytes, "ledger");
+    if (!header || header->magic != ledger_magic || header->crc != crc_of_header(*header)) return std::nullopt;
+    return header->identity.id;
+}
+
 Result<bool> LedgerFile::create(const Folders& folders, const LedgerIdentity& identity) {
     return ANEL_TRY(new_ledger_file(folders, identity)).publish("ledger");
 }

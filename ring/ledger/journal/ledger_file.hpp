@@ -46,6 +46,9 @@ public:
     /// check_folder_version().
     [[nodiscard]] static Result<std::optional<LedgerFile>> open(const Folders& folders, bool writable);
 
+    /// Returns the id of the ledger in an open `.anel`, or nullopt if the file is missing, unreadable, damaged or a link.
+    [[nodiscard]] static std::optional<LedgerId> id_at(int anel);
+
     /// Creates and syncs the file. Returns false if another node created it first.
     /// Fails with `disk_full`, `io_failed` or `sync_failed`.
     [[nodiscard]] static Result<bool> create(const Folders& folders, const LedgerIdentity& identity);

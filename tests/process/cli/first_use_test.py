@@ -1,5 +1,6 @@
 """Tests a new user's experience: commands find the ring, their hints work, and every mistake produces an error message."""
 
+import fcntl
 import itertools
 import os
 import pathlib
@@ -60,6 +61,70 @@ class Discovery(WithRing):
         self.assertIn("the ring has 1 of 2 nodes", self.anel("status", "--timeout", str(TIMEOUT), code=1))
         self.anel("status", "--healthy", "--timeout", str(TIMEOUT), code=1)
         self.anel("status", "--healthy", "--timeout", str(TIMEOUT), ANEL_DATA=str(self.data), PORT=str(self.ring.nodes[1].port))
+
+
+class OwnRingOnly(WithRing):
+    """The ring of self.data is stopped, and another ring has taken over its port."""
+
+    def setUp(self):
+        self.start()
+        self.node = self.ring.nodes[0]
+        self.ring.stop()
+        self.other = Ring(BINARIES, nodes=1)
+        self.other.nodes[0].environment["PORT"] = str(self.node.port)
+        self.enterContext(self.other).wait_healthy()
+        push_text(self.other, 0, "other")
+        self.addCleanup(lambda: self.assertEqual(self.anel("read", "--raw", self.other.data), "other\n"))
+        self.addCleanup(lambda: self.assertEqual(sorted(os.listdir(self.other.data)), [".anel", "output.txt"]))
+
+    def assert_nothing_is_reached(self, words, **variables):
+        for command, code in (["send", "stray"], (1, 3)), (["rotate"], 1), (["status"], 4), (["status", "--healthy"], 4):
+            wait_until(lambda: words in self.anel(*command, "--timeout", "0.2", code=code, **variables), f"{command} says why")
+
+    def test_no_port_is_guessed_for_a_folder_without_nodes(self):
+        self.assert_nothing_is_reached("no node is running")
+        self.assert_nothing_is_reached("no node is running", ANEL_DATA=f"{self.data}/not-yet")
+
+    def test_a_registered_address_is_not_enough(self):
+        """A node in a container registers an address that leads to another ring on the host."""
+        entry = self.enterContext(open(self.data / ".anel/nodes/0", "r+b", buffering=0))
+        entry.write(pathlib.Path(self.other.data, ".anel/nodes/0").read_bytes())
+        fcntl.lockf(entry, fcntl.LOCK_EX)
+        self.assert_nothing_is_reached("belongs to another ring")
+        self.assert_nothing_is_reached("belongs to another ring", ANEL_DATA=str(self.data), PORT=str(self.node.port))
+
+    def test_a_folder_argument_wins_over_the_environment(self):
+        container = {"ANEL_DATA": self.other.data, "PORT": str(self.node.port)}
+        for command, code in ("status", 4), ("rotate", 1):
+            for variables in container, {"ANEL_NODES": self.other.addresses()}:
+                self.anel(command, self.data, "--timeout", "0.2", code=code, **variables)
+            self.anel(command, self.data, "--timeout", "0.2", "--nodes", self.other.addresses(), code=code)
+
+    def test_commands_notice_a_node_that_starts_later_on_another_port(self):
+        waiting = [self.enterContext(subprocess.Popen([ANEL, *command, "--timeout", str(TIMEOUT)], cwd=self.data, env=PLAIN,
+                                                      stdout=subprocess.DEVNULL))
+                   for command in (["send", "plain"], ["rotate"], ["status"],
+                                   ["send", "--id", "a", "--resume", "--state", f"{self.ring.folder}/state", "--file", os.devnull])]
+        self.anel("send", "--timeout", "0.2", "too early", code=(1, 3))
+        self.node.environment["PORT"] = str(*free_ports(1))
+        self.node.start()
+        codes = [process.wait(TIMEOUT) for process in waiting]
+        self.assertIn(codes.pop(2), (0, 1, 3))  # the node has answered, but may not have formed its ring yet
+        self.assertEqual(codes, [0, 0, 0])
+        self.assertEqual(self.anel("read", "--raw"), "plain\n")
+
+    def test_an_unreadable_register_is_an_error(self):
+        def as_stranger(*command):
+            user = {"user": NOBODY, "group": NOBODY, "extra_groups": []} if os.geteuid() == 0 else {}
+            return subprocess.run([ANEL, *command], env=PLAIN | {"ANEL_DATA": str(self.data)}, cwd="/", timeout=TIMEOUT,
+                                  capture_output=True, text=True, check=False, **user)
+        os.chmod(self.ring.folder, 0o755)
+        for hidden in ".anel", ".anel/nodes", ".anel/nodes/0":
+            (self.data / hidden).chmod(0)
+            for command in ["send", "stray"], ["rotate"], ["status"]:
+                self.assertRegex(as_stranger(*command).stderr, "cannot find the nodes of .*Permission denied.*specify --nodes")
+            self.assertEqual(as_stranger("status", "--timeout", str(TIMEOUT), "--nodes", self.other.addresses()).returncode, 0)
+            (self.data / hidden).chmod(0o755)
 
 
 class Hints(WithRing):

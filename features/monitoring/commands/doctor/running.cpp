@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "common/text/lines.hpp"
+#include "features/command_support/chosen_ring.hpp"
 #include "ring/ledger/register_files.hpp"
 
 namespace anel::command::doctor {
@@ -24,7 +25,7 @@ NodeId node_of(const nlohmann::json& object) { return {parse_number(field_of(obj
 std::vector<NodeAnswer> ask_each(const Registrations& nodes, const Settings& settings, int timeout_ms) {
     std::vector<std::string> addresses;
     for (const auto& [node, at] : nodes) addresses.push_back(at.clients);
-    return ask_all(addresses, timeout_ms, {settings.data});
+    return ask_all(addresses, timeout_ms, {settings.data}, directory_of(settings.data).get());
 }
 
 }  // namespace

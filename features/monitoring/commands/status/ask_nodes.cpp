@@ -11,6 +11,7 @@
 #include "common/files/privilege.hpp"
 #include "common/os/clock.hpp"
 #include "common/protocol/client_protocol.hpp"
+#include "common/reading/cursor.hpp"
 #include "common/text/lines.hpp"
 #include "features/keys/key_files.hpp"
 
@@ -91,7 +92,8 @@ Result<StatusAccess> status_access(const std::filesystem::path& data, const std:
     return client::read_key(key_file).map([&](client::Key key) { return StatusAccess{data, std::move(key)}; });
 }
 
-std::vector<NodeAnswer> ask_all(const std::vector<std::string>& addresses, int timeout_ms, const StatusAccess& access) {
+std::vector<NodeAnswer> ask_all(const std::vector<std::string>& addresses, int timeout_ms, const StatusAccess& access,
+                                const client::NodeDirectory* folder) {
     zmq::context_t context{1};
     const auto key = access.key ? access.key : key_in(access.data);
     const auto ask_one = [&](const std::string& address) {
@@ -100,6 +102,9 @@ std::vector<NodeAnswer> ask_all(const std::vector<std::string>& addresses, int t
         // The folder's key may belong to a different ring, so retry without it.
         if (asked.has_key_mismatch && key && !access.key) asked = ask(context, address, timeout_ms, std::nullopt);
         if (const auto& status = asked.answer.status) {
+            const auto ledger = parse_hash(field_of(*status, "ledger"));
+            if (folder != nullptr && ledger && folder->is_foreign(LedgerId{*ledger}))
+                return NodeAnswer{address, std::nullopt, "belongs to another ring than " + folder->name()};
             const auto now_ms = moment_now().wall_us / 1000;
             asked.answer.clock_ahead_s =
                 parse_number<std::int64_t>(field_of(*status, "time_ms")).value_or(now_ms) / 1000 - now_ms / 1000;

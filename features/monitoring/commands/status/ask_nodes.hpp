@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "client/src/key.hpp"
+#include "client/src/node_directory.hpp"
 #include "features/monitoring/commands/status/status_view.hpp"
 
 namespace anel::command {
@@ -20,8 +21,9 @@ struct StatusAccess {
 [[nodiscard]] Result<StatusAccess> status_access(const std::filesystem::path& data, const std::string& key_file);
 
 /// Returns one result per address (host:port), in order. A node that does not respond within `timeout_ms` gets an error
-/// result.
+/// result. So does a node that does not belong to the ring of `folder`, if that is set.
 [[nodiscard]] std::vector<NodeAnswer> ask_all(const std::vector<std::string>& addresses, int timeout_ms,
-                                              const StatusAccess& access = {});
+                                              const StatusAccess& access = {},
+                                              const client::NodeDirectory* folder = nullptr);
 
 }  // namespace anel::command

@@ -19,6 +19,7 @@
 #include "common/protocol/endpoint.hpp"
 #include "common/protocol/limits.hpp"
 #include "common/text/lines.hpp"
+#include "features/command_support/chosen_ring.hpp"
 #include "features/command_support/this_machine.hpp"
 #include "features/keys/shared_key_files.hpp"
 #include "features/monitoring/commands/commands.hpp"
@@ -31,6 +32,8 @@ namespace {
 
 using std::chrono::steady_clock;
 
+constexpr std::chrono::milliseconds register_poll_interval{20};
+
 struct StatusOptions {
     std::string nodes;
     bool json = false;
@@ -38,10 +41,12 @@ struct StatusOptions {
     bool watch = false;
     bool page = false;
     bool search = false;
-    std::string data = default_data_folder();
+    std::string folder;  ///< empty unless it is on the command line
     std::string key_file;
     double timeout_s = 2;
     int interval_ms = 1000;
+
+    [[nodiscard]] std::string data() const { return folder.empty() ? default_data_folder() : folder; }
 };
 
 /// Returns the machine-readable name. See name_of() for the display name.
@@ -136,14 +141,25 @@ private:
     steady_clock::time_point drawn_at_;
 };
 
-/// Queries the nodes in --nodes. By default, queries the local nodes and then all other nodes that they report.
-Result<std::vector<NodeAnswer>> ask_ring(const StatusOptions& options, const StatusAccess& access) {
-    const auto timeout_ms = ANEL_TRY(timeout_ms_of(options.timeout_s));
-    auto found = ask_all(ANEL_TRY(nodes_of(options.nodes, options.data)), timeout_ms, access);
+/// Returns the ring to query. If its folder has no running node, waits for one until the timeout expires.
+Result<ChosenRing> ring_to_ask(const StatusOptions& options, int timeout_ms) {
+    const auto until = steady_clock::now() + std::chrono::milliseconds{timeout_ms};
+    for (;; sleep_for(register_poll_interval)) {
+        auto ring = ANEL_TRY(choose_ring(options.nodes, options.folder));
+        // A container's health check covers only its own node.
+        if (const auto own = node_of_container(options.folder); own && options.healthy && !ring.is_listed)
+            return ChosenRing{{*own}, ring.folder, true};
+        if (!ring.nodes.empty() || steady_clock::now() >= until || signalled()) return ring;
+    }
+}
+
+/// Queries the ring's nodes. Unless they were listed, also queries all other nodes that they report.
+std::vector<NodeAnswer> ask_ring(const ChosenRing& ring, int timeout_ms, const StatusAccess& access) {
+    if (ring.nodes.empty()) return {{ring.folder->name(), std::nullopt, "no node is running"}};
+    auto found = ask_all(ring.nodes, timeout_ms, access, ring.folder.get());
     const auto knows = [](const NodeAnswer& one) { return one.status && one.status->contains("living"); };
     const auto first = std::ranges::find_if(found, knows);
-    // A container's health check covers only its own node.
-    if (!options.nodes.empty() || first == found.end() || (options.healthy && is_in_nodes_container())) return found;
+    if (ring.is_listed || first == found.end()) return found;
     std::vector<std::string> others;
     for (const auto& living : first->status->at("living")) {
         const auto is_it = [&](const NodeAnswer& one) {
@@ -155,7 +171,7 @@ Result<std::vector<NodeAnswer>> ask_ring(const StatusOptions& options, const Sta
     for (const auto& one : found) {
         if (one.status || std::erase(others, one.address) > 0) answers.push_back(one);
     }
-    for (auto& one : ask_all(others, timeout_ms, access)) {
+    for (auto& one : ask_all(others, timeout_ms, access, ring.folder.get())) {
         // Omit nodes that reject our status key, as nodes on other machines may do.
         if (one.cause != NodeAnswer::Cause::key) answers.push_back(std::move(one));
     }
@@ -165,13 +181,15 @@ Result<std::vector<NodeAnswer>> ask_ring(const StatusOptions& options, const Sta
     return answers;
 }
 
-int watch(const StatusOptions& options, const StatusAccess& access) {
+int watch(const StatusOptions& options, int timeout_ms, const StatusAccess& access) {
     catch_signals_while_printing();
     Screen screen;
     while (!signalled()) {
         const auto due = steady_clock::now() + std::chrono::milliseconds{options.interval_ms};
         const auto wall = std::chrono::system_clock::now();
-        const auto answers = ask_ring(options, access).value_or(std::vector<NodeAnswer>{});
+        const auto ring = ring_to_ask(options, timeout_ms);
+        if (!ring) return fail("status", ring.error());
+        const auto answers = ask_ring(*ring, timeout_ms, access);
         if (signalled()) break;
         if (options.json) {
             auto json = answers_as_json(answers, health_of(answers));
@@ -199,13 +217,13 @@ bool has_other_token(const NodeAnswer& node, const std::string& data, const Http
 /// Prints the URL of each node's status page or its search view, including the token for remote access.
 int print_pages(const StatusOptions& options, const std::vector<NodeAnswer>& answers) {
     const auto& file = options.search ? search_token_file : page_token_file;
-    const auto token = http_token(options.data, file);
+    const auto token = http_token(options.data(), file);
     if (!token) return fail("status", token.error().message(), exit_usage);
     auto links = nlohmann::json::array();
     for (const auto& answer : answers) {
         const auto port = answer.status ? answer.status->value("http_port", 0) : 0;
         if (port == 0) continue;
-        if (has_other_token(answer, options.data, file)) {
+        if (has_other_token(answer, options.data(), file)) {
             fmt::print(stderr,
                        "anel status: node {} has its own token; for its link, run this command on its machine\n",
                        field_of(*answer.status, "node"));
@@ -237,33 +255,33 @@ std::string warnings_of(const std::vector<NodeAnswer>& answers, const std::strin
 
 /// Implements --healthy. Without --nodes, we only query the nodes that are running, so we must also check that the ring
 /// has the expected number of members.
-bool all_serve(const StatusOptions& options, const std::vector<NodeAnswer>& answers) {
-    const bool is_whole_ring = options.nodes.empty() && !is_in_nodes_container();
+bool all_serve(const ChosenRing& ring, const std::vector<NodeAnswer>& answers) {
     const auto serves = [&](const NodeAnswer& one) {
-        if (is_whole_ring) return is_serving(one) && !misses_nodes(*one.status);
+        if (!ring.is_listed) return is_serving(one) && !misses_nodes(*one.status);
         return accepts_pushes(one);
     };
     return two_rings_of(answers).empty() && std::ranges::all_of(answers, serves);
 }
 
 int run(const StatusOptions& options) {
-    if (const auto entered = enter_data_folder(options.data); !entered) return fail("status", entered.error());
-    if (const auto nodes = nodes_of(options.nodes, options.data); !nodes) return fail("status", nodes.error());
+    if (const auto entered = enter_data_folder(options.data()); !entered) return fail("status", entered.error());
     const auto timeout_ms = timeout_ms_of(options.timeout_s);
     if (!timeout_ms) return fail("status", timeout_ms.error());
     if (options.interval_ms <= 0)
         return fail("status", invalid_value("--interval-ms", options.interval_ms, "at least 1").value());
-    const auto access = status_access(options.data, options.key_file);
+    const auto access = status_access(options.data(), options.key_file);
     if (!access) return fail("status", access.error().message(), exit_usage);
-    if (options.watch) return watch(options, *access);
-    const auto answers = ask_ring(options, *access).value_or(std::vector<NodeAnswer>{});
+    if (options.watch) return watch(options, *timeout_ms, *access);
+    const auto ring = ring_to_ask(options, *timeout_ms);
+    if (!ring) return fail("status", ring.error());
+    const auto answers = ask_ring(*ring, *timeout_ms, *access);
     if (options.page || options.search) return print_pages(options, answers);
     const auto health = health_of(answers);
     if (options.json) print_json(answers_as_json(answers, health));
     else
         fmt::print("{}\n{}ring: {}\n", fmt::join(table_of(answers), "\n"),
-                   two_rings_of(answers) + warnings_of(answers, options.data), name_of(health));
-    return options.healthy && all_serve(options, answers) ? exit_success : exit_code_of(health);
+                   two_rings_of(answers) + warnings_of(answers, options.data()), name_of(health));
+    return options.healthy && all_serve(*ring, answers) ? exit_success : exit_code_of(health);
 }
 
 }  // namespace
@@ -282,7 +300,7 @@ Command status_command() {
         .add("--search", &options->search,
              "Print the URLs of the search view, including the token that can read all messages")
         .excludes = {"--healthy", "--watch", "--page"};
-    add_folder_argument(command, options->data);
+    add_folder_argument(command, options->folder);
     add_key_option(command, options->key_file);
     auto& interval = command.add("--interval-ms", &options->interval_ms, "Refresh interval for --watch", "MS");
     interval.show_default = true;

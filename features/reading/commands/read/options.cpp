@@ -129,9 +129,8 @@ Result<void> choose_output(const ReadFlags& flags, ReadOptions& options) {
 
 /// Whether the default folder is only a guess and has no ledger, while one of the demo's first feed ports is in use.
 bool has_only_demo_feeds() {
-    if (!variable("ANEL_DATA").empty()) return false;
-    const bool has_no_ledger = ::access((default_data_folder() + "/.anel").c_str(), F_OK) != 0 && errno == ENOENT;
-    return has_no_ledger && !(listening_problem("127.0.0.1", 7001) + listening_problem("127.0.0.1", 7002)).empty();
+    return !has_default_ring() &&
+           !(listening_problem("127.0.0.1", 7001) + listening_problem("127.0.0.1", 7002)).empty();
 }
 
 Result<void> choose_source(const ReadFlags& flags, ReadOptions& options) {
