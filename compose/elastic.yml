@@ -12,11 +12,19 @@ services:
     build: {context: .., dockerfile: compose/Dockerfile, target: "${ANEL_BUILD_TARGET:-runtime}", args: [ANEL_DEBIAN]}
     environment:
       ANEL_MODE: fast  # skips the election of each writer, for higher throughput
-      # Taken from your environment, if they are set there (docs/guides/retention.md).
+      ANEL_FEED_PORT: 7001  # for readers on this network: anel watch node:7001
+      # These seed a new ledger, if your environment sets them. Later anel settings changes all but the format
+      # (docs/guides/retention.md).
+      ANEL_FORMAT:
+      ANEL_OUTPUT_BYTES:
+      ANEL_OUTPUT_SECONDS:
+      ANEL_OUTPUT_SECONDS_MIN:
       ANEL_RETENTION_BYTES:
       ANEL_RETENTION_DAYS:
       ANEL_COMPRESS:
     volumes: ["shared_data:/shared_data"]
+    # Each check starts a process through the engine, which costs more CPU time than an idle node does.
+    healthcheck: {interval: 10s, retries: 3}
     stop_grace_period: 10s
     read_only: true
     cap_drop: [ALL]
