@@ -257,6 +257,9 @@ Result<RepairReport> salvage_ledger(const Folders& folders, const BootId& boot, 
     }
     RepairReport report{salvage.report};
     report.adopted = true;
+    const auto format = salvage.format ? salvage.format : options.format;
+    salvage.journal.identity.format = format.value_or(default_format);
+    report.is_format_unknown = !format;
     if (options.dry_run) return report;
     const auto file = LedgerFile::in_memory(salvage.journal.identity);
     const LedgerView view{folders, file, boot};
@@ -275,10 +278,9 @@ Result<RepairReport> adopt_without_ledger(Folders& folders, const RepairOptions&
                         size == 0 ? "" : "; use --adopt to start a new ledger after the existing text of output.txt"));
     }
     ANEL_TRY(check_no_rotated_files(folders));
-    Bytes first(1);
-    ANEL_TRY(output->read(first, 0));
+    const auto format = options.format ? options.format : ANEL_TRY(detect_format(*output, {0, size}));
     LedgerOptions ledger;
-    ledger.format = options.format.value_or(as_text(first) == "{" ? OutputFormat::jsonl : OutputFormat::classic);
+    ledger.format = format.value_or(default_format);
     ledger.settings = options.settings;
     ledger.adopt = true;
     if (!options.dry_run) ANEL_TRY(FileLedger::make(folders, ledger));
@@ -287,6 +289,7 @@ Result<RepairReport> adopt_without_ledger(Folders& folders, const RepairOptions&
     report.exact_from = report.output_bytes = size;
     report.adopted = true;
     report.first_ledger = ledger.format;
+    report.is_format_unknown = !format;
     return report;
 }
 

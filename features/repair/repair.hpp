@@ -28,7 +28,7 @@ struct RepairOptions {
     bool keep_id = false;      ///< keep the ledger id, because the folder will rejoin its replicated log
     /// The copy given with `--from`, or empty. An adoption heals from it what it would otherwise give up.
     std::filesystem::path source{};
-    /// The format to use if the folder has text but no ledger. Defaults to `jsonl` if the text starts with a brace.
+    /// The format to use if the folder has no ledger, or if neither a damaged ledger nor its text shows the format.
     std::optional<OutputFormat> format{};
     OutputSettings settings{};  ///< the initial settings, if the folder has no ledger
     Progress progress = no_progress;
@@ -50,6 +50,7 @@ struct RepairReport : VerifyReport {
     bool is_loss_healed = false;          ///< after the adoption, `--from` brought back every message that was given up
     std::optional<std::string> old_ledger;     ///< the folder to which the old ledger was moved
     std::optional<OutputFormat> first_ledger;  ///< the new ledger's format, if the folder had no ledger before
+    bool is_format_unknown = false;            ///< nothing showed the format, so the new ledger has the default one
 
     /// Whether there is damage that can be fixed from the journal, or by removing what the ring did not write.
     [[nodiscard]] bool needs_rewrite() const {

@@ -117,6 +117,12 @@ std::vector<std::string> describe(const RepairReport& report, const RepairOption
         lines.push_back(fmt::format("rewrote a damaged file; the original is kept as {}", name));
     }
     for (const auto& copy : report.saved_text) lines.push_back("the text that was replaced is saved in " + copy);
+    if (report.is_format_unknown) {
+        lines.push_back(
+            fmt::format("cannot tell the output format from the text, so the new ledger {} the default, {}{}",
+                        options.dry_run ? "would use" : "uses", name_of(default_format),
+                        options.dry_run ? "; set ANEL_FORMAT to choose" : ""));
+    }
     lines.push_back(outcome_line(report, options));
     return lines;
 }

@@ -111,7 +111,7 @@ private:
         if (entry.count > 0 && (is_intact || whole != nullptr) && !salvage_.journal.has_identity) {
             const auto text =
                 whole != nullptr ? whole->text : as_text(ANEL_TRY(ahead_.get(read_, bytes.begin, entry.text_bytes)));
-            salvage_.journal.identity.format = text.starts_with('{') ? OutputFormat::jsonl : OutputFormat::classic;
+            salvage_.format = text.starts_with('{') ? OutputFormat::jsonl : OutputFormat::classic;
         }
         end_.entry = entry;
         at_ = position_of({entry.round, entry.last(), bytes.end});
@@ -125,6 +125,8 @@ private:
         const ByteRange bytes{at_.output_end, offset};
         if (offset > file_end_ || last > at_.sequence || !ANEL_TRY(output_.is_blank(bytes)))
             add_damage(FindingKind::unchecked, bytes, last);
+        if (!salvage_.format)
+            salvage_.format = ANEL_TRY(detect_format(output_, {bytes.begin, std::min(offset, file_end_)}));
         at_.sequence = last;
         return {};
     }
@@ -222,9 +224,22 @@ private:
 
 }  // namespace
 
+Result<std::optional<OutputFormat>> detect_format(const OutputReader& output, const ByteRange& bytes) {
+    constexpr std::uint64_t sample_bytes = 64 << 10;
+    if (bytes.end <= bytes.begin) return std::nullopt;
+    Bytes sample(std::min(bytes.end - bytes.begin, sample_bytes));
+    ANEL_TRY(output.read(sample, bytes.begin));
+    const auto lines = '\n' + std::string{as_text(sample)};
+    const auto jsonl = lines.find("\n{\"sequence\":");
+    const auto classic = lines.find("\nContainer ");
+    if (jsonl == std::string::npos && classic == std::string::npos) return std::nullopt;
+    return jsonl < classic ? OutputFormat::jsonl : OutputFormat::classic;
+}
+
 Result<Salvage> plan_salvage(const Folders& folders, const Error& damage, const Progress& progress) {
     Salvage salvage;
     auto& journal = salvage.journal = ANEL_TRY(read_surviving_journal(folders));
+    if (journal.has_identity) salvage.format = journal.identity.format;
     salvage.manifest = ANEL_TRY(reconstruct_manifest(folders, journal));
     salvage.report.add({.kind = FindingKind::damaged, .text = damage.cause});
     salvage.end.segment = journal.newest;

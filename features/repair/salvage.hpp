@@ -14,11 +14,17 @@
 namespace anel {
 
 struct Salvage {
-    SurvivingJournal journal;  ///< has only the records that are kept, and the format that was found in the text
+    SurvivingJournal journal;  ///< has only the records that are kept
+    /// The format according to the ledger's header, or else its text. It is empty if neither shows it.
+    std::optional<OutputFormat> format;
     Manifest manifest;
     LedgerEnd end;
     VerifyReport report;  ///< starts with the damage, followed by everything that could not be verified
 };
+
+/// Returns the format of the first line near the start of `bytes` that Anel may have written, or nothing if there is no
+/// such line. Fails like OutputReader::read().
+[[nodiscard]] Result<std::optional<OutputFormat>> detect_format(const OutputReader& output, const ByteRange& bytes);
 
 /// Changes nothing. Fails with `io_failed`, or like OutputReader::read() or list_readers().
 /// @param damage  why the ledger cannot be used

@@ -9,6 +9,9 @@
 
 namespace anel {
 
+/// The format of a new ledger, unless another one is configured.
+inline constexpr OutputFormat default_format = OutputFormat::jsonl;
+
 inline constexpr std::uint64_t seconds_of_day = 86'400;
 
 /// Files are deleted when either limit is exceeded. A value of 0 means no limit.

@@ -2,6 +2,7 @@
 valid values."""
 
 import os
+import pathlib
 import re
 import signal
 import socket
@@ -123,22 +124,42 @@ class Configuration(unittest.TestCase):
             file.write("somebody else's\n")
         self.assert_refused(self.start_in(self.folder.name), 12, "output.txt", "anel repair --adopt")
         self.assertIn("use --adopt to start a new ledger", self.repair(expected=2))
-        self.assertIn("would be adopted", self.repair("--adopt", "--dry-run"))
+        self.assertRegex(self.repair("--adopt", "--dry-run"), "set ANEL_FORMAT to choose\nwould be adopted")
+        self.assertNotRegex(self.repair("--adopt", "--dry-run", ANEL_FORMAT="classic"), "cannot tell|jsonl")
         self.assertEqual(os.listdir(self.folder.name), ["output.txt"])
-        self.assertIn("adopted: a new ledger with output format classic", self.repair("--adopt"))
+        self.assertRegex(self.repair("--adopt"), "cannot tell the output format.* the default, jsonl\n.*output format jsonl")
         with Ring(BINARIES, nodes=1, settings={"ANEL_DATA": self.folder.name}) as ring:
             ring.wait_healthy()
             push_text(ring, 0, "ours")
             ring.stop()
         with open(path, "rb") as file:
-            self.assertTrue(file.read().startswith(b"somebody else's\nContainer 0 \n"))
+            self.assertTrue(file.read().startswith(b'somebody else\'s\n{"sequence":1,'))
 
     def test_adopted_text_keeps_its_format_by_default(self):
         with open(os.path.join(self.folder.name, "output.txt"), "w", encoding="ascii") as file:
             file.write('{"sequence":1}\n')
         self.assertIn("format classic", self.repair("--adopt", "--dry-run", ANEL_FORMAT="classic"))
         self.assertIn("invalid format 'xml'", self.repair("--adopt", expected=2, ANEL_FORMAT="xml"))
-        self.assertIn("format jsonl", self.repair("--adopt"))
+        self.assertIn("format jsonl", said := self.repair("--adopt", "--dry-run"))
+        self.assertNotIn("cannot tell", said)
+        with open(os.path.join(self.folder.name, "output.txt"), "w", encoding="ascii") as file:
+            file.write("   \nContainer 0 \nMensagem: hello\n")
+        self.assertIn("format classic", self.repair("--adopt"))
+
+    def test_a_salvaged_ledger_gets_the_format_of_its_text_or_else_the_default(self):
+        for before, messages, after in ("classic", 1, "classic"), ("jsonl", 1, "jsonl"), ("classic", 0, "jsonl"):
+            self.setUp()
+            data = self.folder.name
+            with Ring(BINARIES, nodes=1, settings={"ANEL_DATA": data, "ANEL_FORMAT": before}) as ring:
+                ring.wait_healthy()
+                for _ in range(messages):
+                    push_text(ring, 0, "hello")
+                ring.stop()
+                inner = pathlib.Path(data, ".anel")
+                for path in inner / "ledger", *inner.glob("journal/*"), *inner.glob("checkpoint/*"), *inner.glob("index/*"):
+                    path.write_bytes(b"x" * path.stat().st_size)
+                self.assertEqual("cannot tell" in self.repair("--adopt", "--accept-loss"), messages == 0)
+                self.assertIn(f"output: {after},", ring.anel("settings", data).stdout)
 
     # --- ports and ids ------------------------------------------------------------------------------
     def test_a_node_refuses_to_start_when_one_of_its_ports_is_in_use(self):
