@@ -41,7 +41,7 @@ RUN [ "$PROGRAMS" = demo ] || { apt-get update \
     && apt-get install -y --no-install-recommends '^libnats3[.][0-9]+' \
     && rm -rf /var/lib/apt/lists/*; }
 USER anel
-ENV PATH=/opt/anel:$PATH PORT=5000 ANEL_BIND=* ANEL_DATA=/shared_data
+ENV PATH=/opt/anel:$PATH PORT=5001 ANEL_BIND=* ANEL_DATA=/shared_data
 # A node is healthy when it accepts messages. The interval is short because clients wait for this at each start.
 HEALTHCHECK --interval=2s --timeout=5s --start-period=60s --retries=15 \
     CMD anel status --nodes "127.0.0.1:${PORT}" --healthy

@@ -50,7 +50,7 @@ services:
     entrypoint: [as-owner, signing.key]
     user: "0:0"
     cap_add: [SETUID, SETGID, SETPCAP]
-    command: [anel, sign, "cluster_sync_1:7000", "cluster_sync_2:7000", "cluster_sync_3:7000",
+    command: [anel, sign, "cluster_sync_1:7001", "cluster_sync_2:7001", "cluster_sync_3:7001",
               --signing-key, signing.key, --heads, heads]
 
   # For `docker compose run auditor COMMAND`. It writes nothing, and cannot read the secret key.

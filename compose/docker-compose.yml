@@ -73,7 +73,7 @@ x-node-environment: &node_environment
   ANEL_NODES_EXPECTED: 5
   ANEL_DATA: /ring/shared_data
   # A token with messages waits this long at each hop, so you can watch the vote, and each round has a line of each client.
-  # In production, replace this with ANEL_MODE: fast.
+  # For production, use elastic.yml.
   ANEL_HOP_DELAY_MS: ${ANEL_DEMO_HOP_MS:-70}
   ANEL_LOG:  # debug shows each hop
   # These seed a new ledger, if your environment sets them. Later anel settings changes them (docs/guides/retention.md).
@@ -87,8 +87,8 @@ x-node-environment: &node_environment
   # Status page and metrics, for requests with the token: the service `rounds` prints a link.
   ANEL_HTTP_PORT: 8080
   ANEL_HTTP_BIND: "*"
-  # Durable messages for readers that do not have the volume: anel watch cluster_sync_1:7000 ...
-  ANEL_FEED_PORT: 7000
+  # Durable messages for readers that do not have the volume: anel watch cluster_sync_1:7001 ...
+  ANEL_FEED_PORT: 7001
 
 x-client: &client
   <<: [*image, *confined, *as_owner]
@@ -140,7 +140,7 @@ services:
       REQ_PORT: ${ANEL_HOST_PORT_1:-5001}
       PUSH_PORT: ${ANEL_HOST_PULL_PORT:-5555}
     volumes: ["${ANEL_SHARED_DATA:-../shared_data}:/shared_data:ro,z", "ring:/ring:ro", "demo:/demo:ro"]
-    command: [/opt/demo/rounds.sh, "cluster_sync_1:7000", "cluster_sync_2:7000", "cluster_sync_3:7000", "cluster_sync_4:7000", "cluster_sync_5:7000"]
+    command: [/opt/demo/rounds.sh, "cluster_sync_1:7001", "cluster_sync_2:7001", "cluster_sync_3:7001", "cluster_sync_4:7001", "cluster_sync_5:7001"]
     logging:
       driver: json-file
       options: {max-size: 50m}
@@ -168,14 +168,14 @@ services:
         trap 'exit 0' TERM INT
         sleep infinity & wait
 
-  # The ports on the host begin with 5001 and 7001, because macOS uses 5000 and 7000.
+  # The ports begin with 5001 and 7001, because macOS uses 5000 and 7000.
   cluster_sync_1:
     <<: *node
     environment: {<<: *node_environment, ID: 0, PORT: 5001, CLUSTER_PORT: 5100, ANEL_ADVERTISE: cluster_sync_1}
     ports:
       - "127.0.0.1:${ANEL_HOST_PORT_1:-5001}:5001"
       - "127.0.0.1:${ANEL_HOST_HTTP_PORT:-8080}:8080"
-      - "127.0.0.1:${ANEL_HOST_FEED_PORT:-7001}:7000"
+      - "127.0.0.1:${ANEL_HOST_FEED_PORT:-7001}:7001"
   cluster_sync_2:
     <<: *node
     environment: {<<: *node_environment, ID: 1, PORT: 5002, CLUSTER_PORT: 5101, ANEL_ADVERTISE: cluster_sync_2}
@@ -183,19 +183,19 @@ services:
       - "127.0.0.1:${ANEL_HOST_PORT_2:-5002}:5002"
       # The status page goes on here when the first node is killed.
       - "127.0.0.1:${ANEL_HOST_HTTP_PORT_2:-8081}:8080"
-      - "127.0.0.1:${ANEL_HOST_FEED_PORT_2:-7002}:7000"
+      - "127.0.0.1:${ANEL_HOST_FEED_PORT_2:-7002}:7001"
   cluster_sync_3:
     <<: *node
     environment: {<<: *node_environment, ID: 2, PORT: 5003, CLUSTER_PORT: 5102, ANEL_ADVERTISE: cluster_sync_3}
-    ports: ["127.0.0.1:${ANEL_HOST_PORT_3:-5003}:5003", "127.0.0.1:${ANEL_HOST_FEED_PORT_3:-7003}:7000"]
+    ports: ["127.0.0.1:${ANEL_HOST_PORT_3:-5003}:5003", "127.0.0.1:${ANEL_HOST_FEED_PORT_3:-7003}:7001"]
   cluster_sync_4:
     <<: *node
     environment: {<<: *node_environment, ID: 3, PORT: 5004, CLUSTER_PORT: 5103, ANEL_ADVERTISE: cluster_sync_4}
-    ports: ["127.0.0.1:${ANEL_HOST_PORT_4:-5004}:5004", "127.0.0.1:${ANEL_HOST_FEED_PORT_4:-7004}:7000"]
+    ports: ["127.0.0.1:${ANEL_HOST_PORT_4:-5004}:5004", "127.0.0.1:${ANEL_HOST_FEED_PORT_4:-7004}:7001"]
   cluster_sync_5:
     <<: *node
     environment: {<<: *node_environment, ID: 4, PORT: 5005, CLUSTER_PORT: 5104, ANEL_ADVERTISE: cluster_sync_5}
-    ports: ["127.0.0.1:${ANEL_HOST_PORT_5:-5005}:5005", "127.0.0.1:${ANEL_HOST_FEED_PORT_5:-7005}:7000"]
+    ports: ["127.0.0.1:${ANEL_HOST_PORT_5:-5005}:5005", "127.0.0.1:${ANEL_HOST_FEED_PORT_5:-7005}:7001"]
 
   # Each client uses its own node first, and another one if that does not answer.
   client_1:

@@ -3,7 +3,7 @@
 apiVersion: v1
 data:
   ANEL_COMPRESS: zstd
-  ANEL_FEED_PORT: "7000"
+  ANEL_FEED_PORT: "7001"
   ANEL_FORMAT: jsonl
   ANEL_HTTP_BIND: '*'
   ANEL_HTTP_PORT: "8080"
@@ -38,9 +38,9 @@ metadata:
 spec:
   ports:
   - name: clients
-    port: 5000
+    port: 5001
   - name: feed
-    port: 7000
+    port: 7001
   selector:
     app: anel
 ---
@@ -69,9 +69,9 @@ spec:
   clusterIP: None
   ports:
   - name: clients
-    port: 5000
+    port: 5001
   - name: feed
-    port: 7000
+    port: 7001
   - name: http
     port: 8080
   publishNotReadyAddresses: true
@@ -127,9 +127,9 @@ spec:
           timeoutSeconds: 5
         name: node
         ports:
-        - containerPort: 5000
+        - containerPort: 5001
           name: clients
-        - containerPort: 7000
+        - containerPort: 7001
           name: feed
         - containerPort: 8080
           name: http
@@ -139,7 +139,7 @@ spec:
             - anel
             - status
             - --nodes
-            - 127.0.0.1:5000
+            - 127.0.0.1:5001
             - --healthy
           periodSeconds: 2
           timeoutSeconds: 5

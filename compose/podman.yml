@@ -22,14 +22,16 @@ x-container: &container
 x-node: &node
   <<: *container
   volumes: ["${ANEL_SHARED_DATA:-../shared_data}:/shared_data:z"]
+  command: [/opt/demo/aneld]
 
 x-node-environment: &node_environment
   ANEL_NODES_EXPECTED: 5
   ANEL_HOP_DELAY_MS: 70
   ANEL_HTTP_PORT: 8080
   ANEL_HTTP_BIND: "*"
-  ANEL_FEED_PORT: 7000
-  # Retention and archives, if your environment sets them (docs/guides/retention.md).
+  ANEL_FEED_PORT: 7001
+  # The format, retention and archives, if your environment sets them (docs/guides/retention.md).
+  ANEL_FORMAT:
   ANEL_RETENTION_BYTES:
   ANEL_RETENTION_DAYS:
   ANEL_COMPRESS:
@@ -50,7 +52,7 @@ services:
   cluster_sync_1:
     <<: *node
     environment: {<<: *node_environment, ID: 0, PORT: 5001, ANEL_ADVERTISE: cluster_sync_1}
-    ports: ["127.0.0.1:5001:5001", "127.0.0.1:8080:8080", "127.0.0.1:7001:7000"]
+    ports: ["127.0.0.1:5001:5001", "127.0.0.1:8080:8080", "127.0.0.1:7001:7001"]
   cluster_sync_2:
     <<: *node
     environment: {<<: *node_environment, ID: 1, PORT: 5002, ANEL_ADVERTISE: cluster_sync_2}

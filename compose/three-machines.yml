@@ -26,6 +26,7 @@ x-node-environment: &node_environment
   ANEL_NODES_EXPECTED: 3
   ANEL_MODE: fast  # skips the election of each writer, for higher throughput
   # Taken from your environment, if they are set there (docs/guides/retention.md).
+  ANEL_FORMAT:
   ANEL_RETENTION_BYTES:
   ANEL_RETENTION_DAYS:
   ANEL_COMPRESS:

@@ -40,7 +40,7 @@ static Result<std::vector<std::string>> nodes_in(const std::string& text) {
         auto last = std::optional{address.port};
         if (dots != std::string::npos) last = parse_port(std::string_view{one}.substr(dots + 2));
         if (!last || *last < address.port || *last >= address.port + limits::nodes_max) {
-            return bad_option(fmt::format("'{}' is not a range of ports such as 127.0.0.1:5000..5004", one));
+            return bad_option(fmt::format("'{}' is not a range of ports such as 127.0.0.1:5001..5005", one));
         }
         const auto host = address.host.find(':') == std::string::npos ? address.host : "[" + address.host + "]";
         for (unsigned port = address.port; port <= *last; ++port) nodes.push_back(fmt::format("{}:{}", host, port));

@@ -4,7 +4,7 @@ namespace anel::command {
 
 void add_nodes_option(Command& command, std::string& nodes) {
     constexpr auto help =
-        "Comma-separated host:port list; host:5000..5004 is a port range (default: the data folder's)";
+        "Comma-separated host:port list; host:5001..5005 is a port range (default: the data folder's)";
     command.add("--nodes", &nodes, help, "LIST").variable = "ANEL_NODES";
 }
 

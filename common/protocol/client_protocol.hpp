@@ -239,7 +239,7 @@ struct TextError {
 };
 struct NodesReply {
     LedgerId ledger{};                 ///< the ledger that the node writes
-    std::vector<std::string> nodes{};  ///< the client addresses of the live nodes, such as "172.18.0.3:5000"
+    std::vector<std::string> nodes{};  ///< the client addresses of the live nodes, such as "172.18.0.3:5001"
     friend bool operator==(const NodesReply&, const NodesReply&) = default;
 };
 /// The status of a node and its ring as a JSON document. See docs/reference/json.md.

@@ -54,7 +54,7 @@ services:
   feed_reader:
     <<: *reader
     volumes: ["demo:/demo:ro"]
-    command: [anel, watch, "cluster_sync_1:7000", "cluster_sync_2:7000", "cluster_sync_3:7000", --from, start]
+    command: [anel, watch, "cluster_sync_1:7001", "cluster_sync_2:7001", "cluster_sync_3:7001", --from, start]
 
   # Turns rotated files of the output into files of rows. Each gets its name only when it is complete, so it can be
   # loaded at once. A file of rows that is removed is made again, as long as its file of the output is there.

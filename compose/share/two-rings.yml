@@ -39,11 +39,11 @@ services:
 
   client_a:
     <<: *client
-    command: [anel, demo, --client, "0", --nodes, "ring_a:5000"]
+    command: [anel, demo, --client, "0", --nodes, "ring_a:5001"]
     depends_on: {ring_a: {condition: service_healthy}}
   client_b:
     <<: *client
-    command: [anel, demo, --client, "1", --nodes, "ring_b:5000"]
+    command: [anel, demo, --client, "1", --nodes, "ring_b:5001"]
     depends_on: {ring_b: {condition: service_healthy}}
 
   # Prints one JSON object per message, with the name of its ring. Messages of one ring keep their order; messages of

@@ -57,13 +57,20 @@ std::string summary_of(OutputFormat format, const OutputSettings& settings) {
                        settings.compress == Compress::off ? "not compressed" : "compressed with zstd");
 }
 
+std::string change_format_hint(std::string_view folder, std::string_view wanted) {
+    return fmt::format(
+        "start a ring with ANEL_FORMAT={} on a new folder, and copy the messages (as text without NUL bytes, and "
+        "without their senders and times): anel read {} -z | ANEL_DATA=NEW_FOLDER anel send -z -",
+        wanted, folder);
+}
+
 std::vector<std::string> warnings_about(const Settings& node, const OutputSettings& stored) {
     std::vector<std::string> lines;
     if (node.given.contains("format") && node.format != node.node.format) {
-        lines.push_back(
-            fmt::format("this node was given ANEL_FORMAT={}, but the ledger has {}, and the format cannot be changed: "
-                        "remove the setting, or start a new ledger in another data folder",
-                        name_of(node.format), name_of(node.node.format)));
+        lines.push_back(fmt::format(
+            "this node was given ANEL_FORMAT={}, but the ledger has {}, and the format cannot be changed: "
+            "remove the setting, or {}",
+            name_of(node.format), name_of(node.node.format), change_format_hint(node.data, name_of(node.format))));
     }
     if (auto line = difference_text(node, stored); !line.empty()) lines.push_back(std::move(line));
     if (node.node.remote_ledger && stored.rotation_in_force() != node.node.rotation) {

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "features/settings/settings.hpp"
@@ -13,6 +14,9 @@ namespace anel {
 
 /// Summarizes the effective settings, for example "jsonl, a new file at 1GiB, retention 20GiB, compressed with zstd".
 [[nodiscard]] std::string summary_of(OutputFormat format, const OutputSettings& settings);
+
+/// Explains how to get the messages of `folder` in another format, which takes a new ledger.
+[[nodiscard]] std::string change_format_hint(std::string_view folder, std::string_view wanted);
 
 /// Returns warnings if the node's configuration differs from the ledger's, or if the node must restart to apply a new
 /// rotation policy, as on several machines.

@@ -189,7 +189,7 @@ const std::vector<Setting>& setting_table() {
             [](Settings& settings, std::uint64_t id) { settings.id = NodeId{id}; },
             [](const Settings& settings) { return settings.id ? std::to_string(settings.id->value) : std::string{}; }),
         number({"port", "PORT"}, {1, port_max}, at(&S::port),
-               "Port for clients; defaults to the first free port from 5000 up"),
+               "Port for clients; defaults to the first free port from 5001 up"),
         number({"cluster_port", "CLUSTER_PORT"}, {1, port_max}, at(&S::cluster_port),
                "Port for other nodes; defaults to any free port"),
         verbatim({"advertise", "ANEL_ADVERTISE"}, &S::advertise, is_single_host,

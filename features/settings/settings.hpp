@@ -30,7 +30,7 @@ struct Settings {
     std::optional<NodeId> id;        ///< defaults to the lowest free id
     std::string advertise;           ///< the name or address for others to connect to; detected if empty
     std::size_t nodes_expected = 0;  ///< a ring with fewer members is degraded; 0 disables the check
-    std::uint16_t port = 0;          ///< 0 selects the first free port from 5000 up
+    std::uint16_t port = 0;          ///< 0 selects the first free port from 5001 up
     std::uint16_t cluster_port = 0;  ///< 0 selects any free port
     std::uint16_t http_port = 0;     ///< 0 disables the status page
     /// The status page has its own listen address because it displays the contents of messages.
@@ -44,7 +44,7 @@ struct Settings {
     PortRange link_ports;
     Duration hop_delay{0};  ///< see hop_delay.hpp
     /// The next two settings apply only to a new ledger. An existing ledger keeps its stored values.
-    OutputFormat format = OutputFormat::classic;
+    OutputFormat format = default_format;
     OutputSettings output;
     std::string log_level = "info";
     std::uint64_t memory_bytes = std::uint64_t{2} << 30U;  ///< the limit for the whole process

@@ -2,8 +2,8 @@
 //
 //     ./dev test process.ring.small_node      # builds this program, and then kills it and freezes it
 //     mkdir data
-//     for port in 5000 5001 5002; do build/release/bin/small_node data $port & done
-//     python3 -c "import zmq; client = zmq.Context().socket(zmq.REQ); client.connect('tcp://127.0.0.1:5001')
+//     for port in 5001 5002 5003; do build/release/bin/small_node data $port & done
+//     python3 -c "import zmq; client = zmq.Context().socket(zmq.REQ); client.connect('tcp://127.0.0.1:5002')
 //     client.send(b'hello'); print(client.recv())"
 //     cat data/output.txt
 //
@@ -28,10 +28,12 @@
 //  6. It is acked.     Only now does Clients::durable_raised() release the reply, and ClientPort::reply() sends "OK 1":
 //                      this is message 1 of the ledger, and no crash can change that.
 //
-// This node keeps the same safety promises as aneld (docs/internals/design.md, section 2). It has no settings, metrics or graceful
-// stop. It also ignores client keys, and therefore listens only on the loopback interface. It serves clients that send
-// plain text; one that resumes a session also needs aneld's check of its cursor.
+// This node keeps the same safety promises as aneld (docs/internals/design.md, section 2). It has one setting, and no
+// metrics or graceful stop. It also ignores client keys, and therefore listens only on the loopback interface. It
+// serves clients that send plain text; one that resumes a session also needs aneld's check of its cursor.
 #include <fmt/format.h>
+
+#include <cstdlib>
 
 #include "common/base/exit_status.hpp"
 #include "common/base/random_number.hpp"
@@ -60,12 +62,22 @@ private:
     FileLedger& ledger_;
 };
 
+/// Returns the assignment's format, unless ANEL_FORMAT asks for the other one. An existing ledger keeps its own.
+Result<OutputFormat> format_of_new_ledger() {
+    const char* variable = std::getenv("ANEL_FORMAT");
+    const std::string_view name = variable != nullptr ? variable : "";
+    if (name.empty() || name == "classic") return OutputFormat::classic;
+    if (name == "jsonl") return OutputFormat::jsonl;
+    return failure(ErrorCode::bad_configuration, "ANEL_FORMAT must be classic or jsonl");
+}
+
 /// Runs the node until it is killed, or until it must stop with an error.
 Result<void> run(const std::string& folder, std::uint16_t port) {
     // The ledger is the journal and output.txt. Its slow calls run on other threads, which answer through a mailbox.
     LedgerAnswers answers;
     LedgerOptions options;
     options.folder = folder;
+    options.format = ANEL_TRY(format_of_new_ledger());
     options.durable = [&](Result<Round> synced) {
         answers.put(synced.map([](Round round) -> Input { return BecameDurable{round}; }));
     };

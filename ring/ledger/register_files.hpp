@@ -8,7 +8,7 @@
 //
 //     incarnation 5d1c07a9e5b7f3a2
 //     nodes 172.18.0.5:41873
-//     clients 172.18.0.5:5000
+//     clients 172.18.0.5:5001
 //     key rq:rM>}U?@Lns47E1%kR.o@n%FcmmsL/@{H8]yf7
 //     version 2.0.0
 //     protocols 10

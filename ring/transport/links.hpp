@@ -27,7 +27,7 @@ struct PortRange {
 /// while after being replaced.
 inline constexpr unsigned link_ports_per_node = 8;
 /// The client ports that a node tries, in order, if none is configured.
-inline constexpr PortRange usual_client_ports{5000, 5000 + limits::nodes_max - 1};
+inline constexpr PortRange usual_client_ports{5001, 5001 + limits::nodes_max - 1};
 
 struct LinkOptions {
     std::string bind_host;  ///< see listening_hosts()

@@ -24,7 +24,7 @@ struct TransportOptions {
     std::string bind_host;           ///< see listening_hosts()
     std::string own_name;            ///< the advertised name, if any
     std::string own_host;            ///< the current numeric advertised address
-    std::uint16_t client_port = 0;   ///< 0 selects the first free port from 5000 up
+    std::uint16_t client_port = 0;   ///< 0 selects the first free port from 5001 up
     std::uint16_t control_port = 0;  ///< 0 selects any free port
     PortRange link_ports;
     std::size_t client_frame_bytes_max = 0;

@@ -1,6 +1,9 @@
 """Static checks of the files in compose/, which run without Docker. Needs python3-yaml."""
 
+import pathlib
 import re
+import subprocess
+import tempfile
 import unittest
 
 import yaml
@@ -112,6 +115,25 @@ class Compose(unittest.TestCase):
                            ("elastic.yml", "node"), ("three-machines.yml", "node_3")):
             passed = documents(name)[0]["services"][node]["environment"]
             self.assertLessEqual({"ANEL_RETENTION_BYTES", "ANEL_RETENTION_DAYS", "ANEL_COMPRESS"}, set(passed), name)
+
+    def test_the_elastic_ring_is_fit_for_production(self):
+        node = documents("elastic.yml")[0]["services"]["node"]
+        for name in "ANEL_FORMAT", "ANEL_OUTPUT_BYTES", "ANEL_OUTPUT_SECONDS", "ANEL_OUTPUT_SECONDS_MIN":
+            self.assertIsNone(node["environment"][name])  # so the user's environment decides
+        self.assertEqual(node["environment"]["ANEL_FEED_PORT"], 7001)
+        self.assertNotIn("ports", node)
+        self.assertGreaterEqual(int(node["healthcheck"]["interval"].removesuffix("s")), 10)
+
+    def test_a_node_of_the_demo_chooses_classic_only_for_a_new_ledger(self):
+        script = (FOLDER / "demo/aneld").read_text(encoding="utf-8").replace("exec /opt/anel/aneld", "echo $ANEL_FORMAT")
+        data = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+
+        def chosen(**variables):
+            return subprocess.check_output(["/bin/sh", "-c", script], env={"ANEL_DATA": data} | variables, text=True).strip()
+        self.assertEqual([chosen(), chosen(ANEL_FORMAT=""), chosen(ANEL_FORMAT="jsonl")], ["classic", "classic", "jsonl"])
+        (data / ".anel").mkdir()
+        (data / ".anel/ledger").touch()
+        self.assertEqual([chosen(), chosen(ANEL_FORMAT="jsonl")], ["", "jsonl"])
 
     def test_the_demo_avoids_default_values_that_podman_compose_cannot_expand(self):
         self.assertEqual(re.findall(r"(\w+): \$\{\1:-", (FOLDER / "docker-compose.yml").read_text(encoding="utf-8")), [])

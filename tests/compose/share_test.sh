@@ -18,8 +18,7 @@ said() { docker logs "$(containers "$1")" 2>/dev/null; }
 
 # ---- readers of a named volume, and one without it ------------------------------------------------------------
 
-the_text() { inside "$1" cat /shared_data/output.txt; }
-the_file() { the_text cluster_sync_1; }
+the_file() { inside cluster_sync_1 cat /shared_data/output.txt; }
 has_read_all() { cmp -s <(the_file) <(said "$1"); }
 rows_said() { [ "$(said log_sidecar | grep -c '"message":"shared')" -eq "$1" ]; }
 
@@ -39,7 +38,7 @@ readers() {
     if inside reader_tail sh -c 'echo forged >>/ring/shared_data/output.txt' 2>/dev/null; then
         fail "a reader may write"
     fi
-    port=$(host_address cluster_sync_1 7000)
+    port=$(host_address cluster_sync_1 7001)
     "$programs/anel" read "$port" >"$stage/from-outside" || fail "the feed does not answer the host"
     cmp "$stage/from-outside" <(the_file) || fail "the feed gave other bytes to the host"
     echo "billing 0123456789abcdef" >"$stage/compose/gateway/tokens"
@@ -57,8 +56,8 @@ readers() {
 of_both() {
     local lines
     lines=$(said reader)
-    grep -q '^{"ring":"a","sequence":.*,"node":0,"message":"client 0 ' <<<"$lines" &&
-        grep -q '^{"ring":"b","sequence":.*,"node":0,"message":"client 1 ' <<<"$lines"
+    grep -q '^{"ring":"a","sequence":.*,"node":0,.*"message":"client 0 ' <<<"$lines" &&
+        grep -q '^{"ring":"b","sequence":.*,"node":0,.*"message":"client 1 ' <<<"$lines"
 }
 
 two_rings() {
@@ -74,7 +73,7 @@ two_rings() {
 
 # ---- a ring that grows and shrinks --------------------------------------------------------------------------------
 
-anel_in_node() { inside node anel "$@" --nodes 127.0.0.1:5000; }
+anel_in_node() { inside node anel "$@" --nodes 127.0.0.1:5001; }
 members='import json, sys; print(len(json.load(sys.stdin)["nodes"][0]["status"]["members"]))'
 has_members() { [ "$(anel_in_node status --json 2>/dev/null | /usr/bin/python3 -c "$members" 2>/dev/null)" = "$1" ]; }
 scale_to() {
@@ -89,6 +88,7 @@ count_until_scaled() {
 
 grows_and_shrinks() {
     local sender
+    local -x ANEL_OUTPUT_BYTES=1GiB
     files=(-f "$stage/compose/elastic.yml")
     scale_to 1
     touch "$stage/scaling"
@@ -98,7 +98,8 @@ grows_and_shrinks() {
     for nodes in 3 7 2; do scale_to "$nodes"; done
     rm "$stage/scaling"
     wait "$sender" || fail "anel send ends with $?"
-    cmp "$stage/sent" <(the_text node | sed -n 's/^Mensagem: //p') || fail "the output is not what was sent"
+    cmp "$stage/sent" <(inside node anel read node:7001 --raw) || fail "the feed does not have what was sent"
+    anel_in_node status | grep "^output: jsonl, a new file at 1GiB" >/dev/null || fail "the ledger has other settings"
     down
     say "a ring of 1 node grew to 7 and went back to 2 under load"
 }
@@ -160,7 +161,7 @@ refuses() { # WHAT FOLDER USER [:ro]
     grep -qF "$1" <<<"$said" || fail "it should say '$1', and says: $said"
 }
 
-node_answers() { docker exec "$project" anel status --nodes 127.0.0.1:5000 --healthy >/dev/null 2>&1; }
+node_answers() { docker exec "$project" anel status --nodes 127.0.0.1:5001 --healthy >/dev/null 2>&1; }
 
 unfit_folders() {
     local folder=$stage/unfit

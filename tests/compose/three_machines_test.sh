@@ -23,7 +23,7 @@ docker build -q -t "$ANEL_NATS_IMAGE" "$stage/nats" >"$stage/nats.log" 2>&1 || {
 
 text_of() { inside "$1" cat /shared_data/output.txt; }
 same() { local first; first=$(text_of node_1) && [ "$first" = "$(text_of node_2)" ] && [ "$first" = "$(text_of node_3)" ]; }
-send() { inside "$1" anel send --nodes "node_1:5000,node_2:5000,node_3:5000" "${@:2}" >/dev/null || fail "anel send"; }
+send() { inside "$1" anel send --nodes "node_1:5001,node_2:5001,node_3:5001" "${@:2}" >/dev/null || fail "anel send"; }
 
 up
 wait_until "$healthy_within" "not all nodes are healthy" healthy node_1 node_2 node_3
@@ -33,10 +33,10 @@ send node_3 three
 ring start nats_1 node_2 >/dev/null 2>&1 || fail "start"
 wait_until "$healthy_within" "not all nodes are healthy again" healthy node_1 node_2 node_3
 send node_2 four
-has_four() { [[ "$(text_of node_1)" == *"Mensagem: four"* ]]; }
+has_four() { [[ "$(text_of node_1)" == *'"message":"four"'* ]]; }
 wait_until 30 "the last message is not in the output" has_four
 wait_until 30 "the machines have different outputs" same
-[ "$(text_of node_1 | grep -c '^Mensagem: ')" -eq 4 ] || { text_of node_1; fail "output"; }
+[ "$(text_of node_1 | grep -c '^{"sequence":')" -eq 4 ] || { text_of node_1; fail "output"; }
 down
 docker rmi -f "$ANEL_NATS_IMAGE" >/dev/null
 say "three machines: the same output on each"

@@ -166,7 +166,7 @@ class Retention(ReadingTest):
             self.run_ok("send", "--nodes", ring.addresses(), "first")
             for node in ring.nodes:
                 for name in "ANEL_FORMAT", "ANEL_OUTPUT_BYTES", "ANEL_RETENTION_DAYS":
-                    del node.environment[name]
+                    node.environment[name] = ""
             ring.nodes[2].stop()
             shutil.rmtree(ring.data_of(2))
             os.mkdir(ring.data_of(2))

@@ -163,8 +163,11 @@ class Node:
         command = self.command
         if "ANEL_FAIL_POINTS" in self.environment:  # the production binary has no fail points
             command = [os.path.join(os.path.dirname(command[0]), "failing_aneld"), *command[1:]]
+        # Output parses the classic format, so a new ledger gets that. With ANEL_FORMAT="", the node uses its own default.
+        is_new = not os.path.exists(os.path.join(self.environment.get("ANEL_DATA", ""), ".anel", "ledger"))
+        environment = ({"ANEL_FORMAT": "classic"} if is_new else {}) | self.environment
         with open(self.log, "ab") as log:
-            self.process = self.spawn(command, env=self.environment, stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+            self.process = self.spawn(command, env=environment, stdin=subprocess.DEVNULL, stdout=log, stderr=log)
         self.processes.append(self.process)
         if "=exit" in self.environment.get("ANEL_FAIL_POINTS", ""):
             self.may_exit(77)

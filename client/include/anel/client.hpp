@@ -31,7 +31,7 @@ enum class OnClose {
 /// Sends messages to a ring from a background thread. All member functions are thread-safe. Inside a callback, every
 /// timeout is treated as 0, and the client must not be destroyed.
 ///
-///     auto client = anel::client::Client::open({.nodes = {"127.0.0.1:5000"}, .client_id = "tea"}).value();
+///     auto client = anel::client::Client::open({.nodes = {"127.0.0.1:5001"}, .client_id = "tea"}).value();
 ///     auto outcome = client.send("hello", std::chrono::seconds{10});
 ///     if (std::holds_alternative<anel::client::Durable>(outcome)) ...
 ///

@@ -29,7 +29,7 @@ enum class WhenFull {
     refuse,  ///< fail immediately with `would_block`
 };
 
-/// Only `nodes` is required, as in Options{.nodes = {"127.0.0.1:5000"}}. The callbacks must not throw.
+/// Only `nodes` is required, as in Options{.nodes = {"127.0.0.1:5001"}}. The callbacks must not throw.
 struct Options {
     std::vector<std::string> nodes;  ///< "host:port" addresses, tried in order starting at `first_node`
     std::string client_id{};         ///< 1 to 64 bytes; a random id is generated if this is empty
@@ -68,7 +68,7 @@ struct Options {
 };
 
 /// Parses a comma-separated list of "host:port" or "[v6]:port" addresses, each with an optional "tcp://" prefix. A port
-/// range such as "host:5000..5004" expands to one address per port. Returns `cannot_start` if the list is invalid.
+/// range such as "host:5001..5005" expands to one address per port. Returns `cannot_start` if the list is invalid.
 [[nodiscard]] Expected<std::vector<std::string>> parse_nodes(const std::string& text);
 
 }  // namespace anel::client

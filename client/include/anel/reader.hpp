@@ -71,7 +71,7 @@ struct Unreadable : ClientError {
 
 /// Reads messages in order. This class is not thread-safe.
 ///
-///     auto reader = anel::client::Reader::open({.feeds = {"127.0.0.1:7000", "127.0.0.1:7001"}}).value();
+///     auto reader = anel::client::Reader::open({.feeds = {"127.0.0.1:7001", "127.0.0.1:7002"}}).value();
 ///     while (const auto message = reader.next(std::chrono::seconds{10}).value()) std::cout << message->payload;
 ///
 /// If a node is down, unresponsive or unable to serve a request, the reader resumes at the same position on the next

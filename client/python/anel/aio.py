@@ -21,7 +21,7 @@ from .shell import CLOSE_TIMEOUT, INTERRUPTED_CLOSE_TIMEOUT, Shell, Text, packed
 class Client(Shell):
     """Sends messages to a ring. The client is bound to the event loop in which it is created.
 
-        async with Client("127.0.0.1:5000..5004") as client:
+        async with Client("127.0.0.1:5001..5005") as client:
             await client.send("hello")             # returns when the message is durable
             future = await client.push("hello")    # waits only while the window is full
             await future                           # returns a Durable, or raises Refused, Closed or Unknown
@@ -249,7 +249,7 @@ class Client(Shell):
 class Reader(ReaderShell):
     """The asyncio version of `anel.Reader`, with the same arguments. Use it from one task at a time.
 
-        async with Reader("127.0.0.1:7000..7004") as reader:
+        async with Reader("127.0.0.1:7001..7005") as reader:
             async for message in reader:
                 print(message.sequence, message.payload)
     """

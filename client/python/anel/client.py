@@ -45,7 +45,7 @@ class _Future(Future[Durable]):
 class Client(Threaded):
     """Sends messages to a ring and reports the outcome of each. All methods are thread-safe.
 
-        with Client("127.0.0.1:5000..5004") as client:
+        with Client("127.0.0.1:5001..5005") as client:
             future = client.push("hello")    # sent immediately, or batched under load
             future.result()                  # returns a Durable, or raises Refused, Closed or Unknown
             client.post("hello")             # much faster; errors are raised by `flush` or on leaving the block
@@ -66,7 +66,7 @@ class Client(Threaded):
     ) -> None:
         """Starts connecting in the background.
 
-        nodes: "host:port" addresses, as a list or a comma-separated string. "host:5000..5004" is a port range.
+        nodes: "host:port" addresses, as a list or a comma-separated string. "host:5001..5005" is a port range.
             Defaults to the environment variable ANEL_NODES, in which case `key` defaults to ANEL_KEY.
         client_id: 1 to 64 bytes, unique among running clients. The first message claims it. Defaults to a random id.
         key: the path of the client's key file, created by `anel key new`.

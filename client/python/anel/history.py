@@ -31,7 +31,7 @@ class History:
         """Checks that the current node belongs to our ring. Returns an error message, or an empty string if it does.
 
         Another ring may have taken over the port of a stopped node. Or a node behind a tunnel may advertise
-        127.0.0.1:5000, where the client's machine runs a different ring.
+        127.0.0.1:5001, where the client's machine runs a different ring.
         """
         if not self.known.ledger:
             self.known = wire.ClientCursor(ring.ledger)

@@ -164,7 +164,7 @@ class _SingleUseForwarder(_Forwarder):
 class Handler(logging.Handler):
     """Sends each formatted record as one message. Each process creates its own client when it first logs.
 
-        logging.getLogger().addHandler(anel.logging.Handler("127.0.0.1:5000..5004"))
+        logging.getLogger().addHandler(anel.logging.Handler("127.0.0.1:5001..5005"))
 
     Each record is written at most once, and each thread's records stay in order. The handler prints its own warnings to
     standard error. At exit, it delivers the remaining records and reports how many could not be delivered.

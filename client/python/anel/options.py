@@ -113,7 +113,7 @@ def parse_address(text: str) -> Address:
 
 
 def parse_nodes(nodes: str | Iterable[str]) -> list[Address]:
-    """Parses a list or a comma-separated string of addresses, expanding port ranges such as "host:5000..5004"."""
+    """Parses a list or a comma-separated string of addresses, expanding port ranges such as "host:5001..5005"."""
     addresses: list[Address] = []
     for one in nodes.split(",") if isinstance(nodes, str) else nodes:
         if not one:
@@ -122,7 +122,7 @@ def parse_nodes(nodes: str | Iterable[str]) -> list[Address]:
         first = parse_address(begin)
         last = _port(end) if dots else first.port
         if last is None or not first.port <= last < first.port + NODES_MAX:
-            raise ValueError(f"'{one}' is not a range of ports such as 127.0.0.1:5000..5004")
+            raise ValueError(f"'{one}' is not a range of ports such as 127.0.0.1:5001..5005")
         addresses += [Address(first.host, port) for port in range(first.port, last + 1)]
     if not addresses:
         raise ValueError("no nodes were specified; provide at least one host:port, separated by commas")

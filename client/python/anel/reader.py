@@ -234,7 +234,7 @@ class ReaderShell:
 class Reader(ReaderShell):
     """Returns each message once and in order, and then waits for new ones. A reader is not thread-safe.
 
-        with Reader("127.0.0.1:7000..7004") as reader:
+        with Reader("127.0.0.1:7001..7005") as reader:
             for message in reader:
                 print(message.sequence, message.payload)
 

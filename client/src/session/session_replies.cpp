@@ -78,7 +78,7 @@ void Session::learn_nodes(const std::vector<std::string>& living) {
 }
 
 /// Verifies that the node belongs to our ring before we send it any messages. Another ring may have taken over the port
-/// of a stopped node. Similarly, a node behind a tunnel may advertise 127.0.0.1:5000, which on the client's machine
+/// of a stopped node. Similarly, a node behind a tunnel may advertise 127.0.0.1:5001, which on the client's machine
 /// could belong to a different ring.
 void Session::on_reply(const NodesReply& ring, Instant now, Actions& actions) {
     if (cursor_.ledger == LedgerId{}) cursor_.ledger = ring.ledger;

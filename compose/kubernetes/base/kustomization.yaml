@@ -10,6 +10,6 @@ configMapGenerator:
       - ANEL_RETENTION_BYTES=7GiB  # of 10 GiB; the rest is for the journal, and for a file that is being compressed
       - ANEL_COMPRESS=zstd
       - ANEL_MODE=fast  # skips the election of each writer, for higher throughput
-      - ANEL_FEED_PORT=7000
+      - ANEL_FEED_PORT=7001
       - ANEL_HTTP_PORT=8080
       - ANEL_HTTP_BIND=*

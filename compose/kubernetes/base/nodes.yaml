@@ -5,8 +5,8 @@ metadata: {name: anel}
 spec:
   selector: {app: anel}
   ports:
-    - {name: clients, port: 5000}
-    - {name: feed, port: 7000}
+    - {name: clients, port: 5001}
+    - {name: feed, port: 7001}
 ---
 # Each node by its name, such as anel-0.anel-nodes, even if it is not ready.
 apiVersion: v1
@@ -17,8 +17,8 @@ spec:
   publishNotReadyAddresses: true
   selector: {app: anel}
   ports:
-    - {name: clients, port: 5000}
-    - {name: feed, port: 7000}
+    - {name: clients, port: 5001}
+    - {name: feed, port: 7001}
     - {name: http, port: 8080}
 ---
 apiVersion: apps/v1
@@ -50,8 +50,8 @@ spec:
             # The pod anel-2 is node 2.
             - {name: ID, valueFrom: {fieldRef: {fieldPath: "metadata.labels['apps.kubernetes.io/pod-index']"}}}
           ports:
-            - {name: clients, containerPort: 5000}
-            - {name: feed, containerPort: 7000}
+            - {name: clients, containerPort: 5001}
+            - {name: feed, containerPort: 7001}
             - {name: http, containerPort: 8080}
           # A node keeps itself below this limit. For more than 2 GiB, also set ANEL_MEMORY_BYTES.
           resources: {requests: {cpu: 250m, memory: 512Mi}, limits: {memory: 2Gi}}
@@ -73,7 +73,7 @@ spec:
             failureThreshold: 6
           # Ready: it takes messages.
           readinessProbe:
-            exec: {command: [anel, status, --nodes, "127.0.0.1:5000", --healthy]}
+            exec: {command: [anel, status, --nodes, "127.0.0.1:5001", --healthy]}
             periodSeconds: 2
             timeoutSeconds: 5
           volumeMounts:

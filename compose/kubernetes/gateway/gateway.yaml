@@ -27,7 +27,7 @@ spec:
             - sh
             - -c
             - |
-              set -- --nodes anel:5000 --bind '*' --tokens tokens
+              set -- --nodes anel:5001 --bind '*' --tokens tokens
               [ ! -e tls.crt ] || set -- "$@" --tls-cert tls.crt --tls-key tls.key
               [ ! -e gateway.key_secret ] || set -- "$@" --key gateway.key_secret
               exec anel gateway "$@"

@@ -22,7 +22,7 @@ struct StreamDescription {
 /// Returns nullopt if the stream is not a ledger or has an unknown layout version.
 [[nodiscard]] std::optional<StreamDescription> parse_description(std::string_view text);
 
-/// A node's broadcast, for example "lives 2 5d1c07a9e5b7f3a2 8f11c07a9e5b7f01 10.0.0.3:6000 10.0.0.3:5000 rq:rM...
+/// A node's broadcast, for example "lives 2 5d1c07a9e5b7f3a2 8f11c07a9e5b7f01 10.0.0.3:6000 10.0.0.3:5001 rq:rM...
 /// 4a550839ecf2e550 1.0.0 7 0". The fields after the first are the node's id, random number, incarnation, addresses, key,
 /// ledger, release, ring protocols and question. Fields that are unknown during startup are "-". Later releases may add fields.
 struct Announcement {

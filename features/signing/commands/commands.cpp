@@ -35,7 +35,7 @@ Command sign_command(const Run<SignFlags>& run) {
         "error or no ledger, 4 no feed responded (only with --until-end).\n\n"
         "Examples:\n"
         "  anel sign --new-key example.com/orders --signing-key signing.key\n"
-        "  anel sign 127.0.0.1:7000..7002 --signing-key signing.key --heads heads";
+        "  anel sign 127.0.0.1:7001..7003 --signing-key signing.key --heads heads";
     return command;
 }
 

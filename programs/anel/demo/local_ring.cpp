@@ -90,10 +90,10 @@ Result<void> LocalRing::start() {
             {"ANEL_ADVERTISE", ""},
             {"ANEL_NODES_EXPECTED", std::to_string(options_.nodes)},
             {"ANEL_DATA", options_.data.string()},
+            {"ANEL_FORMAT", options_.format},
             {"ANEL_HTTP_PORT", std::to_string(page_ports_[node])},
             {"ANEL_FEED_PORT", std::to_string(options_.feed_base_port == 0 ? 0 : options_.feed_base_port + node)},
             {"ANEL_HOP_DELAY_MS", std::to_string(options_.hop_delay_ms)}};
-        if (!options_.format.empty()) environment["ANEL_FORMAT"] = options_.format;
         if (!options_.mode.empty()) environment["ANEL_MODE"] = options_.mode;
         ANEL_TRY(children_.start({fmt::format("node {}", node),
                                   {(program_folder() / "aneld").string()},

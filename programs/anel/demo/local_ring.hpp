@@ -24,7 +24,7 @@ public:
         std::uint64_t base_port = 5001;       ///< the client port of node 0; node N uses base_port + N
         std::uint64_t http_base_port = 8080;  ///< the status page port of node 0; 0 disables the pages
         std::uint64_t feed_base_port = 0;     ///< the feed port of node 0; 0 disables the feeds
-        std::string format{};                 ///< the format of a new ledger; if empty, taken from the environment
+        std::string format{};                 ///< the format of a new ledger
         std::filesystem::path data{};
         std::filesystem::path logs{};
         std::uint64_t hop_delay_ms = 0;

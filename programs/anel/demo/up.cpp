@@ -23,12 +23,13 @@
 #include "common/text/plural.hpp"
 #include "features/keys/key_files.hpp"
 #include "features/reading/folder_source.hpp"
-#include "features/reading/opened_ledger.hpp"
 #include "features/repair/auto_repair.hpp"
+#include "features/settings/ledger_settings.hpp"
 #include "programs/anel/commands.hpp"
 #include "programs/anel/demo/children.hpp"
 #include "programs/anel/demo/local_ring.hpp"
 #include "programs/anel/demo/notices.hpp"
+#include "ring/ledger/journal/ledger_file.hpp"
 #include "ring/ledger/output/discarded_text.hpp"
 
 namespace anel::command {
@@ -70,15 +71,25 @@ void set_pace(UpOptions& options) {
     options.ring.hop_delay_ms = options.hop_delay_ms.value_or(options.clients > 0 ? fitting : 0);
 }
 
-Result<void> check_format(const UpOptions& options) {
-    const auto ledger = open_to_read(options.ring.data);
-    const auto wanted = options.ring.format.empty() ? variable("ANEL_FORMAT") : options.ring.format;
-    if (!ledger || wanted.empty() || wanted == name_of(ledger->file.identity().format)) return {};
-    return failure(ErrorCode::bad_configuration,
-                   fmt::format("{} uses the {} format, which cannot be changed. For {}, specify another folder, or "
-                               "start over with anel reset "
-                               "{}",
-                               options.data, name_of(ledger->file.identity().format), wanted, options.data));
+/// Reads only the ledger's header, because output.txt may still need a repair.
+std::optional<OutputFormat> format_of_ledger(const std::filesystem::path& folder) {
+    auto folders = open_folder_to_read(folder);
+    if (!folders || !open_inner_folders(*folders).value_or(false)) return std::nullopt;
+    const auto file = LedgerFile::open(*folders, false);
+    return file && *file ? std::optional{(*file)->identity().format} : std::nullopt;
+}
+
+/// A new ledger gets the assignment's format unless the user asks for another. An existing ledger keeps its own.
+Result<void> choose_format(UpOptions& options) {
+    auto& wanted = options.ring.format;
+    if (wanted.empty()) wanted = variable("ANEL_FORMAT");
+    const auto stored = format_of_ledger(options.ring.data);
+    if (wanted.empty()) wanted = name_of(stored.value_or(OutputFormat::classic));
+    if (!stored || wanted == name_of(*stored)) return {};
+    return failure(
+        ErrorCode::bad_configuration,
+        fmt::format("{0} uses the {1} format, which cannot be changed: start over with anel reset {0}, or {2}",
+                    options.data, name_of(*stored), change_format_hint(options.data, wanted)));
 }
 
 /// Validates and completes the options, and creates the data and log folders.
@@ -99,7 +110,7 @@ Result<void> prepare(UpOptions& options) {
     ring.data = std::filesystem::absolute(options.data, error);
     ANEL_TRY(enter_data_folder(ring.data));
     if (const auto folders = open_folder_to_read(ring.data)) ANEL_TRY(check_folder_version(*folders));
-    ANEL_TRY(check_format(options));
+    ANEL_TRY(choose_format(options));
     const AsCaller caller;
     for (std::filesystem::path made; const auto& part : ring.data) {
         if (!error) error = make_durable_folder(made /= part);

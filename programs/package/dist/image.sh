@@ -43,7 +43,7 @@ describe() {
   "created": "$(date -u +%FT%TZ)",
   "config": {
     "User": "anel",
-    "Env": ["PATH=/opt/anel:/usr/local/bin:/usr/bin:/bin", "PORT=5000", "ANEL_BIND=*", "ANEL_DATA=/shared_data"],
+    "Env": ["PATH=/opt/anel:/usr/local/bin:/usr/bin:/bin", "PORT=5001", "ANEL_BIND=*", "ANEL_DATA=/shared_data"],
     "Cmd": ["aneld"],
     "Healthcheck": {
       "Test": ["CMD-SHELL", "anel status --nodes \"127.0.0.1:\${PORT}\" --healthy"],

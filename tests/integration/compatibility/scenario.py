@@ -71,7 +71,7 @@ class Workplace:
         """Node 0 uses `data`. The other nodes start with empty folders."""
         (self.path / "nats").mkdir(exist_ok=True)
         (self.path / "data").mkdir(exist_ok=True)
-        ring = NatsRing(BINARIES, nodes, folder=str(self.path / "nats"), feeds=True)
+        ring = NatsRing(BINARIES, nodes, folder=str(self.path / "nats"), settings={"ANEL_FORMAT": ""}, feeds=True)
         ring.data = ring.nodes[0].environment["ANEL_DATA"] = str(self.path / "data")
         return ring
 

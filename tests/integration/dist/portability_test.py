@@ -78,7 +78,7 @@ mkdir image/proc image/dev && mount -t proc proc image/proc
 mount --bind /dev image/dev
 inside() { PATH=/opt/anel:/usr/local/bin:/bin ANEL_DATA=/shared_data /bin/chroot image /bin/sh -ec "$1"; }
 inside 'exec as-owner /shared_data aneld' 2>node.log &
-inside 'anel send --timeout 300 --nodes 127.0.0.1:5000 hello; test "$(stat -c %u:%g /shared_data/output.txt)" = 1000:1000'
+inside 'anel send --timeout 300 --nodes 127.0.0.1:5001 hello; test "$(stat -c %u:%g /shared_data/output.txt)" = 1000:1000'
 test "$(inside 'as-owner /etc grep -c "^Cap.*0000000000000000" /proc/self/status')" = 5
 """
 

@@ -14,7 +14,7 @@ BINARIES = pathlib.Path(harness.BINARIES)
 
 def need_default_ports():
     """The pages use the default ports. If a ring of somebody's runs there, a test must not write to it."""
-    for port in *range(5000, 5006), *range(8080, 8085), 5555:
+    for port in *range(5001, 5007), *range(8080, 8085), 5555:
         with socket.socket() as probe:
             if probe.connect_ex(("127.0.0.1", port)) == 0:
                 raise unittest.SkipTest(f"another program listens at port {port}")

@@ -53,14 +53,15 @@ class RingPlayer(Player):
 class Guides(unittest.TestCase):
     def setUp(self):
         self.assertIn("\nEnvironment=ANEL_MODE=fast\n", (PACKAGE / "aneld@.service").read_text(encoding="utf-8"))
-        self.ring = Ring(BINARIES, nodes=3, settings=FAST_MODE | package_settings("aneld.env") | package_settings("output.env"))
+        settings = FAST_MODE | {"ANEL_FORMAT": ""} | package_settings("aneld.env") | package_settings("output.env")
+        self.ring = Ring(BINARIES, nodes=3, settings=settings)
         feeds, pages = free_ports(3), free_ports(3)
         for node, feed, http in zip(self.ring.nodes, feeds, pages):
             node.environment.update(ANEL_FEED_PORT=str(feed), ANEL_HTTP_PORT=str(http))
         self.enterContext(self.ring)
         self.ring.wait_healthy()
         self.places = {"/var/lib/anel": self.ring.data, "/var/backups": self.ring.folder,
-                       "127.0.0.1:7000..7002": f"127.0.0.1:{feeds[0]}..{feeds[2]}"}
+                       "127.0.0.1:7001..7003": f"127.0.0.1:{feeds[0]}..{feeds[2]}"}
         self.player = self.enterContext(RingPlayer(self.ring, self.places))
         self.play = self.player.play
 

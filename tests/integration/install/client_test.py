@@ -142,7 +142,7 @@ class Subproject(unittest.TestCase):
                 project.mkdir()
                 text = f"cmake_minimum_required(VERSION 3.25)\nproject(app CXX)\n{lines}\nadd_library(common INTERFACE)\n"
                 for number, (code, _) in enumerate(examples):
-                    code = code.replace("127.0.0.1:5000..5002", ring.addresses()).replace("7000..7002", str(feeds[0]))
+                    code = code.replace("127.0.0.1:5001..5003", ring.addresses()).replace("7001..7003", str(feeds[0]))
                     (project / f"{number}.cpp").write_text(code, encoding="utf-8")
                     text += f"add_executable(app{number} {number}.cpp)\ntarget_link_libraries(app{number} PRIVATE anel::client)\n"
                 (project / "CMakeLists.txt").write_text(text, encoding="utf-8")

@@ -129,8 +129,8 @@ class OnOneRing(unittest.TestCase):
         with anel.Client(self.ring.addresses()) as client:
             before = client.send("before the examples").sequence
         for block, shown in examples:
-            code = block.replace('"127.0.0.1:5000..5002"', repr(self.ring.addresses()))
-            self.assertNotIn(":5000.", code)
+            code = block.replace('"127.0.0.1:5001..5003"', repr(self.ring.addresses()))
+            self.assertNotIn(":5001.", code)
             done = subprocess.run([sys.executable, "-c", code], env=dict(os.environ, PYTHONPATH=str(PACKAGE)),
                                   timeout=60, capture_output=True, text=True, check=False)
             self.assertEqual((done.returncode, done.stderr), (0, ""))

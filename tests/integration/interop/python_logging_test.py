@@ -90,7 +90,7 @@ logging.info("parent again")
                          ["parent", "child", "parent again"])
 
     def test_the_example_of_the_guide_runs(self):
-        self.run_quietly(example_with("dictConfig").replace("127.0.0.1:5000..5002", self.ring.addresses()))
+        self.run_quietly(example_with("dictConfig").replace("127.0.0.1:5001..5003", self.ring.addresses()))
         self.assertRegex("".join(self.written()), r"^[-\d]+ [:,\d]+ \d+ INFO the kettle is on$")
 
     def test_a_record_survives_an_abrupt_exit_once_its_logging_call_returns(self):
@@ -321,7 +321,7 @@ for _ in range(2):
                             ("timeout", 0), ("timeout", None),
                             ("key", "missing"), ("options", {"window_bytes": 0}), ("nodes", "nowhere")):
             with self.subTest(name), self.assertRaises(ValueError):
-                anel.logging.Handler(**{"nodes": "127.0.0.1:5000", name: value})
+                anel.logging.Handler(**{"nodes": "127.0.0.1:5001", name: value})
 
 
 class UnderFaults(Programs):

@@ -110,7 +110,7 @@ class GuideTest(unittest.TestCase):
     def writer(self):
         """Afterwards every node must have each of its lines once, and in order."""
         sent, stop = [], threading.Event()
-        with subprocess.Popen([*self.cluster.on_machine(1), f"{BINARIES}/anel", "send", "--nodes", f"{self.address_of('anel')}:5000",
+        with subprocess.Popen([*self.cluster.on_machine(1), f"{BINARIES}/anel", "send", "--nodes", f"{self.address_of('anel')}:5001",
                                "--key", self.folder / "app.key_secret", "--timeout", "600", "-"], stdin=subprocess.PIPE, bufsize=0) as send:
             def write():
                 while not stop.wait(0.01):

@@ -19,7 +19,7 @@ start
 as nobody anel send one
 [[ $(anel settings) == *"every 1d"*zstd* ]]
 fails as nobody cat $data/output.txt
-[[ $(anel read 127.0.0.1:7000 2>&1 || true) == *"needs a key"* ]]
+[[ $(anel read 127.0.0.1:7001 2>&1 || true) == *"needs a key"* ]]
 [ "$(http_status /picture) $(http_status /metrics)" = "401 200" ]
 useradd -G anel alice
 [ "$(as alice anel read $data --raw)" = one ]

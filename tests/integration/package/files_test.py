@@ -14,6 +14,11 @@ class Settings(unittest.TestCase):
         expected = re.findall(r"(?m)^ANEL_NODES_EXPECTED=(.*)$", (FOLDER / "aneld.env").read_text(encoding="utf-8"))
         self.assertEqual(expected, [str(len(nodes))])
 
+    def test_the_nodes_have_the_same_ports_as_those_of_the_demo(self):
+        for node in range(3):
+            lines = (FOLDER / f"aneld-{node}.env").read_text(encoding="utf-8").splitlines()
+            self.assertLessEqual({f"PORT={5001 + node}", f"ANEL_FEED_PORT={7001 + node}"}, set(lines))
+
 
 class Version(unittest.TestCase):
     def test_the_python_client_has_the_same_version_as_the_programs(self):

@@ -81,7 +81,7 @@ installed() {
     [ "$(messages)" -eq 1 ] || fail "the message is not in the file"
     [ "$(owner $data/output.txt)" = anel:anel ] || fail "output.txt belongs to $(owner $data/output.txt)"
     [ "$(anel read --raw)" = one ] || fail "anel read does not find the folder"
-    [[ $(anel read 127.0.0.1:7000..7002 --raw 2>&1 || true) == *"needs a key"* ]] || fail "the feed needs no key"
+    [[ $(anel read 127.0.0.1:7001..7003 --raw 2>&1 || true) == *"needs a key"* ]] || fail "the feed needs no key"
     ! setpriv --reuid=nobody --regid=nogroup --clear-groups cat $data/output.txt 2>/dev/null || fail "every user can read the log"
     [ "$(anel status | grep -c '^127\.0\.0\.1:')" -eq 3 ] || fail "anel status: $(anel status)"
     [ "$(anel status --page | wc -l)" -eq 3 ] || fail "not every node has a status page"
@@ -134,10 +134,11 @@ upgraded() {
     echo "# mine" >>/etc/anel/aneld.env
     quiet_dpkg --force-confold -i "$package"
     grep -q '^# mine$' /etc/anel/aneld.env || fail "an upgrade overwrites settings"
-    grep -q 'restart them one after another' /tmp/dpkg.log || fail "an upgrade does not say what to do"
+    grep -q 'stop all nodes first' /tmp/dpkg.log || fail "an upgrade does not say what to do"
+    grep -q 'the ports have moved' /tmp/dpkg.log || fail "an upgrade does not mention the ports"
     kill -0 "$before" || fail "an upgrade stops nodes"
     python3 -c 'import anel
-with anel.Client("127.0.0.1:5000..5002") as client: client.send("two", timeout=60)' || fail "the Python client"
+with anel.Client("127.0.0.1:5001..5003") as client: client.send("two", timeout=60)' || fail "the Python client"
     say "upgraded under a running ring"
 }
 
@@ -147,7 +148,7 @@ removed_and_purged() {
     [ ! -e /usr/lib/python3/dist-packages/anel ] || fail "a part of the Python client is left"
     [ -f /etc/anel/aneld.env ] || fail "settings are gone before the purge"
     cp "$data/output.txt" /tmp/before
-    echo PORT=5003 >/etc/anel/aneld-3.env
+    echo PORT=5004 >/etc/anel/aneld-3.env
     quiet_dpkg -P anel
     grep -q "the ledger stays in $data" /tmp/dpkg.log || fail "a purge does not say where the ledger stays"
     [ ! -e /etc/anel ] || fail "settings are there after the purge"

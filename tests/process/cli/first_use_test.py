@@ -2,6 +2,7 @@
 
 import fcntl
 import itertools
+import json
 import os
 import pathlib
 import re
@@ -302,7 +303,33 @@ class NoSilentFailures(WithRing):
         self.start()
         self.ring.stop()
         said = self.anel("up", "--format", "jsonl", "--nodes", "1", "--base-port", str(free_ports(1)[0]), ".", code=2)
-        self.assertRegex(said, "uses the classic format.*anel reset")
+        self.assertRegex(said, "uses the classic format.*anel reset.*ANEL_FORMAT=jsonl on a new folder.*anel send")
+
+    def test_the_hint_for_another_format_carries_the_messages_into_a_new_folder(self):
+        self.start()
+        self.anel("send", "one", "two\nlines", "", "back\\slash")
+        self.ring.stop()
+        self.ring.nodes[0].environment["ANEL_FORMAT"] = "jsonl"
+        self.ring.start()
+        hint = wait_until(lambda: re.search(r"the ledger has classic.* with ANEL_FORMAT=(\w+) .*: (anel read .*)", self.log()),
+                          "the node warns")
+        with Ring(BINARIES, nodes=1, settings={"ANEL_FORMAT": hint[1]}) as new:
+            new.wait_healthy()
+            subprocess.run(["bash", "-o", "pipefail", "-c", hint[2].replace("NEW_FOLDER", new.data)], check=True,
+                           env=PLAIN | {"PATH": f"{BINARIES}:{PLAIN['PATH']}"}, timeout=TIMEOUT)
+            lines = pathlib.Path(new.data, "output.txt").read_text(encoding="utf-8").splitlines()
+        self.assertEqual([json.loads(line)["message"] for line in lines], ["one", "two\nlines", "", "back\\slash"])
+
+    def test_a_bare_node_writes_jsonl_and_the_demo_keeps_that_format(self):
+        self.start(ANEL_FORMAT="")
+        self.anel("send", "hello")
+        self.assertIn("mode: strict\noutput: jsonl", self.anel("status", "--timeout", str(TIMEOUT)))
+        self.ring.stop()
+        (self.data / "output.txt").unlink()  # the demo must know the format even before it has repaired the folder
+        said = self.anel("up", "--nodes", "1", "--clients", "0", "--base-port", str(free_ports(1)[0]), "--http-base-port", "0",
+                         "--pull-port", "0", "--seconds", "0.1", ".")
+        self.assertNotIn("ANEL_FORMAT", said)
+        self.assertEqual(json.loads((self.data / "output.txt").read_bytes())["message"], "hello")
 
     def test_a_node_logs_a_connection_from_a_zeromq_push_socket(self):
         self.start()

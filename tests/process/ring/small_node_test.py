@@ -18,8 +18,8 @@ SOURCE = (REPOSITORY / "ring" / "example" / "small_node.cpp").read_text(encoding
 COMMENT, _, CODE = SOURCE.partition("\n#include")
 
 
-def small_ring(nodes):
-    ring = Ring(BINARIES, nodes=nodes)
+def small_ring(nodes, output_format=""):
+    ring = Ring(BINARIES, nodes=nodes, settings={"ANEL_FORMAT": output_format})
     for node in ring.nodes:
         node.command = [PROGRAM, ring.data, str(node.port)]
     return ring
@@ -111,6 +111,12 @@ class SmallNode(unittest.TestCase):
             self.assertEqual(ring.output().messages, [b"hello"])
             verified = ring.anel("verify", ring.data)
             self.assertEqual(verified.returncode, 0, verified.stdout)
+
+    def test_anel_format_chooses_the_format_of_a_new_ledger(self):
+        with small_ring(1, "jsonl") as ring:
+            sender = Sender(ring, ring.nodes[0])
+            wait_until(lambda: sender.store(1), "the first ack")
+            self.assertIn('"message":"0-0"', ring.anel("read", ring.data).stdout)
 
     def check_restore(self, restore, why):
         """Restores a backup under a frozen node, which is then asked again for a message that only the node remembers."""

@@ -275,9 +275,9 @@ BOOST_AUTO_TEST_CASE(without_a_configured_client_port_a_node_takes_the_next_free
     const auto first = open(context, 0);
     const auto second = open(other_context, 1);
     const auto port_of = [](const Transport& node) { return parse_endpoint(node.registration().clients)->port; };
-    BOOST_TEST(port_of(*first) >= 5000);
+    BOOST_TEST(port_of(*first) >= 5001);
     BOOST_TEST(port_of(*second) > port_of(*first));
-    BOOST_TEST(port_of(*second) < 5000 + limits::nodes_max);
+    BOOST_TEST(port_of(*second) < 5001 + limits::nodes_max);
 }
 
 BOOST_AUTO_TEST_CASE(dealer_and_req_sockets_both_get_replies) {

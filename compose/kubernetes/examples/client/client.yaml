@@ -14,5 +14,5 @@ spec:
         - name: client
           image: localhost/anel:local
           command: [sleep, "2000000000"]
-          env: [{name: ANEL_NODES, value: "anel:5000"}]
+          env: [{name: ANEL_NODES, value: "anel:5001"}]
           securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}

@@ -23,7 +23,7 @@ spec:
             - --grace-period=25  # outlasts an election of the NATS servers
           env:
             - {name: POD_UID, valueFrom: {fieldRef: {fieldPath: metadata.uid}}}
-            - {name: ANEL_NODES, value: "anel:5000"}
+            - {name: ANEL_NODES, value: "anel:5001"}
             - {name: ANEL_KEY, value: /etc/anel/app.key_secret}
           securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
           volumeMounts:

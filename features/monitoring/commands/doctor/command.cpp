@@ -178,7 +178,7 @@ Command doctor_command(CheckLedger check_ledger) {
         "Exit codes: 0 all checks passed, 1 warnings, 2 usage error, 3 a check failed.\n\n"
         "Examples:\n"
         "  anel doctor --id 0\n"
-        "  PORT=5000 anel doctor shared_data";
+        "  PORT=5001 anel doctor shared_data";
     return command;
 }
 

@@ -312,7 +312,7 @@ Command status_command() {
         "Exit codes: 0 healthy, 1 degraded or two rings, 2 usage error, 3 no ring, 4 no node responded.\n"
         "With --watch, the exit code is 0. Set NO_COLOR=1 to turn off colours.\n\n"
         "Examples:\n"
-        "  anel status --nodes 127.0.0.1:5000,127.0.0.1:5001\n"
+        "  anel status --nodes 127.0.0.1:5001,127.0.0.1:5002\n"
         "  anel status --watch";
     return command;
 }

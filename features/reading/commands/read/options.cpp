@@ -290,7 +290,7 @@ Command read_command() {
     command.footer +=
         "Examples: one message; the last ten minutes from two nodes; new messages since the last run; one user\n"
         "  anel read shared_data --sequence 42 --raw\n"
-        "  anel read 127.0.0.1:7000..7001 --since -10m --json\n"
+        "  anel read 127.0.0.1:7001..7002 --since -10m --json\n"
         "  anel read shared_data --cursor-file billing.cursor --raw\n"
         "  anel read shared_data --grep u0012345 -w -C 2 --short";
     return command;
@@ -302,7 +302,7 @@ Command watch_command() {
     command.footer +=
         "Examples: tail from the last ten messages; the same from two nodes; forward all messages\n"
         "  anel watch shared_data -n 10 --raw\n"
-        "  anel watch 127.0.0.1:7000..7001 -n 10 --json\n"
+        "  anel watch 127.0.0.1:7001..7002 -n 10 --json\n"
         "  anel watch shared_data --reader siem --json --exec 'sh sink.sh'\n"
         "docs/guides/forwarding.md has a sink.sh for HTTP, PostgreSQL and SQLite.";
     return command;
