@@ -10,7 +10,7 @@ import sys
 import anel
 
 nodes, client_id = sys.argv[1:]
-with anel.Client(nodes, client_id, key=os.environ.get("ANEL_KEY") or None) as client:
+with anel.Client(nodes, client_id, key_file=os.environ.get("ANEL_KEY") or None) as client:
     for line in sys.stdin.buffer:
         if client.losses:  # a restore has lost earlier lines
             break

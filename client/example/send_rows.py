@@ -13,7 +13,7 @@ import sys
 import anel
 
 nodes, client_id, path = sys.argv[1:]
-key = os.environ.get("ANEL_KEY") or None
+key_file = os.environ.get("ANEL_KEY") or None
 database = sqlite3.connect(path, isolation_level=None)  # each statement commits
 database.execute("PRAGMA synchronous = EXTRA")  # so that a commit survives a power cut
 database.execute("CREATE TABLE IF NOT EXISTS anel(name TEXT PRIMARY KEY, state TEXT)")
@@ -25,7 +25,7 @@ def save(state):
 
 state, rows = database.execute("SELECT (SELECT state FROM anel WHERE name = ?), (SELECT coalesce(max(id), 0) FROM events)",
                                (client_id,)).fetchone()
-with anel.Producer(nodes, client_id, state=state, save_state=save, max_count=rows, key=key) as producer:
+with anel.Producer(nodes, client_id, state=state, save_state=save, max_count=rows, key_file=key_file) as producer:
     count = producer.resume()  # raises if the ring cannot tell
     for number, body in database.execute("SELECT id, body FROM events WHERE id > ? ORDER BY id", (count,)):
         producer.post(number, body)

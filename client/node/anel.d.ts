@@ -17,10 +17,10 @@ export class AnelError extends Error {
 export class Client {
   /**
    * @param options.name the prefix of the random client id, 1 to 47 bytes. The default comes from the key, or is "node".
-   * @param options.key the path of a file from `anel key new`.
+   * @param options.keyFile the path of a file from `anel key new`.
    * @throws TypeError if an argument is invalid, or the error from reading the key file.
    */
-  constructor(nodes: Addresses, options?: { name?: string | undefined; key?: string | undefined });
+  constructor(nodes: Addresses, options?: { name?: string | undefined; keyFile?: string | undefined });
   /**
    * Resolves once the message is durable, however long that takes. `sequence` may be null if an ack was lost.
    * @throws AnelError `too_large`, `would_block` or `session_retired`, after which the client continues; `closed`,
@@ -49,10 +49,10 @@ export interface Message {
 export class Reader implements AsyncIterable<Message> {
   /**
    * @param options.start "oldest" (the default), "end" (as of the first read), a cursor, or the first sequence to read.
-   * @param options.key the path of a file from `anel key new`.
+   * @param options.keyFile the path of a file from `anel key new`.
    * @throws TypeError if an argument is invalid, or the error from reading the key file.
    */
-  constructor(feeds: Addresses, options?: { start?: string | number | undefined; key?: string | undefined });
+  constructor(feeds: Addresses, options?: { start?: string | number | undefined; keyFile?: string | undefined });
   /** @throws AnelError `removed`, `damaged`, `other_history`, `other_ledger` or `malformed`. */
   [Symbol.asyncIterator](): AsyncIterator<Message>;
   /** Ends the loop, even while it waits for a message. */

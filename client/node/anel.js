@@ -28,11 +28,11 @@ export class Client {
   #closing = null;
   #error = null; // why the client has stopped
 
-  constructor(nodes, { name, key, ...others } = {}) {
-    if (Object.keys(others).length) throw new TypeError("invalid options: expected { name, key }");
+  constructor(nodes, { name, keyFile, ...others } = {}) {
+    if (Object.keys(others).length) throw new TypeError("invalid options: expected { name, keyFile }");
     if (name !== undefined && (!name || name === "rotate" || Buffer.byteLength(name) > NAME_BYTES_MAX))
       throw new TypeError(`invalid name '${name}': expected 1 to ${NAME_BYTES_MAX} bytes, other than 'rotate'`);
-    const { curve, ids = ["node/*"] } = readKey(key);
+    const { curve, ids = ["node/*"] } = readKey(keyFile);
     this.#link = new Link(nodes, curve);
     this.#idPattern = name ? `${name}/*` : (ids.find((id) => id.endsWith("*")) ?? ids[0]);
     this.#newSession();
@@ -160,9 +160,9 @@ export class Reader {
   #link;
   #cursor; // after the last message that was yielded; "oldest" or "end" until a node has answered
 
-  constructor(feeds, { start = "oldest", key, ...others } = {}) {
-    if (Object.keys(others).length) throw new TypeError("invalid options: expected { start, key }");
-    this.#link = new Link(feeds, readKey(key).curve);
+  constructor(feeds, { start = "oldest", keyFile, ...others } = {}) {
+    if (Object.keys(others).length) throw new TypeError("invalid options: expected { start, keyFile }");
+    this.#link = new Link(feeds, readKey(keyFile).curve);
     this.#cursor = typeof start === "number" ? `:${start - 1}:` : start;
     if (!/^(oldest|end|[\da-f]*:\d+:[\da-f]*)$/.test(this.#cursor))
       throw new TypeError(`invalid start '${start}': expected "oldest", "end", a cursor, or a sequence of 1 or more`);

@@ -114,7 +114,7 @@ export class Link {
         if (this.isClosed || error.code === "session_retired") throw error;
         if (error.code === "EAGAIN") {
           this.#timeouts++;
-          error.message = `${this.#nodes[0]}: no answer; if it is running, check the key option`;
+          error.message = `${this.#nodes[0]}: no answer; if it is running, check the keyFile option`;
         }
         errors.set(this.#nodes[0], error);
         this.switchNode();

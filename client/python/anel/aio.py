@@ -36,12 +36,12 @@ class Client(Shell):
         nodes: str | Iterable[str] | None = None,
         client_id: str | None = None,
         *,
-        key: KeyFile | None = None,
+        key_file: KeyFile | None = None,
         options: Options = Options(),
     ) -> None:
         """Starts connecting immediately. Takes the same arguments as `anel.Client`."""
-        nodes, key = nodes_and_key(nodes, key)
-        super().__init__(nodes, client_id, key, options)
+        nodes, key_file = nodes_and_key(nodes, key_file)
+        super().__init__(nodes, client_id, key_file, options)
         self._loop = asyncio.get_running_loop()
         self._waiters: dict[asyncio.Future[None], None] = {}  # in arrival order
         self._line: OrderedDict[asyncio.Event, None] = OrderedDict()  # calls that must not overtake each other

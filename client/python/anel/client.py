@@ -61,19 +61,19 @@ class Client(Threaded):
         nodes: str | Iterable[str] | None = None,
         client_id: str | None = None,
         *,
-        key: KeyFile | None = None,
+        key_file: KeyFile | None = None,
         options: Options = Options(),
     ) -> None:
         """Starts connecting in the background.
 
         nodes: "host:port" addresses, as a list or a comma-separated string. "host:5001..5005" is a port range.
-            Defaults to the environment variable ANEL_NODES, in which case `key` defaults to ANEL_KEY.
+            Defaults to the environment variable ANEL_NODES, in which case `key_file` defaults to ANEL_KEY.
         client_id: 1 to 64 bytes, unique among running clients. The first message claims it. Defaults to a random id.
-        key: the path of the client's key file, created by `anel key new`.
+        key_file: the path of the client's key file, created by `anel key new`.
         @raise ValueError: an argument is invalid.
         """
-        nodes, key = nodes_and_key(nodes, key)
-        super().__init__(nodes, client_id, key, options)
+        nodes, key_file = nodes_and_key(nodes, key_file)
+        super().__init__(nodes, client_id, key_file, options)
 
     def push(self, text: Text, time: int | None = None, *, timeout: float | None = None) -> Future[Durable]:
         """Queues a message. If the window is full, waits up to `timeout` seconds for room.

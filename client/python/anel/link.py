@@ -222,7 +222,7 @@ def _why_gone(number: int, value: int, key: Key | None) -> Disconnected:
     no_detail = number == zmq.EVENT_HANDSHAKE_FAILED_NO_DETAIL
     if not no_detail and value == _MECHANISM_MISMATCH:
         if key is None:
-            return Disconnected("this ring needs a key: pass the file from anel key new, as key=...", True)
+            return Disconnected("this ring needs a key: pass the file from anel key new, as key_file=...", True)
         return Disconnected("this ring has no keys: connect without one", True)
     if no_detail and key is not None:
         return Disconnected("the node ended the handshake: it has too many connections, or the key is for another ring")

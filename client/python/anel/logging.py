@@ -63,7 +63,7 @@ class _Forwarder(Client):
         self._dropped = 0  # records that were not accepted
         self._why = ""  # the reason for the most recent loss
         self._codes_said: set[str] = set()
-        super().__init__(nodes, client_id=client_id and _id_of_process(client_id), key=key, options=options)
+        super().__init__(nodes, client_id=client_id and _id_of_process(client_id), key_file=key, options=options)
         self._end_warning.detach()  # it would warn before `dismiss` has run
 
     @property
@@ -179,10 +179,10 @@ class Handler(logging.Handler):
         wait: bool = True,
         when_away: WhenAway = "block",
         timeout: float = 3.0,
-        key: KeyFile | None = None,
+        key_file: KeyFile | None = None,
         options: Options | Mapping[str, Any] = Options(),
     ) -> None:
-        """See `anel.Client` for `nodes`, `key` and `options`. Here, `options` may also be a dictionary.
+        """See `anel.Client` for `nodes`, `key_file` and `options`. Here, `options` may also be a dictionary.
 
         client_id: identifies the program in `jsonl` output. Each process adds a suffix, as in orders/5f0c19ab77e2.
         wait: whether `emit` waits for the ack. If false, `emit` only blocks while the window is full.
@@ -204,9 +204,9 @@ class Handler(logging.Handler):
             check_client_id(client_id)
             check_client_id(_id_of_process(client_id))
         self._client_id = client_id
-        nodes, key = nodes_and_key(nodes, key)
+        nodes, key_file = nodes_and_key(nodes, key_file)
         self._nodes = [str(node) for node in parse_nodes(nodes)]
-        self._key = None if key is None else read_key(key)  # read it now: workers may run as another user
+        self._key = None if key_file is None else read_key(key_file)  # read it now: workers may run as another user
         self._options = replace(options if isinstance(options, Options) else Options(**options), ephemeral=True)
         self._wait, self._when_away, self._timeout = wait, when_away, timeout
         self._forwarder: _Forwarder | None = None

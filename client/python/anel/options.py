@@ -129,13 +129,15 @@ def parse_nodes(nodes: str | Iterable[str]) -> list[Address]:
     return addresses
 
 
-def nodes_and_key(nodes: str | Iterable[str] | None, key: KeyFile | None) -> tuple[str | Iterable[str], KeyFile | None]:
+def nodes_and_key(
+    nodes: str | Iterable[str] | None, key_file: KeyFile | None
+) -> tuple[str | Iterable[str], KeyFile | None]:
     """Defaults to ANEL_NODES and ANEL_KEY. Explicit nodes do not use ANEL_KEY, since they may be in another ring."""
     if nodes is not None:
-        return nodes, key
+        return nodes, key_file
     if not os.environ.get("ANEL_NODES"):
         raise ValueError("no nodes were given, and ANEL_NODES is not set")
-    return os.environ["ANEL_NODES"], (os.environ.get("ANEL_KEY") or None) if key is None else key
+    return os.environ["ANEL_NODES"], (os.environ.get("ANEL_KEY") or None) if key_file is None else key_file
 
 
 def checked_timeout(timeout: float | None) -> float | None:

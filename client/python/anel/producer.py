@@ -57,10 +57,10 @@ class Producer:
         state: str | None,
         save_state: Callable[[str], object],
         max_count: int | None = None,
-        key: KeyFile | None = None,
+        key_file: KeyFile | None = None,
         options: Options = Options(),
     ) -> None:
-        """Does not connect until `resume` is called. See Client for `nodes`, `key` and `options`.
+        """Does not connect until `resume` is called. See Client for `nodes`, `key_file` and `options`.
 
         client_id: identifies the producer, and must be the same in every run.
         state: the last saved state, which is a short line of ASCII. Pass None or "" on the first run.
@@ -70,7 +70,7 @@ class Producer:
         @raise ValueError: an argument is invalid.
         """
         check_client_id(client_id)
-        named, secret = list(map(str, parse_nodes(nodes))), None if key is None else read_key(key)
+        named, secret = list(map(str, parse_nodes(nodes))), None if key_file is None else read_key(key_file)
         self._connect: Callable[[Claim], _Claimant] = lambda claim: _Claimant(named, client_id, secret, options, claim)
         self._text, self._save_state, self._max_count = state or "", save_state, max_count
         self._state = ProducerState()  # constant once `resume` has succeeded

@@ -116,7 +116,7 @@ def _warn(text: str) -> None:
 class ReaderShell:
     """The base of the threaded and asyncio readers, which differ only in how they wait."""
 
-    def __init__(self, feeds: str | Iterable[str], *, start: Start = "oldest", key: KeyFile | None = None,
+    def __init__(self, feeds: str | Iterable[str], *, start: Start = "oldest", key_file: KeyFile | None = None,
                  name: str | None = None, grep: Patterns = (), exclude: Patterns = (), client: Patterns = (),
                  exclude_client: Patterns = (), ignore_case: bool = False, whole_words: bool = False,
                  follow: bool = True) -> None:
@@ -125,7 +125,7 @@ class ReaderShell:
         feeds: the "host:port" of each node's ANEL_FEED_PORT, in the same syntax as a client's nodes.
         start: "oldest" for the oldest retained message, "end" for new messages only, a sequence number, a datetime
             (by the ring's clock), or the cursor of a message to resume after that message.
-        key: the key file that `anel key new` created, if the ring uses keys.
+        key_file: the key file that `anel key new` created, if the ring uses keys.
         name: commits the cursor under this name, so that retention keeps all unread messages. If the name already
             exists, `start` is ignored unless it is a cursor. A message counts as handled once you read the next one.
         grep, exclude: a literal string (str or bytes), or a list of them. A payload must contain all of `grep`, and none
@@ -140,7 +140,7 @@ class ReaderShell:
         only = filter_fields(ignore_case, whole_words, grep=grep, exclude=exclude, client=client, exclude_client=exclude_client)
         self._tailer = Tailer(addresses, start, only, follow=follow)
         self._name = None if name is None else Name(addresses, name)
-        secret = None if key is None else read_key(key)
+        secret = None if key_file is None else read_key(key_file)
         self._reading = _Line(self._tailer, secret)
         self._naming = _Line(self._name, secret) if self._name else self._reading
         self._awaited = self._reading

@@ -82,7 +82,7 @@ class Workplace:
     def produce(self, ring, *texts):
         """Sends the next messages of a producer whose state is in a file. @return how many it had sent before"""
         file = self.path / "producer.state"
-        with anel.Producer(ring.addresses(), "alice/producer", key=self.path / "alice.key", save_state=file.write_text,
+        with anel.Producer(ring.addresses(), "alice/producer", key_file=self.path / "alice.key", save_state=file.write_text,
                            state=file.read_text() if file.exists() else None) as producer:
             count = producer.resume(TIMEOUT)
             for number, text in enumerate(texts, count + 1):

@@ -128,7 +128,7 @@ class Keys(unittest.TestCase):
             address = f"127.0.0.1:{node.port}"
             self.assertIn("Stored 1 message ", self.send(node, key))
             self.anel("demo", "--nodes", address, "--count", "1", "--interval-ms", "0", key=key)
-            with anel.Client(address, key=key) as client:
+            with anel.Client(address, key_file=key) as client:
                 client.send("hello")
             asyncio.run(self.push(address, key))
             self.assertEqual(len(node.ids), 4)
@@ -138,12 +138,12 @@ class Keys(unittest.TestCase):
 
             self.assertEqual(self.anel("read", address, "--key", key, "--raw"), "durable\n")
             for kind in READERS:
-                with contextlib.closing(kind(address, key=key)) as reader:
+                with contextlib.closing(kind(address, key_file=key)) as reader:
                     self.assertEqual(reader.read(TIMEOUT).payload, b"durable")
 
     def test_the_only_id_of_a_key_is_claimed_by_the_first_message(self):
         self.anel("key", "new", "alice", "--ids", "tea")
-        with Node(self.data) as node, anel.Client(f"127.0.0.1:{node.port}", key=self.path("alice.key_secret")) as client:
+        with Node(self.data) as node, anel.Client(f"127.0.0.1:{node.port}", key_file=self.path("alice.key_secret")) as client:
             wait_until(client._session.is_idle, "the client is connected")
             self.assertEqual(node.ids, [])
             client.send("hello")
@@ -169,14 +169,14 @@ class Keys(unittest.TestCase):
             anel.Client()
 
     async def push(self, address, key):
-        async with anel.aio.Client(address, key=key) as client:
+        async with anel.aio.Client(address, key_file=key) as client:
             await client.send("hello")
 
     def assert_is_told(self, why, node, key):
         """The command and the library say why this key does not work there."""
         try_until(lambda seconds: why in self.send(node, key, code=1, seconds=seconds), "the command says why")
         with self.assertRaisesRegex(anel.Closed, why):
-            with anel.Client(f"127.0.0.1:{node.port}", key=key) as client:
+            with anel.Client(f"127.0.0.1:{node.port}", key_file=key) as client:
                 client.push("hello")
                 wait_until(lambda: why in str(client.last_error), "the library knows why")
                 client.close(0)
@@ -191,7 +191,7 @@ class Keys(unittest.TestCase):
             why = "this key is not authorized"
             self.assert_is_told(why, node, key)
             for kind in READERS:
-                with contextlib.closing(kind(f"127.0.0.1:{node.port}", key=key)) as reader:
+                with contextlib.closing(kind(f"127.0.0.1:{node.port}", key_file=key)) as reader:
                     wait_until(lambda: self.assertIsNone(reader.read(0.05)) or why in str(reader.last_error), "it knows why")
             self.assertIn(why, self.anel("read", f"127.0.0.1:{node.port}", key=key, code=4))
 
@@ -217,7 +217,7 @@ class Keys(unittest.TestCase):
                          {"name": "bob", "ids": ["bob", "bob/*"], "push": True, "read": True, "rate": 0})
         with Node(self.data) as node:
             self.send(node, "bob.key_secret")
-            with anel.Client(f"127.0.0.1:{node.port}", key=self.path("bob.key_secret")) as client:
+            with anel.Client(f"127.0.0.1:{node.port}", key_file=self.path("bob.key_secret")) as client:
                 client.send("hello")
             self.assertTrue(all(name.startswith("bob/") for name in node.ids), node.ids)
 
@@ -310,7 +310,7 @@ class Keys(unittest.TestCase):
                 self.assertEqual(told.count("\n"), 1, told)
         for file in "nowhere", "empty", "data/.anel/clients/alice.key":
             with self.subTest(file), self.assertRaisesRegex(ValueError, file):
-                anel.Client("127.0.0.1:1", key=self.path(file))
+                anel.Client("127.0.0.1:1", key_file=self.path(file))
 
 
 if __name__ == "__main__":

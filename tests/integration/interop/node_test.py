@@ -250,15 +250,15 @@ class Module(unittest.TestCase):
         ring.anel_key("new", "tea", "--rate", "200000")
         ring.wait_served("tea")
         self.js("void send('without a key')")
-        wait_until(lambda: "check the key option" in str(self.js("warnings")), "the client warns", step=0.1)
-        self.create("Client", ring.addresses(), key=ring.key_file("tea"), name="coffee")
+        wait_until(lambda: "check the keyFile option" in str(self.js("warnings")), "the client warns", step=0.1)
+        self.create("Client", ring.addresses(), keyFile=ring.key_file("tea"), name="coffee")
         self.assert_fails("client.send('refused')", "wrong_name")
-        self.create("Client", ring.addresses(), key=ring.key_file("tea"))
+        self.create("Client", ring.addresses(), keyFile=ring.key_file("tea"))
         self.js("send(...Array(6).fill('x'.repeat(100000)))")
         for payload in "one", "two":  # the second client continues the session of the first
-            self.create("Client", ring.addresses(), key=ring.key_file("exact"))
+            self.create("Client", ring.addresses(), keyFile=ring.key_file("exact"))
             self.js(f"send('{payload}')")
-        self.create("Reader", ring.feeds(), key=ring.key_file("tea"))
+        self.create("Reader", ring.feeds(), keyFile=ring.key_file("tea"))
         self.assertEqual([one[:3] for one in self.js("read('two')") if one != "in"], ["xxx"] * 6 + ["one", "two"])
 
     def test_close_waits_for_pending_messages_but_gives_up_after_its_timeout(self):
@@ -329,8 +329,8 @@ class Module(unittest.TestCase):
     def test_mistakes_are_explained(self):
         ring = self.ring()
         for code, text in {"new Client('a:2..1')": "HOST:FIRST..LAST", "new Client()": "HOST:PORT",
-                           "new Client('a:1', 'shop')": "{ name, key }", "new Client('a:1', {name: ''})": "1 to 47 bytes",
-                           "new Client('a:1', {key: '/dev/null'})": "anel key new", "client.send({})": "a string",
+                           "new Client('a:1', 'shop')": "{ name, keyFile }", "new Client('a:1', {name: ''})": "1 to 47 bytes",
+                           "new Client('a:1', {keyFile: '/dev/null'})": "anel key new", "client.send({})": "a string",
                            "new Reader('a:1', {cursor: ':1:'})": "{ start, key }", "new Reader('a:1', {start: 0})": "1 or more",
                            f"new Client('{ring.feed(0)}').send('')": "feed",
                            f"reader = new Reader('{ring.address(0)}'), read()": "client port"}.items():

@@ -35,11 +35,11 @@ class SlowLink(unittest.TestCase):
             command("rotate", "--key", ring.key_file("rotate"), "--nodes", node, "--timeout", str(TIMEOUT))
 
         def send_in_python():
-            with anel.Client([node, dead], key=key) as client:
+            with anel.Client([node, dead], key_file=key) as client:
                 client.send("from Python", timeout=TIMEOUT)
 
         def read_in_python():
-            with anel.Reader([feed, dead], key=key) as reader:
+            with anel.Reader([feed, dead], key_file=key) as reader:
                 self.assertEqual(reader.read(timeout=TIMEOUT).sequence, 1)
 
         # These give up after a silence, which a busy machine may cause, too.

@@ -38,10 +38,10 @@ class Keys(unittest.TestCase):
                            "the feed needs a key")
 
             self.assertIn('"durable":1', ring.try_send("--key", ring.key_file("alice"), "by the command", seconds=TIMEOUT))
-            with anel.Client(ring.addresses(), key=ring.key_file("alice")) as client:
+            with anel.Client(ring.addresses(), key_file=ring.key_file("alice")) as client:
                 client.send("by the library")
             self.assertIn("wrong_name", ring.try_send("--key", ring.key_file("alice"), "--id", "bob", "never", seconds=TIMEOUT))
-            with anel.Reader(ring.feed(0), key=ring.key_file("alice")) as feed:
+            with anel.Reader(ring.feed(0), key_file=ring.key_file("alice")) as feed:
                 wait_until(lambda: feed.read(TIMEOUT).payload == b"by the library", "Python reads with a key")
             self.assertIn("this ring needs a key", ring.anel("read", ring.feed(0)).stderr)
             self.assertEqual(ring.anel("read", ring.feed(0), "--key", ring.key_file("alice"), "--raw", "-n", "1").stdout,
@@ -77,11 +77,11 @@ class Keys(unittest.TestCase):
                 done = ring.anel(*command, *limit, *given, cwd=elsewhere)
                 return done.returncode != 0 and words in done.stdout + done.stderr
             try_until(says_it, f"anel {command[0]} says that {words}")
-        with contextlib.suppress(anel.Error), anel.Client(ring.addresses(), key=key) as client:
+        with contextlib.suppress(anel.Error), anel.Client(ring.addresses(), key_file=key) as client:
             client.push("never")
             wait_until(lambda: words in str(client.last_error), "the client in Python says so")
             client.close(0)
-        with anel.Reader(ring.feed(0), key=key) as feed:
+        with anel.Reader(ring.feed(0), key_file=key) as feed:
             wait_until(lambda: feed.read(0.1) is None and words in str(feed.last_error), "the reader in Python says so")
 
     def test_programs_without_a_key_are_told_that_the_ring_needs_one(self):
@@ -128,7 +128,7 @@ class Keys(unittest.TestCase):
             ring.anel("key", "new", "bob", str(other), cwd=ring.folder).check_returncode()
             for name in "clients/bob.key", "server.key", "server.key_secret":
                 shutil.copy(other / ".anel" / name, os.path.join(ring.data, ".anel", name))
-            with anel.Client(ring.addresses(), key=ring.key_file("bob")) as client:
+            with anel.Client(ring.addresses(), key_file=ring.key_file("bob")) as client:
                 client.send("with the new key", timeout=30)
 
     def test_a_node_does_not_regenerate_a_missing_secret_key(self):
@@ -214,8 +214,8 @@ class Keys(unittest.TestCase):
             ring.anel_key("new", "alice")
             ring.anel_key("new", "bob")
             ring.anel_key("new", "reader", "--rights", "read")
-            bob = anel.Client(ring.addresses(), key=ring.key_file("bob"))
-            alice = anel.Client(ring.addresses(), key=ring.key_file("alice"))
+            bob = anel.Client(ring.addresses(), key_file=ring.key_file("bob"))
+            alice = anel.Client(ring.addresses(), key_file=ring.key_file("alice"))
             bob.send("from bob", timeout=30)
             alice.send("from alice", timeout=30)
             ring.anel_key("remove", "alice")
@@ -228,12 +228,12 @@ class Keys(unittest.TestCase):
                 except anel.Error:
                     self.assertIs(client, alice)
             self.assertIn("\"durable\":0", ring.try_send("--key", ring.key_file("reader"), "never"))
-            with anel.Reader(ring.feed(1), key=ring.key_file("reader")) as feed:
+            with anel.Reader(ring.feed(1), key_file=ring.key_file("reader")) as feed:
                 wait_until(lambda: b"from bob" in feed.read(TIMEOUT).payload, "the reader gets the message")
 
             ring.stop()
             ring.start()
-            with anel.Client(ring.addresses(), key=ring.key_file("bob")) as client:
+            with anel.Client(ring.addresses(), key_file=ring.key_file("bob")) as client:
                 client.send("after a restart the nodes have the same key", timeout=30)
 
     def test_revoking_a_key_closes_its_connections_even_if_they_are_idle(self):
@@ -305,7 +305,7 @@ class Keys(unittest.TestCase):
         self.addCleanup(os.umask, os.umask(0o022))
         with Ring(BINARIES, nodes=1, settings={"ANEL_SEGMENT_BYTES": "64KiB"}, http=True, feeds=True) as ring:
             ring.anel_key("new", "alice")
-            with anel.Client(ring.addresses(), key=ring.key_file("alice")) as client:
+            with anel.Client(ring.addresses(), key_file=ring.key_file("alice")) as client:
                 for _ in range(3):
                     client.send("x" * 500_000, timeout=30)
             ring.stop()

@@ -44,8 +44,8 @@ class FastMode(unittest.TestCase):
     def test_clients_with_keys_are_redirected_and_a_revoked_key_is_refused_by_every_node(self):
         ring = self.start_ring(keys=["alice", "bob"])
         addresses = ring.addresses().split(",")
-        with anel.Client(addresses[0], key=ring.key_file("alice")) as alice, \
-                anel.Client(addresses[1], key=ring.key_file("bob")) as bob:
+        with anel.Client(addresses[0], key_file=ring.key_file("alice")) as alice, \
+                anel.Client(addresses[1], key_file=ring.key_file("bob")) as bob:
             def have_converged():
                 for client in alice, bob:
                     client.send("x", timeout=TIMEOUT)

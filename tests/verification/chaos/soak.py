@@ -85,7 +85,7 @@ class ShortSessions(TextClient):
 
     def work(self):
         while not self.ending and not self.aborted:
-            with anel.Client(self.ring.addresses(), key=self.ring.key_file(KEY)) as client:
+            with anel.Client(self.ring.addresses(), key_file=self.ring.key_file(KEY)) as client:
                 for _ in range(10):
                     self.asked += 1
                     self.certain[self.asked] = client.send(f"{self.client_id} {self.asked} ", timeout=TIMEOUT).sequence
