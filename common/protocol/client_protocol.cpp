@@ -177,9 +177,10 @@ private:
         if (!key) return reader_.wrong("the key", "a string of 1 to 255 bytes");
         const auto part = reader_.number();
         if (!part) return reader_.wrong("the part", "a whole number, 0 or more");
-        const auto fingerprint = reader_.text(1, fingerprint_bytes_max);
-        if (!fingerprint) return reader_.wrong("the fingerprint", "a string of 1 to 64 bytes");
+        const auto fingerprint = reader_.text(0, fingerprint_bytes_max);
+        if (!fingerprint) return reader_.wrong("the fingerprint", "a string of at most 64 bytes");
         const auto count = ANEL_TRY(read_count());
+        if (fingerprint->empty() && count > 1) return bad("a keyed_push with several messages needs a fingerprint");
         KeyedPush push{client_id_, *request, {*scope, *key, *part, *fingerprint}, count, reader_.rest()};
         if (limits_ != nullptr) ANEL_TRY(check_messages(count));
         return push;

@@ -49,7 +49,7 @@ struct IdempotencyKey {
     std::string_view scope;  ///< separates the keys of a client's users; may be empty
     std::string_view name;
     std::uint64_t part = 0;  ///< numbers the pushes of a request that is too large for one
-    /// A hash of the whole request. For a single message, it is the SHA-256 of the payload.
+    /// A hash of the whole request. A single message may leave it empty, which stands for the SHA-256 of its payload.
     std::string_view fingerprint;
 };
 

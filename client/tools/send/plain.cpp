@@ -34,9 +34,10 @@ using std::chrono::steady_clock;
 
 /// A single message gets the same fingerprint as plain text and the gateway's /message, so each can repeat the others.
 std::string fingerprint_of(const std::vector<std::string>& messages) {
+    if (messages.size() == 1) return "";
     std::string hashes;
     for (const auto& message : messages) hashes += hash_bytes(sha256({message}));
-    return messages.size() == 1 ? hashes : "arguments" + hash_bytes(sha256({hashes}));
+    return "arguments" + hash_bytes(sha256({hashes}));
 }
 
 /// Turns the outcome of the only keyed push into that of its messages.

@@ -24,6 +24,13 @@ KeyDigest digest_of(const Sender& sender, const IdempotencyKey& key) {
             .scope = static_cast<std::uint32_t>(hash_words(sha256({key.scope}))[0])};
 }
 
+/// Like digest_of(), but an empty fingerprint stands for the SHA-256 of the request's only message.
+KeyDigest digest_of(const Sender& sender, IdempotencyKey key, const Message& first) {
+    const auto fingerprint = key.fingerprint.empty() ? hash_bytes(sha256({first.payload})) : std::string{key.fingerprint};
+    key.fingerprint = fingerprint;
+    return digest_of(sender, key);
+}
+
 bool is_unsettled(const Pending& pending) { return pending.keyed && !pending.keyed->is_settled; }
 
 /// Returns true if an unsettled request may be in a round: we have bid it, or its client may have sent it to another node.
@@ -48,7 +55,7 @@ void KeyedRequests::text_arrived(const ClientArrived& arrived, const TextOptions
     const auto request = std::make_shared<KeyedRequest>(known_, arrived, RequestId::plain_text());
     request->messages = 1;
     if (options.key.empty()) request->digest = {.id_high = context_.incarnation.value, .id_low = ++made_keys_};
-    else request->digest = digest_of(arrived.sender, {"", options.key, 0, hash_bytes(sha256({message.payload}))});
+    else request->digest = digest_of(arrived.sender, {"", options.key, 0, ""}, message);
     // The writer takes the key from the bid's entry, so placeholders will do in the frame.
     accept(arrived, request, Blob::of(encode_keyed_push(own_id_, 1, {"", "-", 0, "-"}, {message})), message.timestamp);
 }
@@ -59,9 +66,10 @@ void KeyedRequests::push_arrived(const ClientArrived& arrived, const KeyedPush& 
     if (push.client_id.starts_with(anonymous_prefix))
         return refuse(*request, RejectCode::malformed, refusal_text::reserved_id());
     if (refusal) return refuse(*request, refusal->code, refusal->text);
-    request->digest = digest_of(arrived.sender, push.key);
+    const auto first = MessageReader{push}.next();
+    request->digest = digest_of(arrived.sender, push.key, first);
     request->messages = push.count;
-    accept(arrived, request, arrived.frame, MessageReader{push}.next().timestamp);
+    accept(arrived, request, arrived.frame, first.timestamp);
 }
 
 void KeyedRequests::accept(const ClientArrived& arrived, const Request& request, Blob frame, Timestamp timestamp) {

@@ -143,8 +143,11 @@ class Send(unittest.TestCase):
     def test_all_entrances_share_their_keys(self):
         self.assertEqual((request_text(self.ring, 0, b"key=k", b"one"), self.send("k", "one").stdout), ("OK 1", "1\n"))
         with Dealer(self.ring, 0, "tea", 1) as client:
-            client.send("keyed_push", "tea", 7, "", "k", 0, hashlib.sha256(b"one").digest(), [[0, "one"]])
-            self.assertEqual(client.receive()[:5], ["keyed_ack", "tea", 7, 1, 1])
+            for fingerprint in hashlib.sha256(b"one").digest(), b"":
+                client.send("keyed_push", "tea", 7, "", "k", 0, fingerprint, [[0, "one"]])
+                self.assertEqual(client.receive()[:5], ["keyed_ack", "tea", 7, 1, 1])
+            client.send("keyed_push", "tea", 8, "", "k", 0, b"", [[0, "one"], [0, "two"]])
+            self.assertIn("several messages needs a fingerprint", client.receive()[-1])
 
     def test_bad_input_stores_nothing(self):
         for status, *words in [(2, "", "a"), (2, "k" * 256, "a"), (2, "k", "-"), (2, "k"), (2, "k", "--file", __file__),
