@@ -12,7 +12,8 @@ const diagram = {
   ledger: null,
   events: new Map(), // by key
   views: new Map(), // by epoch
-  rows: [], // as drawn, oldest first
+  rows: [], // oldest first, including those that are folded
+  opened: new Set(), // the keys of the rows that were selected since the page was paused; their folds are open
   items: new Map(), // the element of each row, by everything that it shows
   scrolledTo: 0,
   selected: null, // a row, or null while the page follows the ring
@@ -54,6 +55,7 @@ const KINDS = {
   silent: { mark: "‖", text: (row) => `Node ${row.node} is frozen or cut off: it does not respond` },
   lost: { mark: "?", text: (row) => `Node ${row.node} does not respond` },
   epoch: { text: (row) => `Epoch ${row.epoch} begins with a new token at ${clock(row.wall_ms)}: ${row.why}` },
+  fold: { mark: "+", text: (row) => `${count(row.hops.length, "hop")} ${row.what}` },
   missed: { text: (row) => `This page has no record of ${row.what}` },
 };
 const sentenceOf = (row) => KINDS[row.kind].text(row);
@@ -127,8 +129,27 @@ function diagramRows() {
   }
   return rows;
 }
-/// The node that had the token at this row, or null.
-const holderAt = (row) => (["hop", "write", "epoch"].includes(row?.kind) ? row.node : null);
+const hasMessages = (hop) => Boolean(hop.open?.bids.some((bid) => bid.earliest));
+/// Describes a hop that is not part of a vote on messages, or returns null for any other row.
+function routineOf(row) {
+  if (row.kind !== "hop" || hasMessages(row)) return null;
+  return !row.open && row.round > 0 ? `pass on the result of round ${number(row.round)}` : "without messages";
+}
+/// Replaces each run of routine hops with one row, unless the user has opened it. That row has the key of its first hop.
+function folded(rows) {
+  const runs = [];
+  for (const row of rows) {
+    const what = routineOf(row);
+    if (what && what === runs.at(-1)?.what) runs.at(-1).hops.push(row);
+    else runs.push({ what, hops: [row] });
+  }
+  return runs.flatMap(({ what, hops }) => {
+    if (hops.length === 1 || hops.some((hop) => diagram.opened.has(hop.key))) return hops;
+    return { kind: "fold", key: hops[0].key, epoch: hops[0].epoch, node: hops.at(-1).node, what, hops };
+  });
+}
+/// The node that had the token at this row, or null. For a fold, it is the node of the last hop.
+const holderAt = (row) => (["hop", "write", "epoch", "fold"].includes(row?.kind) ? row.node : null);
 /// The members at this row, or undefined if the page does not know them.
 function membersAt(row) {
   if (row.kind !== "fenced") return diagram.views.get(row.epoch)?.members;
@@ -140,9 +161,10 @@ function membersAt(row) {
 /// A line between two rows is drawn in halves, which meet at their border, so that rows can have any height.
 /// @param from, to  the nodes that have the token in the rows above and below, or null if there is no line
 function makeRow(row, lanes, members, from, to) {
-  const isIdle = row.kind === "hop" ? !row.open?.bids.some((bid) => bid.earliest) : row.messages === 0;
+  const isIdle = row.kind === "fold" || routineOf(row) != null || row.messages === 0;
   const item = make(document.createDocumentFragment(), "li", { class: row.kind + (isIdle ? " idle" : "") });
   item.dataset.key = row.key;
+  if (row.kind === "fold") item.title = "Click to show these hops";
   const svg = make(make(item, "span", { class: "lanes", "aria-hidden": "true" }), "svg");
   const x = (one, other = one) => (50 * (lanes.indexOf(one) + lanes.indexOf(other) + 1)) / lanes.length + "%";
   for (const id of members) make(svg, "line", { class: "lane", x1: x(id), x2: x(id), y2: "100%" });
@@ -159,13 +181,14 @@ function makeRow(row, lanes, members, from, to) {
 /// Brings the list up to date, and leaves the rows that have not changed in place.
 function drawDiagram(isPaused) {
   const list = at("hops");
-  const rows = (diagram.rows = diagramRows());
-  const ids = [...viewsInOrder().flatMap((view) => view.members), ...rows.flatMap((row) => row.node ?? [])];
+  diagram.rows = diagramRows();
+  const rows = folded(diagram.rows);
+  const ids = [...viewsInOrder().flatMap((view) => view.members), ...diagram.rows.flatMap((row) => row.node ?? [])];
   const lanes = [...new Set(ids)].sort((a, b) => a - b);
   const areLinked = (a, b) => holderAt(a) != null && holderAt(b) != null && a.epoch === b.epoch;
   const items = new Map(rows.map((row, index) => {
     const [from, to] = [rows[index - 1], rows[index + 1]].map((other) => (areLinked(row, other) ? other.node : null));
-    const look = [row.key, row.kind, row.what, row.why, from, to, lanes].join();
+    const look = [row.key, row.kind, row.what, row.hops?.length, row.why, from, to, lanes].join();
     return [look, diagram.items.get(look) ?? makeRow(row, lanes, membersAt(row) ?? lanes, from, to)];
   }));
   // The list may have been resized since we scrolled it, so its present end does not show whether the user has scrolled up.
@@ -191,9 +214,13 @@ function markSelected() {
   item?.setAttribute("aria-current", "step");
   return item;
 }
-/// Selects a row, or none, and scrolls to it or to the end. The page itself does not scroll.
+/// Selects a row and opens its fold, or selects none and closes all folds. Scrolls the list, but not the page, to that row
+/// or to the end.
 function selectRow(row) {
   diagram.selected = row;
+  if (row) diagram.opened.add(row.key);
+  else diagram.opened.clear();
+  drawDiagram(Boolean(row));
   put(at("step_text"), row ? sentenceOf(row) : "");
   const list = at("hops");
   const item = markSelected();

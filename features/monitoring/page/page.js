@@ -463,7 +463,8 @@ function draw(picture) {
 /// Pauses the page at a row of the diagram, or resumes it if the row is null.
 function pauseAt(row) {
   paused = Boolean(row);
-  at("pause").setAttribute("aria-pressed", String(paused));
+  put(at("pause"), paused ? "Resume" : "Pause");
+  at("pause").classList.toggle("paused", paused);
   selectRow(row);
 }
 /// Pauses the page, and draws the ring and the ballots as they were at this row of the diagram.

@@ -223,7 +223,7 @@ class Page(unittest.TestCase):
                                    "status", "metrics", "readyz"])
         self.browser.ask("document.getElementById('pause').focus()")
         self.browser.press(" ", "Space", " ")
-        self.assertEqual(self.browser.ask("document.getElementById('pause').getAttribute('aria-pressed')"), "true")
+        self.assertEqual(self.browser.ask("document.getElementById('pause').textContent"), "Resume")
         push_text(self.ring, 0, "while it pauses")
         time.sleep(1.5)  # three pictures: that nothing happens can only be waited for
         self.assertNotIn("while it pauses", self.browser.ask("document.getElementById('output').innerText"))

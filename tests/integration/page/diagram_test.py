@@ -94,6 +94,22 @@ class Diagram(unittest.TestCase):
         self.click("at('pause')")
         self.browser.until("!document.querySelector('[aria-current]') && /messages/.test(at('centre_2').textContent)", "it is live")
 
+    def test_laps_without_a_vote_are_folded_until_they_are_selected(self):
+        self.start(4, ANEL_HOP_DELAY_MS="20")
+        push_text(self.ring, 1, "hello")
+        self.wait_shown(r"writes 1 message as round (\d+)\n[34] hops pass on the result of round \1")
+        self.assertNotRegex(self.ask(SENTENCES), r"passes on the result.*\n.*passes on the result")
+        self.click_row("hops pass on the result")
+        self.assertRegex(self.step()[0], "^Node 1 passes on the result")
+        self.assertRegex(self.ask(SENTENCES), r"(\nNode \d passes on the result of round \d+){3}")
+        self.assertEqual(self.ask("at('pause').textContent"), "Resume")
+        self.click("at('pause')")
+        self.assertEqual(self.ask("at('pause').textContent"), "Pause")
+        self.assertRegex(self.ask(SENTENCES), "hops pass on the result")
+        with Dealer(self.ring, 2, "silent", 1) as client:
+            client.hello()  # opening a session takes a round without messages
+        self.wait_shown(r"\d hops without messages\nNode \d[^\n]* writes round \d+, without messages")
+
     def test_every_hop_is_drawn_in_order_or_marked_as_missed(self):
         self.start(3, ANEL_LOG="debug")
 
