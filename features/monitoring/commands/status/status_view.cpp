@@ -277,11 +277,11 @@ std::set<std::string> risks_of(const std::vector<NodeAnswer>& answers) {
 }
 
 std::vector<std::string> table_of(const std::vector<NodeAnswer>& answers) {
-    constexpr std::string_view row = "{:<{}}{:>4}  {:<12}{:<8}{:>6}  {:<11}{:>9}{:>10}{:>11}  {:<7}{:>8}";
+    constexpr std::string_view row = "{:<{}}{:>4}  {:<12}{:<8}{:>6}  {:<11}{:>11}  {:<7}{:>8}";
     std::size_t width = 8;
     for (const auto& answer : answers) width = std::max(width, answer.address.size() + 1);
-    std::vector lines{fmt::format(row, "ADDRESS", width, "NODE", "STATE", "PUSHES", "EPOCH", "MEMBERS", "ROUND",
-                                  "DURABLE", "SEQUENCE", "HOLDER", "PENDING")};
+    std::vector lines{fmt::format(row, "ADDRESS", width, "NODE", "STATE", "PUSHES", "EPOCH", "MEMBERS", "SEQUENCE",
+                                  "HOLDER", "PENDING")};
     for (const auto& answer : answers) {
         if (!answer.status) {
             lines.push_back(fmt::format("{:<{}}{:>4}  {}", answer.address, width, "-", answer.problem));
@@ -290,8 +290,8 @@ std::vector<std::string> table_of(const std::vector<NodeAnswer>& answers) {
         const auto field = [&](const char* key) { return field_of(*answer.status, key); };
         const auto holder = field("holder") == "yes" && field("parked") == "yes" ? "parked" : field("holder");
         lines.push_back(fmt::format(row, answer.address, width, field("node"), field("state"), field("taking_pushes"),
-                                    field("epoch"), field("members"), field("round"), field("durable_round"),
-                                    field("sequence"), holder, field("pending_messages")));
+                                    field("epoch"), field("members"), field("sequence"), holder,
+                                    field("pending_messages")));
         if (const auto why = field("refuses_because"); why != "-") lines.back() += "  " + why;
     }
     if (const auto versions = versions_of(answers); !versions.empty()) lines.push_back("versions: " + versions);
