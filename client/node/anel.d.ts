@@ -5,7 +5,7 @@ export type Addresses = string | readonly string[];
 
 export class AnelError extends Error {
   private constructor();
-  /** A reject code of the protocol, `would_block` or `closed`. */
+  /** A reject code of the protocol, `idempotency_conflict`, `would_block` or `closed`. */
   code: string;
   /** True if the message may have been stored. Otherwise it was not, and sending it again creates no duplicate. */
   unknown: boolean;
@@ -23,10 +23,16 @@ export class Client {
   constructor(nodes: Addresses, options?: { name?: string | undefined; keyFile?: string | undefined });
   /**
    * Resolves once the message is durable, however long that takes. `sequence` may be null if an ack was lost.
-   * @throws AnelError `too_large`, `would_block` or `session_retired`, after which the client continues; `closed`,
-   *   `other_history`, `other_ledger`, `wrong_name`, `conflict` or `malformed`, after which every call fails.
+   * @param options.idempotencyKey 1 to 255 bytes that name the event, such as "order-17". The message is stored only once
+   *   for its key, even if another process repeats the call, and a repeat returns the original sequence. The ring
+   *   remembers the last 100,000 keys, which it shares with plain text's `key=`. The message is stored after all messages
+   *   that were durable before the call, and before all that are sent after it resolves. It is not ordered with messages
+   *   that are pending at the same time.
+   * @throws AnelError `idempotency_conflict` (the key was used for a different message), `too_large`, `would_block` or
+   *   `session_retired`, after which the client continues; `closed`, `other_history`, `other_ledger`, `wrong_name`,
+   *   `conflict` or `malformed`, after which every call fails.
    */
-  send(message: string | Uint8Array): Promise<{ sequence: number | null }>;
+  send(message: string | Uint8Array, options?: { idempotencyKey?: string | undefined }): Promise<{ sequence: number | null }>;
   /** Waits for pending sends, and ends the session. After `timeoutMs` (10,000 by default), they fail with `closed`. */
   close(timeoutMs?: number): Promise<void>;
 }

@@ -10,6 +10,8 @@ const QUEUE_BYTES_MAX = 64 * 1024 * 1024;
 const PENDING_BYTES = 800; // the memory of a queued message besides its payload: a Buffer, promises and closures
 const OVERHEAD_BYTES = 128; // counted for each message of a batch; it also covers the header of a push
 const NAME_BYTES_MAX = 47; // leaves room for the random part of a client id
+const KEY_BYTES_MAX = 255;
+const KEYED_BATCH_MAX = 128; // each gets its own response, and a node drops those that do not fit into its send queue
 const EVICTABLE_AFTER_MS = 1000; // an idle session is confirmed first, so that its eviction costs no message
 const EMPTY_FETCHES_MAX = 5;
 
@@ -23,7 +25,7 @@ export class Client {
   #ackedAt = 0;
   #queue = []; // messages that have no number yet
   #queueBytes = 0;
-  #batch = []; // messages in flight; the last one has the number `#session.sent`
+  #batch = []; // messages in flight; either all have an idempotency key, or the last has the number `#session.sent`
   #draining = null;
   #closing = null;
   #error = null; // why the client has stopped
@@ -38,7 +40,10 @@ export class Client {
     this.#newSession();
   }
 
-  async send(message) {
+  async send(message, { idempotencyKey: key, ...others } = {}) {
+    if (Object.keys(others).length) throw new TypeError("invalid options: expected { idempotencyKey }");
+    if (key !== undefined && (typeof key !== "string" || !key || Buffer.byteLength(key) > KEY_BYTES_MAX))
+      throw new TypeError(`invalid idempotency key: expected a string of 1 to ${KEY_BYTES_MAX} bytes`);
     if (typeof message !== "string" && !(message instanceof Uint8Array))
       throw new TypeError("invalid message: expected a string, a Buffer or a Uint8Array");
     if (this.#closing) throw new AnelError("closed", "the client is closed");
@@ -47,7 +52,7 @@ export class Client {
     const payload = Buffer.from(message); // a copy, so the caller may reuse its buffer
     this.#queueBytes += payload.length + PENDING_BYTES;
     return new Promise((resolve, reject) => {
-      this.#queue.push({ timestamp: Date.now() * 1000, payload, sequence: null, resolve, reject });
+      this.#queue.push({ timestamp: Date.now() * 1000, payload, key, sequence: null, resolve, reject });
       this.#draining ??= this.#drain();
     });
   }
@@ -81,7 +86,7 @@ export class Client {
           this.#stop(error);
           break;
         }
-        this.#abandonBatch(error); // a new session could store it a second time
+        if (!this.#batch[0]?.key) this.#abandonBatch(error); // a new session could store it a second time
         this.#newSession();
         this.#link.switchNode();
       }
@@ -104,8 +109,10 @@ export class Client {
   #fillBatch() {
     const { max_message_bytes: largest, max_batch_bytes: frameBytes } = this.#limits;
     let [count, bytes] = [0, 0];
+    const isKeyed = Boolean(this.#queue[0]?.key);
     for (const message of this.#queue) {
       const size = message.payload.length;
+      if (Boolean(message.key) !== isKeyed || (isKeyed && count === KEYED_BATCH_MAX)) break;
       if (count && bytes + size + OVERHEAD_BYTES > Math.min(BATCH_BYTES, frameBytes)) break;
       count++;
       this.#queueBytes -= size + PENDING_BYTES;
@@ -117,10 +124,13 @@ export class Client {
   }
 
   async #push() {
-    if (!this.#link.isConnected || performance.now() > this.#ackedAt + EVICTABLE_AFTER_MS) await this.#hello();
     const [session, batch] = [this.#session, this.#batch];
+    const isKeyed = Boolean((batch[0] ?? this.#queue[0])?.key);
+    const mayBeEvicted = !isKeyed && performance.now() > this.#ackedAt + EVICTABLE_AFTER_MS;
+    if (!this.#link.isConnected || mayBeEvicted) await this.#hello();
     if (!batch.length) this.#fillBatch();
     if (!batch.length) return;
+    if (isKeyed) return this.#pushKeyed();
     const first = session.acked + 1;
     session.sent = session.acked + batch.length;
     const push = ["push", session.id, session.instance, first, batch.map(({ timestamp, payload }) => [timestamp, payload])];
@@ -133,6 +143,30 @@ export class Client {
       this.#cursor = `${this.#ledger}:${sequence}:${hash}`;
       return batch.splice(0).forEach((message) => message.resolve({ sequence: message.sequence }));
     }
+  }
+
+  /** Sends each message as a request of its own. Those that are still in the batch afterwards go to the next node. */
+  async #pushKeyed() {
+    const requests = [...this.#batch];
+    for (const [index, { timestamp, payload, key }] of requests.entries())
+      await this.#link.send(["keyed_push", this.#session.id, index + 1, "", key, 0, "", [[timestamp, payload]]]);
+    let rejection; // thrown only at the end, or a rate limit would keep us from ever reading an ack
+    for (let left = requests.length; left; left--) {
+      const [, request, ...fields] = await this.#link.receive("keyed_ack", "keyed_reject");
+      const message = requests[request - 1];
+      if (typeof fields[0] !== "string") {
+        const [sequence, , , hash] = fields;
+        if (sequence >= Number(this.#cursor.split(":")[1])) this.#cursor = `${this.#ledger}:${sequence}:${hash}`;
+        message.resolve({ sequence });
+      } else if (fields[0] === "conflict") {
+        message.reject(new AnelError("idempotency_conflict", fields[1]));
+      } else {
+        rejection = new AnelError(fields[0], fields[1]);
+        continue;
+      }
+      this.#batch.splice(this.#batch.indexOf(message), 1);
+    }
+    if (rejection) throw rejection;
   }
 
   #abandonBatch({ code, message }) {

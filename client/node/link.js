@@ -60,12 +60,16 @@ export class Link {
 
   /** Sends a request, and returns the fields of the first response of the wanted kind. */
   async ask(request, wanted) {
+    await this.send(request);
+    return this.receive(wanted);
+  }
+
+  async send(request) {
     const laps = Math.floor(this.#timeouts / this.#nodes.length);
     const timeout = Math.min(TIMEOUT_MS * 2 ** laps, TIMEOUT_MS_MAX);
     if (!this.#socket?.writable) await this.#connect(timeout);
     this.#socket.receiveTimeout = timeout;
     await this.#socket.send(["", msgpack.pack([1, ...request])]); // the envelope turns off updates of the node list
-    return this.receive(wanted);
   }
 
   /** Tries each address of the current node. libzmq would use only one, and would not say why it failed. */
@@ -90,10 +94,10 @@ export class Link {
     throw new AnelError("unreachable", `${this.#nodes[0]}: cannot connect; check that the node is running`);
   }
 
-  async receive(wanted) {
+  async receive(...wanted) {
     for (;;) {
       const [, kind, ...fields] = msgpack.unpack((await this.#socket.receive()).at(-1));
-      if (kind === wanted) return fields;
+      if (wanted.includes(kind)) return fields;
       if (kind === "busy") throw new AnelError(kind, "the node is overloaded, or the key has reached its rate limit");
       if (kind !== "reject") continue;
       const isFeed = typeof fields[1] === "string";

@@ -1,5 +1,7 @@
 #include "anel/client.hpp"
 
+#include <fmt/format.h>
+
 #include <utility>
 
 #include "client/src/checks.hpp"
@@ -17,6 +19,15 @@ Client::Client(ProcessLocal<Shell> shell) : shell_{std::move(shell)} {}
 
 Outcome Client::send(std::string_view payload, Timestamp timestamp, std::chrono::milliseconds timeout) {
     return shell_->send(payload, timestamp, timeout);
+}
+
+Outcome Client::send(std::string_view payload, Timestamp timestamp, std::chrono::milliseconds timeout,
+                     std::string_view idempotency_key) {
+    if (idempotency_key.empty() || idempotency_key.size() > limits::idempotency_key_bytes_max) {
+        return Refused{Code::malformed, fmt::format("the idempotency key has {} bytes; it must have 1 to {}",
+                                                    idempotency_key.size(), limits::idempotency_key_bytes_max)};
+    }
+    return shell_->send_keyed({"", idempotency_key, 0, ""}, {timestamp, payload}, timeout);
 }
 
 std::future<Outcome> Client::push(std::string_view payload, Timestamp timestamp) {

@@ -27,6 +27,7 @@ std::string_view name_of(Code code) {
         case Code::closed: return "closed";
         case Code::cannot_start: return "cannot_start";
         case Code::forked: return "forked";
+        case Code::idempotency_conflict: return "idempotency_conflict";
         case Code::removed: return "removed";
         case Code::damaged: return "damaged";
         case Code::name_refused: return "name_refused";

@@ -1,4 +1,4 @@
-// Keyed pushes for `anel send` and the gateway. Users of the library get the same guarantee from their session.
+// Keyed pushes of several messages, for `anel send` and the gateway. Users of the library call Client::send().
 #pragma once
 
 #include "anel/client.hpp"
@@ -7,7 +7,7 @@
 namespace anel::client {
 
 /// Sends messages that are stored together, and only once for their key. Never blocks. Options::on_settled reports the
-/// outcome under one ordinal (see Session::add_keyed); it is Refused with `conflict` if the key has another fingerprint.
+/// outcome under one ordinal (see Session::add_keyed); it is Refused with `idempotency_conflict` if the key has another fingerprint.
 /// @param payloads  at least one
 /// @return the ordinal, or `too_large`, `would_block`, or the error that stopped the client
 [[nodiscard]] tl::expected<Ordinal, Refused> post_keyed(Client& client, const IdempotencyKey& key,

@@ -119,6 +119,20 @@ Shell::~Shell() { (void)close(std::chrono::milliseconds{0}, OnClose::keep_sessio
 
 // --- called on user threads ----------------------------------------------------------------------
 
+/// Waits for room in the window, unless the options forbid it. Returns the reason if the message cannot be added.
+std::optional<Refused> Shell::wait_for_admission(std::string_view payload,
+                                                 std::optional<std::chrono::steady_clock::time_point> until,
+                                                 std::unique_lock<std::mutex>& lock) {
+    auto refused = session_.refusal(payload);
+    // Callbacks run on the client's thread, so waiting for capacity there would deadlock.
+    while (refused && refused->code == Code::would_block && options_.when_full == WhenFull::block && !is_own_thread()) {
+        const auto end = until.value_or(deadline_after(std::chrono::milliseconds::max()));
+        if (!changed_.wait_until(lock, end, [&] { return session_.has_capacity() || ended_; })) break;
+        refused = session_.refusal(payload);
+    }
+    return refused;
+}
+
 tl::expected<Taken, Refused> Shell::push(std::span<const std::string_view> payloads, Timestamp timestamp,
                                          Callback callback,
                                          std::optional<std::chrono::steady_clock::time_point> awaited_until,
@@ -126,15 +140,8 @@ tl::expected<Taken, Refused> Shell::push(std::span<const std::string_view> paylo
     if (is_inherited()) return tl::unexpected{Refused{ForkGuard::error()}};
     if (payloads.empty()) return Taken{.first = {1}, .last = {0}};
     std::unique_lock lock{mutex_};
-    auto refused = session_.refusal(payloads.front());
-    // Callbacks run on the client's thread, so waiting for capacity there would deadlock.
-    const bool in_callback = is_own_thread();
-    while (refused && refused->code == Code::would_block && options_.when_full == WhenFull::block && !in_callback) {
-        const auto until = awaited_until.value_or(deadline_after(std::chrono::milliseconds::max()));
-        if (!changed_.wait_until(lock, until, [&] { return session_.has_capacity() || ended_; })) break;
-        refused = session_.refusal(payloads.front());
-    }
-    if (refused) return tl::unexpected{std::move(*refused)};
+    if (auto refused = wait_for_admission(payloads.front(), awaited_until, lock))
+        return tl::unexpected{std::move(*refused)};
     Taken taken{session_.last_ordinal().next(), {}};
     for (const auto payload : payloads) {
         if (!session_.fits(payload)) break;
@@ -142,7 +149,7 @@ tl::expected<Taken, Refused> Shell::push(std::span<const std::string_view> paylo
     }
     if (callback) callbacks_.emplace_hint(callbacks_.end(), taken.last, std::move(callback));
     const bool wanted = session_.wants_step();
-    const bool alone = wanted && !in_callback && session_.sends_alone();
+    const bool alone = wanted && !is_own_thread() && session_.sends_alone();
     lock.unlock();
     if (wanted && !(alone && send_alone(taken.last, awaited_until))) wake();
     return taken;
@@ -166,10 +173,29 @@ Outcome Shell::send(std::string_view payload, Timestamp timestamp, std::chrono::
     auto future = outcome->get_future();
     const auto fulfil = [outcome](const Outcome& result) { outcome->set_value(result); };
     if (const auto taken = push({&payload, 1}, timestamp, fulfil, until, is_prompt); !taken) return taken.error();
-    const auto status = future.wait_until(until);
+    auto result = wait_for_outcome(std::move(future), until);
     returned_from = this;
     returned_at = now();
-    if (status == std::future_status::ready) return future.get();
+    return result;
+}
+
+Outcome Shell::send_keyed(const IdempotencyKey& key, const Message& message, std::chrono::milliseconds deadline) {
+    if (is_inherited()) return Refused{ForkGuard::error()};
+    const auto until = end_of_wait(deadline);
+    const auto outcome = std::make_shared<std::promise<Outcome>>();
+    auto future = outcome->get_future();
+    {
+        std::unique_lock lock{mutex_};
+        if (auto refused = wait_for_admission(message.payload, until, lock)) return *refused;
+        callbacks_.emplace(session_.add_keyed(key, {message}),
+                           [outcome](const Outcome& result) { outcome->set_value(result); });
+    }
+    wake();
+    return wait_for_outcome(std::move(future), until);
+}
+
+Outcome Shell::wait_for_outcome(std::future<Outcome> future, std::chrono::steady_clock::time_point until) {
+    if (future.wait_until(until) == std::future_status::ready) return future.get();
     return Unknown{last_error().value_or(ClientError{Code::timeout, "no ack arrived in time"})};
 }
 

@@ -46,6 +46,7 @@ public:
     /// See post_keyed().
     tl::expected<Ordinal, Refused> push_keyed(const IdempotencyKey& key, const std::vector<Message>& messages);
     Outcome send(std::string_view payload, Timestamp timestamp, std::chrono::milliseconds deadline);
+    Outcome send_keyed(const IdempotencyKey& key, const Message& message, std::chrono::milliseconds deadline);
     bool wait_for_capacity(std::chrono::milliseconds deadline);
     /// Waits until a node accepts the session, or the session fails. Fails with `timeout`. Only works if a Claim
     /// was passed to start().
@@ -68,6 +69,10 @@ public:
 private:
     template <class Condition>
     Expected<void> wait_for(std::chrono::milliseconds deadline, Condition condition);
+    std::optional<Refused> wait_for_admission(std::string_view payload,
+                                              std::optional<std::chrono::steady_clock::time_point> until,
+                                              std::unique_lock<std::mutex>& lock);
+    Outcome wait_for_outcome(std::future<Outcome> future, std::chrono::steady_clock::time_point until);
     void run();
     bool send_alone(Ordinal ordinal, std::optional<std::chrono::steady_clock::time_point> awaited_until);
     void await_ack(Duration at_most);

@@ -34,12 +34,12 @@ class AsyncioReader:
 class CppReader:
     """Controls the C++ reader through the program in reader_driver.cpp."""
 
-    def __init__(self, feeds, start="oldest", key=None, name=None):
+    def __init__(self, feeds, start="oldest", key_file=None, name=None):
         if isinstance(start, datetime):
             words = ["time", (start - EPOCH) // MICROSECOND]
         else:
             words = ["sequence" if isinstance(start, int) else start if start in ("oldest", "end") else "cursor", start]
-        command = [os.path.join(BINARIES, "reader_driver"), feeds, *words, key or "", name or ""]
+        command = [os.path.join(BINARIES, "reader_driver"), feeds, *words, key_file or "", name or ""]
         self.program = subprocess.Popen(map(str, command), stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
         self.last_error = None
         if why := self.program.stdout.readline().strip():

@@ -42,7 +42,8 @@ enum class OnClose {
 /// The client uses the ring of the first node that responds, and skips any nodes that belong to a different ring. After
 /// a few messages, the client reconnects to the token holder (see Options::stay).
 ///
-/// A Client does not persist anything. For exactly-once delivery across restarts of your program, use a Producer.
+/// A Client does not persist anything. For exactly-once delivery across restarts of your program, use a Producer, or
+/// pass an idempotency key to send().
 ///
 /// Errors of send(), push() and post():
 /// - `too_large`, `would_block`, `malformed`: only this message is Refused.
@@ -69,6 +70,16 @@ public:
     /// the outcome is Unknown and the client keeps retrying, so do not resend the message. The call may overrun the
     /// timeout by 5 ms.
     [[nodiscard]] Outcome send(std::string_view payload, Timestamp timestamp, std::chrono::milliseconds timeout);
+    /// Like send(), but stores the message only once for its key, even if another process repeats the call. A repeat
+    /// returns the sequence of the original, so it is safe to call this again after Unknown. The ring remembers the
+    /// last 100,000 keys, which it shares with plain text's `key=`.
+    ///
+    /// The message is stored after all messages that were Durable before the call, and before all that are pushed once
+    /// it is Durable. It is not ordered with messages that are pending at the same time.
+    /// @param idempotency_key  1 to 255 bytes that name the event, such as "order-17"; otherwise, `malformed`
+    /// @return Refused with `idempotency_conflict` if the key was used for a different payload. The client continues.
+    [[nodiscard]] Outcome send(std::string_view payload, Timestamp timestamp, std::chrono::milliseconds timeout,
+                               std::string_view idempotency_key);
     /// Pushes one message without waiting for its outcome. For high volumes, a callback or post() is more efficient.
     /// @return a future that becomes ready when the outcome is known.
     [[nodiscard]] std::future<Outcome> push(std::string_view payload, Timestamp timestamp);
@@ -86,6 +97,10 @@ public:
     /// These overloads use the current time as the timestamp.
     [[nodiscard]] Outcome send(std::string_view payload, std::chrono::milliseconds timeout) {
         return send(payload, timestamp_now(), timeout);
+    }
+    [[nodiscard]] Outcome send(std::string_view payload, std::chrono::milliseconds timeout,
+                               std::string_view idempotency_key) {
+        return send(payload, timestamp_now(), timeout, idempotency_key);
     }
     [[nodiscard]] std::future<Outcome> push(std::string_view payload) { return push(payload, timestamp_now()); }
     [[nodiscard]] tl::expected<Ordinal, Refused> push(std::string_view payload, Callback callback) {

@@ -35,6 +35,8 @@ enum class Code {
     cannot_start,  ///< the options or the key cannot be used, or the process has run out of threads or descriptors
     forked,        ///< a forked child has inherited the object; it may destroy it, and must open its own
 
+    idempotency_conflict,  ///< the idempotency key was already used for a different message
+
     // Reader errors.
     removed,       ///< the file with the next message was deleted by retention or by an operator
     damaged,       ///< the next message is corrupt

@@ -3,13 +3,13 @@
 from .client import Client
 from .messages import Message
 from .options import Options
-from .outcome import Closed, Durable, Error, Lost, Refused, ResumeError, Unknown, Unreadable
+from .outcome import Closed, Durable, Error, IdempotencyConflict, Lost, Refused, ResumeError, Unknown, Unreadable
 from .producer import Producer, Progress
 from .reader import Reader
 
 __version__ = "2.0.0"  # as in CMakeLists.txt
 
 __all__ = [
-    "Client", "Closed", "Durable", "Error", "Lost", "Message", "Options", "Producer", "Progress", "Reader", "Refused",
-    "ResumeError", "Unknown", "Unreadable"
+    "Client", "Closed", "Durable", "Error", "IdempotencyConflict", "Lost", "Message", "Options", "Producer", "Progress",
+    "Reader", "Refused", "ResumeError", "Unknown", "Unreadable"
 ]

@@ -15,7 +15,7 @@ from .messages import Message
 from .options import Options, check_process, checked_timeout, nodes_and_key
 from .outcome import Durable, Error, Outcome
 from .reader import ReaderShell
-from .shell import CLOSE_TIMEOUT, INTERRUPTED_CLOSE_TIMEOUT, Shell, Text, packed
+from .shell import CLOSE_TIMEOUT, INTERRUPTED_CLOSE_TIMEOUT, Shell, Text, packed, with_key
 
 
 class Client(Shell):
@@ -83,16 +83,21 @@ class Client(Shell):
         if session.wants_step():
             self._cycle_soon()
 
-    async def send(self, text: Text, time: int | None = None) -> Durable:
+    async def send(
+        self, text: Text, time: int | None = None, *, idempotency_key: str | bytes | None = None
+    ) -> Durable:
         """Pushes a message and waits until it is durable.
 
         If this call is cancelled while waiting for the ack, the client keeps sending the message, so do not resend it.
-        Call `flush` to find out whether it was stored.
+        Call `flush` to find out whether it was stored. With an idempotency key, you can simply repeat the call.
+
+        idempotency_key: see `anel.Client.send`.
+        @raise IdempotencyConflict: the key was already used for a different text.
         @raise Refused, Closed: the message was not stored.
         @raise Unknown: the message may or may not have been stored.
         """
         future: asyncio.Future[Durable] = self._loop.create_future()
-        await self._accept(packed(text, time), future, self._is_prompt())
+        await self._accept(with_key(packed(text, time), idempotency_key), future, self._is_prompt())
         durable = await future
         self._send_returns()
         return durable
@@ -152,7 +157,7 @@ class Client(Shell):
         if self._line:
             await self._wait_in_line(lambda: True)
         backlog, last = self._session.backlog, self._pushed
-        await self._wait_for(lambda: backlog.messages == 0 or backlog.oldest_token()[0] > last)
+        await self._wait_for(lambda: all(number > last for number, _ in backlog.oldest_tokens()))
 
     async def _wait_in_line(self, condition: Callable[[], bool]) -> None:
         """Waits until all earlier calls have finished or were cancelled, and the condition is true."""

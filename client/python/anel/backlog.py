@@ -42,6 +42,17 @@ class Batch:
         return tail
 
 
+class Keyed:
+    """A message with an idempotency key. Any node answers a repeat as it answered the original, so it needs no number."""
+
+    __slots__ = ("message", "token", "was_sent")
+
+    def __init__(self, message: wire.KeyedMessage, token: Any) -> None:
+        self.message = message
+        self.token = token
+        self.was_sent = False  # on any link, so it may be stored
+
+
 class Settled:
     """Reports the outcome for each token. The outcomes are either all Durable or all the same error."""
 
@@ -71,7 +82,10 @@ class Backlog:
         self.acked = 0
         self.assigned = 0  # the last client sequence assigned to a message
         self.in_flight_bytes = 0  # size of the frames of the batches from `skipped` to `next`
-        self.messages = 0  # the number of pending messages
+        self.keyed: dict[int, Keyed] = {}  # by request number, oldest first; these are not part of any batch
+        self.keyed_in_flight: set[int] = set()  # the requests that were sent over this link
+        self._requests = 0
+        self.messages = 0  # the number of pending messages, including the keyed ones
         self.bytes = 0
 
     # --- new messages ---------------------------------------------------------------------------------
@@ -91,6 +105,12 @@ class Backlog:
             at = end
         self.messages += len(messages)
         self.bytes += sizes[-1]
+
+    def add_keyed(self, message: wire.KeyedMessage, token: Any) -> None:
+        self._requests += 1
+        self.keyed[self._requests] = Keyed(message, token)
+        self.messages += 1
+        self.bytes += len(message)
 
     def seal(self) -> None:
         """Closes the open batch and begins a new one."""
@@ -123,9 +143,10 @@ class Backlog:
         self.sent_next()
 
     # --- indexes --------------------------------------------------------------------------------------
-    def oldest_token(self) -> Any:
-        """Returns the token of the oldest pending message. The backlog must not be empty."""
-        return (self.batches[0] if self.batches else self.open).tokens[0]
+    def oldest_tokens(self) -> list[Any]:
+        """Returns the tokens of the oldest message in a batch and of the oldest keyed message, if there are any."""
+        batch = self.batches[0] if self.batches else self.open
+        return batch.tokens[:1] + [keyed.token for keyed in islice(self.keyed.values(), 1)]
 
     def find(self, sequence: int) -> int | None:
         """Returns the index of the batch that contains this client sequence, or None."""
@@ -183,6 +204,7 @@ class Backlog:
         for batch in self.batches[: self.numbered]:
             batch.sent_before = True
         self.next = self.skipped = self.in_flight_bytes = 0
+        self.keyed_in_flight.clear()
 
     def _recount_in_flight(self) -> None:
         self.in_flight_bytes = sum(batch.frame_bytes for batch in self.batches[self.skipped : self.next])
@@ -218,10 +240,19 @@ class Backlog:
         """Removes the messages that have client sequences."""
         return self._remove(0, self.numbered, repeat(outcome))
 
+    def settle_keyed(self, request: int, outcome: Outcome) -> Settled:
+        keyed = self.keyed.pop(request)
+        self.keyed_in_flight.discard(request)
+        self.messages -= 1
+        self.bytes -= len(keyed.message)
+        return Settled([keyed.token], [outcome])
+
     def settle_all(self, sent: Outcome, unsent: Outcome) -> list[Settled]:
         if self.open.messages:
             self.seal()
         settled = self.settle_sent(sent)
+        for request, keyed in list(self.keyed.items()):
+            settled.append(self.settle_keyed(request, sent if keyed.was_sent else unsent))
         return settled + self._remove(0, len(self.batches), repeat(unsent))
 
     def _remove(self, index: int, count: int, outcomes: Iterator[Outcome]) -> list[Settled]:

@@ -13,7 +13,7 @@ from .key import KeyFile
 from .options import Options, check_process, checked_timeout, nodes_and_key
 from .outcome import Durable, Error
 from .plural import plural
-from .shell import CLOSE_TIMEOUT, INTERRUPTED_CLOSE_TIMEOUT, Text, packed
+from .shell import CLOSE_TIMEOUT, INTERRUPTED_CLOSE_TIMEOUT, Text, packed, with_key
 from .threaded import Threaded
 
 
@@ -53,7 +53,8 @@ class Client(Threaded):
     Messages are stored in the order in which they were pushed. The client retries forever, failing over between nodes.
     To give up, use the timeout of `flush` or `close`. After a fork, the child must create its own client.
 
-    A Client does not persist anything. For exactly-once delivery across restarts of your program, use a Producer.
+    A Client does not persist anything. For exactly-once delivery across restarts of your program, use a Producer,
+    or pass an idempotency key to `send`.
     """
 
     def __init__(
@@ -98,15 +99,25 @@ class Client(Threaded):
         check_process(self._process)
         self._accept(packed(text, time), None, timeout)
 
-    def send(self, text: Text, time: int | None = None, *, timeout: float | None = None) -> Durable:
+    def send(
+        self, text: Text, time: int | None = None, *, timeout: float | None = None,
+        idempotency_key: str | bytes | None = None,
+    ) -> Durable:
         """Pushes a message and waits until it is durable.
 
+        idempotency_key: 1 to 255 bytes that name the event, such as "order-17". The message is stored only once for
+            its key, even if another process repeats the call, and a repeat returns the original sequence. The ring
+            remembers the last 100,000 keys, which it shares with plain text's `key=`. The message is stored after all
+            messages that were durable before the call, and before all that are pushed after it returns. It is not
+            ordered with messages that are pending at the same time.
+        @raise IdempotencyConflict: the key was already used for a different text.
         @raise Refused, Closed: the message was not stored. The code is `would_block` if the window stayed full.
         @raise Unknown: the message may or may not have been stored.
-        @raise TimeoutError: there is no outcome after `timeout` seconds. The client keeps retrying, so do not resend.
+        @raise TimeoutError: there is no outcome after `timeout` seconds. The client keeps retrying, so do not resend
+            the message unless it has an idempotency key.
         """
         self._refuse_own_thread()
-        outcome = self._outcome_of(packed(text, time), timeout)
+        outcome = self._outcome_of(with_key(packed(text, time), idempotency_key), timeout)
         if isinstance(outcome, Error):
             raise outcome.again()
         return outcome

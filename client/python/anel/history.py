@@ -46,8 +46,9 @@ class History:
         return (f"{self._dialer.node} {what}: it has ledger {ring.ledger:016x}, "
                 f"but this client expects {self.known.ledger:016x}")
 
-    def acked(self, ack: wire.Ack) -> None:
-        self.known = wire.ClientCursor(self._ledger, ack.sequence, ack.hash)
+    def acked(self, ack: wire.Ack | wire.KeyedAck) -> None:
+        if ack.sequence >= self.known.sequence:  # the ack of a repeat names an older message
+            self.known = wire.ClientCursor(self._ledger, ack.sequence, ack.hash)
 
     def switch_ledger(self) -> None:
         """Switches to the current node's ledger if `anel repair --adopt` has given it a new id."""

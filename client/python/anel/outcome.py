@@ -66,6 +66,13 @@ class Closed(Refused):
     """The message was never sent, because the client was closed or its session has ended."""
 
 
+class IdempotencyConflict(Refused):
+    """The idempotency key was already used for a different message. `code` is `idempotency_conflict`.
+
+    Only `send` raises this. The client continues, and `flush` and `close` do not raise it again.
+    """
+
+
 class Unknown(Error):
     """The message was sent, but the client cannot determine whether it has been or will be stored."""
 

@@ -10,7 +10,7 @@ from typing import Any, Sequence
 from . import wire
 from .events import Abandon, Accepted, Action, Connected, Disconnected, Event, Leave, LookedUp, LookingUp, Relink
 from .events import Returned, Send, SessionState, State, Terms, Tick, Welcomed
-from .outcome import Closed, Lost, Refused, Unknown, durables
+from .outcome import Closed, Durable, IdempotencyConflict, Lost, Refused, Unknown, durables
 from .plural import plural
 from .session_link import SessionLink
 
@@ -39,8 +39,21 @@ class Session(SessionLink):
         @raise Refused: the session has ended.
         """
         self.check(0)
+        if wire.KeyedMessage in map(type, messages):
+            messages, tokens = self._take_keyed(messages, tokens)
         self.backlog.extend(messages, tokens, self.options.batch_messages, self._batch_bytes)
-        self.regrouping.added(len(messages), prompt)
+        self.regrouping.added(len(messages), min(prompt, len(messages)))
+
+    def _take_keyed(self, messages: Sequence[bytes], tokens: Sequence[Any]) -> tuple[list[bytes], list[Any]]:
+        """Adds the messages that have an idempotency key, and returns the others."""
+        other_messages, other_tokens = [], []
+        for message, token in zip(messages, tokens):
+            if isinstance(message, wire.KeyedMessage):
+                self.backlog.add_keyed(message, token)
+            else:
+                other_messages.append(message)
+                other_tokens.append(token)
+        return other_messages, other_tokens
 
     @property
     def error_text(self) -> str:
@@ -60,6 +73,8 @@ class Session(SessionLink):
 
     def wants_step(self) -> bool:
         """Returns whether `step` has something to send now."""
+        if self.backlog.keyed and self._may_send_keyed():
+            return self.state is State.PUSHING
         if self.backlog.next < len(self.backlog.batches):
             return self.state is State.PUSHING and self._window_open()
         return self.is_idle() and bool(self.backlog.open.messages) and not self.regrouping.awaited
@@ -151,6 +166,10 @@ class Session(SessionLink):
             case wire.Ack():
                 self._confirmed_at = now
                 self._on_ack(reply, now)
+            case wire.KeyedAck() if reply.request in self.backlog.keyed_in_flight:
+                self._on_keyed_ack(reply, now)
+            case wire.KeyedReject() if reply.request in self.backlog.keyed_in_flight:
+                self._on_keyed_reject(reply, now)
             case wire.Welcome():
                 if self.state is State.GREETING:
                     self._on_welcome(reply, now)
@@ -221,13 +240,35 @@ class Session(SessionLink):
             return
         outcomes = durables(ack.sequences_after(self.backlog.acked), ack.round)
         self._actions += self.backlog.settle_acked(ack.last, outcomes)
-        self.regrouping.acked(self.backlog.messages, now)
+        self.regrouping.acked(self.backlog.messages - len(self.backlog.keyed), now)
         self._history.acked(ack)
+        self._redirect.acked(ack.holder, self.node, now)
+        self._made_progress(now)
+
+    def _on_keyed_ack(self, ack: wire.KeyedAck, now: float) -> None:
+        self._actions.append(self.backlog.settle_keyed(ack.request, Durable(ack.sequence, ack.round)))
+        self._keyed_pause.answered_in(0)
+        self._history.acked(ack)
+        self._made_progress(now)
+
+    def _on_keyed_reject(self, reject: wire.KeyedReject, now: float) -> None:
+        code, text = reject.code, reject.text
+        self.backlog.keyed_in_flight.remove(reject.request)
+        if code in ("conflict", "too_large", "malformed", "wrong_name"):
+            error = IdempotencyConflict("idempotency_conflict", text) if code == "conflict" else Refused(code, text)
+            self._actions.append(self.backlog.settle_keyed(reject.request, error))
+            self._made_progress(now)
+        elif code != "busy":
+            self._fail_over_for(code, text, now)
+        elif self.state is State.PUSHING:
+            self._pause(self._keyed_pause.seconds, now)
+            self._keyed_pause.grow()
+
+    def _made_progress(self, now: float) -> None:
         self._dialer.reset_backoff()
         self._hellos_in_row = 0
         self._final_refusals = 0
         self._clear_error()
-        self._redirect.acked(ack.holder, self.node, now)
         took = now - self._waiting_since  # without a probe, all we know is that a round trip takes no longer than this
         self._probe_timeout.answered_in(took if self._slowest_probe is None else self._slowest_probe)
         self._progress_timeout.answered_in(took)
@@ -255,10 +296,12 @@ class Session(SessionLink):
             self._fail_over(BUSY, now, "busy")
         elif self.backlog.find(busy.first) is not None:
             self.backlog.resend_from(busy.first)
-            asked = min(max(busy.retry_after_ms, 1) / 1000, self.timing.answer_timeout)
-            self._pause_until = now + asked
-            self.state = State.PAUSED
-            self._record_error(BUSY, "busy", self.node)
+            self._pause(min(max(busy.retry_after_ms, 1) / 1000, self.timing.answer_timeout), now)
+
+    def _pause(self, seconds: float, now: float) -> None:
+        self._pause_until = now + seconds
+        self.state = State.PAUSED
+        self._record_error(BUSY, "busy", self.node)
 
     def _on_reject(self, reject: wire.Reject, now: float) -> None:
         code, text = reject.code, reject.text
@@ -284,8 +327,12 @@ class Session(SessionLink):
             else:
                 self._greet(now)
         else:  # unknown codes are also treated as temporary
-            self._history.forget_suspected_loss()
-            self._fail_over("; ".join(filter(None, [text, HINTS.get(code)])), now, code)
+            self._fail_over_for(code, text, now)
+
+    def _fail_over_for(self, code: str, text: str, now: float) -> None:
+        """Handles a temporary rejection."""
+        self._history.forget_suspected_loss()
+        self._fail_over("; ".join(filter(None, [text, HINTS.get(code)])), now, code)
 
     def _pass_over(self, text: str, now: float) -> None:
         """Fails over from a node that will never be able to serve this client."""

@@ -24,6 +24,8 @@ SECONDS_PER_KIB_MAX = 1 / 16  # probe timeouts allow for networks as slow as 16 
 # After this many idle seconds, an ephemeral client checks that its session still exists before it sends a message. If
 # it found out afterwards, it might not be able to tell whether the message was written.
 CONFIRM_AFTER = 60.0
+# Each keyed push gets its own reply, and a node drops the replies that do not fit into its send queue.
+KEYED_IN_FLIGHT_MAX = 128
 
 
 class SessionLink:
@@ -53,6 +55,7 @@ class SessionLink:
         self.timing = options.timing
         self._probe_timeout = AdaptiveTimeout(self.timing.probe_timeout, 256 * self.timing.probe_timeout)
         self._progress_timeout = AdaptiveTimeout(self.timing.progress_timeout, 32 * self.timing.progress_timeout)
+        self._keyed_pause = AdaptiveTimeout(self.timing.retry_pause, self.timing.answer_timeout)  # after `busy`
         self._waiting_since = 0.0  # when we started waiting for the next welcome, ack or bye
         self._probe_deadline = 0.0  # when to send a probe, or when the outstanding probe times out
         self._probed_at: float | None = None  # when the outstanding probe was sent, if there is one
@@ -114,7 +117,9 @@ class SessionLink:
         return self._is_silent or self.state is State.CONNECTING
 
     def _awaits_answer(self) -> bool:
-        return self.backlog.next > 0 if self.state is State.PUSHING else self.state in (State.GREETING, State.LEAVING)
+        if self.state is State.PUSHING:
+            return self.backlog.next > 0 or bool(self.backlog.keyed_in_flight)
+        return self.state in (State.GREETING, State.LEAVING)
 
     def _tick(self, now: float) -> None:
         if self.state is State.PAUSED:
@@ -142,7 +147,9 @@ class SessionLink:
 
     def _probe(self, now: float) -> None:
         """Sends a `nodes` request as a probe, because a node can answer it without involving the ring."""
-        longest = self.timing.answer_timeout + SECONDS_PER_KIB_MAX * (self.backlog.in_flight_bytes // 1024)
+        backlog = self.backlog
+        in_flight = backlog.in_flight_bytes + sum(len(backlog.keyed[one].message) for one in backlog.keyed_in_flight)
+        longest = self.timing.answer_timeout + SECONDS_PER_KIB_MAX * (in_flight // 1024)
         self._probed_at, self._probe_deadline = now, now + min(self._probe_timeout.seconds, longest)
         self._send(wire.ask_nodes())
 
@@ -313,6 +320,23 @@ class SessionLink:
         size, allowed = max(map(len, batch.messages)) - wire.MESSAGE_OVERHEAD, self.limits.max_message_bytes
         return f"the message has {size} bytes; the limit is {allowed}" if size > allowed else ""
 
+    def _may_send_keyed(self) -> bool:
+        return len(self.backlog.keyed_in_flight) < min(len(self.backlog.keyed), KEYED_IN_FLIGHT_MAX)
+
+    def _send_keyed(self) -> None:
+        backlog = self.backlog
+        while self._may_send_keyed():
+            request = next(one for one in backlog.keyed if one not in backlog.keyed_in_flight)
+            keyed, allowed = backlog.keyed[request], self.limits.max_message_bytes
+            if (size := len(keyed.message) - wire.MESSAGE_OVERHEAD) > allowed:
+                kind = Unknown if keyed.was_sent else Refused
+                error = kind("too_large", f"the message has {size} bytes; the limit is {allowed}")
+                self._actions.append(backlog.settle_keyed(request, error))
+            else:
+                keyed.was_sent = True
+                backlog.keyed_in_flight.add(request)
+                self._send(wire.keyed_push(self.client_id, request, keyed.message))
+
     def _send_pending(self, now: float) -> None:
         backlog = self.backlog
         if self.state is not State.PUSHING or self._redirect_to_holder(now):
@@ -321,10 +345,11 @@ class SessionLink:
             self._greet(now)
             return
         # Resending is not progress, so the progress timeout restarts here only if no message was sent before.
-        if backlog.numbered == 0:
+        if backlog.numbered == 0 and not (backlog.keyed and next(iter(backlog.keyed.values())).was_sent):
             self._expect_progress(now)
-        if backlog.next == 0:
+        if backlog.next == 0 and not backlog.keyed_in_flight:
             self._expect_answer(now)
+        self._send_keyed()
         while True:
             # Send the open batch immediately if nothing is in flight. Otherwise, wait until it is full or an ack
             # arrives.

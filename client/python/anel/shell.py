@@ -24,7 +24,7 @@ from .key import Key, KeyFile, read_key
 from .link import Links, decoded
 from .options import Options, check_client_id, parse_nodes
 from .outage import OutageWarning
-from .outcome import Durable, Error, Lost
+from .outcome import Durable, Error, IdempotencyConflict, Lost
 from .regrouping import PROMPT_WITHIN
 from .resolver import Resolver
 from .session import Session
@@ -56,6 +56,20 @@ def packed(text: Text, time: int | None) -> bytes:
     elif not wire.TIMESTAMP_MIN <= time <= wire.TIMESTAMP_MAX:
         raise ValueError(f"time {time} does not fit into 64 bits")
     return wire.message(time, text)
+
+
+def with_key(message: bytes, idempotency_key: str | bytes | None) -> bytes:
+    """Attaches the idempotency key to a packed message, unless the key is None."""
+    if idempotency_key is None:
+        return message
+    key = idempotency_key.encode() if isinstance(idempotency_key, str) else idempotency_key
+    if not isinstance(key, bytes):
+        raise TypeError(f"an idempotency key must be str or bytes, not {type(key).__name__}")
+    if not 1 <= len(key) <= wire.IDEMPOTENCY_KEY_BYTES_MAX:
+        raise ValueError(f"the idempotency key has {len(key)} bytes; it must have 1 to {wire.IDEMPOTENCY_KEY_BYTES_MAX}")
+    keyed = wire.KeyedMessage(message)
+    keyed.key = key
+    return keyed
 
 
 def new_instance() -> int:
@@ -267,7 +281,8 @@ class Shell:
                 self._changed_now()
 
     def _record(self, outcome: Durable | Error) -> None:
-        if isinstance(outcome, Error) and not self._errors:
+        # A conflict is an answer to its caller, who may well expect it, so `flush` and `close` do not repeat it.
+        if isinstance(outcome, Error) and not isinstance(outcome, IdempotencyConflict) and not self._errors:
             self._errors.append(outcome.again())
 
     def _watch_only(self, descriptors: list[int]) -> None:

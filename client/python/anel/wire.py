@@ -12,6 +12,7 @@ import msgpack
 VERSION = 1
 BATCH_MESSAGES_MAX = 65_535
 CLIENT_ID_BYTES_MAX = 64
+IDEMPOTENCY_KEY_BYTES_MAX = 255
 INTEGER_MAX = 2**64 - 1
 TIMESTAMP_MIN, TIMESTAMP_MAX = -(2**63), 2**63 - 1
 MESSAGE_OVERHEAD = 15  # the encoded size of a message, excluding its payload
@@ -72,6 +73,21 @@ class Ack(NamedTuple):
         return chain(repeat(None, max(unknown, 0)), islice(known, max(-unknown, 0), None))
 
 
+class KeyedAck(NamedTuple):
+    client_id: str
+    request: int
+    sequence: int  # of the original message, if this is a repeat
+    round: int
+    hash: str
+
+
+class KeyedReject(NamedTuple):
+    client_id: str
+    request: int
+    code: str
+    text: str
+
+
 class Busy(NamedTuple):
     client_id: str
     first: int
@@ -100,7 +116,7 @@ class Other(NamedTuple):
     kind: str
 
 
-Reply = Union[Welcome, Ack, Busy, Reject, ByeReply, Nodes, Other]
+Reply = Union[Welcome, Ack, KeyedAck, KeyedReject, Busy, Reject, ByeReply, Nodes, Other]
 
 
 class Unreadable(ValueError):
@@ -130,6 +146,18 @@ def ask_nodes() -> bytes:
 def message(timestamp: int, payload: bytes) -> bytes:
     """One message, packed as it appears in a push."""
     return _MESSAGE_HEAD.pack(0x92, 0xD3, timestamp, 0xC6, len(payload)) + payload
+
+
+class KeyedMessage(bytes):
+    """A packed message that has an idempotency key."""
+
+    key: bytes
+
+
+def keyed_push(client_id: str, request: int, keyed: KeyedMessage) -> bytes:
+    """Encodes a push of one message. The fingerprint is empty, so the node computes it from the payload."""
+    fields = _pack([VERSION, "keyed_push", client_id, request, "", keyed.key, 0, b""])
+    return b"".join([b"\x99", fields[1:], b"\x91", keyed])
 
 
 def push(client_id: str, instance: int, first: int, messages: list[bytes]) -> bytes:
@@ -180,6 +208,12 @@ def _reply(kind: str, fields: list[Any]) -> Reply:
             last, sequence, number
         ) and (not more or isinstance(more[0], str)):
             return Ack(client_id, last, sequence, number, _runs(runs, last), digest, *more[:1])
+        case "keyed_ack", [str(client_id), request, first, _, number, str(digest), *_] if _are_integers(
+            request, first, number
+        ):
+            return KeyedAck(client_id, request, first, number, digest)
+        case "keyed_reject", [str(client_id), request, str(code), str(text), *_] if _is_integer(request):
+            return KeyedReject(client_id, request, code, text)
         case "welcome", [str() as client_id, last, node, dict() as told, *_] if _are_integers(last, node):
             return Welcome(client_id, last, node, _limits(told), _session_epoch(told))
         case "busy", [str() as client_id, first, retry_after_ms, *_] if _are_integers(first, retry_after_ms):
@@ -192,7 +226,7 @@ def _reply(kind: str, fields: list[Any]) -> Reply:
             return ByeReply(client_id)
         case "nodes", [ledger, list(nodes), *_] if _is_integer(ledger) and all(isinstance(node, str) for node in nodes):
             return Nodes(ledger, nodes)
-        case ("ack" | "welcome" | "busy" | "reject" | "bye" | "nodes"), _:
+        case ("ack" | "keyed_ack" | "keyed_reject" | "welcome" | "busy" | "reject" | "bye" | "nodes"), _:
             raise Unreadable(f"the node sent a malformed '{kind}' reply")
     return Other(kind)
 

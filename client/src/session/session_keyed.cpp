@@ -1,5 +1,5 @@
-// Keyed pushes, which `anel send` and the gateway use. Any node answers a repeat as it answered the original, so the
-// session simply resends them on each new link.
+// Pushes with an idempotency key. Any node answers a repeat as it answered the original, so the session simply resends
+// them on each new link.
 #include <fmt/format.h>
 
 #include "client/src/session/session.hpp"

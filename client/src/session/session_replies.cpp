@@ -207,7 +207,8 @@ void Session::on_reply(const KeyedAck& ack, Instant now, Actions& actions) {
 void Session::on_reply(const KeyedReject& reject, Instant now, Actions& actions) {
     const Ordinal ordinal{reject.request};
     if (keyed_in_flight_.erase(ordinal) == 0) return;
-    const ClientError error{reject.code == RejectCode::unknown ? Code::no_ring : code_of(reject.code), reject.text};
+    ClientError error{reject.code == RejectCode::unknown ? Code::no_ring : code_of(reject.code), reject.text};
+    if (reject.code == RejectCode::conflict) error.code = Code::idempotency_conflict;  // the session is not affected
     if (is_final(reject.code)) {
         settle_keyed({ordinal, ordinal, Refused{error}}, actions);
         made_progress(now, actions);

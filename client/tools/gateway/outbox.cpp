@@ -199,7 +199,7 @@ void Outbox::settle(const std::string& name, const client::Settled& run) {
 
 void Outbox::settle_part(Sender& sender, HeldList::iterator held, const client::Settled& run) {
     const auto* refused = std::get_if<client::Refused>(&run.outcome);
-    if (refused != nullptr && refused->code == client::Code::conflict && !sender.client.ended())
+    if (refused != nullptr && refused->code == client::Code::idempotency_conflict)
         return refuse(sender.keyed, held, plain_answer(422, refused->text));
     held->error = error_text_of(run.outcome);
     // The client starts a new session if the ring has lost messages that it acked, such as the earlier parts.

@@ -76,11 +76,9 @@ void print_advice(const SendOptions& options, const Client& client, const Tally:
     const auto advise = [](bool applies, std::string_view text) {
         if (applies) fmt::print(stderr, "what to do: {}\n", text);
     };
-    const bool is_keyed = options.idempotency_key.has_value();
-    advise(!is_keyed && any_has(Code::conflict),
-           fmt::format("another process is pushing under client id '{}'. Run one at a "
-                       "time, or give each its own --id",
-                       client.client_id()));
+    advise(any_has(Code::conflict), fmt::format("another process is pushing under client id '{}'. Run one at a "
+                                                "time, or give each its own --id",
+                                                client.client_id()));
     advise(
         any_has(Code::session_retired),
         fmt::format("the session of client id '{}' expired because it was idle for too long. Send the messages again",
@@ -101,8 +99,9 @@ void print_advice(const SendOptions& options, const Client& client, const Tally:
     advise(any_has(Code::busy),
            "the ring is overloaded, or your key has a rate limit; try again with a longer --timeout");
     advise(!result.unknown.empty(),
-           is_keyed ? "run the same command again; its idempotency key prevents duplicates"
-                    : "check output.txt for the messages whose outcome is unknown, and resend those that are missing");
+           options.idempotency_key
+               ? "run the same command again; its idempotency key prevents duplicates"
+               : "check output.txt for the messages whose outcome is unknown, and resend those that are missing");
 }
 
 }  // namespace

@@ -26,7 +26,8 @@ KeyDigest digest_of(const Sender& sender, const IdempotencyKey& key) {
 
 /// Like digest_of(), but an empty fingerprint stands for the SHA-256 of the request's only message.
 KeyDigest digest_of(const Sender& sender, IdempotencyKey key, const Message& first) {
-    const auto fingerprint = key.fingerprint.empty() ? hash_bytes(sha256({first.payload})) : std::string{key.fingerprint};
+    const auto fingerprint =
+        key.fingerprint.empty() ? hash_bytes(sha256({first.payload})) : std::string{key.fingerprint};
     key.fingerprint = fingerprint;
     return digest_of(sender, key);
 }

@@ -21,6 +21,12 @@ target_link_libraries(fork_driver PRIVATE anel_client)
 anel_compile(cold fork_driver)
 anel_test(fork NEEDS fork_driver)
 
+# Idempotency keys in both libraries.
+add_executable(keyed_driver keyed_driver.cpp)
+target_link_libraries(keyed_driver PRIVATE anel_client)
+anel_compile(cold keyed_driver)
+anel_test(idempotency NEEDS keyed_driver)
+
 # The producers of both libraries.
 set(producer ${python} ${CMAKE_CURRENT_SOURCE_DIR}/producer_test.py)
 anel_test(producer_Python TIER full COMMAND ${producer} Python -v)

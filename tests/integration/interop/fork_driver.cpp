@@ -27,6 +27,7 @@ void check_inherited(Client& client, Producer& producer, Reader& reader) {
     check_inherited(client);
     ANEL_ASSERT(is_refused(client.post("inherited")));
     ANEL_ASSERT(std::get<Refused>(client.send("inherited", forever)).code == Code::forked);
+    ANEL_ASSERT(std::get<Refused>(client.send("inherited", forever, "key")).code == Code::forked);
     ANEL_ASSERT(std::get<Refused>(client.push("inherited").get()).code == Code::forked);
     ANEL_ASSERT(!client.close(forever, OnClose::end_session));
     check_inherited(producer);

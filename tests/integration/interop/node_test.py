@@ -18,7 +18,7 @@ import anel
 from tests.support.harness import BINARIES, REPOSITORY, TIMEOUT, check_memory, skip_file, wait_until
 from tests.support.ports import free_ports
 from tests.support.relay import fake_server
-from tests.support.ring import FAST_FAILOVER, Dealer, Ring, push_text
+from tests.support.ring import FAST_FAILOVER, Dealer, Ring, push_text, request_text
 
 PROJECT = REPOSITORY / "build" / "node" / "project"
 INSTALL, SEND, READ = re.findall(r"```\w+\n(.*?)```", (REPOSITORY / "docs/guides/nodejs.md").read_text(encoding="utf-8"), re.DOTALL)
@@ -161,6 +161,30 @@ class Module(unittest.TestCase):
         self.create("Client", lossy)
         self.assertEqual(self.js("send('one', 'two')"), [{"sequence": None}, {"sequence": 2}])
         self.assertEqual(ring.output().messages, [b"one", b"two"])
+
+    def test_a_keyed_message_is_stored_once_even_if_its_ack_is_lost(self):
+        ring, lost = self.ring(), []
+
+        def lose_first_ack(response):
+            return lost.append(response) if response[1] == "keyed_ack" and not lost else response
+        self.create("Client", self.enterContext(proxy(ring, lose_first_ack)))
+        self.assertEqual(self.js("client.send('one', {idempotencyKey: 'a'})"), {"sequence": 1})
+        self.assertEqual((len(lost), request_text(ring, 0, b"key=a", b"one")), (1, "OK 1"))
+        self.create("Client", ring.addresses())
+        self.assert_fails("client.send('changed', {idempotencyKey: 'a'})", "idempotency_conflict")
+        acks = self.js("""Promise.all([client.send('two'), client.send('one', {idempotencyKey: 'a'}),
+            ...Array.from({length: 2000}, (_, number) => client.send(`${number}`, {idempotencyKey: `${number}`})), client.send('end')])""")
+        messages = ring.output().messages
+        self.assertEqual([messages[ack["sequence"] - 1].decode() for ack in acks], ["two", "one", *map(str, range(2000)), "end"])
+        self.assertEqual(len(messages), 2003)
+
+    def test_a_rate_limit_only_delays_keyed_messages(self):
+        ring = self.ring()
+        ring.anel_key("new", "web", "--rate", "50000")
+        ring.wait_needs_keys(0)
+        self.create("Client", ring.addresses(), keyFile=ring.key_file("web"))
+        acks = self.js("Promise.all(['a', 'b', 'c', 'd'].map((key) => client.send(key.repeat(30000), {idempotencyKey: key})))")
+        self.assertEqual(sorted(ack["sequence"] for ack in acks), [1, 2, 3, 4])
 
     def test_each_message_gets_its_sequence_from_the_runs_of_the_ack(self):
         def interleave(response):
@@ -331,7 +355,8 @@ class Module(unittest.TestCase):
         for code, text in {"new Client('a:2..1')": "HOST:FIRST..LAST", "new Client()": "HOST:PORT",
                            "new Client('a:1', 'shop')": "{ name, keyFile }", "new Client('a:1', {name: ''})": "1 to 47 bytes",
                            "new Client('a:1', {keyFile: '/dev/null'})": "anel key new", "client.send({})": "a string",
-                           "new Reader('a:1', {cursor: ':1:'})": "{ start, key }", "new Reader('a:1', {start: 0})": "1 or more",
+                           "client.send('', {idempotencyKey: ''})": "1 to 255", "client.send('', {key: 'k'})": "{ idempotencyKey }",
+                           "new Reader('a:1', {cursor: ':1:'})": "{ start, keyFile }", "new Reader('a:1', {start: 0})": "1 or more",
                            f"new Client('{ring.feed(0)}').send('')": "feed",
                            f"reader = new Reader('{ring.address(0)}'), read()": "client port"}.items():
             self.assertIn(text, self.js(code)["text"])

@@ -319,7 +319,7 @@ for _ in range(2):
     def test_a_wrong_argument_is_refused_before_the_first_record(self):
         for name, value in (("when_away", "wait"), ("client_id", ""), ("client_id", 60 * "x"), ("wait", "no"),
                             ("timeout", 0), ("timeout", None),
-                            ("key", "missing"), ("options", {"window_bytes": 0}), ("nodes", "nowhere")):
+                            ("key_file", "missing"), ("options", {"window_bytes": 0}), ("nodes", "nowhere")):
             with self.subTest(name), self.assertRaises(ValueError):
                 anel.logging.Handler(**{"nodes": "127.0.0.1:5001", name: value})
 
