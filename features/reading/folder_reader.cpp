@@ -139,10 +139,10 @@ ReadResult<Cursor> FolderReader::check(const Cursor& cursor) {
     const auto at = cursor.sequence.value;
     if (cursor.ledger != LedgerId{} && cursor.ledger != ledger) {
         std::string why = "it belongs to another ring";
-        if (are_related(cursor.ledger, ledger)) why = "one of them was created by anel repair --adopt";
+        if (are_related(cursor.ledger, ledger)) why = "one of them was created by a restore or repair";
         if (const auto left = identity().left(cursor.ledger)) {
             why = fmt::format(
-                "this ledger was created by anel repair --adopt, and the two have the same messages up to sequence {}",
+                "this ledger was created by a restore or repair, and the two have the same messages up to sequence {}",
                 left->value);
         }
         return read_failure(ReadFault::other_ledger,
@@ -303,7 +303,7 @@ ReadResult<ReadBatch> FolderReader::explain(Sequence sequence, const std::option
     }
     auto accepted =
         refuse(ReadFault::removed, resume,
-               fmt::format("their loss was accepted with anel repair --adopt; any remaining text is in {}", name));
+               fmt::format("their loss was accepted in a restore or repair; any remaining text is in {}", name));
     accepted.value().is_accepted_loss = true;
     return accepted;
 }

@@ -48,11 +48,11 @@ std::optional<Refusal> refusal_of_cursor(const HelloRequest& hello, FolderReader
                         "client has {:016x}",
                         own.id.value, cursor.ledger.value));
     }
-    // Reject a cursor that is past the point where `anel repair --adopt` replaced the client's ledger. Messages before
+    // Reject a cursor that is past the point where a restore or repair replaced the client's ledger. Messages before
     // that point may be lost too, if a snapshot was restored before the repair.
     if (const auto left = reader.identity().left(cursor.ledger); left && *left < cursor.sequence) {
         return Refusal{RejectCode::other_history,
-                       fmt::format("anel repair --adopt started a new ledger after sequence {}, so messages acked to "
+                       fmt::format("a restore or repair started a new ledger after sequence {}, so messages acked to "
                                    "this client ({}) are no longer in the ledger, and more may be lost",
                                    left->value, sequences_text(left->next(), cursor.sequence)),
                        RequestId::session(hello.client_id, ClientSequence{left->value + 1})};

@@ -84,9 +84,9 @@ void print_advice(const SendOptions& options, const Client& client, const Tally:
         fmt::format("the session of client id '{}' expired because it was idle for too long. Send the messages again",
                     client.client_id()));
     advise(any_has(Code::other_ledger), "check --nodes, and run anel status to see if your ring is up");
-    advise(!result.lost.empty(),
-           "check output.txt and resend the missing messages. anel read does not show text that anel repair --adopt "
-           "has accepted");
+    advise(
+        !result.lost.empty(),
+        "check output.txt and resend the missing messages. anel read does not show text that has no sequence numbers");
     advise(result.lost.empty() && any_has(Code::other_history),
            "one node is missing acknowledged messages, and another did not respond: start the unresponsive node, "
            "remove it from --nodes, or wait for it with --timeout 30");

@@ -90,6 +90,7 @@ class Keys(GatewayTest):
         self.ring.restore(backup)
         self.assertEqual([gateway.post("/lines?key=body", body) for body in (b"new", b"lost", b"first")], [[2], [3], [1]])
         gateway.wait_for_log("no longer in the ledger")
+        gateway.wait_for_log("a restore or repair started a new ledger")
 
     def test_a_rate_limit_only_delays_a_request(self):
         self.ring.anel_key("new", "web", "--rate", "50000")

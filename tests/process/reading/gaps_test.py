@@ -55,7 +55,7 @@ class Gaps(ReadingTest):
             change(ring.file(2), b"message 9", b"message 8")
             self.run_ok("repair", "--adopt", ring.data)
             ring.start()
-            told = "sequences 9 to 10 cannot be read: their loss was accepted with anel repair --adopt"
+            told = "sequences 9 to 10 cannot be read: their loss was accepted in a restore or repair"
             rest = numbered(1, 8) + numbered(11, 14)
             for options, shown in (([], rest), (["--sequence", "9.."], rest[8:]), (["--grep", "message"], rest),
                                    (["--grep", "message", "-n", 6], rest[-6:]), (["--grep", "message 8", "-A", 3], rest[7:9])):
@@ -184,7 +184,7 @@ class Histories(ReadingTest):
         ring.stop()
         restore()
         ring.start()
-        self.assert_refused(ring, taken_back, "(restored|adopt)")
+        self.assert_refused(ring, taken_back, "restore")
         self.assert_fails(run("export", ring.data, ring.rows), 1, "at or before sequence 7[.].*specify a new folder")
         ring.write(numbered(9, 12))
         ring.rotate()
@@ -284,7 +284,7 @@ class Index(ReadingTest):
         self.run_ok("repair", "--adopt", ring.data)
         ring.start()
         self.run_ok("verify", ring.data)
-        self.assert_fails(self.run_on_sources(ring, "--raw"), 1, "sequences 1 to 6 .*adopt", numbered(7, 14))
+        self.assert_fails(self.run_on_sources(ring, "--raw"), 1, "sequences 1 to 6 .*repair", numbered(7, 14))
         self.assert_reads(ring, ["--sequence", "7.."], numbered(7, 14))
 
 

@@ -396,7 +396,7 @@ BOOST_AUTO_TEST_CASE(an_adoption_never_reuses_an_acked_sequence_for_different_te
     const auto given = read_from(copy.path());
     BOOST_TEST(given.text.starts_with(content_of(copy.path() / rotated_name(1))));
     check_error(given, ReadFault::removed,
-                "sequences 9 to 10 cannot be read: their loss was accepted with anel repair --adopt", 11);
+                "sequences 9 to 10 cannot be read: their loss was accepted in a restore or repair", 11);
     BOOST_TEST(read_from(copy.path(), {.start = Sequence{11}}).sequences == from_to(11, 30));
 }
 

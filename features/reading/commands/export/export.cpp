@@ -59,7 +59,7 @@ public:
         if (bounds_.unnumbered_bytes > 0) {
             fmt::print(
                 stderr,
-                "anel export: left out: {} of text without sequence numbers, which anel repair --adopt had kept\n",
+                "anel export: left out: {} of text without sequence numbers, which a restore or repair had kept\n",
                 plural(bounds_.unnumbered_bytes, "byte"));
         }
     }

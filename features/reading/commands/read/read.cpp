@@ -184,7 +184,7 @@ private:
         if (shown_->sequence > found.end) saved_ = shown_;  // do not save a cursor that is past the end
         ANEL_TRY(save_cursor());
         if (found.unnumbered_bytes > 0 && shown_->sequence < found.oldest) {
-            warn(fmt::format("skipped {} of output: text accepted by anel repair --adopt has no sequence numbers",
+            warn(fmt::format("skipped {} of output: text accepted in a restore or repair has no sequence numbers",
                              plural(found.unnumbered_bytes, "byte")));
         }
         if (selection_.follow && shown_->hash != 0 && shown_->sequence > found.end) warn(out_of_range_text(found));
