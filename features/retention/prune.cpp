@@ -97,7 +97,10 @@ public:
             if (file.has_text) add(manifest_.file(number), next.base_sequence, next.base);
             count_as_removed(file);
         }
+        const auto of_rotated = due;
         if (exceeds(report_.retained_bytes)) add(newest, end, UINT64_MAX);
+        due.unrotated_messages = due.messages - of_rotated.messages;
+        due.unrotated_unnumbered_bytes = due.unnumbered_bytes - of_rotated.unnumbered_bytes;
         return due;
     }
 

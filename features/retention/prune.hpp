@@ -81,7 +81,15 @@ struct DueText {
     std::uint64_t messages = 0;
     std::uint64_t unnumbered_bytes = 0;  ///< the size of text that predates the ledger and has no sequence numbers
     std::uint64_t last_file = 0;         ///< the number of the newest file to delete, or 0
+    /// The parts of `messages` and `unnumbered_bytes` that are in output.txt, and so remain until it is rotated.
+    std::uint64_t unrotated_messages = 0;
+    std::uint64_t unrotated_unnumbered_bytes = 0;
+
     [[nodiscard]] bool any() const { return messages + unnumbered_bytes > 0; }
+    [[nodiscard]] DueText unrotated() const { return {unrotated_messages, unrotated_unnumbered_bytes}; }
+    [[nodiscard]] DueText rotated() const {
+        return {messages - unrotated_messages, unnumbered_bytes - unrotated_unnumbered_bytes};
+    }
 };
 
 /// Computes what these limits would delete if output.txt were rotated now, ignoring readers and compression. Fails like

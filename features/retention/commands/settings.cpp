@@ -19,6 +19,7 @@
 #include "features/settings/settings_json.hpp"
 #include "ring/ledger/check_start.hpp"
 #include "ring/ledger/markers.hpp"
+#include "ring/ledger/register_files.hpp"
 
 namespace anel::command {
 namespace {
@@ -36,6 +37,8 @@ struct SettingsChange {
     OutputSettings after{};  ///< equals `before` if nothing was stored
     DueText due{};           ///< the most data that lowered retention limits could delete now
     bool is_replica = false;
+    bool is_running = false;  ///< a node runs on this folder
+    bool has_readers = false;
     bool needs_yes = false;  ///< set if the change was not stored because it requires --yes
 
     [[nodiscard]] bool changes_rotation() const { return after.rotation_in_force() != before.rotation_in_force(); }
@@ -71,6 +74,8 @@ Result<SettingsChange> change_settings(const SettingsFlags& flags) {
     if (retains_less(wanted, change.before)) {
         change.due = ANEL_TRY(count_due(flags.folder, wanted.retention, moment_now().wall_us));
     }
+    change.is_running = RegisterFiles::has_node(flags.folder);
+    change.has_readers = change.due.any() && !list_readers(folders).value_or(std::vector<ReaderName>{}).empty();
     change.needs_yes = change.due.any() && !flags.yes;
     if (wanted == change.before || change.needs_yes) return change;
     change.after = wanted;
@@ -82,12 +87,33 @@ Result<SettingsChange> change_settings(const SettingsFlags& flags) {
     return change;
 }
 
-void print_change(const SettingsChange& change) {
+/// Says what the new limits remove, and when. Only running nodes remove files, and only rotated ones.
+void print_removal(const SettingsChange& change, const std::string& folder) {
+    if (const auto rotated = change.due.rotated(); rotated.any()) {
+        if (change.is_running) fmt::print("retention will now remove {}\n", text_of(rotated));
+        else
+            fmt::print("retention will remove {} when a node starts; to free the space now, run anel prune {}\n",
+                       text_of(rotated), folder);
+    }
+    if (const auto unrotated = change.due.unrotated(); unrotated.any()) {
+        fmt::print(
+            "output.txt alone exceeds the limit, so retention will remove all of it ({}) after its next rotation; to "
+            "free the space now, {}run anel rotate {}\n",
+            text_of(unrotated), change.is_running ? "" : "start a node and ", folder);
+    }
+    if (change.has_readers)
+        fmt::print("a file is kept until all named readers have read it; see anel reader list {}\n", folder);
+    if (is_lower(change.after.retention.days, change.before.retention.days))
+        fmt::print(
+            "the age of a file counts from its rotation, so the age limit removes nothing from output.txt yet\n");
+}
+
+void print_change(const SettingsChange& change, const std::string& folder) {
     const bool is_changed = change.after != change.before;
     if (is_changed) fmt::print("before: {}\n", summary_of(change.format, change.before));
     fmt::print("output: {}\n", summary_of(change.format, change.after));
     if (!is_changed) return;
-    if (change.due.any()) fmt::print("retention will now remove {}\n", text_of(change.due));
+    print_removal(change, folder);
     if (const auto limit = change.after.retention.bytes; limit != 0 && change.after.rotation.bytes > limit / 2) {
         fmt::print(
             "only whole files are removed, so the retained output may be far below the limit; lower --output-bytes\n");
@@ -105,18 +131,21 @@ int run(const SettingsFlags& flags) {
         json["changed"] = change->after != change->before;
         json["messages_due"] = change->due.messages;
         json["adopted_bytes_due"] = change->due.unnumbered_bytes;
+        json["needs_rotation"] = change->due.unrotated().any();
         json["needs_restart"] = change->needs_restart();
         print_json(json);
     } else {
-        print_change(*change);
+        print_change(*change, flags.folder);
     }
     if (change->is_replica && (change->after.retention.any() || change->due.any()))
         fmt::print(flags.json ? stderr : stdout, "{}\n", servers_copy_notice);
     if (!change->needs_yes) return exit_success;
-    return fail("settings",
-                fmt::format("nothing was changed, because these limits would remove {} now; to confirm, add --yes",
-                            text_of(change->due)),
-                exit_incomplete);
+    return fail(
+        "settings",
+        fmt::format(
+            "nothing was changed, because these limits would remove {}{}; to confirm, add --yes", text_of(change->due),
+            change->due.unrotated().any() ? ", including all of output.txt after its next rotation (anel rotate)" : ""),
+        exit_incomplete);
 }
 
 }  // namespace
@@ -132,7 +161,7 @@ Command settings_command() {
         };
         command.add(flag_of(setting.name), take, setting.help, "VALUE").values = setting.allowed;
     }
-    command.add("--yes", &flags->yes, "Apply the limits even if that deletes messages now");
+    command.add("--yes", &flags->yes, "Apply the limits even if that deletes existing messages");
     command.add("--json", &flags->json, "Print the current settings as JSON");
     command.footer =
         "These settings are stored in the ledger and apply to all nodes. Running nodes apply them without a restart.\n"

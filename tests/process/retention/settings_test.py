@@ -3,6 +3,7 @@ changes them."""
 
 import json
 import pathlib
+import re
 import shutil
 import tempfile
 
@@ -100,6 +101,26 @@ class Settings(ReadingTest):
         ring.write([LARGE])
         code, out, _ = run("settings", ring.data, "--retention-bytes", "100k", "--json")
         self.assertEqual((code, json.loads(out)["messages_due"], json.loads(out)["changed"]), (1, 3, False))
+
+    def test_the_hints_of_a_new_retention_limit_free_the_space(self):
+        ring = self.filled(0)
+        ring.write([LARGE])
+        self.assertIn("all of output.txt after its next rotation", run("settings", ring.data, "--retention-bytes", "100k")[2])
+        said = self.run_ok("settings", ring.data, "--retention-bytes", "100k", "--yes").decode()
+        self.assertNotIn("will now remove", said)
+        self.run_ok(*re.search("up to 3 messages.* now, run anel (rotate .*)", said)[1].split())
+        wait_until(lambda: not ring.file(1).exists(), "the file is removed")
+
+        self.run_ok("settings", ring.data, "--retention-bytes", "0")
+        ring.write([LARGE])
+        self.run_ok("rotate", ring.data)
+        wait_until(lambda: b"would remove" in run("prune", ring.data, "--retention-bytes", "100k", "--dry-run")[1], "a checkpoint")
+        self.run_ok("read", ring.data, "--reader", "done")
+        ring.stop()
+        said = self.run_ok("settings", ring.data, "--retention-bytes", "100k", "--yes").decode()
+        self.assertIn(b"done", self.run_ok(*re.search("see anel (reader list .*)", said)[1].split()))
+        self.run_ok(*re.search("when a node starts.* run anel (prune .*)", said)[1].split())
+        self.assertFalse(ring.file(2).exists())
 
     def test_a_new_retention_limit_counts_adopted_text(self):
         folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
