@@ -6,6 +6,7 @@
 #include "common/base/try.hpp"
 #include "common/os/clock.hpp"
 #include "common/os/log.hpp"
+#include "features/keys/one_time_key.hpp"
 #include "ring/core/version.hpp"
 
 namespace anel {
@@ -188,7 +189,8 @@ std::string Daemon::with_slow_reader(std::string text) const {
 // --- keys, node lists and reports ----------------------------------------------------------------
 
 void Daemon::reload_keys() {
-    const auto keys = parts_.backend.read_keys();
+    auto keys = parts_.backend.read_keys();
+    keys.may_rotate = [data = settings_.data](const std::string& key) { return is_one_time_key(data, key); };
     const auto for_clients = parts_.transport.set_client_keys(keys);
     parts_.set_feed_keys(keys);
     serves_keys_ = for_clients && (!keys.needed || !keys.clients.empty());

@@ -12,13 +12,21 @@ std::optional<Refusal> refusal_unless_status(BytesView request, RejectCode code,
     return Refusal{code, why, RequestId::of_frame(request)};
 }
 
+bool is_part_of_rotation(BytesView request) {
+    const auto read = decode_taken(request);
+    return read && (std::holds_alternative<NodesRequest>(*read) || std::holds_alternative<HelloRequest>(*read) ||
+                    std::holds_alternative<ByeRequest>(*read));
+}
+
 }  // namespace
 
 const KnownClient* ClientKeys::at_client_port(const std::string& key) const {
     static const KnownClient asks_for_status{".anel/status.key", {.ids = {}, .push = false, .read = false}};
     if (status_keys.contains(key)) return &asks_for_status;
     const auto client = clients.find(key);
-    return client != clients.end() && client->second.rights.push ? &client->second : nullptr;
+    if (client != clients.end()) return client->second.rights.push ? &client->second : nullptr;
+    static const KnownClient rotates{"anel rotate", {.ids = {fmt::format("{}*", rotate_prefix)}, .read = false}, true};
+    return needed && may_rotate && may_rotate(key) ? &rotates : nullptr;
 }
 
 const KnownClient* ClientKeys::at_feed(const std::string& key) const {
@@ -30,6 +38,8 @@ std::optional<Refusal> refusal_of_name(const KnownClient& client, BytesView requ
     if (!client.rights.push)
         return refusal_unless_status(request, RejectCode::wrong_name, "this key is only allowed to query the status");
     auto id = RequestId::of_frame(request);
+    if (client.only_rotates && !is_part_of_rotation(request))
+        return Refusal{RejectCode::wrong_name, "this key is only allowed to rotate the output", std::move(id)};
     if (id.client_id.empty() || client.rights.may_use(id.client_id)) return std::nullopt;
     return Refusal{RejectCode::wrong_name,
                    fmt::format("the key of {} is limited to these client ids: {}", client.name,

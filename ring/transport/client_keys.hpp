@@ -3,6 +3,7 @@
 
 #include <chrono>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <optional>
 #include <set>
@@ -17,6 +18,7 @@ namespace anel {
 struct KnownClient {
     std::string name;
     ClientRights rights;
+    bool only_rotates = false;  ///< it may open and close sessions, but not push
 };
 struct ClientKeys {
     bool needed = false;                         ///< authentication is enabled, so every client needs a key
@@ -32,6 +34,8 @@ struct ClientKeys {
     /// may be stale.
     std::optional<std::chrono::steady_clock::time_point> until{};
     std::map<std::uint64_t, std::string> warnings{};  ///< why a replicated node rejects all clients, by node id
+    /// Whether a key that is otherwise unknown may rotate the output, because its owner can write to the data folder.
+    std::function<bool(const std::string& key)> may_rotate{};
 
     [[nodiscard]] bool are_stale() const { return until && std::chrono::steady_clock::now() >= *until; }
     /// Returns the key's owner, or null if the key is not authorized for this port.

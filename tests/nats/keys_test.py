@@ -43,6 +43,14 @@ class KeyedRing(NatsRing):
 
 
 class Keys(unittest.TestCase):
+    def test_write_access_to_any_machines_folder_is_enough_to_rotate(self):
+        with KeyedRing(BINARIES) as ring:
+            ring.close_with("alice")
+            for machine in range(3):
+                ring.wait_serves(machine, "alice")
+                ring.anel("rotate", ring.data_of(machine), "--timeout", TIMEOUT).check_returncode()
+                wait_until(pathlib.Path(ring.data_of(0), f"output.{machine + 1:06}.txt").exists, "the file is rotated")
+
     def test_a_key_command_on_one_machine_applies_to_all_machines(self):
         with KeyedRing(BINARIES) as ring:
             ring.wait_healthy()

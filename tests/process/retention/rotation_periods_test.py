@@ -2,9 +2,17 @@
 
 import glob
 import os
+import subprocess
 import unittest
 
-from tests.support.process import BINARIES, Output, Ring, file_bytes, main, try_until, wait_until
+from tests.support.process import BINARIES, TIMEOUT, Output, Ring, file_bytes, main, try_until, wait_until
+
+ANEL = os.path.join(BINARIES, "anel")
+NOBODY = 65534
+
+
+def announcements(ring):
+    return glob.glob(os.path.join(ring.data, ".anel-rotate.*"))
 
 
 def files(ring):
@@ -55,7 +63,7 @@ class Files(unittest.TestCase):
             self.assertEqual(done.returncode, 1)
             self.assertRegex(done.stderr, r"^anel rotate: .*may not have been rotated\n$")
 
-    def test_anel_rotate_needs_a_key_once_keys_are_enabled(self):
+    def test_anel_rotate_needs_a_key_without_the_data_folder(self):
         with Ring(BINARIES, nodes=1, feeds=True) as ring:
             ring.wait_healthy()
             for name in "rotate", "alice":
@@ -67,6 +75,38 @@ class Files(unittest.TestCase):
             self.assertEqual(len(files(ring)), 1)
             self.run_ok(ring, "rotate", "--key", ring.key_file("rotate"))
             self.assertEqual(len(files(ring)), 2)
+
+    def test_write_access_to_the_folder_replaces_the_key(self):
+        with Ring(BINARIES, nodes=3, feeds=True, keys=["alice"]) as ring:
+            self.run_ok(ring, "rotate", ring.data)
+            self.run_ok(ring, "send", "--key", ring.key_file("alice"), "two")
+            subprocess.run([ANEL, "rotate"], env={"ANEL_DATA": ring.data, "ANEL_KEY": ring.key_file("alice")}, check=True)
+            self.assertEqual(files(ring)[1:], [[b"two"], []])
+            self.assertEqual(announcements(ring), [])
+
+    def test_read_access_to_the_folder_does_not_replace_the_key(self):
+        with Ring(BINARIES, nodes=1, feeds=True, keys=["alice"]) as ring:
+            reader = {"user": NOBODY, "group": NOBODY, "extra_groups": []} if os.geteuid() == 0 else {}
+
+            def as_reader(*arguments):
+                return subprocess.run([ANEL, *arguments, ring.data, "--timeout", str(TIMEOUT)], env={}, cwd="/",
+                                      capture_output=True, text=True, check=False, **reader)
+            os.chmod(ring.folder, 0o755)
+            os.chmod(ring.data, 0o555)
+            self.assertEqual(as_reader("status", "--healthy").returncode, 0)
+            self.assertRegex(as_reader("rotate").stderr, "Permission denied.*a user who may write to the data folder")
+            os.chmod(ring.data, 0o777)
+            self.assertEqual(len(files(ring)), 1)
+            self.assertEqual(as_reader("rotate").returncode, 0)
+            self.assertEqual(len(files(ring)), 2)
+
+    def test_an_interrupted_anel_rotate_withdraws_its_key(self):
+        with Ring(BINARIES, nodes=1, feeds=True, keys=["alice"]) as ring:
+            ring.stop()
+            with subprocess.Popen([ANEL, "rotate", ring.data, "--timeout", "1000"], stderr=subprocess.DEVNULL) as rotate:
+                wait_until(lambda: announcements(ring), "the key is announced")
+                rotate.terminate()
+            self.assertEqual((rotate.returncode, announcements(ring)), (1, []))
 
 
 if __name__ == "__main__":

@@ -95,6 +95,15 @@ class FullDisk(unittest.TestCase):
             ring.wait_healthy()
             check(self, ring, load)
 
+    def test_a_limit_and_a_rotation_free_a_nearly_full_disk_without_a_client_key(self):
+        with SmallDisk(48) as disk, Ring(BINARIES, nodes=1, folder=disk.folder, feeds=True, keys=["alice"]) as ring:
+            ring.anel("send", "--key", ring.key_file("alice"), "--repeat", 2000, "x" * 2000).check_returncode()
+            disk.fill()
+            os.truncate(disk.ballast, os.path.getsize(disk.ballast) - 200_000)
+            self.assertIn(f"run anel rotate {ring.data}", ring.anel("settings", ring.data, "--retention-bytes", "1M", "--yes").stdout)
+            ring.anel("rotate", ring.data).check_returncode()
+            wait_until(lambda: not os.path.exists(os.path.join(ring.data, "output.000001.txt")), "the file is removed")
+
     def test_compression_pauses_while_the_disk_is_nearly_full(self):
         with SmallDisk(16) as disk, Ring(BINARIES, nodes=1, folder=disk.folder) as ring:
             ring.wait_healthy()

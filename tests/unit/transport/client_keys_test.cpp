@@ -33,6 +33,19 @@ BOOST_AUTO_TEST_CASE(the_status_key_cannot_push_read_or_list_the_other_nodes) {
     BOOST_TEST(std::holds_alternative<TextError>(wire_form(refusal_of_name(*asker, text).value())));
 }
 
+BOOST_AUTO_TEST_CASE(a_one_time_key_can_rotate_and_nothing_else) {
+    ClientKeys keys;
+    keys.needed = true;
+    keys.may_rotate = [](const std::string& key) { return key == "its key"; };
+    BOOST_TEST(keys.at_client_port("another key") == nullptr);
+    BOOST_TEST(keys.at_feed("its key") == nullptr);
+    const auto* rotator = keys.at_client_port("its key");
+    BOOST_REQUIRE(rotator != nullptr);
+    BOOST_TEST(!refusal_of_name(*rotator, encode(HelloRequest{"rotate/1", Instance{7}, {}})).has_value());
+    for (const auto& request : {push_of("rotate/1"), encode(HelloRequest{"bob", Instance{7}, {}}), text})
+        BOOST_TEST(refusal_of_name(*rotator, request).has_value());
+}
+
 BOOST_AUTO_TEST_CASE(a_key_is_limited_to_its_own_client_ids_in_every_kind_of_request) {
     for (const auto* good : {"alice", "alice/1"}) {
         BOOST_TEST(!refusal_of_name(alice, push_of(good)).has_value());
