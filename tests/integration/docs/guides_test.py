@@ -96,7 +96,7 @@ class Guides(unittest.TestCase):
 
     def test_the_retention_guide_works_on_a_ring_without_keys(self):
         self.send()
-        self.play(*(text.replace(" --key rotate.key_secret", "") for text in sessions("retention")))
+        self.play(*sessions("retention"))
 
     def test_the_reading_guide_works_as_written(self):
         self.play(*sessions("reading"))
