@@ -17,7 +17,7 @@ namespace anel::command {
 namespace {
 
 constexpr const char* opentelemetry_hint =
-    "for OpenTelemetry, put Fluent Bit in front of the gateway: see docs/guides/shippers.md#opentelemetry";
+    "for OpenTelemetry, put Fluent Bit in front of the gateway: see docs/guides/http.md#opentelemetry";
 
 /// The comma-separated values of all query parameters with this name, in lower case. Parameters may also follow a
 /// semicolon in the path, because kube-apiserver 1.34 drops the query from its webhook's URL.

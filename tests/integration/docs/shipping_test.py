@@ -1,4 +1,4 @@
-"""Runs the recipes in shippers.md and forwarding.md. The arguments select the test classes."""
+"""Runs the recipes in http.md and forwarding.md. The arguments select the test classes."""
 
 import base64
 import contextlib
@@ -54,7 +54,7 @@ class Shipping(Recipe):
             root = from_debian(f"haproxy-{RELEASE}", RELEASE, "haproxy", "^liblua5.[34]-0$", "^libopentracing(-c-wrapper)?[0-9]", "libjemalloc2")
             frame, command = "%s", ("env", f"LD_LIBRARY_PATH={libraries_in(root)}", root / "usr/sbin/haproxy", "-n", "100", "-f")
         (port,), settings = free_ports(1), self.folder / f"{heading}.conf"
-        text = (frame % recipe("shippers", heading)).replace(":8080", " 127.0.0.1:PORT").replace("8090", str(gateway.port))
+        text = (frame % recipe("http", heading)).replace(":8080", " 127.0.0.1:PORT").replace("8090", str(gateway.port))
         settings.write_text(text.replace("PORT", str(port)))
         self.start(*command, settings)
         wait_until(lambda: is_listening(port), "the proxy listens")
@@ -79,7 +79,7 @@ class Fluents(Shipping):
     """Debian and conda-forge have neither program, so this replays what Fluent Bit 5.1.1 and Fluentd 1.18.0 were seen to do."""
 
     def test_fluent_bit_reads_only_4096_bytes_of_a_response(self):
-        settings = dict(line.split(None, 1) for line in recipe("shippers", "Fluent Bit").splitlines() if line.startswith(" "))
+        settings = dict(line.split(None, 1) for line in recipe("http", "Fluent Bit").splitlines() if line.startswith(" "))
         gateway, sizes = self.start_gateway(), [*range(600, 1000, 20), 5000]
         for size in sizes:
             body = json.dumps([{"date": 1.5, "log": "GET /"}] * size).encode()
@@ -90,11 +90,11 @@ class Fluents(Shipping):
 
     def test_equal_lines_are_both_stored_and_their_retries_are_not(self):
         gateway = self.start_gateway()
-        account = ":".join(re.search(r"method basic\s+username (\S+)\s+password (\S+)", recipe("shippers", "Fluentd")).groups())
+        account = ":".join(re.search(r"method basic\s+username (\S+)\s+password (\S+)", recipe("http", "Fluentd")).groups())
         for name, pattern, frame, credentials in [
                 ("Fluent Bit", r"uuid_key +(\w+).*uri +(\S+)", "[%s]", f"Bearer {TOKEN}"),
                 ("Fluentd", r"(\w+) \${SecureRandom.uuid}.*8090(\S+)", "%s\n", f"Basic {base64.b64encode(account.encode()).decode()}")]:
-            field, path = re.search(pattern, recipe("shippers", name), re.DOTALL).groups()
+            field, path = re.search(pattern, recipe("http", name), re.DOTALL).groups()
             first, second = ((frame % json.dumps({"log": name, field: str(uuid.uuid4())})).encode() for _ in range(2))
             other = self.start_gateway()
             self.retry_during_an_outage(other, other.port, path, [first] * 3)
@@ -103,11 +103,11 @@ class Fluents(Shipping):
             self.assertEqual(sum(name in message for message in self.messages()), 2)
 
     def test_the_recipes_add_only_fields_with_their_own_prefix(self):
-        fields = re.findall(r"_key +(\w+)", recipe("shippers", "Fluent Bit")) + re.findall(r"(\w+) \${", recipe("shippers", "Fluentd"))
+        fields = re.findall(r"_key +(\w+)", recipe("http", "Fluent Bit")) + re.findall(r"(\w+) \${", recipe("http", "Fluentd"))
         self.assertEqual({field.partition("_")[0] for field in fields}, {"anel"})
 
     def test_a_fluentd_chunk_is_stored_once_although_each_retry_is_compressed_anew(self):
-        path, mebibytes = re.search(r"(?s):8090(\S+).*chunk_limit_size (\d+)m", recipe("shippers", "Fluentd")).groups()
+        path, mebibytes = re.search(r"(?s):8090(\S+).*chunk_limit_size (\d+)m", recipe("http", "Fluentd")).groups()
         events = [f'{{"message":"event {number:011}"}}' for number in range(int(mebibytes) * 2**20 // 32)]
         gateway = self.start_gateway()
         attempts = [gzip.compress("\n".join(events).encode(), 1, mtime=second) for second in range(3)]

@@ -120,14 +120,14 @@ class Bodies(GatewayTest):
                 ("/lines", gzip.compress(b"a\n") + b"more", GZIP, 400, "invalid gzip"),
                 ("/lines", b"a", {"Content-Encoding": "br"}, 415, "gzip"),
                 ("/lines", b"1\r\na\r\n0\r\n\r\n", {"Transfer-Encoding": "gzip, chunked"}, 400, "chunked"),
-                ("/lines", b"a", {"Content-Type": "application/x-protobuf"}, 415, "shippers.md#opentelemetry"),
-                ("/v1/logs", b"{}", {}, 404, "shippers.md#opentelemetry"),
+                ("/lines", b"a", {"Content-Type": "application/x-protobuf"}, 415, "http.md#opentelemetry"),
+                ("/v1/logs", b"{}", {}, 404, "http.md#opentelemetry"),
                 ("/lines", b"a", {"Origin": "http://localhost"}, 403, "web pages"),
                 ("/lines", b"a", {"X-Long": "x" * 40_000}, 431, "32768"),
                 ("/", b"a", {}, 404, "/lines"), ("/array/", b"[1]", {}, 404, "/array/KEY"), ("/metrics", b"a", {}, 405, "GET")]:
             with self.subTest(path=path, pattern=pattern):
                 self.assert_refused(gateway.request("POST", path, body, headers), status, pattern)
-        self.assertIn("\n## OpenTelemetry\n", (REPOSITORY / "docs/guides/shippers.md").read_text(encoding="utf-8"))
+        self.assertIn("\n## OpenTelemetry\n", (REPOSITORY / "docs/guides/http.md").read_text(encoding="utf-8"))
         self.assert_refused(gateway.request("GET", "/lines"), 405, "POST")
         with gateway.connect(request_bytes("/lines", b"a\nb\n")[:-1]) as cut_off:
             cut_off.shutdown(socket.SHUT_WR)
