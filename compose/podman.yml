@@ -3,7 +3,7 @@
 #   podman build -f compose/Dockerfile -t anel:local .
 #   podman-compose -f "$PWD/compose/podman.yml" up -d
 #
-# docs/reference/containers.md says more. ANEL_SHARED_DATA names another folder for the output.
+# docs/guides/containers.md says more. ANEL_SHARED_DATA names another folder for the output.
 
 name: anel
 

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Tests the ways of sharing a ring's output in docs/reference/containers.md: reading with and without a named volume,
+# Tests the ways of sharing a ring's output in compose/README.md: reading with and without a named volume,
 # reading from two rings, and exporting rotated files. It also checks the error for an unwritable data folder.
 #
 #   share_test.sh BIN_DIR    the programs of BIN_DIR put into the image

@@ -11,8 +11,8 @@ from tests.support.harness import REPOSITORY, TimedOut, wait_until
 
 # Each of these must work on the installation that the ones before it leave behind.
 ORDER = ("systemd", "client-keys", "retention", "backup", "audit", "monitoring", "upgrade")
-# These need another machine. offsite_test.py follows them.
-OFF_SITE = ("restic and S3",)
+# This would make the later guides run on an adopted ledger, so guides_test.py follows it separately.
+MOVE = "Move the data to another disk"
 # These give up soon, or show something a moment after its cause. It does no harm to run them again: that send is refused.
 REPEATABLE = ("anel status", "anel doctor", "anel reader list", "anel send --timeout", "anel read 127", "anel sign 127", "ls ")
 
@@ -96,6 +96,8 @@ class Player:
     def follow(self, name):
         """Follows one guide of ORDER from top to bottom, and checks that it leaves a healthy ring."""
         for heading, language, text in blocks(name):
+            if heading == MOVE:
+                continue
             if (name, heading) == ("backup", "Restore") and "anel restore" in text:
                 self.play("$ anel send 'sent after the backup'\n", text)
             elif (name, heading) == ("backup", "Repair"):
@@ -104,6 +106,6 @@ class Player:
                           "$ anel read --raw\nhello, ring\nto be cut\n")
             elif language == "console":
                 self.play(text)
-            elif heading not in OFF_SITE:
+            else:
                 self.apply(language, text)
         self.play("$ anel status\nring: healthy\n")

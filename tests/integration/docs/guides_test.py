@@ -5,13 +5,14 @@ does what systemctl would do. package.systemd follows the same guides with the r
 """
 
 import os
+import pathlib
 import re
 import socket
 import sys
 import unittest
 
 from tests.integration.docs.common import BINARIES, REPOSITORY, free_ports
-from tests.integration.docs.guide_runner import ORDER, Player, page, sessions
+from tests.integration.docs.guide_runner import MOVE, ORDER, Player, blocks, page, sessions
 from tests.support.gateway import Gateway
 from tests.support.ring import FAST_MODE, Ring
 
@@ -60,7 +61,7 @@ class Guides(unittest.TestCase):
             node.environment.update(ANEL_FEED_PORT=str(feed), ANEL_HTTP_PORT=str(http))
         self.enterContext(self.ring)
         self.ring.wait_healthy()
-        self.places = {"/var/lib/anel": self.ring.data, "/var/backups": self.ring.folder,
+        self.places = {"/var/lib/anel": self.ring.data, "/var/backups": self.ring.folder, "/mnt/other": self.ring.folder,
                        "127.0.0.1:7001..7003": f"127.0.0.1:{feeds[0]}..{feeds[2]}"}
         self.player = self.enterContext(RingPlayer(self.ring, self.places))
         self.play = self.player.play
@@ -76,8 +77,50 @@ class Guides(unittest.TestCase):
         # A reader that is left behind would degrade the ring later, and hold back retention.
         self.assertNotRegex(self.player.run("anel reader list")[0], "billing|signer")
 
-    def test_the_service_guide_lists_the_other_guides_in_the_tested_order(self):
-        self.assertEqual(re.findall(r"^\d\. .*\(([\w-]+)\.md\)", page("systemd"), re.MULTILINE), list(ORDER[1:]))
+    def test_the_production_guide_carries_over_the_messages_of_a_demo(self):
+        with Ring(BINARIES, nodes=1, settings={"ANEL_FORMAT": "classic"}) as demo:
+            demo.wait_healthy()
+            demo.anel("send", "from the demo").check_returncode()
+            self.places["shared_data -z"] = f"{demo.data} -z"
+            self.play(*sessions("production"), "$ anel send --key shop.key_secret live\n$ anel read --raw\nfrom the demo\nlive\n")
+        timer, = (text for _, language, text in blocks("production") if language == "sh")
+        self.assertIn(timer, page("backup"), "package.systemd runs these commands from there")
+
+    def test_freeing_disk_space_keeps_a_copy_of_each_deleted_message(self):
+        self.play("$ anel settings --compress off\n$ seq 3000 | anel send -\n",
+                  *(text.replace("-bytes 1G", "-bytes 64K") for text in sessions("disk-space")))
+        self.assertEqual(self.player.run(f"anel read {self.ring.folder}/anel --raw")[0].split(), [str(n) for n in range(1, 3001)])
+        self.play("$ anel send next\n$ anel read --raw\nnext\n")
+
+    def test_a_moved_folder_keeps_its_messages_keys_and_readers(self):
+        self.send()
+        self.play("$ anel key new shop\n$ anel read --reader billing\n",
+                  *(text for heading, language, text in blocks("systemd") if (heading, language) == (MOVE, "console")),
+                  "$ anel send --key shop.key_secret moved\n$ anel read --raw\nhello, ring\nmoved\n")
+        self.assertEqual(self.player.run("anel read --reader billing --raw"), ("moved\n", 0))
+
+    def test_a_daily_copy_restores_the_state_of_its_day(self):
+        copy = re.search(r"(?m)^0 0 \* \* \* root (.*)", page("backup"))[1].replace("\\%", "%")
+        restore = next(text for text in sessions("backup") if "$ anel restore" in text)
+        self.send("yesterday")
+        self.play(f"$ {copy}\n$ anel send today\n$ anel backup --update /var/lib/anel /var/backups/anel\n",
+                  restore.replace("restore /var/backups/anel", "restore /var/backups/anel-2*"))
+        self.assertEqual(self.player.run("anel read --raw"), ("yesterday\n", 0))
+
+    def test_the_upgrade_loop_restarts_each_node_but_stops_at_one_that_does_not_rejoin(self):
+        loop, = (text for _, language, text in blocks("upgrade") if language == "sh")
+        systemctl = pathlib.Path(self.ring.folder, "systemctl")
+
+        def run_loop(script, seconds):
+            systemctl.write_text(f'#!/bin/sh\necho "$@"\n{script}\n', encoding="ascii")
+            systemctl.chmod(0o755)
+            return self.player.run(f"(PATH=$PWD:$PATH\n{loop.replace('timeout 120', f'timeout {seconds}')})")[0]
+        self.assertEqual(run_loop("", 120), "restart aneld@0\nrestart aneld@1\nrestart aneld@2\n")
+        self.play("$ systemctl stop aneld@0\n")
+        for script in "", "exec sleep infinity", "exit 1":  # the node stays outside the ring, hangs at startup, or exits
+            printed = run_loop(script, 1)
+            self.assertRegex(printed, "node 0 has not rejoined the ring\nADDRESS")
+            self.assertNotIn("aneld@1", printed)
 
     def test_the_documented_ports_and_prometheus_settings_match_the_package(self):
         first, last = package_settings("aneld-0.env"), package_settings("aneld-2.env")
@@ -87,12 +130,13 @@ class Guides(unittest.TestCase):
         self.assertIn(f"```yaml\n{lines}```", page("monitoring"))
 
     def test_the_troubleshooting_guide_works_as_written(self):
-        degraded, port_taken, edited = sessions("troubleshooting")
+        port_taken, edited, degraded = sessions("troubleshooting")
         self.send()
         self.play("$ systemctl stop aneld@2\n", degraded)
         with socket.create_server(("127.0.0.1", self.ring.nodes[2].port)):
             self.play(f"$ export ID=2 PORT={self.ring.nodes[2].port}\n", port_taken)  # the package has them in /etc/anel
-        self.play("$ systemctl stop aneld@0 aneld@1\n$ sed -i s/hello/hullo/ /var/lib/anel/output.txt\n", edited)
+        self.play("$ systemctl stop aneld@0 aneld@1\n$ sed -i s/hello/hullo/ /var/lib/anel/output.txt\n", edited,
+                  "$ anel read --raw\nhello, ring\n")
 
     def test_the_retention_guide_works_on_a_ring_without_keys(self):
         self.send()

@@ -1,4 +1,4 @@
-"""Tests the package's off-site backup script and the commands in backup.md, with restic from Debian 12 and 13. Needs root.
+"""Tests the package's off-site backup script and the commands in off-site-backup.md, with restic from Debian 12 and 13. Needs root.
 
 The repository is a local folder. Only the class S3 uses a server: SeaweedFS from conda-forge.
 """
@@ -20,8 +20,9 @@ from tests.support.process import BINARIES, REPOSITORY, TIMEOUT, Ring, enter_nam
 
 TOOLS = pathlib.Path(REPOSITORY, "build/tools")
 PACKAGE = pathlib.Path(REPOSITORY, "programs/package/debian")
-GUIDE = pathlib.Path(REPOSITORY, "docs/guides/backup.md").read_text(encoding="utf-8")
-SETTINGS, PREPARE, _, LIST, RESTORE = re.findall(r"(?ms)^```\w*\n(.*?)^```", GUIDE.split("### restic and S3")[1].split("\n## ")[0])
+GUIDE = pathlib.Path(REPOSITORY, "docs/guides/off-site-backup.md").read_text(encoding="utf-8")
+SIGNER = pathlib.Path(REPOSITORY, "docs/reference/audit.md").read_text(encoding="utf-8")
+SETTINGS, PREPARE, _, LIST, RESTORE = re.findall(r"(?ms)^```\w*\n(.*?)^```", GUIDE)
 UPLOAD = re.search(r"(?m)^ExecStart=(.*)", (PACKAGE / "anel-offsite.service").read_text(encoding="utf-8"))[1]
 THIN = "--keep-last 1 --keep-daily 0 --keep-monthly 0"
 
@@ -224,7 +225,7 @@ class Debian12(Machine):
         self.send(1)
         self.shell("anel backup --update $ANEL_DATA $BACKUP_TARGET; anel sign --new-key example.com/a --signing-key key")
         sign = "anel sign $ANEL_DATA --signing-key key --heads heads --until-end --unnamed"
-        self.shell(f"{sign}; {re.search(r'(?m)^ExecStartPre=-(.*)', GUIDE)[1]}; anel backup --update $ANEL_DATA $BACKUP_TARGET")
+        self.shell(f"{sign}; {re.search(r'(?m)^ExecStartPre=-(.*)', SIGNER)[1]}; anel backup --update $ANEL_DATA $BACKUP_TARGET")
         self.timer()
         self.send(1)
         self.shell(sign)
