@@ -15,7 +15,6 @@
 #include "common/protocol/endpoint.hpp"
 #include "common/protocol/limits.hpp"
 #include "common/text/lines.hpp"
-#include "features/keys/one_time_key.hpp"
 #include "ring/ledger/output/discarded_text.hpp"
 #include "ring/ledger/output/output_file.hpp"
 
@@ -107,8 +106,7 @@ std::string as_seen_from_here(const std::string& address) {
 
 bool is_name_of_ring(std::string_view name) {
     return name == output_name || rotated_number(name) || name == ledger_folder || name == unfinished_ledger ||
-           name == discarded_folder || name == mirror_state_name || name.starts_with(old_ledger_prefix) ||
-           name.starts_with(one_time_key_prefix);
+           name == discarded_folder || name == mirror_state_name || name.starts_with(old_ledger_prefix);
 }
 
 void add_folder_argument(Command& command, std::string& folder) {

@@ -15,7 +15,7 @@
 
 namespace anel::client {
 
-class NodeDirectory;
+class NodeDirectory;  ///< internal to the `anel` program
 
 /// The default timestamp of a message: microseconds since 1970.
 [[nodiscard]] inline Timestamp timestamp_now() {
