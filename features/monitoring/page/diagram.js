@@ -161,7 +161,7 @@ function membersAt(row) {
 /// A line between two rows is drawn in halves, which meet at their border, so that rows can have any height.
 /// @param from, to  the nodes that have the token in the rows above and below, or null if there is no line
 function makeRow(row, lanes, members, from, to) {
-  const isIdle = row.kind === "fold" || routineOf(row) != null || row.messages === 0;
+  const isIdle = row.kind === "hop" ? !hasMessages(row) : row.kind === "fold" || row.messages === 0;
   const item = make(document.createDocumentFragment(), "li", { class: row.kind + (isIdle ? " idle" : "") });
   item.dataset.key = row.key;
   if (row.kind === "fold") item.title = "Click to show these hops";

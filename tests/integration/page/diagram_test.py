@@ -97,18 +97,26 @@ class Diagram(unittest.TestCase):
     def test_laps_without_a_vote_are_folded_until_they_are_selected(self):
         self.start(4, ANEL_HOP_DELAY_MS="20")
         push_text(self.ring, 1, "hello")
-        self.wait_shown(r"writes 1 message as round (\d+)\n[34] hops pass on the result of round \1")
-        self.assertNotRegex(self.ask(SENTENCES), r"passes on the result.*\n.*passes on the result")
-        self.click_row("hops pass on the result")
-        self.assertRegex(self.step()[0], "^Node 1 passes on the result")
-        self.assertRegex(self.ask(SENTENCES), r"(\nNode \d passes on the result of round \d+){3}")
+        with Dealer(self.ring, 2, "silent", 1) as client:
+            client.hello()  # opening a session takes a round without messages
+        self.wait_shown(r"writes 1 message as round 1\n4 hops pass on the result of round 1\n"
+                        r".*\d hops without messages\nNode \d wins the vote, and writes round 2, without messages")
+        self.assertEqual(self.ask("[...at('hops').querySelectorAll('.hop.idle')].filter((row) => /the candidate/.test(row.textContent))"), [])
+        self.click_row("result of round 1")
+        self.assertEqual(self.step()[0], "Node 1 passes on the result of round 1")
+        self.assertRegex(self.ask(SENTENCES), r"(\nNode \d passes on the result of round 1){4}")
         self.assertEqual(self.ask("at('pause').textContent"), "Resume")
         self.click("at('pause')")
         self.assertEqual(self.ask("at('pause').textContent"), "Pause")
-        self.assertRegex(self.ask(SENTENCES), "hops pass on the result")
-        with Dealer(self.ring, 2, "silent", 1) as client:
-            client.hello()  # opening a session takes a round without messages
-        self.wait_shown(r"\d hops without messages\nNode \d[^\n]* writes round \d+, without messages")
+        self.assertIn("4 hops pass on the result of round 1", self.ask(SENTENCES))
+
+    def test_a_large_bid_that_its_node_keeps_is_shown_like_any_other(self):
+        self.start(3)
+        push_text(self.ring, 1, "x" * 100_000)
+        self.wait_shown(r"Node 1 stands as the candidate, with \d+\nNode 2 votes for node 1[^\n]*\nNode 0 votes for node 1[^\n]*\n"
+                        "Node 1 wins the vote, and writes 1 message")
+        self.click_row("writes 1 message")
+        self.assertEqual(self.ask("[...at('ballots').rows].map((row) => row.cells[1].textContent)"), ["–", "1", "–"])
 
     def test_every_hop_is_drawn_in_order_or_marked_as_missed(self):
         self.start(3, ANEL_LOG="debug")
