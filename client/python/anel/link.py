@@ -111,7 +111,7 @@ class Link:
         except zmq.Again:
             return None
 
-    def _readable(self) -> list[zmq.Socket[Any]]:
+    def _readable(self) -> list[object]:
         """One poll of both sockets costs far less than a `recv` that raises `Again`, or than reading their EVENTS."""
         return [one for one, _ in zmq_poll([(one, _READABLE) for one in self._sockets()], 0)]
 

@@ -30,7 +30,7 @@ public:
         std::uint64_t checkpoint_bytes = 32 * 1024 * 1024;
         std::uint64_t checkpoint_rounds = 10'000;
         SyncTookCallback sync_took;
-        std::optional<BootId> boot;   ///< overrides the machine's boot id in tests
+        std::optional<BootId> boot;  ///< overrides the machine's boot id in tests
         WarningCallback warn{};
         std::size_t idempotency_keys = limits::idempotency_keys_max;  ///< as in NodeConfig
     };

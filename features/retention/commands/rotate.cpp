@@ -28,9 +28,8 @@ struct RotateOptions {
 };
 
 constexpr auto access_hint =
-    "run anel rotate FOLDER as a user who may write to the data folder, or create a key with 'anel key new rotate', "
-    "and "
-    "pass it with --key";
+    "run anel rotate FOLDER as a user who may write to the data folder, or create a key with "
+    "'anel key new rotate', and pass it with --key";
 
 /// Proves write access to the data folder, unless --key was given. ANEL_KEY is only a fallback, because it usually names a
 /// key for sending.

@@ -225,10 +225,8 @@ void power_goes_at(const std::string& point, bool repaired) {
     const auto whole = text_of(1) + text_of(2);
     fs::resize_file(named, 10);
     if (repaired) {
-        const auto report = repair({.folder = folder.path(),
-                                    .mode = RepairMode::rewrite,
-                                    .dry_run = false,
-                                    .boot = boot('B')});
+        const auto report =
+            repair({.folder = folder.path(), .mode = RepairMode::rewrite, .dry_run = false, .boot = boot('B')});
         BOOST_REQUIRE_MESSAGE(report.has_value(), error_text(report));
         BOOST_TEST(content_of(named) == whole);
     }
