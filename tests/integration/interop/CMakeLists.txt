@@ -41,7 +41,10 @@ anel_test(reader TIER full NEEDS reader_driver)
 # The Node.js module of client/node.
 anel_test(node TIER full PACKAGES node)
 
-# The clients of docs/guides/other-languages.md. A language that is not installed is skipped, and the test says what is missing.
+# The conditional append of client/example/account.py.
+anel_test(account)
+
+# The clients of client/example/README.md. A language that is not installed is skipped, and the test says what is missing.
 set(example ${python} ${CMAKE_CURRENT_SOURCE_DIR}/examples_test.py)
 anel_test(example_Go TIER full PACKAGES languages golang-go COMMAND ${example} Go -v Consumer)
 foreach(language Perl PHP Ruby Python)
