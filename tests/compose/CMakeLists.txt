@@ -2,7 +2,7 @@
 anel_test(files)
 anel_test(check_output)
 anel_test(demo TIER full LOCK docker PACKAGES containers)
-foreach(name share secure student three_machines)
+foreach(name own_project share secure student three_machines)
   anel_test(${name} TIER full LOCK docker PACKAGES containers)
 endforeach()
 anel_test(audit TIER release LOCK docker PACKAGES containers)
