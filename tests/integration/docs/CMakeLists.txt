@@ -1,9 +1,12 @@
 # Tests of the commands, tables, pictures and links in the docs. The commands use the default ports, as a user would.
 anel_test(readme LOCK default_ports)
 anel_test(explained TIER full LOCK default_ports)
+set(exercises ${python} ${CMAKE_CURRENT_SOURCE_DIR}/exercises_test.py --verbose)
+anel_test(exercise_edits COMMAND ${exercises} Edits)
+anel_test(exercises TIER release COMPILES LOCK default_ports PACKAGES git COMMAND ${exercises} Results)
 anel_test(pictures NEEDS simulate)
 anel_test(site TIER full PACKAGES docs page)
-foreach(name audit disk guides json links reading reference)
+foreach(name application audit disk guides json links reading reference)
   anel_test(${name})
 endforeach()
 set(json_events ${python} ${CMAKE_CURRENT_SOURCE_DIR}/json_events_test.py --verbose)

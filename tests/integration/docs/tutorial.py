@@ -4,8 +4,10 @@
 
 PAGE ends before a section "Without Docker"; PAGE#without-docker is that section.
 A block marked `sh` or `python` is run. A block marked `text` after it is its standard output.
+A block marked `diff` names a file, and replaces each `-` line in it with the `+` line that follows.
 """
 
+import pathlib
 import re
 import subprocess
 import sys
@@ -22,13 +24,14 @@ TIMEOUT = 120  # only ends a hang
 VARIES = {
     "first-log.md": r'in \d+ m?s$|round"?[ :]\d+|\d+ (round|segment|byte)s?|"time":"[^"]+"|"timestamp":\d+',
     "assignment.md": r"(?<=token=)\w+|(?<=^Stored 1 message).*|(?<= message)s?$|\d+|\b(parked|no)(?= +\d+$)",
+    "exercises.md": r"(?<=byte )\d+",
 }
 # This depends on the disk of the machine, so the pages leave it out.
 UNSAFE_DISK = re.compile(r"^warning: .* a power cut can lose acked messages.*\n", re.MULTILINE)
 # These only look at the ring. They are typed again until it has come that far, as a person would do.
 LOOKS = ("tail ", "anel status", "docker compose logs rounds")
 # `wait` has the exit code of the process that SIGKILL or SIGTERM has ended.
-REPORT_FAILURES = """set -o pipefail; trap '[[ "$? $BASH_COMMAND" =~ ^(137|143)\\ wait ]] || echo "FAILED: $BASH_COMMAND"' ERR\n"""
+REPORT_FAILURES = """trap '[[ "$? $BASH_COMMAND" =~ ^(137|143)\\ wait ]] || echo "FAILED: $BASH_COMMAND"' ERR\n"""
 END = "-- end of the block --\n"
 
 
@@ -39,6 +42,17 @@ def steps(page):
     blocks = re.findall(r"^```(\w+)\n(.*?)^```", text, re.MULTILINE | re.DOTALL)
     return [(language, code, shown if following == "text" else None)
             for (language, code), (following, shown) in zip(blocks, [*blocks[1:], (None, None)]) if language != "text"]
+
+
+def edited(diff, folder):
+    """Returns the path of the file that a `diff` block names, and its text after the edit."""
+    path = pathlib.Path(folder, re.match(r"--- (.*)", diff)[1])
+    text = path.read_text(encoding="utf-8")
+    for old, new in re.findall(r"\n-(.*)\n\+(.*)", diff):
+        if text.count(f"\n{old}\n") != 1:
+            raise AssertionError(f"{path} must have this line exactly once:\n{old}")
+        text = text.replace(f"\n{old}\n", f"\n{new}\n")
+    return path, text
 
 
 def constant_part(page, output):
@@ -71,14 +85,19 @@ def check(page, shell, commands, shown):
         raise AssertionError(f"{page}:\n{commands}printed:\n{output}but the page shows:\n{shown or ''}")
 
 
-def follow(page, shell_command, **options):
+def follow(page, shell_command, pipefail=True, **options):
+    """`pipefail` is false for a page that shows the output of commands that are meant to fail."""
     with tempfile.TemporaryFile("w+", errors="replace") as errors:
         try:
             with subprocess.Popen(shell_command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=errors, text=True,
                                   **options) as shell:
-                typed(shell, REPORT_FAILURES + "trap 'jobs -p | xargs -r kill; wait' EXIT\n")
+                typed(shell, "set -o pipefail\n" * pipefail + REPORT_FAILURES + "trap 'jobs -p | xargs -r kill; wait' EXIT\n")
                 typed(shell, f'python3() {{ {sys.executable} "$@"; }}\n')  # the one that has pyzmq
                 for language, code, shown in steps(page):
+                    if language == "diff":
+                        path, text = edited(code, options["cwd"])
+                        path.write_text(text, encoding="utf-8")
+                        continue
                     check(page, shell, f"{sys.executable} <<'END'\n{code}END\n" if language == "python" else code, shown)
         finally:
             errors.seek(0)
