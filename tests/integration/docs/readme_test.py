@@ -39,8 +39,8 @@ def without_numbers(lines):
 
 
 class Readme(unittest.TestCase):
-    def test_the_readme_has_at_most_900_words_besides_its_source_layout(self):
-        self.assertLessEqual(len(re.sub(r"(?s)## Source layout\n.*?\n## ", "## ", text("README.md")).split()), 900)
+    def test_the_readme_has_at_most_900_words(self):
+        self.assertLessEqual(len(text("README.md").split()), 900)
 
     def test_both_readmes_show_the_top_level_in_ten_lines(self):
         folders = {path.name for path in REPOSITORY.iterdir() if path.is_dir() and not path.name.startswith(".")}
@@ -143,11 +143,16 @@ class Readme(unittest.TestCase):
         tutorial.follow("first-log.md", ["bash"], cwd=self.enterContext(tempfile.TemporaryDirectory()),
                         env=os.environ | {"PATH": f"{BINARIES}:{os.environ['PATH']}"})
 
+    def test_the_assignment_begins_with_a_mixed_up_file(self):
+        _, program, shown = tutorial.steps("assignment.md")[0]
+        printed = subprocess.check_output(["bash", "-ec", program], text=True, timeout=TIMEOUT)
+        self.assertCountEqual(printed.splitlines(), shown.splitlines())
+        self.assertRegex(printed, r"Container \d\nContainer \d\n")
+
     def test_the_assignment_tutorial_works_without_docker(self):
         need_default_ports()
         folder = self.enterContext(tempfile.TemporaryDirectory())
         environment = os.environ | {"PATH": f"{BINARIES}:{os.environ['PATH']}", "TMPDIR": folder}
-        del environment["ANEL_SILENCE_MS"]  # the others must notice the frozen holder
         tutorial.follow("assignment.md#without-docker", ["bash"], cwd=folder, env=environment)
         self.assertEqual(os.listdir(folder), [])
 
@@ -160,21 +165,22 @@ class Readme(unittest.TestCase):
 
     def test_dev_installs_the_packages_for_the_clients_in_other_languages(self):
         """Or the tests would pass over them without a word."""
-        wanted = {word for words in commands("docs/guides/other-languages.md") if words[0] == "apt-get" for word in words[2:]}
-        installed = subprocess.check_output(["./dev", "packages", "languages", "test", "golang-go"], cwd=REPOSITORY, text=True)
+        wanted = {word for words in commands("client/example/README.md") if words[0] == "apt-get" for word in words[2:]}
+        installed = subprocess.check_output(["./dev", "packages", "languages", "build", "test", "golang-go"], cwd=REPOSITORY, text=True)
         self.assertGreater(len(wanted), 10)
         self.assertEqual(wanted - set(installed.split()), set())
 
     def test_the_english_and_portuguese_readmes_have_the_same_commands_and_links(self):
         self.assertEqual(list(commands("README.md")), list(commands("README.pt-BR.md")))
         english, portuguese = (re.findall(r"\]\((?!README)(.*?)\)", text(name)) for name in ("README.md", "README.pt-BR.md"))
-        self.assertEqual(english, [link.replace(".pt-BR", "") for link in portuguese])
+        self.assertEqual(english, [link.replace(".pt-BR", "").replace("comece-de-novo", "start-over") for link in portuguese])
 
-    def test_the_translated_assignment_tutorial_matches_the_english_one(self):
-        english, portuguese = (re.findall(r"(?ms)^```.*?^```|\]\(\.\..*?\)", re.sub(r"  # .*", "", text(f"docs/start/{name}.md")))
-                               for name in ("assignment", "assignment.pt-BR"))
-        self.assertGreater(len(english), 20)
-        self.assertEqual(english, portuguese)
+    def test_the_translated_tutorials_match_the_english_ones(self):
+        for page in "assignment", "exercises":
+            english, portuguese = (re.findall(r"(?ms)^```.*?^```|\]\(\.\..*?\)", re.sub(r"  # .*", "", text(f"docs/start/{name}.md")))
+                                   for name in (page, f"{page}.pt-BR"))
+            self.assertGreater(len(english), 10)
+            self.assertEqual(english, portuguese)
 
 
 if __name__ == "__main__":
