@@ -158,7 +158,7 @@ class Guides(unittest.TestCase):
     def test_the_clients_guide_works_as_written(self):
         client = REPOSITORY / "client"
         self.play(f"$ printf 'one\\ntwo\\n' | PYTHONPATH={client}/python {sys.executable} -B {client}/example/push.py "
-                  f"{self.ring.addresses()} tea\n", *sessions("other-languages"))
+                  f"{self.ring.addresses()} tea\n", *re.findall(r"(?s)```console\n(.*?)```", (client / "example/README.md").read_text("utf-8")))
 
     def test_the_scale_guide_works_as_written(self):
         self.send()

@@ -1,4 +1,4 @@
-"""The recipes for JSON events in docs/guides/reading.md work with the real tools, whatever else the log contains."""
+"""The recipes for JSON events in docs/guides/search.md work with the real tools, whatever else the log contains."""
 
 import json
 import os
@@ -12,7 +12,7 @@ from tests.support.kubernetes import from_conda
 from tests.support.process import BINARIES, REPOSITORY, TIMEOUT, main
 from tests.support.reading import ReadingTest, SingleNodeRing
 
-GUIDE = (REPOSITORY / "docs/guides/reading.md").read_text(encoding="utf-8")
+GUIDE = (REPOSITORY / "docs/guides/search.md").read_text(encoding="utf-8")
 SECTION = GUIDE.split("\n## Query JSON events\n")[1].split("\n## ")[0]
 SHELL, SQL, PYTHON, LNAV = re.findall(r"(?ms)^```\w+\n(.*?)^```", SECTION)
 SEND, GREP, JQ, JQ_SKIPPED, SAVE = SHELL.splitlines()

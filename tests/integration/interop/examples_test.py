@@ -1,4 +1,4 @@
-"""Installs and runs the senders and consumers in client/example, following docs/guides/other-languages.md and reading.md.
+"""Installs and runs the senders and consumers in client/example, following its README.
 
 Usage: examples_test.py LANGUAGE [unittest arguments]. What it builds stays in build/examples for the next run.
 """
@@ -27,9 +27,9 @@ ENVIRONMENT = dict(os.environ, PATH=f"/usr/bin:{os.environ['PATH']}", LC_ALL="C"
 ENVIRONMENT.update(CARGO_HOME=str(FOLDER / "cargo"), GOCACHE=str(FOLDER / "go"), JAVA_TOOL_OPTIONS="-XX:-UsePerfData")
 
 
-def told(guide):
+def told():
     """What the page tells people to type: what installs and builds, and what runs the client."""
-    page = (REPOSITORY / "docs" / "guides" / guide).read_text(encoding="utf-8")
+    page = (REPOSITORY / "client" / "example" / "README.md").read_text(encoding="utf-8")
     block = re.search(rf"\n##+ {re.escape(LANGUAGE)}\n.*?```sh\n(.*?)```", page, re.DOTALL).group(1)
     *installing, running = block.replace("\\\n", "").strip().splitlines()
     return [shlex.split(line) for line in installing], shlex.split(running)
@@ -84,7 +84,7 @@ def check_warns_about_keys(test, ring, command):
 class Sender(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
-        installing, cls.running = told("other-languages.md")
+        installing, cls.running = told()
         prepare(installing)
 
     def command(self, nodes):
@@ -176,7 +176,7 @@ class Sender(unittest.TestCase):
 class Consumer(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
-        installing, cls.running = told("reading.md")
+        installing, cls.running = told()
         prepare(installing)
 
     def setUp(self):

@@ -125,7 +125,7 @@ class OnOneRing(unittest.TestCase):
         guide = (REPOSITORY / "docs" / "guides" / "python.md").read_text(encoding="utf-8")
         # python_logging_test.py and reader_test.py run the others.
         examples = re.findall(r"^```python\n([^`]*)```\n\n```text\n([^`]*)```", guide, re.M)
-        self.assertEqual(len(examples), 3)
+        self.assertEqual(len(examples), 4)
         with anel.Client(self.ring.addresses()) as client:
             before = client.send("before the examples").sequence
         for block, shown in examples:
@@ -136,6 +136,7 @@ class OnOneRing(unittest.TestCase):
             self.assertEqual((done.returncode, done.stderr), (0, ""))
             self.assertIn(done.stdout, (f"{before + int(shown)}\n", "None\n"))  # None: it had to be sent again
         self.assertEqual([self.times_in_output(f"{word} 999") for word in ("message", "posted", "task")], [1, 1, 1])
+        self.assertEqual(self.times_in_output("order 17 paid"), 1)
 
     def test_post_push_and_send_calls_are_written_in_call_order(self):
         async def body():

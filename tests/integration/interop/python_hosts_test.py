@@ -16,7 +16,7 @@ from tests.support.harness import BINARIES, REPOSITORY, TIMEOUT, wait_until
 from tests.support.ports import free_ports
 from tests.support.ring import Ring
 
-GUIDE = (REPOSITORY / "docs/guides/python.md").read_text(encoding="utf-8")
+REFERENCE = (REPOSITORY / "docs/reference/python.md").read_text(encoding="utf-8")
 RECORDS = 50
 PAUSE = 2.5  # seconds that a host gets to exit too early. A slow machine can only make a test easier to pass.
 APPLICATION = """
@@ -55,7 +55,7 @@ def work(name):
 
 
 def recommended_waits(host):
-    cell = re.search(rf"^\| `?{host}`? \| `?(\w+)", GUIDE, re.M)[1]
+    cell = re.search(rf"^\| `?{host}`? \| `?(\w+)", REFERENCE, re.M)[1]
     return ("True", "False") if cell == "either" else (cell,)
 
 

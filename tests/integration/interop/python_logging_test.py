@@ -30,7 +30,8 @@ def numbered(name, count):
 
 
 def example_with(word):
-    blocks = re.findall(r"^```python\n(.*?)^```", (REPOSITORY / "docs/guides/python.md").read_text(encoding="utf-8"), re.M | re.S)
+    pages = "".join((REPOSITORY / "docs" / folder / "python.md").read_text(encoding="utf-8") for folder in ("guides", "reference"))
+    blocks = re.findall(r"^```python\n(.*?)^```", pages, re.M | re.S)
     return next(block for block in blocks if word in block)
 
 
