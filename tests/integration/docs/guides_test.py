@@ -87,8 +87,9 @@ class Guides(unittest.TestCase):
         self.assertIn(timer, page("backup"), "package.systemd runs these commands from there")
 
     def test_freeing_disk_space_keeps_a_copy_of_each_deleted_message(self):
-        self.play("$ anel settings --compress off\n$ seq 3000 | anel send -\n",
-                  *(text.replace("-bytes 1G", "-bytes 64K") for text in sessions("disk-space")))
+        copy, *rest = (text.replace("-bytes 1G", "-bytes 64K") for text in sessions("disk-space"))
+        # The last message arrives after the first copy is made.
+        self.play("$ anel settings --compress off\n$ seq 2999 | anel send -\n", copy, "$ anel send 3000\n", *rest)
         self.assertEqual(self.player.run(f"anel read {self.ring.folder}/anel --raw")[0].split(), [str(n) for n in range(1, 3001)])
         self.play("$ anel send next\n$ anel read --raw\nnext\n")
 
