@@ -138,7 +138,8 @@ with zmq.Context() as context, context.socket(zmq.PUSH) as socket:
 END
     wait_until "$rounds_within" "'$1' is not in output.txt" grep -qx "Mensagem: $1" "$output"
 }
-nodes_have_stopped() { [ "$(state '{{.State.Running}} {{.State.ExitCode}}' "${nodes[@]}" | sort -u)" = "false 12" ]; }
+# nodes_have_stopped [CODE]: the default is the exit code for a changed output.txt.
+nodes_have_stopped() { [ "$(state '{{.State.Running}} {{.State.ExitCode}}' "${nodes[@]}" | sort -u)" = "false ${1:-12}" ]; }
 # ends_with SERVICE WORDS: they are in the last two lines of its log.
 ends_with() { grep -q "$2" <(docker logs --tail 2 "$(containers "$1")" 2>&1) || fail "$1 does not say '$2'"; }
 
@@ -199,7 +200,7 @@ may_exit="11 12"
 printf '\10' | dd of="$ANEL_SHARED_DATA/.anel/ledger" bs=1 seek=4104 conv=notrunc status=none
 printf '\0' | dd of="$ANEL_SHARED_DATA/.anel/ledger" bs=1 seek=4120 conv=notrunc status=none
 up
-wait_until "$healthy_within" "the nodes go on with an old ledger" nodes_have_stopped
+wait_until "$healthy_within" "the nodes go on with an old ledger" nodes_have_stopped 11
 refusal=$(terminal | grep "older version of Anel.*output.txt is still readable") || fail "an old ledger is not explained"
 [ "$(wc -l <<<"$refusal")" = 1 ] || fail "an old ledger is explained more than once: $refusal"
 eval "$(sed 's/.* run \(docker compose stop\)/\1/; s/docker compose/ring/g' <<<"$refusal")" </dev/null >"$stage/reset.log" 2>&1 ||
