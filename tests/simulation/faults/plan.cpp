@@ -314,6 +314,8 @@ Plan plan_of(std::uint64_t seed, const PlanRange& range) {
     const bool has_link_faults =
         !is_about_ledger && (range.level == FaultLevel::links || range.level == FaultLevel::all);
     if (has_link_faults && random.chance(0.15)) plan.line_bits_per_second = random.between(50'000, 500'000);
+    // So small that the bids of a single lap can fill it.
+    if (plan.config.kept_bid_bytes <= 300 && random.chance(0.15)) plan.config.token_bytes = random.between(200, 600);
     return plan;
 }
 

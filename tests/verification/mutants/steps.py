@@ -74,7 +74,7 @@ class Step:
             return [[os.path.join(binaries, "simulate"), "--from", str(first), "--seeds", str(SEEDS_AT_ONCE)]
                     for first in range(1, int(rest) + 1, SEEDS_AT_ONCE)]
         if kind == "narrow_lines":  # the test of the first tier
-            return [[os.path.join(binaries, "simulate"), "--seeds", "8", "--nodes", "3..5", "--faults", "narrow"]]
+            return [[os.path.join(binaries, "simulate"), "--seeds", "24", "--nodes", "3..5", "--faults", "narrow"]]
         if kind == "process":
             # As ctest does: this is the python that apt-get gave zmq to.
             return [["/usr/bin/python3", os.path.join(source, "tests", "process", f"{rest}_test.py"), "--failfast"]]
