@@ -47,7 +47,8 @@ def figures_of(pid):
 def text_of(backup):
     files = {path.name.removesuffix(".zst"): path for path in pathlib.Path(backup).glob("output*.txt*")}
     # Digits sort before letters, so output.txt comes last.
-    return b"".join(subprocess.check_output(["zstd", "-dcf", path]) for _, path in sorted(files.items()))
+    return b"".join(subprocess.check_output(["zstd", "-dc", path]) if path.suffix == ".zst" else path.read_bytes()
+                    for _, path in sorted(files.items()))
 
 
 class WithKey:
