@@ -97,10 +97,10 @@ class Diagram(unittest.TestCase):
     def test_laps_without_a_vote_are_folded_until_they_are_selected(self):
         self.start(4, ANEL_HOP_DELAY_MS="20")
         push_text(self.ring, 1, "hello")
+        self.wait_shown(r"writes 1 message as round 1\n4 hops pass on the result of round 1")
         with Dealer(self.ring, 2, "silent", 1) as client:
             client.hello()  # opening a session takes a round without messages
-        self.wait_shown(r"writes 1 message as round 1\n4 hops pass on the result of round 1\n"
-                        r".*\d hops without messages\nNode \d wins the vote, and writes round 2, without messages")
+        self.wait_shown(r"\d hops without messages\nNode \d wins the vote, and writes round 2, without messages")
         self.assertEqual(self.ask("[...at('hops').querySelectorAll('.hop.idle')].filter((row) => /the candidate/.test(row.textContent))"), [])
         self.click_row("result of round 1")
         self.assertEqual(self.step()[0], "Node 1 passes on the result of round 1")
