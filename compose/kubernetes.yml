@@ -12,7 +12,7 @@ data:
   ANEL_RETENTION_BYTES: 7GiB
 kind: ConfigMap
 metadata:
-  name: anel-8cc74hmmgb
+  name: anel-8d8t87m5tb
 ---
 apiVersion: v1
 data:
@@ -116,7 +116,7 @@ spec:
               fieldPath: metadata.labels['apps.kubernetes.io/pod-index']
         envFrom:
         - configMapRef:
-            name: anel-8cc74hmmgb
+            name: anel-8d8t87m5tb
         image: localhost/anel:local
         livenessProbe:
           failureThreshold: 6
