@@ -27,7 +27,7 @@ DAMAGED = """output.txt output.*.txt output.*.txt.zst .anel/ledger .anel/setting
 NOT_DAMAGED = {
     "exists only while a command runs, or after one was interrupted":
         ".output.<number>.<random> .<kind>.<random>.new .anel.update .anel.replaced .output.update "
-        ".anel.new .unfinished",
+        ".anel.new .unfinished .anel-rotate.<key>",
     "is never read, or only by a reader that checks it": ".keep .anel.old-1 .anel-mirror",
     "is written only by the off-site script, and holds no messages": ".anel/last-upload .anel/offsite-damaged .offsite",
     "can only let retention delete a file that is due": ".anel/may-remove",
