@@ -121,7 +121,8 @@ BOOST_AUTO_TEST_CASE(a_node_suspects_token_loss_while_it_waits_for_a_frozen_hold
         ring.run(10ms);
         BOOST_TEST(count_in_output(ring, "x") == 1U);
         // Once a lap has delivered the result, node 1 has no queued message that would make it request the token.
-        if (has_result) ring.run(50ms);
+        // The last hop of that lap must also be acked, or its timeout would detect the freeze.
+        if (has_result) ring.run(70ms);
         BOOST_REQUIRE((ring.status(1).pending_messages == 0) == has_result);
         BOOST_REQUIRE(ring.status(2).holder);
         BOOST_REQUIRE(ring.replies_at<Ack>(1, "c").empty());
