@@ -24,13 +24,13 @@ REPLICATED = ("anel", "nats", "etcd")
 
 ENGLISH = """{rates}
 
-This disk took {sync} ms per sync; a quicker one favors Redis, and a slower one narrows the gaps between Anel and Redis.
+This disk took {sync} ms per sync; a quicker one favors Redis and SQLite, and a slower one favors Anel.
 
 Acks pause for {killed} ms when the holder is killed (bound: {bound} ms), and for {frozen} ms when it freezes (medians)."""
 
 PORTUGUESE = """{rates}
 
-Este disco levou {sync} ms em cada sync; um mais veloz favorece o Redis, e um mais lento aproxima o Anel do Redis.
+Este disco levou {sync} ms em cada sync; um mais veloz favorece o Redis e o SQLite, e um mais lento favorece o Anel.
 
 Os acks param por {killed} ms quando o detentor cai (limite: {bound} ms), e por {frozen} ms quando ele trava (medianas)."""
 
