@@ -11,25 +11,20 @@ namespace {
 /// remain free.
 constexpr std::size_t keyed_requests_max = 32'768;
 
-/// Ledgers store these hashes, so this function must never change.
-KeyDigest digest_of(const Sender& sender, const IdempotencyKey& key) {
+/// Ledgers store these hashes, so this function must never change. An empty fingerprint stands for the SHA-256 of the
+/// request's only message.
+KeyDigest digest_of(const Sender& sender, const IdempotencyKey& key, const Message& first) {
+    const auto fingerprint =
+        key.fingerprint.empty() ? hash_bytes(sha256({first.payload})) : std::string{key.fingerprint};
     const std::string_view client = sender.first_id;
     const auto sizes = fmt::format("{} {} {} {}\n", client.size(), key.scope.size(), key.name.size(), key.part);
     // Only the first part can conflict. Later parts outlive it in the table, and must not block the key's next user.
-    const auto id = hash_words(sha256({sizes, client, key.scope, key.name, key.part == 0 ? "" : key.fingerprint}));
+    const auto id = hash_words(sha256({sizes, client, key.scope, key.name, key.part == 0 ? "" : fingerprint}));
     return {.id_high = id[0],
             .id_low = id[1],
-            .body = hash_words(sha256({key.fingerprint}))[0],
+            .body = hash_words(sha256({fingerprint}))[0],
             .client = static_cast<std::uint32_t>(hash_words(sha256({client}))[0]) | 1U,
             .scope = static_cast<std::uint32_t>(hash_words(sha256({key.scope}))[0])};
-}
-
-/// Like digest_of(), but an empty fingerprint stands for the SHA-256 of the request's only message.
-KeyDigest digest_of(const Sender& sender, IdempotencyKey key, const Message& first) {
-    const auto fingerprint =
-        key.fingerprint.empty() ? hash_bytes(sha256({first.payload})) : std::string{key.fingerprint};
-    key.fingerprint = fingerprint;
-    return digest_of(sender, key);
 }
 
 bool is_unsettled(const Pending& pending) { return pending.keyed && !pending.keyed->is_settled; }
