@@ -13,7 +13,7 @@ from .outcome import Durable, Outcome
 class Batch:
     """The messages of one push. `first` is the first message's client sequence, or 0 until the batch is numbered."""
 
-    __slots__ = ("first", "messages", "tokens", "size", "sent_before")
+    __slots__ = ("first", "messages", "tokens", "size", "sent_before", "keyed_before")
 
     def __init__(self) -> None:
         self.first = 0
@@ -21,6 +21,7 @@ class Batch:
         self.tokens: list[Any] = []  # the caller's handle for each message
         self.size = 0  # total size of the encoded messages
         self.sent_before = False  # it was sent over an earlier link, so another node may have it
+        self.keyed_before = 0  # the request number of the last keyed message that is older than this batch
 
     @property
     def last(self) -> int:
@@ -34,7 +35,7 @@ class Batch:
         """Keeps the first `count` messages, and returns the others."""
         tail = Batch()
         tail.first = self.first + count if self.first else 0
-        tail.sent_before = self.sent_before
+        tail.sent_before, tail.keyed_before = self.sent_before, self.keyed_before
         tail.messages, tail.tokens = self.messages[count:], self.tokens[count:]
         tail.size = sum(map(len, tail.messages))
         del self.messages[count:], self.tokens[count:]
@@ -107,6 +108,8 @@ class Backlog:
         self.bytes += sizes[-1]
 
     def add_keyed(self, message: wire.KeyedMessage, token: Any) -> None:
+        if self.open.messages:
+            self.seal()  # so that each batch is either older or newer than this message
         self._requests += 1
         self.keyed[self._requests] = Keyed(message, token)
         self.messages += 1
@@ -114,6 +117,7 @@ class Backlog:
 
     def seal(self) -> None:
         """Closes the open batch and begins a new one."""
+        self.open.keyed_before = self._requests
         self.batches.append(self.open)
         self.open = Batch()
 
@@ -147,6 +151,14 @@ class Backlog:
         """Returns the tokens of the oldest message in a batch and of the oldest keyed message, if there are any."""
         batch = self.batches[0] if self.batches else self.open
         return batch.tokens[:1] + [keyed.token for keyed in islice(self.keyed.values(), 1)]
+
+    def oldest_is_keyed(self) -> bool:
+        """Returns whether a keyed message has waited longer than the first batch. False if either is missing."""
+        return bool(self.keyed and self.batches) and next(iter(self.keyed)) <= self.batches[0].keyed_before
+
+    def has_sent_keyed(self) -> bool:
+        """Keyed messages are sent oldest first, so only the oldest needs to be checked."""
+        return bool(self.keyed) and next(iter(self.keyed.values())).was_sent
 
     def find(self, sequence: int) -> int | None:
         """Returns the index of the batch that contains this client sequence, or None."""
@@ -247,12 +259,15 @@ class Backlog:
         self.bytes -= len(keyed.message)
         return Settled([keyed.token], [outcome])
 
+    def settle_sent_keyed(self, outcome: Outcome) -> list[Settled]:
+        """Removes the keyed messages that a node may have received."""
+        return [self.settle_keyed(request, outcome) for request, keyed in list(self.keyed.items()) if keyed.was_sent]
+
     def settle_all(self, sent: Outcome, unsent: Outcome) -> list[Settled]:
         if self.open.messages:
             self.seal()
-        settled = self.settle_sent(sent)
-        for request, keyed in list(self.keyed.items()):
-            settled.append(self.settle_keyed(request, sent if keyed.was_sent else unsent))
+        settled = self.settle_sent(sent) + self.settle_sent_keyed(sent)
+        settled += [self.settle_keyed(request, unsent) for request in list(self.keyed)]
         return settled + self._remove(0, len(self.batches), repeat(unsent))
 
     def _remove(self, index: int, count: int, outcomes: Iterator[Outcome]) -> list[Settled]:

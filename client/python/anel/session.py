@@ -12,7 +12,7 @@ from .events import Abandon, Accepted, Action, Connected, Disconnected, Event, L
 from .events import Returned, Send, SessionState, State, Terms, Tick, Welcomed
 from .outcome import Closed, Durable, IdempotencyConflict, Lost, Refused, Unknown, durables
 from .plural import plural
-from .session_link import SessionLink
+from .session_link import SessionLink, too_large_text
 
 HELLOS_IN_ROW_MAX = 3
 BUSY = "the node is temporarily not accepting messages"
@@ -64,7 +64,7 @@ class Session(SessionLink):
         """Raises Refused if a message of `size` bytes is too large or the session has ended. Thread-safe."""
         # The size is checked before the message gets a number, so a message that is refused leaves no gap.
         if size > self._message_bytes:
-            raise Refused("too_large", f"the message has {size} bytes; the limit is {self._message_bytes}")
+            raise Refused("too_large", too_large_text(size, self._message_bytes))
         if self.has_ended or self._leave_requested:
             raise self.refusal.again()
 
@@ -367,7 +367,8 @@ class Session(SessionLink):
         self._actions.append(Lost(code, text, first, self._history.known.sequence))
         self._history.accept_loss(first)
         self._clear_error()
-        self._actions += self.backlog.settle_sent(Unknown(code, text))
+        unknown = Unknown(code, text)
+        self._actions += self.backlog.settle_sent(unknown) + self.backlog.settle_sent_keyed(unknown)
         self._renew_instance(now)
 
     def _on_refused_batch(self, reject: wire.Reject, now: float) -> None:

@@ -6,6 +6,7 @@ This module performs no I/O. See session.py for the handling of replies.
 from __future__ import annotations
 
 from contextlib import suppress
+from itertools import islice
 from math import inf
 from typing import Callable, Sequence
 
@@ -26,6 +27,10 @@ SECONDS_PER_KIB_MAX = 1 / 16  # probe timeouts allow for networks as slow as 16 
 CONFIRM_AFTER = 60.0
 # Each keyed push gets its own reply, and a node drops the replies that do not fit into its send queue.
 KEYED_IN_FLIGHT_MAX = 128
+
+
+def too_large_text(size: int, limit: int) -> str:
+    return f"the message has {size} bytes; the limit is {limit}"
 
 
 class SessionLink:
@@ -318,7 +323,7 @@ class SessionLink:
         if batch.frame_bytes > self.limits.max_batch_bytes:
             return f"the node accepts frames of at most {self.limits.max_batch_bytes} bytes"
         size, allowed = max(map(len, batch.messages)) - wire.MESSAGE_OVERHEAD, self.limits.max_message_bytes
-        return f"the message has {size} bytes; the limit is {allowed}" if size > allowed else ""
+        return too_large_text(size, allowed) if size > allowed else ""
 
     def _may_send_keyed(self) -> bool:
         return len(self.backlog.keyed_in_flight) < min(len(self.backlog.keyed), KEYED_IN_FLIGHT_MAX)
@@ -326,16 +331,16 @@ class SessionLink:
     def _send_keyed(self) -> None:
         backlog = self.backlog
         while self._may_send_keyed():
-            request = next(one for one in backlog.keyed if one not in backlog.keyed_in_flight)
-            keyed, allowed = backlog.keyed[request], self.limits.max_message_bytes
-            if (size := len(keyed.message) - wire.MESSAGE_OVERHEAD) > allowed:
-                kind = Unknown if keyed.was_sent else Refused
-                error = kind("too_large", f"the message has {size} bytes; the limit is {allowed}")
-                self._actions.append(backlog.settle_keyed(request, error))
-            else:
-                keyed.was_sent = True
-                backlog.keyed_in_flight.add(request)
-                self._send(wire.keyed_push(self.client_id, request, keyed.message))
+            waiting = (one for one in backlog.keyed if one not in backlog.keyed_in_flight)
+            for request in list(islice(waiting, KEYED_IN_FLIGHT_MAX - len(backlog.keyed_in_flight))):
+                keyed, allowed = backlog.keyed[request], self.limits.max_message_bytes
+                if (size := len(keyed.message) - wire.MESSAGE_OVERHEAD) > allowed:
+                    error = (Unknown if keyed.was_sent else Refused)("too_large", too_large_text(size, allowed))
+                    self._actions.append(backlog.settle_keyed(request, error))
+                else:
+                    keyed.was_sent = True
+                    backlog.keyed_in_flight.add(request)
+                    self._send(wire.keyed_push(self.client_id, request, keyed.message))
 
     def _send_pending(self, now: float) -> None:
         backlog = self.backlog
@@ -345,11 +350,12 @@ class SessionLink:
             self._greet(now)
             return
         # Resending is not progress, so the progress timeout restarts here only if no message was sent before.
-        if backlog.numbered == 0 and not (backlog.keyed and next(iter(backlog.keyed.values())).was_sent):
+        if backlog.numbered == 0 and not backlog.has_sent_keyed():
             self._expect_progress(now)
         if backlog.next == 0 and not backlog.keyed_in_flight:
             self._expect_answer(now)
-        self._send_keyed()
+        if backlog.oldest_is_keyed():  # the kind that has waited longer goes first, or a rate limit would starve the other
+            self._send_keyed()
         while True:
             # Send the open batch immediately if nothing is in flight. Otherwise, wait until it is full or an ack
             # arrives.
@@ -374,6 +380,7 @@ class SessionLink:
                     self._end(Unknown(error.code, error.text), error)
                     return
                 self._actions += backlog.refuse(backlog.next, error)
+        self._send_keyed()
         if self._leave_requested and backlog.messages == 0:
             self.state = State.LEAVING
             self._expect_answer(now)

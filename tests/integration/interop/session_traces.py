@@ -33,6 +33,7 @@ class Player(World):
                          message_bytes=int(message_bytes), stay=bool(stay), ephemeral=bool(ephemeral))
         self.ring = {"ledger": 5, "session_epoch": 3, "living": ""}
         self.acked, self.log = 0, []
+        self.requests = {}  # the numbers of the keyed pushes, by the names of their messages
         self.tick()
 
     def play(self, inputs):
@@ -58,12 +59,16 @@ class Player(World):
                 limits = {name if name == "window_bytes" else f"max_{name}": int(named[name]) for name in named}
                 last = self.acked if last == "all" else int(last)
                 self.step(wire.Welcome("tea", last, 0, wire.Limits(**limits), int(self.ring["session_epoch"])), link)
-            case "push" | "send", *_:
-                self.add(words, verb == "send")
+            case "push" | "send" | "keyed", *_:
+                self.add(words, verb)
             case "wait", milliseconds:
                 self.tick(int(milliseconds) / 1000 + 1e-9)  # a sum of floats must not fall short of a deadline
             case "ack", last:
                 self.acknowledge(self.acked + 1 if last == "next" else int(last), **named)
+            case "keyed_ack", name, sequence:
+                self.step(wire.KeyedAck("tea", self.requests[name], int(sequence), 9, f"{100 + int(sequence):016x}"))
+            case "keyed_reject", name, code:
+                self.step(wire.KeyedReject("tea", self.requests[name], code, "why"))
             case "busy", first, milliseconds:
                 self.busy(int(first), int(milliseconds))
             case "reject", sequence, code:
@@ -97,12 +102,16 @@ class Player(World):
         self.step(event, link)
         self.log = log
 
-    def add(self, words, is_prompt):
+    def add(self, words, verb):
         for word in words:
             payload = (word[0] * int(word[2:]) if word[1:2] == "*" else word).encode()
+            message = wire.message(1, payload)
+            if verb == "keyed":
+                message = wire.KeyedMessage(message)
+                message.key = b"key"
             try:
                 self.session.check(len(payload))
-                self.session.push([wire.message(1, payload)], [(shown(payload), object())], is_prompt)
+                self.session.push([message], [(shown(payload), object())], verb == "send")
             except Refused as refused:
                 self.log.append(f"not taken {refused.code}")
         if self.session.wants_step():
@@ -130,8 +139,11 @@ class Player(World):
                 self.log.append("end" if isinstance(action, Ended) else "welcomed")
 
     def record_request(self, request):
-        assert request[1:3] in ([], ["tea", self.session.instance])
+        assert request[0] == "keyed_push" or request[1:3] in ([], ["tea", self.session.instance])
         match request:
+            case "keyed_push", "tea", number, *_, [[_, payload]]:
+                self.requests[shown(payload)] = number
+                self.log.append(f"keyed {shown(payload)}")
             case "hello", _, instance, sent, *more:
                 self.log.append(f"hello {instance} sent={sent} session_epoch={more[0] if more else 0}{after(*more[1:2])}")
                 self.log[-1] += " ephemeral" * (more[2:] == [{"ephemeral": 1}])

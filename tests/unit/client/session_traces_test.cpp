@@ -66,14 +66,16 @@ private:
         if (connects) world_.step(Connected{}, link_);
         if (connects || verb == "nodes" || verb == "welcome") announce();
         if (verb == "welcome" || verb == "meet") welcome(step);
-        else if (verb == "push" || verb == "send") add(step);
+        else if (verb == "push" || verb == "send" || verb == "keyed") add(step);
         else if (verb == "wait") note(world_.tick(milliseconds{step.number(1)}));
         else if (verb == "drop") note(world_.step(Disconnected{"gone"}, link_));
         else if (verb == "accept") note(world_.step(Accepted{}, link_));
         else if (verb == "silence") pass_in_silence(milliseconds{step.number(1)});
         else if (verb == "ack") ack(step);
+        else if (verb == "keyed_ack") keyed_ack(requests_.at(step.words.at(1)), step.number(2));
+        else if (verb == "keyed_reject") reject("keyed_reject", requests_.at(step.words.at(1)), step.words.at(2));
         else if (verb == "busy") note(world_.reply(Busy{"tea", {step.number(1)}, step.number(2)}));
-        else if (verb == "reject") reject(step);
+        else if (verb == "reject") reject("reject", step.number(1), step.words.at(2));
         else if (verb == "leave") note(world_.step(LeaveRequested{}));
         else if (verb == "byed") note(world_.reply(ByeReply{"tea"}));
         else if (verb == "give_up") give_up();
@@ -114,7 +116,8 @@ private:
         for (const auto& word : std::span{step.words}.subspan(1)) {
             const auto payload =
                 word.size() > 2 && word[1] == '*' ? std::string(std::stoul(word.substr(2)), word[0]) : word;
-            const auto taken = push(world_.session, 1, payload, step.words[0] == "send");
+            const auto taken = step.words[0] == "keyed" ? world_.session.add_keyed({"", "key", 0, ""}, {{1, payload}})
+                                                        : push(world_.session, 1, payload, step.words[0] == "send");
             if (taken) names_.push_back(shown(payload));
             else log_.push_back(fmt::format("not taken {}", name_of(taken.error().code)));
         }
@@ -136,11 +139,13 @@ private:
         if (step.named.contains("client")) reply.client_id = step.named.at("client");
         note(world_.reply(reply));
     }
+    void keyed_ack(std::uint64_t request, std::uint64_t sequence) {
+        note(world_.reply(KeyedAck{"tea", request, {sequence}, 1, {9}, 100 + sequence}));
+    }
     /// It goes over the wire, which can carry a code that this version does not know.
-    void reject(const Step& step) {
-        const auto frame =
-            fmt::format("\x96\x01\xa6reject\xa3tea{:c}\xd9{:c}{}\xa3why", static_cast<char>(step.number(1)),
-                        static_cast<char>(step.words.at(2).size()), step.words.at(2));
+    void reject(std::string_view kind, std::uint64_t number, std::string_view code) {
+        const auto frame = fmt::format("\x96\x01\xd9{:c}{}\xa3tea{:c}\xd9{:c}{}\xa3why", static_cast<char>(kind.size()),
+                                       kind, static_cast<char>(number), static_cast<char>(code.size()), code);
         note(world_.step(decode_input(as_bytes(frame)).value()));
     }
     void give_up() {
@@ -167,6 +172,11 @@ private:
             log_.push_back(fmt::format("hello {} sent={} session_epoch={}{}", hello->instance.value, hello->sent.value,
                                        hello->session_epoch.value, shown(hello->cursor)));
             if (hello->ephemeral) log_.back() += " ephemeral";
+        }
+        if (const auto* keyed = std::get_if<KeyedPush>(&request)) {
+            const auto name = shown(std::string{MessageReader{*keyed}.next().payload});
+            requests_[name] = keyed->request;
+            log_.push_back("keyed " + name);
         }
         if (const auto* batch = std::get_if<PushRequest>(&request)) {
             log_.push_back(fmt::format("push {}", batch->first.value));
@@ -197,6 +207,8 @@ private:
     Texts living_;
     std::uint64_t acked_ = 0;
     Texts names_;  ///< of the messages, by ordinal
+    std::map<std::string, std::uint64_t>
+        requests_;  ///< the numbers of the keyed pushes, by the names of their messages
     Texts log_;
 };
 
