@@ -5,6 +5,7 @@
 #include <cstdint>
 
 #include "common/files/folder.hpp"
+#include "common/protocol/format.hpp"
 #include "ring/core/output_rotation.hpp"
 
 namespace anel {
