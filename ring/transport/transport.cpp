@@ -7,6 +7,7 @@ namespace anel {
 Transport::Transport(zmq::context_t& context, const TransportOptions& options, Endpoint& binding)
     : options_{options},
       guard_{options.client_bounds},
+      admission_{context, guard_.refusals()},
       control_{context,          binding = {options.bind_host, options.control_port},
                options.self,     options.incarnation,
                options.key,      guard_,
@@ -24,8 +25,9 @@ Transport::Transport(zmq::context_t& context, const TransportOptions& options, E
                          .frame_bytes_max = options.link_frame_bytes_max,
                          .key = options.key,
                          .heartbeat = options.heartbeat}},
-      admission_{context, guard_.refusals()},
-      own_host_{options.own_name, options.own_host, options.landmark} {}
+      own_host_{options.own_name, options.own_host, options.landmark} {
+    admission_.set_client_keys(options.client_keys);
+}
 
 Result<std::unique_ptr<Transport>> Transport::open(zmq::context_t& context, const TransportOptions& options) {
     const bool any = options.client_port == 0;

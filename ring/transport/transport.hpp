@@ -111,13 +111,13 @@ private:
     TransportCounters counters_;
     std::atomic<std::uint64_t> client_connections_{0};
     Guard guard_;  ///< must outlive the ports
+    /// Must exist before the ports are bound. libzmq 4.3.4 may neither accept nor close a connection for which it
+    /// found no handler, and the peer would then wait for the whole handshake timeout.
+    ZapHandler admission_;
     ControlPort control_;
     ClientPort clients_;
     Peers peers_;
     Links links_;
-    /// Declared after the ports so that it is created only once they are bound. open() retries construction if a port
-    /// is in use, and a ZeroMQ context allows only one ZAP handler.
-    ZapHandler admission_;
     OwnHost own_host_;
     PollSet set_;
 };

@@ -7,6 +7,7 @@
 namespace anel {
 namespace {
 
+constexpr auto zap_endpoint = "inproc://zeromq.zap.01";
 constexpr std::size_t key_bytes = 32;
 constexpr std::size_t question_frames = 7;  ///< version, id, domain, address, routing id, mechanism, key
 constexpr std::size_t question_bytes_max = 2048;
@@ -17,8 +18,11 @@ constexpr std::chrono::milliseconds poll_interval{20};
 
 ZapHandler::ZapHandler(zmq::context_t& context, RefusalLog& refusals)
     : socket_{open_socket(context, SocketKind::zap_handler, question_bytes_max)}, refusals_{refusals} {
-    socket_.raw().bind("inproc://zeromq.zap.01");
+    socket_.raw().bind(zap_endpoint);
 }
+
+/// libzmq closes sockets asynchronously, but Transport::open() may need the endpoint again at once.
+ZapHandler::~ZapHandler() { zmq_unbind(socket_.raw().handle(), zap_endpoint); }
 
 ZapHandler::Question ZapHandler::read(const Received& received) {
     const auto& frames = received.frames;

@@ -20,8 +20,11 @@ namespace anel {
 
 class ZapHandler {
 public:
-    /// A context can have only one handler. Throws zmq::error_t.
+    /// A context can have only one handler at a time. Throws zmq::error_t.
     ZapHandler(zmq::context_t& context, RefusalLog& refusals);
+    ZapHandler(const ZapHandler&) = delete;
+    ZapHandler& operator=(const ZapHandler&) = delete;
+    ~ZapHandler();
 
     /// Updates the live nodes. From now on, only their keys can connect as nodes.
     void nodes_are(const Registrations& nodes);

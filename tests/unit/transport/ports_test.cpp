@@ -1,5 +1,6 @@
 // The client port, the control port, and the connections to other nodes.
 #include <arpa/inet.h>
+#include <dlfcn.h>
 #include <netinet/in.h>
 #include <poll.h>
 #include <sys/socket.h>
@@ -20,6 +21,19 @@
 
 using namespace anel;
 using namespace std::chrono_literals;
+
+namespace {
+
+thread_local std::vector<std::string> bound_endpoints;
+
+}  // namespace
+
+/// Records each endpoint, and calls libzmq's own function.
+extern "C" int zmq_bind(void* handle, const char* endpoint) {
+    static const auto of_libzmq = reinterpret_cast<decltype(&zmq_bind)>(::dlsym(RTLD_NEXT, "zmq_bind"));
+    bound_endpoints.emplace_back(endpoint);
+    return of_libzmq(handle, endpoint);
+}
 
 namespace {
 
@@ -55,7 +69,8 @@ std::unique_ptr<Transport> open_transport(zmq::context_t& context, TransportOpti
 constexpr std::size_t client_frame_bytes = 100'000;
 
 struct TestNode {
-    TestNode(NodeId self, Incarnation incarnation, std::uint16_t control_port = 0) : id{self} {
+    TestNode(NodeId self, Incarnation incarnation, std::uint16_t control_port = 0, const ClientKeys& keys = {})
+        : id{self} {
         const TransportOptions options{.self = self,
                                        .incarnation = incarnation,
                                        .bind_host = "127.0.0.1",
@@ -66,7 +81,8 @@ struct TestNode {
                                        .client_frame_bytes_max = client_frame_bytes,
                                        .link_frame_bytes_max = 1'000'000,
                                        .key = *new_key_pair(),
-                                       .heartbeat = {.timeout = 2 * testing::timeout}};
+                                       .heartbeat = {.timeout = 2 * testing::timeout},
+                                       .client_keys = keys};
         transport = open_transport(*context, options);
         client_port = parse_endpoint(transport->registration().clients)->port;
     }
@@ -388,6 +404,20 @@ BOOST_AUTO_TEST_CASE(a_port_that_requires_keys_stays_closed_until_it_has_a_key_p
 
     keys.own = *new_key_pair();
     testing::wait_until([&] { return zero.transport->set_client_keys(keys).has_value(); });
+    auto alice = open_socket(context, SocketKind::control_peer, 1000, {0ms, 0ms}, {key, keys.own->public_key});
+    alice.raw().connect(tcp_address("127.0.0.1", zero.client_port));
+    alice.raw().send(zmq::str_buffer("hello"), zmq::send_flags::none);
+    BOOST_TEST(until({&zero}, [&] { return !zero.clients.empty(); }));
+}
+
+BOOST_AUTO_TEST_CASE(a_node_can_authenticate_peers_as_soon_as_it_listens) {
+    const auto key = *new_key_pair();
+    const ClientKeys keys{
+        .needed = true, .clients = {{key.public_key, {"alice", {.ids = {"*"}}}}}, .own = *new_key_pair()};
+    bound_endpoints.clear();
+    TestNode zero{NodeId{0}, Incarnation{10}, 0, keys};
+    BOOST_TEST(bound_endpoints.at(0) == "inproc://zeromq.zap.01");
+
     auto alice = open_socket(context, SocketKind::control_peer, 1000, {0ms, 0ms}, {key, keys.own->public_key});
     alice.raw().connect(tcp_address("127.0.0.1", zero.client_port));
     alice.raw().send(zmq::str_buffer("hello"), zmq::send_flags::none);
