@@ -5,6 +5,7 @@ Node 0 and the gateway are never restarted, so they would show a leak. Retention
 read from the backup, which keeps them.
 """
 
+import json
 import os
 import pathlib
 import random
@@ -25,7 +26,7 @@ NODES = 3
 KEY = "writer"
 SETTINGS = FAST_FAILOVER | {"ANEL_FORMAT": "classic", "ANEL_SEGMENT_BYTES": "262144"}
 ROTATION = ["--output-seconds", "3", "--compress", "zstd"]
-RETENTION = ["--retention-bytes", "128KiB"]  # about a minute of the load, which is several turns
+RETENTION = ["--retention-bytes", "128KiB"]  # about half a minute of the load
 TABLE_SIZE = 100_000  # idempotency keys
 # How much each figure may grow without being a leak, beside a tenth of its value.
 SLACK = {"heap in KiB": 1024, "descriptors": 4, "threads": 1, "files": 20}
@@ -113,6 +114,7 @@ class Soak:
     def __init__(self, ring, gateway, seed):
         self.ring, self.gateway, self.random = ring, gateway, random.Random(seed)
         self.backup = os.path.join(ring.folder, "backup")
+        self.backed_up = 0  # the last sequence in the backup
         acks = AckTimes()
         self.filler = Filler(ring, "filler", seed, acks)
         self.clients = [Texts(ring, "text", seed, acks), KeyedTexts(ring, "keyed", seed, acks),
@@ -122,18 +124,22 @@ class Soak:
     def anel(self, *arguments):
         done = self.ring.anel(*arguments)
         assert done.returncode == 0, f"anel {arguments[0]}: {done.stdout}{done.stderr}"
+        return done.stdout
+
+    def back_up(self):
+        """A named reader follows the backup, so that retention waits for it however long a turn takes."""
+        last = json.loads(self.anel("backup", "--update", "--json", self.ring.data, self.backup))["last_sequence"]
+        self.anel("read", self.ring.data, "--reader", "backup", "--raw", "--count", last - self.backed_up)
+        self.backed_up = last
 
     def run(self, minutes):
         """Returns what is wrong, as a list of sentences."""
         self.filler.work()
-        self.anel("settings", self.ring.data, "--yes", *ROTATION)
+        self.back_up()
+        self.anel("settings", self.ring.data, "--yes", *ROTATION, *RETENTION)
         try:
             for client in self.clients:
                 client.start()
-            # The filler's file alone exceeds the limit, so the backup needs all of it before retention begins.
-            wait_until(lambda: list(pathlib.Path(self.ring.data).glob("output.000001.*")), "the filler's file is rotated")
-            self.anel("backup", "--update", self.ring.data, self.backup)
-            self.anel("settings", self.ring.data, "--yes", *RETENTION)
             until, turns = time.monotonic() + 60 * minutes, 0
             while time.monotonic() < until or turns < 4:
                 self.turn()
@@ -159,7 +165,7 @@ class Soak:
         recover()
         self.ring.wait_healthy()
         self.wait_acks(30)
-        self.anel("backup", "--update", self.ring.data, self.backup)
+        self.back_up()
         files = sum(len(names) for _, _, names in os.walk(self.ring.data))
         for whose, figures in (("node 0", figures_of(self.ring.nodes[0].pid)), ("the gateway", figures_of(self.gateway.pid)),
                                ("the data folder", {"files": files})):
