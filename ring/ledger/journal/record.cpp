@@ -67,7 +67,11 @@ std::optional<Record> decode_changes(BytesView bytes) {
         change.client_id = reader.short_text();
         const auto has_session = reader.number<std::uint8_t>();
         if (has_session > 1) return std::nullopt;
-        if (has_session == 1) change.session = from_stored(read_without_hash<StoredSession>(reader));
+        if (has_session == 1) {
+            const auto stored = read_without_hash<StoredSession>(reader);
+            if (stored.signed_wall_us == INT64_MIN) return std::nullopt;  // negating a time never gives this value
+            change.session = from_stored(stored);
+        }
         const auto runs = reader.number<std::uint32_t>();
         if (runs > reader.left() / (2 * sizeof(std::uint64_t))) return std::nullopt;
         change.runs.resize(runs);

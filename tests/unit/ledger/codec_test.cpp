@@ -76,6 +76,19 @@ BOOST_AUTO_TEST_CASE(a_record_is_decoded_as_it_was_encoded) {
     BOOST_TEST(after.file_offset == 9000 + header.length);
 }
 
+BOOST_AUTO_TEST_CASE(a_session_time_that_cannot_be_negated_makes_a_record_corrupt) {
+    const auto decoded = [](WallTime stored_us) {
+        SessionEntry session;
+        session.wall_us = stored_us;
+        Bytes bytes;
+        const auto header =
+            encode_record({.round = {}, .first = {}, .text = {}, .changes = {{"alice", session, {}}}}, {}, bytes);
+        return decode_record(header, bytes);
+    };
+    BOOST_TEST(decoded(-INT64_MAX).value().changes.at(0).session->is_ephemeral);
+    BOOST_TEST(!decoded(INT64_MIN).has_value());
+}
+
 // Regression: after a power cut, a complete record from a lost history follows a different round with the same number
 // and length.
 BOOST_AUTO_TEST_CASE(a_record_is_valid_only_after_its_original_predecessor) {
