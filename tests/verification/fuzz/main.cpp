@@ -28,14 +28,17 @@ std::vector<fuzz::Target> all_targets() {
 }  // namespace
 
 extern "C" int LLVMFuzzerInitialize(int* count, char*** arguments) {
-    const std::string name = *count > 1 ? (*arguments)[1] : "";
+    // libFuzzer ignores an argument that begins with "--", but passes it on to the processes that it starts to merge.
+    static std::string flag = *count > 1 ? (*arguments)[1] : "";
+    if (!flag.starts_with("--")) flag.insert(0, "--");
+    const auto name = flag.substr(2);
     for (auto& target : all_targets()) {
         if (target.name == name) chosen = std::move(target);
     }
     if (chosen.read == nullptr || *count < 3) {
         std::cerr << "usage: fuzz TARGET CORPUS [options of libFuzzer]; the targets:\n";
         for (const auto& target : all_targets()) std::cout << target.name << '\n';
-        std::exit(name == "--list" ? 0 : 2);
+        std::exit(name == "list" ? 0 : 2);
     }
     const std::filesystem::path corpus{(*arguments)[2]};
     if (!std::filesystem::is_regular_file(corpus)) {  // a file is one input, to be tried again
@@ -44,10 +47,7 @@ extern "C" int LLVMFuzzerInitialize(int* count, char*** arguments) {
             std::ofstream{corpus / ("begin-" + std::to_string(number++)), std::ios::binary} << as_text(input);
         }
     }
-    // libFuzzer does not know the target's name.
-    (*arguments)[1] = (*arguments)[0];
-    ++*arguments;
-    --*count;
+    (*arguments)[1] = flag.data();
     return 0;
 }
 
