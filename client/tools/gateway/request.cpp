@@ -76,7 +76,7 @@ KeySource key_source_of(const HttpRequest& request) {
         // This key is the one that plain text and `anel send` would use. All others contain a line feed.
         if (names == standard && !source.has_body && value.size() <= limits::idempotency_key_bytes_max)
             return {std::string{value}};
-        source.headers = "\n" + hash_bytes(sha256({source.headers, name, "\n", value}));
+        source.headers = fmt::format("\n{}", hash_bytes(sha256({source.headers, name, "\n", value})));
     }
     return source;
 }
