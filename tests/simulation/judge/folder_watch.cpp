@@ -54,7 +54,8 @@ void FolderWatch::on_file_call(const Program& program, const FileCall& call, con
         if (is_replica_ && file != segment_ && file == newest_segment())
             segment_linked(program, file);  // an adopted ledger
         const bool is_open_segment = file == segment_ && number_at(file->bytes, 0) >> 63U == 0;
-        if (is_open_segment && file == may_be_written_again_ &&
+        // A sync may also rewrite the first record, but then the segment is not empty, and the node appends as before.
+        if (is_open_segment && file == may_be_written_again_ && number_at(file->bytes, 0) == 0 &&
             std::cmp_equal(call.offset, SegmentHead::first_record)) {
             may_be_written_again_ = nullptr;
             segment_linked(program, file);
