@@ -193,8 +193,7 @@ void FolderWatch::note_text_end() {
 void FolderWatch::find_durable() {
     for (; !unsynced_.empty(); unsynced_.pop_front()) {
         const auto& next = unsynced_.front();
-        const auto stored = std::string_view{next.segment->stored}.substr(0, next.segment->stored_size);
-        if (!read_stored_round(stored.substr(std::min(next.begin, stored.size())), next.life)) return;
+        if (!read_stored_round(next.segment->stored_from(next.begin), next.life)) return;
         if (!next.segment->is_stored(4096, SegmentHead::first_record)) return;
         if (!next.journal->stored_names.contains(next.name)) return;
         judge_.became_durable(next.round);

@@ -103,6 +103,12 @@ std::string SimFile::stored_sector(std::size_t number) const {
     return text;
 }
 
+std::string SimFile::stored_from(std::size_t begin) const {
+    auto text = stored.substr(std::min(begin, stored.size()));
+    text.resize(std::max(stored_size, begin) - begin);
+    return text;
+}
+
 void SimFile::refuse_sector(std::size_t number) {
     if (number * sector_bytes >= stored.size()) stuck.insert(number);
 }

@@ -58,6 +58,8 @@ struct SimFile {
     [[nodiscard]] std::string sector(std::size_t number) const;
     /// As the disk has it.
     [[nodiscard]] std::string stored_sector(std::size_t number) const;
+    /// What the disk holds from `begin` to the stored size. A sector that was never stored reads as zeros.
+    [[nodiscard]] std::string stored_from(std::size_t begin) const;
     void store_sector(std::size_t number);
     /// The disk has refused this sector.
     void refuse_sector(std::size_t number);
