@@ -107,7 +107,8 @@ Result<void> FileLedger::switch_to(std::unique_ptr<Segment> segment, bool made_h
     auto entered = is_starting() || segment->from_earlier_boot() ? Result<void>{} : enter_output(*segment);
     if (!entered && entered.error().code != ErrorCode::disk_full) return entered;
     // A sync through `own` may not report errors for records written before it was opened, so the sync thread must
-    // rewrite them (see sync_thread.hpp). Include one extra slot, because the next record may be partly written.
+    // rewrite them (see sync_thread.hpp). Include one extra slot, because the next record may be partly written. It may
+    // also start in a failed block, which goes unnoticed if the last record has only zeros there.
     std::uint64_t older = std::numeric_limits<std::uint64_t>::max();
     if (made_here) older = 0;
     else if (!is_closed(*segment)) older = ANEL_TRY(segment->count_records()) + 1;

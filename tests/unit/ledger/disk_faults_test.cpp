@@ -281,4 +281,28 @@ BOOST_AUTO_TEST_CASE(no_failed_system_call_loses_a_durable_round) {
     BOOST_TEST(sum.backoff > 10 / stride);
 }
 
+// A block whose first write has failed reads as zeros, and ignores later writes (see drop_cache()). Reading round 2 back
+// cannot reveal that, because it has only zeros in those blocks.
+BOOST_AUTO_TEST_CASE(a_round_is_not_durable_in_a_failed_block_that_held_only_zeros_before) {
+    RecordingDisk disk;
+    const RecoveryFixture fixture{disk, ExpectedLedger{""}};
+    auto holder = must_open(options_of(fixture));
+    const auto segment = must_grant(*holder, 0).segment;
+    must_append(*holder, segment, make_round(1));
+    must_sync(*holder, segment, 1);
+    auto zeros = make_round(2);
+    zeros.changes.clear();
+    zeros.text.assign(2 * simulation::SimFile::sector_bytes, '\0');
+    must_append(*holder, segment, zeros);
+    disk.fail({.call = disk.calls().size(), .error = EIO});
+    BOOST_REQUIRE(!holder->make_durable(segment, {2}));
+
+    holder = must_open(options_of(fixture));  // its descriptor does not report the earlier error
+    must_sync(*holder, segment, 2);
+    must_append(*holder, segment, make_round(3));
+    const auto durable = holder->make_durable(segment, {3});
+    BOOST_REQUIRE(!durable);
+    BOOST_TEST(durable.error().message().find("missing from the disk") != std::string::npos);
+}
+
 BOOST_AUTO_TEST_SUITE_END()
