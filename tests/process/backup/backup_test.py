@@ -10,7 +10,7 @@ import shutil
 import subprocess
 import unittest
 
-from tests.support.process import BINARIES, TIMEOUT, Ring, main, wait_until
+from tests.support.process import BINARIES, TIMEOUT, Ring, main, try_until, wait_until
 
 ANEL = os.path.join(BINARIES, "anel")
 
@@ -401,7 +401,8 @@ class SideFiles(WithRing):
         self.accept_loss("clients is missing")
         self.ring.nodes[0].environment["ANEL_DATA"] = str(self.copy)
         self.ring.nodes[0].start()
-        wait_until(lambda: "needs a key" in self.ring.anel("send", "--timeout", "1", "five").stderr, "the node asks for a key")
+        try_until(lambda seconds: "needs a key" in self.ring.anel("send", "--timeout", seconds, "five").stderr,
+                  "the node asks for a key")
         self.assertNotIn("five", self.messages(self.copy))
 
     def test_no_command_changes_the_files_listed_in_a_backup(self):

@@ -15,7 +15,7 @@ import unittest
 
 import zmq
 
-from tests.support.process import BINARIES, REPOSITORY, TIMEOUT, Ring, free_ports, main, push_text, wait_until
+from tests.support.process import BINARIES, REPOSITORY, TIMEOUT, Ring, free_ports, main, push_text, try_until, wait_until
 
 ANEL = os.path.join(BINARIES, "anel")
 NOBODY = 65534
@@ -80,7 +80,8 @@ class OwnRingOnly(WithRing):
 
     def assert_nothing_is_reached(self, words, **variables):
         for command, code in (["send", "stray"], (1, 3)), (["rotate"], 1), (["status"], 4), (["status", "--healthy"], 4):
-            wait_until(lambda: words in self.anel(*command, "--timeout", "0.2", code=code, **variables), f"{command} says why")
+            try_until(lambda seconds: words in self.anel(*command, "--timeout", str(seconds), code=code, **variables),
+                      f"{command} says why", seconds=0.2)
 
     def test_no_port_is_guessed_for_a_folder_without_nodes(self):
         self.assert_nothing_is_reached("no node is running")
@@ -287,8 +288,8 @@ class Conventions(WithRing):
     def test_a_connection_error_includes_the_address(self):
         address = f"127.0.0.1:{free_ports(1)[0]}"
         for command in ["send", "hi"], ["rotate"]:
-            wait_until(lambda: f"(at {address})" in self.anel(*command, "--nodes", address, "--timeout", "0.3", code=1),
-                       "an attempt has failed within the timeout")
+            try_until(lambda seconds: f"(at {address})" in self.anel(*command, "--nodes", address, "--timeout", str(seconds), code=1),
+                      "an attempt has failed within the timeout", seconds=0.3)
 
 
 class NoSilentFailures(WithRing):
