@@ -15,6 +15,9 @@ GIVEN_SEED = os.environ.pop("ANEL_SEED", None)  # if `anel` inherited it, it wou
 SEED = int(GIVEN_SEED or 1)
 # How long a test waits for an expected event, in seconds. It is generous, because it only has to catch hangs.
 TIMEOUT = 120
+# The smallest environment for a program under test. Without these variables, a sanitizer would ignore its suppressions, and the
+# runner would not see its reports.
+BARE_ENV = {name: os.environ[name] for name in ("ASAN_OPTIONS", "TSAN_OPTIONS") if name in os.environ}
 
 
 class TimedOut(AssertionError):

@@ -11,7 +11,7 @@ import subprocess
 import urllib.request
 
 from tests.support.library_readers import READERS, anel
-from tests.support.process import REPOSITORY, TIMEOUT, main, wait_until
+from tests.support.process import BARE_ENV, REPOSITORY, TIMEOUT, main, wait_until
 from tests.support.reading import ANEL, ReadingTest, SingleNodeRing, lines, numbered, run
 
 BIG = [b"x" * 40_000]
@@ -129,7 +129,7 @@ class NamedReaders(ReadingTest):
         self.assertGreater(len(commands), 3)
         for command in commands:
             subprocess.run(command.replace("anel", ANEL, 1), shell=True, cwd=ring.folder, check=True, timeout=TIMEOUT,
-                           env={"ANEL_DATA": ring.data}, capture_output=True)
+                           env=BARE_ENV | {"ANEL_DATA": ring.data}, capture_output=True)
 
     def test_anel_prune_defaults_to_the_retention_limits_of_the_ledger(self):
         ring = self.enterContext(SingleNodeRing())

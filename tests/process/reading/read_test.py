@@ -9,7 +9,7 @@ import signal
 import tempfile
 
 from tests.support.load import read_output
-from tests.support.process import TIMEOUT, free_ports, main, wait_until
+from tests.support.process import BARE_ENV, TIMEOUT, free_ports, main, wait_until
 from tests.support.reading import FORMATS, ReadingTest, SingleNodeRing, json_rows, lines, numbered, run
 
 
@@ -75,7 +75,7 @@ class Options(ReadingTest):
         time = time_of(json_rows(self.run_ok("read", ring.data, "--json"))[6])
         local = time.astimezone(datetime.timezone(datetime.timedelta(hours=-3)))
         for text in local.isoformat(), local.strftime("%Y-%m-%d %H:%M:%S.%f"):
-            self.assertEqual(self.run_ok("read", ring.data, "--raw", "--since", text, env={"TZ": "BRT3"}),
+            self.assertEqual(self.run_ok("read", ring.data, "--raw", "--since", text, env=BARE_ENV | {"TZ": "BRT3"}),
                              lines(numbered(7, 14)))
         self.check(["--since", "-10h"], 1, 14)
         self.check(["--until", "-10h"], 1, 0)

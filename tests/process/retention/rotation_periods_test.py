@@ -5,7 +5,7 @@ import os
 import subprocess
 import unittest
 
-from tests.support.process import BINARIES, TIMEOUT, Output, Ring, file_bytes, main, try_until, wait_until
+from tests.support.process import BARE_ENV, BINARIES, TIMEOUT, Output, Ring, file_bytes, main, try_until, wait_until
 
 ANEL = os.path.join(BINARIES, "anel")
 NOBODY = 65534
@@ -80,7 +80,8 @@ class Files(unittest.TestCase):
         with Ring(BINARIES, nodes=3, feeds=True, keys=["alice"]) as ring:
             self.run_ok(ring, "rotate", ring.data)
             self.run_ok(ring, "send", "--key", ring.key_file("alice"), "two")
-            subprocess.run([ANEL, "rotate"], env={"ANEL_DATA": ring.data, "ANEL_KEY": ring.key_file("alice")}, check=True)
+            subprocess.run([ANEL, "rotate"], env=BARE_ENV | {"ANEL_DATA": ring.data, "ANEL_KEY": ring.key_file("alice")},
+                           check=True)
             self.assertEqual(files(ring)[1:], [[b"two"], []])
             self.assertEqual(announcements(ring), [])
 
@@ -89,7 +90,7 @@ class Files(unittest.TestCase):
             reader = {"user": NOBODY, "group": NOBODY, "extra_groups": []} if os.geteuid() == 0 else {}
 
             def as_reader(*arguments):
-                return subprocess.run([ANEL, *arguments, ring.data, "--timeout", str(TIMEOUT)], env={}, cwd="/",
+                return subprocess.run([ANEL, *arguments, ring.data, "--timeout", str(TIMEOUT)], env=BARE_ENV, cwd="/",
                                       capture_output=True, text=True, check=False, **reader)
             os.chmod(ring.folder, 0o755)
             os.chmod(ring.data, 0o555)

@@ -14,7 +14,7 @@ import subprocess
 import time
 
 from tests.support.harness import SEED, crc32c
-from tests.support.process import TIMEOUT, main, wait_until
+from tests.support.process import BARE_ENV, TIMEOUT, main, wait_until
 from tests.support.readers import ANEL
 from tests.support.reading import FORMATS, ReadingTest, SingleNodeRing, json_rows, lines, numbered, run
 
@@ -61,7 +61,7 @@ def is_like(sender, glob):
 
 def on_a_terminal(*arguments):
     screen, terminal = os.openpty()
-    subprocess.run([ANEL, *arguments], stdout=terminal, stderr=terminal, env={"TZ": "BRT3"}, check=True, timeout=TIMEOUT)
+    subprocess.run([ANEL, *arguments], stdout=terminal, stderr=terminal, env=BARE_ENV | {"TZ": "BRT3"}, check=True, timeout=TIMEOUT)
     os.close(terminal)
     shown = b""
     with open(screen, "rb", buffering=0) as file, contextlib.suppress(OSError):  # EIO marks the end
