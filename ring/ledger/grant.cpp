@@ -211,6 +211,8 @@ Result<SegmentNumber> FileLedger::link_next(PreparedSegment prepared, SegmentHea
     // If this node was paused for a long time, other nodes may already have created and deleted a segment with this
     // number. In that case the new segment is invalid.
     if (ANEL_TRY(view().is_trimmed(number))) {
+        // Recovery needs this segment until the checkpoint that covers it is durable, and its writer may have died.
+        ANEL_TRY(fsync_folder(folders_.checkpoint.get(), ".anel/checkpoint"));
         sys::unlink(folders_.journal.get(), name.c_str());
         return epoch_must_end("the journal up to segment {} has already been trimmed", name);
     }

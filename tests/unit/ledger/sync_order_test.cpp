@@ -139,6 +139,33 @@ BOOST_AUTO_TEST_CASE(a_checkpoint_syncs_a_folder_only_if_it_may_have_an_unsynced
     BOOST_TEST(folders_synced_for(5) == Calls{"sync journal"});
 }
 
+// Regression: a power cut keeps the deletion but loses the checkpoint, whose writer had not synced the folder yet.
+BOOST_AUTO_TEST_CASE(a_paused_candidate_syncs_the_checkpoint_that_covers_its_segment_before_deleting_it) {
+    const Folder folder;
+    auto paused = must_open(options_for(folder));
+    auto other = must_open(options_for(folder));
+    std::atomic<bool> has_linked{false};
+    std::atomic<bool> has_resumed{false};
+    Calls calls;
+    const Intercept pause{[&](const FileCall& call, const SystemCall& make) {
+        if (has_resumed && call.kind == FileCall::sync) calls.push_back("sync " + path_of(call.fd).filename().string());
+        if (has_resumed && call.kind == FileCall::unlink) calls.push_back(std::string{"unlink "} + call.name);
+        const auto result = make();
+        if (call.kind == FileCall::link && !has_linked.exchange(true)) {
+            const auto segment = must_grant(*other, 1).segment;
+            must_append(*other, segment, make_round(1));
+            must_sync(*other, segment, 1);
+            must_checkpoint(*other, 1);
+            other.reset();
+            has_resumed = true;
+        }
+        return result;
+    }};
+    BOOST_TEST((paused->grant({0}).error().code == ErrorCode::epoch_must_end));
+    calls.resize(3);
+    BOOST_TEST(calls == (Calls{"sync journal", "sync checkpoint", "unlink 1"}), boost::test_tools::per_element());
+}
+
 BOOST_AUTO_TEST_CASE(the_output_is_written_back_block_by_block_before_a_checkpoint_syncs_it) {
     constexpr off_t block = OutputWriter::write_back_bytes;
     const Folder folder;
