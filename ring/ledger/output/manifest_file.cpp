@@ -129,6 +129,9 @@ Result<Manifest> read_manifest(int anel) {
     auto chunks = ANEL_TRY(list_chunks(anel));
     for (int attempt = 0; attempt < attempts_max; ++attempt) {
         auto manifest = read_chunks(anel, chunks);
+        // Reads are not atomic. If a node repairs a half-written last entry and adds the next one while we read, we see
+        // a bad entry followed by a good one. Real damage is still there on a second read.
+        if (!manifest && manifest.error().code == ErrorCode::ledger_damaged) manifest = read_chunks(anel, chunks);
         // Retry if the chunks changed. Retention may have deleted one, and a paused node may have partly recreated it.
         if (const auto before = std::exchange(chunks, ANEL_TRY(list_chunks(anel))); before == chunks) return manifest;
     }

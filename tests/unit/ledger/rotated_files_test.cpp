@@ -7,6 +7,7 @@
 
 #include "features/repair/verify/verify.hpp"
 #include "features/retention/free_in_steps.hpp"
+#include "ring/ledger/output/manifest_file.hpp"
 #include "tests/unit/error_text.hpp"
 #include "tests/unit/intercept.hpp"
 #include "tests/unit/ledger/fixtures/ledger_helpers.hpp"
@@ -196,6 +197,22 @@ BOOST_AUTO_TEST_CASE(rotated_files_waste_no_disk_space_and_keep_the_journal_smal
     const auto [space, size] = space_of("output.000001.txt");
     BOOST_TEST(space < size + 4096);
     BOOST_TEST(space_of(".anel/journal/1").first <= 32 * 1024);
+}
+
+BOOST_AUTO_TEST_CASE(a_manifest_that_is_repaired_and_extended_during_a_read_is_not_reported_as_damaged) {
+    const Folder folder;
+    const auto ledger = must_open(options_for(folder));
+    const int anel = ledger->folders().anel.get();
+    BOOST_REQUIRE(write_manifest_entry(anel, {.number = 2}));
+    overwrite(folder.path() / ".anel/manifest.2", 0, "torn");
+    bool is_repaired = false;
+    const Intercept repair{before_each([&](const FileCall& call) {
+        if (call.kind != FileCall::read || call.offset == 0 || std::exchange(is_repaired, true)) return;
+        for (const auto number : {2U, 3U}) BOOST_REQUIRE(write_manifest_entry(anel, {.number = number}));
+    })};
+    const auto manifest = read_manifest(anel);
+    BOOST_REQUIRE(manifest);
+    BOOST_TEST(manifest->back().number == 3U);
 }
 
 BOOST_AUTO_TEST_SUITE_END()
