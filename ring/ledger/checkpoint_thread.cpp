@@ -182,6 +182,9 @@ Result<void> CheckpointThread::finish(const Walk& walk, const std::optional<Chec
     ANEL_TRY(trim_below(view_.folders, mark));
     // Another node may have been first to write a checkpoint for this round, and with another end.
     const auto newest = ANEL_TRY(view_.newest_mark());
+    // A later checkpoint may not be durable yet, and until it is, ours needs its copy of the last block.
+    if (newest && newest->round > mark.round)
+        ANEL_TRY(fsync_folder(view_.folders.checkpoint.get(), ".anel/checkpoint"));
     ANEL_TRY(LastBlock(view_.folders, output_, newest).trim_older());
     // Only rotations leave hidden files, and finding them means listing every rotated file. Do it once per output file.
     const auto& file = walk.segment->header().output;

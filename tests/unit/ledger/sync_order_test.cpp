@@ -166,6 +166,28 @@ BOOST_AUTO_TEST_CASE(a_paused_candidate_syncs_the_checkpoint_that_covers_its_seg
     BOOST_TEST(calls == (Calls{"sync journal", "sync checkpoint", "unlink 1"}), boost::test_tools::per_element());
 }
 
+BOOST_AUTO_TEST_CASE(a_node_syncs_a_newer_checkpoint_before_deleting_the_block_copies_that_it_replaces) {
+    const Folder folder;
+    auto other = must_open(options_for(folder));
+    const auto segment = must_grant(*other, 0).segment;
+    for (const auto round : {1U, 2U}) must_append(*other, segment, make_round(round));
+    must_checkpoint(*other, 2);
+    other.reset();
+    const auto newer = folder.path() / ".anel/checkpoint/2";
+    std::filesystem::rename(newer, folder.path() / "newer");
+    std::atomic<int> syncs{0};
+    const Intercept overtake{[&](const FileCall& call, const SystemCall& make) {
+        const auto result = make();
+        // Right after the slow node's sync, the other one links its checkpoint, and dies.
+        if (call.kind == FileCall::sync && path_of(call.fd).filename() == "checkpoint" && ++syncs == 1)
+            std::filesystem::rename(folder.path() / "newer", newer);
+        return result;
+    }};
+    const auto slow = must_open(options_for(folder));
+    must_checkpoint(*slow, 1);
+    BOOST_TEST(syncs.load() == 2);
+}
+
 BOOST_AUTO_TEST_CASE(the_output_is_written_back_block_by_block_before_a_checkpoint_syncs_it) {
     constexpr off_t block = OutputWriter::write_back_bytes;
     const Folder folder;
