@@ -173,6 +173,32 @@ BOOST_AUTO_TEST_CASE(a_later_rotation_does_not_hide_the_loss_of_a_file_that_was_
     end(1);
 }
 
+BOOST_AUTO_TEST_CASE(an_empty_file_may_be_deleted_without_a_warning_once_it_has_an_archive) {
+    begin({"day*"}, "day1.log");
+    append("day2.log", "");
+    append("day3.log", "");
+    run();
+    append("day2.log.gz", gzip_of(""));
+    run();
+    stop();
+    remove("day2.log");
+    end();
+}
+
+BOOST_AUTO_TEST_CASE(an_empty_archive_does_not_hide_the_loss_of_text_that_was_written_after_it) {
+    begin({"day*"}, "day1.log");
+    append("day2.log", "");
+    run();
+    append("day2.log.gz", gzip_of(""));
+    run();
+    const auto writer = hold("day2.log");
+    append(*writer, "an incomplete line");
+    run();
+    kill();
+    remove("day2.log");
+    end(1);
+}
+
 BOOST_AUTO_TEST_CASE(logrotates_renamecopy_causes_no_loss_warning_for_an_empty_file) {
     append("app.log", "");
     start({"app.log"});

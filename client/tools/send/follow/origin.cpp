@@ -398,7 +398,9 @@ Result<bool> Origins::probe_unread_entry(const FollowedFile& file, std::uint64_t
         // Archives are read first, so we may reach an archive while its uncompressed original is still unread.
         if (!own.is_archive || !open->descriptor || (!open->is_removed() && !has_its_name)) return false;
         ANEL_TRY(files_.check_first_lines(*open));
-        if (other.identity.created_ns > own.identity.created_ns || marks.empty()) return false;
+        if (other.identity.created_ns > own.identity.created_ns) return false;
+        // An empty file has no fingerprint, but its archive must be empty too.
+        if (marks.empty()) return has_its_name && open->text_bytes == 0 && file.search.archive_bytes == 0;
         if (marks.size() > own.fingerprint.marks.size()) return false;
     } else if (own.is_archive && file.search.archive_bytes < other.seen_bytes) {
         return false;
