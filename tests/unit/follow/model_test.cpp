@@ -163,6 +163,7 @@ private:
         auto& generation = generation_of(live_);
         if (!header_.empty()) generation.lines.emplace_back(header_line);
         const bool is_copied = copies_ || rotation_ == Rotation::copy_and_truncate;
+        generation.has_copies = copies_;
         generation.may_repeat = is_copied || !header_.empty();
         generation.may_be_mistaken =
             (keeps_name || rotation_ == Rotation::hard_link) && (is_copied || !suffix_.empty());
@@ -433,12 +434,13 @@ BOOST_AUTO_TEST_CASE(no_line_is_lost_silently_when_many_logs_change_at_random) {
 }
 
 BOOST_AUTO_TEST_CASE(regression_seeds_raise_no_false_alarm) {
-    for (const auto known : {20690U, 530479U, 1732887008U}) run_one_log(known);
+    for (const auto known : {20690U, 530479U, 971516406U, 1732887008U}) run_one_log(known);
+    run_many_logs(971513559);
 }
 
 BOOST_AUTO_TEST_CASE(regression_seeds_produce_the_correct_warnings) {
-    for (const auto known : {745U, 1253U}) run_one_log(known);
-    for (const auto known : {27U, 2717U, 2957U, 3195U, 3392U}) run_many_logs(known);
+    for (const auto known : {745U, 1253U, 971517686U}) run_one_log(known);
+    for (const auto known : {27U, 2717U, 2957U, 3195U, 3392U, 971517317U}) run_many_logs(known);
 }
 
 BOOST_AUTO_TEST_SUITE_END()

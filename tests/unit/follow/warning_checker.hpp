@@ -24,8 +24,13 @@ struct Generation {
     bool may_lose = false;         ///< a warning about a possible loss would be justified
     bool may_repeat = false;       ///< a warning about repeated lines would be justified
     bool may_be_mistaken = false;  ///< a later file reuses its name and is copied or compressed
+    bool has_copies = false;       ///< another program copies the log while it is being written
     std::size_t repeat_warnings = 0;
+    std::size_t lines_before_copy = 0;     ///< lines that were sent from the original before a copy took over
     std::vector<std::string> cut_lines{};  ///< lines that the sender reported as cut
+
+    /// If the sender could not tell a second copy from a new file, it cannot know that the copy has the missing lines.
+    [[nodiscard]] bool allows_loss_warning() const { return may_lose || (has_copies && repeat_warnings > 0); }
 };
 
 class WarningChecker {
@@ -131,9 +136,13 @@ private:
         const auto name = word_after(fixture_.path(""));
         const auto line = std::strtoul(word_after(" line ").c_str(), nullptr, 10);
         if (notice.starts_with("possible loss")) return accept_loss(notice, name, line);
+        const auto named = files_known_as(name);
+        if (const auto skipped = word_after("; skipping "); !skipped.empty() && !named.empty()) {
+            auto& before = generations.at(named.front()->generation).lines_before_copy;
+            if (before == 0) before = std::stoul(skipped);
+        }
         const bool is_cut = notice.find(" is cut") != notice.npos;
         if (!is_cut && !notice.ends_with("may be repeated")) return true;
-        const auto named = files_known_as(name);
         if (named.empty()) return false;
         // A deleted file that is still open can share its name with a newer file. The last message tells them apart.
         const auto has_message = [&](const File* file) {
@@ -166,14 +175,16 @@ private:
             const auto& generation = generations.at(one->generation);
             const auto is_sent = [&](const std::string& line) { return has_sent(line); };
             const auto sent = static_cast<std::size_t>(std::ranges::count_if(generation.lines, is_sent));
-            const bool fits = lines_read == sent || (lines_read == 0 && !has_sent_from(one->generation));
-            return std::tuple{fits, !std::ranges::all_of(generation.unreported, is_sent), generation.may_lose};
+            const bool fits = lines_read == 0 ? !has_sent_from(one->generation)
+                                              : lines_read == sent || lines_read == generation.lines_before_copy;
+            return std::tuple{fits, !std::ranges::all_of(generation.unreported, is_sent),
+                              generation.allows_loss_warning()};
         });
         // The sender reports a shrunken file a second time if the remaining text has changed too.
         file.is_reported = notice.find(" shrank to ") == notice.npos;
         generations.at(file.generation).unreported.clear();
         excuse_unknown_after(file);
-        return generations.at(file.generation).may_lose;
+        return generations.at(file.generation).allows_loss_warning();
     }
 
     /// The sender cannot report two kinds of loss: a file that existed only while the sender was down, and an unread
