@@ -32,7 +32,8 @@ def waiting_clients(clients, sync_delay_us=0):
 
 
 def bulk_events(place, turns, seconds):
-    """NATS compresses what it replicates, so this load consists of realistic events instead of one repeated letter."""
+    """NATS compresses replicated messages above 8 KiB even with compression off, so this load consists of realistic events
+    instead of one repeated letter."""
     lines = b"".join(events.events_of(place, day) for day in range(1 if place.quick else 10))
 
     def once(_, ring, __):

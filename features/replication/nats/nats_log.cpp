@@ -26,6 +26,8 @@ NatsLog::NatsLog(std::unique_ptr<NatsConnection> connection, std::string name, s
 std::size_t NatsLog::entry_bytes_max() const { return connection_->stored_bytes_max(); }
 
 std::shared_ptr<NatsQueue> NatsLog::send(const Blob& entry, std::optional<std::uint64_t> position) {
+    // Send no Nats-Msg-Id. JetStream compares that id before the expected position, and never the bytes, so it would
+    // acknowledge a different entry with a known id as a duplicate, and discard it.
     NatsOutgoing message{.subject = subject_, .text = entry.text(), .headers = {{"Nats-Expected-Stream", name_}}};
     if (position) message.headers.emplace_back(expected_header, std::to_string(*position));
     return connection_->begin_request(std::move(message));

@@ -42,11 +42,11 @@ class Readme(unittest.TestCase):
     def test_the_readme_has_at_most_900_words(self):
         self.assertLessEqual(len(text("README.md").split()), 900)
 
-    def test_both_readmes_show_the_top_level_in_ten_lines(self):
+    def test_both_readmes_show_the_top_level_in_nine_lines(self):
         folders = {path.name for path in REPOSITORY.iterdir() if path.is_dir() and not path.name.startswith(".")}
         for name in "README.md", "README.pt-BR.md":
             shown = re.findall(r"(?m)^(\w+)/  +\w", text(name))
-            self.assertEqual(len(shown), 10)
+            self.assertEqual(len(shown), 9)
             self.assertLessEqual(set(shown), folders)
             self.assertLessEqual({folder for folder in folders if (REPOSITORY / folder / "CMakeLists.txt").exists()}, set(shown))
 
@@ -157,7 +157,7 @@ class Readme(unittest.TestCase):
         self.assertEqual(os.listdir(folder), [])
 
     def test_the_source_map_matches_the_source_tree(self):
-        named = set(re.findall(r"`((?:client|common|compose|docs|features|findings|programs|ring|tests)/[\w/.]*)`", text("CONTRIBUTING.md")))
+        named = set(re.findall(r"`((?:client|common|compose|docs|features|programs|ring|tests)/[\w/.]*)`", text("CONTRIBUTING.md")))
         self.assertEqual([path for path in named if not (REPOSITORY / path).exists()], [])
         for top in "ring", "features":
             named = set(re.findall(r"[`\[](\w+)[/`]", text(f"{top}/README.md")))

@@ -2,7 +2,6 @@
 anel_test(layering TIER full)
 anel_test(build TIER full COMPILES)
 anel_test(dev)
-anel_test(errors)
 anel_test(promises)
 anel_test(runner NEEDS unit_ledger)
 anel_test(lint_scope TIER full PACKAGES git)
