@@ -10,8 +10,8 @@ install(DIRECTORY include/ ../common/include/ DESTINATION ${CMAKE_INSTALL_INCLUD
 install(EXPORT anel NAMESPACE anel:: FILE anelTargets.cmake DESTINATION ${config_folder} COMPONENT development)
 configure_package_config_file(anelConfig.cmake.in ${CMAKE_CURRENT_BINARY_DIR}/anelConfig.cmake
                               INSTALL_DESTINATION ${config_folder})
-# A later release of the same major version compiles the same programs (CHANGELOG.md).
-write_basic_package_version_file(${CMAKE_CURRENT_BINARY_DIR}/anelConfigVersion.cmake COMPATIBILITY SameMajorVersion)
+# A later release compiles the same programs, also if its major version differs (docs/reference/compatibility.md).
+write_basic_package_version_file(${CMAKE_CURRENT_BINARY_DIR}/anelConfigVersion.cmake COMPATIBILITY AnyNewerVersion)
 install(FILES ${CMAKE_CURRENT_BINARY_DIR}/anelConfig.cmake ${CMAKE_CURRENT_BINARY_DIR}/anelConfigVersion.cmake
         DESTINATION ${config_folder} COMPONENT development)
 

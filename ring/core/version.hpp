@@ -11,7 +11,7 @@
 namespace anel {
 
 /// The version of the protocol between nodes (ring/transport/wire).
-inline constexpr std::uint64_t ring_protocol_version = 10;
+inline constexpr std::uint64_t ring_protocol_version = 11;
 
 struct Build {
     std::string version;                   ///< the release version, such as "1.0.0"

@@ -10,8 +10,8 @@
 //     nodes 172.18.0.5:41873
 //     clients 172.18.0.5:5001
 //     key rq:rM>}U?@Lns47E1%kR.o@n%FcmmsL/@{H8]yf7
-//     version 2.0.0
-//     protocols 10
+//     version 3.0.0
+//     protocols 11
 //     end
 //
 // The file is padded with blanks to 512 bytes and never grows, so a node that reuses an id can start on a full disk.

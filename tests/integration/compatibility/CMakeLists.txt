@@ -1,8 +1,9 @@
-# What CHANGELOG.md promises to keep: this build meets recorded data of an earlier version, and data and nodes of a later one.
+# What docs/reference/compatibility.md promises: this build meets the data and nodes of an earlier version, and of a later one.
 if(ANEL_SANITIZE)
   return()
 endif()
 anel_test(releases TIER full)
+anel_test(previous TIER release COMPILES PACKAGES git)
 anel_test(newer)
 set(older ${python} ${CMAKE_CURRENT_SOURCE_DIR}/older_test.py --verbose)
 anel_test(older COMMAND ${older} Folders)

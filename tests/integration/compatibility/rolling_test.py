@@ -25,10 +25,10 @@ class Rolling:
         self.assertRegex(own, r"^\d+\.\d+\.\d+ \(commit \S+\)$")
         later = [node.id for node in self.ring.nodes if node.command == [LATER]]
         others = ["this program"] + [f"node {node.id}" for node in self.ring.nodes if node.id not in later]
-        line = f"versions: {own}: {', '.join(others)}; 2.99.0 (commit 1a7e4): {', '.join(f'node {one}' for one in later)}"
+        line = f"versions: {own}: {', '.join(others)}; 3.99.0 (commit 1a7e4): {', '.join(f'node {one}' for one in later)}"
         lines = self.ring.anel("status", "--timeout", str(TIMEOUT // 2)).stdout.splitlines()
         self.assertEqual([one for one in lines if one.startswith("versions")], [line] if later else [])
-        wanted = [[10, 11] if node.id in later else [10] for node in self.ring.nodes]
+        wanted = [[11, 12] if node.id in later else [11] for node in self.ring.nodes]
         wait_until(lambda: [one["protocols"] for one in self.ring.status(0)["living"]] == wanted, "node 0 knows them, too")
 
     def heard(self, node):
@@ -45,7 +45,7 @@ class Rolling:
                     users.wait_progress()
                     self.check_who_runs_what()
                     later = [one for one in ring.nodes if one.command == [LATER]]
-                    version = 11 if later == ring.nodes else 10
+                    version = 12 if later == ring.nodes else 11
                     wait_until(lambda: all(self.heard(one) == version for one in later), f"the ring speaks {version}")
             users.finish(self)
             wait_until(lambda: ring.output().messages == users.read, "the output has what the readers got")
@@ -56,8 +56,8 @@ class Rolling:
         ring, odd = self.ring, self.ring.nodes[2]
         odd.environment["LATER_DROPS_TODAY"] = "1"
         self.replace(odd, LATER)
-        told = {0: "node 2 cannot be in a ring with this node: it runs Anel 2.99.0 with ring protocol 11, and this one runs",
-                2: "with ring protocol 10, and this one runs 2.99.0 with ring protocol 11"}
+        told = {0: "node 2 cannot be in a ring with this node: it runs Anel 3.99.0 with ring protocol 12, and this one runs",
+                2: "with ring protocol 11, and this one runs 3.99.0 with ring protocol 12"}
         for node, words in told.items():
             wait_until(lambda: words.encode() in file_bytes(ring.nodes[node].log), f"node {node} logs the cause")
             self.assertIn(words, ring.anel("status", "--timeout", str(TIMEOUT // 2)).stdout)

@@ -73,7 +73,7 @@ class Installed(unittest.TestCase):
                 reader.kill()
             self.assertEqual(line, b"2 coffee\n")
 
-    def with_cmake(self, folder, version="2.0"):
+    def with_cmake(self, folder, version="3.0"):
         text = (EXAMPLE / "CMakeLists.txt").read_text(encoding="utf-8")
         wanted = re.sub(r"find_package\(anel [\d.]+ ", f"find_package(anel {version} ", text)
         self.assertIn(f"anel {version} ", wanted)
@@ -93,6 +93,10 @@ class Installed(unittest.TestCase):
         self.reads(folder / "build" / "read")
         self.use_keys(program, folder / "build" / "read")
         push_while_nodes_die(self, self.prefix / "bin", lambda nodes: [program, nodes, "tea"])
+
+    def test_find_package_accepts_a_project_that_asks_for_version_2(self):
+        configured = self.with_cmake(self.in_a_folder("earlier"), "2.0")
+        self.assertEqual(configured.returncode, 0, configured.stderr)
 
     def test_find_package_rejects_a_version_that_is_not_installed(self):
         configured = self.with_cmake(self.in_a_folder("later"), "9.0")

@@ -134,8 +134,7 @@ upgraded() {
     echo "# mine" >>/etc/anel/aneld.env
     quiet_dpkg --force-confold -i "$package"
     grep -q '^# mine$' /etc/anel/aneld.env || fail "an upgrade overwrites settings"
-    grep -q 'stop all nodes first' /tmp/dpkg.log || fail "an upgrade does not say what to do"
-    grep -q 'the ports have moved' /tmp/dpkg.log || fail "an upgrade does not mention the ports"
+    grep -q 'one at a time' /tmp/dpkg.log || fail "an upgrade does not say what to do"
     kill -0 "$before" || fail "an upgrade stops nodes"
     python3 -c 'import anel
 with anel.Client("127.0.0.1:5001..5003") as client: client.send("two", timeout=60)' || fail "the Python client"
