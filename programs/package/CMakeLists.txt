@@ -1,5 +1,6 @@
-# The Debian package contains the programs, man pages, completions, systemd units, configuration files, Python client
-# and docs. Build it with `./dev package`. The scripts for the other release artifacts are in dist/.
+# The Debian package `anel` contains the programs, man pages, completions, systemd units, configuration files, Python client
+# and docs, and `libanel-dev` the C++ library. Build them with `./dev package`. The scripts for the other release artifacts are
+# in dist/.
 set(debian ${CMAKE_CURRENT_SOURCE_DIR}/debian)
 set(documents ${CMAKE_INSTALL_DATADIR}/doc/anel)
 
@@ -40,9 +41,16 @@ install_for_debian(FILES ${CMAKE_CURRENT_BINARY_DIR}/changelog.gz DESTINATION ${
 install_for_debian(FILES ${PROJECT_BINARY_DIR}/docs/manual/completion/_anel
                    DESTINATION ${CMAKE_INSTALL_DATADIR}/zsh/vendor-completions)
 
+install(FILES ${debian}/copyright ${CMAKE_CURRENT_BINARY_DIR}/changelog.gz DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/libanel-dev
+        COMPONENT debian_development EXCLUDE_FROM_ALL)
+
+# Each group of components becomes one package.
 set(CPACK_GENERATOR DEB)
-set(CPACK_COMPONENTS_ALL programs debian)
-set(CPACK_COMPONENTS_GROUPING ALL_COMPONENTS_IN_ONE)
+set(CPACK_COMPONENTS_ALL programs debian development debian_development)
+set(CPACK_COMPONENT_PROGRAMS_GROUP main)
+set(CPACK_COMPONENT_DEBIAN_GROUP main)
+set(CPACK_COMPONENT_DEVELOPMENT_GROUP library)
+set(CPACK_COMPONENT_DEBIAN_DEVELOPMENT_GROUP library)
 set(CPACK_DEB_COMPONENT_INSTALL ON)
 set(CPACK_PACKAGING_INSTALL_PREFIX /usr)
 set(CPACK_STRIP_FILES ON)
@@ -54,16 +62,24 @@ set(ANEL_MAINTAINER "${PROJECT_NAME} maintainers <maintainers@${PROJECT_NAME}.in
     "The maintainer that packages name: Name <address>")
 set(CPACK_PACKAGE_CONTACT "${ANEL_MAINTAINER}")
 set(CPACK_PACKAGE_DESCRIPTION_SUMMARY "${PROJECT_DESCRIPTION}")
-file(READ ${debian}/description description)
-string(REGEX REPLACE "\n$" "" CPACK_DEBIAN_PACKAGE_DESCRIPTION "${description}")
 set(CPACK_DEBIAN_FILE_NAME DEB-DEFAULT)
 set(CPACK_DEBIAN_COMPRESSION_TYPE xz)
-set(CPACK_DEBIAN_PACKAGE_SECTION net)
 set(CPACK_DEBIAN_PACKAGE_PRIORITY optional)
-set(CPACK_DEBIAN_PACKAGE_SHLIBDEPS ON)
-set(CPACK_DEBIAN_PACKAGE_DEPENDS "adduser, python3")
-set(CPACK_DEBIAN_PACKAGE_RECOMMENDS "python3-zmq, python3-msgpack")  # only the Python client needs them
-set(CPACK_DEBIAN_PACKAGE_SUGGESTS restic)
-set(CPACK_DEBIAN_PACKAGE_CONTROL_EXTRA ${debian}/conffiles ${debian}/postinst ${debian}/prerm ${debian}/postrm)
 set(CPACK_DEBIAN_PACKAGE_CONTROL_STRICT_PERMISSION ON)
+
+set(CPACK_DEBIAN_MAIN_PACKAGE_NAME anel)
+file(READ ${debian}/description description)
+string(REGEX REPLACE "\n$" "" CPACK_DEBIAN_MAIN_DESCRIPTION "${description}")
+set(CPACK_DEBIAN_MAIN_PACKAGE_SECTION net)
+set(CPACK_DEBIAN_MAIN_PACKAGE_SHLIBDEPS ON)
+set(CPACK_DEBIAN_MAIN_PACKAGE_DEPENDS "adduser, python3")
+set(CPACK_DEBIAN_MAIN_PACKAGE_RECOMMENDS "python3-zmq, python3-msgpack")  # only the Python client needs them
+set(CPACK_DEBIAN_MAIN_PACKAGE_SUGGESTS restic)
+set(CPACK_DEBIAN_MAIN_PACKAGE_CONTROL_EXTRA ${debian}/conffiles ${debian}/postinst ${debian}/prerm ${debian}/postrm)
+
+set(CPACK_DEBIAN_LIBRARY_PACKAGE_NAME libanel-dev)
+set(CPACK_DEBIAN_LIBRARY_DESCRIPTION "This package has the C++20 client: the static library, its headers, and the
+files for CMake and pkg-config.")
+set(CPACK_DEBIAN_LIBRARY_PACKAGE_SECTION libdevel)
+set(CPACK_DEBIAN_LIBRARY_PACKAGE_DEPENDS "libzmq3-dev, libfmt-dev, libexpected-dev, pkgconf")
 include(CPack)

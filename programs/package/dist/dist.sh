@@ -1,11 +1,14 @@
 #!/usr/bin/env bash
-# Builds all release artifacts in build/dist. `./dev dist` runs this after building the Debian package.
+# Builds all release artifacts in build/dist. `./dev dist` runs this after building the Debian packages.
 # shellcheck source=common.sh
 . "$(dirname "$0")/common.sh"
 
 # A package works only on the Debian release that it was built on, so include the release in its name.
-copy_package() {
-    cp "$root"/build/release/package/anel_*.deb "$dist/anel_${version}_${release}_$(dpkg --print-architecture).deb"
+copy_packages() {
+    local name
+    for name in anel libanel-dev; do
+        cp "$root/build/release/package/$name"_*.deb "$dist/${name}_${version}_${release}_$(dpkg --print-architecture).deb"
+    done
 }
 
 # Build in a temporary folder, because setuptools leaves files behind.
@@ -27,7 +30,7 @@ pack_sources() {
 
 [ -e "$root/.git" ] || { echo "dist: $root is no clone of git, so it is not known which files are Anel's source" >&2; exit 2; }
 rm -f "$dist"/*
-copy_package
+copy_packages
 build_python
 for processor in amd64 arm64; do
     "$here/archive.sh" "$processor"
@@ -35,5 +38,5 @@ for processor in amd64 arm64; do
 done
 pack_sources
 cd "$dist"
-sha256sum anel* >SHA256SUMS
+sha256sum anel* libanel* >SHA256SUMS
 ls -lh "$dist"

@@ -80,12 +80,24 @@ check_exit_codes() {
     [ "$told" = "$unit" ] || fail "RestartPreventExitStatus is '$unit', aneld(8) has '$told'"
 }
 
+# The library's package has all that a program needs, and shares no file with the other one.
+check_library() {
+    local library flags
+    library=$(ls "$stage"/cpack/libanel-dev_*.deb)
+    dpkg-deb -x "$library" "$stage/library"
+    [ -s "$stage/library/usr/share/doc/libanel-dev/copyright" ] || fail "libanel-dev has no copyright file"
+    [ -z "$(dpkg-deb -c "$library" | cat - "$stage/list" | sed -n '/^-/s,.* \./,/,p' | sort | uniq -d)" ] || fail "the packages overlap"
+    read -ra flags < <(PKG_CONFIG_PATH=$stage/library/usr/lib/pkgconfig pkg-config --cflags --libs anel)
+    g++ -std=c++20 "$root/client/example/push.cpp" -o "$stage/push" "${flags[@]}" || fail "the example does not build with libanel-dev"
+}
+
 (cd "$build" && cpack -B "$stage/cpack") >"$stage/cpack.log" 2>&1 || { cat "$stage/cpack.log"; fail "cpack"; }
 package=$(ls "$stage"/cpack/anel_*.deb)
 check_content
 check_pages
 check_fields
 check_exit_codes
+check_library
 say "$(basename "$package"), $(stat -c %s "$package" | numfmt --to=iec); it needs $(field Depends)"
 
 # ---- in a container ----------------------------------------------------------------------------------------------
