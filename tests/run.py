@@ -44,7 +44,8 @@ PRESETS = {"": "release", "asan:": "asan", "tsan:": "tsan"}
 FULL_PARTS = {
     "asan": ["asan:"],
     "smoke": ["compose.demo", "nats.failover", "page.browser", "chaos.processes", "interop.python_faults",
-              "interop.producer_Python", "interop.reader", "interop.node", "compatibility.releases", "layout.layering"],
+              "interop.producer_Python", "interop.reader", "interop.node", "compatibility.releases", "layout.layering",
+              "install.git_url", "new_code.planted"],
     "tsan": ["tsan:"],
     "lint": ["layout.lint", "layout.style"],
     "others": [],  # all tests that no other part names
@@ -63,7 +64,7 @@ PARTS = {
     **{f"mutants-{number}": [f"mutants.all.{number}"] for number in (1, 2, 3, 4, 5)},
     "model": ["model"],
     "fuzz": ["fuzz"],
-    "programs": ["package", "interop", "docs", "bench"],
+    "programs": ["package", "interop", "docs", "bench", "compatibility"],
     "newest": ["install"],
     "other-debian": ["systems.other_debian"],
     "conda": ["systems.conda"],
@@ -406,7 +407,8 @@ def parse():
     parser.add_argument("--part", metavar="NAME",
                         help=f"one part of what `full` adds ({', '.join(FULL_PARTS)}), or of what `release` adds "
                              f"({', '.join(PARTS)}; `nightly` is another one of these each day)")
-    parser.add_argument("--strict", action="store_true", help="a skip fails, unless tests/allowed_skips.txt has it")
+    parser.add_argument("--strict", action="store_true", default=os.environ.get("ANEL_FAIL_ON_SKIP") == "1",
+                        help="a skip fails, unless tests/allowed_skips.txt has it; ANEL_FAIL_ON_SKIP=1 does the same")
     parser.add_argument("--repeat", type=int, metavar="N", help="runs the named tests N times under CPU load, or until they fail")
     parser.add_argument("--preset", choices=["release", "dev"], default="release",
                         help="dev: a debug build, file by file, in which a changed line recompiles one file")

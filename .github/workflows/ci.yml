@@ -35,6 +35,8 @@ jobs:
     steps:
       - run: apt-get update && apt-get install -y --no-install-recommends ca-certificates curl git
       - uses: actions/checkout@v4
+        with:
+          fetch-depth: 0  # so that `./dev lint-new` can compare its list of old files with the history
       - uses: ./.github/actions/prepare
         with:
           cache: checks-${{ matrix.debian }}
@@ -68,6 +70,8 @@ jobs:
     steps:
       - run: apt-get update && apt-get install -y --no-install-recommends ca-certificates curl git
       - uses: actions/checkout@v4
+        with:
+          fetch-depth: 0  # compatibility.previous builds version 2.0
       - uses: ./.github/actions/prepare
         with:
           cache: release

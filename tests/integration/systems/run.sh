@@ -5,7 +5,8 @@
 #   run.sh other            on the release of 12 and 13 that this machine does not run
 #   run.sh conda            on this machine's release, with nothing but environment.yml, and never as root
 #
-# The tests run as a user who is not root, without a network, and with warnings as errors.
+# Only those two commands install packages. The tests run twice, with warnings as errors: as root, where a skip fails them as
+# it does in .ci/run, and then as an ordinary user without a network.
 # Bare roots are kept in build/systems for the next time. Exit code 77: not root, or no micromamba.
 set -euo pipefail
 
@@ -91,7 +92,7 @@ failed=()
 for release; do
     prepare "$release"
     say "$release: ./dev up"
-    if within "$first_ring" && say "$release: ./dev test" && within "./dev install build test" &&
+    if within "$first_ring" && say "$release: ./dev test" && within "ANEL_FAIL_ON_SKIP=1 ./dev test" &&
         within --alone "$as_a_user ./dev test"; then
         say "$release: passed"
     else

@@ -2,6 +2,7 @@
 
 import os
 import pathlib
+import re
 import shutil
 import subprocess
 import sys
@@ -33,11 +34,27 @@ class Dev(unittest.TestCase):
         said = subprocess.check_output([folder / "dev", "up"], text=True)
         self.assertRegex(said, r"(?s)takes a few minutes.*\[1/2, [\d.]+ s\] one step\n\[2/2, [\d.]+ s\] another step\nup\n")
 
-    def test_only_the_plain_first_tier_does_without_libnats(self):
+    def bare_debian(self):
+        """Returns a copy of the script, and an environment in which no package is installed."""
         folder = self.copy_of_dev()
-        for name in "dpkg-query", "apt-get":  # a Debian without any package
+        for name in "dpkg-query", "apt-get":
             (folder / name).symlink_to(shutil.which("false"))
-        bare = os.environ | {"PATH": f"{folder}:{os.environ['PATH']}", "DEV_NO_INSTALL": "1", "CONDA_PREFIX": ""}
+        return folder, os.environ | {"PATH": f"{folder}:{os.environ['PATH']}", "DEV_NO_INSTALL": "1", "CONDA_PREFIX": ""}
+
+    def test_help_installs_builds_and_deletes_nothing(self):
+        folder, bare = self.bare_debian()
+        (folder / "build").mkdir()
+        before = set(folder.rglob("*"))
+        verbs = re.findall(r"(?m)^  ([a-z-]+)", dev().stdout)
+        self.assertLessEqual({"up", "test", "clean", "lint-new"}, set(verbs))
+        for words in [[verb, "--help"] for verb in verbs] + [["test", "full", "-h"], ["compose", "up", "--help"]]:
+            done = subprocess.run([folder / "dev", *words], env=bare, capture_output=True, text=True, check=False)
+            self.assertEqual((done.returncode, done.stderr), (0, ""), words)
+            self.assertRegex(done.stdout, rf"\Ausage: \./dev {words[0]} ")
+        self.assertEqual(set(folder.rglob("*")), before)
+
+    def test_only_the_plain_first_tier_does_without_libnats(self):
+        folder, bare = self.bare_debian()
         for words in [], ["--strict"], ["full"], ["release"], ["nats.failover"]:
             done = subprocess.run([folder / "dev", "test", *words], env=bare, capture_output=True, text=True, check=False)
             self.assertIn("libzmq3-dev", done.stderr)

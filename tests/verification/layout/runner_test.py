@@ -9,7 +9,10 @@ import json
 import os
 import pathlib
 import re
+import shutil
 import subprocess
+import sys
+import tempfile
 import unittest
 from unittest import mock
 
@@ -97,7 +100,7 @@ class Runner(unittest.TestCase):
         def choose(name):
             with mock.patch.multiple(run, dev=mock.DEFAULT, tests_of=lambda _: KNOWN):
                 return list(run.choose(argparse.Namespace(tier="quick", rest=False, names=[name])))
-        for name, wanted in {"findings": "findings has no tests; give a test file", "no/such": "no test or path 'no/such'"}.items():
+        for name, wanted in {"shared_data": "shared_data has no tests; give a test file", "no/such": "no test or path 'no/such'"}.items():
             with contextlib.redirect_stderr(io.StringIO()) as said, self.assertRaises(SystemExit) as ended:
                 choose(name)
             self.assertEqual(ended.exception.code, 2)
@@ -130,6 +133,14 @@ class Runner(unittest.TestCase):
             self.assertTrue(chosen, f"{name} is no test of the second tier")
             named += chosen
         self.assertCountEqual([*named, *run.without_named_parts(tests)], tests)
+
+    def test_continuous_integration_begins_with_the_command_of_the_readme_and_fails_on_a_skip(self):
+        folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        shutil.copytree(REPOSITORY / ".ci", folder / ".ci")
+        (folder / "dev").write_text('#!/bin/sh\necho "$*"\nexec "$PYTHON" -c "from tests import run; print(run.parse().strict)"\n')
+        (folder / "dev").chmod(0o755)
+        printed = subprocess.check_output([folder / ".ci/run"], env=os.environ | {"PYTHON": sys.executable}, text=True)
+        self.assertEqual(printed.splitlines()[:4], ["test", "True", "lint-new", "True"])
 
     def test_continuous_integration_runs_each_part_of_the_second_tier_once(self):
         script = re.findall(r"dev test full --part (\w+)", (REPOSITORY / ".ci/run").read_text(encoding="utf-8"))
