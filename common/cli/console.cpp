@@ -10,6 +10,7 @@
 #include <thread>
 
 #include "common/text/escape.hpp"
+#include "common/text/lines.hpp"
 
 namespace anel::command {
 namespace {
@@ -48,6 +49,11 @@ std::string printable(std::string_view text) {
     }
     append_escaped(line, text);
     return line;
+}
+
+void print_lines(std::string_view lines) {
+    if (::isatty(STDOUT_FILENO) != 1) return fmt::print("{}", lines);
+    while (!lines.empty()) fmt::print("{}\n", printable(take_until('\n', lines)));
 }
 
 int fail(const char* command, const std::string& text, int exit_code) {

@@ -19,15 +19,17 @@ constexpr auto base64_values = [] {
 }  // namespace
 
 void append_base64(std::string& text, std::string_view bytes) {
-    std::size_t to = text.size();
-    text.resize(to + (bytes.size() + 2) / 3 * 4, '=');
-    std::uint32_t bits = 0;
-    unsigned count = 0;
-    for (const char byte : bytes) {
-        bits = bits << 8U | static_cast<unsigned char>(byte);
-        for (count += 8; count >= 6; count -= 6) text[to++] = base64_digits[bits >> (count - 6) & 63U];
-    }
-    if (count > 0) text[to] = base64_digits[bits << (6 - count) & 63U];
+    const std::size_t begin = text.size();
+    text.resize(begin + (bytes.size() + 2) / 3 * 4, '=');
+    char* to = text.data() + begin;
+    const auto append_group = [&](std::size_t size) {
+        std::uint32_t bits = 0;
+        for (std::size_t at = 0; at < size; ++at)
+            bits |= std::uint32_t{static_cast<unsigned char>(bytes[at])} << (16 - 8 * at);
+        for (std::size_t at = 0; at <= size; ++at) *to++ = base64_digits[bits >> (18 - 6 * at) & 63U];
+    };
+    for (; bytes.size() >= 3; bytes.remove_prefix(3)) append_group(3);
+    if (!bytes.empty()) append_group(bytes.size());
 }
 
 bool append_from_base64(std::string& bytes, std::string_view text) {

@@ -9,6 +9,8 @@
 #include <immintrin.h>
 #endif
 
+#include "common/text/length_before.hpp"
+
 namespace anel {
 namespace {
 
@@ -170,20 +172,7 @@ const TextScan& text_scan() {
 }
 
 std::size_t plain_length(std::string_view text) {
-    using Vector = std::uint8_t __attribute__((vector_size(16)));  // GCC and Clang support this on every processor
-    constexpr std::uint8_t first = ' ';
-    constexpr std::uint8_t last = '~';
-    std::size_t length = 0;
-    for (; length + sizeof(Vector) <= text.size(); length += sizeof(Vector)) {
-        Vector bytes;
-        std::memcpy(&bytes, text.data() + length, sizeof bytes);
-        const auto special = (bytes - first > last - first) | (bytes == '\\');
-        std::array<std::uint64_t, 2> halves{};
-        std::memcpy(halves.data(), &special, sizeof halves);
-        if ((halves[0] | halves[1]) != 0) break;
-    }
-    while (length < text.size() && is_plain(text[length])) ++length;
-    return length;
+    return length_before(text, [](auto byte) { return (byte < ' ') | (byte > '~') | (byte == '\\'); });
 }
 
 std::string ascii_lower(std::string_view text) {

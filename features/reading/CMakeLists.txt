@@ -3,7 +3,7 @@ target_sources(ring_reading PRIVATE
   durable_rounds.cpp excerpt.cpp excerpt_source.cpp folder_reader.cpp folder_reader_commit.cpp folder_source.cpp
   opened_ledger.cpp reader_names.cpp round_lookup.cpp round_watch.cpp)
 target_sources(command_streams PRIVATE
-  commands/rows.cpp commands/time_text.cpp commands/read/context.cpp commands/read/cursor_file.cpp
+  commands/csv_cell.cpp commands/rows.cpp commands/time_text.cpp commands/read/context.cpp commands/read/cursor_file.cpp
   commands/read/filtered_source.cpp commands/read/forwarder.cpp commands/read/searcher.cpp commands/read/short_rows.cpp)
 target_sources(commands PRIVATE commands/chosen_source.cpp commands/export/command.cpp)
 target_sources(anel PRIVATE

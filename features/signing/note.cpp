@@ -77,12 +77,6 @@ std::optional<KeyFields> key_fields(std::string_view text) {
 
 }  // namespace
 
-std::string to_base64(std::string_view bytes) {
-    std::string text;
-    append_base64(text, bytes);
-    return text;
-}
-
 std::optional<std::string> from_base64(std::string_view text) {
     std::string bytes;
     if (!append_from_base64(bytes, text) || to_base64(bytes) != text) return std::nullopt;

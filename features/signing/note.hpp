@@ -6,10 +6,10 @@
 #include <string_view>
 
 #include "common/base/result.hpp"
+#include "common/text/base64.hpp"
 
 namespace anel::signing {
 
-[[nodiscard]] std::string to_base64(std::string_view bytes);
 /// Accepts only the canonical encoding that to_base64() produces.
 [[nodiscard]] std::optional<std::string> from_base64(std::string_view text);
 

@@ -2,10 +2,11 @@
 
 #include <fmt/compile.h>
 
-#include "common/text/base64.hpp"
+#include "common/cli/console.hpp"
 #include "common/text/escape.hpp"
 #include "common/text/json/json_payload.hpp"
 #include "common/text/utc_time.hpp"
+#include "features/reading/commands/csv_cell.hpp"
 
 namespace anel::command {
 namespace {
@@ -15,23 +16,6 @@ void append_short(std::string& rows, auto format, const auto&... values) {
     std::array<char, 256> buffer;
     const char* end = fmt::format_to(buffer.data(), format, values...);
     rows.append(buffer.data(), static_cast<std::size_t>(end - buffer.data()));
-}
-
-/// Appends a text cell and a base64 cell. Valid UTF-8 goes in the first, and anything else in the second.
-void append_cells(std::string& rows, std::string_view bytes) {
-    if (!is_utf8(bytes)) {
-        rows += ',';
-        return append_base64(rows, bytes);
-    }
-    // Always quote the cell, so that consumers neither trim it nor treat an empty string as NULL.
-    rows += '"';
-    for (auto quote = bytes.find('"'); quote != std::string_view::npos; quote = bytes.find('"')) {
-        rows.append(bytes.substr(0, quote + 1));
-        rows += '"';
-        bytes.remove_prefix(quote + 1);
-    }
-    rows.append(bytes);
-    rows += "\",";
 }
 
 /// Appends `message`, `message_text` or `message_base64`, depending on the payload, so that each field has the same
@@ -79,6 +63,7 @@ bool RowWriter::append(std::string& rows, const RoundText& round, const ParsedMe
     switch (format_) {
         case RowFormat::text: rows.append(message.text); break;
         case RowFormat::raw: rows.append(*payload) += '\n'; break;
+        case RowFormat::printable: rows.append(printable(*payload)) += '\n'; break;
         case RowFormat::nul: rows.append(*payload) += '\0'; break;
         case RowFormat::json:
         case RowFormat::parsed_json: append_json(rows, round, message, *payload); break;
@@ -117,10 +102,10 @@ void RowWriter::append_csv(std::string& rows, const RoundText& round, const Pars
     append_short(rows, FMT_COMPILE("{},{},{},{},"), message.sequence.value, round.round.value, time_of(round),
                  message.node.value);
     if (const auto& client = message.client) {
-        append_cells(rows, client->client_id);
+        append_csv_cells(rows, client->client_id);
         append_short(rows, FMT_COMPILE(",{},{},"), client->client_sequence.value, client->timestamp);
     }
-    append_cells(rows, payload);
+    append_csv_cells(rows, payload);
     rows += '\n';
 }
 

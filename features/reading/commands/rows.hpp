@@ -12,6 +12,7 @@ enum class RowFormat {
     text,         ///< as it appears in the output
     raw,          ///< the payload and a line feed
     nul,          ///< the payload and NUL
+    printable,    ///< like `raw`, with control characters escaped; it replaces `raw` and `nul` on a terminal
     json,         ///< one object per line, identical to the output for `jsonl`
     parsed_json,  ///< like `json`, but embeds JSON objects in `message` and puts other text in `message_text`
     csv,          ///< RFC 4180, with line feeds; the columns are the keys of `json`

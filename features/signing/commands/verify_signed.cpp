@@ -82,8 +82,8 @@ int verify_proof(const std::string& file, const signing::PublicKey& key, ProofOu
                     {"sequence", proof->sequence().value},
                     {"leaf", proof->leaf}});
     } else if (output == ProofOutput::text) {
-        fmt::print("proved: {} signed this message as sequence {} of tree {}\n{}", key.name(), proof->sequence().value,
-                   origin, proof->leaf);
+        print_lines(fmt::format("proved: {} signed this message as sequence {} of tree {}\n{}", key.name(),
+                                proof->sequence().value, origin, proof->leaf));
     }
     return exit_success;
 }

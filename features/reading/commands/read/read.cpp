@@ -277,8 +277,10 @@ private:
     }
 
     ReadResult<void> print_all(Tailer& tailer) {
-        RowWriter writer{options_.format, options_.show_cursor ? std::optional{shown_->ledger} : std::nullopt,
-                         forwarder_.has_value()};
+        const bool is_exact = options_.format == RowFormat::raw || options_.format == RowFormat::nul;
+        const bool needs_escapes = is_exact && !forwarder_ && isatty(STDOUT_FILENO) == 1;
+        RowWriter writer{needs_escapes ? RowFormat::printable : options_.format,
+                         options_.show_cursor ? std::optional{shown_->ledger} : std::nullopt, forwarder_.has_value()};
         const std::uint64_t begin = shown_->sequence.value;
         const bool shows_progress = !selection_.follow && isatty(STDOUT_FILENO) == 0;
         bool is_moved = false;
