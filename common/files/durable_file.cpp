@@ -12,6 +12,7 @@
 
 #include "common/files/fail_points.hpp"
 #include "common/files/file_lock.hpp"
+#include "common/files/permissions.hpp"
 #include "common/files/privilege.hpp"
 
 namespace anel {
@@ -80,18 +81,12 @@ Result<NewFile> NewFile::create(int folder, Options options) {
 }
 
 Result<NewFile> NewFile::create_like(int original, int folder, Options options) {
-    struct stat status{};
-    if (::fstat(original, &status) != 0) return io_failure("create " + options.what, errno);
-    // Create the file as owner-only. Otherwise, another user could open it before the fchmod() below and keep that
+    // Create the file as owner-only. Otherwise, another user could open it before it has its permissions, and keep that
     // access.
     options.mode = S_IRUSR | S_IWUSR;
     auto file = ANEL_TRY(create(folder, options));
-    constexpr auto same_owner = static_cast<uid_t>(-1);
-    const bool has_group =
-        ::fchown(file.fd(), status.st_uid, status.st_gid) == 0 || ::fchown(file.fd(), same_owner, status.st_gid) == 0;
-    mode_t mode = status.st_mode & ACCESSPERMS;
-    if (!has_group) mode &= S_IRWXU | S_IRWXO | (mode & S_IRWXO) << 3;
-    if (::fchmod(file.fd(), mode) != 0) return io_failure("set the permissions of " + options.what, errno);
+    if (const int error = copy_permissions(original, file.fd()))
+        return io_failure("set the permissions of " + options.what, error);
     return file;
 }
 

@@ -30,8 +30,7 @@ public:
     };
     /// @param folder  must stay open for the lifetime of this object
     [[nodiscard]] static Result<NewFile> create(int folder, Options options);
-    /// Creates a file with the mode of `original`, and with its owner and group if permitted. If the group cannot be
-    /// preserved, the new group gets no more permissions than other users.
+    /// Creates a file with the permissions of `original`; see copy_permissions().
     [[nodiscard]] static Result<NewFile> create_like(int original, int folder, Options options);
     NewFile(NewFile&&) = default;
     NewFile& operator=(NewFile&&) = delete;

@@ -330,18 +330,31 @@ Result<FileStatus> status_of(int fd, std::string_view what) {
     return io_failure(fmt::format("stat {}", what), errno);
 }
 
+tl::unexpected<Error> open_failure(int folder, const std::string& name, int error) {
+    if (error != EACCES) return io_failure("open " + name, error);
+    // Report the full path so that the operator can find the file. The name alone may be just a segment number.
+    std::error_code ignored;
+    const auto path = std::filesystem::read_symlink(fmt::format("/proc/self/fd/{}", folder), ignored) / name;
+    struct stat parent{};
+    struct stat file{};
+    const bool is_foreign = ::fstat(folder, &parent) == 0 &&
+                            ::fstatat(folder, name.c_str(), &file, AT_SYMLINK_NOFOLLOW) == 0 &&
+                            file.st_uid != ::geteuid();
+    errno = error;
+    auto failed = io_failure("open " + path.string(), error);
+    if (!is_foreign) return failed;
+    failed.value().hint = parent.st_uid == ::geteuid() && file.st_uid == 0
+                              ? fmt::format("root owns it; if you put it there, run chown -R {}:{} {}", parent.st_uid,
+                                            parent.st_gid, path.string())
+                              : fmt::format("run this as its owner (uid {}), or as a member of its group (gid {})",
+                                            file.st_uid, file.st_gid);
+    return failed;
+}
+
 Result<Descriptor> open_existing(int folder, const std::string& name, int flags) {
     const int fd = open_at(folder, name.c_str(), flags | O_CLOEXEC, 0);
     if (fd >= 0 || errno == ENOENT) return Descriptor{fd};
-    const int error = errno;
-    // For a permission error, report the full path so that the operator can find the file. The name alone may be just a
-    // segment number.
-    std::error_code ignored;
-    const auto parent = error == EACCES
-                            ? std::filesystem::read_symlink(fmt::format("/proc/self/fd/{}", folder), ignored)
-                            : std::filesystem::path{};
-    errno = error;
-    return io_failure("open " + (parent / name).string(), error);
+    return open_failure(folder, name, errno);
 }
 
 void write_in_place(int fd) {
@@ -352,10 +365,10 @@ void write_in_place(int fd) {
     }
 }
 
-Result<Descriptor> open_or_make(int folder, const std::string& name) {
+Result<Descriptor> open_or_make(int folder, const std::string& name, mode_t mode) {
     auto fd = open_existing(folder, name, O_RDWR);
     if (!fd || fd->valid()) return fd;
-    Descriptor made{open_at(folder, name.c_str(), O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0666)};
+    Descriptor made{open_at(folder, name.c_str(), O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, mode)};
     if (!made.valid()) return creation_failure(folder, name, errno);
     write_in_place(made.get());
     return made;

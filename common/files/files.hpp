@@ -160,11 +160,13 @@ struct FileStatus {
 /// Returns the status of `name` in the folder `fd`, or of `fd` itself if `name` is empty. Sets errno on failure.
 [[nodiscard]] std::optional<FileStatus> status_at(int fd, const char* name);
 
+/// Returns the error of a failed open. If access was denied because of the file's owner, its hint says what to do.
+[[nodiscard]] tl::unexpected<Error> open_failure(int folder, const std::string& name, int error);
 /// Opens an existing file. Returns an invalid descriptor if the file does not exist.
 [[nodiscard]] Result<Descriptor> open_existing(int folder, const std::string& name, int flags);
 
 /// Opens a file for writing, creating it if necessary. The folder is not synced.
-[[nodiscard]] Result<Descriptor> open_or_make(int folder, const std::string& name);
+[[nodiscard]] Result<Descriptor> open_or_make(int folder, const std::string& name, mode_t mode = 0666);
 
 [[nodiscard]] ReadAt reader_of(int fd, const std::string& name);
 

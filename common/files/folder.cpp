@@ -50,6 +50,7 @@ const char* unfit_name(long magic) {
 
 Result<Descriptor> open_folder(int parent, const char* name) {
     const int fd = open_at(parent, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+    if (fd < 0 && errno == EACCES) return open_failure(parent, name, errno);
     if (fd < 0 && errno != ENOENT) return io_failure(fmt::format("open the folder {}", name), errno);
     return Descriptor{fd};
 }

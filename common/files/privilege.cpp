@@ -17,6 +17,7 @@
 #include "common/base/assert.hpp"
 #include "common/files/folder.hpp"
 #include "common/files/path_walk.hpp"
+#include "common/files/permissions.hpp"
 
 namespace anel {
 namespace {
@@ -218,8 +219,6 @@ Result<std::optional<Credentials>> credentials_for(const struct stat& owned, con
         "run it as that user, or give it the capabilities SETUID and SETGID");
 }
 
-void add_to_umask(mode_t permissions) { ::umask(::umask(0777) | permissions); }
-
 int open_without_links(int folder, std::string_view name, int flags, mode_t mode) {
     if (const auto slash = name.find('/'); slash != name.npos) {
         const std::string first{name.substr(0, slash)};
@@ -358,12 +357,14 @@ std::optional<uid_t> ledger_owner(int folder) {
     return has_ledger ? std::optional{own.st_uid} : std::nullopt;
 }
 
+void add_to_umask(mode_t permissions) { ::umask(::umask(0777) | permissions); }
+
 void restrict_umask_to(const fs::path& data_folder) {
     struct stat folder{};
-    if (::stat(reachable(data_folder).c_str(), &folder) != 0) return;
+    const bool has_folder = ::stat(reachable(data_folder).c_str(), &folder) == 0;
+    if (has_folder && (folder.st_mode & S_IXOTH) != 0 && may_others_read(data_folder)) return;
     struct stat output = folder;  // the fallback if the output is missing
     ::stat(reachable(data_folder / "output.txt").c_str(), &output);
-    if ((folder.st_mode & S_IXOTH) != 0 && (output.st_mode & S_IROTH) != 0) return;
     const gid_t group = guard != nullptr ? guard->caller.account.gid : ::getegid();
     const bool may_group_read =
         (folder.st_mode & S_IXGRP) != 0 && (output.st_mode & S_IRGRP) != 0 && folder.st_gid == group;

@@ -107,6 +107,8 @@ struct PermissionsFor : PermissionScope {
 /// belongs to that user.
 [[nodiscard]] std::optional<uid_t> ledger_owner(int folder);
 
+/// Call this before any thread starts.
+void add_to_umask(mode_t permissions);
 /// Tightens the umask so that users who cannot read the output cannot read new files either. Use this in commands that
 /// copy messages to another folder.
 void restrict_umask_to(const std::filesystem::path& data_folder);

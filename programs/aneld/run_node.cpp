@@ -8,6 +8,7 @@
 #include "common/base/random_number.hpp"
 #include "common/base/try.hpp"
 #include "common/files/env.hpp"
+#include "common/files/permissions.hpp"
 #include "common/files/power_cut_risk.hpp"
 #include "common/files/privilege.hpp"
 #include "common/os/clock.hpp"
@@ -324,7 +325,9 @@ ExitStatus run_with_restarts(const Settings& settings, MakeBackend make_backend)
 ExitStatus run_node(const Settings& settings, MakeBackend make_backend) {
     const PrivilegeGuard guard;
     const auto entered = enter_data_folder(settings.data);  // must run before any thread starts
-    return entered ? run_with_restarts(settings, make_backend) : exit_status_of(entered.error());
+    if (!entered) return exit_status_of(entered.error());
+    keep_others_out_like(settings.data);
+    return run_with_restarts(settings, make_backend);
 }
 
 int run_with_settings(int argc, char** argv, const std::function<ExitStatus(const Settings&)>& run) {

@@ -4,6 +4,7 @@
 #include "common/files/errors.hpp"
 #include "common/files/folder_errors.hpp"
 #include "common/files/folder_lock.hpp"
+#include "common/files/permissions.hpp"
 #include "common/text/plural.hpp"
 #include "ring/ledger/check_start.hpp"
 #include "ring/ledger/file_ledger.hpp"
@@ -30,6 +31,18 @@ Result<void> inspect_output(const Folders& folders, bool adopt, LedgerIdentity& 
     identity.adopted_bytes = identity.unnumbered_bytes = size;
     identity.base_offset = size + (whole ? 0 : 1);
     return {};
+}
+
+/// Keeps other users out of a new ledger's `.anel`, unless they may read its output. A umask is not enough, because the
+/// folder may exist already, and a default ACL overrides the umask.
+Result<void> close_inner_folder(const Folders& folders) {
+    struct stat status{};
+    if (::fstat(folders.anel.get(), &status) != 0) return io_failure("stat .anel", errno);
+    if ((status.st_mode & S_IRWXO) == 0 || may_others_read(folders.path)) return {};
+    if (::fchmod(folders.anel.get(), status.st_mode & ALLPERMS & ~mode_t{S_IRWXO}) == 0) return {};
+    return unusable(fmt::format("other users could read {}, and this user cannot change that",
+                                (folders.path / ledger_folder).string()),
+                    "run chmod o-rwx on it as its owner");
 }
 
 Result<LedgerFile> open_or_make_ledger(Folders& folders, const LedgerOptions& options) {
@@ -79,6 +92,7 @@ Result<void> FileLedger::make(Folders& folders, const LedgerOptions& options) {
         return file && *file ? Result<void>{} : checked;
     }
     ANEL_TRY(make_inner_folders(folders));
+    ANEL_TRY(close_inner_folder(folders));
     ANEL_TRY(try_file_system(folders));
     ANEL_TRY(OutputWriter::create(folders));
     const auto output = ANEL_TRY(OutputWriter::reopen(folders));

@@ -4,6 +4,7 @@
 #include <fmt/ranges.h>
 
 #include "common/cli/console.hpp"
+#include "common/files/permissions.hpp"
 #include "common/os/clock.hpp"
 #include "common/text/lines.hpp"
 #include "common/text/plural.hpp"
@@ -99,6 +100,7 @@ Result<void> record_backup(const std::string& folder, std::chrono::sys_seconds b
 }  // namespace
 
 int run_backup(const BackupFlags& flags) {
+    keep_others_out_like(flags.folder);
     const auto begun = std::chrono::floor<std::chrono::seconds>(std::chrono::system_clock::now());
     const auto lag = why_not_current(flags.folder);
     ProgressLine progress{"backup"};
@@ -136,6 +138,7 @@ int run_backup(const BackupFlags& flags) {
 }
 
 int run_migrate(const MigrateFlags& flags) {
+    keep_others_out_like(flags.folder);
     const auto copied =
         migrate(flags.folder, {flags.targets.begin(), flags.targets.end()}, ProgressLine{"migrate"}.callback());
     if (!copied) return fail("migrate", copied.error());

@@ -8,6 +8,7 @@
 
 #include "common/cli/console.hpp"
 #include "common/files/bad_blocks.hpp"
+#include "common/files/permissions.hpp"
 #include "common/text/plural.hpp"
 #include "features/backup/commands/commands.hpp"
 #include "features/command_support/files_of_root.hpp"
@@ -51,6 +52,8 @@ int run_restore(const RestoreFlags& flags) {
     if (!flags.retention_bytes.empty()) given["retention_bytes"] = flags.retention_bytes;
     const auto limits = with_values({}, {"flag", given});
     if (!limits) return fail("restore", limits.error());
+    const auto mode = prepare_package_modes(flags.folder);
+    keep_others_out_like(flags.backup);
     BadBlocks bad_blocks;
     ProgressLine progress{"restore"};
     auto report = restore({.backup = flags.backup,
@@ -58,7 +61,7 @@ int run_restore(const RestoreFlags& flags) {
                            .accept_loss = flags.accept_loss,
                            .as_replica = flags.replica,
                            .retention_bytes = limits->retention.bytes,
-                           .mode = prepare_package_modes(flags.folder),
+                           .mode = mode,
                            .progress = progress.callback(),
                            .copied = [&] { static_cast<void>(chown_root_files(flags.folder)); }});
     progress.clear();

@@ -5,6 +5,7 @@
 
 #include "common/cli/console.hpp"
 #include "common/files/bad_blocks.hpp"
+#include "common/files/permissions.hpp"
 #include "common/files/privilege.hpp"
 #include "common/text/plural.hpp"
 #include "features/command_support/files_of_root.hpp"
@@ -94,6 +95,7 @@ int fail_repair(Error error) {
 int run(const RepairFlags& flags) {
     RepairOptions options;
     options.folder = flags.folder.empty() ? default_data_folder() : flags.folder;
+    keep_others_out_like(options.folder);
     if (flags.automatic) {
         const auto done = auto_repair(options.folder);
         if (done && !done->empty()) fmt::print("{}\n", *done);

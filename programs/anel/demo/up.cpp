@@ -124,6 +124,13 @@ Result<void> prepare(UpOptions& options) {
     return {};
 }
 
+/// The demo's output is for everyone to watch. A new ledger takes its permissions from an empty output.txt, so that
+/// file is created here, as the umask allows. The nodes report any problem with the folder.
+void create_public_output(const std::filesystem::path& data) {
+    const auto folders = open_folder_to_read(data);
+    if (folders && !format_of_ledger(data)) std::ignore = open_or_make(folders->data.get(), "output.txt");
+}
+
 class Ring {
 public:
     explicit Ring(const UpOptions& options) : options_{options} {}
@@ -164,6 +171,7 @@ private:
     Result<void> start_nodes() {
         // A repair may have replaced the files or the ledger's id, so read them afresh.
         tailer_.emplace(source_.emplace(options_.ring.data), Selection{.start = next_, .follow = true});
+        create_public_output(options_.ring.data);
         auto started = ring_.start();
         // Wait for the nodes, so that each client connects to its assigned node. Ignore a timeout, because the ring can
         // run without a node that is slow to start.

@@ -13,6 +13,7 @@
 #include "common/files/durable_file.hpp"
 #include "common/files/errors.hpp"
 #include "common/files/fail_points.hpp"
+#include "common/files/permissions.hpp"
 #include "common/text/lines.hpp"
 #include "ring/ledger/output/output_writer.hpp"
 
@@ -41,7 +42,9 @@ Result<OutputFile> OutputWriter::prepare_next() const {
     OutputFile next;
     next.number = newest().number + 1;
     next.tag = env().random();
-    const auto fd = ANEL_TRY(open_or_make(data_, waiting_name(next)));
+    const auto fd = ANEL_TRY(open_or_make(data_, waiting_name(next), S_IRUSR | S_IWUSR));
+    if (const int error = copy_permissions(open_.rbegin()->second.fd.get(), fd.get(), S_IRUSR | S_IWUSR))
+        return io_failure("set the permissions of a new output.txt", error);
     next.identity = ANEL_TRY(identity_of(fd.get(), "a new output.txt"));
     if (sys::fsync(fd.get()) != 0) return sync_failure("a new output.txt", errno);
     ANEL_TRY(fsync_folder(data_, "the data folder"));

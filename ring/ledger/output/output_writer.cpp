@@ -33,7 +33,7 @@ Result<OutputWriter> OutputWriter::open_as(Manifest manifest, const Folders& fol
 }
 
 Result<void> OutputWriter::create(const Folders& folders) {
-    const auto fd = ANEL_TRY(open_or_make(folders.data.get(), output_name));
+    const auto fd = ANEL_TRY(open_or_make(folders.data.get(), output_name, 0660));
     if (sys::fsync(fd.get()) != 0) return sync_failure(output_name, errno);
     return fsync_folder(folders.data.get(), "the data folder");
 }

@@ -311,8 +311,9 @@ class Keys(unittest.TestCase):
             ring.stop()
             modes = {str(path.relative_to(ring.data)): path.stat().st_mode & 0o7777
                      for path in pathlib.Path(ring.data).rglob("*") if path.is_file()}
-        self.assertEqual({name: mode for name, mode in modes.items() if mode != 0o644},
-                         {".anel/page.token": 0o600, ".anel/search.token": 0o600, ".anel/server.key_secret": 0o600})
+        self.assertEqual({name: mode for name, mode in modes.items() if mode != 0o640},
+                         {".anel/page.token": 0o600, ".anel/search.token": 0o600, ".anel/server.key_secret": 0o600,
+                          ".anel/server.key": 0o644, ".anel/clients/alice.key": 0o644})  # Public keys.
         self.assertIn(".anel/index/1", modes)
 
     def test_a_rate_limited_key_is_throttled_and_loses_nothing(self):

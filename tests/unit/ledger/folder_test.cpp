@@ -183,7 +183,7 @@ BOOST_AUTO_TEST_CASE(the_error_for_ledger_files_that_belong_to_another_user_name
                        return 1;
                    }
                    auto ledger = FileLedger::open(options_for(folder));
-                   const std::string ours = "/output.txt (owner uid 0, mode 644) cannot be written by uid 12345";
+                   const std::string ours = "/output.txt (owner uid 0, mode 640) cannot be written by uid 12345";
                    return !ledger && ledger.error().message().find(ours) != std::string::npos ? 0 : 2;
                }) == 0);
 }
