@@ -14,7 +14,9 @@ Command gateway_command(FindNodes find_nodes, const Run<GatewayArguments>& run) 
     command.add("--port", &given->port, "Port to listen on", "PORT").show_default = true;
     command.add("--tokens", &given->tokens,
                 "Require a bearer token or password from this file (one NAME TOKEN pair per line)", "FILE");
-    command.add("--allow-anonymous", &given->allow_anonymous, "Accept requests from the network without a token")
+    command
+        .add("--allow-anonymous", &given->allow_anonymous,
+             "Accept requests without a token, although the port is on the network or the gateway has a key")
         .excludes = {"--tokens"};
     command.add("--tls-cert", &given->tls_cert, "Serve HTTPS with this certificate chain (PEM)", "FILE");
     command.add("--tls-key", &given->tls_key, "The certificate's private key (PEM)", "FILE");

@@ -5,6 +5,7 @@
 #include <csignal>
 
 #include "client/src/key.hpp"
+#include "client/tools/anonymous_entrance.hpp"
 #include "client/tools/gateway/command.hpp"
 #include "client/tools/gateway/gateway.hpp"
 #include "common/base/try.hpp"
@@ -60,9 +61,8 @@ Result<GatewayOptions> gateway_options(const GatewayArguments& given) {
         return invalid_value("--body-bytes", given.body_bytes, "between 1KiB and 1GiB");
     if (given.tls_cert.empty() != given.tls_key.empty())
         return client::bad_option("--tls-cert and --tls-key must be used together");
-    if (listens_on_network(given.bind) && given.tokens.empty() && !given.allow_anonymous)
-        return client::bad_option("--bind " + given.bind + " would let anybody on the network write",
-                                  "add --tokens FILE, or --allow-anonymous");
+    if (given.tokens.empty() && !given.allow_anonymous)
+        ANEL_TRY(check_lends_nothing(given.bind, given.key_file, "add --tokens FILE, or --allow-anonymous"));
 
     GatewayOptions options{
         .bind = given.bind,

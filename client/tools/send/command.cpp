@@ -130,6 +130,10 @@ Command send_command(FindNodes find_nodes, const Run<SendOptions>& resume) {
              "ADDRESS")
         .excludes = {"--file",      "-z",       "--repeat", "--timeout", "--json",
                      "--sequences", "--resume", "--follow", "--state",   "--restart-at"};
+    command
+        .add("--allow-anonymous", &options->allow_anonymous,
+             "Let anybody write through the PULL port, although it is on the network or this command has a key")
+        .needs = "--pull";
     command.footer =
         "Exit codes: 0 all messages stored, 1 some messages were rejected, or the input was interrupted, 2 usage\n"
         "error, or the position to resume from is unknown, 3 some messages may not have been stored, --follow may\n"

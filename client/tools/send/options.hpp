@@ -19,6 +19,7 @@ struct SendOptions {
     std::vector<std::string> messages;
     std::string file;
     std::string pull;  ///< the address to bind
+    bool allow_anonymous = false;
     std::uint64_t repeat = 1;
     std::string id;
     std::optional<std::string> idempotency_key;

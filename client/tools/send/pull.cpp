@@ -12,6 +12,7 @@
 
 #include "anel/client.hpp"
 #include "client/src/checks.hpp"
+#include "client/tools/anonymous_entrance.hpp"
 #include "client/tools/send/line_reader.hpp"
 #include "client/tools/send/options.hpp"
 #include "client/tools/send/pull_guard.hpp"
@@ -40,13 +41,16 @@ struct PullPort {
     PullGuard guard{context, socket};
 };
 
-/// @param address  PORT, or HOST:PORT with an optional "tcp://"
-Result<std::unique_ptr<PullPort>> bind_pull(std::string address) {
+/// The address is PORT, or HOST:PORT with an optional "tcp://".
+Result<std::unique_ptr<PullPort>> bind_pull(const SendOptions& options) {
+    auto address = options.pull;
     if (address.starts_with("tcp://")) address.erase(0, address.find("//") + 2);
     const bool is_port = address.find(':') == address.npos;
     const auto at = client::parse_address(is_port ? "127.0.0.1:" + address : address);
     if (!at) return failure(ErrorCode::bad_configuration, "must be PORT or HOST:PORT, with a port from 1 to 65535");
     const auto host = at->host == "*" ? at->host : ANEL_TRY(resolve_host(at->host));
+    if (!options.allow_anonymous)
+        ANEL_TRY(check_lends_nothing(host, options.key_file, "if that is intended, add --allow-anonymous"));
     try {
         auto port = std::make_unique<PullPort>();
         auto& socket = port->socket;
@@ -149,7 +153,7 @@ Result<int> send_pulled(const SendOptions& options) {
     auto wanted = ANEL_TRY(client_options(options));
     catch_signals();
     raise_descriptor_limit();
-    auto port = bind_pull(options.pull);
+    auto port = bind_pull(options);
     if (!port) return fail("send", fmt::format("--pull {}: {}", options.pull, port.error().message()), exit_usage);
     Tally tally;
     wanted.on_settled = [&](const Settled& settled) { tally.settled(settled); };

@@ -53,7 +53,8 @@ void KeyedRequests::text_arrived(const ClientArrived& arrived, const TextOptions
     if (options.key.empty()) request->digest = {.id_high = context_.incarnation.value, .id_low = ++made_keys_};
     else request->digest = digest_of(arrived.sender, {"", options.key, 0, ""}, message);
     // The writer takes the key from the bid's entry, so placeholders will do in the frame.
-    accept(arrived, request, Blob::of(encode_keyed_push(own_id_, 1, {"", "-", 0, "-"}, {message})), message.timestamp);
+    const auto id = arrived.sender.is_key ? arrived.sender.id_for_text() : std::string_view{own_id_};
+    accept(arrived, request, Blob::of(encode_keyed_push(id, 1, {"", "-", 0, "-"}, {message})), message.timestamp);
 }
 
 void KeyedRequests::push_arrived(const ClientArrived& arrived, const KeyedPush& push,

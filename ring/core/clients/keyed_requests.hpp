@@ -77,7 +77,7 @@ private:
     Answers& answers_;
     Polls& polls_;
     Rates& rates_;
-    std::string own_id_;             ///< the client id of plain text
+    std::string own_id_;             ///< the client id of plain text from a client without a key
     std::uint64_t made_keys_ = 0;    ///< numbers the keys that this node has made up
     WallTime clock_us_ = 0;          ///< this node's time when the last request arrived
     std::uint64_t clock_steps_ = 0;  ///< see KeyedRequest::clock_steps

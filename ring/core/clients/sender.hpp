@@ -2,6 +2,7 @@
 #pragma once
 
 #include <string>
+#include <string_view>
 #include <utility>
 
 namespace anel {
@@ -16,6 +17,11 @@ struct Sender {
     /// Empty without a key.
     std::string first_id{};
     friend auto operator<=>(const Sender&, const Sender&) = default;
+
+    /// The client id under which a key's plain text is stored: its first id, without the `*` of a pattern.
+    [[nodiscard]] std::string_view id_for_text() const {
+        return std::string_view{first_id}.substr(0, first_id.find('*'));
+    }
 
     /// @param first_id  defaults to the key's name, as the ids of a key do
     [[nodiscard]] static Sender with_key(const std::string& key_name, const std::string& first_id = {}) {

@@ -52,7 +52,8 @@ def decoded(frame):
 def newest_output(workplace):
     """The text of output.txt, without what the node is free to choose: times, and how it numbers plain text."""
     text = (workplace.path / "data/output.txt").read_bytes().decode()
-    text = re.sub(r'"round":\d+(,[^{]*"client":"anon:[^"]*","client_sequence":)\d+', r'"round":0\g<1>0', text)
+    text = re.sub(r'"round":\d+(,[^{]*"client":"(anon:[^"]*|alice(?=[^{]*"plain text"))","client_sequence":)\d+',
+                  r'"round":0\g<1>0', text)
     return re.sub(r'(?<="time":")[^"]*|(?<="timestamp":)\d{9,}|:[0-9a-f]{16}"', lambda found: re.sub("[0-9a-f]", "0", found[0]), text)
 
 

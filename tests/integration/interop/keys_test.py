@@ -231,9 +231,9 @@ class Keys(unittest.TestCase):
         self.assertEqual(os.stat(self.path("alice.key_secret")).st_mode & 0o777, 0o600)
         self.anel("key", "remove", "alice")
         self.assertIn("alice has no key", self.anel("key", "remove", "alice", code=2))
-        self.assertIn("opens the ring to everyone", self.anel("key", "remove", "bob", code=2))
+        self.assertIn("opens the ring to every user of this machine", self.anel("key", "remove", "bob", code=2))
         self.anel("key", "remove", "bob", "--open")
-        self.assertIn("open to everyone", self.anel("key", "list"))
+        self.assertIn("open to every user of this machine", self.anel("key", "list"))
 
     def test_a_new_key_can_be_printed_instead_of_written(self):
         done = subprocess.run([os.path.join(BINARIES, "anel"), "key", "new", "alice", "--out", "-", self.data],

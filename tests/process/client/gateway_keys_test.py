@@ -95,7 +95,7 @@ class Keys(GatewayTest):
     def test_a_rate_limit_only_delays_a_request(self):
         self.ring.anel_key("new", "web", "--rate", "50000")
         self.ring.wait_needs_keys(0)
-        gateway = self.start("--key", self.ring.key_file("web"))
+        gateway = self.start("--allow-anonymous", "--key", self.ring.key_file("web"))
         self.assertEqual([gateway.post("/message?key=body", body) for body in (b"x" * 80_000, b"throttled")], [[1], [2]])
 
 

@@ -307,7 +307,7 @@ class PendingRequests(GatewayTest):
     def test_a_rate_limit_does_not_make_the_gateway_unready(self):
         self.ring.anel_key("new", "web", "--rate", "50000")
         self.ring.wait_needs_keys(0)
-        gateway = self.start("--key", self.ring.key_file("web"))
+        gateway = self.start("--allow-anonymous", "--key", self.ring.key_file("web"))
         gateway.post("/message", b"x" * 2_000_000)  # the allowance of 40 s
         self.hold(gateway, "/message", b"throttled")
         wait_until(lambda: gateway.metric("held_seconds") >= 1, "the node has asked the gateway to wait")

@@ -305,7 +305,7 @@ class Pull(WithPull):
 
     def test_a_final_rejection_is_reported_even_if_no_message_is_waiting(self):
         with Ring(BINARIES, 1, keys=["alice"]) as ring:
-            for source in ["--pull", *free_ports(1)], ["-"]:
+            for source in ["--pull", *free_ports(1), "--allow-anonymous"], ["-"]:
                 reading, writing = os.pipe()
                 with open(reading, "rb") as silent, open(writing, "wb"):
                     done = ring.anel("send", *source, "--id", "bob", "--key", ring.key_file("alice"), stdin=silent)
@@ -316,7 +316,7 @@ class Pull(WithPull):
         self.pull()
         self.assertRaises(ConnectionRefusedError, socket.create_connection, ("127.0.0.2", self.port))
         for address, why in (f"tcp://*:{self.port}", "already in use"), ("x", "PORT or HOST:PORT"), ("0", "from 1 to 65535"):
-            done = self.ring.anel("send", "--pull", address)
+            done = self.ring.anel("send", "--pull", address, "--allow-anonymous")
             self.assertEqual(done.returncode, 2)
             self.assertRegex(done.stderr, f"^anel send: --pull .*{why}.*\n$")
 

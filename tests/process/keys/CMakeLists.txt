@@ -1,3 +1,5 @@
 # Tests of client keys.
 anel_test(admission SANITIZED)
 anel_test(keys SANITIZED)
+anel_test(senders)
+anel_test(other_machine TIER full PACKAGES iproute2)
