@@ -10,7 +10,7 @@ started=$(date -u +%FT%TZ)
 show() {
     until [ -d $ledger/clients ]; do
         if anel watch "$@" --position >/dev/null 2>&1; then
-            echo "Status page: http://127.0.0.1:$PAGE_PORT/?token=$(cat $ledger/page.token)"
+            echo "Status page: http://127.0.0.1:$PAGE_PORT/?token=$(cat $ledger/search.token)"
             echo "Connect ZeroMQ REQ sockets to 127.0.0.1:$REQ_PORT, and PUSH sockets to 127.0.0.1:$PUSH_PORT"
             anel watch "$@" --since "$started" 2>/dev/null # ends if the ledger is replaced
             started=now

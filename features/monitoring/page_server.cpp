@@ -38,12 +38,13 @@ Result<std::unique_ptr<PageServer>> PageServer::start(const std::vector<std::str
     auto* page = started.get();
     page->search_ = std::move(search);
     page->handler_ = std::move(handler);
-    const auto route = [page, token = std::move(token), &refusals, local,
+    const auto route = [page, token = std::move(token), &refusals, local, hosts, port,
                         access = std::move(access)](const HttpRequest& request) -> HttpRoute {
         if (request.method != "GET" && request.method != "HEAD")
             return {plain_answer(405, "GET only", {{"Allow", "GET, HEAD"}})};
+        if (request.path == "/proof") return {prove_token(request, access, hosts, port)};
         if (auto refusal = check_access(request, token, refusals, local, access)) return {std::move(*refusal)};
-        if (page->search_ && request.path == "/search/results") return {page->pass_to_search(request)};
+        if (page->search_ && request.path == search_results_path) return {page->pass_to_search(request)};
         return {page->queue_for_handler(std::string{request.path}, message_text_for(request, access))};
     };
     page->server_ = ANEL_TRY(HttpServer::listen(hosts, port, page_options(refusals), route));

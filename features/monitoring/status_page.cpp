@@ -44,12 +44,12 @@ StatusPage::StatusPage(const ProcessInfo& process, Mailbox<ReportRequest>& reque
       ring_{process.settings.node.self, process.settings.nodes_expected,
             [&process](Sequence newest) { return read_last_round(process.settings.data, newest); }} {}
 
-Result<void> StatusPage::start(RefusalLog& refusals, SearchViewOptions search, std::function<bool()> needs_token) {
+Result<void> StatusPage::start(RefusalLog& refusals, SearchViewOptions search) {
     const auto& settings = process_.settings;
     const auto token = ANEL_TRY(http_token(settings.data, page_token_file));
     const auto local = settings.read_access == ReadAccess::open ? LocalAccess::all : LocalAccess::metrics;
     const auto search_token = ANEL_TRY(http_token(settings.data, search_token_file));
-    SearchAccess access{search_token, settings.http_search, std::move(needs_token)};
+    SearchAccess access{search_token, settings.http_search};
     auto view = settings.http_search ? std::make_unique<SearchView>(std::move(search)) : nullptr;
     http_ = ANEL_TRY(PageServer::start(
         listening_hosts(settings.http_bind), settings.http_port, token, refusals,
@@ -81,6 +81,7 @@ std::optional<HttpResponse> StatusPage::static_file(std::string_view path) const
         return start;
     }
     if (path == "/page.js") return file("javascript", page::script);
+    if (path == "/token.js") return file("javascript", page::token_script);
     if (path == "/diagram.js") return file("javascript", page::diagram_script);
     if (path == "/page.css") return file("css", page::style);
     if (path.starts_with(search_path) && !has_search)

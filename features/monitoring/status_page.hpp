@@ -23,8 +23,7 @@ public:
 
     /// Starts listening on the configured HTTP port. `refusals` must outlive the page.
     /// Fails like http_token() or HttpServer::listen().
-    /// @param needs_token  see SearchAccess
-    [[nodiscard]] Result<void> start(RefusalLog& refusals, SearchViewOptions search, std::function<bool()> needs_token);
+    [[nodiscard]] Result<void> start(RefusalLog& refusals, SearchViewOptions search);
 
 private:
     [[nodiscard]] HttpResponse answer(std::string_view path, MessageText text);

@@ -168,7 +168,6 @@ private:
         key_ = ANEL_TRY(new_key_pair());
         auto options = transport_options(settings_, process_->incarnation, key_, own_host);
         options.client_keys = backend_->read_keys();
-        note_keys(options.client_keys);
         options.landmark = landmark;
         bind_host_ = options.bind_host;
         transport_ = ANEL_TRY(Transport::open(context_, options));
@@ -177,15 +176,7 @@ private:
         if (settings_.http_port == 0) return {};
         return page_->start(
             transport_->refusals(),
-            {.folder = settings_.data, .known_durable = known_durable_, .why_stale = [this] { return why_stale(); }},
-            [this] { return std::chrono::steady_clock::now() >= open_until_.load(); });
-    }
-
-    /// The search view is open to all viewers of the status page exactly as long as the feed is open to everyone.
-    void note_keys(const ClientKeys& keys) {
-        using Time = std::chrono::steady_clock::time_point;
-        const bool is_open = !keys.needed && settings_.read_access == ReadAccess::open;
-        open_until_ = is_open ? keys.until.value_or(Time::max()) : Time::min();
+            {.folder = settings_.data, .known_durable = known_durable_, .why_stale = [this] { return why_stale(); }});
     }
 
     std::string_view why_stale() const {
@@ -228,7 +219,6 @@ private:
         log_info("anel {} incarnation {:016x}: clients at {}, nodes at {}, ledger {} up to round {}", version_text(),
                  process_->incarnation.value, at.clients, at.nodes, settings_.data, history.tip.round.value);
         const auto set_feed_keys = [this](const ClientKeys& keys) {
-            note_keys(keys);
             if (feed_) feed_->set_client_keys(keys);
         };
         Daemon daemon{{.process = *process_,
@@ -274,7 +264,6 @@ private:
     Synchronized<ClusterHealth> health_;
     std::atomic<const char*> why_paused_ = nullptr;
     std::atomic<Round> known_durable_ = unknown_round;
-    std::atomic<std::chrono::steady_clock::time_point> open_until_{};  ///< see note_keys()
     std::optional<RetentionThread> retention_;
     std::optional<ProcessInfo> process_;
     KeyPair key_;

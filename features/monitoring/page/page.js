@@ -83,7 +83,7 @@ function faultsOf({ status }, picture) {
 }
 /// Returns a node's configuration risks. As in anel status, they do not affect the ring's health.
 function risksOf({ status }) {
-  const open = "anyone on the network can write; create a key with anel key new";
+  const open = "anyone on the network can write, because ANEL_ALLOW_ANONYMOUS is on; create a key with anel key new";
   return [status.open_to_network && open, status.power_cut_risk].filter(Boolean);
 }
 const hopDelayOf = (picture) => Math.max(0, ...picture.nodes.map((node) => node.status?.hop_delay_ms ?? 0));
@@ -516,13 +516,13 @@ async function goToAnotherNode() {
     const port = Number(location.port) + (node.status.http_port - own.status.http_port || node.id - own.id);
     const page = `http://${location.hostname}:${port}/`;
     const probe = fetch(page + "healthz", { mode: "no-cors", signal: AbortSignal.timeout(POLL_MS) });
-    if (await probe.then(() => true, () => false)) return location.replace(page);
+    if (await probe.then(() => true, () => false)) return location.replace(await linkWithToken(page, AbortSignal.timeout(ANSWER_MS_MAX)));
   }
 }
 /// Fetches a snapshot of the ring. On failure, shows the error and returns null.
 async function fetchPicture() {
   try {
-    const answer = await fetch("picture", { signal: AbortSignal.timeout(ANSWER_MS_MAX) });
+    const answer = await fetchWithToken("picture", AbortSignal.timeout(ANSWER_MS_MAX));
     if (answer.ok) return await answer.json();
     showHealth(["bad", "unavailable"], `HTTP ${answer.status}: ${(await answer.text()).trim().replace(/\.$/, "")}.`);
   } catch (error) {

@@ -109,7 +109,7 @@ function describe({ text, exclude, sender, since, until, phrase, whole_words, ig
 
 async function fetchStep(parameters, signal) {
   for (;;) {
-    const answer = await fetch("search/results?" + new URLSearchParams(parameters), { signal }).catch(() => {
+    const answer = await fetchWithToken("search/results?" + new URLSearchParams(parameters), signal).catch(() => {
       throw new Error("cannot reach the node");
     });
     if (answer.ok) return answer.json();

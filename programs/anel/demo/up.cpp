@@ -275,7 +275,10 @@ private:
                 "anel up: messages wait {} ms at each hop so that you can watch; --hop-delay-ms 0 turns this off\n",
                 ring.hop_delay_ms);
         }
-        if (!ring_.page().empty()) fmt::print(stderr, "anel up: status page: {}\n", ring_.page());
+        if (!ring_.page().empty()) {
+            const auto token = http_token(ring.data, search_token_file);
+            fmt::print(stderr, "anel up: status page: {}{}\n", ring_.page(), token ? "?token=" + *token : "");
+        }
         return start_pull();
     }
 

@@ -2,5 +2,6 @@
 anel_test(observe TIER full PACKAGES prometheus)
 anel_test(proxy TIER full PACKAGES caddy)
 anel_test(browser TIER full PACKAGES page)
+anel_test(token TIER full PACKAGES page)
 anel_test(diagram TIER full PACKAGES page)
 anel_test(search TIER full PACKAGES page)

@@ -46,7 +46,7 @@ class Page(unittest.TestCase):
         self.assertEqual(complaints, [], "the page complains")
 
     def open(self, node):
-        self.browser.open(f"http://127.0.0.1:{self.ring.http[node]}/")
+        self.browser.open(self.ring.page_link(node))
         self.until("document.querySelectorAll('#members .member').length === 5", "the ring is drawn")
 
     def focus_moves_on(self):
@@ -162,7 +162,7 @@ class Page(unittest.TestCase):
                 ([0, 1], "power_cut_risk: 'a power cut can lose <b>'", "Nodes 0 and 1: a power cut can lose <b>", "healthy"),
                 ([2, 3, 4], "warnings: ['the disk is almost full']", "Nodes 2, 3, and 4: the disk is almost full", "degraded"),
                 ([4], "open_to_network: true",
-                 "Node 4: anyone on the network can write; create a key with anel key new", "healthy"),
+                 "Node 4: anyone on the network can write, because ANEL_ALLOW_ANONYMOUS is on; create a key with anel key new", "healthy"),
                 ([3], "refuses_because: 'no space'", "Node 3: not accepting messages: no space", "degraded"),
                 ([2], "time_ms: rest.point.t - 3600000", "Node 2: the clock differs from node 1's by 1 h 0 m", "degraded"),
                 ([], "", "", "healthy")):
@@ -192,6 +192,7 @@ class Page(unittest.TestCase):
         others = [str(port) for node, port in enumerate(self.ring.http) if node != 1]
         self.until(f"{others}.includes(location.port) && document.getElementById('health')?.innerText === '4 of 5 nodes'",
                    "another node serves the page")
+        self.until("!document.getElementById('output').hidden && location.hash === ''", "the page still shows text")
         self.ring.nodes[1].start()
         self.until("document.getElementById('health').innerText === 'healthy'", "the ring is whole again")
         self.forget_lost_connections()
@@ -262,7 +263,7 @@ class Page(unittest.TestCase):
             settings = {"ANEL_FORMAT": output_format, "ANEL_HOP_DELAY_MS": "100"}
             with self.subTest(output_format), Ring(BINARIES, 3, settings=settings, http=True) as ring:
                 ring.wait_healthy()
-                self.browser.open(f"http://127.0.0.1:{ring.http[1]}/")
+                self.browser.open(ring.page_link(1))
                 self.until("document.querySelectorAll('.member').length === 3 && !at('last_none').hidden", "there is no round")
                 with contextlib.ExitStack() as stack:
                     clients = [stack.enter_context(Dealer(ring, node, f"client {node}", 1)) for node in range(3)]

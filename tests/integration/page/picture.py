@@ -27,7 +27,7 @@ def clients(ring):
 def take(ring):
     with Browser() as browser:
         browser.screen(WIDTH, HEIGHT)
-        browser.open(f"http://127.0.0.1:{ring.http[0]}/")
+        browser.open(ring.page_link())
         wait_until(lambda: browser.ask("document.querySelectorAll('#members .member').length === 5"), "the ring is drawn")
         browser.until(VOTE, "there has been such an election")
         browser.ask(f"stepTo({VOTE}); at('hops').scrollTop -= 80")

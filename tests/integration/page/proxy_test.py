@@ -68,11 +68,12 @@ class Proxy(unittest.TestCase):
                              "it is never sent without TLS, or to the host's other applications")
             for name in "", "page.js", "search", "search.js":
                 with self.open(f"{proxy}/{name}") as file:
-                    targets = re.findall(r'(?:href=|src=|fetch\()"(?!data:|#)([^"]+)', file.read().decode())
+                    targets = re.findall(r'(?:href=|src=|fetchWithToken\()"(?!data:|#)([^"]+)', file.read().decode())
                 self.assertTrue(targets, name)
                 for url in (urllib.parse.urljoin(file.url, target) for target in targets):
                     self.assertTrue(url.startswith(f"{proxy}/"), url)
-                    wait_until(lambda url=url: self.status(url) == 200, f"{url} is served")
+                    wanted = 401 if "/search/results" in url else 200  # the page's token shows no text
+                    wait_until(lambda url=url: self.status(url) == wanted, f"{url} is served")
 
 
 if __name__ == "__main__":

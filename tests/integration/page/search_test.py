@@ -33,6 +33,8 @@ class SearchView(ReadingTest):
             cls.ring.write([EVENT % order, b"health check %d" % order], "orders/eu-1")
         cls.ring.write([MARKUP, b"\xff binary", b"x" * 5000 + b" needle " + b"y" * 5000, b"Failed password for alice from 192.0.2.7"], "sshd")
         cls.browser = cls.enterClassContext(Browser())
+        cls.browser.open(cls.ring.link("--search"))
+        cls.browser.until("document.getElementById('results')?.children.length > 0", "the tab has the token")
 
     def setUp(self):
         self.browser.complaints.clear()
@@ -222,8 +224,6 @@ class SearchView(ReadingTest):
         rings = [self.enterContext(SingleNodeRing("jsonl", http=True)) for _ in range(2)]
         for ring in rings:
             ring.write([b"hello"])
-            ring.anel_key("new", "alice")
-            wait_until(lambda ring=ring: ring.get("/search")[0] == 401, "the view needs a token")
             self.browser.open(ring.link("--page"))
             self.browser.until("/anel status --search.*[(]hidden[)]/s.test(document.body?.innerText)", "the status page hides the text")
             self.look("page-hidden")

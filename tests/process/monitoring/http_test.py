@@ -171,7 +171,7 @@ class Http(unittest.TestCase):
     def test_the_picture_endpoint_shows_the_whole_ring_from_any_node(self):
         with Ring(BINARIES, 3, http=True) as ring:
             ring.wait_healthy()
-            until = functools.partial(wait_picture, ring.http[2])
+            until = functools.partial(wait_picture, ring.http[2], token=ring.search_token())
             seen = until(lambda one: all(node["answers"] for node in one["nodes"]), "every node answers")
             self.assertEqual([node["status"]["node"] for node in seen["nodes"]], [0, 1, 2])
             self.assertEqual(seen["served_by"], 2)
@@ -195,7 +195,7 @@ class Http(unittest.TestCase):
                 push_text(ring, node, "opens the node's session, which takes a lap of its own")
             opener, = wait_until(lambda: [node for node in range(3) if ring.status(node)["parked"]][:1], "the token is parked")
             bidder, last = (opener + 1) % 3, (opener + 2) % 3
-            until = functools.partial(wait_picture, ring.http[bidder])
+            until = functools.partial(wait_picture, ring.http[bidder], token=ring.search_token())
             until(lambda one: one["token"], "the first lap was seen")
             ring.nodes[last].pause()
             wait_until(lambda: is_stopped(ring.nodes[last]), "the last node is stopped")

@@ -14,9 +14,13 @@ from tests.support.reading import FORMATS, ReadingTest, SingleNodeRing, blocked_
 ELSEWHERE = {"X-Forwarded-For": "192.0.2.1"}
 
 
+def with_token(ring):
+    return {"Authorization": f"Bearer {ring.search_token()}"}
+
+
 def steps(ring, limit=50, **query):
     while True:
-        status, _, body = ring.get("/search/results?" + urllib.parse.urlencode(query | {"limit": limit}))
+        status, _, body = ring.get("/search/results?" + urllib.parse.urlencode(query | {"limit": limit}), headers=with_token(ring))
         assert status == 200, body
         step = json.loads(body)
         yield step
@@ -108,7 +112,7 @@ class Results(ReadingTest):
         self.assertEqual(lines_of(steps(ring)), b"")
         for query, why in (("text=%zz", "invalid parameter; use text"), ("limit=0", "a positive number"), ("text=", "an empty pattern"),
                            ("since=2&until=1", "ends before it starts"), ("text=" + "x" * 4097, "the limit is 4096"), ("sender=a", "requires jsonl")):
-            status, _, body = ring.get("/search/results?" + query)
+            status, _, body = ring.get("/search/results?" + query, headers=with_token(ring))
             self.assertEqual((status, why in body, body.count("\n")), (400, True, 1), body)
 
     def test_stuck_searches_block_neither_other_visitors_nor_health_checks_nor_the_feed(self):
@@ -131,7 +135,7 @@ class Results(ReadingTest):
 
 class Access(ReadingTest):
     def statuses(self, ring, headers=None):
-        return {ring.get(path, headers=headers)[0] for path in ("/search", "/search/results?text=very-secret")}
+        return {ring.get("/search/results?text=very-secret", headers=headers)[0]}
 
     def sees_text(self, ring, headers):
         """Whether the status page shows the newest message, in both the last round and the tail of the output."""
@@ -140,28 +144,32 @@ class Access(ReadingTest):
             return status == 200 and json.loads(body)["last_round"] and body
         return {0: False, 2: True}[wait_until(picture, "the page has the last round").count("salary")]
 
-    def test_only_those_who_may_search_see_message_text(self):
+    def test_only_the_search_token_shows_message_text(self):
         for settings in {}, {"ANEL_READ_ACCESS": "restricted"}, {"ANEL_HTTP_SEARCH": "off"}:
             with SingleNodeRing("jsonl", http=True, **settings) as ring:
                 ring.write([b"salary"])
                 wait_until(lambda ring=ring: b"salary" in output_bytes(ring.data), "the text is written")
                 page, search = (ELSEWHERE | bearer(ring.link(option)) for option in ("--page", "--search"))
-                self.assertEqual([self.sees_text(ring, headers) for headers in (search, page)], [True, not settings], settings)
-                urllib.request.build_opener(urllib.request.HTTPCookieProcessor()).open(ring.link("--search"), timeout=TIMEOUT).close()
+                self.assertEqual([self.sees_text(ring, headers) for headers in (search, page)], [True, False], settings)
                 if not settings:
-                    ring.anel_key("new", "alice")
-                    wait_until(lambda ring=ring: self.statuses(ring) == {401}, "the view needs a token")
-                    self.assertEqual([self.sees_text(ring, headers) for headers in (search, page, {})], [True, False, False])
+                    self.assertFalse(self.sees_text(ring, {}))
 
-    def test_a_ring_with_keys_requires_the_search_token(self):
+    def test_no_cookie_holds_the_search_token_or_counts_as_it(self):
+        ring = self.enterContext(SingleNodeRing("jsonl", http=True, ANEL_READ_ACCESS="restricted"))
+        cookies = urllib.request.HTTPCookieProcessor()
+        with urllib.request.build_opener(cookies).open(ring.link("--search"), timeout=TIMEOUT) as view:
+            self.assertIn("<title>Anel: search", view.read().decode())
+        [cookie] = cookies.cookiejar
+        self.assertNotIn(ring.search_token(), cookie.value)
+        for value in cookie.value, ring.search_token():
+            self.assertEqual(self.statuses(ring, {"Cookie": f"{cookie.name}={value}"}), {401})
+
+    def test_a_search_requires_the_search_token(self):
         ring = self.enterContext(SingleNodeRing("jsonl", http=True, ANEL_LOG="debug"))
         page, search = bearer(ring.link("--page")), bearer(ring.link("--search"))
-        self.assertEqual([self.statuses(ring, headers) for headers in ({}, ELSEWHERE, ELSEWHERE | page, ELSEWHERE | search)], [{200}, {401}, {200}, {200}])
-        ring.anel_key("new", "alice")
-        wait_until(lambda: self.statuses(ring) == {401}, "the view needs a token")
-        self.assertEqual([self.statuses(ring, headers) for headers in (page, search, ELSEWHERE | search)], [{401}, {200}, {200}])
+        self.assertEqual([self.statuses(ring, headers) for headers in ({}, page, search, ELSEWHERE | search)], [{401}, {401}, {200}, {200}])
         self.assertEqual(self.statuses(ring, search | {"Sec-Fetch-Site": "cross-site", "Sec-Fetch-Mode": "cors"}), {403})
-        self.assertIn("run anel status --search", ring.get("/search")[2])
+        self.assertIn("run anel status --search", ring.get("/search/results")[2])
         ring.stop()
         log = ring.log_tail(0, 10**6)
         self.assertEqual((log.count("search by address 127.0.0.1 at the status page"), "very-secret" in log), (1, False))
@@ -178,7 +186,7 @@ class Access(ReadingTest):
     def test_a_setting_disables_the_search_view(self):
         for setting, status in ("on", 200), ("off", 404):
             with SingleNodeRing("jsonl", http=True, ANEL_HTTP_SEARCH=setting) as ring:
-                self.assertEqual((self.statuses(ring), 'href="search"' in ring.get("/")[2]), ({status}, setting == "on"))
+                self.assertEqual((self.statuses(ring, with_token(ring)), 'href="search"' in ring.get("/")[2]), ({status}, setting == "on"))
                 self.assertEqual("ANEL_HTTP_SEARCH is off" in ring.get("/search")[2], setting == "off")
 
 

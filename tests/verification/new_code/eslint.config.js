@@ -7,5 +7,5 @@ const page = "features/monitoring/page/**";
 export default [
   js.configs.recommended,
   { ignores: [page], languageOptions: { globals: globals.node } },
-  { files: [`${page}/*.js`], languageOptions: { globals: globals.browser } },
+  { files: [`${page}/*.js`], languageOptions: { sourceType: "script", globals: globals.browser } },
 ];

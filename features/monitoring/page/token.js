@@ -1,0 +1,62 @@
+// Keeps the search token, which shows the text of messages. A cookie would reach every port of the host, so the token
+// stays in this tab's session storage, and travels in a header.
+"use strict";
+/* exported fetchWithToken, linkWithToken */
+
+const TOKEN_KEY = "anel " + new URL(".", location.href).pathname; // a proxy may serve several rings from one origin
+const OTHER_TABS_MS = 250;
+const tabs = new BroadcastChannel(TOKEN_KEY);
+/** @type {string | null} */
+let searchToken = null;
+
+/** @param {string | null} token */
+function keepToken(token) {
+  try {
+    searchToken = token;
+    if (token) sessionStorage.setItem(TOKEN_KEY, token);
+    else searchToken = sessionStorage.getItem(TOKEN_KEY);
+  } catch {
+    // The browser forbids storage, so the token lasts only as long as this page.
+  }
+}
+/** A link arrives with the token in its fragment, which must not stay in the address bar. */
+function takeTokenOfLink() {
+  const token = location.hash.match(/^#token=(.+)/)?.[1] ?? null;
+  if (token) history.replaceState(null, "", location.pathname + location.search);
+  keepToken(token);
+}
+takeTokenOfLink();
+addEventListener("hashchange", takeTokenOfLink);
+
+// A shared search usually opens in a new tab, so a tab without a token asks the others.
+const otherTabsAnswered = new Promise((resolve) => {
+  tabs.addEventListener("message", ({ data }) => {
+    if (!data && searchToken) tabs.postMessage(searchToken);
+    if (data && !searchToken) resolve(keepToken(data));
+  });
+  if (!searchToken) tabs.postMessage(null);
+  setTimeout(resolve, searchToken ? 0 : OTHER_TABS_MS);
+});
+
+/**
+ * @param {string} path
+ * @param {AbortSignal} signal
+ */
+async function fetchWithToken(path, signal) {
+  await otherTabsAnswered;
+  return fetch(path, { signal, headers: searchToken ? { Authorization: `Bearer ${searchToken}` } : {} });
+}
+
+/**
+ * Returns the link to another node's page. It has the token only if that port proves that it knows the token already
+ * (see prove_token() in http_access.hpp).
+ * @param {string} page
+ * @param {AbortSignal} signal
+ */
+async function linkWithToken(page, signal) {
+  if (!searchToken) return page;
+  const challenge = crypto.randomUUID();
+  const proof = await fetch(`${page}proof?${challenge}`, { signal }).then((answer) => answer.text()).catch(() => "");
+  const hash = await crypto.subtle.digest("SHA-256", new TextEncoder().encode(`${challenge} ${new URL(page).host} ${searchToken}`));
+  return proof.trim() === btoa(String.fromCharCode(...new Uint8Array(hash))) ? `${page}#token=${searchToken}` : page;
+}
