@@ -4,8 +4,8 @@
 #   docker compose -f compose/docker-compose.yml -f compose/docker-compose.secure.yml run --rm keys
 #   docker compose -f compose/docker-compose.yml -f compose/docker-compose.secure.yml up --build
 #
-# Without the first step the clients find no keys, and the ring is open to all.
-# With keys, the status page shows message text only after you open the link from `anel status --search`.
+# Without the first step the clients find no keys, and the ring refuses them.
+# The status page shows message text after you open the link from `anel status --search`.
 #
 # ANEL_KEYS: the folder for the keys (../keys). Each client gets its own as a secret, and nobody else sees it.
 # share/readers.secure.yml gives `feed_reader` its key.
@@ -46,15 +46,17 @@ services:
           fi
         done
 
+  # Other users of the host cannot read a new ledger.
+  setup: {environment: {ANEL_ALLOW_ANONYMOUS: ""}}
   # A PULL port accepts messages from anybody, so it is not started, and gets no key.
   pull: {profiles: [never]}
   # The terminal shows no token and no message, but the nodes' complete logs, with every client that they refuse.
   rounds: {profiles: [never]}
-  cluster_sync_1: &logged {environment: {ANEL_LOG: "${ANEL_LOG:-info}"}}
-  cluster_sync_2: *logged
-  cluster_sync_3: *logged
-  cluster_sync_4: *logged
-  cluster_sync_5: *logged
+  cluster_sync_1: &closed {environment: {ANEL_LOG: "${ANEL_LOG:-info}", ANEL_ALLOW_ANONYMOUS: ""}}
+  cluster_sync_2: *closed
+  cluster_sync_3: *closed
+  cluster_sync_4: *closed
+  cluster_sync_5: *closed
 
   client_1: {environment: {ANEL_KEY: /run/secrets/client_1}, secrets: [client_1]}
   client_2: {environment: {ANEL_KEY: /run/secrets/client_2}, secrets: [client_2]}

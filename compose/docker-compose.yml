@@ -71,9 +71,10 @@ x-node: &node
 x-node-environment: &node_environment
   PATH: /opt/demo:/opt/anel:/usr/local/bin:/usr/bin:/bin
   ANEL_NODES_EXPECTED: 5
+  # A demo needs no keys: other containers and the host may write and read. For production, use elastic.yml.
+  ANEL_ALLOW_ANONYMOUS: "on"
   ANEL_DATA: /ring/shared_data
   # A token with messages waits this long at each hop, so you can watch the vote, and each round has a line of each client.
-  # For production, use elastic.yml.
   ANEL_HOP_DELAY_MS: ${ANEL_DEMO_HOP_MS:-70}
   ANEL_LOG:  # debug shows each hop
   # These seed a new ledger, if your environment sets them. Later anel settings changes them (docs/guides/retention.md).
@@ -122,7 +123,7 @@ services:
     network_mode: none
     healthcheck:
       disable: true
-    environment: [ANEL_UID, ANEL_GID]
+    environment: {ANEL_UID: null, ANEL_GID: null, ANEL_ALLOW_ANONYMOUS: "on"}
     volumes:
       - ${ANEL_SHARED_DATA:-../shared_data}:/shared_data:z
       - ring:/ring
@@ -218,7 +219,7 @@ services:
   pull:
     <<: *client
     restart: on-failure # its senders have no other address
-    command: [/opt/demo/quietly.sh, anel, send, --pull, "*:5555", --nodes, "cluster_sync_1:5001,cluster_sync_2:5002,cluster_sync_3:5003,cluster_sync_4:5004,cluster_sync_5:5005"]
+    command: [/opt/demo/quietly.sh, anel, send, --pull, "*:5555", --allow-anonymous, --nodes, "cluster_sync_1:5001,cluster_sync_2:5002,cluster_sync_3:5003,cluster_sync_4:5004,cluster_sync_5:5005"]
     ports: ["127.0.0.1:${ANEL_HOST_PULL_PORT:-5555}:5555"]
 
   # Other containers can reach it, so it needs tokens. Mounting their folder lets it see a file that was replaced.

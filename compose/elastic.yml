@@ -3,6 +3,10 @@
 #   docker compose -f compose/elastic.yml up -d --build --scale node=3
 #   docker compose -f compose/elastic.yml up -d --no-build --scale node=9
 #
+# Other containers need a key, which this command creates:
+#
+#   (umask 077; docker compose -f compose/elastic.yml exec -T node anel key new app --out - > app.key_secret)
+#
 # Nodes find each other by the volume that they share. Any number from 1 to 64 works. So ANEL_NODES_EXPECTED is not set, and
 # no node is ever reported as missing.
 services:

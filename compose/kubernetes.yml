@@ -19,13 +19,15 @@ data:
   nats.conf: |
     port: 4222
     http: 8222
+    authorization: $CLIENT_LOGIN
     jetstream {
       store_dir: /data
       sync_interval: always
     }
     cluster {
       port: 6222
-      routes: [nats://anel-nats-0.anel-nats:6222, nats://anel-nats-1.anel-nats:6222, nats://anel-nats-2.anel-nats:6222]
+      authorization: $ROUTE_LOGIN
+      routes: $ROUTES
     }
 kind: ConfigMap
 metadata:
@@ -108,8 +110,13 @@ spec:
           valueFrom:
             fieldRef:
               fieldPath: metadata.namespace
+        - name: NATS_PASSWORD
+          valueFrom:
+            secretKeyRef:
+              key: password
+              name: anel-nats
         - name: ANEL_LEDGER
-          value: nats://$(POD_NAMESPACE):anel@anel-nats-0.anel-nats:4222,$(POD_NAMESPACE):anel@anel-nats-1.anel-nats:4222,$(POD_NAMESPACE):anel@anel-nats-2.anel-nats:4222/$(POD_NAMESPACE)
+          value: nats://$(POD_NAMESPACE):$(NATS_PASSWORD)@anel-nats-0.anel-nats:4222,$(POD_NAMESPACE):$(NATS_PASSWORD)@anel-nats-1.anel-nats:4222,$(POD_NAMESPACE):$(NATS_PASSWORD)@anel-nats-2.anel-nats:4222/$(POD_NAMESPACE)
         - name: ID
           valueFrom:
             fieldRef:
@@ -234,10 +241,6 @@ spec:
         - $(POD_NAME)
         - --cluster_name
         - $(POD_NAMESPACE)
-        - --user
-        - $(POD_NAMESPACE)
-        - --pass
-        - anel
         env:
         - name: POD_NAME
           valueFrom:
@@ -247,6 +250,18 @@ spec:
           valueFrom:
             fieldRef:
               fieldPath: metadata.namespace
+        - name: NATS_PASSWORD
+          valueFrom:
+            secretKeyRef:
+              key: password
+              name: anel-nats
+        - name: CLIENT_LOGIN
+          value: '{user: "$(POD_NAMESPACE)", password: "$(NATS_PASSWORD)"}'
+        - name: ROUTE_LOGIN
+          value: '{user: route, password: "$(NATS_PASSWORD)"}'
+        - name: ROUTES
+          value: '["nats://route:$(NATS_PASSWORD)@anel-nats-0.anel-nats:6222", "nats://route:$(NATS_PASSWORD)@anel-nats-1.anel-nats:6222",
+            "nats://route:$(NATS_PASSWORD)@anel-nats-2.anel-nats:6222"]'
         image: nats:2.15
         name: nats
         readinessProbe:

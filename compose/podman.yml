@@ -26,6 +26,7 @@ x-node: &node
 
 x-node-environment: &node_environment
   ANEL_NODES_EXPECTED: 5
+  ANEL_ALLOW_ANONYMOUS: "on"  # a demo needs no keys
   ANEL_HOP_DELAY_MS: 70
   ANEL_HTTP_PORT: 8080
   ANEL_HTTP_BIND: "*"

@@ -29,7 +29,7 @@ export class Client {
    *   that were durable before the call, and before all that are sent after it resolves. It is not ordered with messages
    *   that are pending at the same time.
    * @throws AnelError `idempotency_conflict` (the key was used for a different message), `too_large`, `would_block` or
-   *   `session_retired`, after which the client continues; `closed`, `other_history`, `other_ledger`, `wrong_name`,
+   *   `session_retired`, after which the client continues; `closed`, `other_history`, `other_ledger`, `wrong_name`, `needs_key`,
    *   `conflict` or `malformed`, after which every call fails.
    */
   send(message: string | Uint8Array, options?: { idempotencyKey?: string | undefined }): Promise<{ sequence: number | null }>;

@@ -47,6 +47,7 @@ export class Link {
   #curve;
   #socket = null;
   #timeouts = 0; // since the last success
+  #wasServed = false;
   isClosed = false;
 
   constructor(nodes, curve) {
@@ -97,6 +98,7 @@ export class Link {
   async receive(...wanted) {
     for (;;) {
       const [, kind, ...fields] = msgpack.unpack((await this.#socket.receive()).at(-1));
+      this.#wasServed ||= kind !== "reject";
       if (wanted.includes(kind)) return fields;
       if (kind === "busy") throw new AnelError(kind, "the node is overloaded, or the key has reached its rate limit");
       if (kind !== "reject") continue;
@@ -125,7 +127,8 @@ export class Link {
       }
       if (errors.size < this.#nodes.length) continue;
       const answers = [...errors.values()].filter(({ code }) => !SILENT.includes(code));
-      const areFinal = answers.every(({ code }) => FINAL.includes(code));
+      // If a ring that has served us is closed later, the operator can still open it again.
+      const areFinal = answers.every(({ code }) => FINAL.includes(code) || (code === "needs_key" && !this.#wasServed));
       const ours = answers.find(({ code }) => code !== "other_ledger"); // another ring knows nothing about our silent nodes
       deadline = areFinal && ours ? Math.min(deadline, performance.now() + SILENT_NODE_MS) : Infinity;
       if (areFinal && (answers.length === errors.size || performance.now() > deadline)) throw ours ?? answers[0];

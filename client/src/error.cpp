@@ -21,6 +21,7 @@ std::string_view name_of(Code code) {
         case Code::busy: return "busy";
         case Code::unsupported: return "unsupported";
         case Code::unreachable: return "unreachable";
+        case Code::needs_key: return "needs_key";
         case Code::handshake: return "handshake";
         case Code::would_block: return "would_block";
         case Code::timeout: return "timeout";

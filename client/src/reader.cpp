@@ -37,6 +37,7 @@ Code code_of(ReadFault fault) {
     if (fault == ReadFault::other_ledger) return Code::other_ledger;
     if (fault == ReadFault::other_history) return Code::other_history;
     if (fault == ReadFault::name_refused) return Code::name_refused;
+    if (fault == ReadFault::needs_key) return Code::needs_key;
     if (fault == ReadFault::removed) return Code::removed;
     return fault == ReadFault::damaged ? Code::damaged : Code::malformed;
 }

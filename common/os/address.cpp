@@ -66,6 +66,20 @@ std::string address_in_network() {
     return ipv6.empty() ? "127.0.0.1" : ipv6;
 }
 
+std::set<std::string> interface_addresses() {
+    std::set<std::string> addresses;
+    ifaddrs* list = nullptr;
+    if (getifaddrs(&list) != 0) return addresses;
+    for (const auto* entry = list; entry != nullptr; entry = entry->ifa_next) {
+        const auto* address = entry->ifa_addr;
+        if (address != nullptr && (address->sa_family == AF_INET || address->sa_family == AF_INET6))
+            addresses.insert(numeric_host_of(address));
+    }
+    freeifaddrs(list);
+    addresses.erase(unknown_address);
+    return addresses;
+}
+
 bool is_loopback(const std::string& numeric_host) { return numeric_host.starts_with("127.") || numeric_host == "::1"; }
 
 bool listens_on_network(const std::string& bind) { return bind != "localhost" && !is_loopback(bind); }

@@ -5,6 +5,7 @@
 
 #include <functional>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -29,6 +30,8 @@ inline constexpr auto unknown_address = "-";
 /// Returns the address of the first active non-loopback interface, preferring IPv4. Returns 127.0.0.1 if there is no
 /// network.
 [[nodiscard]] std::string address_in_network();
+/// Returns the numeric addresses of all network interfaces.
+[[nodiscard]] std::set<std::string> interface_addresses();
 /// Whether this is a wildcard address, which is valid for listening but not for connecting.
 [[nodiscard]] bool is_any_host(const std::string& host);
 /// Whether only this machine can reach this numeric host.

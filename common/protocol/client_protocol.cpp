@@ -40,6 +40,7 @@ constexpr std::array reject_names{
     RejectName{RejectCode::shutting_down, "shutting_down", false},
     RejectName{RejectCode::disk_full, "disk_full", false},
     RejectName{RejectCode::ledger_away, "ledger_away", false},
+    RejectName{RejectCode::needs_key, "needs_key", false},
     RejectName{RejectCode::busy, "busy", false},
     RejectName{RejectCode::unknown, "unknown", false},
 };

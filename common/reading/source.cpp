@@ -9,9 +9,9 @@ namespace anel {
 namespace {
 
 /// The order must match ReadFault.
-constexpr std::array<std::string_view, 11> fault_names{
-    "malformed", "other_ledger", "other_history", "name_refused",     "removed",      "damaged",
-    "no_ledger", "unreadable",   "unreachable",   "too_many_readers", "shutting_down"};
+constexpr std::array<std::string_view, 12> fault_names{
+    "malformed", "other_ledger", "other_history", "name_refused", "needs_key",        "removed",
+    "damaged",   "no_ledger",    "unreadable",    "unreachable",  "too_many_readers", "shutting_down"};
 static_assert(fault_names.size() == static_cast<std::size_t>(ReadFault::shutting_down) + 1);
 
 }  // namespace

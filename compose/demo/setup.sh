@@ -36,6 +36,9 @@ else
         "shared_data gets a live copy of output.txt"
 fi
 
+# As the nodes do (see the script aneld). The mirror and the exporter may start first, and copy the permissions that they find.
+[ -e /ring/shared_data/.anel/ledger ] || [ -z "${ANEL_ALLOW_ANONYMOUS:-}" ] || touch /ring/shared_data/output.txt 2>/dev/null || true
+
 # If the repair is refused, the nodes decide whether they can start, but add no advice of their own.
 take_from_root /ring/shared_data/output.txt 2>/dev/null || true
 if ! report=$(anel repair --auto "$(readlink -f /ring/shared_data)" 2>&1); then

@@ -2,7 +2,7 @@
 #
 #   docker compose -f compose/share/two-rings.yml up --build
 #
-# To keep this short, each ring has one node. ../docker-compose.yml shows a ring of five.
+# To keep this short, each ring has one node and no keys. ../docker-compose.yml shows a ring of five.
 
 x-image: &image
   image: ${ANEL_IMAGE:-localhost/anel:local}
@@ -31,10 +31,12 @@ services:
         UID: ${ANEL_UID:-1000}
         GID: ${ANEL_GID:-1000}
         ANEL_DEBIAN:
+    environment: {ANEL_ALLOW_ANONYMOUS: "on"}
     volumes: ["data_a:/shared_data"]
   ring_b:
     <<: *image
     depends_on: [ring_a]  # only because that builds the image
+    environment: {ANEL_ALLOW_ANONYMOUS: "on"}
     volumes: ["data_b:/shared_data"]
 
   client_a:

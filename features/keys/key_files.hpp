@@ -36,7 +36,7 @@ inline constexpr const char* clients_folder = "clients";
 inline constexpr const char* secret_clients_folder = "/run/secrets/anel_clients";
 inline constexpr const char* no_client_keys_warning =
     "no client has a key, so all clients are rejected: create a key with anel key new, or remove the folder "
-    ".anel/clients to allow all clients";
+    ".anel/clients to allow all local clients";
 
 /// Opens a data folder and its `.anel`. Fails with `folder_unusable` if `.anel` is missing.
 /// Also fails like open_folder_to_read() or check_folder_version().

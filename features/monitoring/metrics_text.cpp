@@ -205,7 +205,9 @@ void put_refusals(Families& out, const RefusalCounters& refusals) {
                 refusals.bad_handshakes);
     out.counter("control_refused_total", "Peer connections rejected because the key does not belong to a running node.",
                 refusals.no_node);
-    out.counter("client_unknown_key_total", "Connections rejected because the key is unknown or lacks permission.",
+    out.counter("client_unknown_key_total",
+                "Clients rejected because their key is unknown or lacks permission, or because a ring without keys "
+                "serves only its own machine.",
                 refusals.unknown_key);
     out.counter("client_wrong_name_total", "Requests rejected because the key does not allow the client id.",
                 refusals.wrong_name);

@@ -17,10 +17,11 @@ struct EngineAddress {
     std::string name;  ///< the ledger's name: letters, digits, - and _
     /// Skips the check that the servers sync each write before acking it.
     bool unchecked = false;
-    std::string ca{};     ///< the CA file for verifying the servers
-    std::string cert{};   ///< this node's certificate file
-    std::string key{};    ///< the private key file, unless `cert` contains the key
-    std::string creds{};  ///< a file with a user's JWT and seed, or only an nkey seed
+    bool allow_anonymous = false;  ///< accepts servers beyond loopback that need no login
+    std::string ca{};              ///< the CA file for verifying the servers
+    std::string cert{};            ///< this node's certificate file
+    std::string key{};             ///< the private key file, unless `cert` contains the key
+    std::string creds{};           ///< a file with a user's JWT and seed, or only an nkey seed
 };
 [[nodiscard]] std::optional<EngineAddress> parse_engine_address(std::string_view text);
 

@@ -127,6 +127,23 @@ Setting one_of(Names names, std::vector<std::pair<string_view, Value>> choices, 
     return {names.name, names.environment, std::move(allowed), std::move(help), set, show};
 }
 
+/// Defines a setting that is on or off. It also takes the spellings that are usual in environment variables and YAML.
+template <class Field>
+Setting on_or_off(Names names, Field field, std::string help) {
+    auto setting = one_of<bool>(names,
+                                {{"on", true},
+                                 {"off", false},
+                                 {"1", true},
+                                 {"0", false},
+                                 {"true", true},
+                                 {"false", false},
+                                 {"yes", true},
+                                 {"no", false}},
+                                field, std::move(help));
+    setting.allowed = "on or off";
+    return setting;
+}
+
 /// Defines a setting that is stored as it was given.
 Setting verbatim(Names names, std::string Settings::* field, bool (*is_valid)(const std::string&), const char* allowed,
                  const char* help) {
@@ -205,12 +222,15 @@ const std::vector<Setting>& setting_table() {
         verbatim(
             {"bind", "ANEL_BIND"}, &S::bind, is_bind_host, bind_form,
             "Listen address; defaults to localhost, or to all interfaces with --ledger or a non-local --advertise"),
+        on_or_off(
+            {"allow_anonymous", "ANEL_ALLOW_ANONYMOUS"}, at(&S::allow_anonymous),
+            "Lets other machines write and read while the ring has no keys, and accepts NATS servers without a login"),
         number({"http_port", "ANEL_HTTP_PORT"}, {0, port_max}, at(&S::http_port),
                "HTTP port for the status page, metrics and health checks; 0 disables it"),
         verbatim({"http_bind", "ANEL_HTTP_BIND"}, &S::http_bind, is_bind_host, bind_form,
                  "HTTP listen address; change it to allow remote access"),
-        one_of<bool>({"http_search", "ANEL_HTTP_SEARCH"}, {{"on", true}, {"off", false}}, at(&S::http_search),
-                     "Whether the status page has a search view"),
+        on_or_off({"http_search", "ANEL_HTTP_SEARCH"}, at(&S::http_search),
+                  "Whether the status page has a search view"),
         number({"feed_port", "ANEL_FEED_PORT"}, {0, port_max}, at(&S::feed_port),
                "Port from which readers fetch messages; 0 disables it"),
         one_of<ReadAccess>({"read_access", "ANEL_READ_ACCESS"},

@@ -5,7 +5,6 @@
 #include <algorithm>
 
 #include "common/base/try.hpp"
-#include "features/replication/engine_address.hpp"
 #include "features/settings/memory.hpp"
 
 namespace anel {
@@ -83,6 +82,12 @@ std::string bind_host_of(const Settings& settings, const std::string& own_host) 
     if (!settings.bind.empty()) return settings.bind;
     if (own_host == "127.0.0.1" || own_host == "::1") return "localhost";
     return is_loopback(own_host) ? own_host : "*";
+}
+
+EngineAddress engine_address_of(const Settings& settings) {
+    auto address = *parse_engine_address(settings.ledger);
+    address.allow_anonymous = settings.allow_anonymous;
+    return address;
 }
 
 Values values_of(const Variables& variables) {

@@ -12,6 +12,7 @@
 
 #include "common/base/result.hpp"
 #include "common/os/address.hpp"
+#include "features/replication/engine_address.hpp"
 #include "features/settings/variables.hpp"
 #include "ring/core/config.hpp"
 #include "ring/ledger/output_settings.hpp"
@@ -21,7 +22,7 @@ namespace anel {
 
 /// Who may read the output through a node's ports.
 enum class ReadAccess {
-    open,        ///< the status page is open to local users, and the feed is open until the first client key exists
+    open,        ///< local users may see the status page, and use the feed until the first client key exists
     restricted,  ///< requires the page's token or a key
 };
 
@@ -33,11 +34,11 @@ struct Settings {
     std::uint16_t port = 0;          ///< 0 selects the first free port from 5001 up
     std::uint16_t cluster_port = 0;  ///< 0 selects any free port
     std::uint16_t http_port = 0;     ///< 0 disables the status page
-    /// The status page has its own listen address because it displays the contents of messages.
     std::string http_bind = "localhost";
     bool http_search = true;      ///< the status page has a search view
     std::uint16_t feed_port = 0;  ///< 0 disables the feed
     ReadAccess read_access = ReadAccess::open;
+    bool allow_anonymous = false;  ///< other machines need no key, and NATS servers no login
     std::string data = "shared_data";
     std::string ledger;  ///< the address of a replicated ledger (engine_address.hpp); empty for a local ledger
     std::string bind;    ///< defaults to localhost, or to all interfaces if `advertise` is not local
@@ -61,6 +62,9 @@ struct Settings {
 /// Returns the host to listen on.
 /// @param own_host  the numeric advertised address
 [[nodiscard]] std::string bind_host_of(const Settings& settings, const std::string& own_host);
+
+/// Returns the servers of a replicated ledger. `settings.ledger` must not be empty.
+[[nodiscard]] EngineAddress engine_address_of(const Settings& settings);
 
 /// The definition of one setting.
 struct Setting {

@@ -176,6 +176,9 @@ void Daemon::complete(ReplyClient& action) const {
     if (holder && listeners_.contains(action.connection)) {
         const auto& living = nodes_.known();
         if (const auto found = living.find(*holder); found != living.end()) ack->holder = found->second.clients;
+        // Without keys, a holder on another machine would refuse this machine's clients.
+        const auto at = parse_endpoint(ack->holder);
+        if (at && parts_.transport.is_closed_to(at->host)) ack->holder.clear();
     }
     auto* refusal = std::get_if<Refusal>(&action.reply);
     if (refusal != nullptr && refusal->code == RejectCode::disk_full) refusal->text = with_slow_reader(refusal->text);
@@ -199,8 +202,10 @@ void Daemon::reload_keys() {
     keys_error_ = error;
     const bool is_open = parts_.transport.is_open();
     if (is_open && !was_open_) {
-        log_warning("anyone who can reach {} can write, because no client has a key (anel key new)",
-                    parts_.transport.registration().clients);
+        log_warning(
+            "anyone who can reach {} can write, because ANEL_ALLOW_ANONYMOUS is on and no client has a key (anel key "
+            "new)",
+            parts_.transport.registration().clients);
     }
     was_open_ = is_open;
     reload_keys_at_.reset();

@@ -85,7 +85,8 @@ TransportOptions transport_options(const Settings& settings, Incarnation incarna
         .link_frame_bytes_max = link_frame_bytes_max,
         .key = key,
         .heartbeat = {.every = std::chrono::duration_cast<std::chrono::milliseconds>(node.timing.heartbeat),
-                      .timeout = std::chrono::duration_cast<std::chrono::milliseconds>(node.timing.heartbeat_timeout)}};
+                      .timeout = std::chrono::duration_cast<std::chrono::milliseconds>(node.timing.heartbeat_timeout)},
+        .allow_anonymous = settings.allow_anonymous};
 }
 
 /// Caps the number of connections to fit the open file limit.
@@ -205,6 +206,7 @@ private:
             .ask_log = ask_log,
             .keys = backend_->read_keys(),
             .needs_key = settings_.read_access == ReadAccess::restricted,
+            .allow_anonymous = settings_.allow_anonymous,
             .metrics = feed_metrics_,
             .guard = transport_->guard(),
             .known_durable = known_durable_,

@@ -15,7 +15,7 @@ Transport::Transport(zmq::context_t& context, const TransportOptions& options, E
       clients_{context,
                binding = {options.bind_host, options.client_port},
                {SocketKind::client_port, options.client_frame_bytes_max, guard_, options.client_bounds.connections,
-                client_connections_},
+                client_connections_, options.allow_anonymous},
                counters_.clients,
                options.client_keys},
       peers_{context, options.self, options.incarnation, options.key, options.heartbeat},

@@ -32,8 +32,9 @@ struct TransportOptions {
     std::size_t link_frame_bytes_max = 0;
     KeyPair key;  ///< authenticates this incarnation to the other nodes
     Heartbeat heartbeat{};
-    ClientKeys client_keys{};  ///< used until the first call to set_client_keys()
-    std::string landmark{};    ///< see OwnHost
+    ClientKeys client_keys{};      ///< used until the first call to set_client_keys()
+    std::string landmark{};        ///< see OwnHost
+    bool allow_anonymous = false;  ///< serves other machines even if the ring has no keys
 };
 
 class Transport {
@@ -62,7 +63,11 @@ public:
     [[nodiscard]] bool keys_needed() const { return clients_.keys_needed(); }
     [[nodiscard]] bool has_stale_keys() const { return clients_.has_stale_keys(); }
     /// Whether other machines can reach this node, and may push without a key.
-    [[nodiscard]] bool is_open() const { return !keys_needed() && listens_on_network(options_.bind_host); }
+    [[nodiscard]] bool is_open() const {
+        return !keys_needed() && options_.allow_anonymous && listens_on_network(options_.bind_host);
+    }
+    /// Whether a client on this host is refused because the ring has no keys.
+    [[nodiscard]] bool is_closed_to(std::string_view numeric_host) { return clients_.is_closed_to(numeric_host); }
 
     /// Waits until a socket or one of `others` is readable, or the timeout expires.
     /// @param others  additional descriptors, each with a flag to set when it is readable

@@ -74,6 +74,7 @@ two_rings() {
 # ---- a ring that grows and shrinks --------------------------------------------------------------------------------
 
 anel_in_node() { inside node anel "$@" --nodes 127.0.0.1:5001; }
+key=/shared_data/app.key_secret
 members='import json, sys; print(len(json.load(sys.stdin)["nodes"][0]["status"]["members"]))'
 has_members() { [ "$(anel_in_node status --json 2>/dev/null | /usr/bin/python3 -c "$members" 2>/dev/null)" = "$1" ]; }
 scale_to() {
@@ -91,14 +92,15 @@ grows_and_shrinks() {
     local -x ANEL_OUTPUT_BYTES=1GiB
     files=(-f "$stage/compose/elastic.yml")
     scale_to 1
+    inside node anel key new app --out $key >/dev/null
     touch "$stage/scaling"
     # Its first node stays, but not the nodes that it may go to meanwhile.
-    count_until_scaled | tee "$stage/sent" | anel_in_node send --quiet - &
+    count_until_scaled | tee "$stage/sent" | anel_in_node send --key $key --quiet - &
     sender=$!
     for nodes in 3 7 2; do scale_to "$nodes"; done
     rm "$stage/scaling"
     wait "$sender" || fail "anel send ends with $?"
-    cmp "$stage/sent" <(inside node anel read node:7001 --raw) || fail "the feed does not have what was sent"
+    cmp "$stage/sent" <(inside node anel read node:7001 --key $key --raw) || fail "the feed does not have what was sent"
     anel_in_node status | grep "^output: jsonl, a new file at 1GiB" >/dev/null || fail "the ledger has other settings"
     down
     say "a ring of 1 node grew to 7 and went back to 2 under load"

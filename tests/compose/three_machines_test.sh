@@ -28,6 +28,13 @@ send() { inside "$1" anel send --nodes "node_1:5001,node_2:5001,node_3:5001" "${
 up
 wait_until "$healthy_within" "not all nodes are healthy" healthy node_1 node_2 node_3
 send node_1 one two
+address=$(state '{{range .NetworkSettings.Networks}}{{.IPAddress}}{{end}}' nats_1)
+for port in 4222 6222; do
+    said=$(timeout 60 bash -c "exec 3<>/dev/tcp/$address/$port; printf 'CONNECT {}\r\nPING\r\n' >&3; grep -m 1 -a '^-ERR\|^PONG' <&3")
+    [[ $said == *"Authorization Violation"* ]] || fail "port $port of a server answers a stranger with: $said"
+done
+inside node_3 anel status >/dev/null || fail "anel status"
+[[ $(inside node_3 anel doctor || true) == *"the servers accept this node"* ]] || fail "anel doctor cannot log in"
 ring kill nats_1 node_2 >/dev/null 2>&1 || fail "kill"
 send node_3 three
 ring start nats_1 node_2 >/dev/null 2>&1 || fail "start"

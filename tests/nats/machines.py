@@ -62,6 +62,7 @@ class MachineRing(NatsRing):
         assert self.wires.stdout.readline() == b"ready\n", "no wires between the machines"
         for node in self.nodes:
             del node.environment["ANEL_BIND"]  # as people start a node on a machine of its own
+            node.environment["ANEL_ALLOW_ANONYMOUS"] = "on"  # the servers have no login, and the test's clients no key
             node.command = self.on(node.id, *node.command)
         super().start()
 

@@ -53,7 +53,7 @@ def payload_of(row):
         rest = row.line.partition(',"json":')[2]
         return rest[:json.JSONDecoder().raw_decode(rest)[1]].encode()
     encoded = row.get("message_base64")
-    return base64.b64decode(encoded, validate=True) if encoded else row["message"].encode()
+    return base64.b64decode(encoded.removeprefix("'"), validate=True) if encoded else row["message"].encode()
 
 
 def json_rows(text):

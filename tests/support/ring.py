@@ -399,6 +399,13 @@ class Ring:
         except urllib.error.HTTPError as error:
             return error.code, error.headers, error.read().decode()
 
+    def search_token(self):
+        return file_bytes(os.path.join(self.data, ".anel", "search.token")).decode().strip()
+
+    def page_link(self, node=0):
+        """Returns a link to the node's status page that also shows the text of messages."""
+        return f"http://127.0.0.1:{self.http[node]}/?token={self.search_token()}"
+
     def metrics(self, node=0):
         """Returns the node's metrics as a dict that maps each name, including its labels, to its value."""
         answer = wait_until(lambda: (one := self.get("/metrics", node))[0] != 503 and one, "the node has time for metrics")

@@ -47,7 +47,7 @@ enum class OnClose {
 ///
 /// Errors of send(), push() and post():
 /// - `too_large`, `would_block`, `malformed`: only this message is Refused.
-/// - `closed`, `forked`, `conflict`, `wrong_name`, `session_retired`: the client has stopped (see ended()). Messages
+/// - `closed`, `forked`, `conflict`, `wrong_name`, `needs_key`, `session_retired`: the client has stopped (see ended()). Messages
 ///   in flight are Unknown, and the others are Refused. An ephemeral client continues after `session_retired`.
 /// - `other_history`: the messages that were in flight during a restore are Unknown (see Options::on_lost).
 /// - If send() or close() times out, the outcome has the code of last_error(), or else `timeout` or `closed`.

@@ -25,6 +25,7 @@ enum class Code {
     disk_full,
     ledger_away,
     busy,
+    needs_key,
 
     unsupported,   ///< the node is newer than this client; the text contains its reply
     unreachable,   ///< a node cannot be reached, or does not answer

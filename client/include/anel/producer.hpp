@@ -72,7 +72,7 @@ public:
     /// - `session_retired`: the session has expired, so the count is unknown.
     /// - `other_history`: a backup or a snapshot was restored, and messages covered by the saved state are gone.
     /// - `conflict`: another process has used the client id, the state is missing, or the state or ledger is outdated.
-    /// - `state_damaged`, `state_newer`, `state_stale`, `state_not_saved`, `cannot_start`, `wrong_name`, `forked`.
+    /// - `state_damaged`, `state_newer`, `state_stale`, `state_not_saved`, `cannot_start`, `wrong_name`, `needs_key`, `forked`.
     [[nodiscard]] Expected<std::uint64_t> resume(std::chrono::milliseconds timeout);
 
     /// Queues a message without waiting for its ack. Options::when_full controls whether a full window blocks the call.

@@ -63,7 +63,7 @@ struct ReadMessage {
 };
 
 /// The error returned when no node can provide the next message. The reader stays at its current position. The code is
-/// `removed`, `damaged`, `other_ledger`, `other_history`, `name_refused`, `malformed` (docs/reference/protocol.md, section 3.3)
+/// `removed`, `damaged`, `other_ledger`, `other_history`, `name_refused`, `needs_key`, `malformed` (docs/reference/protocol.md, section 3.3)
 /// or `forked`. The text lists the affected sequences.
 struct Unreadable : ClientError {
     std::optional<Sequence> resume;  ///< to skip the lost messages, open a new reader at this sequence

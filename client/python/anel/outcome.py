@@ -37,7 +37,7 @@ class CodedError(Exception):
 class Unreadable(CodedError):
     """No node can provide the next message. The reader does not advance, so the read can be retried.
 
-    `code` is `removed`, `damaged`, `other_ledger`, `other_history`, `name_refused` or `malformed`, and `text` describes the problem.
+    `code` is `removed`, `damaged`, `other_ledger`, `other_history`, `name_refused`, `needs_key` or `malformed`, and `text` describes the problem.
     To skip lost messages, start a new reader at the sequence `resume`. If skipping would not help, `resume` is None.
     """
 

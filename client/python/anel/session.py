@@ -185,6 +185,7 @@ class Session(SessionLink):
                     self._end(self.refusal, self.refusal)
 
     def _on_welcome(self, welcome: wire.Welcome, now: float) -> None:
+        self._was_served = True
         self._redirect.arrived()
         self._confirmed_at = now
         self._dialer.close_others()
@@ -315,7 +316,7 @@ class Session(SessionLink):
             self._lose_history(text, reject.sequence or None, now)
         elif code == "other_ledger":
             self._pass_over(text, now)
-        elif code == "wrong_name":
+        elif code == "wrong_name" or code == "needs_key" and self._was_never_served():
             self._end(Unknown(code, text), Refused(code, text))
         elif code in ("gap", "hello_first"):
             # With a sequence, this rejects a batch from before our hello, so keep waiting for the welcome. Without one,
@@ -328,6 +329,12 @@ class Session(SessionLink):
                 self._greet(now)
         else:  # unknown codes are also treated as temporary
             self._fail_over_for(code, text, now)
+
+    def _was_never_served(self) -> bool:
+        """Notes that this node serves only its own machine. If all do, a new client is set up wrongly, and stops. One
+        that was served before keeps its messages, because the operator can undo the change that closed the ring."""
+        self._closed_to_us.add(self.node)
+        return not self._was_served and self._closed_to_us.issuperset(self._dialer.nodes)
 
     def _fail_over_for(self, code: str, text: str, now: float) -> None:
         """Handles a temporary rejection."""

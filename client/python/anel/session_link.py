@@ -90,6 +90,8 @@ class SessionLink:
         self._leave_requested = False
         self.has_ended = False  # caches `state is State.ENDED`, which is too slow to check on every push
         self._hellos_in_row = 0  # hellos on this link since the last ack
+        self._closed_to_us: set[Address] = set()  # the nodes that have answered with `needs_key`
+        self._was_served = False
         self._final_refusals = 0  # permanent rejections of resent messages since the last ack
         self._pause_until = 0.0
         self._progress_deadline = 0.0

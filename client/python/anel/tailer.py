@@ -32,7 +32,7 @@ UNREACHABLE_AFTER = 3 * HEARTBEAT  # a silent feed counts as unreachable after t
 EMPTY_ANSWERS_MAX = 5  # each takes one heartbeat interval
 BATCH_BYTES = 1024 * 1024  # a node starts with less; parsing more at once would only cost memory
 PATTERNS_MAX, PATTERN_BYTES_MAX = 32, 4096
-FINAL = ("malformed", "other_ledger", "other_history", "name_refused", "removed", "damaged")
+FINAL = ("malformed", "other_ledger", "other_history", "name_refused", "needs_key", "removed", "damaged")
 
 _ENDLESS = 2**63 - 1  # the last sequence of a search
 _HEADER_BYTES = 128  # enough for the fields that precede the rows of a response

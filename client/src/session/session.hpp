@@ -195,6 +195,7 @@ private:
     void switch_ledger();
     void finish_leaving(Actions& actions);
     void pass_over(const ClientError& error, Instant now, Actions& actions);
+    void lack_key(const ClientError& error, Instant now, Actions& actions);
     void forget_suspected_loss();
     void lose_session(const Reject& reject, Instant now, Actions& actions);
     void leave_session(const ClientError& error, Instant now, Actions& actions);
@@ -214,7 +215,9 @@ private:
     std::set<LedgerId> former_ledgers_;  ///< superseded ledgers, which the client must never use again
     HolderRedirect redirect_{options_.nodes};
     std::optional<SuspectedLoss> suspected_loss_;
-    std::set<std::string> lacking_;   ///< nodes that are missing our acked messages or belong to another ring
+    std::set<std::string> lacking_;       ///< nodes that are missing our acked messages or belong to another ring
+    std::set<std::string> closed_to_us_;  ///< nodes that have answered with `needs_key`
+    bool was_served_ = false;
     std::size_t hellos_in_row_ = 0;   ///< hellos on this link since the last ack
     std::size_t final_refusals_ = 0;  ///< permanent rejections of resent messages since the last ack
     AdaptiveTimeout probe_timeout_{options_.timing.probe_timeout(), 256 * options_.timing.probe_timeout()};

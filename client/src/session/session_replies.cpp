@@ -31,6 +31,7 @@ Code code_of(RejectCode code) {
         case RejectCode::shutting_down: return Code::shutting_down;
         case RejectCode::disk_full: return Code::disk_full;
         case RejectCode::ledger_away: return Code::ledger_away;
+        case RejectCode::needs_key: return Code::needs_key;
         case RejectCode::busy: return Code::busy;
         case RejectCode::unknown: break;
     }
@@ -113,6 +114,16 @@ void Session::pass_over(const ClientError& error, Instant now, Actions& actions)
     fail_over(error, now, actions);
 }
 
+/// Handles a ring that serves only its own machine. A client that no node has ever served stops, because it is set up
+/// wrongly. Any other keeps its messages, because the ring was closed by a change that the operator can undo.
+void Session::lack_key(const ClientError& error, Instant now, Actions& actions) {
+    closed_to_us_.insert(node());
+    const auto is_closed = [&](const auto& one) { return closed_to_us_.contains(one); };
+    if (!was_served_ && std::ranges::all_of(options_.nodes, is_closed)) return end(error, actions);
+    forget_suspected_loss();
+    fail_over(error, now, actions);
+}
+
 /// Discards earlier reports of data loss. Called when we find a node whose ledger may still contain our last acked
 /// message.
 void Session::forget_suspected_loss() {
@@ -122,6 +133,7 @@ void Session::forget_suspected_loss() {
 
 void Session::on_reply(const Welcome& welcome, Instant now, Actions& actions) {
     if (state_ != LinkState::greeting) return;
+    was_served_ = true;
     redirect_.arrived();
     confirmed_at_ = now;
     dialer_.close_others(actions);
@@ -346,6 +358,7 @@ void Session::on_reply(const Reject& reject, Instant now, Actions& actions) {
             else greet(now, actions);
             return;
         case RejectCode::other_ledger: pass_over(error_of(reject), now, actions); return;
+        case RejectCode::needs_key: lack_key(error_of(reject), now, actions); return;
         case RejectCode::busy:  // nodes never send these two to a session
         case RejectCode::unknown:
         case RejectCode::no_ring:

@@ -22,14 +22,13 @@ spec:
         - name: gateway
           image: localhost/anel:local
           workingDir: /etc/gateway
-          # The Secret must have `tokens`. It may also have a certificate, and the gateway's key for the ring.
+          # The Secret must have `tokens`, and the gateway's key for the ring. It may also have a certificate.
           command:
             - sh
             - -c
             - |
-              set -- --nodes anel:5001 --bind '*' --tokens tokens
+              set -- --nodes anel:5001 --bind '*' --tokens tokens --key gateway.key_secret
               [ ! -e tls.crt ] || set -- "$@" --tls-cert tls.crt --tls-key tls.key
-              [ ! -e gateway.key_secret ] || set -- "$@" --key gateway.key_secret
               exec anel gateway "$@"
           ports: [{name: http, containerPort: 8090}]
           resources: {requests: {cpu: 50m, memory: 64Mi}, limits: {memory: 2Gi}}

@@ -6,13 +6,15 @@ data:
   nats.conf: |
     port: 4222
     http: 8222
+    authorization: $CLIENT_LOGIN
     jetstream {
       store_dir: /data
       sync_interval: always
     }
     cluster {
       port: 6222
-      routes: [nats://anel-nats-0.anel-nats:6222, nats://anel-nats-1.anel-nats:6222, nats://anel-nats-2.anel-nats:6222]
+      authorization: $ROUTE_LOGIN
+      routes: $ROUTES
     }
 ---
 # Without an address of its own: each server is reached by its name, also while it starts.
@@ -57,12 +59,20 @@ spec:
         - name: nats
           image: nats:2.15
           # For a while, DNS may give a pod's old address, which a pod of another installation may have taken. With the
-          # namespace as the cluster's name and as the user, its servers and nodes are refused. The password is no secret.
-          args: [--config, /etc/anel/nats.conf, --name, $(POD_NAME), --cluster_name, $(POD_NAMESPACE),
-                 --user, $(POD_NAMESPACE), --pass, anel]
+          # namespace as the cluster's name and as the user, its servers and nodes are refused even if the passwords are equal.
+          args: [--config, /etc/anel/nats.conf, --name, $(POD_NAME), --cluster_name, $(POD_NAMESPACE)]
           env:
             - {name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
             - {name: POD_NAMESPACE, valueFrom: {fieldRef: {fieldPath: metadata.namespace}}}
+            - {name: NATS_PASSWORD, valueFrom: {secretKeyRef: {name: anel-nats, key: password}}}
+            # The server parses these as parts of its configuration.
+            - {name: CLIENT_LOGIN, value: '{user: "$(POD_NAMESPACE)", password: "$(NATS_PASSWORD)"}'}
+            - {name: ROUTE_LOGIN, value: '{user: route, password: "$(NATS_PASSWORD)"}'}
+            - name: ROUTES
+              value: >-
+                ["nats://route:$(NATS_PASSWORD)@anel-nats-0.anel-nats:6222",
+                "nats://route:$(NATS_PASSWORD)@anel-nats-1.anel-nats:6222",
+                "nats://route:$(NATS_PASSWORD)@anel-nats-2.anel-nats:6222"]
           resources: {requests: {cpu: 250m, memory: 512Mi}}
           securityContext:
             allowPrivilegeEscalation: false
@@ -81,7 +91,7 @@ spec:
         accessModes: [ReadWriteOnce]
         resources: {requests: {storage: 10Gi}}
 ---
-# A pod that reaches the servers can change the ledger, so only nodes may. This takes effect only if the network plugin
+# The servers' monitoring port has no login, so only nodes may reach the servers. This takes effect only if the network plugin
 # of your cluster enforces policies.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy

@@ -13,8 +13,9 @@ spec:
         - name: node
           env:
             - {name: POD_NAMESPACE, valueFrom: {fieldRef: {fieldPath: metadata.namespace}}}
+            - {name: NATS_PASSWORD, valueFrom: {secretKeyRef: {name: anel-nats, key: password}}}
             # nats.yaml explains the login.
             - name: ANEL_LEDGER
-              value: "nats://$(POD_NAMESPACE):anel@anel-nats-0.anel-nats:4222,\
-                $(POD_NAMESPACE):anel@anel-nats-1.anel-nats:4222,\
-                $(POD_NAMESPACE):anel@anel-nats-2.anel-nats:4222/$(POD_NAMESPACE)"
+              value: "nats://$(POD_NAMESPACE):$(NATS_PASSWORD)@anel-nats-0.anel-nats:4222,\
+                $(POD_NAMESPACE):$(NATS_PASSWORD)@anel-nats-1.anel-nats:4222,\
+                $(POD_NAMESPACE):$(NATS_PASSWORD)@anel-nats-2.anel-nats:4222/$(POD_NAMESPACE)"

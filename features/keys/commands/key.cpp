@@ -216,13 +216,14 @@ Result<int> list_keys(const Folders& folders, const KeyOptions& options) {
     else if (files.empty())
         fmt::print("{}\n", keys_are_needed(folders).value_or(true)
                                ? no_client_keys_warning
-                               : "no client has a key: the ring is open to everyone");
+                               : "no client has a key: the ring is open to every user of this machine");
     return exit_code;
 }
 
 auto last_key_error(const std::string& name) {
-    return refusal(fmt::format("{} has the last key, and removing it opens the ring to everyone", name),
-                   "create another key first, or pass --open");
+    return refusal(
+        fmt::format("{} has the last key, and removing it opens the ring to every user of this machine", name),
+        "create another key first, or pass --open");
 }
 
 auto has_no_key(const std::string& name) { return refusal(fmt::format("{} has no key; see anel key list", name)); }
@@ -357,7 +358,8 @@ Command key_command() {
                 "BYTES");
     command.add("--out", &options->out,
                 "For new: key file to write, or - for standard output (default: NAME.key_secret)", "FILE");
-    command.add("--open", &options->open, "For remove: allow removing the last key, which opens the ring to everyone");
+    command.add("--open", &options->open,
+                "For remove: allow removing the last key, which opens the ring to every user of this machine");
     command.add("--json", &options->json, "For list: print JSON");
     command.footer =
         "Once a key exists, the nodes accept only clients with a key. No restart is needed.\n"

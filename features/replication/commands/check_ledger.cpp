@@ -20,13 +20,13 @@ std::optional<Mismatch> mismatch_in(const std::string& data, const std::string& 
 
 }  // namespace
 
-Finding check_ledger(const std::string& address, const std::string& data) {
-    const auto engine = *parse_engine_address(address);
-    const auto where = hide_passwords(address);
+Finding check_ledger(const Settings& settings) {
+    const auto engine = engine_address_of(settings);
+    const auto where = hide_passwords(settings.ledger);
     // Run as the invoking user, because this reads that user's credential files.
     const auto found = as_caller([&] { return check_servers(engine); });
     if (!found) return {Level::fail, "ledger", where, found.error().message()};
-    if (const auto mismatch = mismatch_in(data, engine.name, found->ledger)) {
+    if (const auto mismatch = mismatch_in(settings.data, engine.name, found->ledger)) {
         return {mismatch->passes ? Level::warn : Level::fail, "ledger", where,
                 mismatch->text + (found->warnings.empty() ? "" : ". ") + found->warnings};
     }

@@ -1,14 +1,11 @@
 // What `anel doctor` checks if ANEL_LEDGER is set. This needs libnats, so it is in `anel-extras`.
 #pragma once
 
-#include <string>
-
 #include "features/monitoring/commands/doctor/checks.hpp"
 
 namespace anel::command::doctor {
 
 /// Checks that a replicated ledger's servers meet Anel's requirements, and that the data folder belongs to that ledger.
-/// @param address  the value of ANEL_LEDGER
-[[nodiscard]] Finding check_ledger(const std::string& address, const std::string& data);
+[[nodiscard]] Finding check_ledger(const Settings& settings);
 
 }  // namespace anel::command::doctor

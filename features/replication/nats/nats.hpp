@@ -5,6 +5,7 @@
 
 #include <string>
 
+#include "common/os/address.hpp"
 #include "features/replication/engine.hpp"
 
 namespace anel {
@@ -27,6 +28,12 @@ inline constexpr auto free_space_hint =
 /// Returns the number of replicas for a new stream in a cluster. One address may stand for many servers.
 [[nodiscard]] inline std::size_t replicas_for(const EngineAddress& address) {
     return address.servers.size() >= 5 ? 5 : 3;
+}
+
+/// The port defaults to 4222.
+[[nodiscard]] inline std::optional<Endpoint> endpoint_of(std::string_view server) {
+    const auto endpoint = parse_endpoint(without_login(server));
+    return endpoint ? endpoint : parse_endpoint(fmt::format("{}:4222", without_login(server)));
 }
 
 /// Builds an error about the `ledger` setting or its servers.

@@ -21,12 +21,6 @@ namespace {
 constexpr std::pair<int, int> server_version_min{2, 14};
 constexpr auto unless = "or add the option unchecked to ANEL_LEDGER to skip this check";
 
-/// The port defaults to 4222.
-std::optional<Endpoint> endpoint_of(std::string_view server) {
-    const auto endpoint = parse_endpoint(without_login(server));
-    return endpoint ? endpoint : parse_endpoint(fmt::format("{}:4222", without_login(server)));
-}
-
 /// The information collected from the servers' monitoring pages.
 struct PagesRead {
     std::map<std::string, ServerFacts> by_name;
@@ -214,6 +208,20 @@ Result<void> check_hosts(const EngineAddress& address) {
         return {};
     const auto all = hide_passwords(fmt::format("{}", fmt::join(address.servers, ",")));
     return wrong_ledger(fmt::format("{}: each server must be host:port", all));
+}
+
+Result<void> check_logins_are_needed(const EngineAddress& address) {
+    std::vector<std::future<Result<bool>>> asked;
+    for (const auto& server : address.servers) {
+        asked.push_back(std::async([&address, &server] {
+            name_this_thread("anel-nats-check");
+            return NatsLogin{address}.refuses_strangers(server, std::chrono::seconds{1});
+        }));
+    }
+    for (auto& one : asked) {
+        if (const auto checked = one.get(); !checked) return wrong_ledger(checked.error().cause, checked.error().hint);
+    }
+    return {};
 }
 
 Result<void> check_connection(NatsConnection& connection, const EngineAddress& address) {

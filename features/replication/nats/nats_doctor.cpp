@@ -67,6 +67,7 @@ Result<void> try_new_stream(NatsConnection& connection, const EngineAddress& add
 
 Result<ServersFound> check_servers(const EngineAddress& address) {
     ANEL_TRY(check_hosts(address));
+    ANEL_TRY(check_logins_are_needed(address));
     NatsConnection connection{address, std::make_shared<Warnings>(), doctor_timeout};
     ANEL_TRY(check_connection(connection, address));
     ServerSurvey survey{connection, address};

@@ -108,6 +108,7 @@ Result<StreamDescription> find_stream(NatsConnection& connection, const EngineAd
 
 Result<Engine> open_engine(const EngineAddress& address, const std::optional<LogStart>& new_log, OutputFormat format) {
     ANEL_TRY(check_hosts(address));
+    ANEL_TRY(check_logins_are_needed(address));
     Engine engine;
     engine.warnings =
         std::make_shared<Warnings>([](const std::string& text) { log_warning("ledger (ANEL_LEDGER): {}", text); },

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 #include <openssl/evp.h>
 
+#include <array>
 #include <boost/crc.hpp>
 #include <cerrno>
 #include <cstring>
@@ -12,6 +13,7 @@
 #include <vector>
 
 #include "common/base/try.hpp"
+#include "features/replication/nats/nats.hpp"
 
 namespace anel {
 namespace {
@@ -162,7 +164,27 @@ Result<NatsHandle> NatsLogin::to(const std::string& server, std::chrono::millise
     if (!options_) options_ = ANEL_TRY(nats_options_for(address_));
     auto handle = log_in(options_.get(), server, timeout);
     if (!handle) options_.reset();  // the system's CAs may have changed
+    if (handle && *handle && !ANEL_TRY(refuses_strangers(server, timeout))) return NatsHandle{};
     return handle;
+}
+
+Result<bool> NatsLogin::refuses_strangers(const std::string& server, std::chrono::milliseconds timeout) const {
+    if (address_.allow_anonymous) return true;
+    if (is_loopback(resolve_host(endpoint_of(server).value_or(Endpoint{}).host).value_or(""))) return true;
+    const auto options = nats_options_for({.scheme = address_.scheme, .servers = {}, .name = {}, .ca = address_.ca});
+    if (!options) return false;  // to() reports the unusable file
+    const auto stranger =
+        log_in(options->get(), fmt::format("{}://{}", address_.scheme, without_login(server)), timeout);
+    if (!stranger || !*stranger) return !stranger;
+    // After a refusal, libnats tries the other servers of the cluster, so the open one may not be the one that we asked.
+    std::array<char, 512> url{};
+    natsConnection_GetConnectedUrl(stranger->get(), url.data(), url.size());
+    return failure(
+        ErrorCode::bad_configuration,
+        fmt::format("the server {} needs no login, so anyone who can reach it can read and change the ledger",
+                    without_login(url.data())),
+        "give the servers a login and put it in ANEL_LEDGER (guides/multiple-machines.md), or set "
+        "ANEL_ALLOW_ANONYMOUS=on");
 }
 
 }  // namespace anel

@@ -74,6 +74,7 @@ int run(const RotateOptions& options) {
     if (closed.get()) return exit_success;
     const auto error = started->last_error().value_or(client::ClientError{client::Code::timeout, "no answer in time"});
     const auto why = to_text(error);
+    if (error.code == client::Code::needs_key) return fail("rotate", why, exit_incomplete);
     if (error.code == client::Code::wrong_name || (error.code == client::Code::handshake && !has_key))
         return fail("rotate", fmt::format("{}; {}", why, access_hint), exit_incomplete);
     return fail("rotate", fmt::format("{}; output.txt may not have been rotated", why), exit_incomplete);

@@ -123,7 +123,7 @@ private:
         std::optional<Engine> engine;
         const auto connect = [&]() -> Result<ReplicatedLog*> {
             awaited_ = "the servers of ANEL_LEDGER, to replace a damaged journal record";
-            auto opened = open_engine(*parse_engine_address(settings_.ledger), std::nullopt, options.format);
+            auto opened = open_engine(engine_address_of(settings_), std::nullopt, options.format);
             if (!opened && opened.error().code != ErrorCode::log_missing) return forward_error(opened);
             return opened && opened->start.id == own ? engine.emplace(std::move(*opened)).log.get() : nullptr;
         };
@@ -152,7 +152,7 @@ private:
         std::unique_ptr<LocalReplica> replica;
         if (own) replica = ANEL_TRY(LocalReplica::open(replica_options).map_error(with_hint_for_replica));
         awaited_ = "the servers of ANEL_LEDGER";
-        engine_ = ANEL_TRY(open_own_log(*parse_engine_address(settings_.ledger), replica.get(), options.format));
+        engine_ = ANEL_TRY(open_own_log(engine_address_of(settings_), replica.get(), options.format));
         replica_options.id = engine_.start.id;
         replica_options.format = engine_.format;
         if (!replica) replica = ANEL_TRY(LocalReplica::open(replica_options));

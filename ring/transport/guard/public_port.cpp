@@ -38,6 +38,12 @@ const KnownClient* PublicPort::client_of(const std::string& key) const {
     return options_.kind == SocketKind::feed_port ? keys_.at_feed(key) : keys_.at_client_port(key);
 }
 
+/// libzmq does not report the address of a peer that is older than ZMTP 3. If other machines can reach the port, such a
+/// peer counts as one of them.
+bool PublicPort::is_closed_to(std::string_view numeric_host) {
+    return !keys_.needed && checks_peers_ && !local_.contains(numeric_host);
+}
+
 /// Returns true if the socket is bound with the current encryption mode and key pair. If the key pair can no longer be
 /// read, the one already in use counts as current.
 bool PublicPort::speaks_as_it_should() const {
@@ -112,7 +118,9 @@ std::optional<PublicPort::Message> PublicPort::receive() {
             const TextError error{RejectCode::malformed, several_frames_hint};
             (void)send(sender_of(*received), Blob::of(encode(ClientReply{error})));
         }
-        return Message{std::move(request), client, std::move(address)};
+        const bool needs_key = is_closed_to(address);
+        if (needs_key) refusals().add(&RefusalCounters::unknown_key, address, needs_key_text);
+        return Message{std::move(request), client, needs_key, std::move(address)};
     }
     readable_ = false;
     return std::nullopt;

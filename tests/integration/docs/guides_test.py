@@ -164,9 +164,9 @@ class Guides(unittest.TestCase):
     def test_the_scale_guide_works_as_written(self):
         self.send()
         self.play(*sessions("multiple-machines"))
-        settings = re.sub(r" *#.*", "", (REPOSITORY / "compose" / "nats.conf").read_text(encoding="utf-8"))
-        settings = settings.replace("name: anel", "name: $NATS_CLUSTER_NAME")  # a Compose project has a network of its own
-        self.assertIn(re.sub(r"nats_(\d)", lambda found: "_abc"[int(found[1])], settings).strip(), page("multiple-machines"))
+        settings = re.sub(r" *#.*|include .*", "", (REPOSITORY / "compose" / "nats.conf").read_text(encoding="utf-8"))
+        routes = ", ".join(f'"nats://anel:$password@{host}:6222"' for host in "abc")
+        self.assertIn(settings.replace("$PASSWORD", '"$password"').replace("$ROUTES", f"[{routes}]").strip(), page("multiple-machines"))
 
 
 if __name__ == "__main__":

@@ -105,7 +105,11 @@ class Readme(unittest.TestCase):
         self.assertEqual(anel("watch", "--from", "start", "--grep", "elsewhere", "--count", "1", "--raw"), "from elsewhere\n")
         self.assertIn("127.0.0.1:5005", anel("status", "--healthy", "--timeout", "60"))
         page = re.search(r"status page: (.*)", screen.read_text())[1]
-        self.assertIn(page, text("README.md"))
+        address, token = page.split("?token=")
+        self.assertIn(address, text("README.md"))
+        picture = urllib.request.Request(address + "picture", headers={"Authorization": f"Bearer {token}"})
+        with urllib.request.urlopen(picture, timeout=TIMEOUT) as answer:
+            self.assertIn(b"Mensagem", answer.read())
         urllib.request.urlopen(page, timeout=TIMEOUT).close()
         with zmq.Context() as context, context.socket(zmq.PUSH) as socket:
             socket.linger = 0

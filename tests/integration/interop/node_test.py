@@ -114,6 +114,12 @@ class Module(unittest.TestCase):
         self.shell.stdin.close()
         self.assertEqual(self.shell.wait(TIMEOUT), 0)
 
+    def test_a_ring_that_serves_only_its_own_machine_stops_a_new_client_and_reader(self):
+        for kind, fields, call in ("Client", ["", 0], "client.send('x')"), ("Reader", [], "read('x')"):
+            with fake_server(lambda _: msgpack.packb([1, "reject", *fields, "needs_key", "two cures", 0])) as address:
+                self.create(kind, address)
+                self.assertIn("two cures", self.assert_fails(call, "needs_key")["text"])
+
     def test_the_programs_in_the_guide_work_and_match_the_types(self):
         ring = self.ring()
         (PROJECT / "send.js").write_text(SEND.replace("127.0.0.1:5001..5003", ring.addresses()))

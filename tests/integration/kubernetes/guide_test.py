@@ -68,8 +68,10 @@ class GuideTest(unittest.TestCase):
 
     def install(self):
         self.follow("Install")
-        self.assertEqual(self.follow("Send and read").count("hello, ring\n"), 2)
+        refused = self.sh(f"! {' '.join(self.cluster.on_machine(1))} {BINARIES}/anel send --nodes {self.address_of('anel')}:5001 x 2>&1")
+        self.assertIn("needs_key", refused)
         self.follow("Give a client its key")
+        self.assertEqual(self.follow("Send and read").count("hello, ring\n"), 2)
         self.sh("kubectl wait pod -l app=anel --for condition=ready --timeout 3m")
         self.assertRegex(self.follow("Send an application's log"), r"app-\S+ line 3\n")
         token = (self.folder / "tokens").read_text().split()[1]

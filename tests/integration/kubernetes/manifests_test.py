@@ -78,9 +78,10 @@ class Manifests(unittest.TestCase):
         nats, node = (self.objects["replicated"]["StatefulSet", name]["spec"]["template"]["spec"]["containers"][0]
                       for name in ("anel-nats", "anel"))
         options = dict(zip(nats["args"][::2], nats["args"][1::2]))
-        self.assertEqual((options["--cluster_name"], options["--user"]), ("$(POD_NAMESPACE)",) * 2)
+        self.assertEqual(options["--cluster_name"], "$(POD_NAMESPACE)")
+        self.assertIn('user: "$(POD_NAMESPACE)"', next(one["value"] for one in nats["env"] if one["name"] == "CLIENT_LOGIN"))
         variables = {one["name"]: one.get("value") for one in node["env"]}
-        self.assertEqual(variables["ANEL_LEDGER"].count("$(POD_NAMESPACE):anel@"), 3)
+        self.assertEqual(variables["ANEL_LEDGER"].count("$(POD_NAMESPACE):$(NATS_PASSWORD)@"), 3)
         self.assertLess(*map(list(variables).index, ("POD_NAMESPACE", "ANEL_LEDGER")))  # or it would not be expanded
 
     def test_only_nodes_and_nats_servers_may_connect_to_the_nats_servers(self):

@@ -223,6 +223,9 @@ class Hints(WithRing):
         (self.data / ".anel" / "file").symlink_to(others[0])
         (self.data / ".anel" / "second name").hardlink_to(others[1])
         os.chown(self.data / "output.txt", 0, 0)
+        self.anel("repair", code=2)
+        self.assertEqual((self.data / "output.txt").stat().st_uid, 0)  # it could be any private file of root's
+        (self.data / "output.txt").chmod(0o644)
         self.anel("repair", code=2)  # it refuses the links
         self.assertEqual((self.data / "output.txt").stat().st_uid, NOBODY)
         self.assertEqual({one.stat().st_uid for one in [outside.parent, outside, *others]}, {0})

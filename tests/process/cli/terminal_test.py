@@ -175,7 +175,7 @@ class Scripts(unittest.TestCase):
             self.addCleanup(up.send_signal, signal.SIGINT)
             told = (line for line in up.stderr if "warning: " not in line)  # warnings depend on the machine
             self.assertIn("2 nodes on", next(told))
-            self.assertEqual(next(told), f"anel up: status page: http://127.0.0.1:{http}/\n")
+            self.assertRegex(next(told), rf"^anel up: status page: http://127.0.0.1:{http}/\?token=\w{{32}}\n")
             for node in range(2):
                 with urllib.request.urlopen(f"http://127.0.0.1:{http + node}/status", timeout=20) as answer:
                     self.assertEqual(json.load(answer)["node"], node)

@@ -52,7 +52,7 @@ class Keys(unittest.TestCase):
 
     def test_a_node_warns_if_it_accepts_unauthenticated_pushes_from_the_network(self):
         for bind, warnings in ("localhost", 0), ("*", 1):
-            with self.subTest(bind), Ring(BINARIES, nodes=1, settings={"ANEL_BIND": bind}, feeds=True) as ring:
+            with self.subTest(bind), Ring(BINARIES, nodes=1, settings={"ANEL_BIND": bind, "ANEL_ALLOW_ANONYMOUS": "on"}) as ring:
                 ring.wait_healthy()
                 self.assertEqual(ring.anel("status", "--timeout", str(TIMEOUT)).stdout.count(
                     "anyone on the network can write"), warnings)

@@ -88,6 +88,8 @@ class Doctor(unittest.TestCase):
                              [f"node {node} takes messages" for node in range(3)])
             self.assertEqual(code, 0)
             _, found, _ = self.ask(ANEL_BIND="*", **environment)
+            self.assert_finding(found["client keys"], "warn", "clients on other machines are refused")
+            _, found, _ = self.ask(ANEL_BIND="*", ANEL_ALLOW_ANONYMOUS="on", **environment)
             self.assert_finding(found["client keys"], "warn", "anyone who can reach the client port can write")
             ring.nodes[2].kill()
             ring.nodes[0].pause()

@@ -87,7 +87,7 @@ class Files(unittest.TestCase):
 
     def test_read_access_to_the_folder_does_not_replace_the_key(self):
         with Ring(BINARIES, nodes=1, feeds=True, keys=["alice"]) as ring:
-            reader = {"user": NOBODY, "group": NOBODY, "extra_groups": []} if os.geteuid() == 0 else {}
+            reader = {"user": NOBODY, "group": NOBODY, "extra_groups": [os.getegid()]} if os.geteuid() == 0 else {}
 
             def as_reader(*arguments):
                 return subprocess.run([ANEL, *arguments, ring.data, "--timeout", str(TIMEOUT)], env=BARE_ENV, cwd="/",

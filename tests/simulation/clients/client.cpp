@@ -323,6 +323,7 @@ void Client::on(const Reject& reject) {
         case RejectCode::too_large:
         case RejectCode::malformed:
         case RejectCode::wrong_name:
+        case RejectCode::needs_key:
         case RejectCode::other_ledger:
         case RejectCode::other_history:
         case RejectCode::unknown:

@@ -73,7 +73,7 @@ class NetworkRing(Ring):
 
     def __init__(self, binaries, nodes=5, folder=None, settings=None):
         first, last = self.LINK_PORTS
-        super().__init__(binaries, nodes, folder, {"ANEL_LINK_PORTS": f"{first}-{last}", **(settings or {})})
+        super().__init__(binaries, nodes, folder, {"ANEL_LINK_PORTS": f"{first}-{last}", "ANEL_ALLOW_ANONYMOUS": "on", **(settings or {})})
         # One control port for all, so that a node finds another one listening where it looks for a third.
         port = self.nodes[0].environment["CLUSTER_PORT"]
         self.all = range(nodes)

@@ -205,7 +205,7 @@ def run(seed, minutes, mode):
         ring.anel_key("new", KEY)
         for node in range(NODES):
             ring.wait_needs_keys(node)
-        with Gateway(ring, "--key", ring.key_file(KEY)) as gateway:
+        with Gateway(ring, "--allow-anonymous", "--key", ring.key_file(KEY)) as gateway:
             findings = Soak(ring, gateway, seed).run(minutes)
         if findings:
             raise AssertionError("the long run has shown faults:\n  " + "\n  ".join(findings))

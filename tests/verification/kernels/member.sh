@@ -2,7 +2,7 @@
 # Runs one machine of a ring on NATS until the power fails, with the server's and the node's data on the guest's disk. It
 # reads ADDRESS (its own address), CONFIGURATION (for the server), LEDGER (for the node) and ACKED (the last acked
 # sequence).
-export ANEL_LEDGER="$LEDGER" ANEL_ADVERTISE="$ADDRESS" ANEL_RETENTION_BYTES=0 ANEL_SILENCE_MS=0
+export ANEL_LEDGER="$LEDGER" ANEL_ADVERTISE="$ADDRESS" ANEL_RETENTION_BYTES=0 ANEL_SILENCE_MS=0 ANEL_ALLOW_ANONYMOUS=on
 trap 'tail /tmp/*.log' EXIT
 set -e
 

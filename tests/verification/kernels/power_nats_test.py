@@ -86,7 +86,7 @@ class OneMachine(unittest.TestCase):
         (self.folder / f"data_{number}").mkdir()
         settings = {"ID": str(number), "PORT": "5000", "ANEL_BIND": HOSTS[number], "ANEL_ADVERTISE": HOSTS[number],
                     "ANEL_DATA": f"{self.folder}/data_{number}", "ANEL_LEDGER": self.nats.address_at(number) + "/orders",
-                    "ANEL_FORMAT": "jsonl", "ANEL_TOKEN_TIMEOUT_MS": "3000"}
+                    "ANEL_FORMAT": "jsonl", "ANEL_TOKEN_TIMEOUT_MS": "3000", "ANEL_ALLOW_ANONYMOUS": "on"}
         node = Node(number, f"{BINARIES}/aneld", os.environ | settings, self.folder / f"node_{number}.log")
         self.addCleanup(lambda: node.running and node.kill())
         return node

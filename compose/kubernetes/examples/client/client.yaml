@@ -14,5 +14,8 @@ spec:
         - name: client
           image: localhost/anel:local
           command: [sleep, "2000000000"]
-          env: [{name: ANEL_NODES, value: "anel:5001"}]
+          env: [{name: ANEL_NODES, value: "anel:5001"}, {name: ANEL_KEY, value: /etc/anel/app.key_secret}]
           securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
+          volumeMounts: [{name: key, mountPath: /etc/anel, readOnly: true}]
+      volumes:
+        - {name: key, secret: {secretName: app-key, defaultMode: 288}}  # 0440

@@ -141,7 +141,7 @@ int run_doctor(const DoctorOptions& options, CheckLedger check_ledger) {
     for (auto& one : doctor::check_network(*nodes, *clients, *access, *timeout_ms)) {
         findings.push_back(std::move(one));
     }
-    if (!settings->ledger.empty()) findings.push_back(check_ledger(settings->ledger, settings->data));
+    if (!settings->ledger.empty()) findings.push_back(check_ledger(*settings));
     findings.push_back(doctor::check_clock(settings->data));
     return report(findings, options);
 }

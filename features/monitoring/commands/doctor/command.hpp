@@ -9,7 +9,7 @@
 namespace anel::command {
 
 /// Checks the servers at the address in ANEL_LEDGER, and that the data folder belongs to their ledger.
-using CheckLedger = doctor::Finding (*)(const std::string& address, const std::string& data);
+using CheckLedger = doctor::Finding (*)(const Settings& settings);
 
 /// @param check_ledger  null in `anel`, which leaves a replicated ring to `anel-extras`
 [[nodiscard]] Command doctor_command(CheckLedger check_ledger);

@@ -112,7 +112,8 @@ Finding check_versions(const std::vector<NodeAnswer>& answers) {
 
 /// Reports whether clients need a key, and whether the keys are usable. Returns nullopt if the ledger is missing or
 /// unreadable, because check_volume() reports those cases.
-std::optional<Finding> check_client_keys(const std::string& data, const std::string& listens_at) {
+std::optional<Finding> check_client_keys(const Settings& settings, const std::string& listens_at) {
+    const auto& data = settings.data;
     auto folders = open_folder_to_read(data);
     if (!folders || !open_inner_folders(*folders).value_or(false)) return std::nullopt;
     const auto clients = client_files(*folders);
@@ -130,11 +131,13 @@ std::optional<Finding> check_client_keys(const std::string& data, const std::str
     }
     if (keys_are_needed(*folders).value_or(true))
         return Finding{Level::warn, "client keys", data, no_client_keys_warning};
-    const bool reached_by_others = listens_on_network(listens_at);
-    return Finding{reached_by_others ? Level::warn : Level::ok, "client keys", data,
-                   reached_by_others
-                       ? "none: anyone who can reach the client port can write; create a key with anel key new"
-                       : "not needed: the client port is only reachable locally"};
+    if (!listens_on_network(listens_at))
+        return Finding{Level::ok, "client keys", data, "not needed: the client port is only reachable locally"};
+    return Finding{Level::warn, "client keys", data,
+                   settings.allow_anonymous
+                       ? "none, and ANEL_ALLOW_ANONYMOUS is on: anyone who can reach the client port can write; create "
+                         "a key with anel key new"
+                       : "none, so clients on other machines are refused; create a key with anel key new"};
 }
 
 /// Checks that each of this node's ports is either free or used by a node of the same ring.
@@ -170,7 +173,7 @@ Findings check_ports(const Settings& settings, const std::optional<std::string>&
     check("cluster port", listens_at, settings.cluster_port);
     check("http port", settings.http_bind, settings.http_port);
     check("feed port", listens_at, settings.feed_port);
-    if (auto keys = check_client_keys(settings.data, listens_at)) findings.push_back(std::move(*keys));
+    if (auto keys = check_client_keys(settings, listens_at)) findings.push_back(std::move(*keys));
     const auto& links = settings.link_ports;
     if (links.first != 0 && links.last - links.first + 1U < link_ports_per_node) {
         findings.push_back({Level::warn, "link ports", fmt::format("{}-{}", links.first, links.last),

@@ -8,6 +8,7 @@
 #include "client/src/checks.hpp"
 #include "client/src/dealer.hpp"
 #include "common/base/thread_name.hpp"
+#include "common/cli/console.hpp"
 #include "common/files/privilege.hpp"
 #include "common/os/clock.hpp"
 #include "common/protocol/client_protocol.hpp"
@@ -29,6 +30,8 @@ struct Asked {
 };
 
 NodeAnswer answer_of(const std::string& address, const ClientReply& reply) {
+    if (const auto* reject = std::get_if<Reject>(&reply))
+        return {address, std::nullopt, printable(reject->text), Cause::key};
     const auto* status = std::get_if<StatusReply>(&reply);
     if (status == nullptr) return {address, std::nullopt, "the response is not a status report"};
     auto json = nlohmann::json::parse(std::string_view{status->json}, nullptr, false);

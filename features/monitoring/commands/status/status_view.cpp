@@ -270,7 +270,8 @@ std::set<std::string> risks_of(const std::vector<NodeAnswer>& answers) {
     for (const auto& answer : answers) {
         if (!answer.status) continue;
         if (field_of(*answer.status, "open_to_network") == "yes")
-            warnings.insert("anyone on the network can write; create a key with anel key new");
+            warnings.insert(
+                "anyone on the network can write, because ANEL_ALLOW_ANONYMOUS is on; create a key with anel key new");
         if (const auto risk = field_of(*answer.status, "power_cut_risk"); risk != "-") warnings.insert(risk);
     }
     return warnings;
