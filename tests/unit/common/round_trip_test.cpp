@@ -18,7 +18,8 @@ constexpr RejectCode all_codes[]{
     RejectCode::too_large,     RejectCode::malformed,    RejectCode::conflict,      RejectCode::session_retired,
     RejectCode::gap,           RejectCode::hello_first,  RejectCode::no_ring,       RejectCode::too_many_sessions,
     RejectCode::shutting_down, RejectCode::disk_full,    RejectCode::ledger_away,   RejectCode::busy,
-    RejectCode::wrong_name,    RejectCode::other_ledger, RejectCode::other_history, RejectCode::unknown};
+    RejectCode::wrong_name,    RejectCode::other_ledger, RejectCode::other_history, RejectCode::unknown,
+    RejectCode::needs_key};
 
 template <class Request>
 void check_request(const Request& request) {
