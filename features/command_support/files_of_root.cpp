@@ -73,13 +73,20 @@ void visit_root_files(const std::filesystem::path& folder, const Visit& visit) {
         visitor.owner.st_uid = user->pw_uid;
         visitor.owner.st_gid = user->pw_gid;
     }
+    const auto ledger = open_entry(data, ledger_folder);
+    struct stat inner{};
+    const bool has_restored_ledger = ledger_owner(ledger.get()) == 0U && ::fstat(ledger.get(), &inner) == 0;
     for (const auto& name : list_names(data, folder.native()).value_or(std::vector<std::string>{})) {
         if (!is_name_of_ring(name)) continue;
         const auto entry = open_entry(data, name);
-        const bool is_restored = is_closed_to_others(top) || (name == ledger_folder && ledger_owner(entry.get()) == 0U);
-        // The folder's owner can rename any entry to look like a ring file, so skip all folders except the ledger.
         struct stat status{};
         const bool is_folder = ::fstat(entry.get(), &status) == 0 && S_ISDIR(status.st_mode);
+        // Output that was restored with the ledger is closed to other users, but open to the ledger's group.
+        const bool came_with_ledger =
+            is_folder ? name == ledger_folder && ledger_owner(entry.get()) == 0U
+                      : has_restored_ledger && status.st_gid == inner.st_gid && (status.st_mode & S_IRGRP) != 0;
+        const bool is_restored = is_closed_to_others(top) || came_with_ledger;
+        // The folder's owner can rename any entry to look like a ring file, so skip all folders except the ledger.
         if (is_folder && !is_restored && (name != ledger_folder || status.st_uid == 0)) continue;
         visitor.walk(entry.get(), top, is_restored);
     }

@@ -304,9 +304,19 @@ class DataFolder(AsRoot):
         self.assertEqual({path.stat().st_uid for path in moved}, {0})
 
     def test_repair_does_not_chown_a_private_file_that_is_named_like_an_output_file(self):
-        (self.data / "output.000009.txt").touch(0o600)
+        (self.data / "output.000009.txt").touch(0o640)
         self.run_command("repair data")
         self.assertEqual((self.data / "output.000009.txt").stat().st_uid, 0)
+
+    def test_repair_chowns_the_output_that_root_has_restored_but_no_secret_beside_it(self):
+        give(self.data, 0)
+        os.chown(self.data, OWNER, OWNER)
+        secrets = [self.data / "output.000008.txt", self.data / "output.000009.txt"]
+        secrets[0].touch(0o600)
+        secrets[1].touch(0o640)
+        os.chown(secrets[1], 0, STRANGER)
+        self.run_command("repair data")
+        self.assertEqual({path for path in self.data.glob("output*") if path.stat().st_uid == 0}, set(secrets))
 
     def moved_in(self, name, user):
         """A folder of another user that the owner has renamed. @return a file in it"""

@@ -67,13 +67,15 @@ doctor::Findings check_package(const Settings& settings) {
     const auto here = package_nodes_of(settings.data);
     if (here.empty()) return findings;
     if (const auto [count, kept] = count_root_files(settings.data); count > 0) {
-        findings.push_back(
-            {fail, "owner", settings.data,
-             fmt::format("root owns {} that the nodes cannot use: stop all nodes and run anel repair {}{}",
-                         plural(count, "file"), settings.data,
-                         kept == 0 ? ""
-                                   : ". That command skips private files; list them with find -user root, and chown "
-                                     "only the files that you created")});
+        // anel repair skips private files, which the folder's owner could have moved here.
+        const auto cure = kept == 0 ? fmt::format("run anel repair {}", settings.data)
+                                    : fmt::format(
+                                          "list them with find {0} -user root; if you put all of them there, "
+                                          "run chown -R anel:anel {0}",
+                                          settings.data);
+        findings.push_back({fail, "owner", settings.data,
+                            fmt::format("root owns {} that the nodes cannot use: stop all nodes and {}",
+                                        plural(count, "file"), cure)});
     }
     std::map<std::string, std::string> file_of_port;
     for (auto& node : package_nodes()) {
