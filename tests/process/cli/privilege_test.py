@@ -262,6 +262,8 @@ class DataFolder(AsRoot):
     def test_root_without_the_setuid_capability_refuses_unsafe_access(self):
         self.assertIn("SETUID and SETGID", self.run_ok("verify data", 2, before=["setpriv", "--bounding-set=-setuid"]))
         powerless = ["setpriv", "--bounding-set=-all"]
+        self.assertIn("Permission denied", self.run_ok("verify data", 2, before=powerless))
+        subprocess.run(["chmod", "-R", "o+rX", self.data], check=True)
         self.run_ok("verify data", before=powerless)
         (self.data / "output.000002.txt").rename(self.top / "secret")
         (self.data / "output.000002.txt").symlink_to(self.top / "secret")
