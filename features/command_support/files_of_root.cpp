@@ -12,6 +12,7 @@
 #include "common/files/path_walk.hpp"
 #include "common/files/privilege.hpp"
 #include "features/command_support/this_machine.hpp"
+#include "ring/ledger/markers.hpp"
 
 namespace anel::command {
 namespace {
@@ -77,7 +78,7 @@ void visit_root_files(const std::filesystem::path& folder, const Visit& visit) {
     struct stat inner{};
     const bool has_restored_ledger = ledger_owner(ledger.get()) == 0U && ::fstat(ledger.get(), &inner) == 0;
     for (const auto& name : list_names(data, folder.native()).value_or(std::vector<std::string>{})) {
-        if (!is_name_of_ring(name)) continue;
+        if (!is_name_of_ring(name) && name != name_of(Marker::unfinished)) continue;
         const auto entry = open_entry(data, name);
         struct stat status{};
         const bool is_folder = ::fstat(entry.get(), &status) == 0 && S_ISDIR(status.st_mode);

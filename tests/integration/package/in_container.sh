@@ -102,6 +102,9 @@ mended_by_root() {
     anel backup $data /tmp/backup >/dev/null || fail "anel backup"
     stop_ring
     mv $data /tmp/old
+    anel restore /tmp/backup $data >/dev/null || fail "anel restore"
+    [ -z "$(find $data ! -user anel -o -perm /o+r -name 'output*')" ] || fail "after a restore: $(ls -lRa $data)"
+    rm -r $data
     cp -r /tmp/backup $data
     anel repair --adopt >/dev/null || fail "anel repair --adopt of a backup"
     start_ring
