@@ -26,10 +26,12 @@ useradd -G anel alice
 
 echo "the operator's mode survives"
 chmod 755 $data
+fails as nobody cat $data/output.txt
+chmod 644 $data/output.txt
 dpkg -i /test/anel.deb >/dev/null
 start
 as nobody cat $data/output.txt >/dev/null
-chmod 750 $data
+chmod o= $data $data/output.txt
 
 echo "a start that fails says so"
 echo PORT=5001 >>/etc/anel/aneld-2.env
