@@ -28,7 +28,10 @@ public:
         }
         since_ = since_.value_or(now);
         if (now < *since_ + warn_after || std::exchange(has_warned_, true)) return;
-        const auto line = why + "; still trying";
+        warn(why + "; still trying");
+    }
+
+    void warn(const std::string& line) const {
         if (warn_) warn_(line);
         else std::fputs(("anel: " + line + "\n").c_str(), stderr);
     }

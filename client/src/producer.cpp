@@ -234,6 +234,12 @@ Done Producer::flush(std::chrono::milliseconds timeout) {
     return {};
 }
 
+bool Producer::close(std::chrono::milliseconds timeout) {
+    const bool is_flushed = flush(timeout).has_value();
+    if (body_->shell) (void)body_->shell->close(std::chrono::milliseconds{0}, OnClose::keep_session);
+    return is_flushed;
+}
+
 Progress Producer::progress() const { return body_->progress(); }
 
 std::size_t Producer::max_message_bytes() const {

@@ -23,6 +23,8 @@ namespace {
 /// A longer timeout would overflow the derived timeouts and ZeroMQ's timers.
 constexpr std::chrono::days answer_timeout_max{1};
 constexpr std::size_t replies_at_once = 256;
+/// How long the destructor waits for acks.
+constexpr std::chrono::seconds destructor_timeout{10};
 /// A user thread waits on the socket until a probe is due, but no longer than this, because its signals are blocked.
 /// After that, the background thread reads the reply.
 constexpr std::chrono::milliseconds ack_wait_max{1000};
@@ -115,7 +117,18 @@ Shell::Shell(Options options, std::optional<Key> key, const std::optional<Claim>
     }};
 }
 
-Shell::~Shell() { (void)close(std::chrono::milliseconds{0}, OnClose::keep_session); }
+Shell::~Shell() {
+    (void)wait_for(destructor_timeout, [&] { return stopping_ || session_.unsettled_messages() + undelivered_ == 0; });
+    std::unique_lock lock{mutex_};
+    // After close(), its caller already knows what was left.
+    const auto left = stopping_ ? 0 : session_.unsettled_messages() + unreported_failures_;
+    const auto why = session_.last_error().value_or(ClientError{Code::timeout, "no ack arrived in time"});
+    lock.unlock();
+    (void)close(std::chrono::milliseconds{0}, OnClose::keep_session);
+    if (left == 0) return;
+    outage_.warn(fmt::format("client '{}' was not closed: {} of its messages had no ack and may be lost; {}",
+                             options_.client_id, left, to_text(why)));
+}
 
 // --- called on user threads ----------------------------------------------------------------------
 
@@ -417,6 +430,8 @@ void Shell::deliver(const Settled& run) {
         if (std::holds_alternative<Unknown>(run.outcome)) any_unknown_ = true;
         for (auto one = callbacks_.lower_bound(run.first); one != callbacks_.end() && one->first <= run.last;)
             due.insert(due.end(), callbacks_.extract(one++));
+        if (!std::holds_alternative<Durable>(run.outcome) && !options_.on_settled)
+            unreported_failures_ += run.last.value - run.first.value + 1 - due.size();
     }
     const auto begun = now();
     if (options_.on_settled) options_.on_settled(run);

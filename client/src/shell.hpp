@@ -29,6 +29,7 @@ public:
     /// @param claim  only set by a Producer
     [[nodiscard]] static Result<ProcessLocal<Shell>> start(Options options, const std::optional<Claim>& claim = {});
     Shell(Options options, std::optional<Key> key, const std::optional<Claim>& claim);
+    /// Unless close() was called, waits for the pending acks, and warns of messages that have none.
     ~Shell();
     Shell(const Shell&) = delete;
     Shell& operator=(const Shell&) = delete;
@@ -107,7 +108,8 @@ private:
     std::condition_variable changed_;
     Session session_;
     std::map<Ordinal, Callback> callbacks_;
-    std::size_t undelivered_ = 0;  ///< Settled ranges that have not yet been passed to callbacks
+    std::size_t undelivered_ = 0;          ///< Settled ranges that have not yet been passed to callbacks
+    std::size_t unreported_failures_ = 0;  ///< failed messages whose outcome went to no callback
     bool leave_requested_ = false;
     bool stopping_ = false;
     bool ended_ = false;

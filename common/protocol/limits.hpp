@@ -10,10 +10,11 @@ namespace anel::limits {
 inline constexpr std::size_t nodes_max = 64;  ///< ids range from 0 to 63, so that votes fit in a 64-bit mask
 inline constexpr std::size_t client_id_bytes_max = 64;
 inline constexpr std::size_t batch_messages_max = 65'535;
+/// Every node accepts messages of this size, whatever its settings.
+inline constexpr std::size_t message_bytes_min = 1024;
 /// The maximum number of messages that a node adds to one round. A single batch that exceeds this limit is still
 /// accepted. A byte limit alone is not enough, because each message adds overhead to the output.
 inline constexpr std::size_t bid_messages_max = 16'384;
-inline constexpr std::size_t idempotency_keys_max = 100'000;  ///< how many the ledger remembers
 inline constexpr std::size_t idempotency_key_bytes_max = 255;
 /// The maximum number of keyed requests that a node adds to one round. It limits the size of the round's result.
 inline constexpr std::size_t bid_keys_max = 1024;

@@ -251,7 +251,7 @@ const std::vector<Setting>& setting_table() {
                      "Time after which the token is considered lost; other timeouts are derived from it"),
         milliseconds({"silence_ms", "ANEL_SILENCE_MS"}, {0, 600'000}, at(node, &NodeConfig::timing, &Timing::silence),
                      "How long to wait for an unresponsive node; never less than the token timeout"),
-        bytes({"message_bytes", "ANEL_MESSAGE_BYTES"}, {kib, 32 * mib},
+        bytes({"message_bytes", "ANEL_MESSAGE_BYTES"}, {limits::message_bytes_min, 32 * mib},
               at(node, &NodeConfig::client_limits, &limits::ClientLimits::message_bytes), "Maximum message size"),
         bytes({"memory_bytes", "ANEL_MEMORY_BYTES"}, {128 * mib, 64 * gib}, at(&S::memory_bytes),
               "Memory limit, which also limits the number of clients; the default is capped by the container's or "

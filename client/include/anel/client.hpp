@@ -60,7 +60,8 @@ public:
     [[nodiscard]] static Expected<Client> open(Options options);
     Client(Client&&) noexcept = default;
     Client& operator=(Client&&) noexcept = default;
-    /// Closes the client without waiting. Unacked messages are reported as Unknown, and unsent ones as Refused.
+    /// Unless close() was called, waits up to 10 s for the pending acks, and then closes the client. If any message had
+    /// no ack, Options::on_warning gets their number. To avoid the wait, call close() with a timeout of 0.
     ~Client() = default;
 
     /// Pushes one message and waits for its outcome. This is the fastest way to send one message at a time. Do not call
@@ -71,8 +72,8 @@ public:
     /// timeout by 5 ms.
     [[nodiscard]] Outcome send(std::string_view payload, Timestamp timestamp, std::chrono::milliseconds timeout);
     /// Like send(), but stores the message only once for its key, even if another process repeats the call. A repeat
-    /// returns the sequence of the original, so it is safe to call this again after Unknown. The ring remembers the
-    /// last 100,000 keys, which it shares with plain text's `key=`.
+    /// returns the sequence of the original, so it is safe to call this again after Unknown. The ring remembers each
+    /// key for at least two minutes, and always the last 100,000. It shares them with plain text's `key=`.
     ///
     /// The message is stored after all messages that were Durable before the call, and before all that are pushed once
     /// it is Durable. It is not ordered with messages that are pending at the same time.
@@ -117,8 +118,8 @@ public:
     [[nodiscard]] bool wait_for_capacity(std::chrono::milliseconds timeout);
     /// Waits until the outcome of every message is known, even if it is a failure. Fails with `timeout` or `forked`.
     [[nodiscard]] Expected<void> flush(std::chrono::milliseconds timeout);
-    /// Flushes, ends the session if `on_close` requests it, and stops the background thread. Any remaining messages are
-    /// handled as in the destructor.
+    /// Flushes, ends the session if `on_close` requests it, and stops the background thread. Remaining messages are
+    /// reported as Unknown if they were sent, and as Refused otherwise.
     /// @return true if every message became Durable or Refused before the timeout, and none was Lost. With
     /// `end_session`, the ring must also have confirmed that the session has ended, unless the id was never claimed (see
     /// Options::claim_at_start). False in a forked child.

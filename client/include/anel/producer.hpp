@@ -58,7 +58,7 @@ public:
     [[nodiscard]] static Expected<Producer> open(Options options, ProducerOptions producer_options);
     Producer(Producer&&) noexcept = default;
     Producer& operator=(Producer&&) noexcept = default;
-    /// Closes the producer without waiting. The next run finds out whether the unacked messages were stored.
+    /// Unless close() was called, waits up to 10 s for the pending acks, and warns of the rest, as a Client does.
     ~Producer() = default;
 
     /// Returns a state for recovering manually from a resume() error. Decide how many messages to treat as already
@@ -97,6 +97,9 @@ public:
     [[nodiscard]] bool wait_for_capacity(std::chrono::milliseconds timeout);
     /// Waits until all messages are durable. Fails with `timeout`, `closed` before resume(), or the error of ended().
     [[nodiscard]] Expected<void> flush(std::chrono::milliseconds timeout);
+    /// Flushes, and stops the producer. The next run finds out whether the unacked messages were stored.
+    /// @return true if flush() succeeded
+    bool close(std::chrono::milliseconds timeout);
 
     /// Returns the current progress. Until resume() succeeds, and in a forked child, only `state` is set.
     [[nodiscard]] Progress progress() const;

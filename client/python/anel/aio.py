@@ -3,19 +3,25 @@
 from __future__ import annotations
 
 import asyncio
+import concurrent.futures
 from collections import OrderedDict
 from time import monotonic
 from types import TracebackType
 from typing import Callable, Iterable
 
-from . import wire
+import zmq
+
+from . import exit_hook, wire
 from .events import Leave
+from .exit_hook import CLOSE_TIMEOUT, INTERRUPTED_CLOSE_TIMEOUT
 from .key import KeyFile
 from .messages import Message
 from .options import Options, check_process, checked_timeout, nodes_and_key
 from .outcome import Durable, Error, Outcome
 from .reader import ReaderShell
-from .shell import CLOSE_TIMEOUT, INTERRUPTED_CLOSE_TIMEOUT, Shell, Text, packed, with_key
+from .shell import Shell, Text, packed, with_key
+
+_EXIT_POLL_MS = 10  # without a loop, this interval takes the place of timers and wakeups
 
 
 class Client(Shell):
@@ -29,6 +35,8 @@ class Client(Shell):
     Messages are stored in the order in which they were pushed. The client retries forever, failing over between nodes.
     To give up, use `asyncio.timeout` or the timeout of `close`. Cancelling a future does not stop its message from
     being sent.
+
+    Messages that are pending when the loop stops are sent when the program ends, as those of an `anel.Client` are.
     """
 
     def __init__(
@@ -79,6 +87,8 @@ class Client(Shell):
         session.check(len(message) - wire.MESSAGE_OVERHEAD)
         self._pushed += 1
         session.push([message], [(self._pushed, future)], is_prompt)
+        if not self._pending:
+            exit_hook.add(self)
         self._pending += 1
         if session.wants_step():
             self._cycle_soon()
@@ -185,6 +195,20 @@ class Client(Shell):
             finally:
                 self._waiters.pop(waiter, None)
 
+    def _wait_at_exit(self, timeout: float) -> bool:
+        if self._is_inherited():
+            return True
+        if self._loop.is_running():  # on a daemon thread
+            waiting = asyncio.run_coroutine_threadsafe(self._wait_for_earlier_pushes(), self._loop)
+            return bool(concurrent.futures.wait([waiting], timeout).done)
+        # Running the loop again would also resume the program's own tasks.
+        until = monotonic() + timeout
+        while self._pending and monotonic() < until:
+            self._pump()
+            if self._pending and not self._links.is_ready():
+                zmq.zmq_poll([(descriptor, zmq.POLLIN) for descriptor in self._watched], _EXIT_POLL_MS)
+        return not self._pending
+
     # --- callbacks of the loop ------------------------------------------------------------------------
     def _cycle_soon(self) -> None:
         if not self._cycle_is_due:
@@ -226,8 +250,8 @@ class Client(Shell):
             if future is None:
                 if isinstance(outcome, Error):
                     self._post_failed(outcome)
-            elif future.done():
-                continue  # cancelled
+            elif future.done() or self._loop.is_closed():
+                continue  # nobody waits for it
             elif isinstance(outcome, Error):
                 future.set_exception(outcome.again())
             else:
@@ -238,6 +262,10 @@ class Client(Shell):
         return self._has_timed_out
 
     def _changed_now(self) -> None:
+        if not self._pending:
+            exit_hook.discard(self)
+        if self._loop.is_closed():
+            return
         self._wake_first_in_line()
         for waiter in self._waiters:
             if not waiter.done():
@@ -245,7 +273,8 @@ class Client(Shell):
         self._waiters.clear()
 
     def _watch(self, descriptor: int) -> None:
-        self._loop.add_reader(descriptor, self._cycle)
+        if not self._loop.is_closed():
+            self._loop.add_reader(descriptor, self._cycle)
 
     def _unwatch(self, descriptor: int) -> None:
         self._loop.remove_reader(descriptor)

@@ -9,11 +9,12 @@ from time import monotonic
 from types import TracebackType
 from typing import Iterable
 
+from .exit_hook import CLOSE_TIMEOUT, INTERRUPTED_CLOSE_TIMEOUT
 from .key import KeyFile
 from .options import Options, check_process, checked_timeout, nodes_and_key
 from .outcome import Durable, Error
 from .plural import plural
-from .shell import CLOSE_TIMEOUT, INTERRUPTED_CLOSE_TIMEOUT, Text, packed, with_key
+from .shell import Text, packed, with_key
 from .threaded import Threaded
 
 
@@ -52,6 +53,8 @@ class Client(Threaded):
 
     Messages are stored in the order in which they were pushed. The client retries forever, failing over between nodes.
     To give up, use the timeout of `flush` or `close`. After a fork, the child must create its own client.
+
+    If the program ends without closing the client, it waits up to 10 s for the pending acks, and warns of the rest.
 
     A Client does not persist anything. For exactly-once delivery across restarts of your program, use a Producer,
     or pass an idempotency key to `send`.
@@ -107,9 +110,9 @@ class Client(Threaded):
 
         idempotency_key: 1 to 255 bytes that name the event, such as "order-17". The message is stored only once for
             its key, even if another process repeats the call, and a repeat returns the original sequence. The ring
-            remembers the last 100,000 keys, which it shares with plain text's `key=`. The message is stored after all
-            messages that were durable before the call, and before all that are pushed after it returns. It is not
-            ordered with messages that are pending at the same time.
+            remembers each key for at least two minutes, and always the last 100,000. It shares them with plain text's
+            `key=`. The message is stored after all messages that were durable before the call, and before all that are
+            pushed after it returns. It is not ordered with messages that are pending at the same time.
         @raise IdempotencyConflict: the key was already used for a different text.
         @raise Refused, Closed: the message was not stored. The code is `would_block` if the window stayed full.
         @raise Unknown: the message may or may not have been stored.

@@ -1,4 +1,4 @@
-"""A `logging` handler that sends each record to a ring as one message."""
+"""A `logging` handler that sends each record to a ring."""
 
 from __future__ import annotations
 
@@ -6,6 +6,7 @@ import logging
 import multiprocessing
 import multiprocessing.util
 import os
+import queue
 import secrets
 import sys
 import threading
@@ -17,16 +18,20 @@ from typing import Any, Iterable, Literal, Mapping, get_args
 
 import zmq
 
+from . import wire
 from .client import Client
+from .exit_hook import CLOSE_TIMEOUT, LAST
 from .key import KeyFile, read_key
 from .options import Options, check_client_id, nodes_and_key, parse_nodes
 from .outcome import Durable, Error, Outcome, Refused
+from .pieces import escaped, pieces_of
 from .plural import plural
 from .shell import packed
 from .threaded import Token
 
 WhenAway = Literal["drop", "block", "raise"]
-_LAST = -1000  # run our exit hook last, so that other multiprocessing hooks can still log
+_TIMEOUT = 3.0  # seconds
+_INNER: Token = queue.SimpleQueue()  # stands for each piece of a record except the last
 _at_exit: Any = multiprocessing.util  # unlike atexit, Finalize also runs in children that call os._exit
 
 
@@ -55,6 +60,9 @@ def _id_of_process(client_id: str) -> str:
 class _Forwarder(Client):
     """A handler's per-process client. It counts and reports the records that it could not deliver."""
 
+    _cuts_messages = True  # a logging call cannot tell its caller that a record is too long
+    _claims_at_start = True  # to learn the limit
+
     def __init__(self, nodes: list[str], client_id: str | None, key: Any, options: Options, away_after: float) -> None:
         self.is_away = False  # set once a record has waited `away_after` seconds, until the next ack
         self._away_after = away_after
@@ -64,7 +72,6 @@ class _Forwarder(Client):
         self._why = ""  # the reason for the most recent loss
         self._codes_said: set[str] = set()
         super().__init__(nodes, client_id=client_id and _id_of_process(client_id), key_file=key, options=options)
-        self._end_warning.detach()  # it would warn before `dismiss` has run
 
     @property
     def can_serve(self) -> bool:
@@ -103,6 +110,31 @@ class _Forwarder(Client):
         if lost:
             _say(f"could not deliver {plural(lost, 'record')}; the last reason was {self._why}")
 
+    def _watch_exit(self) -> None:
+        """Does nothing, because the handler calls `dismiss` at exit."""
+
+    def _deliver_late(self) -> None:
+        """Does nothing, because `Handler.emit` decides how long to wait."""
+
+    def _to_take(self) -> tuple[int, list[tuple[bytes, Token]]]:
+        """Cuts long records into pieces. Until the ring's limit is known, a record that may exceed it has to wait."""
+        session = self._session
+        limit = session.message_bytes if session.knows_limits else min(session.message_bytes, wire.MESSAGE_BYTES_MIN)
+        longest = limit + wire.MESSAGE_OVERHEAD
+        if len(self._fresh[0][0]) > longest and not session.knows_limits:
+            return 0, []
+        count, entries = super()._to_take()
+        taken: list[tuple[bytes, Token]] = []
+        for index, (message, token) in enumerate(entries):
+            if len(message) > longest:
+                if not session.knows_limits:
+                    return index, taken
+                time, text = wire.parts_of_message(message)
+                *inner, message = [wire.message(time, piece) for piece in pieces_of(text, limit)]
+                taken += [(piece, _INNER) for piece in inner]
+            taken.append((message, token))
+        return count, taken
+
     def _pump(self) -> None:
         """Also detects an outage when no caller would time out, because none is waiting or none has a timeout."""
         super()._pump()
@@ -130,6 +162,9 @@ class _Forwarder(Client):
             self.is_away = False
             self._codes_said.clear()
             _say(f"the ring is back; {plural(self._dropped + self._failed, 'record')} lost so far")
+        if _INNER in tokens:
+            self._failed -= tokens.count(_INNER) * isinstance(outcomes[0], Error)  # count records, not pieces
+            tokens = [None if token is _INNER else token for token in tokens]
         super()._settle(tokens, outcomes)
 
     def _post_failed(self, error: Error) -> None:
@@ -162,7 +197,9 @@ class _SingleUseForwarder(_Forwarder):
 
 
 class Handler(logging.Handler):
-    """Sends each formatted record as one message. Each process creates its own client when it first logs.
+    """Sends each formatted record as one message, or in marked pieces if it is too long for the ring.
+
+    Each process creates its own client when it first logs.
 
         logging.getLogger().addHandler(anel.logging.Handler("127.0.0.1:5001..5005"))
 
@@ -178,7 +215,7 @@ class Handler(logging.Handler):
         client_id: str | None = None,
         wait: bool = True,
         when_away: WhenAway = "block",
-        timeout: float = 3.0,
+        timeout: float | None = None,
         key_file: KeyFile | None = None,
         options: Options | Mapping[str, Any] = Options(),
     ) -> None:
@@ -191,14 +228,14 @@ class Handler(logging.Handler):
             - "drop": return, and do not wait again until an ack arrives. Records are buffered until the window is full,
               and dropped after that.
             - "raise": raise TimeoutError or `anel.Error`. In this mode, other delivery errors are raised too.
-        timeout: in seconds. It also applies to `flush` and `close`.
+        timeout: in seconds. It also applies to `flush`, `close` and the exit. The default is 3, and 10 for the last two.
         @raise ValueError: an argument is invalid.
         """
         if when_away not in get_args(WhenAway):
             raise ValueError(f"when_away is {when_away!r}; it must be 'drop', 'block' or 'raise'")
         if not isinstance(wait, bool):
             raise ValueError(f"wait is {wait!r}; it must be True or False")
-        if not isinstance(timeout, (int, float)) or not 0 < timeout <= 86_400:
+        if timeout is not None and not (isinstance(timeout, (int, float)) and 0 < timeout <= 86_400):
             raise ValueError(f"timeout is {timeout!r}; it must be a number of seconds greater than 0 and at most 86400")
         if client_id is not None:
             check_client_id(client_id)
@@ -208,7 +245,8 @@ class Handler(logging.Handler):
         self._nodes = [str(node) for node in parse_nodes(nodes)]
         self._key = None if key_file is None else read_key(key_file)  # read it now: workers may run as another user
         self._options = replace(options if isinstance(options, Options) else Options(**options), ephemeral=True)
-        self._wait, self._when_away, self._timeout = wait, when_away, timeout
+        self._wait, self._when_away = wait, when_away
+        self._timeout, self._close_timeout = timeout or _TIMEOUT, timeout or CLOSE_TIMEOUT
         self._forwarder: _Forwarder | None = None
         self._away_until = 0.0  # a single-use forwarder cannot remember an outage
         super().__init__(level)
@@ -226,7 +264,7 @@ class Handler(logging.Handler):
             if sys.is_finalizing():
                 _say(f"could not deliver 1 record, which was logged while Python was shutting down: {text}")
                 return
-            message = packed(text.encode(errors="backslashreplace"), None)
+            message = packed(escaped(text.encode(errors="backslashreplace")), None)
             forwarder = self._present_forwarder()
         except RecursionError:
             raise
@@ -257,7 +295,7 @@ class Handler(logging.Handler):
         Logging again afterwards starts a new client, because `dictConfig` closes even the handlers that stay in use.
         """
         if self._forwarder is not None:
-            self._forwarder.dismiss(self._timeout)
+            self._forwarder.dismiss(self._close_timeout)
         super().close()
 
     def _present_forwarder(self) -> _Forwarder:
@@ -279,4 +317,4 @@ class Handler(logging.Handler):
             self.release()
 
     def _dismiss_at_exit(self, forwarder: _Forwarder) -> None:
-        _at_exit.Finalize(None, forwarder.dismiss, (self._timeout,), exitpriority=_LAST)
+        _at_exit.Finalize(None, forwarder.dismiss, (self._close_timeout,), exitpriority=LAST)

@@ -3,12 +3,13 @@
 from __future__ import annotations
 
 import os
-from contextlib import suppress
 from time import monotonic
+from types import TracebackType
 from typing import Callable, Iterable, NamedTuple
 
 from .client import Client
 from .events import Claim, SessionState
+from .exit_hook import CLOSE_TIMEOUT
 from .key import Key, KeyFile, read_key
 from .options import Options, check_client_id, check_process, checked_timeout, parse_nodes
 from .outcome import Closed, Error, Refused, ResumeError
@@ -118,7 +119,7 @@ class Producer:
                 self._failure = (
                     error if isinstance(error, ResumeError) else Closed("closed", f"resume failed: {error!r}")
                 )
-                self.close()
+                self.close(0)
                 raise
         if self._failure is not None:
             raise self._failure.again()
@@ -168,16 +169,22 @@ class Producer:
         """The error that is blocking progress, such as `other_ledger` for nodes of a different ring, or None."""
         return self._failure or (self._client.last_error if self._client else None)
 
-    def close(self) -> None:
-        """Closes the producer without flushing. The next run finds out whether the unacked messages were stored."""
+    def close(self, timeout: float | None = CLOSE_TIMEOUT) -> None:
+        """Waits up to `timeout` seconds for the pending acks, and closes the producer. Calling it again has no effect.
+
+        @raise Error: a message had no ack, and `flush` has not said so. The next run finds out whether it was stored.
+        """
         if self._client is not None:
-            self._client.stop()
+            self._client.close(timeout)
 
     def __enter__(self) -> Producer:
         return self
 
-    def __exit__(self, *_: object) -> None:
-        self.close()
+    def __exit__(
+        self, kind: type[BaseException] | None, error: BaseException | None, trace: TracebackType | None
+    ) -> None:
+        if self._client is not None:
+            self._client.__exit__(kind, error, trace)
 
     def _resumed_client(self) -> _Claimant:
         check_process(self._process)
@@ -199,7 +206,7 @@ class Producer:
             self._client = self._connect(self._next_claim(self._probes))
         elif self._probes:
             session = self._client.snapshot
-            self.close()
+            self.close(0)
             self._client = None
             del self._probes[0]
             code = session.ended.code if session.ended and not session.welcomed else ""
@@ -285,7 +292,7 @@ class _Claimant(Client):
         if not self._wait_for(has_answer, timeout):
             raise TimeoutError(f"the ring has not answered; {self._why_no_ack()}")
 
-    def stop(self) -> None:
+    def close(self, timeout: float | None = CLOSE_TIMEOUT, *, bye: bool = False) -> None:
+        """Keeps the session, in which the next run continues."""
         if not self._is_inherited():
-            with suppress(Error):
-                self.close(0, bye=False)
+            super().close(timeout, bye=bye)

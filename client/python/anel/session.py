@@ -63,8 +63,8 @@ class Session(SessionLink):
     def check(self, size: int) -> None:
         """Raises Refused if a message of `size` bytes is too large or the session has ended. Thread-safe."""
         # The size is checked before the message gets a number, so a message that is refused leaves no gap.
-        if size > self._message_bytes:
-            raise Refused("too_large", too_large_text(size, self._message_bytes))
+        if size > self.message_bytes:
+            raise Refused("too_large", too_large_text(size, self.message_bytes))
         if self.has_ended or self._leave_requested:
             raise self.refusal.again()
 
@@ -89,7 +89,7 @@ class Session(SessionLink):
             return None
         if self._redirect.target is not None:
             return None
-        packed_bytes_max = min(self._message_bytes + wire.MESSAGE_OVERHEAD, self._batch_bytes - wire.PUSH_OVERHEAD)
+        packed_bytes_max = min(self.message_bytes + wire.MESSAGE_OVERHEAD, self._batch_bytes - wire.PUSH_OVERHEAD)
         return Terms(self.client_id, self.instance, self.backlog.acked, packed_bytes_max, self.node, self._redirect,
                      self._confirmed_until())
 

@@ -83,7 +83,8 @@ class SessionLink:
         self.reason = ""  # a description of the error that is blocking progress
         self.reason_code = "closed"  # the error code for `reason`
         self._reason_at = 0  # the dialer's `failed_turns` when `reason` was set
-        self._message_bytes = options.message_bytes
+        self.knows_limits = False  # whether a node has reported them yet
+        self.message_bytes = options.message_bytes
         self._batch_bytes = options.batch_bytes
         self._said_hello = False
         self._defers_hello = not (claim or claim_at_start)
@@ -304,8 +305,8 @@ class SessionLink:
         return self._session_epoch if self.backlog.sent > 0 else 0
 
     def _set_limits(self, limits: wire.Limits) -> None:
-        self.limits = limits
-        self._message_bytes = min(self.options.message_bytes, limits.max_message_bytes)
+        self.limits, self.knows_limits = limits, True
+        self.message_bytes = min(self.options.message_bytes, limits.max_message_bytes)
         self._batch_bytes = min(self.options.batch_bytes, limits.max_batch_bytes)
 
     def _window_open(self) -> bool:

@@ -6,7 +6,6 @@ import logging
 import os
 import secrets
 import warnings
-import weakref
 from collections import deque
 from contextlib import suppress
 from contextvars import ContextVar
@@ -33,8 +32,6 @@ Text = Union[str, bytes, bytearray, memoryview]
 Fresh = deque[tuple[bytes, Any]]  # encoded messages and their tokens, not yet passed to the session
 
 NO_ACK = "no ack arrived in time"
-CLOSE_TIMEOUT = 10.0  # seconds
-INTERRUPTED_CLOSE_TIMEOUT = 1.0  # seconds; used when a `with` block exits on Ctrl-C or cancellation
 # The session's window limits the queues, and the dialer decides when to give up on a handshake.
 SOCKET_OPTIONS: dict[int, int] = {zmq.SNDHWM: 0, zmq.RCVHWM: 0, zmq.IMMEDIATE: 1, zmq.HANDSHAKE_IVL: 0}
 # For each thread or task, the id() of the client on which it last called `send`, and when that call returned.
@@ -83,19 +80,13 @@ def _context_of(process: int) -> zmq.Context[Any]:
     return zmq.Context()
 
 
-def _warn_at_end(process: int, fresh: Fresh, session: Session) -> None:
-    """Called when the client is deleted or the program ends. Warns if the client was not closed."""
-    count = len(fresh) + session.backlog.messages
-    if count and os.getpid() == process:
-        text = f"client '{session.client_id}' was not closed: {count} of its messages had no ack and may be lost"
-        warnings.warn(text, RuntimeWarning, stacklevel=99)  # no particular source line is responsible
-
-
 class Shell:
     """Performs the session's actions. Subclasses call `_pump` and resolve the futures.
 
     Only the thread that calls `_pump` may modify the session. Other threads may read it, and append to `_fresh`.
     """
+
+    _claims_at_start = False  # also if the id is not random
 
     def __init__(
         self, nodes: str | Iterable[str], client_id: str | None, key: KeyFile | Key | None, options: Options,
@@ -109,7 +100,7 @@ class Shell:
             client_id = f"python-{secrets.token_hex(8)}" if self._key is None else self._key.fresh_client_id()
             options = replace(options, ephemeral=True)
         check_client_id(client_id)
-        self._session = Session(client_id, new_instance, named, options, claim, claim_at_start=is_random)
+        self._session = Session(client_id, new_instance, named, options, claim, is_random or self._claims_at_start)
         self._fresh: Fresh = deque()
         self._pending = 0  # messages in the session whose outcomes have not been delivered
         self._errors: list[Error] = []  # the first error since the last flush; at most one
@@ -120,7 +111,7 @@ class Shell:
         self._links = Links(self._context, self._key, SOCKET_OPTIONS, Resolver(self._wake))
         self._watched: list[int] = []  # descriptors of the links
         self._process = os.getpid()
-        self._end_warning = weakref.finalize(self, _warn_at_end, self._process, self._fresh, self._session)
+        self._reported_at_exit = 0  # the number of messages without an ack
 
     @property
     def client_id(self) -> str:
@@ -190,6 +181,14 @@ class Shell:
     def _warn(self, text: str) -> None:
         with suppress(Exception):  # a handler that raises must not keep outcomes from their callers
             logging.getLogger("anel").warning("anel: client '%s': %s", self.client_id, text)
+
+    def _report_at_exit(self) -> None:
+        count = self.unsettled
+        if count > self._reported_at_exit and not self._is_inherited():
+            self._reported_at_exit = count
+            text = f"client '{self.client_id}' was not closed: {count} of its messages had no ack and may be lost"
+            # No particular source line is responsible.
+            warnings.warn(f"{text}; {self._why_no_ack()}", RuntimeWarning, stacklevel=99)
 
     def _warn_of_outage(self, text: str) -> None:
         self._warn(text)

@@ -13,7 +13,7 @@ from contextlib import ExitStack
 from time import monotonic
 from typing import Callable, Iterable, Union
 
-from . import loan, wire
+from . import exit_hook, loan, wire
 from .backlog import Settled
 from .events import Claim, Leave
 from .key import Key, KeyFile
@@ -28,6 +28,8 @@ TOO_LATE = "Python is shutting down, so the client's thread can no longer run"
 
 class Threaded(Shell):
     # Always access standard library functions through their modules, so that gevent's monkey patching takes effect.
+
+    _cuts_messages = False  # whether `_take_fresh` takes messages of any size
 
     def __init__(
         self, nodes: str | Iterable[str], client_id: str | None, key: KeyFile | Key | None, options: Options,
@@ -44,10 +46,12 @@ class Threaded(Shell):
         self._leaving = False
         self._stopping = False
         self._finished = False
+        self._taken = 0  # the messages that the session has got since the start
         self._waker, self._woken_by = socket.socketpair()
         self._waker.setblocking(False)
         self._maker = threading.get_native_id()
         self._thread = threading.Thread(target=self._run, name=f"anel-{self.client_id}", daemon=True)
+        self._watch_exit()
         self._thread.start()
         time.sleep(0)  # let gevent finish starting the thread, or it would print an error after a fork
 
@@ -67,7 +71,7 @@ class Threaded(Shell):
         if not self._has_capacity(size):
             if self._is_own_thread() or not self._wait_for(lambda: self._has_capacity(size) or self._ended, timeout):
                 raise Refused("would_block", "too many messages are waiting for an ack (the window is full)")
-        session.check(size - wire.MESSAGE_OVERHEAD)
+        session.check(0 if self._cuts_messages else size - wire.MESSAGE_OVERHEAD)
         # Accept the message in one atomic step, so that an exception from a signal handler cannot corrupt the state.
         self._fresh.append((message, token))
         fresh = len(self._fresh)
@@ -76,6 +80,8 @@ class Threaded(Shell):
             self._wake()
         if session.has_ended:
             self._refuse_fresh()
+        elif exit_hook.has_begun and not isinstance(token, queue.SimpleQueue):
+            self._deliver_late()
 
     def _outcome_of(self, message: bytes, timeout: float | None) -> Outcome:
         """Sends a message and waits. Raises Refused if it was not accepted, or TimeoutError if it is still pending."""
@@ -128,6 +134,21 @@ class Threaded(Shell):
         finally:
             self._waiters.discard(news)
 
+    def _watch_exit(self) -> None:
+        exit_hook.add(self)
+
+    def _wait_at_exit(self, timeout: float) -> bool:
+        """Waits only for earlier messages, because daemon threads may go on sending."""
+        last = len(self._fresh) + self._taken
+        return self._is_inherited() or self._wait_for(
+            lambda: self._taken - self._pending >= last or self.unsettled == 0, timeout)
+
+    def _deliver_late(self) -> None:
+        """Takes the place of the exit hook for a message from a later hook. An outage delays the exit only once."""
+        timeout = 0 if self._reported_at_exit else exit_hook.CLOSE_TIMEOUT
+        if threading.current_thread() is threading.main_thread() and not self._wait_at_exit(timeout):
+            self._report_at_exit()
+
     def _wake(self) -> None:
         if (lent := self._loan) is not None:
             lent.record_call()
@@ -173,6 +194,7 @@ class Threaded(Shell):
         self._tell_sends()
         self._refuse_fresh()
         self._finished = True
+        exit_hook.discard(self)
         self._changed_now()
 
     def _lend(self) -> None:
@@ -208,20 +230,27 @@ class Threaded(Shell):
 
     def _take_fresh(self) -> None:
         fresh = self._fresh
-        count = len(fresh)
+        if not fresh:
+            return
+        count, taken = self._to_take()
         if count == 0:
             return
-        self._pending += count
-        taken = list(fresh.copy())[:count]
+        self._pending += len(taken)
+        self._taken += len(taken)
         tokens = [token for _, token in taken]
         prompt = len(self._prompt.intersection(tokens)) if self._prompt else 0
         try:
             self._session.push([message for message, _ in taken], tokens, prompt)
         except Refused as error:  # another thread is closing the client
-            self._perform(Settled(tokens, [error] * count))
+            self._perform(Settled(tokens, [error] * len(taken)))
         for _ in range(count):  # remove them last, so that `_has_capacity` never undercounts
             fresh.popleft()
         self._changed_now()
+
+    def _to_take(self) -> tuple[int, list[tuple[bytes, Token]]]:
+        """Returns how many entries of `_fresh` the session gets now, and their messages."""
+        entries = list(self._fresh.copy())
+        return len(entries), entries
 
     def _refuse_fresh(self) -> None:
         """Fails messages that were pushed while the thread was exiting. Thread-safe, since each is popped only once."""

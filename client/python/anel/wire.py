@@ -15,6 +15,7 @@ CLIENT_ID_BYTES_MAX = 64
 IDEMPOTENCY_KEY_BYTES_MAX = 255
 INTEGER_MAX = 2**64 - 1
 TIMESTAMP_MIN, TIMESTAMP_MAX = -(2**63), 2**63 - 1
+MESSAGE_BYTES_MIN = 1024  # every node accepts messages of this size, whatever its settings
 MESSAGE_OVERHEAD = 15  # the encoded size of a message, excluding its payload
 PUSH_OVERHEAD = 32 + CLIENT_ID_BYTES_MAX  # the maximum size of a push, excluding its messages
 
@@ -146,6 +147,11 @@ def ask_nodes() -> bytes:
 def message(timestamp: int, payload: bytes) -> bytes:
     """One message, packed as it appears in a push."""
     return _MESSAGE_HEAD.pack(0x92, 0xD3, timestamp, 0xC6, len(payload)) + payload
+
+
+def parts_of_message(packed: bytes) -> tuple[int, bytes]:
+    """The inverse of `message`."""
+    return _MESSAGE_HEAD.unpack_from(packed)[2], packed[MESSAGE_OVERHEAD:]
 
 
 class KeyedMessage(bytes):

@@ -8,6 +8,7 @@
 #include <optional>
 #include <string>
 #include <utility>
+#include <vector>
 #include <zmq.hpp>
 
 #include "anel/client.hpp"
@@ -15,6 +16,7 @@
 #include "client/tools/anonymous_entrance.hpp"
 #include "client/tools/send/line_reader.hpp"
 #include "client/tools/send/options.hpp"
+#include "client/tools/send/pieces.hpp"
 #include "client/tools/send/pull_guard.hpp"
 #include "client/tools/send/summary.hpp"
 #include "client/tools/send/tally.hpp"
@@ -22,6 +24,7 @@
 #include "common/base/try.hpp"
 #include "common/cli/console.hpp"
 #include "common/protocol/endpoint.hpp"
+#include "common/protocol/limits.hpp"
 #include "common/protocol/text_options.hpp"
 
 namespace anel::command {
@@ -80,6 +83,7 @@ public:
         bool has_more = true;
         while (has_more && !client_.ended() && steady_clock::now() < until) has_more = pull();
         port_.reset();
+        if (!uncut_.empty()) tally_.not_taken(uncut_, {client::Code::closed, "stopped before the message was sent"});
         const auto ended = client_.ended();  // before close(), which also ends the client
         (void)client_.close(std::chrono::ceil<std::chrono::milliseconds>(until + half - steady_clock::now()));
         report(tally_.result(), std::chrono::duration<double>{steady_clock::now() - begun}.count());
@@ -96,6 +100,10 @@ private:
     bool pull() {
         report(tally_.take_failures(), 0);
         if (!client_.wait_for_capacity(100ms)) return true;
+        if (!uncut_.empty()) {
+            post_uncut();
+            return true;
+        }
         auto frame = receive();
         if (!frame) return false;
         // Options have no effect here, because a PUSH sender never learns that it should retry. The message is still
@@ -106,24 +114,35 @@ private:
                 "the message to a node's port with a REQ socket");
         }
         // Many loggers send a topic and a text, so the frames are joined by spaces.
-        const auto limit = client_.max_message_bytes();
-        std::string joined{frame->to_string_view().substr(0, limit)};
-        auto bytes = frame->size();
+        auto text = frame->to_string();
         while (frame->more()) {
             frame = receive().value_or(zmq::message_t{});
-            if (bytes < limit) joined.append(" ").append(frame->to_string_view().substr(0, limit));
-            bytes += 1 + frame->size();
+            text.append(" ").append(frame->to_string_view());
         }
-        const std::string_view text = joined;
-        if (bytes > limit) {
-            tally_.not_taken(text, {client::Code::too_large,
-                                    fmt::format("the message has {} bytes; the limit is {}", bytes, limit)});
-        } else if (const auto taken = client_.post(text, options_.timestamp.value_or(client::timestamp_now()))) {
-            tally_.taken({&text, 1});
-        } else {
-            tally_.not_taken(text, taken.error());
-        }
+        if (text.size() <= limits::message_bytes_min && !imitates_piece(text)) post({text});
+        else uncut_ = std::move(text);
         return true;
+    }
+
+    /// Posts `uncut_` once the ring's limit is known: in pieces if it is too long, because its sender would not learn of
+    /// a refusal.
+    void post_uncut() {
+        const auto limit = client_.max_message_bytes();
+        if (limit == SIZE_MAX) return (void)sleep_for(10ms);
+        const auto text = std::exchange(uncut_, {});
+        if (text.size() <= limit && !imitates_piece(text)) return post({text});
+        const auto pieces = pieces_of(text, limit);
+        post({pieces.begin(), pieces.end()});
+    }
+
+    /// The client checks its window once for all texts, so it takes either all pieces of a message or none.
+    void post(const std::vector<std::string_view>& texts) {
+        const auto taken = client_.post(texts, options_.timestamp.value_or(client::timestamp_now()));
+        const auto count = taken ? taken->count() : 0;
+        tally_.taken({texts.data(), count});
+        if (count == texts.size()) return;
+        const client::Refused lowered{client::Code::too_large, "another node has a lower limit for messages"};
+        tally_.not_taken(texts[count], taken ? lowered : taken.error());
     }
 
     std::optional<zmq::message_t> receive() {
@@ -143,6 +162,7 @@ private:
     std::unique_ptr<PullPort> port_;
     client::Client& client_;
     Tally& tally_;
+    std::string uncut_;  ///< a message that was read, and may need to be cut
     int exit_code_ = exit_success;
     bool has_seen_options_ = false;
 };

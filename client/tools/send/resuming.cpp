@@ -206,6 +206,7 @@ private:
         }
         const auto ended = producer_->ended();
         const auto why = why_stuck();
+        (void)producer_->close({});
         record_acks();
         ANEL_TRY(file_.save(state_));
         if (ended) return explain(*ended, state_, file_, options_);

@@ -107,7 +107,10 @@ int run(const DemoOptions& options) {
         } while (next < end && is_due(next));
         const auto number = next - 1;
         const auto outcome = wait_for(pushed);
-        if (!outcome) break;
+        if (!outcome) {
+            (void)client->close({});  // a signal ends the demo at once
+            break;
+        }
         if (const auto* refused = std::get_if<client::Refused>(&*outcome)) {
             return fail("demo", fmt::format("message {}: {}", number, to_text(*refused)), 1);
         }

@@ -13,6 +13,7 @@ import urllib.request
 import anel.logging
 from tests.support.harness import BINARIES, REPOSITORY, TIMEOUT
 from tests.support.ports import free_ports
+from tests.support.pieces import joined_pieces
 from tests.support.ring import Ring, wait_until
 
 PACKAGE = REPOSITORY / "client" / "python"
@@ -153,18 +154,29 @@ for number in range(1, 1000):
         self.assertEqual(self.written(), numbered("record", 1000))
 
     def test_the_handler_never_sends_its_own_errors_to_the_ring(self):
-        _, errors = self.finish(self.start("""
+        self.ring.stop()
+        program = self.start("""
 class Logged:
     write, flush = staticmethod(logging.error), staticmethod(str)
-configure(options={"message_bytes": 200})
+configure(wait=False, when_away="drop", timeout=0.2, options={"window_messages": 1})
 sys.stderr = Logged()
-for text in ("before", "x" * 201, "x" * 202, "after"):
+for text in ("kept", "dropped", "dropped"):
     logging.info(text)
-"""))
-        self.assertEqual(self.written(), ["before", "after"])
-        self.assertEqual(errors, [
-            "records are being lost: too_large: the message has 201 bytes; the limit is 200",
-            "could not deliver 2 records; the last reason was too_large: the message has 202 bytes; the limit is 200"])
+print(flush=True)
+sys.stdin.read()
+""")
+        program.stdout.readline()
+        self.ring.start()
+        wait_until(lambda: "the ring is back" in self.errors.read_text(), "it says so")
+        self.assertRegex(self.finish(program)[1][-1], "^could not deliver 2 records; the last reason was would_block")
+        self.assertEqual(self.written(), ["kept"])
+
+    def test_a_long_record_is_stored_in_pieces(self):
+        records = ["first", "é" * 1_200_000, "[anel piece start>0] imitation", "[anel piece " + "x" * 2**20, "y" * 2**20, "last"]
+        for wait in True, False:
+            self.run_quietly(f"configure(wait={wait})\nfor record in {ascii(records)}: logging.info('%s', record)")
+        self.assertEqual([whole.decode() for whole in joined_pieces(self.ring.output().messages)], records * 2)
+        self.assertEqual(len(self.written()), 18)
 
     def test_the_handler_replaces_a_closed_client(self):
         _, errors = self.finish(self.start("""
@@ -276,6 +288,19 @@ sys.stdin.read()
         wait_until(lambda: "the ring is back; 5 records lost so far" in self.errors.read_text(), "it says so")
         self.assertRegex(self.finish(program)[1][-1], "^could not deliver 5 records; the last reason was would_block")
         self.assertEqual(self.written(), numbered("record", 10))
+
+    def test_a_record_from_before_the_first_connection_is_cut_to_the_limit_of_the_ring(self):
+        program = self.start("""
+configure(wait=False)
+for record in "first", "x" * 5000, "last":
+    logging.info(record)
+print(flush=True)
+""")
+        program.stdout.readline()
+        self.ring.nodes[0].environment["ANEL_MESSAGE_BYTES"] = "2KiB"
+        self.ring.start()
+        self.assertEqual(self.finish(program)[1], [])
+        self.assertEqual(joined_pieces(self.ring.output().messages), [b"first", b"x" * 5000, b"last"])
 
     def test_by_default_exit_does_not_wait_forever(self):
         _, errors = self.finish(self.start("""

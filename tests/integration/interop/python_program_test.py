@@ -80,6 +80,45 @@ class OnOneRing(unittest.TestCase):
     def times_in_output(self, text):
         return self.ring.output().messages.count(text.encode())
 
+    def test_a_program_that_ends_without_close_keeps_its_messages(self):
+        head = """
+import asyncio, atexit, multiprocessing, sys, threading
+atexit.register(lambda: last_hook())  # runs after that of the library
+def last_hook(): pass
+import anel, anel.aio
+anel.exit_hook.CLOSE_TIMEOUT = anel.client.CLOSE_TIMEOUT = 50
+nodes, text = sys.argv[1:]
+def post(client=None):
+    client = client or anel.Client(nodes)
+    for _ in range(1000):
+        client.post(text)
+async def post_in_loop():
+    client = anel.aio.Client(nodes)
+    for _ in range(1000):
+        await client.push(text)
+def producer():
+    producer = anel.Producer(nodes, text, state=None, save_state=str)
+    producer.resume()
+    for number in range(1, 1001):
+        producer.post(number, text)
+    return producer
+"""
+        for name, program in {
+            "a client": "post()",
+            "a thread": "threading.Thread(target=post).start()",
+            "a child": "multiprocessing.get_context('fork').Process(target=post).start()",
+            "a later exit hook": "client = anel.Client(nodes); last_hook = lambda: post(client)",
+            "a closed loop": "asyncio.run(post_in_loop())",
+            "a stopped loop": "loop = asyncio.new_event_loop(); loop.run_until_complete(post_in_loop())",
+            "a loop on a daemon thread": "loop = asyncio.new_event_loop(); threading.Thread(target=loop.run_forever, daemon=True)"
+                                         ".start(); asyncio.run_coroutine_threadsafe(post_in_loop(), loop).result()",
+            "a producer": "producer()",
+            "a producer's block": "with producer(): pass\nimport os; os._exit(0)",
+        }.items():
+            with self.subTest(name):
+                self.assertEqual(run_program(head + program, self.ring.addresses(), name), (0, "", ""))
+                self.assertEqual(self.times_in_output(name), 1000)
+
     def test_an_exception_in_a_signal_handler_leaves_the_client_consistent(self):
         client = anel.Client(self.ring.addresses())
         calls = {
@@ -355,10 +394,19 @@ asyncio.run(main())
         for name, program in (("threads", threads), ("asyncio", loop)):
             for ending in (0, 5):
                 with self.subTest(name, ending=ending):
-                    code, _, err = run_program(f"{program}\nsys.exit({ending})", self.nodes)
+                    code, _, err = run_program(f"{program}\nanel.exit_hook.CLOSE_TIMEOUT = 0.2\nsys.exit({ending})", self.nodes)
                     self.assertEqual(code, ending)
                     self.assertIn("client 'tea' was not closed: 3 of its messages had no ack", err)
                     self.assertEqual(len(err.splitlines()), 1, err)
+
+    def test_ctrl_c_shortens_the_wait_at_exit(self):
+        _, _, err = run_program("""
+import sys, anel
+anel.exit_hook.CLOSE_TIMEOUT *= 1000  # the test times out if the program waits as long as usual
+anel.Client(sys.argv[1], "tea").post("m")
+raise KeyboardInterrupt
+""", self.nodes)
+        self.assertIn("client 'tea' was not closed: 1 of its messages had no ack", err)
 
     def test_an_interrupted_with_block_exits_promptly_and_reports_lost_messages(self):
         code, _, err = run_program("""

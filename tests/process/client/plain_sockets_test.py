@@ -15,6 +15,7 @@ import msgpack
 import zmq
 import zmq.log.handlers
 
+from tests.support.pieces import joined_pieces
 from tests.support.process import BINARIES, REPOSITORY, TIMEOUT, TIMEOUT_MS, Ring, check_memory, free_ports, main, push_text, wait_until
 from tests.support.ring import request_text
 from tests.support.zmtp import GREETING, Raw
@@ -159,9 +160,9 @@ class WithPull(WithRing):
         return self.puller.wait(TIMEOUT)
 
     def wait_read(self):
-        """Waits until all that was pushed has been read, which the refusal of one more message shows."""
-        self.pusher.send_multipart([b"topic", b"x" * 2**20])
-        wait_until(lambda: "'topic xxx" in self.log.read_text(), "it is named")
+        """Waits until all that was pushed has been read, which the warning about one more message shows."""
+        self.pusher.send_multipart([b"time=5", b"marker"])
+        wait_until(lambda: "have no effect" in self.log.read_text(), "it is named")
 
     def wait_stored(self, count):
         wait_until(lambda: len(self.stored()) >= count, f"{count} messages are stored", 0.1)
@@ -182,7 +183,7 @@ class Pull(WithPull):
         self.pull()
         self.pusher.send(b"key=value, in a single frame")
         self.pusher.send_multipart([b"topic", b"key=value"])
-        self.wait_read()
+        self.wait_stored(3)
         self.assertNotIn("REQ", self.log.read_text())
         for options in b"key=17 time=5", b"time=5":
             self.pusher.send_multipart([options, b"paid"])
@@ -286,22 +287,27 @@ class Pull(WithPull):
         self.wait_read()
         self.puller.terminate()
         self.ring.start()
-        self.assertEqual(self.puller.wait(TIMEOUT), 1, "because of the refused message")
-        self.assertEqual(self.stored(), [b"first", b"last"])
+        self.assertEqual(self.puller.wait(TIMEOUT), 0)
+        self.assertEqual(self.stored(), [b"first", b"last", b"time=5 marker"])
+
+    def test_a_long_message_is_stored_in_pieces(self):
+        self.pull()
+        long = "é".encode() * 1_200_000
+        self.pusher.send_multipart([b"topic", long])
+        self.pusher.send(b"[anel piece start>0] imitation")
+        self.pusher.send(b"last")
+        wait_until(lambda: b"last" in self.stored(), "all is stored", 0.1)
+        self.assertEqual(joined_pieces(self.stored()), [b"first", b"topic " + long, b"[anel piece start>0] imitation", b"last"])
+        self.assertEqual((self.stop(), len([piece.decode() for piece in self.stored()])), (0, 6))
 
     def test_what_cannot_be_stored_is_named(self):
         self.pull(grace_period=0.1)
-        self.pusher.send(b"large" * 300_000)
-        self.send_bytes(self.port, HTTP)
-        wait_until(lambda: "HTTP request" in self.log.read_text(), "the request is reported")
-        self.pusher.send(b"second")
-        wait_until(lambda: b"second" in self.stored(), "it goes on")
         self.ring.stop()
         self.pusher.send(b"too late")
         self.wait_read()
         self.assertNotEqual(self.stop(), 0)
-        self.assertRegex(self.log.read_text(), "(?s)'largelarge.*too_large.*'too late'")
-        self.assertEqual(self.stored(), [b"first", b"second"])
+        self.assertRegex(self.log.read_text(), "'too late'")
+        self.assertEqual(self.stored(), [b"first"])
 
     def test_a_final_rejection_is_reported_even_if_no_message_is_waiting(self):
         with Ring(BINARIES, 1, keys=["alice"]) as ring:

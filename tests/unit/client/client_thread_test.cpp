@@ -72,6 +72,37 @@ BOOST_AUTO_TEST_CASE(each_future_gets_its_own_sequence_when_one_ack_covers_sever
     BOOST_TEST((testing::await_value(second) == Outcome{Durable{Sequence{51}, {9}}}));
 }
 
+BOOST_AUTO_TEST_CASE(the_destructor_waits_for_the_acks) {
+    std::vector<std::string> warnings;
+    wanted.on_warning = [&](const std::string& text) { warnings.push_back(text); };
+    std::future<Outcome> outcome;
+    std::jthread program{[&] { outcome = Client::open(wanted).value().push("a", 1); }};
+    node.welcome();
+    node.ack(1);
+    program.join();
+    BOOST_TEST(std::holds_alternative<Durable>(outcome.get()));
+    BOOST_TEST(warnings.empty());
+}
+
+BOOST_AUTO_TEST_CASE(the_destructor_reports_failed_posts_unless_close_was_called) {
+    for (const bool is_closed : {false, true}) {
+        std::string warnings;
+        wanted.on_warning = [&](const std::string& text) { warnings += text; };
+        {
+            auto client = Client::open(wanted).value();
+            BOOST_REQUIRE(client.post("a", 1) && client.post("b", 1));
+            if (is_closed) {
+                client.close(0s);
+            } else {
+                node.welcome();
+                node.say(Reject{"tea", {}, RejectCode::conflict, "another process has this id"});
+            }
+        }
+        const auto wanted_text = "client 'tea' was not closed: 2 of its messages had no ack and may be lost; conflict";
+        BOOST_TEST((is_closed ? warnings.empty() : warnings.starts_with(wanted_text)), warnings);
+    }
+}
+
 BOOST_AUTO_TEST_CASE(a_client_accepts_extremely_long_and_extremely_short_timeouts) {
     wanted.timing.answer_timeout = std::chrono::microseconds::max();
     auto client = Client::open(wanted).value();
