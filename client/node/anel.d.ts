@@ -25,7 +25,8 @@ export class Client {
    * Resolves once the message is durable, however long that takes. `sequence` may be null if an ack was lost.
    * @param options.idempotencyKey 1 to 255 bytes that name the event, such as "order-17". The message is stored only once
    *   for its key, even if another process repeats the call, and a repeat returns the original sequence. The ring
-   *   remembers the last 100,000 keys, which it shares with plain text's `key=`. The message is stored after all messages
+   *   remembers each key for at least two minutes, and always the last 100,000. It shares them with plain text's `key=`.
+   *   The message is stored after all messages
    *   that were durable before the call, and before all that are sent after it resolves. It is not ordered with messages
    *   that are pending at the same time.
    * @throws AnelError `idempotency_conflict` (the key was used for a different message), `too_large`, `would_block` or

@@ -11,7 +11,7 @@ const PENDING_BYTES = 800; // the memory of a queued message besides its payload
 const OVERHEAD_BYTES = 128; // counted for each message of a batch; it also covers the header of a push
 const NAME_BYTES_MAX = 47; // leaves room for the random part of a client id
 const KEY_BYTES_MAX = 255;
-const KEYED_BATCH_MAX = 128; // each gets its own response, and a node drops those that do not fit into its send queue
+const KEYED_BATCH_MAX = 128; // each is a request of its own, and all must fit into the socket's send queue
 const EVICTABLE_AFTER_MS = 1000; // an idle session is confirmed first, so that its eviction costs no message
 const EMPTY_FETCHES_MAX = 5;
 
@@ -23,7 +23,8 @@ export class Client {
   #limits; // of the current node
   #cursor; // of the last ack
   #ackedAt = 0;
-  #queue = []; // messages that have no number yet
+  #queues = [[], []]; // messages that are not in flight yet: those without an idempotency key, and those with one
+  #queued = 0; // since the start
   #queueBytes = 0;
   #batch = []; // messages in flight; either all have an idempotency key, or the last has the number `#session.sent`
   #draining = null;
@@ -52,7 +53,8 @@ export class Client {
     const payload = Buffer.from(message); // a copy, so the caller may reuse its buffer
     this.#queueBytes += payload.length + PENDING_BYTES;
     return new Promise((resolve, reject) => {
-      this.#queue.push({ timestamp: Date.now() * 1000, payload, key, sequence: null, resolve, reject });
+      const number = this.#queued++;
+      this.#queues[key ? 1 : 0].push({ number, timestamp: Date.now() * 1000, payload, key, sequence: null, resolve, reject });
       this.#draining ??= this.#drain();
     });
   }
@@ -77,7 +79,7 @@ export class Client {
   }
 
   async #drain() {
-    while (this.#queue.length) {
+    while (this.#nextQueue.length) {
       await nextTurn(); // lets the messages of this turn of the event loop share a batch
       try {
         await this.#link.retry(() => this.#push());
@@ -95,6 +97,7 @@ export class Client {
   }
 
   async #hello() {
+    await this.#link.connect();
     const [ledger] = await this.#link.ask(["nodes"], "nodes");
     this.#ledger = ledger.toString(16).padStart(16, "0");
     this.#cursor ??= `${this.#ledger}:0:`;
@@ -106,13 +109,18 @@ export class Client {
     this.#limits = facts;
   }
 
-  #fillBatch() {
+  /** Returns the queue with the oldest message. A batch comes from one queue, so that a mix needs no more rounds. */
+  get #nextQueue() {
+    const [plain, keyed] = this.#queues;
+    return (keyed[0]?.number ?? Infinity) < (plain[0]?.number ?? Infinity) ? keyed : plain;
+  }
+
+  #fillBatch(queue) {
     const { max_message_bytes: largest, max_batch_bytes: frameBytes } = this.#limits;
     let [count, bytes] = [0, 0];
-    const isKeyed = Boolean(this.#queue[0]?.key);
-    for (const message of this.#queue) {
+    for (const message of queue) {
       const size = message.payload.length;
-      if (Boolean(message.key) !== isKeyed || (isKeyed && count === KEYED_BATCH_MAX)) break;
+      if (message.key && count === KEYED_BATCH_MAX) break;
       if (count && bytes + size + OVERHEAD_BYTES > Math.min(BATCH_BYTES, frameBytes)) break;
       count++;
       this.#queueBytes -= size + PENDING_BYTES;
@@ -120,15 +128,15 @@ export class Client {
       if (size <= largest) this.#batch.push(message);
       else message.reject(new AnelError("too_large", `the message has ${size} bytes, but the limit is ${largest}`));
     }
-    this.#queue.splice(0, count);
+    queue.splice(0, count);
   }
 
   async #push() {
-    const [session, batch] = [this.#session, this.#batch];
-    const isKeyed = Boolean((batch[0] ?? this.#queue[0])?.key);
+    const [session, batch, queue] = [this.#session, this.#batch, this.#nextQueue];
+    const isKeyed = Boolean((batch[0] ?? queue[0])?.key);
     const mayBeEvicted = !isKeyed && performance.now() > this.#ackedAt + EVICTABLE_AFTER_MS;
     if (!this.#link.isConnected || mayBeEvicted) await this.#hello();
-    if (!batch.length) this.#fillBatch();
+    if (!batch.length) this.#fillBatch(queue);
     if (!batch.length) return;
     if (isKeyed) return this.#pushKeyed();
     const first = session.acked + 1;
@@ -178,7 +186,7 @@ export class Client {
     this.#error ??= error;
     this.#link.close();
     this.#abandonBatch(error);
-    for (const { reject } of this.#queue.splice(0)) reject(error);
+    for (const { reject } of this.#queues.flatMap((queue) => queue.splice(0))) reject(error);
   }
 }
 
@@ -226,6 +234,7 @@ export class Reader {
   }
 
   async #fetch() {
+    await this.#link.connect();
     if (!this.#cursor.includes(":")) {
       const [ledger, , oldest, end] = await this.#link.ask(["find", 0, 0, 0], "bounds");
       this.#cursor = `${ledger}:${this.#cursor === "end" ? end : oldest - 1}:`;

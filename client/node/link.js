@@ -56,7 +56,7 @@ export class Link {
   }
 
   get isConnected() {
-    return this.#socket !== null;
+    return Boolean(this.#socket?.writable);
   }
 
   /** Sends a request, and returns the fields of the first response of the wanted kind. */
@@ -65,16 +65,22 @@ export class Link {
     return this.receive(wanted);
   }
 
+  /** Never connects, because a new connection may lead to another ring, which the caller has not checked. */
   async send(request) {
-    const laps = Math.floor(this.#timeouts / this.#nodes.length);
-    const timeout = Math.min(TIMEOUT_MS * 2 ** laps, TIMEOUT_MS_MAX);
-    if (!this.#socket?.writable) await this.#connect(timeout);
-    this.#socket.receiveTimeout = timeout;
+    if (!this.isConnected) throw new AnelError("unreachable", `${this.#nodes[0]}: the connection was lost`);
+    this.#socket.receiveTimeout = this.#timeout;
     await this.#socket.send(["", msgpack.pack([1, ...request])]); // the envelope turns off updates of the node list
   }
 
-  /** Tries each address of the current node. libzmq would use only one, and would not say why it failed. */
-  async #connect(timeout) {
+  get #timeout() {
+    const laps = Math.floor(this.#timeouts / this.#nodes.length);
+    return Math.min(TIMEOUT_MS * 2 ** laps, TIMEOUT_MS_MAX);
+  }
+
+  /** Tries each address of the current node, unless connected. libzmq would use only one, and would not say why it failed. */
+  async connect() {
+    if (this.isConnected) return;
+    const timeout = this.#timeout;
     const [, host, port] = this.#nodes[0].match(/^\[?(.*?)\]?:(\d+)$/);
     const addresses = await lookup(host, { all: true }).catch(({ code }) => {
       throw new AnelError("unreachable", `cannot resolve the host name '${host}' (${code})`);

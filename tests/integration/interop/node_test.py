@@ -249,6 +249,24 @@ class Module(unittest.TestCase):
         self.js("send('new')")
         self.assertEqual(ring.output().messages, [b"kept", b"other", b"new"])
 
+    def test_a_restore_is_reported_to_a_client_whose_messages_all_have_keys(self):
+        ring = self.ring()
+        self.assertEqual(ring.anel("backup", ring.data, backup := f"{ring.folder}/backup").returncode, 0)
+        self.js("client.send('lost', { idempotencyKey: 'one' })")
+        ring.restore(backup)
+        ring.wait_healthy()
+        self.assert_fails("client.send('next', { idempotencyKey: 'two' })", "other_history")
+        self.assertEqual(ring.output().messages, [])
+
+    def test_a_mix_of_messages_with_and_without_keys_shares_its_rounds(self):
+        ring = self.ring()
+        self.js("Promise.all(Array.from({ length: 1000 }, (_, n) => client.send(`${n}`, n % 2 ? { idempotencyKey: `${n}` } : {})))")
+        numbers = list(map(int, ring.output().messages))
+        self.assertEqual((sorted(numbers), [n for n in numbers if n % 2 == 0]), (list(range(1000)), list(range(0, 1000, 2))))
+        rounds = {row["round"] for row in map(json.loads, ring.anel("read", ring.data, "--json").stdout.splitlines())
+                  if int(row["message"]) % 2 == 0}
+        self.assertEqual(len(rounds), 1)
+
     def test_the_client_waits_for_its_ring_instead_of_using_another_one(self):
         ring, other = self.ring(), self.ring()
         other.stop()
