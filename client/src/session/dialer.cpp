@@ -40,12 +40,19 @@ Dialer::Attempt* Dialer::find(LinkNumber link) {
 
 void Dialer::dial(Instant now, Actions& actions) {
     if (now < due_) return;
+    if (current_ != 0 && !next_) next_ = running_node_without_link();
     if (current_ != 0) end_turn();
     auto& attempt = attempt_for_turn(now, actions);
     attempt.turn = turn_;
     attempt.failed_turns = failed_turns_;
     current_ = attempt.link;
     due_ = now + length_of_turn();
+}
+
+std::optional<std::string> Dialer::running_node_without_link() const {
+    auto nodes = running_ ? running_() : std::vector<std::string>{};
+    std::erase_if(nodes, [&](const auto& node) { return std::ranges::count(attempts_, node, &Attempt::node) > 0; });
+    return nodes.empty() ? std::nullopt : std::optional{nodes[last_opened_ % nodes.size()]};
 }
 
 Dialer::Attempt& Dialer::attempt_for_turn(Instant now, Actions& actions) {

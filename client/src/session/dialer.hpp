@@ -12,6 +12,7 @@
 // 1 is the first to respond, after 3 s, its link is chosen.
 #pragma once
 
+#include <functional>
 #include <optional>
 #include <random>
 #include <string>
@@ -68,6 +69,9 @@ public:
     void reset_backoff();
     /// Tries `node` next, regardless of the list order.
     void try_next(std::string node) { next_ = std::move(node); }
+    /// Whenever a turn times out, a node from `running` that has no open link comes next. So a new node is found quickly,
+    /// however many of the known ones are frozen.
+    void set_directory(std::function<std::vector<std::string>()> running) { running_ = std::move(running); }
     /// Replaces the list of nodes, but always keeps the current node.
     void set_nodes(std::vector<std::string> nodes);
 
@@ -83,6 +87,7 @@ public:
 
 private:
     void end_turn();
+    [[nodiscard]] std::optional<std::string> running_node_without_link() const;
     [[nodiscard]] Attempt& attempt_for_turn(Instant now, Actions& actions);
     void make_room(Instant now, Actions& actions);
     [[nodiscard]] Duration length_of_turn();
@@ -99,6 +104,7 @@ private:
     LinkNumber current_ = 0;  ///< the current attempt, or 0 between attempts
     LinkNumber chosen_ = 0;
     std::optional<std::string> next_;
+    std::function<std::vector<std::string>()> running_;
     std::size_t failed_turns_ = 0;
     Instant due_{};
 };

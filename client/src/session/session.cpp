@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "client/src/node_directory.hpp"
 #include "common/base/assert.hpp"
 
 namespace anel::client {
@@ -43,6 +44,7 @@ Session::Session(Options options, std::function<Instance()> fresh_instance, cons
     ANEL_ASSERT(options_.batch_messages > 0);
     ANEL_ASSERT(options_.batch_messages <= limits::batch_messages_max);
     node_limits_.message_bytes = options_.message_bytes;  // assumed until a welcome reports the node's limit
+    if (options_.directory) dialer_.set_directory([directory = options_.directory] { return directory->nodes(); });
     if (!claim) return;
     claim_ = claim->purpose;
     options_.ephemeral = false;
