@@ -127,17 +127,19 @@ Result<HttpResponse> HttpClient::get(HttpScheme scheme, const Endpoint& server, 
     return web::unreachable(error.what());
 }
 
-bool greets_with(const Endpoint& server, std::string_view greeting, std::string_view reply,
-                 std::chrono::microseconds timeout) {
+std::optional<std::string> read_greeting(const Endpoint& server, std::string_view greeting, std::string_view reply,
+                                         std::chrono::microseconds timeout) {
     constexpr std::streamsize line_bytes_max = 64 * 1024;
     boost::asio::ip::tcp::iostream stream;
     stream.expires_after(timeout);
     stream.connect(server.host, std::to_string(server.port));
     std::string received(greeting.size(), ' ');
-    if (!stream.read(received.data(), std::ssize(received)) || received != greeting) return false;
-    stream.ignore(line_bytes_max, '\n');  // closing with unread data would reset the connection
+    if (!stream.read(received.data(), std::ssize(received)) || received != greeting) return std::nullopt;
+    received.resize(line_bytes_max);
+    stream.getline(received.data(),
+                   line_bytes_max);  // also because closing with unread data would reset the connection
     stream << reply << std::flush;
-    return true;
+    return received.c_str();
 }
 
 }  // namespace anel

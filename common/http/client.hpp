@@ -3,6 +3,8 @@
 
 #include <chrono>
 #include <memory>
+#include <optional>
+#include <string>
 
 #include "common/http/message.hpp"
 #include "common/protocol/endpoint.hpp"
@@ -28,10 +30,10 @@ private:
     std::unique_ptr<Authorities> authorities_;
 };
 
-/// Opens a TCP connection, and returns whether the server's first line starts with `greeting`.
+/// Opens a TCP connection, and returns the rest of the server's first line if it starts with `greeting`.
 /// @param reply  is sent after that line, before the connection is closed
 /// @param timeout  covers everything except the DNS lookup
-[[nodiscard]] bool greets_with(const Endpoint& server, std::string_view greeting, std::string_view reply,
-                               std::chrono::microseconds timeout);
+[[nodiscard]] std::optional<std::string> read_greeting(const Endpoint& server, std::string_view greeting,
+                                                       std::string_view reply, std::chrono::microseconds timeout);
 
 }  // namespace anel

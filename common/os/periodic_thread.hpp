@@ -14,8 +14,8 @@ namespace anel {
 /// missed, for example while the process was paused, are skipped.
 /// @param name  see name_this_thread(); must be a string literal
 template <class Job>
-[[nodiscard]] std::jthread periodic_thread(const char* name, std::chrono::seconds delay, std::chrono::seconds period,
-                                           Job job) {
+[[nodiscard]] std::jthread periodic_thread(const char* name, std::chrono::milliseconds delay,
+                                           std::chrono::milliseconds period, Job job) {
     return std::jthread{[=](const std::stop_token& stop) {
         name_this_thread(name);
         std::mutex mutex;

@@ -23,8 +23,8 @@ if(NOT NATS_INCLUDE_DIR OR NOT NATS_LIBRARY)
 endif()
 
 target_sources(ring_replication PRIVATE
-  nats/nats_check.cpp nats/nats_connection.cpp nats/nats_consumer.cpp nats/nats_doctor.cpp nats/nats_engine.cpp
-  nats/nats_log.cpp nats/nats_login.cpp nats/nats_pages.cpp nats/nats_probe.cpp nats/nats_register.cpp
-  nats/nats_socket.cpp nats/nats_value.cpp nats/nats_watch.cpp)
+  nats/known_servers.cpp nats/nats_check.cpp nats/nats_connection.cpp nats/nats_consumer.cpp nats/nats_doctor.cpp
+  nats/nats_engine.cpp nats/nats_log.cpp nats/nats_login.cpp nats/nats_pages.cpp nats/nats_probe.cpp
+  nats/nats_register.cpp nats/nats_socket.cpp nats/nats_value.cpp nats/nats_watch.cpp)
 target_include_directories(ring_replication SYSTEM PRIVATE ${NATS_INCLUDE_DIR})
 target_link_libraries(ring_replication PRIVATE ${NATS_LIBRARY} OpenSSL::SSL common_http_client Boost::headers)

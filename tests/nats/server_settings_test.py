@@ -149,13 +149,18 @@ class ServersTest(unittest.TestCase):
             ring.node.start()
             self.assertEqual(ring.send_large().returncode, 0)
 
-    def test_one_address_is_enough_for_a_cluster_that_does_not_advertise_its_servers(self):
+    def test_a_cluster_that_does_not_advertise_its_servers_needs_all_addresses_or_unchecked(self):
         with OneNode(servers=3) as ring:
             ring.edit_configurations("cluster { ", "cluster { no_advertise: true, ")
             ring.nats.start()
             ring.node.environment["ANEL_LEDGER"] = f"nats://{ring.nats.hosts[0]}:4222/orders"
             ring.node.start()
-            push_text(ring, 0, "hello")
+            ring.wait_warning("(they are not listed in ANEL_LEDGER): list them and restart the node, or add the option unchecked")
+            for cure in ring.nats.address + "/orders", ring.node.environment["ANEL_LEDGER"] + "?unchecked":
+                ring.node.kill()
+                ring.node.environment["ANEL_LEDGER"] = cure
+                ring.node.start()
+                push_text(ring, 0, "hello")
             config = wait_until(lambda: ring.nats.request("$JS.API.STREAM.INFO.ANEL_orders").get("config"), "the leader answers")
             self.assertEqual(config["num_replicas"], 3)
 

@@ -10,6 +10,7 @@ data:
     jetstream {
       store_dir: /data
       sync_interval: always
+      max_file_store: 5GB
     }
     cluster {
       port: 6222

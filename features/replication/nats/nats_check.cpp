@@ -6,12 +6,12 @@
 #include <algorithm>
 #include <cstdio>
 #include <future>
-#include <map>
+#include <iterator>
+#include <ranges>
 #include <set>
 
 #include "common/base/thread_name.hpp"
 #include "common/base/try.hpp"
-#include "common/http/client.hpp"
 #include "common/os/address.hpp"
 #include "features/replication/nats/nats.hpp"
 
@@ -20,38 +20,6 @@ namespace {
 
 constexpr std::pair<int, int> server_version_min{2, 14};
 constexpr auto unless = "or add the option unchecked to ANEL_LEDGER to skip this check";
-
-/// The information collected from the servers' monitoring pages.
-struct PagesRead {
-    std::map<std::string, ServerFacts> by_name;
-    std::set<std::string> asked;      ///< host:port
-    std::vector<std::string> silent;  ///< an error message for each page that could not be read
-
-    void add(NatsPages& pages, const std::vector<std::string>& servers) {
-        std::vector<std::future<Result<ServerFacts>>> answers;
-        for (const auto& server : servers) {
-            const auto endpoint = endpoint_of(server);
-            if (!endpoint || !asked.insert(to_text(*endpoint)).second) continue;
-            // If no thread can be started, the request runs on the calling thread.
-            answers.push_back(std::async([&pages, at = *endpoint] {
-                name_this_thread("anel-nats-check");
-                return pages.facts_of(at);
-            }));
-        }
-        for (auto& answer : answers) {
-            const auto facts = answer.get();
-            if (facts) by_name.emplace(facts->name, *facts);
-            else silent.push_back(facts.error().message());
-        }
-    }
-    /// Queries the other cluster members listed on the pages read so far.
-    void add_others(NatsPages& pages) {
-        std::vector<std::string> others;
-        for (const auto& one : by_name)
-            others.insert(others.end(), one.second.cluster.begin(), one.second.cluster.end());
-        add(pages, others);
-    }
-};
 
 Error unsafe(std::string cause, std::string hint) {
     return {ErrorCode::bad_configuration, std::move(cause), std::move(hint)};
@@ -74,11 +42,11 @@ std::optional<Error> fault_of(const ServerFacts& server) {
 
 constexpr auto keys_hidden_text = "the replicas of the key stream cannot be checked, because ";
 
-std::string space_shortage(const PagesRead& read, const EngineAddress& address) {
+std::string space_shortage(const KnownServers& read, const EngineAddress& address) {
     const auto with_space = static_cast<std::size_t>(std::ranges::count_if(
-        read.by_name, [](const auto& server) { return server.second.free_bytes >= nats_log_bytes; }));
-    if (with_space == read.by_name.size() || with_space + read.silent.size() >= replicas_for(address)) return {};
-    return fmt::format("{} of {} servers have storage left for a new ledger; {}", with_space, read.by_name.size(),
+        read.by_name(), [](const auto& server) { return server.second.free_bytes >= nats_log_bytes; }));
+    if (with_space == read.by_name().size() || with_space + read.silent().size() >= replicas_for(address)) return {};
+    return fmt::format("{} of {} servers have storage left for a new ledger; {}", with_space, read.by_name().size(),
                        free_space_hint);
 }
 
@@ -90,43 +58,47 @@ std::optional<Error> replica_shortage(const EngineAddress& address, const Stream
                   fmt::format("run nats stream edit {} --replicas {}", stream_of(address), replicas_for(address)));
 }
 
-ServersVerdict assess_servers(NatsPages& pages, const EngineAddress& address,
+ServersVerdict assess_servers(KnownServers& servers, const EngineAddress& address,
                               const std::optional<StreamFacts>& stream) {
-    PagesRead read;
-    read.add(pages, address.servers);
-    std::set<std::string> relevant_servers;
-    std::vector<std::string> unknown;
+    std::set<std::string> replicas;
+    std::set<std::string> offline;
     if (stream && !stream->copies.leader.empty()) {
-        relevant_servers.insert(stream->copies.leader);
-        for (const auto& replica : stream->copies.replicas) relevant_servers.insert(replica.server);
-    } else {
-        for (const auto& one : read.by_name) relevant_servers.insert(one.first);
-        if (!read.silent.empty()) unknown.emplace_back("some servers in ANEL_LEDGER");
+        replicas.insert(stream->copies.leader);
+        for (const auto& replica : stream->copies.replicas) {
+            replicas.insert(replica.server);
+            if (replica.is_offline) offline.insert(replica.server);
+        }
     }
-    const auto is_known = [&](const std::string& name) { return read.by_name.contains(name); };
-    if (!stream || !std::ranges::all_of(relevant_servers, is_known)) read.add_others(pages);
+    servers.refresh(address.servers, replicas);
+    const auto& known = servers.by_name();
+    if (replicas.empty()) std::ranges::copy(std::views::keys(known), std::inserter(replicas, replicas.end()));
 
     ServersVerdict verdict;
-    verdict.none_reported = std::ranges::none_of(relevant_servers, is_known);
-    for (const auto& name : relevant_servers) {
-        if (!is_known(name)) unknown.push_back(name);
-        else if (!verdict.unsafe) verdict.unsafe = fault_of(read.by_name.at(name));
+    std::vector<std::string> unknown;
+    verdict.none_reported = std::ranges::none_of(replicas, [&](const auto& name) { return known.contains(name); });
+    if (replicas.empty()) unknown.emplace_back("the servers in ANEL_LEDGER");
+    for (const auto& name : replicas) {
+        const bool is_known = known.contains(name);
+        if (offline.contains(name) && !(is_known && servers.has_answered(name))) continue;
+        if (!is_known) unknown.push_back(name);
+        else if (!verdict.unsafe) verdict.unsafe = fault_of(known.at(name));
     }
     const auto is_alone = [](const auto& server) { return !server.second.is_clustered; };
-    verdict.is_standalone = stream ? !stream->is_clustered : std::ranges::any_of(read.by_name, is_alone);
-    if (!verdict.unsafe && stream) verdict.unsafe = replica_shortage(address, *stream);
-    if (!verdict.unsafe && verdict.is_standalone) {
-        verdict.unsafe = unsafe("a server without a cluster stores the ledger on only one disk",
-                                fmt::format("use a cluster of at least {} servers, {}", nats_servers_min, unless));
+    verdict.is_standalone = stream ? !stream->is_clustered : std::ranges::any_of(known, is_alone);
+    if (stream) verdict.too_few = replica_shortage(address, *stream);
+    if (verdict.is_standalone) {
+        verdict.too_few = unsafe("a server without a cluster stores the ledger on only one disk",
+                                 fmt::format("use a cluster of at least {} servers, {}", nats_servers_min, unless));
     }
-    if (!stream) verdict.no_space = space_shortage(read, address);
+    if (!stream) verdict.no_space = space_shortage(servers, address);
     if (unknown.empty()) return verdict;
-    if (read.silent.empty()) read.silent.emplace_back("they are not listed in ANEL_LEDGER");
-    verdict.unknown = fmt::format("a monitoring page is needed to check whether these servers sync each write: {} ({})",
-                                  fmt::join(unknown, ", "), fmt::join(read.silent, "; "));
-    if (verdict.none_reported) {
-        verdict.unknown += fmt::format(": enable monitoring on the client port plus 4000 (http: 8222), {}", unless);
-    }
+    const bool is_listed = !servers.silent().empty();
+    verdict.unknown = fmt::format(
+        "a monitoring page is needed to check whether these servers sync each write: {} ({}): {}, {}",
+        fmt::join(unknown, ", "),
+        is_listed ? fmt::format("{}", fmt::join(servers.silent(), "; ")) : "they are not listed in ANEL_LEDGER",
+        is_listed ? "enable monitoring on the client port plus 4000 (http: 8222)" : "list them and restart the node",
+        unless);
     return verdict;
 }
 
@@ -165,8 +137,7 @@ std::vector<ServerHealth> ServerSurvey::check_all(Check check) {
 ServerHealth ServerSurvey::check_greeting(const std::string& server) {
     const auto at = endpoint_of(server).value_or(Endpoint{});
     auto health = pages_.health_of(at);
-    // A server with TLS logs an error if a client leaves in silence, but not after an unfinished command.
-    health.answers = greets_with(at, "INFO", "CONNECT ", timeout());
+    health.answers = pages_.greeting_of(at).has_value();
     return health;
 }
 

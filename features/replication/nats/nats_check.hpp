@@ -9,26 +9,35 @@
 #include <optional>
 #include <string>
 
+#include "features/replication/nats/known_servers.hpp"
 #include "features/replication/nats/nats_connection.hpp"
-#include "features/replication/nats/nats_pages.hpp"
 
 namespace anel {
 
 /// The problems found on the servers' monitoring pages. Each message is empty if its problem does not apply.
 struct ServersVerdict {
-    std::optional<Error> unsafe;  ///< a server is too old or does not sync, or there are too few servers
-    std::string unknown;          ///< lists the servers whose settings could not be read
+    std::optional<Error> unsafe;   ///< a server that answers is too old or does not sync
+    std::optional<Error> too_few;  ///< there are too few servers or replicas
+    std::string unknown;           ///< lists the servers that answer, but whose settings could not be read
     bool none_reported = false;
     bool is_standalone = false;  ///< the server is not part of a cluster
     std::string no_space;        ///< there is not enough storage to create the stream
+
+    /// Returns what keeps a node from starting.
+    [[nodiscard]] const std::optional<Error>& refusal() const { return unsafe ? unsafe : too_few; }
+    /// Returns why an ack might not mean "synced".
+    [[nodiscard]] std::optional<Error> doubt() const {
+        return unsafe || unknown.empty() ? unsafe : Error{ErrorCode::unreachable, unknown};
+    }
 };
 
 /// Returns a warning if a cluster keeps fewer than three replicas of the stream. `unchecked` does not hide this one.
 [[nodiscard]] std::optional<Error> replica_shortage(const EngineAddress& address, const StreamFacts& stream);
 
-/// Checks the servers that host the stream's replicas, even if the address does not list them.
+/// Checks the servers that host the stream's replicas, even if the address does not list them. A replica that is
+/// down does not count.
 /// @param stream  nullopt if the stream does not exist yet, in which case the listed servers are checked
-[[nodiscard]] ServersVerdict assess_servers(NatsPages& pages, const EngineAddress& address,
+[[nodiscard]] ServersVerdict assess_servers(KnownServers& servers, const EngineAddress& address,
                                             const std::optional<StreamFacts>& stream);
 
 /// Finds out whether a node could fail over to each server in ANEL_LEDGER. Not thread-safe.

@@ -179,8 +179,9 @@ bool NatsConnection::publish(const NatsOutgoing& message) {
     return used && used->publish(message);
 }
 
-std::shared_ptr<NatsQueue> NatsConnection::begin_request(NatsOutgoing message) {
-    if (const auto used = socket()) return used->request(std::move(message));
+std::shared_ptr<NatsQueue> NatsConnection::begin_request(NatsOutgoing message, AppendGate* gate) {
+    const auto used = socket();
+    if (used && (gate == nullptr || gate->is_open(used->server_id()))) return used->request(std::move(message));
     auto closed = std::make_shared<NatsQueue>();
     closed->push(nullptr);
     return closed;

@@ -22,6 +22,7 @@
 #include "common/base/result.hpp"
 #include "features/replication/engine_address.hpp"
 #include "features/replication/growing_timeout.hpp"
+#include "features/replication/nats/append_gate.hpp"
 #include "features/replication/nats/nats_login.hpp"
 #include "features/replication/nats/nats_probe.hpp"
 #include "features/replication/warnings.hpp"
@@ -51,7 +52,8 @@ public:
     [[nodiscard]] std::optional<JetStreamAnswer> request(const NatsOutgoing& message,
                                                          std::chrono::milliseconds timeout = usual_timeout);
     /// Sends a request without waiting, and returns the queue that receives its response.
-    [[nodiscard]] std::shared_ptr<NatsQueue> begin_request(NatsOutgoing message);
+    /// @param gate  if it is closed, the request fails as it does without a connection
+    [[nodiscard]] std::shared_ptr<NatsQueue> begin_request(NatsOutgoing message, AppendGate* gate = nullptr);
     /// Like request(), for the JetStream API.
     /// @param what  for example "STREAM.INFO.ANEL_orders"
     [[nodiscard]] std::optional<JetStreamAnswer> ask(const std::string& what,

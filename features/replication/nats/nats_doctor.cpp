@@ -72,15 +72,16 @@ Result<ServersFound> check_servers(const EngineAddress& address) {
     ANEL_TRY(check_connection(connection, address));
     ServerSurvey survey{connection, address};
     auto warnings = login_warnings(survey.log_in());
-    NatsPages pages{address.ca, connection};
+    KnownServers servers{address.ca, connection};
     const auto stream = ANEL_TRY(wait_for_stream(connection, survey, address));
-    const auto verdict = assess_servers(pages, address, stream);
-    if (!address.unchecked && verdict.unsafe) return wrong_ledger(verdict.unsafe->cause, verdict.unsafe->hint);
-    if (!address.unchecked && verdict.none_reported) return failure(ErrorCode::unreachable, verdict.unknown);
+    const auto verdict = assess_servers(servers, address, stream);
+    const auto& refusal = verdict.refusal();
+    if (!address.unchecked && refusal) return wrong_ledger(refusal->cause, refusal->hint);
+    if (!address.unchecked && !verdict.unknown.empty()) return failure(ErrorCode::unreachable, verdict.unknown);
     if (!verdict.no_space.empty()) return failure(ErrorCode::unreachable, verdict.no_space);
     ANEL_TRY(stream ? try_append(connection, address, *stream)
                     : try_new_stream(connection, address, verdict.is_standalone ? 1 : replicas_for(address)));
-    if (verdict.unsafe) warnings.push_back(verdict.unsafe->message());
+    if (refusal) warnings.push_back(refusal->message());
     if (!verdict.unknown.empty()) warnings.push_back(verdict.unknown);
     if (const auto lossy = stream ? assess_stream(address, *stream) : std::nullopt)
         warnings.push_back(lossy->message());

@@ -79,10 +79,9 @@ tl::unexpected<Error> make_stream(NatsConnection& connection, const EngineAddres
 /// Polls until the stream exists and passes the safety checks.
 /// @param new_log  the description for a new stream, or nullopt if the stream must already exist
 /// @param may_make  called before the stream is created; return an error to prevent that
-Result<StreamDescription> find_stream(NatsConnection& connection, const EngineAddress& address,
-                                      const std::optional<StreamDescription>& new_log,
+Result<StreamDescription> find_stream(NatsConnection& connection, const EngineAddress& address, KnownServers& servers,
+                                      AppendGate& gate, const std::optional<StreamDescription>& new_log,
                                       const std::function<Result<void>()>& may_make) {
-    NatsPages pages{address.ca, connection};
     int denials = 0;
     return with_retries(connection.warnings(), [&]() -> Result<StreamDescription> {
         const auto earlier_denials = std::exchange(denials, 0);
@@ -94,8 +93,9 @@ Result<StreamDescription> find_stream(NatsConnection& connection, const EngineAd
                            fmt::format("the servers have no ledger {}", address.name));
         }
         if (!address.unchecked) {
-            const auto verdict = assess_servers(pages, address, stream);
-            if (verdict.unsafe) return wrong_ledger(verdict.unsafe->cause, verdict.unsafe->hint);
+            const auto verdict = assess_servers(servers, address, stream);
+            if (const auto& refusal = verdict.refusal()) return wrong_ledger(refusal->cause, refusal->hint);
+            if (stream) gate.set(!verdict.doubt(), servers.ids());
             if (verdict.none_reported) return failure(ErrorCode::unreachable, verdict.unknown);
         }
         if (stream) return description_of(*stream, address);
@@ -126,19 +126,21 @@ Result<Engine> open_engine(const EngineAddress& address, const std::optional<Log
     };
     const auto may_make = [&] { return open_second().and_then([&] { return check_no_live_node(*nodes, address); }); };
     const auto described = new_log ? std::optional{StreamDescription{*new_log, format}} : std::nullopt;
-    const auto about = ANEL_TRY(find_stream(*for_log, address, described, may_make));
+    KnownServers servers{address.ca, *for_log};
+    const auto gate = std::make_shared<AppendGate>();
+    const auto about = ANEL_TRY(find_stream(*for_log, address, servers, *gate, described, may_make));
     engine.format = about.format;
     engine.start = about.start;
     ANEL_TRY(with_retries(*engine.warnings, open_second));
     engine.warnings->end_reported();
     nodes->belong_to(about.start.id);
     engine.nodes = std::move(nodes);
-    engine.log =
-        std::make_unique<NatsLog>(std::move(for_log), stream_of(address), log_subject_of(address, about.start.id));
+    engine.log = std::make_unique<NatsLog>(std::move(for_log), stream_of(address),
+                                           log_subject_of(address, about.start.id), address.unchecked ? nullptr : gate);
     engine.keys = std::make_unique<NatsValue>(second, address, about.start.id, "");
     engine.rotation = std::make_unique<NatsValue>(second, address, about.start.id, "-rotation");
     engine.readers = std::make_unique<NatsValue>(second, address, about.start.id, "-readers");
-    engine.watch = std::make_shared<std::jthread>(watch_servers, second, address);
+    engine.watch = std::make_shared<std::jthread>(watch_servers(second, address, servers.by_name(), gate));
     engine.ask_replicas = [second] {
         const auto info = second->recent_log_info();
         return info ? log_replicas_of(*info) : std::nullopt;

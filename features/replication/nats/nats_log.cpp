@@ -16,10 +16,12 @@ constexpr std::chrono::milliseconds read_timeout{5000};
 
 }  // namespace
 
-NatsLog::NatsLog(std::unique_ptr<NatsConnection> connection, std::string name, std::string subject)
+NatsLog::NatsLog(std::unique_ptr<NatsConnection> connection, std::string name, std::string subject,
+                 std::shared_ptr<AppendGate> gate)
     : connection_{std::move(connection)},
       name_{std::move(name)},
       subject_{std::move(subject)},
+      gate_{std::move(gate)},
       consumer_{*connection_, name_},
       append_timeout_{usual_append_timeout} {}
 
@@ -30,7 +32,7 @@ std::shared_ptr<NatsQueue> NatsLog::send(const Blob& entry, std::optional<std::u
     // acknowledge a different entry with a known id as a duplicate, and discard it.
     NatsOutgoing message{.subject = subject_, .text = entry.text(), .headers = {{"Nats-Expected-Stream", name_}}};
     if (position) message.headers.emplace_back(expected_header, std::to_string(*position));
-    return connection_->begin_request(std::move(message));
+    return connection_->begin_request(std::move(message), gate_.get());
 }
 
 std::optional<std::uint64_t> NatsLog::wait_for_ack(NatsQueue& response, NatsQueue::Time began) {

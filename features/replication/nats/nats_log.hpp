@@ -13,7 +13,9 @@ namespace anel {
 
 class NatsLog final : public ReplicatedLog {
 public:
-    NatsLog(std::unique_ptr<NatsConnection> connection, std::string name, std::string subject);
+    /// @param gate  null if the servers are not checked
+    NatsLog(std::unique_ptr<NatsConnection> connection, std::string name, std::string subject,
+            std::shared_ptr<AppendGate> gate);
 
     [[nodiscard]] std::size_t entry_bytes_max() const override;
     [[nodiscard]] std::uint64_t connections() const override { return connection_->openings(); }
@@ -41,6 +43,7 @@ private:
     std::unique_ptr<NatsConnection> connection_;
     std::string name_;
     std::string subject_;
+    std::shared_ptr<AppendGate> gate_;
     std::vector<PendingAppend> pending_;
     NatsConsumer consumer_;
     GrowingTimeout append_timeout_;

@@ -4,8 +4,10 @@
 #include <openssl/evp.h>
 
 #include <array>
+#include <atomic>
 #include <boost/crc.hpp>
 #include <cerrno>
+#include <csignal>
 #include <cstring>
 #include <fstream>
 #include <optional>
@@ -13,6 +15,7 @@
 #include <vector>
 
 #include "common/base/try.hpp"
+#include "common/os/periodic_thread.hpp"
 #include "features/replication/nats/nats.hpp"
 
 namespace anel {
@@ -114,15 +117,41 @@ Result<NatsOptions> nats_options_for(const EngineAddress& address) {
     return options;
 }
 
+/// Connects, and returns NATS_TIMEOUT if that takes longer than `at_most`.
+///
+/// Before version 3.11, libnats makes the TLS handshake on a blocking socket, without a deadline. A signal ends that
+/// wait. Abandoning a thread would instead leak it, and its socket, at each attempt.
+natsStatus connect_within(std::chrono::milliseconds at_most, natsOptions* options, natsConnection** made) {
+    struct sigaction interrupt{};  // without SA_RESTART
+    interrupt.sa_handler = [](int) {};
+    ::sigaction(SIGURG, &interrupt, nullptr);
+    sigset_t urgent;
+    sigset_t before;
+    sigemptyset(&urgent);
+    sigaddset(&urgent, SIGURG);
+    ::pthread_sigmask(SIG_UNBLOCK, &urgent, &before);
+    std::atomic<bool> is_late = false;
+    auto alarm = periodic_thread("anel-nats-login", at_most, std::chrono::milliseconds{100},
+                                 [&is_late, caller = ::pthread_self()](const std::stop_token&) {
+                                     is_late = true;
+                                     ::pthread_kill(caller, SIGURG);
+                                 });
+    const auto status = natsConnection_Connect(made, options);
+    alarm = {};
+    ::pthread_sigmask(SIG_SETMASK, &before, nullptr);
+    return status != NATS_OK && is_late ? NATS_TIMEOUT : status;
+}
+
 Result<NatsHandle> log_in(natsOptions* options, const std::string& server, std::chrono::milliseconds timeout) {
     natsOptions_SetTimeout(options, timeout.count());
     natsOptions_SetWriteDeadline(options, 2 * timeout.count());
     natsConnection* made = nullptr;
     const auto deadline = std::chrono::steady_clock::now() + timeout * 9 / 10;
     auto status = natsOptions_SetURL(options, server.c_str());
-    if (status == NATS_OK) status = natsConnection_Connect(&made, options);
+    // libnats allows the timeout twice: for the TCP connection, and for the login.
+    if (status == NATS_OK) status = connect_within(2 * timeout, options, &made);
     NatsHandle handle{made};
-    if (status == NATS_OK) return handle;
+    if (status == NATS_OK || status == NATS_TIMEOUT) return handle;
     // libnats reports a timeout during login in the same way as a failed login.
     const bool is_late = std::chrono::steady_clock::now() >= deadline;
     const auto reason = last_nats_error(status);

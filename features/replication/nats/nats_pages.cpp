@@ -29,6 +29,13 @@ Result<ServerFacts> NatsPages::facts_of(const Endpoint& server) {
     return *facts;
 }
 
+std::optional<std::string> NatsPages::greeting_of(const Endpoint& server) const {
+    // A server with TLS logs an error if a client leaves in silence, but not after an unfinished command.
+    return read_greeting(server, "INFO", "CONNECT ", timeout());
+}
+
+std::chrono::milliseconds NatsPages::timeout() const { return std::chrono::seconds{2} + connection_.extra_time(); }
+
 ServerHealth NatsPages::health_of(const Endpoint& server) {
     const auto at = monitoring_port_of(server);
     const auto name = field_of_page(get(at, "/varz").value_or(""), "server_name");
@@ -46,14 +53,13 @@ Result<std::string> NatsPages::get(const Endpoint& at, const char* path) {
 /// Tries HTTP first, and switches to HTTPS if the server responds with 400. We remember which
 /// ports need HTTPS, because the server logs every failed attempt.
 Result<HttpResponse> NatsPages::fetch(const Endpoint& at, const char* path) {
-    const auto timeout = std::chrono::seconds{2} + connection_.extra_time();
     std::unique_lock lock{mutex_};
     auto scheme = with_tls_.erase(to_text(at)) > 0 ? HttpScheme::https : HttpScheme::http;
     lock.unlock();
-    auto answer = http_.get(scheme, at, path, timeout);
+    auto answer = http_.get(scheme, at, path, timeout());
     if (scheme == HttpScheme::http && answer && answer->status == 400) {
         scheme = HttpScheme::https;
-        answer = http_.get(scheme, at, path, timeout);
+        answer = http_.get(scheme, at, path, timeout());
     }
     if (!answer) return unknown_facts(at, answer.error().cause);
     lock.lock();

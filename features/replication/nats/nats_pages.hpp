@@ -1,7 +1,9 @@
 // Reads the NATS monitoring pages, which are the only way to learn whether a server syncs each write.
 #pragma once
 
+#include <chrono>
 #include <mutex>
+#include <optional>
 #include <set>
 #include <string>
 
@@ -25,10 +27,13 @@ public:
     /// Reads `/jsz` and `/varz`, which takes at most a few seconds.
     /// @param server  its client address
     [[nodiscard]] Result<ServerFacts> facts_of(const Endpoint& server);
+    /// Returns the JSON text with which the server greets a new client, or nullopt if it is silent.
+    [[nodiscard]] std::optional<std::string> greeting_of(const Endpoint& server) const;
     /// Reads `/healthz`, and the name from `/varz`.
     [[nodiscard]] ServerHealth health_of(const Endpoint& server);
 
 private:
+    [[nodiscard]] std::chrono::milliseconds timeout() const;
     [[nodiscard]] Result<HttpResponse> fetch(const Endpoint& at, const char* path);
     /// Returns the page's body if its status is 200.
     [[nodiscard]] Result<std::string> get(const Endpoint& at, const char* path);

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <array>
 #include <future>
 #include <map>
 #include <utility>
@@ -121,6 +122,12 @@ NatsSocket::NatsSocket(NatsHandle handle, std::string server)
 
 std::size_t NatsSocket::payload_bytes_max() const {
     return static_cast<std::size_t>(natsConnection_GetMaxPayload(handle_.get()));
+}
+
+std::string NatsSocket::server_id() const {
+    std::array<char, 128> id{};
+    natsConnection_GetConnectedServerId(handle_.get(), id.data(), id.size());
+    return id.data();
 }
 
 std::string NatsSocket::refusal() const {

@@ -72,6 +72,8 @@ public:
     [[nodiscard]] const std::string& server() const { return server_; }
     /// The server's `max_payload`, which includes headers.
     [[nodiscard]] std::size_t payload_bytes_max() const;
+    /// Changes whenever the server restarts.
+    [[nodiscard]] std::string server_id() const;
     /// Returns the server's last rejection on this connection, or an empty string.
     [[nodiscard]] std::string refusal() const;
 

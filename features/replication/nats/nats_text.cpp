@@ -247,6 +247,7 @@ std::optional<ServerFacts> parse_server_facts(std::string_view varz, std::string
     const auto jetstream = nlohmann::json::parse(jsz, nullptr, false);
     const auto& config = member(jetstream, "config");
     ServerFacts facts{text_in(server, "server_name"),
+                      text_in(server, "server_id"),
                       text_in(server, "version"),
                       member(config, "sync_always") == true,
                       remaining_of(number_in(config, "max_storage"), number_in(jetstream, "reserved_storage")),

@@ -99,6 +99,7 @@ struct Delivery {
 /// Information from a server's monitoring pages.
 struct ServerFacts {
     std::string name;
+    std::string id;  ///< changes whenever the server restarts
     std::string version;
     bool syncs_always = false;
     std::uint64_t free_bytes = 0;  ///< storage that no stream has reserved
