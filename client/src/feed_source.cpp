@@ -27,18 +27,6 @@ bool continues(const Matches& matches, const FeedSearch& request) {
     return last <= matches.next.sequence && matches.next.sequence <= std::max(request.last, request.cursor.sequence);
 }
 
-/// Nodes do not send heartbeats to readers. Instead, the reader sends them, so that the node can detect a frozen
-/// reader.
-void set_reader_heartbeats(zmq::socket_t& socket) {
-    constexpr int every_ms = 5000;
-    constexpr int silence_ms_max = 20'000;
-    socket.set(zmq::sockopt::heartbeat_ivl, every_ms);
-    // Disable this timeout, because a large response can delay the heartbeat reply. The Asker detects unresponsive nodes
-    // instead.
-    socket.set(zmq::sockopt::heartbeat_timeout, 0);
-    socket.set(zmq::sockopt::heartbeat_ttl, silence_ms_max);
-}
-
 }  // namespace
 
 Result<std::unique_ptr<FeedSource>> FeedSource::open(const std::vector<std::string>& feeds,
@@ -58,7 +46,7 @@ Result<std::unique_ptr<FeedSource>> FeedSource::open(const std::vector<std::stri
 
 FeedSource::FeedSource(std::vector<std::string> feeds, std::optional<Key> key, std::size_t links_max)
     : key_{std::move(key)},
-      links_{context_, key_, set_reader_heartbeats},
+      links_{context_, key_, [](zmq::socket_t&) {}},
       asker_{Dialer{std::move(feeds), 0, Timing{}, random_number(), links_max},
              std::bind_front(&Links::deadline, &links_)} {}
 

@@ -16,7 +16,7 @@ struct FeedMetrics {
     Metric bytes{0};        ///< total bytes of output sent to readers
     Metric refused{0};      ///< requests that were refused for any reason
     Metric malformed{0};    ///< invalid requests (too many frames, or no envelope delimiter)
-    Metric dropped{0};      ///< responses dropped because the reader had disconnected or stalled
+    Metric dropped{0};      ///< responses dropped because the reader had disconnected
 };
 
 }  // namespace anel

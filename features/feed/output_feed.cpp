@@ -60,7 +60,7 @@ public:
           port_{context,
                 options.at,
                 {SocketKind::feed_port, limits::feed_frame_bytes_max, options.guard, options.connections,
-                 options.metrics.connections, options.allow_anonymous},
+                 options.metrics.connections, options.allow_anonymous, options.bytes_in_flight_max},
                 options.keys},
           thread_{[this] { run(); }} {}
     ~Feeder() override {
@@ -180,8 +180,12 @@ private:
         std::size_t used = 0;
         for (const auto& [sender, bytes] : in_flight_) used += in_flight[sender] = *bytes;
         const auto capacity = options_.bytes_in_flight_max - std::min(used, options_.bytes_in_flight_max);
-        refuse(readers_.serve_due(end_, capacity, in_flight, options_.now(),
-                                  [this](const auto& one) { return respond(one, answer_to(one)); }));
+        // A connection that is not read must not take the whole share of its key or address.
+        const auto is_congested = [this](const Connection& to) {
+            return port_.unsent_bytes(to) > options_.bytes_in_flight_max / 16;
+        };
+        const auto serve = [this](const auto& one) { return respond(one, answer_to(one)); };
+        refuse(readers_.serve_due(end_, capacity, in_flight, options_.now(), serve, is_congested));
     }
 
     /// Fails if this node may be stale, because an empty response would wrongly tell the reader that there are no more
@@ -337,8 +341,7 @@ private:
         for (const auto& [to, why] : refusals) send(to, encode(FeedAnswer{why}));
     }
 
-    /// Sends a response, or drops it if the reader has disconnected or stopped reading. In that case, the reader must
-    /// repeat its request.
+    /// Sends a response, unless the reader has disconnected.
     /// @return the size of the response
     std::size_t send(const Connection& to, Bytes answer, const Sender& sender = {}) {
         const std::size_t bytes = answer.size();

@@ -54,7 +54,8 @@ bool WaitingReaders::is_folder_behind(Instant now) const {
 }
 
 std::vector<RefusedReader> WaitingReaders::serve_due(Sequence end, std::uint64_t capacity, BytesOf in_flight,
-                                                     Instant now, const Serve& serve) {
+                                                     Instant now, const Serve& serve,
+                                                     const std::function<bool(const Connection&)>& is_congested) {
     std::vector<RefusedReader> refused;
     lacks_capacity_ = false;
     std::erase_if(served_, [&](const auto& last) { return now > last.second.at + growth_window; });
@@ -73,7 +74,8 @@ std::vector<RefusedReader> WaitingReaders::serve_due(Sequence end, std::uint64_t
                                     : read != nullptr ? read->bytes
                                                       : 0;
         const bool has_data = is_search || (bytes > 0 && one.cursor().sequence < end);
-        const bool can_send = bytes == 0 || (has_data && bytes + in_flight[one.sender] <= capacity);
+        const bool can_send = bytes == 0 || (has_data && bytes + in_flight[one.sender] <= capacity &&
+                                             !(is_congested && is_congested(one.from)));
         one.may_search = is_search && can_send;
         if (one.is_commit() || (now < one.until && (one.may_search || is_folder_behind(one, now)))) {
             waiting_.push_back(std::move(one));

@@ -67,9 +67,11 @@ public:
     /// @param end  the sequence number of the last durable message
     /// @param capacity  how many bytes may be sent now
     /// @param in_flight  the size of the earlier responses that are still buffered for each group of readers
+    /// @param is_congested  if set, tells which connections must wait for capacity in any case
     /// @return the readers that timed out waiting for capacity
     [[nodiscard]] std::vector<RefusedReader> serve_due(Sequence end, std::uint64_t capacity, BytesOf in_flight,
-                                                       Instant now, const Serve& serve);
+                                                       Instant now, const Serve& serve,
+                                                       const std::function<bool(const Connection&)>& is_congested = {});
     [[nodiscard]] std::optional<Waiting> oldest_commit() const;
     /// Removes and returns the readers with the same sender and request as `served`, on any connection.
     [[nodiscard]] std::vector<Waiting> take_equal(const Waiting& served);

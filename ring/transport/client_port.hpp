@@ -1,5 +1,4 @@
-// The client port. It rejects requests that the client's key does not permit. It never blocks: if the send queue is
-// full, the reply is dropped and the client retries.
+// The client port. It rejects requests that the client's key does not permit. It never blocks.
 #pragma once
 
 #include "ring/transport/guard/public_port.hpp"
@@ -15,7 +14,7 @@ public:
 
     /// Returns the next authorized request, or nullopt if there are no more in this cycle.
     [[nodiscard]] std::optional<ClientArrived> next();
-    /// Returns false if the client has disconnected or is not reading.
+    /// Returns false if the client has disconnected.
     bool reply(const Connection& to, const Reply& reply);
 
 private:

@@ -19,7 +19,7 @@ struct ControlCounters {
 };
 
 struct ClientCounters {
-    std::uint64_t dropped = 0;       ///< replies to clients that disconnected or stopped reading
+    std::uint64_t dropped = 0;       ///< replies to clients that have disconnected
     std::uint64_t malformed = 0;     ///< messages with extra frames or an unterminated envelope
     std::uint64_t dropped_text = 0;  ///< those of `dropped` that answered plain text
 };

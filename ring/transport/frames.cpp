@@ -34,10 +34,9 @@ Blob to_blob(zmq::message_t&& message) {
     return {std::move(owner), view};
 }
 
-/// Creates a message that shares a large blob's bytes instead of copying them. libzmq's I/O thread releases the
-/// reference after sending the message.
+/// Creates a message that shares a blob's bytes instead of copying them. libzmq's I/O thread releases the reference
+/// after sending the message.
 zmq::message_t sharing_message(const Blob& blob) {
-    if (blob.size() < receive_buffer_bytes) return to_message(blob.bytes());
     // libzmq takes a non-const pointer, but does not modify the data.
     void* data = const_cast<std::byte*>(blob.bytes().data());
     auto owner = std::make_unique<Blob>(blob);
@@ -54,6 +53,14 @@ std::size_t envelope_frames(const Frames& frames) {
         if (frames[index].empty()) return index;
     }
     return 0;
+}
+
+bool send_frame(Socket& socket, zmq::message_t message, bool has_more) {
+    try {
+        return socket.send(message, has_more ? zmq::send_flags::sndmore : zmq::send_flags::none);
+    } catch (const zmq::error_t&) {
+        return false;  // EHOSTUNREACH: the peer of a ROUTER is gone
+    }
 }
 
 }  // namespace
@@ -109,28 +116,21 @@ std::optional<ClientArrived> request_of(const Received& received) {
 
 bool send_frames(Socket& socket, const Frames& frames) {
     for (std::size_t index = 0; index < frames.size(); ++index) {
-        auto message = sharing_message(frames[index]);
-        const auto more = index + 1 < frames.size() ? zmq::send_flags::sndmore : zmq::send_flags::none;
-        try {
-            if (!socket.send(message, more)) return false;
-        } catch (const zmq::error_t&) {
-            return false;  // EHOSTUNREACH: the peer of a ROUTER is gone
-        }
+        const auto& frame = frames[index];
+        auto message = frame.size() < receive_buffer_bytes ? to_message(frame.bytes()) : sharing_message(frame);
+        if (!send_frame(socket, std::move(message), index + 1 < frames.size())) return false;
     }
     return true;
 }
 
-bool send_to_peer(Socket& router, const Connection& to, Blob frame) {
-    Frames frames;
-    frames.reserve(3);
-    frames.push_back(Blob::copy(to.routing_id));
+bool send_to_peer(Socket& router, const Connection& to, const Blob& frame) {
+    if (!send_frame(router, to_message(as_bytes(to.routing_id)), true)) return false;
     for (std::string_view left{to.envelope}; !left.empty();) {
         const auto length = static_cast<unsigned char>(left.front());
-        frames.push_back(Blob::copy(left.substr(1, length)));
+        if (!send_frame(router, to_message(as_bytes(left.substr(1, length))), true)) return false;
         left.remove_prefix(1 + std::size_t{length});
     }
-    frames.push_back(std::move(frame));
-    return send_frames(router, frames);
+    return send_frame(router, sharing_message(frame), false);
 }
 
 }  // namespace anel

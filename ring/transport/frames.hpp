@@ -66,7 +66,8 @@ inline constexpr std::size_t envelope_bytes_max = 512;
 
 /// Sends without blocking. Returns false if the queue is full or the ROUTER's peer has disconnected.
 [[nodiscard]] bool send_frames(Socket& socket, const Frames& frames);
-/// Sends one frame to a ROUTER's peer, preceded by the peer's envelope.
-[[nodiscard]] bool send_to_peer(Socket& router, const Connection& to, Blob frame);
+/// Sends one frame to a ROUTER's peer, preceded by the peer's envelope. The frame's owner lives until libzmq has sent
+/// or discarded it.
+[[nodiscard]] bool send_to_peer(Socket& router, const Connection& to, const Blob& frame);
 
 }  // namespace anel

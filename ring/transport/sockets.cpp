@@ -31,15 +31,15 @@ constexpr milliseconds reconnect_every{100};
 // Queue limits, in messages. They keep an unresponsive peer from exhausting memory. The core tolerates lost messages.
 /// Without this one, a single flooding client would fill the memory, and the guard would disconnect all the others.
 constexpr int client_frames_waiting_max = 64;
-constexpr int client_answers_waiting_max = 1000;
+/// Answers have no limit here, because libzmq would drop them. The Outbox has one.
+constexpr int unlimited = 0;
 /// The listen backlog for bursts of clients, such as after a view change.
 constexpr int client_backlog = 4096;
 /// A peer that has vanished without closing its connection is noticed within about two minutes.
 constexpr Heartbeat port_keepalive{.every = std::chrono::seconds{30}, .timeout = std::chrono::seconds{90}};
-// Keep the feed's queues short, because responses can be large. Nothing is lost, since a reader resends its request
-// after reconnecting.
+/// Nodes reconnect much sooner than that after a partition, and the control port must not fill up with dead connections.
+constexpr Heartbeat control_keepalive{.every = std::chrono::seconds{5}, .timeout = std::chrono::seconds{15}};
 constexpr int feed_requests_waiting_max = 16;
-constexpr int feed_answers_waiting_max = 2;
 /// A reader that stalls for this long is disconnected, and its response is dropped.
 constexpr milliseconds unread_output_max{20'000};
 constexpr int control_waiting_max = 256;
@@ -82,16 +82,8 @@ void show_key(zmq::socket_t& socket, const NodeKeys& keys) {
     socket.set(zmq::sockopt::curve_secretkey, keys.own.secret);
     socket.set(zmq::sockopt::curve_serverkey, keys.other);
 }
-void set_heartbeat(zmq::socket_t& socket, Heartbeat heartbeat) {
-    socket.set(zmq::sockopt::heartbeat_ivl, as_int(heartbeat.every));
-    socket.set(zmq::sockopt::heartbeat_timeout, as_int(heartbeat.timeout));
-    // The peer's libzmq (4.3.4 and 4.3.5, zmtp_engine.cpp) stores the TTL as a 16-bit number of milliseconds. A TTL of
-    // 66 s would overflow to half a second, and a healthy link would drop repeatedly.
-    constexpr std::chrono::milliseconds ttl_max{65'500};
-    socket.set(zmq::sockopt::heartbeat_ttl, heartbeat.timeout <= ttl_max ? as_int(heartbeat.timeout) : 0);
-}
-/// Detects a vanished machine with TCP keepalive. Unlike ZeroMQ's heartbeats, its probes never wait behind a large
-/// message, so a slow connection stays open.
+/// Detects a vanished machine with TCP keepalive. Its probes never wait behind a large message, so a slow connection
+/// stays open.
 void set_keepalive(zmq::socket_t& socket, Heartbeat heartbeat) {
     const auto every = std::chrono::ceil<std::chrono::seconds>(std::max(heartbeat.every, heartbeat.timeout / 10));
     socket.set(zmq::sockopt::tcp_keepalive, 1);
@@ -139,15 +131,16 @@ Socket open_socket(zmq::context_t& context, SocketKind kind, std::size_t message
     switch (kind) {
         case SocketKind::client_port:
             make_public_port(socket, keys.own, zap_clients);
-            set_queues(socket, client_frames_waiting_max, client_answers_waiting_max);
+            set_queues(socket, client_frames_waiting_max, unlimited);
             break;
         case SocketKind::feed_port:
             make_public_port(socket, keys.own, zap_readers);
             socket.set(zmq::sockopt::tcp_maxrt, as_int(unread_output_max));
-            set_queues(socket, feed_requests_waiting_max, feed_answers_waiting_max);
+            set_queues(socket, feed_requests_waiting_max, unlimited);
             break;
         case SocketKind::control_port:
             make_port(socket);
+            set_keepalive(socket, control_keepalive);
             set_queues(socket, control_waiting_max, control_waiting_max);
             admit(socket, keys.own, zap_nodes);
             break;
@@ -155,7 +148,8 @@ Socket open_socket(zmq::context_t& context, SocketKind kind, std::size_t message
             socket.set(zmq::sockopt::reconnect_ivl, as_int(reconnect_every));
             socket.set(zmq::sockopt::connect_timeout, as_int(std::max(connect_timeout_min, heartbeat.every)));
             set_queues(socket, control_waiting_max, control_waiting_max);
-            set_heartbeat(socket, heartbeat);
+            set_keepalive(socket, heartbeat);
+            socket.set(zmq::sockopt::tcp_maxrt, as_int(heartbeat.timeout));  // keepalive pauses while data is unacked
             show_key(socket, keys);
             break;
         case SocketKind::link_in:

@@ -86,10 +86,11 @@ private:
     bool in_message_ = false;
 };
 
-/// The settings for ZeroMQ heartbeats, which detect and close connections to unresponsive peers. Detection does not
-/// need to be fast, because the token timeouts already catch failed nodes. Only the connecting side sends heartbeats,
-/// because enabling them on a bound socket can crash libzmq. Each heartbeat includes the timeout, so the bound side can
-/// detect a dead peer too. Links use TCP keepalive with these settings instead.
+/// The settings for TCP keepalive, which closes connections to vanished machines. Detection does not need to be fast,
+/// because the token timeouts already catch failed nodes.
+///
+/// No socket of ours may use ZeroMQ's own heartbeats. If a connection with a full receive queue closes, and libzmq then
+/// finds a heartbeat in the rest of its data, it aborts (`!_io_error` in stream_engine_base.cpp).
 struct Heartbeat {
     std::chrono::milliseconds every{1000};
     std::chrono::milliseconds timeout{3000};

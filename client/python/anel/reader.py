@@ -27,11 +27,6 @@ from .tailer import Asker, Patterns, Start, Tailer, filter_fields
 
 LOOK_UP_PAUSE = 0.01  # s, between two checks whether a name has been looked up
 COMMIT_INTERVAL = 0.2  # s, between two commits of a named reader
-SOCKET_OPTIONS: dict[int, int] = {
-    zmq.HEARTBEAT_IVL: 5000,
-    zmq.HEARTBEAT_TIMEOUT: 0,  # a PONG may wait behind a large answer; the Asker has the timeout
-    zmq.HEARTBEAT_TTL: 20_000,  # a node may forget this reader after this much silence
-}
 
 # A cache for getpid(), which costs as much as decoding a message. Linux clears it even if a fork skips Python's hooks.
 _MADV_WIPEONFORK = 18
@@ -50,7 +45,7 @@ class _Line:
         self._asker = asker
         self._context: zmq.Context[Any] | None = None  # created on first use
         resolver = Resolver(lambda: None, answer_lasts=math.inf)  # the next read may come at any time
-        self._links = Links(self._own_context, key, SOCKET_OPTIONS, resolver)
+        self._links = Links(self._own_context, key, {}, resolver)
 
     def close(self) -> None:
         self._disconnect()

@@ -50,6 +50,7 @@ public:
     /// Records that the node has read a message from this connection.
     void heard(int descriptor) { has_spoken(descriptor).store(true, std::memory_order_relaxed); }
     [[nodiscard]] GuardCounters counters() const { return {.refused = refused_, .cut = cut_}; }
+    [[nodiscard]] std::uint64_t memory_bytes() const { return bounds_.memory_bytes; }
     /// Shared by all ports, so that each address is logged only once.
     [[nodiscard]] RefusalLog& refusals() { return refusals_; }
 

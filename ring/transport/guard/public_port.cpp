@@ -17,6 +17,9 @@ constexpr std::chrono::seconds closing_max{1};
 constexpr std::chrono::milliseconds closing_step{2};
 constexpr auto several_frames_hint =
     "the message has several frames; send it as one, optionally after a frame of options such as 'key=order-17 time=5'";
+constexpr auto unread_hint =
+    "the node closed a connection that had too many unread answers, so some of its messages may be lost. Read each "
+    "answer, or PUSH to anel send --pull (port 5555 in the demo)";
 constexpr auto other_protocol_hint =
     "this is a ZeroMQ port, but the peer sent something else, such as an HTTP request; nothing was stored";
 
@@ -27,7 +30,12 @@ PublicPort::Bound::Bound(const PublicPort& port)
       socket{open_socket(port.context_, port.options_.kind, port.options_.frame_bytes_max, {},
                          {own.value_or(KeyPair{}), {}})},
       guarded{port.options_.guard,       port.context_, socket, port.at_, port.options_.connections_max,
-              &port.options_.connections} {}
+              &port.options_.connections},
+      outbox{socket, port.options_.guard.memory_bytes() / 14 + port.options_.more_unsent_bytes,
+             [this, &guard = port.options_.guard](int descriptor) {
+                 guard.refusals().add_hint(peer_address(descriptor), unread_hint);
+                 reset_connection(descriptor, guarded.port());
+             }} {}
 
 PublicPort::PublicPort(zmq::context_t& context, Endpoint at, const Options& options, ClientKeys keys)
     : context_{context}, at_{std::move(at)}, options_{options}, keys_{std::move(keys)} {
@@ -114,9 +122,13 @@ std::optional<PublicPort::Message> PublicPort::receive() {
         // There are no frames if this is the rest of an overlong message, which has already been answered.
         if (is_probe(*received) || received->frames.empty()) continue;
         auto request = request_of(*received);
-        if (!request) {
-            const TextError error{RejectCode::malformed, several_frames_hint};
-            (void)send(sender_of(*received), Blob::of(encode(ClientReply{error})));
+        if (request) {
+            const bool is_text = options_.kind == SocketKind::client_port && is_plain_text(request->frame.bytes());
+            bound_->outbox.arrived(request->connection, descriptor, is_text);
+        } else {
+            auto sender = sender_of(*received);
+            bound_->outbox.arrived(sender, descriptor, true);
+            (void)send(sender, Blob::of(encode(ClientReply{TextError{RejectCode::malformed, several_frames_hint}})));
         }
         const bool needs_key = is_closed_to(address);
         if (needs_key) refusals().add(&RefusalCounters::unknown_key, address, needs_key_text);
@@ -126,9 +138,7 @@ std::optional<PublicPort::Message> PublicPort::receive() {
     return std::nullopt;
 }
 
-bool PublicPort::send(const Connection& to, Blob frame) {
-    return bound_ && send_to_peer(bound_->socket, to, std::move(frame));
-}
+bool PublicPort::send(const Connection& to, Blob frame) { return bound_ && bound_->outbox.send(to, std::move(frame)); }
 
 void PublicPort::finish(std::chrono::milliseconds linger) {
     if (bound_) bound_->socket.raw().set(zmq::sockopt::linger, static_cast<int>(linger.count()));

@@ -11,6 +11,7 @@
 #include "ring/transport/client_keys.hpp"
 #include "ring/transport/guard/guarded_port.hpp"
 #include "ring/transport/guard/local_peers.hpp"
+#include "ring/transport/guard/outbox.hpp"
 
 namespace anel {
 
@@ -27,6 +28,7 @@ public:
         std::size_t connections_max;
         std::atomic<std::uint64_t>& connections;  ///< counts open connections; must outlive the port
         bool allow_anonymous = false;             ///< serves other machines even if the ring has no keys
+        std::uint64_t more_unsent_bytes = 0;      ///< for answers that the caller limits itself
     };
     struct Message {
         std::optional<ClientArrived> request;  ///< unset if the framing is invalid
@@ -54,8 +56,12 @@ public:
     [[nodiscard]] bool readable() const { return readable_; }
     /// Returns nullopt if no message is available or this cycle's limit has been reached.
     [[nodiscard]] std::optional<Message> receive();
-    /// Never blocks. Returns false if the peer has disconnected or is not reading.
+    /// Never blocks. Returns false if the connection has ended. On the client port, each plain text must get exactly
+    /// one answer.
     [[nodiscard]] bool send(const Connection& to, Blob frame);
+    [[nodiscard]] std::uint64_t unsent_bytes(const Connection& to) const {
+        return bound_ ? bound_->outbox.bytes_for(to) : 0;
+    }
     /// Sets how long libzmq keeps trying to deliver queued replies after the socket is closed.
     void finish(std::chrono::milliseconds linger);
 
@@ -69,6 +75,7 @@ private:
         std::optional<KeyPair> own;  ///< unset if the port is not encrypted
         Socket socket;
         GuardedPort guarded;  ///< destroyed before the socket
+        Outbox outbox;
     };
     [[nodiscard]] bool speaks_as_it_should() const;
     [[nodiscard]] Result<void> bind_again();

@@ -260,7 +260,7 @@ services() {
 
 # Without a ledger nothing stays.
 purged_unused() {
-    anel reset --yes >/dev/null
+    anel reset --yes $data >/dev/null
     quiet_dpkg -P anel
     [ ! -e $data ] || fail "an empty $data is left"
 }

@@ -1,4 +1,5 @@
 # Tests of the client libraries, `anel send` and the gateway.
+anel_test(answers SANITIZED)
 anel_test(gateway SANITIZED ASAN)
 anel_test(gateway_keys SANITIZED NEEDS failing_aneld)
 anel_test(idempotency SANITIZED NEEDS failing_aneld)

@@ -365,7 +365,7 @@ BOOST_AUTO_TEST_CASE(a_frame_over_the_limit_disconnects_only_its_sender) {
 }
 
 // Regression: a client that has disconnected, or does not read, blocks the node.
-BOOST_AUTO_TEST_CASE(an_unresponsive_client_loses_its_replies_without_blocking_the_node) {
+BOOST_AUTO_TEST_CASE(an_unresponsive_client_loses_its_connection_without_blocking_the_node) {
     auto zero = make(0, 10);
     {
         auto dealer = client(context, zmq::socket_type::dealer, zero.client_port);

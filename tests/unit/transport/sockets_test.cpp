@@ -70,23 +70,21 @@ BOOST_AUTO_TEST_CASE(a_received_message_identifies_its_connection_even_after_a_p
     BOOST_TEST(received->descriptor >= 0);
 }
 
-// Regression: heartbeats from a bound socket crash the node, which has happened with libzmq. The connecting side
-// therefore sends them, with a time to live after which the bound side may drop the connection.
-BOOST_AUTO_TEST_CASE(only_outgoing_connections_send_heartbeats) {
+// Regression: a stalled node aborted in libzmq when it found a heartbeat of a connection that had closed.
+BOOST_AUTO_TEST_CASE(no_socket_sends_zeromq_heartbeats) {
     zmq::context_t context;
-    const Heartbeat heartbeat{.every = 1000ms, .timeout = 3000ms};
     const NodeKeys keys{*new_key_pair(), new_key_pair()->public_key};
-    for (const auto kind :
-         {SocketKind::client_port, SocketKind::feed_port, SocketKind::control_port, SocketKind::link_in}) {
-        auto bound = open_socket(context, kind, 1000, heartbeat, keys);
-        BOOST_TEST(bound.raw().get(zmq::sockopt::heartbeat_ivl) == 0);
-        bound.raw().bind("tcp://127.0.0.1:*");
-        const bool finds_readers_that_stand_still = bound.raw().get(zmq::sockopt::tcp_maxrt) > 0;
-        BOOST_TEST(finds_readers_that_stand_still == (kind == SocketKind::feed_port));
+    for (const auto& [kind, unacked_ms_max] : {std::pair{SocketKind::client_port, 0},
+                                               {SocketKind::feed_port, 20'000},
+                                               {SocketKind::control_port, 0},
+                                               {SocketKind::control_peer, 3000},
+                                               {SocketKind::link_in, 0},
+                                               {SocketKind::link_out, 0}}) {
+        auto socket = open_socket(context, kind, 1000, {.every = 1000ms, .timeout = 3000ms}, keys);
+        BOOST_TEST(socket.raw().get(zmq::sockopt::heartbeat_ivl) == 0);
+        BOOST_TEST(socket.raw().get(zmq::sockopt::tcp_keepalive) == 1);
+        BOOST_TEST(socket.raw().get(zmq::sockopt::tcp_maxrt) == unacked_ms_max);
     }
-    auto connecting = open_socket(context, SocketKind::control_peer, 1000, heartbeat, keys);
-    BOOST_TEST(connecting.raw().get(zmq::sockopt::heartbeat_ivl) == 1000);
-    BOOST_TEST(connecting.raw().get(zmq::sockopt::heartbeat_ttl) == 3000);
 }
 
 // Regression: heartbeats waited behind a large token, and closed every link whose hop took longer than their timeout.
@@ -98,15 +96,6 @@ BOOST_AUTO_TEST_CASE(links_use_tcp_keepalive_instead_of_heartbeats) {
         BOOST_TEST(link.raw().get(zmq::sockopt::heartbeat_ivl) == 0);
         BOOST_TEST(link.raw().get(zmq::sockopt::tcp_keepalive_idle) == 1);
         BOOST_TEST(link.raw().get(zmq::sockopt::tcp_keepalive_cnt) == 3);
-    }
-}
-
-BOOST_AUTO_TEST_CASE(a_heartbeats_time_to_live_never_overflows_at_the_receiver) {
-    zmq::context_t context;
-    const NodeKeys keys{*new_key_pair(), new_key_pair()->public_key};
-    for (const auto& [timeout, ttl] : {std::pair{65'500ms, 65'500}, {66'000ms, 0}}) {
-        auto peer = open_socket(context, SocketKind::control_peer, 1000, {.every = 1000ms, .timeout = timeout}, keys);
-        BOOST_TEST(peer.raw().get(zmq::sockopt::heartbeat_ttl) == ttl);
     }
 }
 
