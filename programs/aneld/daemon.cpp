@@ -276,6 +276,8 @@ Report Daemon::report() {
     auto node = node_.status();
     if (is_ready(node.readiness) && !serves_keys_) node.readiness = Readiness::no_keys;
     if (is_ready(node.readiness) && parts_.transport.has_stale_keys()) node.readiness = Readiness::no_ledger;
+    if (is_ready(node.readiness) && parts_.process.retention.last_scan().is_output_changed)
+        node.readiness = Readiness::no_output;
     auto warnings = mismatches_;
     if (pause_) {
         node.leaving = false;

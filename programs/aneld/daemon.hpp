@@ -90,7 +90,7 @@ private:
     /// Reloads the client keys and applies them to the ports.
     void reload_keys();
     void nodes_changed();
-    /// Returns false if the client has disconnected or is not reading.
+    /// Returns false if the client has disconnected.
     bool send_node_list(const Connection& client);
     /// Sends the list of live nodes to subscribed clients, so that they can fail over if this node dies.
     void notify_listeners();

@@ -15,9 +15,11 @@ public:
 
     /// Rotating the output file always triggers a checkpoint. Until that checkpoint is written, nodes cannot close the
     /// old file or trim its rounds from the journal.
-    [[nodiscard]] bool is_due(const auto& config, bool file_rotated) const {
+    /// @param surplus_bytes  see IdempotencyTable. The journal must have grown by half as much, or else the disk would
+    ///     spend its time on copies of a large table
+    [[nodiscard]] bool is_due(const auto& config, bool file_rotated, std::uint64_t surplus_bytes) const {
         const bool is_large = bytes_ >= config.checkpoint_bytes || rounds_ >= config.checkpoint_rounds;
-        return is_large || file_rotated;
+        return (is_large && 2 * bytes_ >= surplus_bytes) || file_rotated;
     }
 
 private:

@@ -44,7 +44,7 @@ struct Timing {
     Duration ledger_timeout;     ///< a sync or remote ledger call that takes longer than this is considered hung
     Duration check_free_space;   ///< how often a full disk is checked for free space
     Duration asleep;             ///< if a timer fires this late, we assume that the process was paused
-    Duration heartbeat;          ///< heartbeat interval on connections to a node
+    Duration heartbeat;          ///< keepalive interval on connections to a node
     Duration heartbeat_timeout;  ///< a connection that is silent for this long is closed
     Duration leave_timeout;      ///< how long a leaving node tries to finish the requests that it accepted
 
@@ -86,6 +86,13 @@ enum class Mode {
 };
 [[nodiscard]] constexpr std::string_view name_of(Mode mode) { return mode == Mode::strict ? "strict" : "fast"; }
 
+/// What the ledger remembers of idempotency keys (see IdempotencyTable). These must be equal on all nodes.
+struct IdempotencyLimits {
+    std::size_t keys_min = 100'000;             ///< the last keys, which always stay
+    Duration window = std::chrono::minutes{2};  ///< every key stays for this long
+    std::size_t keys_max = 2'000'000;           ///< the most keys that all senders together can store in one window
+};
+
 struct NodeConfig {
     NodeId self;
     Timing timing = Timing::from(std::chrono::milliseconds{300});
@@ -112,7 +119,7 @@ struct NodeConfig {
     /// After these idle times, an ephemeral and a resumable session have probably been abandoned, and are retired first.
     std::int64_t ephemeral_abandoned_us = session_idle_us / 24;
     std::int64_t resumable_abandoned_us = 14 * session_idle_us;
-    std::size_t idempotency_keys = limits::idempotency_keys_max;  ///< how many are kept; must be equal on all nodes
+    IdempotencyLimits idempotency{};
     std::uint64_t segment_bytes = 64 * 1024 * 1024;     ///< the size at which the journal starts a new segment
     std::uint64_t checkpoint_bytes = 32 * 1024 * 1024;  ///< journal bytes between checkpoints
     std::uint64_t checkpoint_rounds = 10'000;

@@ -26,7 +26,7 @@ struct Context {
 
     Epoch highest{};  ///< the highest epoch that this node has heard of
     SessionTable sessions{};
-    IdempotencyTable keys{config.idempotency_keys};
+    IdempotencyTable keys{config.idempotency, std::mt19937_64{random}()};  ///< its seed uses up no number
     std::optional<Instant> early_eviction_at{};  ///< when this node last evicted a session that was used recently
     Tip tip{};                                   ///< the last round that this node has applied
     Round durable{};                             ///< this node knows that every round up to here is durable
@@ -86,15 +86,15 @@ struct Context {
 
     TimeoutFactor timeout_factor{};
     /// Returns a timeout from `config.timing`, scaled up if the machine has recently been too slow.
-    [[nodiscard]] Duration adapted(Duration Timing::* time) const {
-        return config.timing.*time * timeout_factor.times(now.steady, config.timing.token_timeout);
-    }
+    [[nodiscard]] Duration adapted(Duration Timing::* time) const { return config.timing.*time * factor(); }
+    [[nodiscard]] std::int64_t factor() const { return timeout_factor.times(now.steady, config.timing.token_timeout); }
     /// Returns the current time plus the given timeout, scaled by adapted().
     [[nodiscard]] Instant after(Duration Timing::* time) const { return now.steady + adapted(time); }
     void note_false_suspicion() { timeout_factor.was_mistaken(now.steady, config.timing.token_timeout); }
     /// Returns how long a member may be unresponsive before a working ring ends its epoch.
-    [[nodiscard]] Duration overdue_after() const {
-        return std::max(adapted(&Timing::token_timeout), config.timing.silence);
+    /// @param factor_min  the factor when the wait began, so that a running timeout never shrinks
+    [[nodiscard]] Duration overdue_after(std::int64_t factor_min = 1) const {
+        return std::max(config.timing.token_timeout * std::max(factor(), factor_min), config.timing.silence);
     }
 
     [[nodiscard]] LinkId new_link() { return last_link = last_link.next(); }
@@ -109,7 +109,7 @@ struct Context {
     /// Loads the session table and the ledger position from a checkpoint. Called by Clients::apply_snapshot().
     void jump_to(const Snapshot& snapshot) {
         sessions.reset(snapshot);
-        keys.reset(snapshot);
+        keys.reset(snapshot, now.steady);
         tip.round = snapshot.round;
         tip.sequence = snapshot.sequence;
         tip.wall_us = snapshot.wall_us;
@@ -121,7 +121,7 @@ struct Context {
         ANEL_ASSERT(result.continues(tip.round));
         sessions.forget_ended();
         for (const auto& change : result.changes) sessions.change(change);
-        keys.add(result.keys);
+        keys.add(result.keys, now.steady);
         if (!config.rotation.same_period(tip.wall_us, result.wall_us)) period_has_text = false;
         if (result.count > 0) period_has_text = true;
         tip.segment = result.segment;

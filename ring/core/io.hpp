@@ -25,7 +25,11 @@ struct Connection {
     /// A REQ socket sends an optional request id followed by an empty frame. A proxy adds a frame that identifies the
     /// client.
     std::string envelope;
-    friend auto operator<=>(const Connection&, const Connection&) = default;
+    std::uint64_t turn = 0;  ///< orders the answers to plain text (see Outbox); comparisons ignore it
+    friend auto operator<=>(const Connection& one, const Connection& other) {
+        return std::tie(one.routing_id, one.envelope) <=> std::tie(other.routing_id, other.envelope);
+    }
+    friend bool operator==(const Connection& one, const Connection& other) { return (one <=> other) == 0; }
 
     /// Returns true if the client can receive unsolicited messages. A REQ socket would mistake them for replies.
     [[nodiscard]] bool takes_news() const { return envelope.empty(); }
@@ -93,6 +97,8 @@ struct SyncEnded {
 };
 /// A CheckFreeSpace action has found enough free space.
 struct FreeSpaceFound {};
+/// See Ledger::has_foreign_text.
+struct ForeignTextFound {};
 /// The live nodes according to the register. Delivered after ReadRegister, and whenever another node registers.
 struct LivingNodes {
     std::set<NodeId> nodes;   ///< includes frozen nodes, but not those that are still reading the ledger
@@ -132,9 +138,10 @@ struct SegmentStateRead {
     SegmentState state;
 };
 
-using Input = std::variant<Ticked, ControlArrived, LinkBound, LinkArrived, LinkDropped, ClientArrived, LeaveAsked,
-                           LeaveForced, BecameDurable, SyncEnded, FreeSpaceFound, LivingNodes, Granted, GrantRefused,
-                           CaughtUp, RoundWritten, RoundRefused, OutputFull, Rotated, SegmentStateRead>;
+using Input =
+    std::variant<Ticked, ControlArrived, LinkBound, LinkArrived, LinkDropped, ClientArrived, LeaveAsked, LeaveForced,
+                 BecameDurable, SyncEnded, FreeSpaceFound, LivingNodes, Granted, GrantRefused, CaughtUp, RoundWritten,
+                 RoundRefused, OutputFull, Rotated, SegmentStateRead, ForeignTextFound>;
 
 // --- actions -------------------------------------------------------------------------------------
 

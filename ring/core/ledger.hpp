@@ -10,6 +10,7 @@
 
 #include "anel/ids.hpp"
 #include "common/base/result.hpp"
+#include "common/base/shared_queue.hpp"
 #include "common/protocol/sequence_runs.hpp"
 
 namespace anel {
@@ -154,7 +155,7 @@ struct Snapshot {
     Sequence sequence;
     WallTime wall_us = 0;
     std::vector<std::pair<std::string, SessionEntry>> sessions;
-    std::vector<StoredKey> keys{};  ///< see IdempotencyTable::all()
+    SharedQueue<StoredKey> keys{};  ///< see IdempotencyTable::all()
     WallTime window_start_us = 0;   ///< see IdempotencyTable::window_start_us()
     friend bool operator==(const Snapshot&, const Snapshot&) = default;
 };
@@ -251,6 +252,9 @@ public:
     /// Switches to any newer files that other nodes have created. Otherwise, an idle node would keep deleted files
     /// open, and would have to switch during the next view change, which would slow down recovery.
     [[nodiscard]] virtual Result<void> refresh() { return {}; }
+    /// Returns true if another program has appended to the output of an idle ring. The next grant removes that text.
+    /// Call this about once a second.
+    [[nodiscard]] virtual Result<bool> has_foreign_text() { return false; }
     /// Returns true if committing a round may currently block on a disk sync or on the network.
     [[nodiscard]] virtual bool may_block() const { return true; }
 

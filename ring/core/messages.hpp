@@ -210,6 +210,8 @@ struct OpenRound {
     std::uint64_t votes = 0;  ///< a bit mask of the nodes that have voted for the candidate; see bit_of()
     bool full = false;        ///< some member's requests did not fit, so the candidate can no longer change
     std::vector<Bid> bids;    ///< at most one for each member
+    /// The highest TimeoutFactor with which a member has sent these bids. Every later hop gets as much time.
+    std::uint64_t timeout_factor = 0;
     [[nodiscard]] std::size_t bytes() const {
         std::size_t sum = 0;
         for (const auto& bid : bids) sum += bid.bytes();

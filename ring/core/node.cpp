@@ -57,6 +57,7 @@ public:
             membership_.was_asleep();
         }
         work_waits_ = false;
+        context_.keys.expire(context_.now.steady);
         context_.ledger_wait.answered(input, context_.now.steady);
         outage_.input_arrived(input);
         std::visit([&](const auto& kind) { handle(kind); }, input);
@@ -91,6 +92,7 @@ public:
             sooner(soonest, membership_.no_ring_at());
         }
         sooner(soonest, leave_until_);
+        sooner(soonest, context_.keys.next_expiry());
         if (!leave_until_) sooner(soonest, outage_.begins_at());
         sooner(soonest, outage_.next_wakeup());
         if (work_waits_) sooner(soonest, context_.now.steady);
@@ -273,6 +275,9 @@ private:
         if (!context_.config.remote_ledger) context_.ledger_wait.progressed(sync.took, context_.now.steady);
     }
     void handle(const FreeSpaceFound&) { context_.check_free_space_at.reset(); }
+    void handle(const ForeignTextFound&) {
+        if (operational()) membership_.suspect({SuspectReason::epoch_must_end, context_.config.self});
+    }
     void handle(const LivingNodes& found) { membership_.living_nodes(found); }
     void handle(const Granted& granted) {
         apply_history(granted.history);

@@ -31,6 +31,7 @@ enum class Readiness {
     no_sync,      ///< clients are waiting for a sync that is not completing
     no_ledger,    ///< the replicated ledger has made no progress for `ledger_timeout`
     no_keys,      ///< the client port is closed or there are no usable keys; only set by the daemon
+    no_output,    ///< another program has changed the output; only set by the daemon
     leaving,      ///< shutting down
 };
 [[nodiscard]] constexpr bool is_ready(Readiness readiness) {

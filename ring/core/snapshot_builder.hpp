@@ -8,18 +8,21 @@ namespace anel {
 
 class SnapshotBuilder {
 public:
-    explicit SnapshotBuilder(std::size_t idempotency_keys = limits::idempotency_keys_max) : keys_{idempotency_keys} {}
+    explicit SnapshotBuilder(IdempotencyLimits limits = {}, std::uint64_t seed = 0) : keys_{limits, seed} {}
 
-    void reset(const Snapshot& snapshot) {
+    /// Without `now`, no time passes, so the keys do not age.
+    void reset(const Snapshot& snapshot, Instant now = {}) {
         sessions_.reset(snapshot);
-        keys_.reset(snapshot);
+        keys_.reset(snapshot, now);
     }
     /// @param round  the record or result of the next round
-    void apply(const auto& round) {
+    void apply(const auto& round, Instant now = {}) {
         for (const auto& change : round.changes) sessions_.change(change);
         sessions_.forget_ended();
-        keys_.add(round.keys);
+        keys_.add(round.keys, now);
+        keys_.expire(now);
     }
+    [[nodiscard]] const IdempotencyTable& keys() const { return keys_; }
     /// The arguments describe the last round.
     [[nodiscard]] Snapshot build(Round round, Sequence sequence, WallTime wall_us) const {
         const auto& entries = sessions_.by_idleness();

@@ -15,12 +15,17 @@ Result<void> Driver::begin_cycle(Instant now, bool has_answers) {
     if (check_folder_at_ <= now) {
         check_folder_at_ = now + std::chrono::seconds{1};
         ANEL_TRY(check_folder());
+        ANEL_TRY(take_inputs());
     }
     return has_answers ? take_answers() : Result<void>{};
 }
 
 Result<void> Driver::step(Input input) {
     inputs_.push_back(std::move(input));
+    return take_inputs();
+}
+
+Result<void> Driver::take_inputs() {
     while (true) {
         while (performed_ < actions_.size()) ANEL_TRY(perform(actions_[performed_++]));
         actions_.clear();

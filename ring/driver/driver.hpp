@@ -56,6 +56,8 @@ public:
     void leave_now();
 
 private:
+    /// Steps the core until no input or action is left.
+    [[nodiscard]] Result<void> take_inputs();
     [[nodiscard]] Result<void> perform(Action& action);
     [[nodiscard]] Result<void> perform_on_ledger(Action& action);
     [[nodiscard]] Result<void> check_folder();

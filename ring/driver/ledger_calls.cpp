@@ -47,7 +47,8 @@ ActionOutcome LedgerCalls::perform(LedgerAction action) {
                           },
                           [&](RefreshLedger&) -> ActionOutcome {
                               ANEL_TRY(ledger_.refresh());
-                              return std::nullopt;
+                              if (!ANEL_TRY(ledger_.has_foreign_text())) return std::nullopt;
+                              return ForeignTextFound{};
                           },
                           [&](FindLastRound& find) -> ActionOutcome {
                               const auto state = ANEL_TRY(ledger_.segment_state({}));

@@ -22,7 +22,7 @@ struct SyncRounds {
 struct CheckContains {
     Tip known;
 };
-/// A request to call Ledger::refresh.
+/// A request to call Ledger::refresh and Ledger::has_foreign_text.
 struct RefreshLedger {};
 /// Queries a remote ledger for its last round, on behalf of another thread.
 struct FindLastRound {

@@ -8,6 +8,7 @@ add_library(ring_ledger STATIC
   output/output_reader.cpp
   output/output_writer.cpp
   output/manifest_file.cpp
+  output/removals.cpp
   journal/checkpoint_file.cpp
   journal/untrimmed_journal.cpp
   journal/ledger_file.cpp
@@ -21,6 +22,7 @@ add_library(ring_ledger STATIC
   check_start.cpp
   checkpoint_thread.cpp
   file_ledger.cpp
+  foreign_text.cpp
   last_backup.cpp
   last_block.cpp
   markers.cpp

@@ -93,7 +93,7 @@ Result<void> FileLedger::write_record(SegmentNumber number, RoundRecord&& record
     ANEL_ASSERT(record.first == before.sequence.next());
     ANEL_TRY(check_names(segment, before.file_offset));
     ANEL_TRY(enter_output(segment));
-    ANEL_TRY(view().unless_superseded(segment, output_.check_end(before.output_end)));
+    ANEL_TRY(check_output_end(segment, before.output_end, record.round));
     auto fill = fill_at(segment, before);
     fill.own_us = own_us_;
     if (rotation().begins_file(fill, record)) {
@@ -155,7 +155,8 @@ Result<void> FileLedger::decide(SegmentNumber number, Round round) {
 Result<void> FileLedger::write_output(Round round) {
     ANEL_ASSERT(written_.decided);
     ANEL_ASSERT(written_.header.round == round.value);
-    auto done = written_.text.empty() ? Result<void>{} : output_.write(written_.text, written_.header.output_offset);
+    auto done =
+        written_.text.empty() ? Result<void>{} : recovery_.write_first(written_.text, written_.header.output_offset);
     if (const auto found = segments_.find(written_.segment); found != segments_.end()) found->second->unpin();
     if (!done && done.error().code == ErrorCode::disk_full && !is_replica_) {
         // The round is decided and cannot be undone. The next grant will write its text.

@@ -22,8 +22,6 @@
 
 namespace anel {
 
-using WarningCallback = std::function<void(const std::string&)>;
-
 struct LedgerOptions {
     std::filesystem::path folder;  ///< the data folder, with output.txt and `.anel`
     /// The format and settings apply only when a new ledger is created.
@@ -68,6 +66,7 @@ public:
     [[nodiscard]] bool has_free_space(std::size_t bytes) override;
     [[nodiscard]] Result<SegmentState> segment_state(SegmentNumber segment) override;
     [[nodiscard]] Result<void> refresh() override;
+    [[nodiscard]] Result<bool> has_foreign_text() override;
     [[nodiscard]] bool may_block() const override;
     void stop() override { is_stopping_ = true; }
 
@@ -160,8 +159,13 @@ private:
     /// Counts and syncs the records in the sealed segment, and repairs the output for the rounds that are certain to be
     /// kept. Returns the header for the next segment.
     [[nodiscard]] Result<SegmentHeader> complete_sealed(PreparedSegment& prepared, Epoch epoch);
-    /// Saves a copy of the text after the last round, and tells the operator where it is.
-    [[nodiscard]] Result<void> save_torn_text(const Segment& last, const ByteRange& torn);
+
+    // foreign_text.cpp
+    /// Checks that output.txt ends at offset `end`, where `round` is about to begin. Fails with `epoch_must_end` if it
+    /// is longer, and like OutputWriter::check() if it is shorter or was replaced.
+    [[nodiscard]] Result<void> check_output_end(const Segment& segment, std::uint64_t end, Round round);
+    [[nodiscard]] Result<void> cut_foreign_text(const ByteRange& text);
+    [[nodiscard]] Result<bool> look_for_foreign_text();
 
     // check_contains.cpp
     [[nodiscard]] Result<bool> contains(const Tip& known);
@@ -191,7 +195,9 @@ private:
     WallTime own_us_ = 0;      ///< see OutputFill::own_us
     bool is_replica_ = false;  ///< LedgerOptions::replica_of
     WarningCallback warn_;
-    OutputRecovery recovery_{view(), output_};
+    Round blocked_round_;                                ///< the last round that foreign text has held up
+    std::pair<SegmentNumber, std::uint64_t> last_seen_;  ///< the journal's state at the last has_foreign_text()
+    OutputRecovery recovery_{view(), output_, warn_};
     OutputHandover handover_;
     std::map<SegmentNumber, std::unique_ptr<Segment>> segments_;  ///< the two newest segments
     Reservation reservation_;                                     ///< space reserved in the newest segment

@@ -19,10 +19,9 @@
 #include "common/base/assert.hpp"
 #include "common/files/errors.hpp"
 #include "common/files/fail_points.hpp"
-#include "common/text/plural.hpp"
 #include "ring/ledger/file_ledger.hpp"
 #include "ring/ledger/journal/spares.hpp"
-#include "ring/ledger/output/discarded_text.hpp"
+#include "ring/ledger/output/removals.hpp"
 
 namespace anel {
 
@@ -42,6 +41,7 @@ Result<Grant> FileLedger::grant(Epoch highest_named) {
     } else {
         ANEL_TRY(file_.check_name(folders_));
     }
+    ANEL_TRY(begin_removals(folders_, output_));
     auto prepared = ANEL_TRY(prepare_segment());
     fail_points::pass("grant.before_seal");
     if (newest() != nullptr) {
@@ -135,12 +135,12 @@ Result<SegmentHeader> FileLedger::complete_sealed(PreparedSegment& prepared, Epo
     header.base_wall_us = tip.wall_us;
     header.base_hash = tip.hash;
     header.gap_begin = header.base_offset = tip.output_end;
-    // After a power cut, the file may end with arbitrary bytes. In all other cases, discard trailing bytes only if they
-    // look like the text of a round that the journal has lost.
-    const bool is_torn = last.from_earlier_boot() || ANEL_TRY(output_.has_torn_round_at(tip.output_end, format()));
-    if (is_torn) {
-        const ByteRange torn{tip.output_end, std::max(tip.output_end, ANEL_TRY(output_.size()))};
-        ANEL_TRY(save_torn_text(last, torn));
+    // Bytes after the last round are left from a lost round, or come from another program. If they have appeared during
+    // a rotation, they stay at the end of the rotated file, where no round will ever need their place.
+    const ByteRange torn{tip.output_end, std::max(tip.output_end, ANEL_TRY(output_.size()))};
+    if (torn.begin < torn.end && (is_replica_ || !prepared.output)) {
+        // If another node has created the next segment since we counted the records, we have read its new text.
+        ANEL_TRY(recovery_.save(torn, [&] { return view().check_is_newest(last); }));
         // On a shared folder, the new text starts after the leftover bytes, which link_next() overwrites with spaces.
         if (is_replica_) ANEL_TRY(output_.cut_off(torn.begin));
         else header.base_offset = torn.end;
@@ -153,20 +153,6 @@ Result<SegmentHeader> FileLedger::complete_sealed(PreparedSegment& prepared, Epo
         header.output.base_sequence = tip.sequence;
     }
     return header;
-}
-
-Result<void> FileLedger::save_torn_text(const Segment& last, const ByteRange& torn) {
-    // If another node has created the next segment since we counted the records, we have read its new text.
-    const auto confirm = [&] { return view().check_is_newest(last); };
-    const auto copy =
-        ANEL_TRY(with_space_of_spares(folders_, [&] { return save_discarded_text(folders_, output_, torn, confirm); }));
-    if (copy && warn_) {
-        warn_(
-            fmt::format("recovery is removing {} without a journal record from the end of output.txt; a copy is saved "
-                        "in {}. This is normal after a power or disk failure",
-                        plural(torn.end - torn.begin, "byte"), copy->string()));
-    }
-    return {};
 }
 
 Result<SegmentNumber> FileLedger::make_next(PreparedSegment prepared, Epoch epoch) {

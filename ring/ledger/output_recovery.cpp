@@ -3,6 +3,8 @@
 #include <algorithm>
 
 #include "common/files/errors.hpp"
+#include "common/text/plural.hpp"
+#include "ring/ledger/journal/spares.hpp"
 #include "ring/ledger/last_block.hpp"
 #include "ring/ledger/output/discarded_text.hpp"
 #include "ring/ledger/output/text_state.hpp"
@@ -114,18 +116,45 @@ Result<void> OutputRecovery::recover_agreed_text(Segment& last, std::uint64_t ag
     if (slots == 0) return output_.write_filler(header.gap_begin, header.base_offset);
     if (agreed < slots) return {};
     Bytes buffer;
-    const auto record = ANEL_TRY(last.read(slots, buffer));
-    return output_.write_if_missing(record.text, record.header.output_offset);
+    return write_again(ANEL_TRY(last.read(slots, buffer)));
 }
 
 Result<void> OutputRecovery::recover_last_text(Segment& last, std::uint64_t agreed, std::uint64_t slots) {
     Bytes buffer;
     for (std::uint64_t slot = agreed + 1; slot <= slots; ++slot) {
         const auto record = ANEL_TRY(last.read(slot, buffer));
-        ANEL_TRY(output_.write_if_missing(record.text, record.header.output_offset));
+        ANEL_TRY(write_again(record));
     }
     may_lack_text_ = false;
     return {};
+}
+
+Result<void> OutputRecovery::save(const ByteRange& range, const std::function<Result<void>()>& confirm) {
+    const auto copy = ANEL_TRY(with_space_of_spares(
+        view_.folders, [&] { return save_discarded_text(view_.folders, output_, range, confirm); }));
+    if (copy && warn_) {
+        warn_(
+            fmt::format("removing {} without a journal record from the end of output.txt; a copy is saved in {}. This "
+                        "is normal after a power or disk failure. Otherwise, another program wrote to the file: use "
+                        "anel send instead",
+                        plural(range.end - range.begin, "byte"), copy->string()));
+    }
+    return {};
+}
+
+Result<void> OutputRecovery::save_if_foreign(std::string_view text, std::uint64_t offset) {
+    const auto end = std::min<std::uint64_t>(ANEL_TRY(output_.size()), offset + text.size());
+    return end > offset && is_edited(output_, text, offset) ? save({offset, end}) : Result<void>{};
+}
+
+Result<void> OutputRecovery::write_first(std::string_view text, std::uint64_t offset) {
+    ANEL_TRY(save_if_foreign(text, offset));
+    return output_.write(text, offset);
+}
+
+Result<void> OutputRecovery::write_again(const Record& record) {
+    ANEL_TRY(save_if_foreign(record.text, record.header.output_offset));
+    return output_.write_if_missing(record.text, record.header.output_offset);
 }
 
 }  // namespace anel

@@ -14,11 +14,14 @@
 
 namespace anel {
 
+using WarningCallback = std::function<void(const std::string&)>;
+
 /// Call inspect() at startup. FileLedger::grant() then calls the three recover_*() functions in the order in which they
 /// are declared.
 class OutputRecovery {
 public:
-    OutputRecovery(const LedgerView& view, OutputWriter& output) : view_{view}, output_{output} {}
+    OutputRecovery(const LedgerView& view, OutputWriter& output, const WarningCallback& warn)
+        : view_{view}, output_{output}, warn_{warn} {}
 
     /// Compares the output with the journal, to find out whether the next grant must check all unsynced text.
     [[nodiscard]] Result<void> inspect(Segment& newest);
@@ -36,7 +39,16 @@ public:
     /// another candidate could discard those rounds.
     [[nodiscard]] Result<void> recover_last_text(Segment& last, std::uint64_t agreed, std::uint64_t slots);
 
+    /// Saves a copy of text that is about to leave the output, and tells the operator where it is.
+    /// @param confirm  see save_discarded_text()
+    [[nodiscard]] Result<void> save(const ByteRange& range, const std::function<Result<void>()>& confirm = {});
+    /// Writes the text of a round that has just been decided. Saves any other text that has taken its place.
+    [[nodiscard]] Result<void> write_first(std::string_view text, std::uint64_t offset);
+
 private:
+    /// Like write_first(), but the text has probably been written already.
+    [[nodiscard]] Result<void> write_again(const Record& record);
+    [[nodiscard]] Result<void> save_if_foreign(std::string_view text, std::uint64_t offset);
     using TextVisitor = std::function<Result<void>(std::string_view text, std::uint64_t offset)>;
     /// Calls `visit` with the expected contents of the output, including padding, from the newest checkpoint through
     /// round `end` in segment `last`.
@@ -48,6 +60,7 @@ private:
 
     LedgerView view_;
     OutputWriter& output_;
+    const WarningCallback& warn_;
     bool may_lack_text_ = false;
 };
 

@@ -33,6 +33,7 @@ anel_test(slow_disk SANITIZED COMMAND simulate --seeds 10 --nodes 1..5 --faults 
 anel_test(more_slow_disks TIER full COMMAND simulate --from 11 --seeds 60 --nodes 1..5 --faults slow_disk)
 anel_test(pauses SANITIZED COMMAND simulate --from 101 --seeds 100 --with disk_hangs --needs paused)
 anel_test(evicted_keys SANITIZED COMMAND simulate --from 101 --seeds 60 --with idempotency_keys --needs "evicted key used again")
+anel_test(foreign_text SANITIZED COMMAND simulate --from 101 --seeds 60 --with append --needs "foreign text appended")
 anel_test(narrow_lines COMMAND simulate --seeds 24 --nodes 3..5 --faults narrow)
 anel_test(more_narrow_lines TIER full COMMAND simulate --from 25 --seeds 100 --nodes 2..5 --faults narrow)
 anel_test(same_seed_same_history SANITIZED COMMAND simulate --seeds 15 --twice)

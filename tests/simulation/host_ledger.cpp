@@ -78,7 +78,7 @@ Result<void> Host::open_log() {
     options.id = own ? *own : start_of_log->id;
     options.checkpoint_bytes = std::min(config.checkpoint_bytes, config.segment_bytes / 2);
     options.checkpoint_rounds = config.checkpoint_rounds;
-    options.idempotency_keys = config.idempotency_keys;
+    options.idempotency = config.idempotency;
     options.settings = given_settings();
     auto copy = ANEL_TRY(LocalReplica::open(options));
     // After a migration only one folder may begin the log, and the others wait for it.

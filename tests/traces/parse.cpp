@@ -227,6 +227,7 @@ Input input_of(const Term& term) {
     if (kind == "leave_now") return LeaveForced{};
     if (kind == "durable") return BecameDurable{{term.number("round")}};
     if (kind == "sync_ended") return SyncEnded{Duration{term.number("us")}};
+    if (kind == "foreign_text_found") return ForeignTextFound{};
     if (kind == "free_space_found") return FreeSpaceFound{};
     if (kind == "living") {
         LivingNodes found{{}, term.number("beats")};

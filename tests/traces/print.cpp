@@ -31,6 +31,7 @@ Term term_of(const Input& input) {
             [](const SyncEnded& sync) {
                 return Term{"sync_ended"}("us", static_cast<std::uint64_t>(sync.took.count()));
             },
+            [](const ForeignTextFound&) { return Term{"foreign_text_found"}; },
             [](const FreeSpaceFound&) { return Term{"free_space_found"}; },
             [](const LivingNodes& found) {
                 std::vector<Term> nodes;

@@ -13,6 +13,11 @@
 #include "ring/ledger/check_start.hpp"
 
 namespace anel {
+namespace {
+
+Instant time_of_env() { return Instant{std::chrono::duration_cast<Duration>(env().now().time_since_epoch())}; }
+
+}  // namespace
 
 tl::unexpected<Error> round_was_lost(Round round) {
     return failure(ErrorCode::sync_failed, fmt::format("the disk lost round {} before it was synced", round.value),
@@ -87,8 +92,8 @@ Result<void> LocalReplica::start() {
     stored_ = round();
     // Reread the history if the grant changed the last round. The disk may have lost a record since the first read.
     if (history.tip.round != round()) history = ANEL_TRY(ledger_->read(Round{}));
-    if (history.snapshot) snapshot_.reset(*history.snapshot);
-    for (const auto& round : history.rounds) snapshot_.apply(round);
+    if (history.snapshot) snapshot_.reset(*history.snapshot, time_of_env());
+    for (const auto& round : history.rounds) snapshot_.apply(round, time_of_env());
     if (history.has_many_segments) checkpoint();
     return {};
 }
@@ -112,7 +117,7 @@ Result<void> LocalReplica::write(LoggedRound next) {
         segment_ = ANEL_TRY(ledger_->rotate(segment_, round(), new_output));
         segment_bytes_ = 0;
     }
-    snapshot_.apply(next.record);
+    snapshot_.apply(next.record, time_of_env());
     ANEL_TRY(ledger_->commit(segment_, std::move(next.record)));
     unsynced_bytes_ += next.header.length;
     segment_bytes_ += next.header.length;
@@ -121,7 +126,7 @@ Result<void> LocalReplica::write(LoggedRound next) {
     // Stop if the disk has lost the round. The session table already includes the round's changes, so a checkpoint
     // written now would be inconsistent.
     if (round().value != next.header.round) return round_was_lost({next.header.round});
-    if (backlog_.is_due(options_, begins_file)) checkpoint();
+    if (backlog_.is_due(options_, begins_file, snapshot_.keys().surplus_bytes())) checkpoint();
     return {};
 }
 

@@ -32,7 +32,7 @@ public:
         SyncTookCallback sync_took;
         std::optional<BootId> boot;  ///< overrides the machine's boot id in tests
         WarningCallback warn{};
-        std::size_t idempotency_keys = limits::idempotency_keys_max;  ///< as in NodeConfig
+        IdempotencyLimits idempotency{};  ///< as in NodeConfig
     };
     /// Returns the id of the folder's ledger, or nullopt if it has none yet.
     /// Fails with `folder_unusable` if the folder cannot be opened or is marked as moved or unfinished, or like
@@ -64,6 +64,9 @@ public:
     // These functions can fail like those of FileLedger, to which they forward.
     [[nodiscard]] Result<void> make_durable() { return ledger_->make_durable(segment_, round()); }
     [[nodiscard]] Result<void> check() const { return ledger_->check(); }
+    [[nodiscard]] Result<void> remove_foreign_text() {
+        return ledger_->has_foreign_text().map([](bool) {});
+    }
     [[nodiscard]] Result<void> check_path() const { return ledger_->check_path(); }
     [[nodiscard]] Result<History> read(Round applied) { return ledger_->read(applied); }
     [[nodiscard]] Result<void> check_contains(const Tip& known) { return ledger_->check_contains(known); }
@@ -85,7 +88,7 @@ private:
     std::atomic<Round> stored_;
     std::unique_ptr<FileLedger> ledger_;
     /// The sessions and keys as of the last round, used for checkpoints.
-    SnapshotBuilder snapshot_{options_.idempotency_keys};
+    SnapshotBuilder snapshot_{options_.idempotency, env().random()};
     SegmentNumber segment_;
     FileLedger::End end_;
     // The number of bytes written since the last sync, segment rotation and checkpoint, respectively.

@@ -13,6 +13,7 @@ constexpr std::uint64_t sync_from_bytes = 1024 * 1024;
 /// After emptying the queue, the thread sleeps for this long, so readers may see a round slightly later. Waking the
 /// thread for every small round would slow down acks.
 constexpr std::chrono::milliseconds rest{1};
+constexpr std::chrono::seconds check_output_every{1};
 
 }  // namespace
 
@@ -99,8 +100,9 @@ void ReplicaThread::run() {
             lock.lock();
         } else if (unsynced > 0) {
             changed_.wait_until(lock, sync_at);
-        } else {
-            changed_.wait(lock);
+        } else if (!changed_.wait_for(lock, check_output_every, [this] { return stop_ || !waiting_.empty(); })) {
+            ++waiting_bytes_;  // keeps wait_idle() waiting
+            work_unlocked(lock, 1, [this] { return replica_->remove_foreign_text(); });
         }
     }
 }
@@ -108,12 +110,15 @@ void ReplicaThread::run() {
 void ReplicaThread::write_next(Lock& lock) {
     auto round = std::move(waiting_.front());
     waiting_.pop_front();
-    const auto bytes = round.header.length;
+    work_unlocked(lock, round.header.length, [&] { return replica_->write(std::move(round)); });
+}
+
+void ReplicaThread::work_unlocked(Lock& lock, std::uint64_t bytes, const std::function<Result<void>()>& work) {
     lock.unlock();
-    auto written = replica_->write(std::move(round));
+    auto done = work();
     lock.lock();
     waiting_bytes_ -= bytes;
-    if (!written) error_ = std::move(written.error());
+    if (!done) error_ = std::move(done.error());
     changed_.notify_all();
 }
 

@@ -40,6 +40,8 @@ private:
     using Lock = std::unique_lock<Mutex>;
     void run();
     void write_next(Lock& lock);
+    /// @param bytes  what the work counts for in `waiting_bytes_`
+    void work_unlocked(Lock& lock, std::uint64_t bytes, const std::function<Result<void>()>& work);
     /// The thread does not touch the replica while the caller holds the returned lock.
     [[nodiscard]] Lock wait_idle();
 

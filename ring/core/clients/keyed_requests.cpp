@@ -9,7 +9,9 @@ namespace {
 
 /// Limits the unanswered requests, including those that only wait for a poll or a sync. A sender may have as many as
 /// remain free.
-constexpr std::size_t keyed_requests_max = 32'768;
+constexpr std::size_t keyed_requests_max = 65'536;
+constexpr auto no_room_text =
+    "too many idempotency keys were stored in the last two minutes; try again later, or use a session";
 
 /// Ledgers store these hashes, so this function must never change. An empty fingerprint stands for the SHA-256 of the
 /// request's only message.
@@ -75,6 +77,8 @@ void KeyedRequests::accept(const ClientArrived& arrived, const Request& request,
     const auto* stored = context_.keys.find(request->digest);
     if (!stored && !queue_.has_capacity(request->share, frame.size()))
         return refuse(*request, RejectCode::busy, refusal_text::busy);
+    if (!stored && !context_.keys.has_room_for(request->digest))
+        return refuse(*request, RejectCode::busy, no_room_text);
     const auto wait = rates_.take(arrived.sender, arrived.rate, arrived.frame.size(), context_.now.steady);
     if (wait.count() > 0) return refuse(*request, RejectCode::busy, refusal_text::over_rate(arrived, wait));
     if (stored) return settle_after_poll(request, *stored);
@@ -100,13 +104,13 @@ void KeyedRequests::round_applied(const RoundResult& result) {
 }
 
 /// The table does not tell us about every request in the rounds that we skipped. It lacks the keys that we made up, and
-/// once it is full, it may have evicted others.
+/// it may have forgotten others.
 void KeyedRequests::snapshot_applied() {
     for (const auto& pending : queue_.all()) {
         if (!may_be_stored(pending)) continue;
         if (const auto* stored = context_.keys.find(pending.keyed->digest)) {
             found(pending, *stored);
-        } else if (!pending.keyed->digest.is_repeatable() || context_.keys.is_full()) {
+        } else if (!pending.keyed->digest.is_repeatable() || context_.keys.may_forget()) {
             refuse(*pending.keyed, RejectCode::unknown,
                    "this node fell behind, so it cannot tell whether the message was written");
         }
@@ -168,7 +172,11 @@ void KeyedRequests::refuse(KeyedRequest& request, RejectCode code, std::string w
 }
 
 void KeyedRequests::refuse_untaken(const Pending& pending, bool disk_full) {
+    // The writer's table may be a little fuller than ours.
+    const bool lacks_room =
+        !context_.keys.has_room_for(pending.keyed->digest, context_.config.idempotency.keys_max / 10);
     if (disk_full) refuse(*pending.keyed, RejectCode::disk_full, refusal_text::no_space);
+    else if (lacks_room) refuse(*pending.keyed, RejectCode::busy, no_room_text);
     else refuse(*pending.keyed, RejectCode::unknown, "the round's writer left the message out; try another node");
 }
 

@@ -143,6 +143,7 @@ private:
     /// All messages of a keyed push sort by the first one's timestamp, so they get consecutive sequences.
     void read(NodeId node, const BidEntry& entry, const KeyedPush& push) {
         if (!entry.key || context_.keys.find(*entry.key) != nullptr) return;
+        if (!context_.keys.has_room_for(*entry.key, keyed_.size())) return;
         KeyedShare share{*entry.key, push.client_id, push.messages.size()};
         MessageReader reader{push};
         while (const auto message = reader.try_next()) {

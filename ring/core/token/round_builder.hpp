@@ -20,8 +20,9 @@ namespace anel {
 /// For example, node 0 submits messages 4 (time 100) and 5 (time 90) from client A, and message 1 (time 95) from client
 /// B. Message 5 must follow message 4, so it sorts as time 100. The order is: B1, A4, A5.
 ///
-/// A keyed push needs no session. It is included unless the ledger or this round already has its idempotency key. Nodes
-/// submit plain text in this form too. Keyed pushes with equal timestamps keep their order in the bid.
+/// A keyed push needs no session. It is included unless the ledger or this round already has its idempotency key, or
+/// the table has no room for it. Nodes submit plain text in this form too. Keyed pushes with equal timestamps keep
+/// their order in the bid.
 ///
 /// The record does not list the requests that were left out. The node that submitted them detects this from the session
 /// table, and notifies the client.

@@ -100,7 +100,8 @@ void RoundWriter::apply(RoundResult& result) {
 }
 
 bool RoundWriter::checkpoint_if_due() {
-    if (!backlog_.is_due(context_.config, file_rotated_) && !context_.has_many_segments) return false;
+    if (!backlog_.is_due(context_.config, file_rotated_, context_.keys.surplus_bytes()) && !context_.has_many_segments)
+        return false;
     checkpoint_began();
     context_.act(WriteCheckpoint{});
     return true;

@@ -41,6 +41,12 @@ void TokenPassing::forward() {
         held_->closed.clear();
         return;
     }
+    factor_ = context_.factor();
+    if (auto& open = held_->open; open && !open->bids.empty()) {
+        const auto carried = std::min<std::uint64_t>(open->timeout_factor, TimeoutFactor::times_max);
+        factor_ = std::max(factor_, static_cast<std::int64_t>(carried));
+        open->timeout_factor = static_cast<std::uint64_t>(factor_);
+    }
     sent_ = held_->hop;
     sent_at_ = context_.now.steady;
     query_at_ = context_.after(&Timing::hop_query);
@@ -58,7 +64,9 @@ void TokenPassing::hop_acked(const HopAck& ack) {
 bool TokenPassing::ticked() {
     if (!sent_) return true;
     const auto now = context_.now.steady;
-    if (now >= sent_at_ + context_.overdue_after()) return false;
+    if (now >= sent_at_ + context_.overdue_after(factor_)) return false;
+    const auto timeout = context_.config.timing.token_timeout;
+    if (now >= sent_at_ + timeout * factor_ / 2) context_.timeout_factor.keep(factor_, now, timeout);
     if (now < query_at_) return true;
     query_at_ = context_.after(&Timing::hop_query);
     context_.act(SendLink{*outbound_, HopQuery{view_.epoch, *sent_}});
@@ -67,7 +75,7 @@ bool TokenPassing::ticked() {
 
 std::optional<Instant> TokenPassing::next_wakeup() const {
     if (!sent_) return std::nullopt;
-    return std::min(query_at_, sent_at_ + context_.overdue_after());
+    return std::min(query_at_, sent_at_ + context_.overdue_after(factor_));
 }
 
 void TokenPassing::check_invariants() const {

@@ -58,6 +58,7 @@ private:
     bool is_resting_ = false;
     std::optional<Hop> sent_;  ///< the forwarded token's hop, until it is acked or the token returns
     Instant sent_at_;
+    std::int64_t factor_ = 1;  ///< the TimeoutFactor of that hop
     Instant query_at_;
 };
 

@@ -22,6 +22,7 @@ void TokenWait::end() {
 void TokenWait::wait_if_needed() {
     if (since_ || !needs_token()) return;
     since_ = context_.now.steady;
+    factor_ = context_.factor();
     last_heard_at_ = std::exchange(pinged_at_, std::nullopt).value_or(*since_);
     if (will_return_) {
         // The token is circulating and should return on its own. Only send a wake if it is late.
@@ -89,7 +90,7 @@ bool TokenWait::ticked(bool is_on_slow_hop) {
         }
     }
     if (!since_) return true;
-    if (now >= last_heard_at_ + context_.overdue_after()) return false;
+    if (now >= last_heard_at_ + context_.overdue_after(factor_)) return false;
     if (!wake_at_ || now < *wake_at_) return true;
     wake_at_ = turn_after(&Timing::wake_resend);
     if (is_on_slow_hop) {
@@ -123,7 +124,7 @@ bool TokenWait::token_is_alive() const {
 
 std::optional<Instant> TokenWait::next_wakeup() const {
     if (!since_) return ping_due();
-    std::optional<Instant> soonest = last_heard_at_ + context_.overdue_after();
+    std::optional<Instant> soonest = last_heard_at_ + context_.overdue_after(factor_);
     sooner(soonest, wake_at_);
     return soonest;
 }

@@ -83,6 +83,7 @@ private:
     bool will_return_ = false;
     std::optional<Instant> voted_at_;  ///< when the token left with bids, until it comes back
     std::optional<Instant> since_;
+    std::int64_t factor_ = 1;  ///< the TimeoutFactor at `since_`
     bool probing_ = false;
     Instant last_heard_at_;           ///< when we last saw the token or heard from its holder
     std::optional<Instant> wake_at_;  ///< when the next wake is due

@@ -32,6 +32,25 @@ struct CheckpointHeader {
     std::uint64_t gaps = 0;
 };
 
+/// Passes the body to `take` in parts, so that a large table of keys is never in memory twice.
+Result<void> encode_body(const Snapshot& snapshot, const std::function<Result<void>(BytesView)>& take) {
+    constexpr std::size_t part_bytes = 256 * 1024;
+    Bytes part;
+    ByteWriter writer{part};
+    for (const auto& [client, session] : snapshot.sessions) {
+        writer.short_text(client);
+        writer.number(to_stored(session));
+    }
+    for (std::size_t index = 0; index < snapshot.keys.size(); ++index) {
+        writer.number(snapshot.keys[index]);
+        if (part.size() < part_bytes) continue;
+        ANEL_TRY(take(part));
+        part.clear();
+    }
+    if (snapshot.window_start_us != 0) writer.number(snapshot.window_start_us);
+    return take(part);
+}
+
 std::optional<Snapshot> decode_body(const CheckpointHeader& header, BytesView body) {
     if (body.size() != header.body_bytes || crc32c(body) != header.body_crc || header.sessions > body.size()) {
         return std::nullopt;
@@ -44,8 +63,7 @@ std::optional<Snapshot> decode_body(const CheckpointHeader& header, BytesView bo
         std::string client{reader.short_text()};
         snapshot.sessions.emplace_back(std::move(client), from_stored(reader.number<StoredSession>()));
     }
-    snapshot.keys.resize(reader.left() / sizeof(StoredKey));
-    for (auto& key : snapshot.keys) key = reader.number<StoredKey>();
+    while (reader.ok() && reader.left() >= sizeof(StoredKey)) snapshot.keys.push_back(reader.number<StoredKey>());
     if (reader.left() > 0) snapshot.window_start_us = reader.number<WallTime>();
     if (!reader.done()) return std::nullopt;
     return snapshot;
@@ -102,28 +120,24 @@ Result<std::optional<Checkpoint>> newest(const Folders& folders, LedgerId ledger
 }  // namespace
 
 Result<void> write_checkpoint(const Folders& folders, LedgerId ledger, const Checkpoint& checkpoint) {
-    const auto& mark = checkpoint.mark;
-    Bytes body;
-    body.reserve(checkpoint.snapshot.sessions.size() * 128 + (checkpoint.snapshot.keys.size() + 1) * sizeof(StoredKey));
-    ByteWriter writer{body};
-    for (const auto& [client, session] : checkpoint.snapshot.sessions) {
-        writer.short_text(client);
-        writer.number(to_stored(session));
-    }
-    for (const auto& key : checkpoint.snapshot.keys) writer.number(key);
-    if (checkpoint.snapshot.window_start_us != 0) writer.number(checkpoint.snapshot.window_start_us);
+    const auto& [mark, snapshot] = checkpoint;
     CheckpointHeader header;
     header.ledger = ledger.value;
     header.end = static_cast<const CheckpointEnd&>(mark);
-    header.body_bytes = body.size();
-    header.sessions = checkpoint.snapshot.sessions.size();
-    header.body_crc = crc32c(body);
+    header.sessions = snapshot.sessions.size();
+    ANEL_TRY(encode_body(snapshot, [&](BytesView part) {
+        header.body_bytes += part.size();
+        header.body_crc = crc32c(part, header.body_crc);
+        return Result<void>{};
+    }));
     const auto gaps = std::as_bytes(std::span{mark.gaps});
     header.gaps_crc = crc32c(gaps);
     header.gaps = mark.gaps.size();
     header.crc = crc_of_header(header);
-    ANEL_TRY(create_file(folders.checkpoint.get(), std::to_string(mark.round.value),
-                         {.kind = "checkpoint", .what = "a checkpoint"}, {bytes_of(header), gaps, body}));
+    auto file = ANEL_TRY(NewFile::create(folders.checkpoint.get(), {.kind = "checkpoint", .what = "a checkpoint"}));
+    ANEL_TRY(file.append({bytes_of(header), gaps}));
+    ANEL_TRY(encode_body(snapshot, [&](BytesView part) { return file.append({part}); }));
+    ANEL_TRY(file.publish(std::to_string(mark.round.value)));
     return {};
 }
 

@@ -8,6 +8,7 @@
 #include "common/files/durable_file.hpp"
 #include "common/files/errors.hpp"
 #include "common/hash/xxh3.hpp"
+#include "ring/ledger/output/removals.hpp"
 #include "ring/ledger/output/text_state.hpp"
 
 namespace anel {
@@ -54,6 +55,21 @@ Result<OutputFile> OutputReader::oldest() const {
     // The listing may have missed a file that was being replaced by its archive, so check the earlier numbers too.
     while (lowest > 1 && !ANEL_TRY(is_removed(manifest_.file(lowest - 1)))) --lowest;
     return manifest_.file(lowest);
+}
+
+Result<std::optional<OutputFile>> OutputReader::missing_before(const OutputFile& oldest) const {
+    // A removal is recorded before it happens, so the caller has looked at the files first.
+    const auto removed = oldest.number > 1 ? ANEL_TRY(removed_up_to(anel_)) : std::nullopt;
+    // On a full disk, retention leaves only the marker that is_expired() looks for.
+    for (auto number = removed.value_or(oldest.number) + 1; number < oldest.number; ++number) {
+        if (!ANEL_TRY(is_expired(number))) return manifest_.file(number);
+    }
+    return std::nullopt;
+}
+
+Result<OutputFile> OutputReader::first_kept() const {
+    const auto first = ANEL_TRY(oldest());
+    return ANEL_TRY(missing_before(first)).value_or(first);
 }
 
 Result<bool> OutputReader::is_removed(const ByteRange& range) const {

@@ -44,6 +44,10 @@ public:
     /// oldest() returns the oldest existing file, and begin() returns its starting offset.
     [[nodiscard]] Result<OutputFile> oldest() const;
     [[nodiscard]] Result<std::uint64_t> begin() const { return ANEL_TRY(oldest()).base; }
+    /// Returns the oldest file that was not deleted on purpose (see removals.hpp).
+    [[nodiscard]] Result<OutputFile> first_kept() const;
+    /// Returns that file only if it is missing.
+    [[nodiscard]] Result<std::optional<OutputFile>> first_missing() const { return missing_before(ANEL_TRY(oldest())); }
     /// Whether this offset is in a rotated file rather than in output.txt.
     [[nodiscard]] bool is_rotated(std::uint64_t offset) const { return offset < newest().base; }
     /// Whether retention has deleted this file and its index. Such a file is ignored even if it is restored, because
@@ -131,6 +135,7 @@ protected:
     mutable std::map<std::uint64_t, OpenFile> open_;  ///< keyed by file number; always includes the newest
 
 private:
+    [[nodiscard]] Result<std::optional<OutputFile>> missing_before(const OutputFile& oldest) const;
     [[nodiscard]] Result<Descriptor> open_output() const;
     [[nodiscard]] Result<Manifest> stored_manifest() const;
     [[nodiscard]] std::uint64_t bytes_of_file(std::uint64_t number) const {

@@ -216,21 +216,11 @@ Result<std::uint64_t> OutputWriter::checked_size(std::uint64_t bytes) const {
             fmt::format("output.txt was shortened to {}, but {} were written", plural(size, "byte"), least),
             hints::repair(path_));
     }
-    return size;
+    return newest().base + size;
 }
 
 Result<void> OutputWriter::check(std::uint64_t bytes) const {
     return checked_size(bytes).map([](std::uint64_t) {});
-}
-
-Result<void> OutputWriter::check_end(std::uint64_t bytes) const {
-    const auto size = ANEL_TRY(checked_size(bytes));
-    const std::uint64_t written = bytes - std::min(bytes, newest().base);
-    if (size <= written) return {};
-    return modified_externally(
-        fmt::format("output.txt has {} bytes, but only {} were written; another program appended to the file", size,
-                    written),
-        hints::repair(path_));
 }
 
 void OutputWriter::take(OutputWriter other) {

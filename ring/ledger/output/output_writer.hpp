@@ -74,8 +74,8 @@ public:
     /// Fails with `modified_externally` if output.txt was replaced or the output is shorter than `bytes`. This is
     /// cheap.
     [[nodiscard]] Result<void> check(std::uint64_t bytes) const;
-    /// Like check(), but also fails if the output is longer than `bytes`. Called before each round is decided.
-    [[nodiscard]] Result<void> check_end(std::uint64_t bytes) const;
+    /// Performs check() and returns size().
+    [[nodiscard]] Result<std::uint64_t> checked_size(std::uint64_t bytes) const;
     /// Fails with `modified_externally` if an existing file would block the next rotation.
     [[nodiscard]] Result<void> check_next() const;
 
@@ -96,8 +96,6 @@ private:
     [[nodiscard]] Result<OpenFile*> opened_to_write(std::uint64_t number) const;
     /// Returns the file containing `offset`, or null if it was deleted or compressed.
     [[nodiscard]] Result<OpenFile*> plain_file_at(std::uint64_t offset) const;
-    /// Performs check() and returns the size of output.txt.
-    [[nodiscard]] Result<std::uint64_t> checked_size(std::uint64_t bytes) const;
     [[nodiscard]] Result<void> name_rotated(const OutputFile& next);
 
     int journal_;

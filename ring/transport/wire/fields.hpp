@@ -57,7 +57,7 @@ template <> inline constexpr auto shape_of<Member> = shape(nested, &Member::id, 
 template <> inline constexpr auto shape_of<BidEntry> = shape(nested, &BidEntry::session_epoch, &BidEntry::bytes,
     &BidEntry::key);
 template <> inline constexpr auto shape_of<OpenRound> = shape(nested, &OpenRound::opened, &OpenRound::candidate,
-    &OpenRound::votes, &OpenRound::full, &OpenRound::bids);
+    &OpenRound::votes, &OpenRound::full, &OpenRound::bids, &OpenRound::timeout_factor);
 template <> inline constexpr auto shape_of<ClosedRound> = shape(nested, &ClosedRound::opened, &ClosedRound::writer,
     &ClosedRound::segment, &ClosedRound::disk_full, &ClosedRound::result, &ClosedRound::checkpoint,
     &ClosedRound::durable);

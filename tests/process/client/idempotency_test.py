@@ -104,7 +104,7 @@ class PlainText(unittest.TestCase):
             ring.start()
             self.assertEqual(send(), ["OK 1", "OK 4", "OK 3"])
 
-    def test_the_ledger_remembers_100000_keys_and_reports_the_age_of_the_oldest(self):
+    def test_the_ledger_remembers_more_than_100000_young_keys_and_reports_the_age_of_the_oldest(self):
         with Ring(BINARIES, 1, http=True, settings={"ANEL_SESSIONS": "2"}) as ring, Dealer(ring, 0, "tea", 1) as session:
             session.hello()
             before = ring.status(0)["memory_bytes"]
@@ -113,14 +113,14 @@ class PlainText(unittest.TestCase):
             self.assertNotIn("anel_idempotency_window_seconds", ring.metrics())
             store_keys(ring, [100_000])
             wait_until(lambda: ring.metrics()["anel_idempotency_window_seconds"] >= 1, "the oldest key ages")
-            self.assertRegex(ring.anel("status").stdout, r"the oldest key is \d+ \w+ old")
+            self.assertRegex(ring.anel("status").stdout, r"those of the last \d+ \w+ are remembered")
             rotate_and_checkpoint(ring)
             check_memory("MiB for a full table of keys", (ring.status(0)["memory_bytes"] - before) / 2**20, 40)
             ring.stop()
             ring.start()
             self.assertEqual([request_text(ring, 0, b"key=" + key, b"x") for key in (b"1", b"new", b"2", b"1")],
-                             ["OK 1", "OK 100001", "OK 2", "OK 100002"])
-            self.assertEqual((ring.status(0)["idempotency_keys"], session.hello(sent=1)[0]), (100_000, "welcome"))
+                             ["OK 1", "OK 100001", "OK 2", "OK 1"])
+            self.assertEqual((ring.status(0)["idempotency_keys"], session.hello(sent=1)[0]), (100_001, "welcome"))
 
 
 class Send(unittest.TestCase):

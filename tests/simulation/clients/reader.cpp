@@ -98,6 +98,9 @@ void Reader::told(const ReadError& error, Before before, bool is_disturbed) {
     if (is_disturbed) return;
     const auto& judge = cluster_.judge;
     if (error.fault == ReadFault::no_ledger && (before.was_empty || judge.newest() == Round{})) return;
+    // After a power cut, foreign text may take the place of lost text, until recovery has written that again.
+    const bool was_appended_to = world_.struck[static_cast<std::size_t>(Fault::text_appended)] > 0;
+    if (error.fault == ReadFault::damaged && was_appended_to && !before.was_recovered) return;
     // A snapshot may have the reader's round without the mark that it is durable. The first grant makes up for that.
     const bool may_lack_cursor = cluster_.has_log() || !before.was_recovered || !judge.has(cursor_.hash);
     if (error.fault == ReadFault::removed && !is_named_ && error.resume > cursor_.sequence.next() &&

@@ -70,6 +70,7 @@ std::string_view name_of(Fault fault) {
         case Fault::ledger_away: return "log away";
         case Fault::ledger_silent: return "log never answers one node";
         case Fault::file_removed: return "finished file removed";
+        case Fault::text_appended: return "foreign text appended";
         case Fault::verified: return "verified";
         case Fault::backed_up: return "backed up";
         case Fault::backup_restored: return "backup restored";

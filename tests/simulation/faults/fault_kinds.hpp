@@ -80,6 +80,7 @@ enum class Fault : std::size_t {
     ledger_silent,
     // The operator.
     file_removed,
+    text_appended,
     verified,
     backed_up,
     backup_restored,

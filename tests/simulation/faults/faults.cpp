@@ -46,6 +46,7 @@ void Simulation::begin_faults() {
     repeat_fault(plan.prune_mean, [this] { operator_.prune(); });
     repeat_fault(plan.compress_mean, [this] { operator_.compress(); });
     repeat_fault(plan.remove_mean, [this] { operator_.remove_oldest_file(); });
+    repeat_fault(plan.append_mean, [this] { operator_.append_to_output(); });
     repeat_fault(plan.verify_mean, [this] { operator_.verify(); });
     repeat_fault(plan.backup_mean, [this] { operator_.back_up(); });
     repeat_fault(plan.snapshot_mean, [this] { operator_.take_snapshot(); });

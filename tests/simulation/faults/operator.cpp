@@ -7,6 +7,7 @@
 #include "features/retention/compress.hpp"
 #include "features/retention/prune.hpp"
 #include "ring/ledger/file_ledger.hpp"
+#include "ring/ledger/output/removals.hpp"
 
 namespace anel::simulation {
 
@@ -35,6 +36,12 @@ void Operator::remove_oldest_file() {
         const auto finished = station.folder->rotated_files();
         if (finished.empty() || !station.folder->is_recovered()) return;
         const auto number = *finished.begin();
+        // Without this, the file would be a gap, which `verify` and a restore rightly refuse.
+        const auto accepted = open_to_read(station.data()).and_then([&](const OpenedLedger& ledger) {
+            return record_removal(ledger.folders, number);
+        });
+        kernel_.check_alive();
+        if (!accepted || !station.folder->is_recovered()) return;
         world_.strike(Fault::file_removed);
         cluster_.judge.removed(number);
         // At once and durably. Otherwise a power cut could bring back an older file and not a newer one.
@@ -43,6 +50,15 @@ void Operator::remove_oldest_file() {
         }
         world_.tell([&] { return fmt::format("rm removes file {} of {}", number, station.data()); });
     });
+}
+
+void Operator::append_to_output() {
+    auto& station = cluster_.any_station();
+    if (station.is_closed || !station.folder->is_in_use()) return;
+    world_.strike(Fault::text_appended);
+    world_.tell([&] { return "echo appends to the output.txt of " + station.path; });
+    const auto text = std::string(world_.random.between(1, 300), FolderWatch::foreign_byte);
+    kernel_.disk.append(station.data() + "/output.txt", text);
 }
 
 void Operator::run_retention(const std::string& name, const std::function<Result<void>(const std::string&)>& work) {

@@ -14,6 +14,8 @@ public:
 
     // --- beside a ring that runs (operator.cpp) --------------------------------------------------
     void remove_oldest_file();
+    /// As `echo >> output.txt` does.
+    void append_to_output();
     /// These two are the work of a thread in each node. Any number of them may run at once.
     void prune();
     void compress();

@@ -309,13 +309,18 @@ Plan plan_of(std::uint64_t seed, const PlanRange& range) {
         plan.disk_hangs_mean = random.between(200ms, 2000ms);
     // The operator's commands rebuild the table of idempotency keys at its real size.
     if (plan.restore_mean + plan.migrate_mean == Duration{0} && plan.text_clients > 0 && random.chance(0.5))
-        plan.config.idempotency_keys = random.between(1, 4);
+        plan.config.idempotency = {random.between(1, 4), random.between(12ms, 600ms), random.between(8, 60)};
     if (random.chance(0.6)) plan.config.kept_bid_bytes = random.between(1, 300);
     const bool has_link_faults =
         !is_about_ledger && (range.level == FaultLevel::links || range.level == FaultLevel::all);
     if (has_link_faults && random.chance(0.15)) plan.line_bits_per_second = random.between(50'000, 500'000);
     // So small that the bids of a single lap can fill it.
     if (plan.config.kept_bid_bytes <= 300 && random.chance(0.15)) plan.config.token_bytes = random.between(200, 600);
+    if (range.level == FaultLevel::all && random.chance(0.12)) {
+        plan.append_mean = random.between(20ms, 1500ms);
+        // These commands rightly find fault with the foreign text.
+        plan.verify_mean = plan.backup_mean = plan.restore_mean = plan.migrate_mean = plan.compress_mean = {};
+    }
     return plan;
 }
 
@@ -369,6 +374,7 @@ std::string describe(const Plan& plan) {
     mean("leap", plan.leap_mean);
     mean("compress", plan.compress_mean);
     mean("remove", plan.remove_mean);
+    mean("append", plan.append_mean);
     mean("verify", plan.verify_mean);
     mean("backup", plan.backup_mean);
     mean("snapshot", plan.snapshot_mean);
@@ -412,7 +418,8 @@ std::string describe(const Plan& plan) {
     if (plan.hostile_client) text += " vandal";
     if (plan.config.remote_ledger) text += " remote_ledger";
     if (plan.config.sessions < 100) text += fmt::format(" sessions<={}", plan.config.sessions);
-    if (plan.config.idempotency_keys < 100) text += fmt::format(" idempotency_keys<={}", plan.config.idempotency_keys);
+    if (const auto& keys = plan.config.idempotency; keys.keys_min < 100)
+        text += fmt::format(" idempotency_keys={}..{}", keys.keys_min, keys.keys_max);
     return text;
 }
 

@@ -120,6 +120,7 @@ struct Plan {
 
     // The operator.
     Duration remove_mean{0};
+    Duration append_mean{0};  ///< another program appends to output.txt
     Duration verify_mean{0};
     Duration backup_mean{0};
     Duration snapshot_mean{0};

@@ -8,6 +8,11 @@
 namespace anel::simulation {
 namespace {
 
+/// A power cut may have turned foreign text into zeros.
+std::size_t size_without_foreign_text(std::string_view text) {
+    return text.find_last_not_of(std::string{FolderWatch::foreign_byte, '\0'}) + 1;
+}
+
 /// Returns the number in a rotated file's name, or 0 for any other name.
 std::uint64_t number_of_rotated(const std::string& name) {
     return name.starts_with("output.") ? std::strtoull(name.c_str() + 7, nullptr, 10) : 0;
@@ -187,7 +192,7 @@ void FolderWatch::segment_linked(const Program& program, const SharedFile& segme
 void FolderWatch::note_text_end() {
     const auto output = find("output.txt");
     const auto base = output ? bases_.find(output->identity) : bases_.end();
-    seen_end_ = base != bases_.end() ? base->second + output->bytes.size() : 0;
+    seen_end_ = base != bases_.end() ? base->second + size_without_foreign_text(output->bytes) : 0;
 }
 
 void FolderWatch::find_durable() {
@@ -239,7 +244,9 @@ void FolderWatch::check_end() const {
         if (!file && !archive && number < newest && judge_.was_removed(number)) continue;
         if (!file && !archive)
             throw Violation{fmt::format("S2: {}/{} is missing, although it was never deleted", data_, name)};
-        const auto text = file ? file->bytes : decompressed(archive->bytes, base_of(number + 1) - base_of(number));
+        auto text = file ? file->bytes : decompressed(archive->bytes, base_of(number + 1) - base_of(number));
+        // Foreign text that has come during a rotation stays behind the file's last round.
+        if (number < newest) text.erase(size_without_foreign_text(text));
         judge_.check_text(base_of(number), text);
         const auto end = base_of(number) + text.size();
         if (number == newest ? end < judge_.output_bytes() : end != base_of(number + 1)) {

@@ -11,6 +11,9 @@ namespace anel::simulation {
 
 class FolderWatch {
 public:
+    /// What another program appends to output.txt. No round has this byte.
+    static constexpr char foreign_byte = 1;
+
     /// @param is_replica  true if a replicated log decides the rounds, and this folder only has to match it
     FolderWatch(World& world, Disk& disk, Judge& judge, Machine& machine, bool is_replica);
 

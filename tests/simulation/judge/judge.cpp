@@ -206,9 +206,10 @@ void Judge::snapshot_taken(NodeId node, const Snapshot& snapshot) const {
         std::ranges::copy_if(round.record.keys, std::back_inserter(keys), &KeyDigest::client, &StoredKey::digest);
         sequence.value = round.record.first.value + round.record.count - 1;
     }
-    const auto remembered = std::min(keys.size(), world_.plan.config.idempotency_keys);
+    const auto remembered =
+        std::min(keys.size(), std::max(world_.plan.config.idempotency.keys_min, snapshot.keys.size()));
     keys.erase(keys.begin(), keys.end() - static_cast<std::ptrdiff_t>(remembered));
-    if (keys != snapshot.keys) {
+    if (keys != snapshot.keys.to_vector()) {
         throw Violation{fmt::format("node {}'s snapshot of round {} has other keys than the ledger", node.value,
                                     snapshot.round.value)};
     }

@@ -2,7 +2,6 @@
 // and shares no code with the product.
 #pragma once
 
-#include <deque>
 #include <map>
 #include <set>
 #include <string>
@@ -154,7 +153,7 @@ private:
     /// The first copy of each message. There can be more only if its idempotency key was evicted.
     std::unordered_map<std::string, WrittenMessage> written_;
     std::map<std::string, std::vector<std::string>> requests_of_key_;  ///< those that were written, in order
-    std::deque<std::string> remembered_keys_;  ///< the idempotency keys that are not evicted yet, oldest first
+    std::vector<std::pair<std::string, WallTime>> stored_keys_;  ///< each idempotency key and its time, oldest first
     std::set<std::string> acked_;
     std::map<Sequence, std::string> acked_at_;  ///< the payloads whose ack named a sequence
     std::unordered_map<std::string, RejectCode> refused_;

@@ -36,8 +36,7 @@ void Judge::add(const DecidedRound& round) {
         const auto& pushed = known(payload);
         if (pushed.key.empty() || payload != pushed.request) continue;
         requests_of_key_[pushed.key].push_back(pushed.request);
-        remembered_keys_.push_back(pushed.key);
-        if (remembered_keys_.size() > world_.plan.config.idempotency_keys) remembered_keys_.pop_front();
+        stored_keys_.emplace_back(pushed.key, round.true_us);
     }
     text_.resize(round.offset);
     text_ += record.text;
@@ -69,7 +68,7 @@ void Judge::rebuild_up_to(std::uint64_t hash) {
     rounds_.clear();
     written_.clear();
     requests_of_key_.clear();
-    remembered_keys_.clear();
+    stored_keys_.clear();
     sessions_.clear();
     retired_.clear();
     text_.clear();

@@ -121,7 +121,16 @@ void Judge::check_messages(const DecidedRound& round) const {
 
 /// Checks that a keyed request is written whole, and only if the ledger does not remember its key.
 void Judge::check_keys(const DecidedRound& round) const {
-    std::set<std::string> taken{remembered_keys_.begin(), remembered_keys_.end()};
+    const auto& limits = world_.plan.config.idempotency;
+    std::set<std::string> taken;
+    std::size_t young = 0;
+    for (std::size_t newer = 0; newer < stored_keys_.size(); ++newer) {
+        const auto& [key, stored_at] = stored_keys_[stored_keys_.size() - 1 - newer];
+        const bool is_young = world_.true_wall_us() < stored_at + limits.window.count();
+        if (newer >= limits.keys_min && !is_young) break;
+        taken.insert(key);
+        young += is_young ? 1 : 0;
+    }
     std::string request;
     for (const auto& message : round.messages) {
         const auto& pushed = known(message.payload);
@@ -133,7 +142,9 @@ void Judge::check_keys(const DecidedRound& round) const {
         request = pushed.request;
         if (!taken.insert(pushed.key).second)
             throw Violation{fmt::format("S3: '{}' was written, although its key '{}' is taken", request, pushed.key)};
-        if (taken.size() > world_.plan.config.idempotency_keys) world_.strike(Fault::key_evicted);
+        if (++young > limits.keys_max)
+            throw Violation{"more idempotency keys than the maximum were stored in one window"};
+        if (taken.size() < stored_keys_.size()) world_.strike(Fault::key_evicted);
         if (requests_of_key_.contains(pushed.key)) world_.strike(Fault::evicted_key_used_again);
     }
 }

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "common/base/assert.hpp"
+#include "common/base/descriptor.hpp"
 
 namespace anel::simulation {
 namespace {
@@ -213,6 +214,14 @@ std::int64_t Disk::sync(const FileCall& call) {
     if (std::exchange(heard, file->errors) == file->errors) return 0;
     errno = EIO;
     return -1;
+}
+
+void Disk::append(const std::string& path, std::string_view text) {
+    const Descriptor fd{::open((path_.string() + "/" + path).c_str(), O_WRONLY | O_APPEND | O_CLOEXEC)};
+    const auto written = ::write(fd.get(), text.data(), text.size());
+    ANEL_ASSERT(written == std::ssize(text));
+    const auto file = find(path);
+    write_to(*file, file->bytes.size(), text);
 }
 
 std::int64_t Disk::perform(const FileCall& call, const std::function<std::int64_t()>& make) {

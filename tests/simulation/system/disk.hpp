@@ -85,6 +85,9 @@ public:
     /// Puts the file's identity in the place of its inode number and its creation time.
     void disguise(struct statx& status);
 
+    /// Adds to the end of a file in one step, as a write with O_APPEND does.
+    void append(const std::string& path, std::string_view text);
+
     // --- what the page cache does by itself, while processes use the files (page_cache.cpp) -------
     /// Says whether a sector is hit.
     using Choice = std::function<bool(const SimFile& file, std::size_t sector)>;

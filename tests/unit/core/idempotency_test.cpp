@@ -219,7 +219,7 @@ BOOST_FIXTURE_TEST_CASE(a_node_that_skips_rounds_does_not_bid_a_request_again, K
 }
 
 BOOST_FIXTURE_TEST_CASE(a_node_that_skips_rounds_does_not_bid_a_key_that_may_have_been_evicted, KeyedFixture) {
-    context.keys = IdempotencyTable{1};
+    context.keys = IdempotencyTable{{.keys_min = 1}};
     ask("key=evicted", "stored through another node");
     ask("", "never bid");
     clients.apply_snapshot({{2}, {2}, 0, {}, {numbered_key(2)}});
@@ -230,7 +230,7 @@ BOOST_FIXTURE_TEST_CASE(a_node_that_skips_rounds_does_not_bid_a_key_that_may_hav
 
 BOOST_FIXTURE_TEST_CASE(a_flood_of_keys_does_not_delay_other_senders, KeyedFixture) {
     open_session("session", "tea", 7);
-    for (int number = 0; number < 20'000; ++number) ask(fmt::format("key={}", number), "flood");
+    for (int number = 0; number < 40'000; ++number) ask(fmt::format("key={}", number), "flood");
     BOOST_TEST(answers().starts_with("ERR busy;"));
     ask("key=mine", "keyed", Sender::at("b"));
     arrive("session", push("tea", 7, 1, {"pushed"}));
@@ -254,65 +254,23 @@ BOOST_FIXTURE_TEST_CASE(repeats_count_toward_the_rate_of_their_client_key, Keyed
 BOOST_FIXTURE_TEST_CASE(repeats_that_wait_for_a_sync_are_limited, KeyedFixture) {
     ask("key=k", "one");
     round();
-    for (int number = 0; number < 20'000; ++number) ask("key=k", "one");
+    for (int number = 0; number < 40'000; ++number) ask("key=k", "one");
     BOOST_TEST(answers().starts_with("ERR busy;"));
 }
 
-BOOST_AUTO_TEST_CASE(a_full_table_forgets_the_oldest_key_of_the_largest_sender) {
-    IdempotencyTable table{10};
-    table.add(std::array{numbered_key(1, 1, 1), numbered_key(2, 3)});
-    BOOST_TEST(table.next_to_evict() == nullptr);
-    for (std::uint64_t id = 3; id <= 100; ++id) table.add(std::array{numbered_key(id, 1, 2)});
-    for (std::uint64_t id = 1; id <= 100; ++id)
-        BOOST_TEST((table.find(numbered_key(id).digest) != nullptr) == (id <= 2 || id > 92));
-    IdempotencyTable restarted{10};
-    restarted.reset({{}, {}, 0, {}, table.all()});
-    BOOST_TEST((restarted.all() == table.all()));
-    BOOST_TEST(restarted.next_to_evict()->first.value == 93U);
-}
-
-BOOST_AUTO_TEST_CASE(the_window_starts_after_every_evicted_key_even_after_a_restart) {
-    IdempotencyTable table{10};
-    const auto add = [&](std::uint64_t id, std::uint32_t client) {
-        auto key = numbered_key(id, client);
-        key.wall_us = static_cast<WallTime>(id);
-        table.add(std::array{key});
-    };
-    const auto restarted = [&](WallTime stored_us) {
-        IdempotencyTable other{10};
-        other.reset({{}, {}, 0, {}, table.all(), stored_us});
-        return other.window_start_us();
-    };
-    for (std::uint64_t id = 1; id <= 9; ++id) add(id, 1);
-    BOOST_TEST(table.window_start_us() == 0);
-    add(10, 1);
-    BOOST_TEST(table.window_start_us() == 1);
-    for (std::uint64_t id = 100; id < 120; ++id) add(id, 3);
-    add(200, 1);
-    BOOST_REQUIRE(table.next_to_evict()->wall_us < 10);
-    BOOST_REQUIRE(!table.find(numbered_key(115).digest) && table.find(numbered_key(116).digest));
-    BOOST_TEST(table.window_start_us() == 115);
-    BOOST_TEST(restarted(115) == 115);
-    BOOST_TEST(restarted(0) == 116);  // from an older checkpoint
-    add(50, 1);                       // the clock was set back
-    BOOST_TEST(table.window_start_us() == 50);
-}
-
-BOOST_AUTO_TEST_CASE(a_client_gains_nothing_by_inventing_scopes) {
-    IdempotencyTable table{100};
-    for (std::uint32_t id = 1; id <= 1000; ++id)
-        table.add(std::array{id < 50 ? numbered_key(id) : numbered_key(id, 3, id)});
-    BOOST_TEST(table.find(numbered_key(1).digest) != nullptr);
-    BOOST_TEST(table.size() == 100U);
-}
-
-BOOST_AUTO_TEST_CASE(abandoned_scopes_do_not_take_the_whole_table) {
-    IdempotencyTable table{1000};
-    for (std::uint32_t id = 1; id <= 1500; ++id) table.add(std::array{numbered_key(id, 1, id <= 1000 ? id : 0)});
-    BOOST_TEST(table.find(numbered_key(1001).digest) != nullptr);
-    IdempotencyTable restarted{1000};
-    restarted.reset({{}, {}, 0, {}, table.all()});
-    BOOST_TEST((restarted.all() == table.all()));
+BOOST_FIXTURE_TEST_CASE(a_sender_without_room_is_busy_but_its_repeats_and_other_senders_are_not, KeyedFixture) {
+    context.config.idempotency = {.keys_min = 1, .keys_max = 90};
+    context.keys = IdempotencyTable{context.config.idempotency};
+    for (int number = 0; number < 100; ++number) ask(fmt::format("key={}", number), "flood");
+    run();
+    // The node has accepted them all, and the round's writer has left the rest out.
+    BOOST_TEST(context.keys.size() == 90U);
+    BOOST_TEST(answers().starts_with("ERR busy;"));
+    ask("key=new", "flood");
+    ask("key=0", "flood");
+    ask("", "needs no key");
+    run();
+    BOOST_TEST(answers() == "ERR busy;OK 1;OK 91;");
 }
 
 BOOST_AUTO_TEST_CASE(a_merged_result_gives_each_member_only_the_keys_that_it_lacks) {

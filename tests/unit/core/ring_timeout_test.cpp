@@ -31,6 +31,34 @@ BOOST_AUTO_TEST_CASE(a_false_alarm_about_a_late_token_raises_the_timeouts_tempor
     BOOST_TEST((ring.status(0).overdue_after == timeout));
 }
 
+BOOST_AUTO_TEST_CASE(a_raised_timeout_stays_while_hops_need_it) {
+    constexpr auto timeout = 300ms;
+    constexpr auto period = timeout * TimeoutFactor::forgotten_after;
+    TimeoutFactor factor;
+    Instant now{1h};
+    for (int alarm = 0; alarm < 3; ++alarm) factor.was_mistaken(now += 5s, timeout);
+    for (int hop = 0; hop < 10; ++hop) {
+        factor.keep(8, now += period / 2, timeout);
+        BOOST_TEST(factor.times(now + period / 2, timeout) == 8);
+    }
+    factor.keep(2, now + period / 2, timeout);
+    BOOST_TEST(factor.times(now + period, timeout) == 4);
+}
+
+BOOST_AUTO_TEST_CASE(a_wait_for_the_token_keeps_the_timeout_with_which_it_began) {
+    SmallRing ring{3};
+    ring.boot_all();
+    ring.run(2s);
+    check_service(ring, "one");
+    ring.tokens_lost = true;
+    ring.send_request(1, "one", push("one1", 7, 2, {"late"}));
+    ring.run(60s);
+    const auto longest = TimeoutFactor::times_max * ring.hosts[{0}].config.timing.token_timeout;
+    const auto before = ring.status(0).view->epoch.value;
+    ring.run(10 * longest);
+    BOOST_TEST(ring.status(0).view->epoch.value - before <= 10U);
+}
+
 BOOST_AUTO_TEST_CASE(a_member_that_was_left_out_is_a_false_alarm_only_if_it_is_soon_back) {
     for (const auto& [away, factor] : {std::pair{600ms, 2}, {3000ms, 1}}) {
         SmallRing ring{3, {.self = {}, .client_limits = {}}};

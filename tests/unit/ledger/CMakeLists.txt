@@ -18,7 +18,7 @@ add_executable(unit_ledger
   register_files_test.cpp
   sync_order_test.cpp
   power_cut_test.cpp
-  external_changes_test.cpp
+  external_changes_test.cpp foreign_text_test.cpp
   processes_test.cpp
   ${unit}/reading/reading_test.cpp
   reboot_test.cpp

@@ -89,7 +89,7 @@ BOOST_AUTO_TEST_CASE(a_checkpoint_keeps_the_start_of_the_idempotency_window) {
     BOOST_REQUIRE(open_inner_folders(folders).value());
     Checkpoint written{.mark = {}, .snapshot = make_snapshot(4)};
     written.mark.round = {4};
-    written.snapshot.keys.resize(2);
+    written.snapshot.keys = SharedQueue<StoredKey>(std::vector<StoredKey>(5000));
     written.snapshot.window_start_us = 77;
     BOOST_REQUIRE(write_checkpoint(folders, ledger->id(), written).has_value());
     const auto read = newest_checkpoint(folders, ledger->id()).value().value().snapshot;

@@ -135,9 +135,6 @@ BOOST_AUTO_TEST_CASE(external_changes_are_detected_before_the_next_round_is_deci
          "anel repair --adopt /"},
         {"output.txt shortened", [](const fs::path& at) { fs::resize_file(at / "output.txt", 7); },
          ErrorCode::modified_externally, "output.txt was shortened to 7 bytes", "anel repair /"},
-        {"output.txt appended to",
-         [](const fs::path& at) { std::ofstream{at / "output.txt", std::ios::app} << "mine\n"; },
-         ErrorCode::modified_externally, "another program appended to the file", "anel repair /"},
         {"segment removed", [](const fs::path& at) { fs::remove(at / ".anel/journal/6"); },
          ErrorCode::modified_externally, ".anel/journal/6 was removed while the ring was running", "move it back"},
         {"segment shortened", [](const fs::path& at) { fs::resize_file(at / ".anel/journal/6", 8200); },
@@ -163,43 +160,6 @@ BOOST_AUTO_TEST_CASE(external_changes_are_detected_before_the_next_round_is_deci
             BOOST_TEST((refused.error().code == deed.code));
             BOOST_TEST(refused.error().message().find(deed.told) != std::string::npos, refused.error().message());
             BOOST_TEST(refused.error().message().find(deed.hint) != std::string::npos, refused.error().message());
-        }
-    }
-}
-
-// Here, another program appends to the output.
-BOOST_AUTO_TEST_CASE(externally_appended_text_stops_the_ring_until_it_is_removed) {
-    for (const bool reboot : {false, true}) {
-        BOOST_TEST_CONTEXT((reboot ? "the machine was started again" : "only the ring was")) {
-            const Folder folder;
-            auto options = options_for(folder);
-            options.boot = boot('A');
-            {
-                auto ledger = must_open(options);
-                must_append(*ledger, must_grant(*ledger, 0).segment, make_round(1));
-            }
-            std::ofstream{folder.path() / "output.txt", std::ios::app} << "mine";
-            options.boot = boot(reboot ? 'B' : 'A');
-            const RepairOptions refresh{
-                .folder = folder.path(), .mode = RepairMode::rewrite, .dry_run = !reboot, .boot = options.boot};
-            BOOST_TEST(repair(refresh)->has(FindingKind::appended) == !reboot);
-            auto ledger = must_open(options);
-            const auto segment = must_grant(*ledger, 1).segment;
-            const auto done = append(*ledger, segment, make_round(2));
-            if (reboot) {
-                // It cannot be told from what a power cut leaves.
-                BOOST_TEST(done.has_value());
-                BOOST_TEST(folder.output() == text_of(1) + "   \n" + text_of(2));
-                continue;
-            }
-            BOOST_REQUIRE(!done);
-            BOOST_TEST((done.error().code == ErrorCode::modified_externally));
-            BOOST_TEST(folder.output() == text_of(1) + "mine");
-            const auto own = text_of(1).size();
-            BOOST_TEST(done.error().message().ends_with("anel repair " + folder.path().string()));
-            fs::resize_file(folder.path() / "output.txt", own);
-            must_append(*ledger, segment, make_round(2));
-            BOOST_TEST(folder.output() == text_of(1) + text_of(2));
         }
     }
 }

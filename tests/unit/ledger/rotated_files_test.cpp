@@ -117,7 +117,7 @@ BOOST_AUTO_TEST_CASE(deleting_a_rotated_file_frees_its_space_even_if_checkpoints
     Ring ring{folder};
     for (int turn = 0; turn < 4; ++turn) ring.turn(false);
     BOOST_TEST(open_files(folder) > 0U);
-    for (const auto& file : rotated_in(folder)) fs::remove(file);
+    for (const auto& file : rotated_in(folder)) remove_on_purpose(file);
     testing::wait_until([&] { return open_files(folder) == 0; });
     ring.turn(true);
     BOOST_TEST(!verify_ledger(folder.path())->difference);

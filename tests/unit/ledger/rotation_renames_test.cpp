@@ -90,7 +90,7 @@ struct RivalNode {
         must_append(*other, segment, make_round(++round));
         must_sync(*other, segment, round);
         must_checkpoint(*other, round);
-        fs::remove(folder.path() / "output.000001.txt");
+        remove_on_purpose(folder.path() / "output.000001.txt");
     }
 };
 

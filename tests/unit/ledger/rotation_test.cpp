@@ -224,8 +224,8 @@ BOOST_AUTO_TEST_CASE(rotation_continues_after_the_oldest_files_are_deleted) {
             holder.add(700'000);
         }
         holder.checkpoint();
-        fs::remove(folder.path() / "output.000001.txt");
-        fs::remove(folder.path() / "output.000002.txt");
+        remove_on_purpose(folder.path() / "output.000001.txt");
+        remove_on_purpose(folder.path() / "output.000002.txt");
         holder.add(700'000);
         holder.checkpoint();
     }
@@ -260,11 +260,11 @@ BOOST_AUTO_TEST_CASE(an_edited_or_missing_rotated_file_is_detected) {
     };
     const char right = put('!');
     finds("sequence 3 cannot be read: output.000003.txt was changed");
-    fs::remove(folder.path() / "output.000001.txt");
-    fs::rename(folder.path() / "output.000002.txt", folder.path() / "kept");
+    remove_on_purpose(folder.path() / "output.000001.txt");
     finds("sequence 3 cannot be read: output.000003.txt was changed");
     put(right);
-    verify_clean(folder);
+    fs::rename(folder.path() / "output.000002.txt", folder.path() / "kept");
+    finds("output.000002.txt (sequence 2) is missing, and neither retention nor anel prune deleted it");
     fs::rename(folder.path() / "kept", folder.path() / "output.000002.txt");
     verify_clean(folder);
     fs::rename(folder.path() / "output.000003.txt", folder.path() / "kept");
@@ -380,7 +380,7 @@ BOOST_AUTO_TEST_CASE(a_backup_has_all_files_and_can_be_used_as_a_ledger) {
     }
     holder.checkpoint();
     holder.add(700'000);
-    fs::remove(folder.path() / "output.000001.txt");
+    remove_on_purpose(folder.path() / "output.000001.txt");
     const auto report = backup(folder.path(), target.path());
     BOOST_REQUIRE_MESSAGE(report.has_value(), error_text(report));
     BOOST_TEST(report->is_intact());

@@ -314,10 +314,11 @@ BOOST_FIXTURE_TEST_CASE(a_deleted_output_file_becomes_readable_again_once_it_is_
     BOOST_TEST(read_from(source).sequences == from_to(1, 30));
 }
 
-BOOST_FIXTURE_TEST_CASE(removed_old_files_are_an_error_only_for_a_reader_that_asks_for_them, FiveFiles) {
+BOOST_FIXTURE_TEST_CASE(files_removed_on_purpose_are_an_error_only_for_a_reader_that_asks_for_them, FiveFiles) {
     const auto cursor = read({.last = Sequence{3}}).cursor;
     fs::remove(file(1));
-    fs::remove(file(2));
+    check_error(read(), ReadFault::removed, "sequences 1 to 6 cannot be read: output.000001.txt is not there", 7);
+    remove_on_purpose(file(2));
     BOOST_TEST(must_read(folder.path()) == folder.output());
     check_error(read({.start = cursor}), ReadFault::removed, "sequences 4 to 12 cannot be read", 13);
     check_error(read({.start = Sequence{12}}), ReadFault::removed, "sequence 12 cannot be read", 13);
