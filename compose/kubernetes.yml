@@ -9,10 +9,9 @@ data:
   ANEL_HTTP_PORT: "8080"
   ANEL_MODE: fast
   ANEL_NODES_EXPECTED: "3"
-  ANEL_RETENTION_BYTES: 7GiB
 kind: ConfigMap
 metadata:
-  name: anel-8d8t87m5tb
+  name: anel-952d6c79fd
 ---
 apiVersion: v1
 data:
@@ -23,6 +22,7 @@ data:
     jetstream {
       store_dir: /data
       sync_interval: always
+      max_file_store: 5GB
     }
     cluster {
       port: 6222
@@ -123,7 +123,7 @@ spec:
               fieldPath: metadata.labels['apps.kubernetes.io/pod-index']
         envFrom:
         - configMapRef:
-            name: anel-8d8t87m5tb
+            name: anel-952d6c79fd
         image: localhost/anel:local
         livenessProbe:
           failureThreshold: 6

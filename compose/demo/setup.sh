@@ -45,5 +45,5 @@ if ! report=$(anel repair --auto "$(readlink -f /ring/shared_data)" 2>&1); then
     advise "$report"
 elif [ -n "$report" ]; then
     echo "$report"
-    echo "Only the ring may change output.txt. To start over: $run anel reset --yes"
+    echo "Only the ring may change output.txt. To start over: $run anel reset --yes /ring/shared_data"
 fi

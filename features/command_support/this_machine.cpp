@@ -15,6 +15,7 @@
 #include "common/protocol/endpoint.hpp"
 #include "common/protocol/limits.hpp"
 #include "common/text/lines.hpp"
+#include "features/keys/one_time_key.hpp"
 #include "ring/ledger/output/discarded_text.hpp"
 #include "ring/ledger/output/output_file.hpp"
 
@@ -64,6 +65,10 @@ bool has_default_ring() {
 Result<std::string> default_folder_to_change() {
     auto folder = default_data_folder();
     if (!variable("ANEL_DATA").empty() || fs::path{folder}.is_absolute()) return folder;  // explicitly configured
+    return check_is_of_ring(std::move(folder));
+}
+
+Result<std::string> check_is_of_ring(std::string folder) {
     const auto opened = ANEL_TRY(open_folder_to_read(folder));
     auto names = ANEL_TRY(list_names(opened.data.get(), folder));
     std::erase_if(names, std::not_fn(is_name_of_ring));
@@ -71,7 +76,7 @@ Result<std::string> default_folder_to_change() {
     if (had_ring || (names.empty() && folder != ".")) return folder;
     return failure(ErrorCode::bad_configuration,
                    fmt::format("{} has no ledger, so nothing was changed", folder == "." ? "this folder" : folder),
-                   "specify the ring's data folder after the command, or in ANEL_DATA");
+                   "specify the ring's data folder after the command");
 }
 
 std::string package_file_of(std::string_view id) { return fmt::format("/etc/anel/aneld-{}.env", id); }
@@ -106,7 +111,8 @@ std::string as_seen_from_here(const std::string& address) {
 
 bool is_name_of_ring(std::string_view name) {
     return name == output_name || rotated_number(name) || name == ledger_folder || name == unfinished_ledger ||
-           name == discarded_folder || name == mirror_state_name || name.starts_with(old_ledger_prefix);
+           name == discarded_folder || name == mirror_state_name || name.starts_with(old_ledger_prefix) ||
+           name.starts_with(one_time_key_prefix);
 }
 
 void add_folder_argument(Command& command, std::string& folder) {

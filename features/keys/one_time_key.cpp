@@ -17,7 +17,7 @@ namespace {
 
 /// Uses hexadecimal, because the text of a key may contain slashes.
 std::string announcement_of(const std::string& public_key) {
-    std::string name{".anel-rotate."};
+    std::string name{one_time_key_prefix};
     for (const char letter : public_key) name += fmt::format("{:02x}", static_cast<unsigned char>(letter));
     return name;
 }

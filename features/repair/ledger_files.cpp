@@ -66,7 +66,7 @@ Result<void> copy_side_files(const LedgerView& from, const Folders& to, CopyPurp
     // Omit named readers from a replica's backup. It will be restored on another machine, where their cursors would
     // never advance.
     if (purpose != CopyPurpose::backup || !ANEL_TRY(is_replica(from.folders))) {
-        ANEL_TRY(copy_readers(from.folders, to, end));
+        ANEL_TRY(copy_readers(from.folders, to, end, purpose == CopyPurpose::take_over));
     }
     if (purpose == CopyPurpose::adoption) return distrust_unverified(from.folders, to, end);
     return purpose == CopyPurpose::take_over ? copy_markers(from.folders, to) : Result<void>{};

@@ -131,7 +131,7 @@ rm -r shared_data/.anel
 docker compose up "${nodes[@]}" >"$log" 2>&1 </dev/null || true
 [ "$(tail -n 20 "$log" | grep -c "and the folder has no ledger")" = 1 ] || { cat "$log"; fail "the last lines do not give the reason once"; }
 docker compose stop >/dev/null 2>&1
-docker compose run --rm --no-deps -T cluster_sync_1 anel reset --yes >"$log" 2>&1 || { cat "$log"; fail "anel reset"; }
+docker compose run --rm --no-deps -T cluster_sync_1 anel reset --yes /ring/shared_data >"$log" 2>&1 || { cat "$log"; fail "anel reset"; }
 [ ! -e shared_data/output.txt ] || fail "anel reset has left the output"
 follows_the_assignment
 say "the assignment goes as its page shows"

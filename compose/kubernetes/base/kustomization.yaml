@@ -5,9 +5,8 @@ resources: [nodes.yaml]
 configMapGenerator:
   - name: anel
     literals:
-      # These three seed each new volume. On a volume that has a ledger, anel settings changes the last two.
+      # These two seed each new volume. On a volume that has a ledger, anel settings changes the second.
       - ANEL_FORMAT=jsonl
-      - ANEL_RETENTION_BYTES=7GiB  # of 10 GiB; the rest is for the journal, and for a file that is being compressed
       - ANEL_COMPRESS=zstd
       - ANEL_MODE=fast  # skips the election of each writer, for higher throughput
       - ANEL_FEED_PORT=7001

@@ -38,8 +38,16 @@ bool has_no_message(const std::string& folder) {
     return reader.refresh() && reader.end() == Sequence{};
 }
 
+/// Returns the only folder that need not be named. ANEL_DATA and the package's folder may hold a log to keep.
+Result<std::string> folder_of_demo() {
+    const std::string demo = "shared_data";
+    if (std::error_code error; std::filesystem::is_directory(demo, error)) return check_is_of_ring(demo);
+    return failure(ErrorCode::bad_configuration, "there is no demo in ./shared_data, so nothing was changed",
+                   "to delete any other log, specify its folder: anel reset --yes FOLDER");
+}
+
 Result<int> reset(ResetFlags flags) {
-    if (flags.folder.empty()) flags.folder = ANEL_TRY(default_folder_to_change());
+    if (flags.folder.empty()) flags.folder = ANEL_TRY(folder_of_demo());
     auto folders = ANEL_TRY(open_data_folder(flags.folder, std::nullopt, OldLedger::allow));
     ANEL_TRY(take_exclusive_folder_lock(folders.data.get(), folders));
     if (!has_old_ledger(folders) && open_inner_folders(folders).value_or(false) && ANEL_TRY(is_bound_to_log(folders)) &&
@@ -76,7 +84,8 @@ Command reset_command() {
                         const auto code = reset(*flags);
                         return code ? *code : fail("reset", code.error());
                     }};
-    add_folder_argument(command, flags->folder);
+    command.add("folder", &flags->folder, "The data folder (default: the demo's ./shared_data, never ANEL_DATA)",
+                "FOLDER");
     command.add("--yes", &flags->yes, "Confirm the deletion; without it, nothing is changed");
     command.footer =
         "Deletes output.txt, the rotated files and the hidden .anel folder, and nothing else. Stop all nodes first.\n"
@@ -85,7 +94,7 @@ Command reset_command() {
         "running.\n\n"
         "Examples:\n"
         "  anel reset --yes\n"
-        "  docker compose run --rm --no-deps cluster_sync_1 anel reset --yes";
+        "  docker compose run --rm --no-deps cluster_sync_1 anel reset --yes /ring/shared_data";
     return command;
 }
 

@@ -66,13 +66,12 @@ class Manifests(unittest.TestCase):
                 if "data" in [mount["name"] for mount in container.get("volumeMounts", [])]:
                     self.assertEqual(context["fsGroupChangePolicy"], "OnRootMismatch")
 
-    def test_the_node_count_and_retention_settings_match_the_deployment(self):
+    def test_the_node_count_matches_the_deployment_and_nothing_is_deleted(self):
         for objects in self.objects.values():
             nodes = objects["StatefulSet", "anel"]["spec"]
             settings = objects["ConfigMap", nodes["template"]["spec"]["containers"][0]["envFrom"][0]["configMapRef"]["name"]]["data"]
             self.assertEqual((settings["ANEL_NODES_EXPECTED"], settings["ANEL_FORMAT"]), (str(nodes["replicas"]), "jsonl"))
-            volume = nodes["volumeClaimTemplates"][0]["spec"]["resources"]["requests"]["storage"]
-            self.assertLess(int(settings["ANEL_RETENTION_BYTES"].removesuffix("GiB")), int(volume.removesuffix("Gi")) - 1)
+            self.assertEqual([name for name in settings if "RETENTION" in name], [])
 
     def test_rings_in_different_namespaces_refuse_each_other(self):
         nats, node = (self.objects["replicated"]["StatefulSet", name]["spec"]["template"]["spec"]["containers"][0]

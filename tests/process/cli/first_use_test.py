@@ -232,17 +232,26 @@ class Hints(WithRing):
 
     def test_a_node_prints_the_command_that_resets_its_data_folder(self):
         self.start_with_one_message()
-        self.assertIn("running", self.anel("reset", "--yes", code=2))
+        self.assertIn("running", self.anel("reset", "--yes", self.data, code=2))
         self.ring.stop()
         (self.data / "output.txt").unlink()
         (self.data / ".anel_notes").touch()
         self.assertIn(f"anel reset {self.data}", self.refusal())
-        self.assertIn("add --yes", self.anel("reset", code=1))
+        self.assertIn("add --yes", self.anel("reset", self.data, code=1))
         self.assertTrue((self.data / ".anel" / "ledger").exists())
-        self.anel("reset", "--yes")
+        self.anel("reset", "--yes", self.data)
         self.assertEqual(os.listdir(self.data), [".anel_notes"])
         self.ring.start()
         self.assertEqual(push_text(self.ring, 0, "afresh"), 1)
+
+    def test_without_a_folder_anel_reset_spares_the_log_in_anel_data(self):
+        self.start_with_one_message()
+        self.ring.stop()
+        elsewhere = self.enterContext(tempfile.TemporaryDirectory())
+        done = subprocess.run([f"{BINARIES}/anel", "reset", "--yes"], cwd=elsewhere, env=os.environ | {"ANEL_DATA": self.ring.data},
+                              capture_output=True, text=True, timeout=TIMEOUT, check=False)
+        self.assertEqual((done.returncode, os.path.exists(f"{self.ring.data}/.anel/ledger")), (2, True))
+        self.assertIn("anel reset --yes FOLDER", done.stderr)
 
     def test_a_foreign_output_file_is_changed_only_in_an_explicitly_named_folder(self):
         self.data = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
@@ -251,7 +260,7 @@ class Hints(WithRing):
             output.parent.mkdir(exist_ok=True)
             output.write_text("results")
             for command in ("reset", "--yes"), ("repair", "--adopt"):
-                self.assertIn("has no ledger, so nothing was changed", self.anel(*command, code=2))
+                self.assertIn(", so nothing was changed", self.anel(*command, code=2))
             self.assertEqual((os.listdir(output.parent), output.read_text()), (["output.txt"], "results"))
             self.anel("reset", "--yes", folder)
             self.assertFalse(output.exists())
